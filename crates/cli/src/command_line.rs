@@ -1,6 +1,6 @@
 //! Parses the command line, with the default directory that suits each command.
 
-use crate::home_folder::{default_client_home, default_replica_home};
+use crate::home_dir::{default_client_home, default_replica_home};
 use clap::{Arg, Command, Error, FromArgMatches};
 use outvote_operator::arguments::prepared;
 use outvote_operator::overlay;
@@ -12,11 +12,11 @@ const CLIENT_COMMANDS: [&str; 5] = ["status", "doctor", "receipt", "evidence", "
 /// The other commands that work in the directory that `outvote gather` creates.
 const REPLICA_COMMANDS: [&str; 5] = ["start", "service", "config", "snapshot", "kv"];
 
-/// Parses the arguments `words` with the clap definition `command`. Clients then dial key addresses
+/// Parses `arguments` with the clap definition `command`. Clients then dial key addresses
 /// with the relays that the command's directory knows.
 pub(crate) fn parse<T: FromArgMatches>(
     command: Command,
-    words: impl IntoIterator<Item = OsString>,
+    text: impl IntoIterator<Item = OsString>,
 ) -> Result<T, Error> {
     let (client_home, replica_home) = (default_client_home(), default_replica_home());
     let mut command = prepared(command).mut_subcommands(|one| match one.get_name() {
@@ -24,19 +24,19 @@ pub(crate) fn parse<T: FromArgMatches>(
         name if REPLICA_COMMANDS.contains(&name) => with_default_home(one, replica_home),
         _ => one,
     });
-    let matches = command.try_get_matches_from_mut(words)?;
+    let matches = command.try_get_matches_from_mut(arguments)?;
     overlay::dial_from(overlay::home_in(&matches).unwrap_or_else(|| client_home.into()));
     T::from_arg_matches(&matches).map_err(|error| error.format(&mut command))
 }
 
 /// Rewrites `help NAME` as `NAME --help`, which also works for commands that are delegated to
 /// another executable.
-pub(crate) fn with_help_last(mut words: Vec<OsString>) -> Vec<OsString> {
-    if words.len() > 2 && words[1] == "help" {
-        words.remove(1);
-        words.push("--help".into());
+pub(crate) fn with_help_last(mut arguments: Vec<OsString>) -> Vec<OsString> {
+    if arguments.len() > 2 && arguments[1] == "help" {
+        arguments.remove(1);
+        arguments.push("--help".into());
     }
-    words
+    arguments
 }
 
 fn with_default_home(command: Command, home: &'static str) -> Command {

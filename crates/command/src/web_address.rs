@@ -15,15 +15,15 @@ pub const DEFAULT_URL: &str = "http://127.0.0.1:4000";
 /// the directory's own replica, by the machine that the user's invitation led to, or by any member.
 /// Among several candidates, those that are known to be stopped come last. A member that serves
 /// HTTPS is preferred to one that does not, and to an address that works only on this machine.
-pub fn of_folder(folder: &HomeFolder) -> Result<Option<String>, Failure> {
-    let file = folder.committee()?;
+pub fn of_home(home_dir: &HomeDir) -> Result<Option<String>, Failure> {
+    let file = home_dir.committee()?;
     let mut urls: Vec<String> =
-        folder.homes().into_iter().filter_map(|home| of_replica(&Home::new(home), &file)).collect();
+        home_dir.homes().into_iter().filter_map(|home| of_replica(&Home::new(home), &file)).collect();
     let members = file.http.iter().filter(|http| !http.is_empty()).map(|http| web_url(http));
     let (secure, plain): (Vec<String>, Vec<String>) = members.partition(|url| url.starts_with("https://"));
     let has_replica = !urls.is_empty();
     if !has_replica {
-        urls.extend(folder.dir().web_address());
+        urls.extend(home_dir.dir().web_address());
     }
     if urls.iter().all(|url| is_local(url)) {
         urls.splice(..0, secure);

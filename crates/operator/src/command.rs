@@ -4,7 +4,7 @@ use crate::arguments::prepared;
 use crate::commands::Commands;
 use clap::builder::{Resettable, StyledStr};
 use clap::{Arg, ArgMatches, Args, FromArgMatches, Subcommand, value_parser};
-use outvote_command::home_folder::{DEFAULT_HOME, GATHERED_HOME};
+use outvote_command::home_dir::{DEFAULT_HOME, GATHERED_HOME};
 use outvote_command::output::Output;
 use outvote_command::program_name::{default_home_of, renamed};
 use std::path::PathBuf;

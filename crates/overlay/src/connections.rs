@@ -146,12 +146,12 @@ impl Connections {
 /// first. The source with the most connections loses its oldest one, unless the newcomer's source
 /// would then have more.
 pub(crate) fn eviction_victim<S: Copy + Ord, I: Copy>(connections: &[(S, I)], newcomer: S) -> Option<I> {
-    let mut crowds: BTreeMap<S, (usize, I)> = BTreeMap::new();
+    let mut by_address: BTreeMap<S, (usize, I)> = BTreeMap::new();
     for (source, id) in connections {
-        crowds.entry(*source).or_insert((0, *id)).0 += 1;
+        by_address.entry(*source).or_insert((0, *id)).0 += 1;
     }
-    let own = crowds.get(&newcomer).map_or(0, |(count, _)| *count);
-    largest_above(crowds.into_values(), own + 1)
+    let own = by_address.get(&newcomer).map_or(0, |(count, _)| *count);
+    largest_above(by_address.into_values(), own + 1)
 }
 
 pub(crate) fn key_of(connection: &Connection) -> PublicKey {

@@ -183,7 +183,7 @@ impl Driver<'_> {
         match attempt {
             Attempt::Dialled(remote, outcome) => {
                 let outcome = outcome.map(|connection| self.adopt(connection, Source::Dialled));
-                if outcome.as_ref().is_err_and(|why| why != NO_ROUTE) {
+                if outcome.as_ref().is_err_and(|reason| reason != NO_ROUTE) {
                     watchdog.dial_failed();
                 }
                 for done in self.waiting.remove(&remote).unwrap_or_default() {

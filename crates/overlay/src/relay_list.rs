@@ -29,7 +29,8 @@ pub fn parse_relay(text: &str) -> Result<String, OverlayError> {
 }
 
 fn parse_url(text: &str) -> Result<RelayUrl, OverlayError> {
-    let invalid = |why: &str| OverlayError::Relay { relay: text.chars().take(80).collect(), why: why.into() };
+    let invalid =
+        |reason: &str| OverlayError::Relay { relay: text.chars().take(80).collect(), why: reason.into() };
     if text.len() > URL_BYTES_MAX {
         return Err(invalid("it is too long"));
     }

@@ -58,7 +58,8 @@ impl Settings {
     /// # Errors
     /// Fails if the file cannot be read or contains no valid certificate.
     pub fn trust(mut self, path: &Path) -> Result<Self, OverlayError> {
-        let unusable = |why: &dyn ToString| OverlayError::Roots { path: path.into(), why: why.to_string() };
+        let unusable =
+            |reason: &dyn ToString| OverlayError::Roots { path: path.into(), why: reason.to_string() };
         let pem = text_file::read_bytes(path, ROOTS_BYTES_MAX).map_err(|error| unusable(&error))?;
         let roots: Vec<_> = CertificateDer::pem_slice_iter(&pem)
             .collect::<Result<_, _>>()

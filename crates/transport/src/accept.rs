@@ -75,8 +75,8 @@ impl Listener {
                 accepted = self.next(&listener) => accepted,
             };
             match accepted {
-                Ok((socket, remote, is_here)) => {
-                    let Some(place) = self.admission.handshake(remote.ip(), is_here) else {
+                Ok((socket, remote, is_local)) => {
+                    let Some(place) = self.admission.handshake(remote.ip(), is_local) else {
                         self.shared.refused("too many handshakes at once", remote);
                         continue;
                     };
@@ -116,8 +116,8 @@ impl Listener {
         tokio::select! {
             accepted = listener.accept() => {
                 let (socket, remote) = accepted?;
-                let is_here = socket.local_addr().is_ok_and(|here| here.ip() == remote.ip());
-                Ok((Carrier::Tcp(socket), remote, is_here))
+                let is_local = socket.local_addr().is_ok_and(|here| here.ip() == remote.ip());
+                Ok((Carrier::Tcp(socket), remote, is_local))
             }
             IncomingStream { stream, key, address } = from_overlay => {
                 let remote = match (self.shared.member(&key), address) {
@@ -141,9 +141,9 @@ impl Listener {
     }
 
     async fn admit(&self, socket: Carrier, remote: SocketAddr) -> Result<Admitted, FailureReason> {
-        let in_words = |error: std::io::Error| error.to_string();
-        let socket = Socket::over(socket, &self.shared.limits).map_err(in_words)?;
-        let start = LazyConfigAcceptor::new(Acceptor::default(), socket).await.map_err(in_words)?;
+        let to_text = |error: std::io::Error| error.to_string();
+        let socket = Socket::over(socket, &self.shared.limits).map_err(to_text)?;
+        let start = LazyConfigAcceptor::new(Acceptor::default(), socket).await.map_err(to_text)?;
         let is_member =
             start.client_hello().alpn().is_some_and(|mut all| all.any(|item| item == REPLICA_ALPN));
         if is_member {

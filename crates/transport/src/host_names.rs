@@ -32,10 +32,10 @@ pub(crate) async fn look_up(address: &str) -> io::Result<Vec<SocketAddr>> {
         return Ok(vec![number]);
     }
     if is_reserved(address) {
-        let why = "the part before .outvote.alt must be a link key of 52 characters";
+        let reason = "the part before .outvote.alt must be a link key of 52 characters";
         return key_in_address(address)
             .map(|_| Vec::new())
-            .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, why));
+            .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, reason));
     }
     let mut found = begin(address)?;
     // The lookup thread always sends its result before it exits.

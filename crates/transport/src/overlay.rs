@@ -149,8 +149,8 @@ pub(crate) fn of_replica(link_key: &PublicKey) -> Option<Arc<dyn Overlay>> {
 pub(crate) fn of_clients() -> io::Result<Option<Arc<dyn Overlay>>> {
     let mut installed = installed();
     if installed.clients.is_none() {
-        let made = installed.make_clients.as_ref().map(|make| make());
-        installed.clients = made.transpose().map_err(io::Error::other)?;
+        let created = installed.make_clients.as_ref().map(|make| make());
+        installed.clients = created.transpose().map_err(io::Error::other)?;
     }
     Ok(installed.clients.clone())
 }

@@ -62,7 +62,7 @@ impl<T, F: Fn(u64) -> T + Sync> WorkerPool<F> {
 }
 
 /// Works on the numbers from 0 to `count` on so many threads, and hands over the results in the
-/// order of the numbers. When `notify` answers no, nothing new is begun.
+/// order of the numbers. When `report` answers no, nothing new is begun.
 pub(crate) fn in_order<T: Send>(
     count: u64,
     jobs: usize,
@@ -89,7 +89,7 @@ pub(crate) fn in_order<T: Send>(
         for (number, result) in receiver {
             early.insert(number, result);
             while let Some(result) = early.remove(&next) {
-                let goes_on = notify(next, result);
+                let goes_on = report(next, result);
                 crew.notify(goes_on);
                 next += 1;
             }

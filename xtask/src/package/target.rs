@@ -55,7 +55,7 @@ impl Target {
         let mut readelf = Command::new("readelf");
         let headers =
             output_of(readelf.env("LC_ALL", "C").args(["--file-header", "--segments"]).arg(program))?;
-        let refuse = |why: &str| Err(io::Error::other(format!("{} {why}", program.display())));
+        let refuse = |reason: &str| Err(io::Error::other(format!("{} {reason}", program.display())));
         if headers.contains("INTERP") {
             refuse("is linked dynamically. Build it with `cargo xtask package`, and with RUSTFLAGS unset")
         } else if headers.contains("X86-64") {

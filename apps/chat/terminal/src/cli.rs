@@ -80,8 +80,8 @@ impl Chat {
 ///
 /// # Errors
 /// When the link is incomplete, or too few replicas of its chat can be reached.
-pub async fn set_up_folder(
-    folder: &HomeFolder,
+pub async fn set_up_dir(
+    folder: &HomeDir,
     link: &str,
     replicas: &[String],
     relays: &RelayOptions,

@@ -126,11 +126,11 @@ impl Recorder {
     }
 
     /// The cluster refused a request. What it refuses while it warms up is no matter.
-    pub fn refused(&self, why: &str) {
+    pub fn refused(&self, reason: &str) {
         if Instant::now() >= self.from {
             let mut inner = self.inner();
             inner.refused += 1;
-            inner.first_refusal.get_or_insert_with(|| why.to_owned());
+            inner.first_refusal.get_or_insert_with(|| reason.to_owned());
         }
     }
 

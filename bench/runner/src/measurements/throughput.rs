@@ -114,7 +114,7 @@ pub(super) async fn work_until(
         if let (REFUSALS_MAX.., Some(reason)) = recorder.refusals() {
             return Err(BenchError::Cluster(format!("refuses the load: {reason}")));
         }
-        send_line(recorder.count());
+        notify(recorder.count());
     }
     Ok(())
 }

@@ -43,10 +43,11 @@ impl Join {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let (link, home_dir) = (self.link.join(" "), HomeDir { home: self.home });
         let replicas: Vec<String> = self.from.iter().map(|address| address.as_str().into()).collect();
-        runtime()?.block_on(set_up_folder(&folder, &link, &replicas, &self.relays))?;
-        let is_default = HomeFolder::for_clients().home == folder.home;
-        let option = if is_default { String::new() } else { format!(" --home {}", shell_word(&folder.home)) };
-        let directory = folder.home.display();
+        runtime()?.block_on(set_up_dir(&home_dir, &link, &replicas, &self.relays))?;
+        let is_default = HomeDir::for_clients().home == home_dir.home;
+        let option =
+            if is_default { String::new() } else { format!(" --home {}", shell_word(&home_dir.home)) };
+        let directory = home_dir.home.display();
         if self.setup_only {
             outvote_chat_terminal::check_link_matches(&home_dir, &link)?;
             let cluster = home_dir.committee()?.committee.cluster_id().to_hex();

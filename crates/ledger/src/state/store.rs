@@ -67,11 +67,11 @@ impl Store {
     pub(crate) fn open(backend: Box<dyn Backend>, memo: HashMemo) -> Result<Option<Self>, BackendError> {
         let Some(buckets) = read_sums(&*backend)? else { return Ok(None) };
         let (overlay, change) = (KeyMap::default(), Change::default());
-        let (is_under_way, kept_bytes, changed) = (false, 0, BucketSet::default());
+        let (is_in_progress, kept_bytes, changed) = (false, 0, BucketSet::default());
         let (members, undo) = (None, UndoLog::default());
         Ok(Some(Self {
             backend,
-            is_under_way,
+            is_in_progress,
             overlay,
             kept_bytes,
             change,
@@ -217,7 +217,7 @@ impl Store {
     /// flush. Called after each block.
     pub(crate) fn end_block(&mut self) {
         self.undo.end_block();
-        self.fold_listed_before(self.change.writes.saturating_sub(RESTS_WRITES), usize::MAX);
+        self.fold_listed_before(self.change.writes.saturating_sub(IDLE_WRITES), usize::MAX);
     }
 
     fn fold_listed_before(&mut self, writes: u64, keys_max: usize) {

@@ -129,9 +129,9 @@ mod liar {
             Ok(())
         }
 
-        pub(crate) fn hear(&mut self, now: Instant, event: Event) -> Option<Event> {
+        pub(crate) fn on_event(&mut self, now: Instant, event: Event) -> Option<Event> {
             let Some(adversary) = self.liar() else { return Some(event) };
-            let heard = adversary.hear(now, event);
+            let heard = adversary.on_event(now, event);
             self.count_if(heard.is_none());
             heard
         }

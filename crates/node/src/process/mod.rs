@@ -19,7 +19,7 @@ mod supervisor;
 mod workers;
 
 pub(crate) use activity::Activity;
-pub(crate) use behaviour::{DemoBehaviour, LieCounts, OnBehaved};
+pub(crate) use behaviour::{BehaviourCallback, DemoBehaviour, LieCounts};
 pub use change_report::{ChangeReport, ForkReport, NewcomerReport};
 pub(crate) use clock::Clock;
 pub(crate) use data_lock::{DataLock, Released};

@@ -96,7 +96,7 @@ impl MembershipMaintenance {
             let is_observer =
                 resources.state.status.read(|report| report.replicas.get(me).is_some_and(|own| own.observer));
             membership.known().own.may_vote &= !is_observer;
-            self.give_change(resources);
+            self.submit_change(resources);
             self.web_announcement.try_announce(resources);
             self.record_offline_members(resources);
             let deletes_blocks = resources.config.limits.retain_blocks > 0;

@@ -91,8 +91,8 @@ impl Operator {
     ///
     /// # Errors
     /// Fails if the membership rules do not allow the change.
-    pub fn draft(&self, wish: Wish) -> Result<Proposal, ChangeRefusal> {
-        self.membership.draft(wish)
+    pub fn draft(&self, request: Wish) -> Result<Proposal, ChangeRefusal> {
+        self.membership.draft(request)
     }
 
     /// Proposes a change and approves it. Returns the number of members that accepted the proposal.
@@ -176,7 +176,7 @@ impl Operator {
         has_taken: impl Fn(&GossipResponse) -> bool,
     ) -> Result<usize, ChangeRefusal> {
         let file = self.committee();
-        let tell = async |address: &String| {
+        let publish = async |address: &String| {
             let response = tokio::time::timeout(
                 EXCHANGE_TIMEOUT,
                 GossipPeer::default().exchange(&self.membership, address),
@@ -185,7 +185,7 @@ impl Operator {
             response.unwrap_or_else(|_| Err(format!("{address} does not answer")))
         };
         let addresses = self.through.as_ref().map_or(&file.addresses[..], std::slice::from_ref);
-        let answers = join_all(addresses.iter().map(tell)).await;
+        let answers = join_all(addresses.iter().map(publish)).await;
         let is_member = |key| {
             self.lineage()
                 .present()

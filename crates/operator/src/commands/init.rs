@@ -108,7 +108,7 @@ impl Init {
                 self.listen.or(self.address.as_ref().map(PublicAddress::listen)).unwrap_or(DEFAULT_LISTEN);
             let note = |home: &Home, keys: &HomeKeys| note(home, keys.link.public_key(), self.http);
             let (home, keys, new_directory) =
-                Home::make_with(self.folder.path(), listen, self.http, note).map_err(refused)?;
+                Home::make_with(self.home_dir.path(), listen, self.http, note).map_err(refused)?;
             overlay.iter().try_for_each(|overlay| overlay::save_config(&home, overlay))?;
             (keys, self.http, Some(new_directory))
         };
@@ -147,7 +147,7 @@ impl Init {
         overlay::require()?;
         if self.again {
             // A forgotten option must not replace a public address.
-            if !Home::new(self.folder.path()).has_key_address() {
+            if !Home::new(self.home_dir.path()).has_key_address() {
                 return Err(Failure::usage("this replica has a public address. Pass it with --address"));
             }
         } else if !self.relays.is_given() {

@@ -3,7 +3,7 @@
 use crate::service::{self, Scope};
 use clap::{Args, Subcommand};
 use outvote_command::failure::Failure;
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_command::output::{Output, line};
 use serde_json::json;
 
@@ -16,7 +16,7 @@ pub enum Service {
     #[command(after_help = "Example: outvote service install --home ./ada")]
     Install {
         #[command(flatten)]
-        folder: HomeFolder,
+        home_dir: HomeDir,
         #[command(flatten)]
         scope: ScopeOption,
         /// Prints the service file without installing it.
@@ -48,8 +48,8 @@ impl From<ScopeOption> for Scope {
 impl Service {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         match self {
-            Self::Install { folder, scope, print } => {
-                let service = service::Service::for_home(folder.path(), scope.into())?;
+            Self::Install { home_dir, scope, print } => {
+                let service = service::Service::for_home(home_dir.path(), scope.into())?;
                 match (print, output) {
                     (false, _) => output.print(&service.install()?, ToString::to_string),
                     (true, Output::Text) => line(&service.definition()?),

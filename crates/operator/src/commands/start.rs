@@ -11,7 +11,7 @@ use clap::Args;
 use outvote::{Home, Member, Network, Node, NodeHandle, newcomer_code};
 use outvote_command::address::public_demo_warning;
 use outvote_command::failure::Failure;
-use outvote_command::home_folder::{HomeFolder, is_set};
+use outvote_command::home_dir::{HomeDir, is_set};
 use outvote_command::output::{Output, line, note};
 use outvote_command::pid1::defer_to_command;
 use outvote_node::{HttpsConfig, LogConfig, LogFormat};
@@ -36,7 +36,7 @@ const HTTPS_OPEN_FILES: u64 = 768;
 #[command(after_help = "Example: outvote start --home ./ada")]
 pub struct Start {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
     /// Starts even though this replica's state was saved in a snapshot, from which another cluster
     /// may be running.
     #[arg(long, visible_alias = "force")]
@@ -133,10 +133,10 @@ async fn serve(
 
 impl Start {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        SnapshotMarker::check(self.folder.path(), self.anyway)?;
-        self.relays.save(&Home::new(self.folder.path()))?;
-        self.https.save(&Home::new(self.folder.path()))?;
-        run_replica(self.folder.path(), hooks, &self.https, LogDetail::Normal, async |replica| {
+        SnapshotMarker::check(self.home_dir.path(), self.anyway)?;
+        self.relays.save(&Home::new(self.home_dir.path()))?;
+        self.https.save(&Home::new(self.home_dir.path()))?;
+        run_replica(self.home_dir.path(), hooks, &self.https, LogDetail::Normal, async |replica| {
             let StartedReplica { handle, own, network, .. } = replica;
             match handle.place() {
                 Some(me) => tracing::info!("replica {me} serves http://{}", network.http),
@@ -166,7 +166,7 @@ impl Start {
     ) -> Result<(), Failure> {
         let committee = handle.committee();
         let greeting = json!({
-            "id": handle.place().map(|me| me.0), "pid": std::process::id(), "home": self.folder.path().to_string_lossy(),
+            "id": handle.place().map(|me| me.0), "pid": std::process::id(), "home": self.home_dir.path().to_string_lossy(),
             "cluster": committee.committee.cluster_id().to_hex(), "address": committee.address(handle.me()),
             "http": format!("http://{http}"), "code": newcomer_code(own),
             "link": invitation.map(|invitation| &invitation.local), "public_link": invitation.and_then(|invitation| invitation.public.as_ref()),

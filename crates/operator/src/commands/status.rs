@@ -9,7 +9,7 @@ use outvote::Home;
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
 use outvote_command::following;
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_command::output::Output;
 use outvote_command::time_format::{describe_clock_offsets, describe_wrong_clock, future_date_warning};
 use outvote_text::escape_name;
@@ -21,13 +21,13 @@ use serde_json::Value;
 #[command(after_help = "Example: outvote status --home ./ada --output json")]
 pub struct Status {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
 }
 
 impl Status {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let (latest, mut report) = runtime()?.block_on(following::survey_and_save(&self.folder))?;
-        let paths = Paths::of(&Home::new(self.folder.path()), &latest.file, &report);
+        let (latest, mut report) = runtime()?.block_on(following::survey_and_save(&self.home_dir))?;
+        let paths = Paths::of(&Home::new(self.home_dir.path()), &latest.file, &report);
         paths.iter().for_each(|paths| paths.add_to(&mut report));
         output.print(&report, |report| to_text(report, paths.as_ref()))
     }
@@ -85,16 +85,16 @@ fn to_text(report: &Value, paths: Option<&Paths>) -> String {
     }
     let paths =
         paths.and_then(|paths| Some(format!("paths from replica {} {}", paths.own, paths.to_text()?)));
-    for remark in paths.into_iter().chain(remarks(report)) {
-        text.push_str(&format!("\n{remark}"));
+    for warning in paths.into_iter().chain(warnings(report)) {
+        text.push_str(&format!("\n{warning}"));
     }
     text
 }
 
 /// Returns warnings to print below the table, about problems that it hides or does not show.
-fn remarks(report: &Value) -> Vec<String> {
+fn warnings(report: &Value) -> Vec<String> {
     let list = |name: &str| report[name].as_array().into_iter().flatten();
-    let mut remarks = Vec::new();
+    let mut warnings = Vec::new();
     let votes = Votes::count(report);
     let shortage = || {
         votes.shortage().map(|shortage| match votes.quorum_status() {
@@ -106,22 +106,22 @@ fn remarks(report: &Value) -> Vec<String> {
     };
     let split =
         Fork::detect(report).map(|split| format!("{}. Run `outvote doctor` for details", split.to_text()));
-    remarks.extend(split.or_else(shortage));
-    remarks.extend(membership::remarks(report));
-    remarks.extend(
+    warnings.extend(split.or_else(shortage));
+    warnings.extend(membership::warnings(report));
+    warnings.extend(
         list("replicas").filter(|replica| replica["clock_wrong"] == true).map(|replica| {
             format!("replica {}: its clock is {}", replica["id"], describe_wrong_clock(replica))
         }),
     );
     if report["clocks_agree"] == false {
-        remarks.push(format!(
+        warnings.push(format!(
             "the replicas' clocks differ, and no majority agrees on the time ({}). Run `outvote \
              doctor` for details",
             describe_clock_offsets(report)
         ));
     }
-    remarks.extend(future_date_warning(report));
-    remarks.extend(list("replicas").filter_map(|replica| {
+    warnings.extend(future_date_warning(report));
+    warnings.extend(list("replicas").filter_map(|replica| {
         let other = replica["other_cluster"].as_str().filter(|name| !name.is_empty())?;
         Some(format!(
             "replica {} belongs to another cluster ({other}), because its committee file differs from \
@@ -130,13 +130,13 @@ fn remarks(report: &Value) -> Vec<String> {
         ))
     }));
     let has_twin = |replica: &&Value| replica["twin_met_by"].as_array().is_some_and(|by| !by.is_empty());
-    remarks.extend(list("replicas").filter(has_twin).map(|replica| {
+    warnings.extend(list("replicas").filter(has_twin).map(|replica| {
         format!(
             "replica {}: a second process with its keys was detected. Run `outvote doctor` for details",
             replica["id"]
         )
     }));
-    remarks.extend(list("evidence").map(|evidence| {
+    warnings.extend(list("evidence").map(|evidence| {
         format!(
             "replica {} was caught lying: {} ({})",
             evidence["accused"],
@@ -144,5 +144,5 @@ fn remarks(report: &Value) -> Vec<String> {
             super::evidence::position(evidence, &report["epoch"])
         )
     }));
-    remarks
+    warnings
 }

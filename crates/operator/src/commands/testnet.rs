@@ -56,7 +56,7 @@ impl Testnet {
             )));
         }
         let replicas = if self.hosts.is_empty() { self.replicas } else { Some(self.hosts.len()) };
-        let folder = ClusterDir::new(&self.folder).with_hosts(self.hosts.clone());
+        let dir = ClusterDir::new(&self.folder).with_hosts(self.hosts.clone());
         let from = self.from.as_deref().map(SnapshotSource::open).transpose()?;
         let cluster_settings = ClusterSettings {
             mode: self.mode.into(),
@@ -66,12 +66,12 @@ impl Testnet {
             parameters: self.agreed.parameters(),
             rules: hooks.newest_rules(),
         };
-        let (file, made) = folder.make(cluster_settings, from.as_ref())?;
+        let (file, created) = dir.make(cluster_settings, from.as_ref())?;
         let cluster = file.committee.cluster_id().to_hex();
-        let homes = folder.homes();
+        let homes = dir.homes();
         homes.iter().try_for_each(|home| hooks.prepare_directory(home))?;
         let names: Vec<_> = homes.iter().map(|home| home.to_string_lossy()).collect();
-        let committee = folder.committee_path();
+        let committee = dir.committee_path();
         let result = json!({"cluster": cluster, "homes": names, "committee": committee.to_string_lossy()});
         output.print(&result, |_| {
             let start = |(id, home): (usize, &PathBuf)| {
@@ -81,7 +81,7 @@ impl Testnet {
             let starts: Vec<String> = homes.iter().enumerate().map(start).collect();
             format!("cluster {cluster}\nstart each replica:\n{}", starts.join("\n"))
         })?;
-        made.keep();
+        created.keep();
         Ok(())
     }
 }

@@ -20,7 +20,7 @@ fn check(config: &OverlayConfig) -> Result<(), String> {
 /// Reads and validates the section in a configuration file, if it has one.
 pub(crate) fn read_config(path: &Path) -> Result<Option<OverlayConfig>, Failure> {
     let config = OverlayConfig::load(path)?;
-    let invalid = |why| Failure::usage(format!("{}: overlay.relays: {why}", path.display()));
+    let invalid = |reason| Failure::usage(format!("{}: overlay.relays: {reason}", path.display()));
     config.iter().try_for_each(check).map_err(invalid)?;
     Ok(config)
 }

@@ -5,7 +5,7 @@ use super::{Contact, Files, OverlayConfig, key_in_address, read_config};
 use outvote::{CommitteeFile, Home, NodeConfig, NodeHandle};
 use outvote_command::failure::Failure;
 use outvote_command::files;
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_https::Server;
 use outvote_overlay::{AddressDiscovery, DISCOVERY_PORT, Peers, Relay, Settings};
 use outvote_transport::overlay::{Overlay, RelayState, install_for_clients, install_for_replica};
@@ -25,7 +25,7 @@ const SETTLE_TIMEOUT: Duration = Duration::from_secs(3);
 const FOLLOW_INTERVAL: Duration = Duration::from_secs(1);
 
 fn committee_in(directory: &Path) -> Result<CommitteeFile, Failure> {
-    HomeFolder { home: directory.into() }.committee()
+    HomeDir { home: directory.into() }.committee()
 }
 
 /// A member whose web app is on port 443 serves HTTPS, and therefore a relay.
@@ -226,7 +226,7 @@ pub fn dial_from(directory: PathBuf) {
 /// Returns the files of a replica directory, of the first replica in a cluster's directory, or of a
 /// guest's directory, with the settings in them.
 fn files_in(directory: &Path) -> Result<(Files, OverlayConfig), Failure> {
-    let mut homes = HomeFolder { home: directory.into() }.homes().into_iter().map(Home::new);
+    let mut homes = HomeDir { home: directory.into() }.homes().into_iter().map(Home::new);
     let home = homes.find(|home| home.config().is_file());
     let files = home.map_or_else(|| Files::of_guest(directory), |home| Files::of_replica(&home));
     let config = if files.config.is_file() { read_config(&files.config)? } else { None };

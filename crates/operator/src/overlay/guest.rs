@@ -74,7 +74,7 @@ impl GuestRoutes {
         let replica = self.replica.filter(|_| super::IS_AVAILABLE && !self.addresses.is_empty());
         if self.config != OverlayConfig::default() || replica.is_some() {
             let Files { config, peers } = Files::of_guest(directory);
-            config.parent().map_or(Ok(()), files::create_private_folder)?;
+            config.parent().map_or(Ok(()), files::create_private_dir)?;
             files::replace(&config, b"# How this directory reaches replicas without a public address.\n")?;
             self.config.save(&config)?;
             replica.map_or(Ok(()), |key| save_addresses(&peers, key, &self.addresses))?;

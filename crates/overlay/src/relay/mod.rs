@@ -103,7 +103,7 @@ impl Relay {
             socket.slot().identify(PublicKey(*proof.client_key.as_bytes())).ok_or(FULL)
         };
         let access =
-            is_member.map_or_else(|why| Access::Deny { reason: Some(why.into()) }, |_| Access::Allow);
+            is_member.map_or_else(|reason| Access::Deny { reason: Some(reason.into()) }, |_| Access::Allow);
         let id = proof.authorize_if(access, &mut socket).await.map_err(|error| with_causes(&error))?;
         let stream = RelayedStream::new(socket, self.keys.clone());
         let mut config = Config::new(OnDisconnectGuard::empty(id), stream, version);

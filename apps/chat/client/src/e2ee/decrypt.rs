@@ -72,7 +72,8 @@ impl Device {
     /// Returns true if a stored entry is a message that this user is entitled to read, but whose
     /// key has not reached this device or has not been verified yet.
     pub(crate) fn awaits_key(&self, room: &str, stored: &EntryView) -> bool {
-        let Some(message) = EncryptedMessage::read(&stored.content).filter(|_| !is_about_another(stored))
+        let Some(message) =
+            EncryptedMessage::read(&stored.content).filter(|_| !targets_another_entry(stored))
         else {
             return false;
         };

@@ -73,7 +73,7 @@ impl<'a> Importer<'a> {
     /// Fails if another import is running in the directory.
     pub fn lock(session: &'a ChatSession) -> Result<Self, Error> {
         let directory = session.dir.path().join(DIRECTORY);
-        files::create_private_folder(&directory)?;
+        files::create_private_dir(&directory)?;
         let path = directory.join("lock");
         let lock = File::create(&path).map_err(|error| files::cannot("write", &path, &error))?;
         if lock.try_lock().is_err() {

@@ -56,7 +56,7 @@ impl Report {
                 escape_name(&typed)
             )));
         }
-        let quote: String = message.in_words().chars().take(QUOTED).collect();
+        let quote: String = message.describe().chars().take(QUOTED).collect();
         let author = escape_name(&message.author);
         let secret = reader.secret(&room, &reader.stored_entry(&room, index).await?);
         let mut text =

@@ -5,7 +5,7 @@ use crate::error::CommandError;
 use outvote::Home;
 use outvote_chat::Invitation;
 use outvote_chat_client::rooms::{install_committee, parse_link};
-use outvote_command::home_folder::{HomeFolder, JOINED_HOME};
+use outvote_command::home_dir::{HomeDir, JOINED_HOME};
 use outvote_command::output::note;
 use outvote_operator::overlay::{GuestRoutes, RelayOptions};
 use std::path::PathBuf;
@@ -18,7 +18,7 @@ pub(crate) async fn prepare_join(home: &mut Option<PathBuf>, room_or_link: &str)
     {
         return Ok(());
     }
-    let folder = HomeFolder { home: home.get_or_insert_with(|| JOINED_HOME.into()).clone() };
+    let folder = HomeDir { home: home.get_or_insert_with(|| JOINED_HOME.into()).clone() };
     set_up_from_link(&folder, room_or_link, &[], &RelayOptions::default()).await
 }
 

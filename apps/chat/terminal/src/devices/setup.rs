@@ -4,7 +4,7 @@ use crate::context::CommandContext;
 use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::devices::MAX_DEVICE_LABEL_BYTES;
-use outvote_command::home_folder::NO_COMMITTEE_HINT;
+use outvote_command::home_dir::NO_COMMITTEE_HINT;
 
 /// The `--label` option of a new device.
 #[derive(Debug, Args)]

@@ -140,7 +140,7 @@ impl Transcript {
 
 /// Describes a membership change in a sentence.
 pub(crate) fn describe_change(change: &ChangeItem) -> String {
-    let description = change.change.in_words(&change.name, WallTime(change.until_us));
+    let description = change.change.describe(&change.name, WallTime(change.until_us));
     if change.person == change.key { description } else { format!("{description} (by {})", change.author) }
 }
 

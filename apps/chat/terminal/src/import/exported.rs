@@ -134,7 +134,7 @@ impl Exported {
         };
         let original_time = self.said_us.map(WallTime).or(original_time);
         let (time, text) = match (original_time, read_stamp(&text)) {
-            (Some(time), _) => (LogTime::of_said(time.0), text),
+            (Some(time), _) => (LogTime::from_original_time(time.0), text),
             (None, Some((time, text))) => (time, text.into()),
             (None, None) => (LogTime::of_agreed(self.time_us), text),
         };

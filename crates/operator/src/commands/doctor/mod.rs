@@ -13,7 +13,7 @@ use outvote::Home;
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
 use outvote_command::following;
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_command::output::Output;
 use outvote_text::escape_name;
 use serde::Serialize;
@@ -32,7 +32,7 @@ const LOCAL_NETWORK_PERMISSION: &str = "if the other replicas are on your local 
 )]
 pub struct Doctor {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
 }
 
 /// The result of one check.
@@ -79,11 +79,11 @@ impl Finding {
 impl Doctor {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         let mut findings = Vec::new();
-        let folder = ClusterDir::new(self.folder.path());
-        let homes = folder.homes();
-        let survey = runtime()?.block_on(following::survey(&self.folder));
-        if homes.is_empty() && self.folder.path().join("config").is_dir() {
-            replica_dir::examine(hooks, self.folder.path(), survey.as_ref().ok(), &mut findings);
+        let home_dir = ClusterDir::new(self.home_dir.path());
+        let homes = home_dir.homes();
+        let survey = runtime()?.block_on(following::survey(&self.home_dir));
+        if homes.is_empty() && self.home_dir.path().join("config").is_dir() {
+            replica_dir::examine(hooks, self.home_dir.path(), survey.as_ref().ok(), &mut findings);
         }
         for path in &homes {
             replica_dir::examine(hooks, path, survey.as_ref().ok(), &mut findings);
@@ -91,8 +91,8 @@ impl Doctor {
         let mut names = Vec::new();
         match survey {
             Ok((latest, report)) => {
-                cluster::examine(&latest.file, &report, self.folder.path(), &mut findings);
-                if let Some(paths) = Paths::of(&Home::new(self.folder.path()), &latest.file, &report) {
+                cluster::examine(&latest.file, &report, self.home_dir.path(), &mut findings);
+                if let Some(paths) = Paths::of(&Home::new(self.home_dir.path()), &latest.file, &report) {
                     paths::examine(&paths, &mut findings);
                 }
                 names = latest.names;

@@ -7,7 +7,7 @@ use crate::overlay::RelayOptions;
 use clap::Args;
 use outvote_command::address::PublicAddress;
 use outvote_command::failure::Failure;
-use outvote_command::home_folder::GATHERED_HOME;
+use outvote_command::home_dir::GATHERED_HOME;
 use outvote_node::joining::JoinToken;
 use std::net::SocketAddr;
 use std::path::PathBuf;

@@ -15,7 +15,7 @@ use outvote_command::files::{self, CONFIG_BYTES_MAX};
 use outvote_command::output::note;
 use outvote_crypto::Ed25519;
 use outvote_node::joining::{Confirmation, JoinToken, OpenInvitation, applicant_of, sign_application};
-use outvote_node::{HttpsConfig, new_folder};
+use outvote_node::{HttpsConfig, new_directory};
 use outvote_types::joining::SignedApplicant;
 use outvote_types::{Mode, Parameters};
 use std::io::ErrorKind;
@@ -34,7 +34,7 @@ impl ReplicaDir {
     /// Opens the directory if it exists, and saves the options that differ from its settings.
     pub(super) fn open(options: &Gather) -> Result<Option<Self>, Failure> {
         let home = Home::new(&options.home);
-        if !files::exists(&home.link_key())? || new_folder::is_unfinished(home.root()) {
+        if !files::exists(&home.link_key())? || new_directory::is_unfinished(home.root()) {
             return Ok(None);
         }
         let dir = Self { own: public_keys(&home.keys()?), home };

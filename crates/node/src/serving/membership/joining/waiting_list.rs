@@ -164,9 +164,9 @@ impl WaitingRoom {
             return Some(JoinRefusal::InvalidIdentity);
         }
         // A new machine may take over the address of the member that it replaces.
-        let staying =
+        let remaining =
             (0..).map(ReplicaId).zip(present.members.iter()).filter(|(id, _)| Some(*id) != replaces);
-        let places = staying.filter_map(|(_, member)| known.addresses.place(&member.consensus_key));
+        let places = remaining.filter_map(|(_, member)| known.addresses.place(&member.consensus_key));
         let mut addresses =
             places.map(|place| place.address.as_bytes()).chain(others.map(|other| &*other.address));
         addresses
