@@ -4,10 +4,12 @@ use super::client::{Authority, get, plain, presented};
 use super::site::{HOME, Site, assert_mentions};
 use crate::common::running::Running;
 use crate::common::until_is;
+use axum::Extension;
+use axum::extract::ConnectInfo;
 use outvote::{Home, Node};
 use serde_json::Value;
 use std::io::{ErrorKind, Read as _, Write as _};
-use std::net::TcpListener;
+use std::net::{IpAddr, TcpListener};
 
 const HOST: &str = "Host: chat.test";
 
@@ -117,6 +119,31 @@ fn behind_a_proxy_the_host_is_accepted_and_only_local_requests_get_metrics() {
     assert_eq!(get(&mut stream, "/metrics", "Host: localhost\r\nX-Forwarded-For: 192.0.2.1").0, 404);
     assert_eq!(get(&mut stream, "/metrics", "Host: localhost").0, 200);
     until_is(&"chat.test:8443", || announced(site.http));
+}
+
+#[test]
+fn behind_a_proxy_a_mounted_route_sees_the_address_that_the_proxy_appended() {
+    let site = Site::new(1);
+    let home = Home::new(site.stage.path(HOME));
+    std::fs::write(home.config(), site.config() + "[https]\nhost = 'chat.test'\nbehind_proxy = true\n")
+        .unwrap();
+    let mut server = outvote_https::Server::open(&home).unwrap().unwrap();
+    let echo = |Extension(ConnectInfo(from)): Extension<ConnectInfo<IpAddr>>| async move { from.to_string() };
+    server.mount(axum::Router::new().route("/from", axum::routing::get(echo)));
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let running =
+        runtime.block_on(server.attach(Node::open(home, outvote_chat::Chat).unwrap()).start()).unwrap();
+
+    let mut stream = plain(site.http).unwrap();
+    for (header, expected) in [
+        ("192.0.2.1", "192.0.2.1"),
+        ("127.0.0.1, é, 192.0.2.2:5000", "192.0.2.2"),
+        ("127.0.0.1\r\nX-Forwarded-For: 2001:db8::1", "2001:db8::"),
+        ("unknown", "127.0.0.1"),
+    ] {
+        assert_eq!(get(&mut stream, "/from", &format!("{HOST}\r\nX-Forwarded-For: {header}")).1, expected);
+    }
+    runtime.block_on(running.stop());
 }
 
 #[test]
