@@ -78,7 +78,7 @@ pub(super) fn adopt(
 
 fn parse_all(relays: &[String]) -> Result<Vec<String>, Failure> {
     let parsed = relays.iter().map(|relay| parse_relay(relay)).collect::<Result<_, _>>();
-    parsed.map_err(|why| Failure::usage(format!("cannot use this group's relays: {why}")))
+    parsed.map_err(|reason| Failure::usage(format!("cannot use this group's relays: {reason}")))
 }
 
 /// A token can name any server, so none is contacted without the owner's consent.
