@@ -189,7 +189,7 @@ impl Campaign<'_> {
         }
         let place = format!("round {number} of {}, {}, {}", plan.rounds, machine(share), about.name);
         let notify = |loads: usize, words: &str| self.progress.report(loads, &format!("{place}: {words}"));
-        let say = |words: &str| report(0, words);
+        let say = |words: &str| notify(0, words);
         let folder =
             self.ground.folder.join(format!("{}-{number}-{}", about.name, share.unwrap_or_default()));
         let mut driver = match (one.system.kind, &one.programs) {
@@ -244,11 +244,11 @@ async fn row(driver: &mut Driver<'_>, notify: &dyn Fn(usize, &str)) -> Outcome {
                 round.steady.latency_ms.p99,
                 round.failovers_ms
             );
-            report(LOADS_OF_A_ROW, &words);
+            notify(LOADS_OF_A_ROW, &words);
             (Some(round), Vec::new())
         }
         Err(reason) => {
-            report(LOADS_OF_A_ROW, &format!("failed: {reason}"));
+            notify(LOADS_OF_A_ROW, &format!("failed: {reason}"));
             (None, vec![reason.to_string()])
         }
     }
@@ -264,12 +264,12 @@ async fn points(
     for work in works {
         let what = work.to_text();
         if failures.len() >= FAILURES_MAX {
-            report(1, &format!("{what}: left out"));
+            notify(1, &format!("{what}: left out"));
             continue;
         }
         match driver.work(work).await {
             Ok(measure) => {
-                report(
+                notify(
                     1,
                     &format!(
                         "{what}: {:.0} a second, p50 {:.2} ms",
@@ -279,7 +279,7 @@ async fn points(
                 points.push(Point { share, work, measure });
             }
             Err(reason) => {
-                report(1, &format!("{what}: failed: {reason}"));
+                notify(1, &format!("{what}: failed: {reason}"));
                 failures.push(format!("{}, {what}: {reason}", machine(share)));
             }
         }

@@ -16,7 +16,7 @@ const REPLICA_COMMANDS: [&str; 5] = ["start", "service", "config", "snapshot", "
 /// with the relays that the command's directory knows.
 pub(crate) fn parse<T: FromArgMatches>(
     command: Command,
-    text: impl IntoIterator<Item = OsString>,
+    arguments: impl IntoIterator<Item = OsString>,
 ) -> Result<T, Error> {
     let (client_home, replica_home) = (default_client_home(), default_replica_home());
     let mut command = prepared(command).mut_subcommands(|one| match one.get_name() {

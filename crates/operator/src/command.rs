@@ -50,7 +50,7 @@ const OUTPUT: &str = "outvote_output";
 /// and `--output` options, so do not declare global options with those names.
 #[derive(Debug)]
 pub struct Command {
-    pub(crate) commands: Commands<NoOptions>,
+    pub(crate) commands: Box<Commands<NoOptions>>,
     pub(crate) output: Output,
     pub(crate) home: Option<PathBuf>,
 }
@@ -62,7 +62,7 @@ impl FromArgMatches for Command {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         let output = matches.subcommand().and_then(|(_, matches)| matches.try_get_one(OUTPUT).ok()?);
         Ok(Self {
-            commands: Commands::from_arg_matches(matches)?,
+            commands: Box::new(Commands::from_arg_matches(matches)?),
             output: output.copied().unwrap_or_default(),
             home: crate::overlay::home_in(matches),
         })

@@ -111,12 +111,12 @@ impl Get {
 
 async fn write(home_dir: &HomeDir, operation: &KvOperation, output: Output) -> Result<(), Failure> {
     // Check for a cluster first, so that no key is created in a directory without one.
-    dir.committee()?;
-    let (writer, is_new) = Identities::of(dir).load_or_create(WRITER)?;
+    home_dir.committee()?;
+    let (writer, is_new) = Identities::of(home_dir).load_or_create(WRITER)?;
     let next_time = "your next `outvote kv put` or `outvote kv cas`".into();
     let on_outcome =
         |operation: &[u8], outcome: Option<&Outcome>| note(&describe_earlier_write(operation, outcome));
-    let sender = Sender::new(dir, writer, None, next_time, Box::new(on_outcome))?;
+    let sender = Sender::new(home_dir, writer, None, next_time, Box::new(on_outcome))?;
     let finished = sender.submit(operation.encode()).await?;
     if matches!(&finished.outcome, Outcome::Rejected(rejected) if rejected.code == BAD_OPERATION) {
         if is_new {
@@ -127,7 +127,7 @@ async fn write(home_dir: &HomeDir, operation: &KvOperation, output: Output) -> R
     }
     let (_, committed) = settled(finished)?;
     let answer = committed.answer().ok_or_else(wrong_application)?;
-    let sequence = dir.origin().number_of(committed.sequence);
+    let sequence = home_dir.origin().number_of(committed.sequence);
     match parse(answer)? {
         KvAnswer::Stored => {
             output.print(&json!({"stored": true, "sequence": sequence.0}), |_| "stored".into())

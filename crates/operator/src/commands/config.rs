@@ -78,13 +78,13 @@ impl Config {
 /// Returns the configuration file of a replica directory, or those of all replicas in a cluster
 /// directory.
 fn config_files(home_dir: &HomeDir) -> Result<Vec<PathBuf>, Failure> {
-    let own = Home::new(dir.path()).config();
+    let own = Home::new(home_dir.path()).config();
     if files::exists(&own)? {
         return Ok(vec![own]);
     }
-    let homes = crate::cluster_dir::ClusterDir::new(dir.path()).homes();
+    let homes = crate::cluster_dir::ClusterDir::new(home_dir.path()).homes();
     if homes.is_empty() {
-        let home = dir.path().display();
+        let home = home_dir.path().display();
         return Err(Failure::usage(format!(
             "{home} has no config/config.toml. Pass a replica directory with --home"
         )));

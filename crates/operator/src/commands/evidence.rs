@@ -89,7 +89,7 @@ impl Evidence {
 
 /// Gathers the cluster's status report. Fails if no replica responds.
 fn survey(home_dir: &HomeDir) -> Result<Value, Failure> {
-    let (_, report) = runtime()?.block_on(following::survey(dir))?;
+    let (_, report) = runtime()?.block_on(following::survey(home_dir))?;
     if is_unreachable(&report) {
         return Err(Failure::failed(
             "no replica can be reached. Check that the cluster is running, or run `outvote doctor` for \

@@ -194,7 +194,8 @@ async fn relayed_stranger(relay: RelayUrl) -> iroh::Endpoint {
 async fn a_relayed_stranger_downloads_and_uploads_but_holds_at_most_a_mebibyte() {
     let server = Server::start_plain().await;
     server.relay.set_members(&[public(1)]);
-    let member = Endpoint::for_replica(&key_pair(1), settings().relays(&[server.url.clone()]).unwrap());
+    let member =
+        Endpoint::for_replica(&key_pair(1), settings().relays(std::slice::from_ref(&server.url)).unwrap());
     member.bind().await.unwrap();
     within(PATIENCE, member.until_settled()).await.unwrap();
     let url: RelayUrl = server.url.parse().unwrap();
@@ -229,7 +230,7 @@ async fn a_relayed_stranger_downloads_and_uploads_but_holds_at_most_a_mebibyte()
 #[tokio::test]
 async fn an_endpoint_with_a_relay_restarts_when_memory_grows() {
     let server = Server::start_plain().await;
-    let settings = settings().relays(&[server.url.clone()]).unwrap().memory_growth_max(4 << 20);
+    let settings = settings().relays(std::slice::from_ref(&server.url)).unwrap().memory_growth_max(4 << 20);
     let member = Endpoint::for_replica(&key_pair(1), settings);
     let (first, mut ballast) = (member.bind().await.unwrap(), Vec::new());
     // The new endpoint gets another port.

@@ -38,7 +38,8 @@ async fn another_cluster_and_an_unknown_certificate_are_reported() {
     let server = Server::start().await;
     let other_cluster = Settings::new(([127, 0, 0, 1], 0).into(), Digest::ZERO).trust(server.root.path());
     for (settings, expected) in [(other_cluster.unwrap(), "401"), (settings(), "certificate")] {
-        let endpoint = Endpoint::for_replica(&key_pair(1), settings.relays(&[server.url.clone()]).unwrap());
+        let endpoint =
+            Endpoint::for_replica(&key_pair(1), settings.relays(std::slice::from_ref(&server.url)).unwrap());
         endpoint.bind().await.unwrap();
         let error = until(|| endpoint.relays().pop()?.error).await;
         assert!(error.contains(expected), "{error}");

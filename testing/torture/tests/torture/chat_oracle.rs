@@ -17,8 +17,8 @@ fn names(wrong: &[String], words: &str) {
 #[test]
 fn what_was_heard_stands_once_and_everywhere_in_one_order() {
     let said = [
-        posted(0, 1, PostOutcome::Stored(0)),
-        posted(1, 1, PostOutcome::Stored(1)),
+        posted(0, 1, PostOutcome::Committed(0)),
+        posted(1, 1, PostOutcome::Committed(1)),
         posted(0, 2, PostOutcome::Nothing),
         posted(1, 2, PostOutcome::Refused("no".into())),
     ];
@@ -44,7 +44,7 @@ fn a_persons_messages_keep_their_order() {
 // Faults: F-K14
 #[test]
 fn whoever_was_removed_is_heard_no_more() {
-    let said = [posted(3, 1, PostOutcome::Stored(0)), posted(3, 5, PostOutcome::Nothing)];
+    let said = [posted(3, 1, PostOutcome::Committed(0)), posted(3, 5, PostOutcome::Nothing)];
     let removal = |at| Removal { person: 3, room: "lobby".into(), at };
     let both = [shown(&["3-1", "3-5"])];
     names(&check_room("lobby", &said, &both, Some(&removal(40))), "had been removed");

@@ -21,6 +21,7 @@ pub(super) struct Friends {
 }
 
 /// Waits for a condition, and prints how long that took. Tests assert no durations.
+#[allow(clippy::print_stdout, reason = "`cargo xtask nat` shows these durations")]
 pub(super) fn timed<T>(condition: &str, look: impl FnMut() -> Option<T>) -> T {
     let (start, test) = (Instant::now(), std::thread::current());
     let found = until(condition, PATIENCE, look);

@@ -53,10 +53,10 @@ struct OperatorSession {
 
 impl OperatorSession {
     fn open(home_dir: &HomeDir) -> Result<Self, Failure> {
-        let (runtime, operator) = (runtime()?, operator_of(dir)?);
-        runtime.block_on(following::may_follow(dir))?;
+        let (runtime, operator) = (runtime()?, operator_of(home_dir)?);
+        runtime.block_on(following::may_follow(home_dir))?;
         let open = runtime.block_on(operator.changes()).map_err(refused)?;
-        let (key, file) = (Home::new(dir.path()).keys()?.consensus.public_key(), operator.committee());
+        let (key, file) = (Home::new(home_dir.path()).keys()?.consensus.public_key(), operator.committee());
         let own = (0..).zip(file.committee.members.iter()).find(|(_, member)| member.consensus_key == key);
         let me = own.ok_or_else(|| refused(ChangeRefusal::NoMember))?.0;
         Ok(Self { runtime, operator, me, open })
@@ -274,15 +274,15 @@ fn newcomers(given: &[String]) -> Result<Vec<Newcomer>, Failure> {
 }
 
 fn operator_of(home_dir: &HomeDir) -> Result<Operator, Failure> {
-    dir.committee_path()?;
-    let home = Home::new(dir.path());
+    home_dir.committee_path()?;
+    let home = Home::new(home_dir.path());
     if !home.config().exists() {
-        let homes = ClusterDir::new(dir.path()).homes();
+        let homes = ClusterDir::new(home_dir.path()).homes();
         let such = homes.first().map(|home| format!(", such as --home {}", shell_word(home)));
         return Err(Failure::usage(format!(
             "this command signs with a replica's key, but {} is not a replica directory. Pass one with \
              --home{}",
-            dir.path().display(),
+            home_dir.path().display(),
             such.unwrap_or_default()
         )));
     }
