@@ -142,7 +142,7 @@ pub struct StateWriter<'a> {
     pub(crate) written_bytes: usize,
 }
 
-impl StateWriter<'_> {
+impl<'a> StateWriter<'a> {
     /// Returns the author's signature on this operation, if it carries one. Store the signature if
     /// readers must be able to verify for themselves who wrote something.
     #[must_use]

@@ -18,8 +18,8 @@ import type { Room } from './room.svelte.ts';
 const AT_ONCE = 8;
 
 /**
- * Exports a room, and returns a message about anything that was omitted, or `''`. `onProgress` receives
- * progress text.
+ * Exports a room, and returns a message about anything that was omitted, or `''`. `onProgress`
+ * receives progress text.
  */
 export async function exportRoom(chat: Chat, name: string, title: string, onProgress: (text: string) => void): Promise<string> {
   const room = chat.rooms.copyOf(name);

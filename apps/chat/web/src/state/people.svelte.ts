@@ -99,8 +99,8 @@ export class People {
   }
 
   /**
-   * Returns a user's display name. `claimed` is the author name in their entry. A name that could be
-   * confused with another user's gets a key prefix appended.
+   * Returns a user's display name. `claimed` is the author name in their entry. A name that could
+   * be confused with another user's gets a key prefix appended.
    */
   shown(key: string, claimed = ''): string {
     const name = this.nameOf(key) || this.corrected(key, claimed);

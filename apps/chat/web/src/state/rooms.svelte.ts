@@ -52,8 +52,8 @@ export class Rooms {
   readonly #me: string;
   readonly #rooms = new Map<string, Room>();
   /**
-   * Caches the results of `#applyOverrides`. `list` cannot serve as the cache, because the stream may have
-   * omitted an edit.
+   * Caches the results of `#applyOverrides`. `list` cannot serve as the cache, because the stream
+   * may have omitted an edit.
    */
   readonly #overrides = new Map<string, RoomInfo>();
   /** Unread counts of public rooms that the user has not joined, with the counted range. */

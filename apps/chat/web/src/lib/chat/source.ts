@@ -80,8 +80,8 @@ export class ChatSource {
   }
 
   /**
-   * The storage key that records that this chat has reached `ACCESS_CONTROL_RULES`. This prevents a downgrade
-   * to a version without encryption.
+   * The storage key that records that this chat has reached `ACCESS_CONTROL_RULES`. This prevents a
+   * downgrade to a version without encryption.
    */
   get #place(): string {
     return `outvote.has-door.${toHex(this.#domain)}`;

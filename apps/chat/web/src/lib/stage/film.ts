@@ -57,8 +57,9 @@ export type Step = Picture & {
 };
 
 /**
- * The labels of the two competing values: `a` and `b` on cards, and `ariaLabelA` and `ariaLabelB` in
- * sentences. The tour also gives the machines `names`, while a real cluster uses its own numbers.
+ * The labels of the two competing values: `a` and `b` on cards, and `ariaLabelA` and `ariaLabelB`
+ * in sentences. The tour also gives the machines `names`, while a real cluster uses its own
+ * numbers.
  */
 export type Labels = { a: string; b: string; ariaLabelA: string; ariaLabelB: string; names?: readonly string[] };
 const FRIENDS = ['Ada', 'Ben', 'Cleo', 'Dan'];
