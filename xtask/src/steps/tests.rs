@@ -32,8 +32,12 @@ const TIMING_SENSITIVE: &[&str] = &[
 /// An ignored test is fine in CI only when its reason begins so and names what only some hosts
 /// offer.
 const HOST_REASON: &str = "needs a host";
-/// The deployment guide's commands use this on their simulated hosts.
-const SUDO: SystemPackage = SystemPackage { name: "sudo", programs: &["sudo"] };
+/// The tests of the deployment guide, of service units and of HTTPS failover run these programs.
+const TEST_PACKAGES: [SystemPackage; 3] = [
+    SystemPackage { name: "sudo", programs: &["sudo"] },
+    SystemPackage { name: "systemd", programs: &["systemd-analyze"] },
+    SystemPackage { name: "openssl", programs: &["openssl"] },
+];
 
 /// What was built in this process: another step may hold Cargo's lock by now.
 static BUILT: OnceLock<Result<Vec<Program>, String>> = OnceLock::new();
@@ -72,7 +76,7 @@ pub(crate) fn binary(tree: &Tree) -> Result<PathBuf, String> {
 pub(crate) fn run(tree: &Tree) -> Report {
     // Without a package, the tests that need it report themselves as skipped.
     let missing: Vec<String> =
-        NETWORK_PACKAGES.iter().chain([&SUDO]).filter_map(|one| one.find_or_install(tree).err()).collect();
+        NETWORK_PACKAGES.iter().chain(&TEST_PACKAGES).filter_map(|one| one.find_or_install(tree).err()).collect();
     let mut report =
         selected(tree, "tests", AT_A_TIME, |program| !TIMING_SENSITIVE.contains(&program.name().as_str()));
     report.warnings.extend(missing);
