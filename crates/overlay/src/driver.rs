@@ -89,6 +89,10 @@ async fn serve(
                 if !driver.relays.is_empty() && memory.has_grown() {
                     break Some("this process's memory use has grown, which a lying relay can cause");
                 }
+                // After its relay has failed, iroh sometimes never reaches a peer through another.
+                if watchdog.has_dial_failed_recently() && shared.relays().take_failover() {
+                    break Some("a relay has failed, and a replica is unreachable");
+                }
                 let mut connections = shared.connections();
                 connections.tick();
                 if let Some(reason) = watchdog.tick(connections.has_link()) {

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant, SystemTime};
 const SLEEP_MIN: Duration = Duration::from_secs(10);
 /// How long dialling may fail while there is no link at all.
 const ISOLATION_MAX: Duration = Duration::from_secs(60);
+/// A failed dial counts as recent for this long.
+const RECENT: Duration = Duration::from_secs(10);
 
 thread_local! {
     static HAS_PANICKED: Cell<bool> = const { Cell::new(false) };
@@ -20,6 +22,8 @@ pub(crate) struct Watchdog {
     last_tick: (Instant, SystemTime),
     /// The first and the latest failed dial since there was a link.
     failures: Option<(Instant, Instant)>,
+    /// The latest failed dial, even if there are links to other replicas.
+    last_failure: Option<Instant>,
 }
 
 impl Watchdog {
@@ -34,12 +38,17 @@ impl Watchdog {
             }));
         });
         HAS_PANICKED.set(false);
-        Self { last_tick: (Instant::now(), SystemTime::now()), failures: None }
+        Self { last_tick: (Instant::now(), SystemTime::now()), failures: None, last_failure: None }
     }
 
     pub(crate) fn dial_failed(&mut self) {
         let now = Instant::now();
         self.failures = Some((self.failures.map_or(now, |(first, _)| first), now));
+        self.last_failure = Some(now);
+    }
+
+    pub(crate) fn has_dial_failed_recently(&self) -> bool {
+        self.last_failure.is_some_and(|last| last.elapsed() < RECENT)
     }
 
     /// Returns the reason to replace the endpoint, if there is one. Call this once per second.

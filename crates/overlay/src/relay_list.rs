@@ -16,6 +16,7 @@ const URL_BYTES_MAX: usize = 280;
 /// How often a relay is checked. Public relays are checked less often, because they are shared.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const PUBLIC_CHECK_INTERVAL: Duration = Duration::from_secs(300);
+const FAILOVER_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Validates a relay, and returns it in its shortest form.
 ///
@@ -65,6 +66,8 @@ struct Entry {
     origin: Origin,
     check_started: Option<Instant>,
     outcome: Option<Result<(), String>>,
+    /// True if the relay has stopped working, and the endpoint has not been replaced since.
+    is_lost: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -73,11 +76,12 @@ pub(crate) struct RelayList {
     entries: BTreeMap<RelayUrl, Entry>,
     /// The relay at which the endpoint waits for connections.
     pub(crate) home: Option<RelayUrl>,
+    last_failover: Option<Instant>,
 }
 
 impl RelayList {
     pub(crate) fn new(cluster: Digest) -> Self {
-        Self { token: bearer_token(cluster), entries: BTreeMap::new(), home: None }
+        Self { token: bearer_token(cluster), entries: BTreeMap::new(), home: None, last_failover: None }
     }
 
     pub(crate) fn add(&mut self, relay: &str) -> Result<(), OverlayError> {
@@ -90,7 +94,12 @@ impl RelayList {
     }
 
     fn insert(&mut self, url: RelayUrl, origin: Origin) {
-        self.entries.entry(url).or_insert(Entry { origin, check_started: None, outcome: None });
+        self.entries.entry(url).or_insert(Entry {
+            origin,
+            check_started: None,
+            outcome: None,
+            is_lost: false,
+        });
     }
 
     /// Replaces the members' relays. Invalid ones are skipped, because a liar may announce
@@ -135,7 +144,21 @@ impl RelayList {
             (true, Ok(())) => tracing::info!(relay = %url, "the relay works again"),
             _ => {}
         }
+        entry.is_lost = outcome.is_err() && (entry.is_lost || entry.outcome == Some(Ok(())));
         entry.outcome = Some(outcome);
+    }
+
+    /// Returns true once after a relay has stopped working, as soon as another one works. A liar's
+    /// relay can fail again and again, so this happens at most once per [`FAILOVER_INTERVAL`].
+    pub(crate) fn take_failover(&mut self) -> bool {
+        let is_due = self.entries.values().any(|entry| entry.is_lost)
+            && self.entries.values().any(|entry| entry.outcome == Some(Ok(())))
+            && self.last_failover.is_none_or(|last| last.elapsed() >= FAILOVER_INTERVAL);
+        if is_due {
+            self.entries.values_mut().for_each(|entry| entry.is_lost = false);
+            self.last_failover = Some(Instant::now());
+        }
+        is_due
     }
 
     pub(crate) fn states(&self) -> Vec<RelayState> {

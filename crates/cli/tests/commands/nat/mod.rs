@@ -180,7 +180,7 @@ fn a_guest_behind_nat_gets_a_receipt_and_a_copied_replica_ends() {
         "eve",
         &format!(
             "outvote join '{link}' --as eve --relays https://relay.example.org --relay-ca '{}'\n\
-             outvote chat send lobby hello --receipt receipt.json\noutvote receipt verify receipt.json",
+             outvote chat send lobby hello --receipt receipt.json\noutvote receipt verify receipt.json --committee outvote-chat/committee.toml",
             roots.display()
         ),
     );
@@ -200,15 +200,17 @@ fn direct_connections_outlive_the_only_relay() {
     let Some(internet) = four_homes(Nat::Home) else { return };
     let mut friends = gather_with_one_relay(internet);
     friends.until_paths("direct", &ALL_PAIRS);
-    friends.internet.run("relay", "kill -KILL $relay");
+    friends.internet.run("relay", DROP_EVERYTHING);
     timed("doctor reports the relay", || {
         let report = friends.json("dee", "doctor")?;
         let is_relay_failure =
             |it: &serde_json::Value| it["ok"] == false && it.to_string().contains("relay.example.org");
         report["findings"].as_array()?.iter().any(is_relay_failure).then_some(())
     });
-    friends.until_messages_commit();
     friends.until_paths("direct", &ALL_PAIRS);
+    // Each command makes new connections, so Dee's messages need the relay again.
+    friends.internet.run("relay", "nft delete table inet lost");
+    friends.until_messages_commit();
     friends.finish();
 }
 
