@@ -34,11 +34,12 @@ fn no_package_unpacks_anything() {
     assert_eq!(among(&unpackers), Vec::<String>::new());
 }
 
-// A replica fetches nothing for anybody: there is nothing in it that could ask another web server.
+// A replica never fetches a URL for a user. It sends HTTP requests only to relays, to its router
+// and to a certificate authority, so only the libraries for those may use an HTTP client.
 // Faults: F-W09
 #[test]
-fn no_package_asks_web_servers() {
-    let askers = [
+fn only_nat_traversal_and_acme_use_http_clients() {
+    let clients = [
         "reqwest",
         "ureq",
         "isahc",
@@ -50,7 +51,20 @@ fn no_package_asks_web_servers() {
         "hyper-client",
         "minreq",
     ];
-    assert_eq!(among(&askers), Vec::<String>::new());
+    let lock: toml::Table = xtask::Tree::own().read("Cargo.lock").expect("Cargo.lock").parse().expect("TOML");
+    let uses_client = |package: &&toml::Value| {
+        let names = package.get("dependencies").and_then(toml::Value::as_array).into_iter().flatten();
+        names.filter_map(toml::Value::as_str).any(|name| clients.iter().any(|part| name.starts_with(part)))
+    };
+    let users = lock["package"].as_array().expect("packages").iter().filter(uses_client);
+    let users: Vec<&str> = users.filter_map(|package| package["name"].as_str()).collect();
+    let allowed =
+        "igd-next instant-acme iroh iroh-metrics iroh-relay n0-dns-resolver reqwest tokio-rustls-acme";
+    assert_eq!(users.join(" "), allowed);
+    for path in ["crates/node/Cargo.toml", "apps/chat/Cargo.toml"] {
+        let manifest = xtask::Tree::own().read(path).expect("manifest");
+        assert!(!manifest.contains("\"client\""), "{path} enables hyper's client");
+    }
     let manifest = xtask::Tree::own().read("Cargo.toml").expect("Cargo.toml");
     let hyper = manifest.lines().find(|line| line.starts_with("hyper = ")).expect("hyper");
     assert!(!hyper.contains("client"), "{hyper}");
