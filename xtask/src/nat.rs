@@ -1,11 +1,10 @@
 //! `cargo xtask nat`: runs real replicas behind every simulated kind of home network. CI runs only
 //! two of these networks, because all of them take several minutes.
 
-use crate::process::cargo;
+use crate::process::cargo_command;
 use crate::system_package::SystemPackage;
 use crate::tree::Tree;
 use std::io;
-use std::process::Command;
 
 /// The programs that every simulated network needs.
 pub(crate) const NETWORK_PACKAGES: [SystemPackage; 3] = [
@@ -24,7 +23,7 @@ pub(crate) fn run(tree: &Tree, prefix: &str) -> io::Result<bool> {
         package.find_or_install(tree).map_err(io::Error::other)?;
     }
     // Selecting the whole workspace reuses the build of `cargo xtask check`.
-    let mut tests = Command::new(cargo());
+    let mut tests = cargo_command();
     tests.args(["test", "--workspace", "--release", "--test", "commands", "--example", "relay", "--"]);
     tests.args(["--include-ignored", "--nocapture", "--test-threads", "1", &format!("nat::{prefix}")]);
     Ok(tests.current_dir(tree.root()).status()?.success())

@@ -1,7 +1,7 @@
 //! Long-running test commands that are not part of the CI checks. Each builds the program and runs
 //! it for the requested time.
 
-use crate::process::cargo;
+use crate::process::cargo_command;
 use crate::tree::Tree;
 use std::io;
 use std::path::PathBuf;
@@ -59,7 +59,7 @@ pub fn judges_coverage(arguments: &[&str]) -> bool {
 /// When cargo cannot be started.
 pub(crate) fn build(tree: &Tree) -> io::Result<Option<PathBuf>> {
     let arguments = ["build", "--quiet", "--release", "--workspace", "--bins"];
-    let is_built = Command::new(cargo()).args(arguments).current_dir(tree.root()).status()?.success();
+    let is_built = cargo_command().args(arguments).current_dir(tree.root()).status()?.success();
     Ok(is_built.then(|| tree.target().join("release")))
 }
 
@@ -70,7 +70,7 @@ pub(crate) fn build(tree: &Tree) -> io::Result<Option<PathBuf>> {
 pub(crate) fn build_program(tree: &Tree) -> io::Result<Option<PathBuf>> {
     // Not quietly: it takes minutes.
     let arguments = ["build", "--profile", "dist", "--package", "outvote-laboratory"];
-    let is_built = Command::new(cargo()).args(arguments).current_dir(tree.root()).status()?.success();
+    let is_built = cargo_command().args(arguments).current_dir(tree.root()).status()?.success();
     let program = format!("outvote-laboratory{}", std::env::consts::EXE_SUFFIX);
     Ok(is_built.then(|| tree.target().join("dist").join(program)))
 }

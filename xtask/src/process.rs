@@ -36,7 +36,11 @@ pub(crate) fn run_with(
     arguments: &[&str],
     environment: &[(&str, &str)],
 ) -> io::Result<Finished> {
-    let output = Command::new(program)
+    let mut command = Command::new(program);
+    if [program].iter().chain(arguments).any(|word| *word == cargo()) {
+        remove_package_variables(&mut command);
+    }
+    let output = command
         .args(arguments)
         .envs(environment.iter().copied())
         .current_dir(folder)
@@ -67,4 +71,20 @@ pub(crate) fn cargo() -> String {
 /// Whether this is the run whose word counts: nothing may be skipped that any host could do.
 pub(crate) fn is_ci() -> bool {
     std::env::var("CI").is_ok_and(|value| value == "true")
+}
+
+/// Returns a command that runs Cargo.
+pub(crate) fn cargo_command() -> Command {
+    let mut command = Command::new(cargo());
+    remove_package_variables(&mut command);
+    command
+}
+
+/// Cargo describes the xtask package in these variables. The build script of `ring` watches them,
+/// so alternating between `cargo xtask` and plain Cargo would otherwise rebuild most crates.
+fn remove_package_variables(command: &mut Command) {
+    let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
+    for name in names.filter(|name| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")) {
+        command.env_remove(name);
+    }
 }

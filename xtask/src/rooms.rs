@@ -1,17 +1,16 @@
 //! `cargo xtask rooms`: runs the randomised test of end-to-end encrypted rooms for longer than CI
 //! does, and also with injected bugs.
 
-use crate::process::cargo;
+use crate::process::cargo_command;
 use crate::tree::Tree;
 use std::io;
-use std::process::Command;
 
 /// Answers whether so many seeds found nothing, and each rule that was left out was noticed.
 ///
 /// # Errors
 /// When cargo cannot be started.
 pub(crate) fn search(tree: &Tree, seeds: &str) -> io::Result<bool> {
-    let mut command = Command::new(cargo());
+    let mut command = cargo_command();
     command.args(["test", "--release", "--package", "outvote-chat", "--features", "planted-bugs"]);
     command.args(["--test", "app", "rules::sealed::model", "--", "--nocapture"]);
     Ok(command.env("OUTVOTE_ROOM_SEEDS", seeds).current_dir(tree.root()).status()?.success())

@@ -1,7 +1,7 @@
 //! `cargo xtask schedules`: runs each test of `testing/schedules` under a million thread schedules,
 //! or the requested number.
 
-use crate::process::cargo;
+use crate::process::cargo_command;
 use crate::results::keep_night;
 use crate::tree::Tree;
 use serde_json::json;
@@ -41,7 +41,7 @@ pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::
         return writeln!(out, "{USAGE}").map(|()| false);
     }
     // The whole workspace is selected, so that nothing of others is built anew.
-    let mut command = Command::new(cargo());
+    let mut command = cargo_command();
     command.args(["test", "--workspace", "--release", "--no-fail-fast"]).current_dir(tree.root());
     command.args(programs(tree).iter().flat_map(|name| ["--test", name]));
     command.arg("--").args(only).args(["--nocapture", "--test-threads", "1"]);

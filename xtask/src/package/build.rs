@@ -1,7 +1,7 @@
 //! Compiles the `outvote` program for one target. Linux programs are linked statically.
 
 use super::{Release, Target, output_of};
-use crate::process::cargo;
+use crate::process::cargo_command;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -27,7 +27,7 @@ pub(super) fn standard_library(release: &Release<'_>, target: Target) -> io::Res
 /// Builds the program, and returns its path.
 pub(super) fn program(release: &Release<'_>, target: Target) -> io::Result<PathBuf> {
     let (options, triple) = (&release.options, target.triple());
-    let mut command = Command::new(cargo());
+    let mut command = cargo_command();
     command.current_dir(release.tree.root());
     command.args([
         "rustc",

@@ -1,7 +1,7 @@
 //! Collects the licences of all third-party code in a released program.
 
 use super::{REPOSITORY, Release, Target, VERSION, output_of, read};
-use crate::process::cargo;
+use crate::process::cargo_command;
 use crate::tree::walk;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,7 +60,7 @@ fn glibc(target: Target) -> io::Result<String> {
 /// Lists the crates that are linked into the program, followed by each distinct licence text.
 fn crates(release: &Release<'_>, target: Target) -> io::Result<String> {
     let run = |arguments: &str, more: &[&str]| {
-        let mut command = Command::new(cargo());
+        let mut command = cargo_command();
         output_of(
             command
                 .current_dir(release.tree.root())

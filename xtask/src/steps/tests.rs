@@ -75,8 +75,11 @@ pub(crate) fn binary(tree: &Tree) -> Result<PathBuf, String> {
 /// Runs all but those that measure.
 pub(crate) fn run(tree: &Tree) -> Report {
     // Without a package, the tests that need it report themselves as skipped.
-    let missing: Vec<String> =
-        NETWORK_PACKAGES.iter().chain(&TEST_PACKAGES).filter_map(|one| one.find_or_install(tree).err()).collect();
+    let missing: Vec<String> = NETWORK_PACKAGES
+        .iter()
+        .chain(&TEST_PACKAGES)
+        .filter_map(|one| one.find_or_install(tree).err())
+        .collect();
     let mut report =
         selected(tree, "tests", AT_A_TIME, |program| !TIMING_SENSITIVE.contains(&program.name().as_str()));
     report.warnings.extend(missing);
