@@ -60,12 +60,12 @@ fn check_losing_one_of_two_relays(fault: &str) {
 }
 
 #[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
 fn a_second_relay_takes_over_from_one_that_swallows_packets() {
     check_losing_one_of_two_relays(DROP_EVERYTHING);
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
 fn a_second_relay_takes_over_from_one_that_dies() {
     check_losing_one_of_two_relays("kill -KILL $relay");
 }
