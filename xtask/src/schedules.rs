@@ -6,7 +6,7 @@ use crate::results::keep_night;
 use crate::tree::Tree;
 use serde_json::json;
 use std::io::{self, BufRead, BufReader, Write};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 /// Where the tests are; each file is a program of its own.
 const TESTS: &str = "testing/schedules/tests/";
