@@ -8,7 +8,7 @@ const fullBrowser = process.env['PLAYWRIGHT_CHROMIUM_EXECUTABLE_PATH'] ?? ['/usr
 /** Chromium without its user interface runs the same tests in less CPU time. */
 const headlessShell = ['/usr/bin/chromium-headless-shell'].find(existsSync) ?? fullBrowser;
 /** The headless shell cannot show notifications. */
-const NEED_FULL_BROWSER = ['people.spec.ts'];
+const NEED_FULL_BROWSER = ['people.spec.ts', 'service-worker.spec.ts'];
 
 /** Chromium reads only the last `--disable-features`, so this list replaces Playwright's own. */
 const DISABLED_FEATURES = [

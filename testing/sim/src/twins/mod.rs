@@ -6,8 +6,8 @@
 //! leader and the partition for each round. Short scenarios are enumerated exhaustively, running
 //! one from each class of scenarios that differ only in replica names ([`Orbits`]). Longer and less
 //! regular scenarios are generated from seeds ([`sample`]). [`run_scenario()`] runs a scenario on
-//! the [`crate::arena`], and [`campaign()`] runs many on several threads. [`timed`] runs a few
-//! scenarios in which time passes and views time out.
+//! a [`crate::scenario_cluster`], and [`campaign()`] runs many on several threads. [`timed`] runs a
+//! few scenarios in which time passes and views time out.
 //!
 //! The view number determines the leader (Q6), so a scenario chooses a leader by choosing a view.
 //! Each round starts with a certificate that a quorum has abandoned the view just before the
