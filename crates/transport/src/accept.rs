@@ -85,7 +85,8 @@ impl Listener {
                         let admitted = this.admit_in_time(socket, remote).await;
                         drop(place);
                         if let Some(admitted) = admitted {
-                            this.serve(admitted, remote, &unfinished).await;
+                            // Boxed, so that a connection pays for this state only once admitted.
+                            Box::pin(this.serve(admitted, remote, &unfinished)).await;
                         }
                     });
                 }
@@ -133,11 +134,24 @@ impl Listener {
     async fn admit_in_time(&self, socket: Carrier, remote: SocketAddr) -> Option<Admitted> {
         // F-X01: the timeout stops a silent connection from occupying a handshake slot.
         let admitted = tokio::select! {
-            admitted = tokio::time::timeout(self.shared.limits.handshake_timeout, self.admit(socket, remote)) => admitted,
+            admitted = tokio::time::timeout(self.shared.limits.handshake_timeout, self.admit_when_readable(socket, remote)) => admitted,
             () = self.shared.stopped() => return None,
         };
         let admitted = admitted.unwrap_or_else(|_| Err("the handshake timed out".into()));
         admitted.map_err(|reason| self.shared.refused(reason, remote)).ok()
+    }
+
+    /// Allocates the TLS state only once the peer has sent something, so that a flood of silent
+    /// connections costs little memory.
+    async fn admit_when_readable(
+        &self,
+        socket: Carrier,
+        remote: SocketAddr,
+    ) -> Result<Admitted, FailureReason> {
+        if let Carrier::Tcp(tcp) = &socket {
+            tcp.peek(&mut [0]).await.map_err(|error| error.to_string())?;
+        }
+        Box::pin(self.admit(socket, remote)).await
     }
 
     async fn admit(&self, socket: Carrier, remote: SocketAddr) -> Result<Admitted, FailureReason> {
