@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A package of the dependency graph with its normal dependencies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Package {
-    /// Its name.
+    /// The package name.
     pub name: String,
     /// Whether it is a crate of this workspace.
     pub is_own: bool,
@@ -14,7 +14,7 @@ pub struct Package {
     pub depends_on: Vec<String>,
 }
 
-/// Every arrow of the graph that the table does not allow, in words.
+/// Describes every dependency that the table does not allow.
 #[must_use]
 pub fn violations(table: &[Row], packages: &[Package]) -> Vec<String> {
     let graph: BTreeMap<&str, &Package> =
@@ -54,7 +54,7 @@ fn violations_of(row: &Row, package: &Package, graph: &BTreeMap<&str, &Package>)
     found
 }
 
-/// A shortest path from a package to the one named, both ends included.
+/// Finds a shortest dependency path from `from` to `to`, including both ends.
 fn path_to<'a>(from: &'a Package, to: &str, graph: &BTreeMap<&'a str, &'a Package>) -> Option<Vec<&'a str>> {
     let mut paths = vec![vec![from.name.as_str()]];
     let mut seen = BTreeSet::new();

@@ -20,14 +20,14 @@ pub(crate) use programs::{PLANTED_FEATURES, settings};
 use std::io::{self, Write};
 use table::{Catcher, ROWS, Row};
 
-/// Which rows are tried.
+/// Selects the injected bugs to try.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Selection<'a> {
-    /// Every one.
+    /// Every bug.
     All,
-    /// Those that are caught within seconds, for the gate.
+    /// The bugs that are detected within seconds. CI runs these.
     Quick,
-    /// One, by its name.
+    /// The bug with this name.
     One(&'a str),
 }
 
@@ -41,16 +41,15 @@ impl Selection<'_> {
     }
 }
 
-/// Plants the selected mistakes one after the other and writes a row of the table for each that is
-/// caught.
+/// Enables each selected bug in turn, and prints a table row for each one that is detected.
 ///
 /// # Errors
-/// When nothing can be written to `out`.
+/// Fails if writing to `out` fails.
 pub fn run(tree: &Tree, selection: Selection<'_>, out: &mut impl Write) -> io::Result<Report> {
     let mut report = Report::default();
     let planted = bank(tree);
     report.check(unpaired(&planted));
-    // That is a check, and no mistake that was caught.
+    // The consistency check above must not count as a detected bug.
     let checks = report.passed;
     let rows: Vec<&Row> = ROWS.iter().filter(|row| selection.has(row)).collect();
     if rows.is_empty() {
@@ -95,7 +94,7 @@ fn line(out: &mut impl Write, bug: &InjectedBug, row: &Row, caught: &Caught) -> 
     out.flush()
 }
 
-/// What is planted and not hunted, or hunted and not planted.
+/// Describes each bug that has no table row or is never enabled, and each row that has no bug.
 fn unpaired(planted: &[InjectedBug]) -> Vec<String> {
     let bare = planted.iter().filter(|bug| !ROWS.iter().any(|row| row.bug == bug.name));
     let bare = bare.map(|bug| {

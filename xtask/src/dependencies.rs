@@ -4,19 +4,20 @@ use spdx::{Expression, ParseMode};
 use std::collections::{BTreeMap, BTreeSet};
 use toml::{Table, Value};
 
-/// The one place that packages come from.
+/// The only permitted source of packages.
 const REGISTRY: &str = "registry+https://github.com/rust-lang/crates.io-index";
 
-/// A package that ours depend on.
+/// A third-party package that the workspace depends on.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Dependency {
-    /// Its name.
+    /// The package name.
     pub name: String,
-    /// Its licences, as its manifest says.
+    /// The licence expression from the package's manifest.
     pub licence: String,
 }
 
-/// The lines `NAME vVERSION (SOURCE)|LICENCE (*)` of `cargo tree`, each package once.
+/// Parses lines of the form `NAME vVERSION (SOURCE)|LICENCE (*)` from `cargo tree`, and removes
+/// duplicates.
 #[must_use]
 pub fn read_dependencies(listed: &str) -> Vec<Dependency> {
     let read = |line: &str| {
@@ -32,7 +33,7 @@ pub fn read_dependencies(listed: &str) -> Vec<Dependency> {
 #[derive(Clone, Debug, Default)]
 pub struct Rules {
     licences: BTreeSet<String>,
-    /// What to use in its place, or why it is forbidden, by name.
+    /// Maps each banned crate to its replacement or the reason for the ban.
     bans: BTreeMap<String, String>,
     /// The banned crates that NAT traversal may use.
     overlay_crates: BTreeSet<String>,
@@ -41,10 +42,10 @@ pub struct Rules {
 }
 
 impl Rules {
-    /// Reads them.
+    /// Parses the contents of `deny.toml`.
     ///
     /// # Errors
-    /// When it is no such file.
+    /// Fails if the text is not TOML, allows no licence or bans no crate.
     pub fn read(text: &str) -> Result<Self, String> {
         let table: Table = text.parse().map_err(|error: toml::de::Error| error.to_string())?;
         let list = |section: &str, key: &str| -> Vec<Value> {
@@ -82,7 +83,7 @@ impl Rules {
         problems
     }
 
-    /// Dependencies whose licences are not all allowed.
+    /// Describes each dependency whose licence is not allowed.
     #[must_use]
     pub fn unlicensed(&self, all: &[Dependency]) -> Vec<String> {
         let is_allowed = |licence: &str| {
@@ -98,7 +99,7 @@ impl Rules {
         others.map(complain).collect()
     }
 
-    /// Dependencies that are forbidden.
+    /// Describes each dependency that is banned.
     #[must_use]
     pub fn banned(&self, all: &[Dependency]) -> Vec<String> {
         let found = all.iter().filter_map(|dependency| self.bans.get_key_value(&dependency.name));
@@ -113,7 +114,7 @@ fn ban(entry: &Value) -> Option<(String, String)> {
     Some((text("name")?.to_owned(), words.join("; ")))
 }
 
-/// Packages of `Cargo.lock` that come from elsewhere than crates.io.
+/// Describes each package source in `Cargo.lock` other than crates.io.
 #[must_use]
 pub fn foreign_sources(lock: &str) -> Vec<String> {
     let sources = lock.lines().filter_map(|line| line.strip_prefix("source = \"")?.strip_suffix('"'));
@@ -121,7 +122,7 @@ pub fn foreign_sources(lock: &str) -> Vec<String> {
     others.iter().map(|source| format!("{source}: take dependencies from crates.io only")).collect()
 }
 
-/// Lines of a manifest that take any version.
+/// Returns the numbers of the manifest lines that use the wildcard version `*`.
 #[must_use]
 pub fn any_version(manifest: &str) -> Vec<usize> {
     let takes_any = |line: &str| line.split('#').next().is_some_and(|code| code.contains("= \"*\""));

@@ -7,80 +7,80 @@
 use crate::rust_source;
 use std::collections::BTreeMap;
 
-/// What begins the number of a fault, so that none reads like the number of a rule.
+/// The prefix of a fault's ID, which distinguishes it from a rule number.
 pub(crate) const PREFIX: &str = "F-";
-/// The letters that follow it, in the book's order.
+/// The category letters that may follow the prefix, in catalogue order.
 const LETTERS: &str = "NPSCRLKMXOWT";
-/// What begins a comment line that names rows.
+/// The start of a comment that lists the faults that a test covers.
 const MARK: &str = "Faults:";
 /// The cells of a row: number, fault, expected, measure, state.
 const CELLS: usize = 5;
-/// Words before the name of an item.
+/// Keywords to skip when looking for an item's name.
 const KEYWORDS: &[&str] =
     &["pub", "crate", "const", "static", "struct", "enum", "mod", "async", "let", "export"];
 
-/// Whether a row has tests, and why not.
+/// Whether a fault is covered by tests, and the reason if it is not.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum State {
-    /// The state is empty: tests show the whole row.
+    /// An empty cell: tests cover the whole row.
     Tested,
-    /// `in part: what is left out`. Tests show the rest.
+    /// `in part: what is left out`. Tests cover the rest.
     InPart(String),
-    /// `later: why`. It cannot be tested before a later feature exists.
+    /// `later: why`. Testing the fault requires a feature that does not exist yet.
     Later(String),
-    /// `open: why`. It could be tested and is not.
+    /// `open: why`. The fault could be tested, but has no test yet.
     Open(String),
-    /// `by design: why`. There is nothing to execute.
+    /// `by design: why`. The design rules the fault out, so there is nothing to test.
     ByDesign(String),
 }
 
-/// One row of the book.
+/// One row of the fault catalogue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fault {
-    /// Its number, such as `F-N01`.
+    /// The fault's ID, such as `F-N01`.
     pub number: String,
-    /// The line it stands on.
+    /// The row's line number in the catalogue.
     pub line: usize,
-    /// What goes wrong.
+    /// A description of the fault.
     pub fault: String,
-    /// What must come of it.
+    /// The required behaviour under the fault.
     pub expected: String,
-    /// How it is measured.
+    /// How that behaviour is measured.
     pub measure: String,
-    /// Whether tests show it.
+    /// Whether tests cover the fault.
     pub state: State,
 }
 
-/// The rows of the book.
+/// The parsed fault catalogue.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Faults {
-    /// Every row, in the book's order.
+    /// Every row, in catalogue order.
     pub rows: Vec<Fault>,
-    /// What is wrong with the book itself.
+    /// Format errors in the catalogue.
     pub complaints: Vec<String>,
 }
 
-/// A test, or an entry of a nightly run, that plays a row.
+/// A test, or a case of a nightly run, that covers a fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CoveringTest {
-    /// The file, from the root of the tree.
+    /// The source file, relative to the repository root.
     pub path: String,
-    /// The line of the comment that names the row.
+    /// The line of the comment that names the fault.
     pub line: usize,
     /// The name of the test.
     pub name: String,
 }
 
-/// Who plays which row, and the comments that could not be read.
+/// The tests that cover each fault.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CoveringTests {
-    /// By row.
+    /// The tests, by fault ID.
     pub by_row: BTreeMap<String, Vec<CoveringTest>>,
-    /// What is wrong with the comments.
+    /// Errors in the comments that list faults.
     pub complaints: Vec<String>,
 }
 
-/// Reads the book.
+/// Parses the fault catalogue.
 #[must_use]
 pub fn read_faults(text: &str) -> Faults {
     let mut book = Faults::default();
@@ -123,7 +123,7 @@ pub fn read_faults(text: &str) -> Faults {
     book
 }
 
-/// Rows of a letter follow each other without a gap, from 01.
+/// Checks that the rows of each category are numbered consecutively from 01.
 fn numbering_errors(rows: &[Fault]) -> Vec<String> {
     let mut next: BTreeMap<&str, u32> = BTreeMap::new();
     let mut found = Vec::new();
@@ -164,18 +164,18 @@ fn is_number(word: &str) -> bool {
         && characters.all(|digit| digit.is_ascii_digit())
 }
 
-/// The number of a fault, given with or without its prefix.
+/// Normalises a fault ID that may lack its prefix.
 pub(crate) fn with_prefix(number: &str) -> String {
     format!("{PREFIX}{}", number.trim_start_matches(PREFIX))
 }
 
-/// The list of rows in a comment, if it is one that names rows. `comment` is what follows `//`.
+/// Returns the list of fault IDs if the comment is such a list. `comment` is the text after `//`.
 #[must_use]
 pub fn tag(comment: &str) -> Option<&str> {
     comment.trim_start_matches(['/', '!']).trim_start().strip_prefix(MARK)
 }
 
-/// The rows that comments of Rust sources name. `sources` are pairs of path and text.
+/// Finds the tests whose comments list fault IDs. `sources` are pairs of path and text.
 #[must_use]
 pub fn covering_tests_in<'a>(sources: impl IntoIterator<Item = (&'a str, &'a str)>) -> CoveringTests {
     let mut covering_tests = CoveringTests::default();
@@ -197,7 +197,7 @@ pub fn covering_tests_in<'a>(sources: impl IntoIterator<Item = (&'a str, &'a str
 }
 
 impl CoveringTests {
-    /// Reads one list of rows, and what stands below it.
+    /// Records the item below the comment as covering each fault in `list`.
     fn read_tag(&mut self, path: &str, index: usize, list: &str, lines: &[&str]) {
         let place = format!("{path}:{}", index + 1);
         let Some(item) = item_below(lines, index) else {
@@ -220,7 +220,7 @@ impl CoveringTests {
     }
 }
 
-/// What a list of rows stands above.
+/// The source item that follows a list of fault IDs.
 struct Item {
     name: String,
     is_function: bool,
@@ -231,8 +231,8 @@ fn is_test_attribute(line: &str) -> bool {
     ["#[test]", "#[tokio::test"].iter().any(|attribute| line.starts_with(attribute))
 }
 
-/// The first line below `index` that is neither a comment nor an attribute; none when a blank line
-/// comes first.
+/// Finds the first line below `index` that is neither a comment nor an attribute. Returns `None` if
+/// a blank line comes first.
 fn item_below(lines: &[&str], index: usize) -> Option<Item> {
     let is_head = |line: &&&str| line.trim().starts_with("#[") || line.trim().starts_with("//");
     let above = lines.iter().take(index).rev().take_while(is_head);
@@ -277,8 +277,7 @@ fn word(text: &str) -> String {
     text.chars().take_while(|&character| character.is_alphanumeric() || character == '_').collect()
 }
 
-/// The book without the excuses that are none any more: a row that is `open` and has a test by now
-/// is tested.
+/// Returns the catalogue with the `open` state removed from each row that now has a test.
 #[must_use]
 pub fn settled(text: &str, covering_tests: &CoveringTests) -> String {
     let is_settled = |line: &str| {
@@ -294,7 +293,7 @@ pub fn settled(text: &str, covering_tests: &CoveringTests) -> String {
     text.lines().map(line_of).collect()
 }
 
-/// What is missing between the book and the tests.
+/// Describes every mismatch between the catalogue and the tests.
 #[must_use]
 pub fn fault_coverage(book: &Faults, covering_tests: &CoveringTests) -> Vec<String> {
     let mut complaints = covering_tests.complaints.clone();

@@ -5,24 +5,24 @@ use crate::fault_book::{CoveringTest, CoveringTests, Fault, Faults, State};
 use crate::results::{Results, TestResult};
 use std::io::{self, Write};
 
-/// Which rows are shown.
+/// Selects the rows to print.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Shown {
-    /// All of them.
+    /// Every row.
     All,
-    /// Those that could be tested and are not, or only in part.
+    /// The rows that are untested or only partly tested, although they could be tested.
     Open,
-    /// One, with all that the book says of it.
+    /// One row, including its expected behaviour and measure.
     Row(String),
 }
 
-/// What is said of a test that this checkout has not run.
+/// The status of a test that has never run in this checkout.
 const NEVER: &str = "not run here yet";
 
-/// Prints the table. Answers whether there was a row to print.
+/// Prints the selected rows. Returns false if the requested row does not exist.
 ///
 /// # Errors
-/// When nothing can be written to `out`.
+/// Fails if writing to `out` fails.
 pub fn print_faults(
     book: &Faults,
     covering_tests: &CoveringTests,
@@ -80,8 +80,7 @@ fn print_row(row: &Fault, tests: &[CoveringTest], results: &Results, out: &mut i
     Ok(())
 }
 
-/// The word on a row: a failure counts before a test that passed, and that before one that was
-/// skipped.
+/// Summarises a row's results: failed if any test failed, otherwise passed if any test passed.
 fn last_result(row: &Fault, tests: &[CoveringTest], results: &Results) -> Option<&'static str> {
     let nights = results.nights.get(&row.number).into_iter().flatten().map(|night| night.verdict);
     let known: Vec<TestResult> =

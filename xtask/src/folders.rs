@@ -5,8 +5,8 @@ use crate::layers::LayeredCrate;
 use crate::rust_source::lines;
 use std::collections::BTreeSet;
 
-/// Every arrow between directories that the table does not allow, in words. Each source comes with
-/// its path below the crate's sources.
+/// Describes every import between directories that the table does not allow. `sources` are pairs of
+/// path and text, with paths relative to the crate's `src`.
 #[must_use]
 pub fn forbidden_imports(layered: &LayeredCrate, sources: &[(&str, &str)]) -> Vec<String> {
     let directories: BTreeSet<&str> = sources.iter().filter_map(|(path, _)| directory_of(path)).collect();
@@ -43,13 +43,13 @@ pub fn forbidden_imports(layered: &LayeredCrate, sources: &[(&str, &str)]) -> Ve
     found
 }
 
-/// `catch_up` for `catch_up/range.rs`, and none for a file beside the folders: these are common
-/// ground, and tie the folders together.
+/// Returns `catch_up` for `catch_up/range.rs`. Top-level files have no directory, so the table does
+/// not restrict them.
 fn directory_of(path: &str) -> Option<&str> {
     path.split_once('/').map(|(directory, _)| directory)
 }
 
-/// The module that a file holds.
+/// Returns the module path of a source file.
 fn module_of(path: &str) -> Vec<String> {
     let mut parts: Vec<String> = path.trim_end_matches(".rs").split('/').map(str::to_owned).collect();
     if parts.last().is_some_and(|last| matches!(last.as_str(), "mod" | "lib" | "main")) {
@@ -58,8 +58,8 @@ fn module_of(path: &str) -> Vec<String> {
     parts
 }
 
-/// The paths of the crate that a source of this module names, from the crate's root, each with its
-/// line.
+/// Resolves every `crate::`, `self::` and `super::` path in `text` relative to the crate root, and
+/// returns each with its line number.
 #[must_use]
 pub fn paths_in(text: &str, module: &[String]) -> Vec<(usize, Vec<String>)> {
     let tokens = tokens(text);
@@ -80,7 +80,7 @@ pub fn paths_in(text: &str, module: &[String]) -> Vec<(usize, Vec<String>)> {
     found
 }
 
-/// Reads one path from `at` on, with all that its braces hold; where it ends.
+/// Parses one path, including nested braces, from token `at`. Returns the position after it.
 fn branch(
     tokens: &[(usize, String)],
     mut at: usize,
@@ -103,7 +103,7 @@ fn branch(
             word if word.starts_with(|first: char| first.is_alphabetic() || first == '_') => {
                 path.push(word.to_owned());
             }
-            // A star, or the `<` of `::<T>`.
+            // A glob, or the `<` of `::<T>`.
             _ => break,
         }
         at += 1;
@@ -116,7 +116,7 @@ fn branch(
     at
 }
 
-/// Reads the paths of one pair of braces; where they end.
+/// Parses the paths inside a pair of braces. Returns the position after the closing brace.
 fn branches(
     tokens: &[(usize, String)],
     mut at: usize,
@@ -130,7 +130,7 @@ fn branches(
             "," => at += 1,
             _ => {
                 at = branch(tokens, at, module, path.to_vec(), found);
-                // A star, or another name for it.
+                // Skip a glob or an `as` alias.
                 while tokens.get(at).is_some_and(|(_, word)| word != "," && word != "}") {
                     at += 1;
                 }
@@ -140,7 +140,7 @@ fn branches(
     at + 1
 }
 
-/// Words, double colons and single signs, each with its line from one.
+/// Splits code into words, `::` and punctuation, each with its 1-based line number.
 fn tokens(text: &str) -> Vec<(usize, String)> {
     let mut found: Vec<(usize, String)> = Vec::new();
     for (index, line) in lines(text).iter().enumerate() {

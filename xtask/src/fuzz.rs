@@ -11,13 +11,13 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// The tests that replay the kept inputs; they name each target and its rows.
+/// The tests that replay the corpus. They name each target and the faults that it covers.
 const TESTS: &str = "testing/fuzzing/tests/corpus.rs";
-/// Names the target to the fuzzer's program.
+/// The environment variable that tells the fuzzer binary which target to run.
 const VARIABLE: &str = "OUTVOTE_FUZZ_TARGET";
-/// Executions of a decoder unless told otherwise.
+/// The default number of executions for a decoder target.
 const EXECUTIONS: u64 = 1_000_000;
-/// Targets that do more than decode get one in so many of the executions.
+/// Targets that do more than decode are slower, so their number of executions is divided by this.
 const SLOWER: &[(&str, u64)] = &[
     ("text_files", 20),
     ("https", 20),
@@ -33,10 +33,10 @@ const SLOWER: &[(&str, u64)] = &[
     ("http", 100),
     ("peer", 2_000),
 ];
-/// How often a line is said.
+/// How often a progress line is printed.
 const PULSE: Duration = Duration::from_secs(20);
 
-/// What to run.
+/// The command-line options.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Options {
     executions: Option<u64>,
@@ -45,14 +45,14 @@ struct Options {
     replay: Option<(String, String)>,
 }
 
-/// A target with the rows of the catalogue of faults that it plays.
+/// A fuzz target, and the rows of the fault catalogue that it covers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Target {
     name: String,
     rows: Vec<String>,
 }
 
-/// What came of one target.
+/// The result of fuzzing one target.
 #[derive(Clone, Debug, Default)]
 struct Outcome {
     executions: u64,
@@ -62,10 +62,10 @@ struct Outcome {
     is_good: bool,
 }
 
-/// Runs the command; answers whether nothing was found.
+/// Runs the command, and returns true if no target failed.
 ///
 /// # Errors
-/// When nothing can be written, or a program cannot be started.
+/// Fails if writing the output fails or a program cannot be started.
 pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::Result<bool> {
     let options = match read(arguments) {
         Ok(options) => options,
@@ -126,7 +126,7 @@ fn read(arguments: &[&str]) -> Result<Options, String> {
     Ok(options)
 }
 
-/// Each `try_out("TARGET")` of the tests, with the rows in the comment above it.
+/// Finds each `try_out("TARGET")` in the tests, with the fault IDs in the comment above it.
 fn targets(tests: &str) -> Vec<Target> {
     let mut rows = Vec::new();
     let mut found = Vec::new();
@@ -141,17 +141,17 @@ fn targets(tests: &str) -> Vec<Target> {
     found
 }
 
-/// The program that holds a target: decoders have one in which nothing else is linked.
+/// Returns the fuzzer binary for a target. Decoders have their own, which links nothing else.
 fn program_of(target: &str) -> &'static str {
     if slower(target) == 1 { "decoders" } else { "any" }
 }
 
-/// A target gets one in so many of the executions.
+/// Returns the divisor for the target's number of executions.
 fn slower(target: &str) -> u64 {
     SLOWER.iter().find(|(name, _)| *name == target).map_or(1, |(_, by)| *by)
 }
 
-/// A nightly compiler, the fuzzer's command, and its programs.
+/// Checks for a nightly compiler, installs cargo-fuzz if necessary, and builds the fuzzer binaries.
 fn prepare(tree: &Tree, programs: &BTreeSet<&str>, out: &mut impl Write) -> io::Result<Result<(), String>> {
     let toolchains = Command::new("rustup").args(["toolchain", "list"]).output()?;
     if !String::from_utf8_lossy(&toolchains.stdout).contains("nightly") {
@@ -167,8 +167,8 @@ fn prepare(tree: &Tree, programs: &BTreeSet<&str>, out: &mut impl Write) -> io::
     for program in programs {
         writeln!(out, "building the fuzzer's program `{program}`")?;
         out.flush()?;
-        // Our code has no unsafe part that a sanitizer could catch at work, and is five times as
-        // fast without one.
+        // Our code has nothing unsafe for a sanitizer to check, and runs five times faster without
+        // one.
         if !nightly(tree, &["fuzz", "build", "--fuzz-dir", "testing/fuzz", "--sanitizer", "none", program])
             .status()?
             .success()
@@ -182,12 +182,12 @@ fn prepare(tree: &Tree, programs: &BTreeSet<&str>, out: &mut impl Write) -> io::
 fn nightly(tree: &Tree, arguments: &[&str]) -> Command {
     let mut command = Command::new("cargo");
     command.arg("+nightly").args(arguments).current_dir(tree.root()).stdin(Stdio::null());
-    // The Cargo that runs this command is another one.
+    // These variables would select the stable toolchain and the target directory of this process.
     command.env_remove("RUSTUP_TOOLCHAIN").env_remove("CARGO").env_remove("CARGO_TARGET_DIR");
     command
 }
 
-/// The program that was built for a target, whatever the host's name is.
+/// Locates the built fuzzer binary, without knowing the host's target triple.
 fn program(tree: &Tree, target: &str) -> io::Result<PathBuf> {
     let folders = fs::read_dir(tree.path("testing/fuzz/target"))?;
     let name = format!("release/{}", program_of(target));
@@ -226,7 +226,7 @@ fn fuzz(tree: &Tree, target: &Target, options: &Options, out: &mut impl Write) -
     if let Some(stderr) = child.stderr.take() {
         listen(stderr, target, &mut outcome, &mut recent_lines, out)?;
     }
-    // A program that has tried nothing has found nothing either.
+    // A run with no executions proves nothing, so it counts as a failure.
     outcome.is_good = child.wait()?.success() && outcome.crash.is_none() && outcome.executions > 0;
     if !outcome.is_good {
         writeln!(out, "{}", recent_lines.join("\n"))?;
@@ -240,7 +240,7 @@ fn shown(tree: &Tree, file: &Path) -> String {
     file.strip_prefix(tree.root()).unwrap_or(file).display().to_string()
 }
 
-/// Lines that are shown of a target that fails.
+/// The number of output lines shown for a target that fails.
 const SHOWN_LINES: usize = 40;
 
 fn listen(
@@ -290,7 +290,7 @@ fn table(outcomes: &BTreeMap<String, Outcome>, out: &mut impl Write) -> io::Resu
     out.flush()
 }
 
-/// Keeps what came of these targets, for the table of faults; what is known of others stays.
+/// Saves these results for `cargo xtask faults`, and keeps the earlier results of other targets.
 fn keep(
     tree: &Tree,
     tests: &str,
@@ -307,8 +307,8 @@ fn keep(
     keep_night(tree, "fuzz", arguments, record)
 }
 
-/// The record of all targets that `tests` name, and of the rows that they play: what was found now
-/// in place of what `before` says of the same targets.
+/// Merges the new results in `found` into the record `before`, and derives a result for each fault
+/// that the targets in `tests` cover.
 #[must_use]
 pub fn fuzz_record(tests: &str, before: &Value, found: Map<String, Value>) -> Value {
     let targets = targets(tests);
@@ -325,7 +325,7 @@ pub fn fuzz_record(tests: &str, before: &Value, found: Map<String, Value>) -> Va
     json!({"targets": known, "rows": rows})
 }
 
-/// The worst of a row's targets, and the day since when all of them have been tried.
+/// Combines the results of a fault's targets: the worst outcome and the oldest date.
 fn row_of(targets: &[(&str, &Value)]) -> Value {
     let day = |last: &Value| last["date"].as_str().unwrap_or_default().to_owned();
     let is_good = targets.iter().all(|(_, last)| last["result"] == "passed");

@@ -9,21 +9,21 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::Instant;
 
-/// Writes the steps.
+/// Prints the name and description of each step.
 pub(crate) fn list(out: &mut impl Write) -> io::Result<()> {
     steps::ALL.iter().try_for_each(|step| writeln!(out, "{:<10} {}", step.name, step.about))
 }
 
-/// The names of all steps, each with those that end before it begins.
+/// Returns the name of each step with the names of its prerequisites.
 pub fn needs() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
     steps::ALL.iter().map(|step| (step.name, step.after))
 }
 
-/// Runs every step, or the one that is named, and writes one line for each as it ends. The last
-/// line has the sums. Answers whether nothing failed.
+/// Runs every step, or only the named one. Prints a line as each step finishes, and then the
+/// totals. Returns true if nothing failed.
 ///
 /// # Errors
-/// When nothing can be written to `out`.
+/// Fails if writing to `out` fails.
 pub fn run(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> io::Result<bool> {
     let steps: Vec<&Step> =
         steps::ALL.iter().filter(|step| only.is_none_or(|name| name == step.name)).collect();
@@ -35,7 +35,7 @@ pub fn run(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> io::Result<
     all(tree, steps, out)
 }
 
-/// What is checked every day.
+/// Runs the steps of `cargo xtask check --quick`.
 pub(crate) fn quick(tree: &Tree, out: &mut impl Write) -> io::Result<bool> {
     all(tree, steps::QUICK.iter().chain(steps::ALL.iter().filter(|step| step.only_reads)).collect(), out)
 }
@@ -54,8 +54,8 @@ fn all(tree: &Tree, steps: Vec<&'static Step>, out: &mut impl Write) -> io::Resu
     Ok(sums.failed == 0)
 }
 
-/// Begins each step when those that it needs have ended, and hands on what came of it and how many
-/// seconds it took.
+/// Starts each step as soon as its prerequisites have finished, and passes its name, its report and
+/// its duration in seconds to the callback.
 fn run_concurrently(
     mut waiting: Vec<&'static Step>,
     run: impl Fn(&Step) -> Report + Sync,
@@ -77,7 +77,7 @@ fn run_concurrently(
                     let start = Instant::now();
                     let report = panic::catch_unwind(AssertUnwindSafe(|| run(step)));
                     let report = report.unwrap_or_else(|_| Report::one_failed("the step itself panicked"));
-                    // Whoever listens is there until all have ended, or cannot write any more.
+                    // The receiver is gone only if printing failed, and that error is returned.
                     let _ = done.send((step.name, report, start.elapsed().as_secs_f64()));
                 });
             }
@@ -91,7 +91,7 @@ fn run_concurrently(
     })
 }
 
-/// Writes a step's line, and what was found below it.
+/// Prints a step's summary line, followed by its warnings, skipped checks and failures.
 pub(crate) fn print(out: &mut impl Write, name: &str, report: &Report, seconds: f64) -> io::Result<()> {
     let verdict = match (report.is_good(), report.passed, report.skipped.len()) {
         (false, ..) => "FAILED",

@@ -4,30 +4,30 @@ use crate::rust_source;
 use crate::tree::CRATE_DIRECTORIES;
 use std::collections::BTreeSet;
 
-/// What the last column names.
+/// An entry in the glossary's identifier column.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Identifier {
     /// A type, trait, constant or function.
     Item(String),
     /// A variant of an enum.
     Variant(String, String),
-    /// A crate or application of ours.
+    /// One of our crates or applications.
     Crate(String),
-    /// A file of the tree.
+    /// A file in the repository.
     File(String),
 }
 
-/// The glossary.
+/// The parsed glossary.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Glossary {
-    /// What its words are called in the code, each with its line.
+    /// The identifiers that the glossary mentions, each with its line number.
     pub identifiers: Vec<(usize, Identifier)>,
-    /// What is wrong with the glossary itself.
+    /// Format errors in the glossary.
     pub complaints: Vec<String>,
 }
 
-/// Reads the glossary: tables of three columns, of which the last names identifiers, or is `-` for
-/// a word of people alone.
+/// Parses the glossary's three-column tables. The last column lists identifiers, or is `-` if the
+/// term has none.
 #[must_use]
 pub fn read_glossary(text: &str) -> Glossary {
     let mut glossary = Glossary::default();
@@ -60,7 +60,7 @@ pub fn read_glossary(text: &str) -> Glossary {
     glossary
 }
 
-/// What stands in backticks.
+/// Extracts the identifiers in backticks.
 fn identifiers(named: &str) -> Vec<Identifier> {
     let parts: Vec<&str> = named.split('`').collect();
     let quoted = parts.iter().enumerate().filter(|(index, _)| index % 2 == 1);
@@ -76,11 +76,11 @@ fn identifiers(named: &str) -> Vec<Identifier> {
     quoted.map(identifier).collect()
 }
 
-/// Stands for whichever macro is called outside of all items: such as `number! { View(u64) }`,
-/// which makes a type.
+/// A placeholder name for any top-level macro call that defines types, such as
+/// `number! { View(u64) }`.
 const MACRO: &str = "!";
 
-/// What the code calls its things.
+/// The names that the source code defines.
 #[derive(Clone, Debug, Default)]
 pub struct Code {
     items: BTreeSet<String>,
@@ -99,8 +99,8 @@ impl Code {
     }
 
     fn add(&mut self, text: &str) {
-        // The enum, or the macro that makes items, which is open, and how deep the line lies in it:
-        // what it is about stands at depth one.
+        // The enclosing enum or macro call, and the bracket depth within it. Variants and generated
+        // types are at depth one.
         let (mut open, mut depth) = (None::<String>, 0usize);
         for line in rust_source::lines(text) {
             let parts = line.code.split(|c: char| !c.is_alphanumeric() && c != '_');
@@ -132,7 +132,7 @@ impl Code {
         }
     }
 
-    /// What the glossary names and nobody has. `has` tells whether a path is in the tree.
+    /// Describes each glossary identifier that does not exist. `has` tests whether a file exists.
     #[must_use]
     pub fn lacks(&self, glossary: &Glossary, has: impl Fn(&str) -> bool) -> Vec<String> {
         let missing = |identifier: &Identifier| match identifier {

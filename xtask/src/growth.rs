@@ -5,15 +5,16 @@ use crate::tree::Tree;
 use std::io;
 use std::process::Command;
 
-/// Where what was measured is kept, below the target folder.
+/// The directory of the recorded measurements, relative to the target directory.
 const RECORDS: &str = "growth";
 
-/// Builds, and measures what these arguments say; answers whether all went well. The section of the
-/// page is written anew from all that is kept: of each series the last whole run, or else the last
-/// short one. What is not kept here stays as the page has it.
+/// Builds the program, runs the benchmark, and returns true on success.
+///
+/// The report is regenerated from the last full run of each series, or else its last quick run. A
+/// series without a recorded run keeps its published figures.
 ///
 /// # Errors
-/// When a program cannot be started.
+/// Fails if a program cannot be started.
 pub(crate) fn growth(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
     let Some(program) = build_program(tree)? else { return Ok(false) };
     let done = Command::new(program)

@@ -2,16 +2,16 @@
 //! These tables are complete, while ARCHITECTURE.md shows only the important dependencies. A new
 //! dependency needs a decision record in `docs/adr/`.
 
-/// What one of our crates may do.
+/// The permitted dependencies of one of our crates.
 #[derive(Clone, Copy, Debug)]
 pub struct Row {
-    /// The crate.
+    /// The package name.
     pub name: &'static str,
-    /// Our crates that it may depend on directly.
+    /// The workspace crates that it may depend on directly.
     pub may_name: &'static [&'static str],
-    /// Packages of others that it may depend on directly; `None` where anything kept may be used.
+    /// The third-party crates that it may depend on directly. `None` allows any.
     pub may_use: Option<&'static [&'static str]>,
-    /// Packages, ours or not, that it must not reach even through others.
+    /// The crates, ours or third-party, that it must not depend on even transitively.
     pub must_not_reach: &'static [&'static str],
 }
 
@@ -49,16 +49,16 @@ const TORTURE: &str = "outvote-torture";
 const PEERS: &str = "outvote-peers";
 const SCHEDULES: &str = "outvote-schedules";
 
-/// The direction of every arrow.
+/// One row for each crate of the workspace.
 pub(crate) const TABLE: &[Row] = &[
     Row {
         name: TYPES,
         may_name: &[],
-        // A pure hash and a codec; nothing that knows a clock, a disk, a socket or a random number.
+        // Hashing and encoding only: no clock, disk, network or randomness.
         may_use: Some(&["borsh", "serde", "sha2", "thiserror"]),
         must_not_reach: &["tokio", "rand", "getrandom", "curve25519-dalek", "aws-lc-rs", "serde_json"],
     },
-    // Means for all: they know nothing of what they bound.
+    // General-purpose utilities, which know nothing about Outvote.
     Row { name: BOUNDS, may_name: &[], may_use: Some(&[]), must_not_reach: &[] },
     Row { name: FSYNC, may_name: &[], may_use: Some(&["libc", "rustix", "thiserror"]), must_not_reach: &[] },
     Row {
@@ -113,7 +113,7 @@ pub(crate) const TABLE: &[Row] = &[
         must_not_reach: &[STORAGE, TRANSPORT, NODE, "tokio"],
     },
     Row { name: STORAGE, may_name: &[], may_use: None, must_not_reach: &[TYPES, PROTOCOL, "tokio"] },
-    // How a replica's records lie in a log: nobody below may know both.
+    // Stores a replica's records in the log, so that `replica` and `storage` stay independent.
     Row {
         name: WAL,
         may_name: &[REPLICA, STORAGE, TYPES],
@@ -148,8 +148,8 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &["tokio", NODE, TRANSPORT],
     },
-    // The applications get their routes into the node, which reaches the protocol; they must not
-    // name it themselves.
+    // Applications add HTTP routes to the node, so they depend on the protocol indirectly. They
+    // must not use it directly.
     Row {
         name: CHAT,
         may_name: &[FSYNC, TEXT, LEDGER, SESSION, CLIENT, NODE, CRYPTO, TYPES],
@@ -170,19 +170,19 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &[SIM],
     },
-    // A bad network for whoever tests: it knows bytes, and nothing of ours.
+    // The faulty network proxy forwards plain bytes, and knows nothing about Outvote.
     Row { name: CHAOS, may_name: &[], may_use: Some(&["tokio"]), must_not_reach: &[] },
-    // Its tests take in sources of the node and the transport by their paths; what it names itself
-    // is only what decides who runs.
+    // Its tests include source files of the node and the transport by path. The crate itself only
+    // controls thread scheduling.
     Row { name: SCHEDULES, may_name: &[], may_use: Some(&["shuttle", "tokio"]), must_not_reach: &[] },
-    // Its replicas are processes as those that are measured, and it sees what any client sees.
+    // It starts replica processes as the benchmarks do, and observes them only as a client.
     Row {
         name: TORTURE,
         may_name: &[BENCH, CHAOS, CLIENT, CRYPTO, TYPES, KV, CHAT],
         may_use: None,
         must_not_reach: &[SIM],
     },
-    // It runs our program and others' as processes, and draws as the attacks' page does.
+    // It runs Outvote and the other systems as processes, and reuses the benchmarks' charts.
     Row { name: PEERS, may_name: &[BENCH], may_use: None, must_not_reach: &[SIM] },
     Row {
         name: OUTVOTE,
@@ -235,7 +235,7 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &[],
     },
-    // The same program with all of its commands.
+    // The `outvote` program with the testing and benchmark commands included.
     Row {
         name: "outvote-laboratory",
         may_name: &[
@@ -245,8 +245,7 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &[],
     },
-    // It tries every reader of strangers' bytes, wherever one is; nobody names it but the fuzzer's
-    // own program.
+    // It fuzzes every parser of untrusted input. Only the fuzzer binaries depend on it.
     Row {
         name: "outvote-fuzzing",
         may_name: &[
@@ -256,7 +255,7 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &[],
     },
-    // The gate's own program stands outside: it reads the tree and knows none of it.
+    // xtask reads the repository as text, and depends on none of its crates.
     Row {
         name: "xtask",
         may_name: &[],
@@ -265,30 +264,30 @@ pub(crate) const TABLE: &[Row] = &[
     },
 ];
 
-/// The folders of one crate.
+/// A crate whose directories are layered.
 #[derive(Clone, Copy, Debug)]
 pub struct LayeredCrate {
-    /// The crate's sources.
+    /// The path of the crate's `src` directory.
     pub sources: &'static str,
-    /// Its directories, from the ground up.
+    /// The directories, lowest layer first.
     pub directories: &'static [Directory],
 }
 
-/// A folder. Files beside the folders are common ground.
+/// One layer of a crate. Files directly in `src` belong to no layer, and every layer may use them.
 #[derive(Clone, Copy, Debug)]
 pub struct Directory {
-    /// Its name.
+    /// The directory's name.
     pub name: &'static str,
-    /// The directories that it may name, each through its front door: what its `mod.rs` shows.
+    /// The directories that this one may use, but only through the exports of their `mod.rs`.
     pub may_name: &'static [&'static str],
 }
 
-/// The crates whose folders have a table.
+/// The crates whose directories are checked.
 pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
     LayeredCrate {
         sources: "crates/protocol/src/",
         directories: &[
-            // What can break safety knows nothing of what only costs time.
+            // Safety-critical code must not depend on code that affects only liveness.
             Directory { name: "agreement", may_name: &[] },
             Directory { name: "durable", may_name: &["agreement"] },
             Directory { name: "requests", may_name: &["agreement"] },
@@ -337,12 +336,12 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
     LayeredCrate {
         sources: "crates/node/src/",
         directories: &[
-            // What one process knows of itself.
+            // The state of the replica process itself.
             Directory { name: "process", may_name: &[] },
             Directory { name: "execution", may_name: &["process"] },
             Directory { name: "serving", may_name: &["process", "execution"] },
             Directory { name: "ordering", may_name: &["process", "execution", "serving"] },
-            // It must not know how blocks come about.
+            // The HTTP layer must not depend on consensus.
             Directory { name: "http", may_name: &["process", "serving"] },
             Directory { name: "start", may_name: &["process", "execution", "serving", "ordering", "http"] },
             Directory {

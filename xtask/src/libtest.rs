@@ -1,6 +1,6 @@
 //! Parses the output of `cargo test` into counts of test results.
 
-/// The variable that tells tests where to write that they could not be done here.
+/// The environment variable that names the file in which tests record that they were skipped.
 pub const SKIPPED_VARIABLE: &str = "OUTVOTE_SKIPPED_TESTS";
 
 /// The sums of all `test result:` lines.
@@ -17,7 +17,7 @@ pub struct Counts {
 /// A test that was not run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ignored {
-    /// Its name.
+    /// The test's name.
     pub name: String,
     /// The reason in its `#[ignore = "..."]`, empty when there is none.
     pub reason: String,
@@ -43,7 +43,7 @@ pub fn counts(output: &str) -> Counts {
     sums
 }
 
-/// The tests that were not run.
+/// Returns the tests that were ignored.
 #[must_use]
 pub fn ignored(output: &str) -> Vec<Ignored> {
     output
@@ -57,9 +57,9 @@ pub fn ignored(output: &str) -> Vec<Ignored> {
         .collect()
 }
 
-/// The tests that found while they ran that this host cannot do what they need: lines `NAME:
-/// REASON` of the file that [`SKIPPED_VARIABLE`] names to them. Without that file they would count
-/// as passed, since `cargo test` shows nothing of what a passed test prints.
+/// Parses the `NAME: REASON` lines of the file named by [`SKIPPED_VARIABLE`]. A test writes such a
+/// line when the host lacks something that it needs. Otherwise it would count as passed, because
+/// `cargo test` hides the output of a passing test.
 #[must_use]
 pub fn skipped(list: &str) -> Vec<Ignored> {
     let split = |line: &str| match line.split_once(": ") {
@@ -69,8 +69,8 @@ pub fn skipped(list: &str) -> Vec<Ignored> {
     list.lines().filter(|line| !line.trim().is_empty()).map(split).collect()
 }
 
-/// What the failed tests said: each block that begins with `---- NAME stdout ----`, up to
-/// `most_lines` lines of it.
+/// Returns the output of each failed test, from its `---- NAME stdout ----` line, truncated to
+/// `most_lines` lines.
 #[must_use]
 pub fn failures(output: &str, most_lines: usize) -> Vec<String> {
     let mut blocks: Vec<Vec<&str>> = Vec::new();

@@ -6,7 +6,7 @@ use crate::tree::Tree;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// Every package of the graph on this host, with its normal dependencies.
+/// Returns every package that is built for this host, with its normal dependencies.
 pub(crate) fn packages(tree: &Tree) -> Result<Vec<Package>, String> {
     let host = host(tree)?;
     let arguments = ["metadata", "--format-version", "1", "--locked", "--filter-platform", &host];
@@ -39,8 +39,7 @@ fn read(value: &Value) -> Option<Vec<Package>> {
         let mut depends_on = Vec::new();
         for dependency in node.get("deps")?.as_array()? {
             let kinds = dependency.get("dep_kinds")?.as_array()?;
-            // A normal dependency has no kind; what only tests or build scripts need is no arrow
-            // between crates.
+            // A normal dependency has no `kind`. Dev and build dependencies are not restricted.
             if kinds.iter().any(|kind| kind.get("kind").is_some_and(Value::is_null)) {
                 depends_on.push((*names.get(dependency.get("pkg")?.as_str()?)?).to_owned());
             }

@@ -7,15 +7,14 @@ use std::io;
 use std::path::PathBuf;
 use std::process::Command;
 
-/// A nightly command: its name, what it does, and the arguments of the `outvote` program that do
-/// it.
+/// A nightly command: its name, its help text, and the arguments that it passes to the program.
 pub(crate) struct Nightly {
     pub(crate) name: &'static str,
     pub(crate) about: &'static str,
     pub(crate) arguments: &'static [&'static str],
 }
 
-/// All of them. What follows the name on the command line is handed on.
+/// All nightly commands. Further command-line arguments are passed through.
 pub(crate) const ALL: &[Nightly] = &[
     Nightly {
         name: "sim",
@@ -34,13 +33,13 @@ pub(crate) const ALL: &[Nightly] = &[
     },
 ];
 
-/// From so many minutes on, or so many seeds, each message must have met each state of a replica
-/// and each fault: evidence is rare, and after 60,000 seeds it had not met each yet.
+/// A campaign at least this long must deliver each message type in each replica state and under
+/// each fault. Shorter ones cannot: 60,000 seeds were too few for the rare evidence messages.
 const JUDGED_FROM: [(&str, f64); 2] = [("--minutes", 480.0), ("--seeds", 1_000_000.0)];
-/// With these not everything happens, or it is asked for already.
+/// With these options, full coverage is either unreachable or already required.
 const NOT_JUDGED: [&str; 3] = ["--beyond-bound", "--liars-beyond", "--require-coverage"];
 
-/// Whether a campaign of the simulator with these arguments is to fail if some pair never met.
+/// Returns true if a simulator campaign with these arguments must reach full coverage.
 #[must_use]
 pub fn judges_coverage(arguments: &[&str]) -> bool {
     let value = |option: &str| -> Option<f64> {
@@ -52,30 +51,31 @@ pub fn judges_coverage(arguments: &[&str]) -> bool {
     JUDGED_FROM.iter().any(reaches) && !arguments.iter().any(|word| NOT_JUDGED.contains(word))
 }
 
-/// Builds all programs together, as the tests are built: with one set of features nothing of others
-/// is built anew. Answers whether that went well, and where they are.
+/// Builds all binaries with the same features as the tests, so that no dependency is rebuilt.
+/// Returns their directory, or `None` if the build failed.
 ///
 /// # Errors
-/// When cargo cannot be started.
+/// Fails if Cargo cannot be started.
 pub(crate) fn build(tree: &Tree) -> io::Result<Option<PathBuf>> {
     let arguments = ["build", "--quiet", "--release", "--workspace", "--bins"];
     let is_built = cargo_command().args(arguments).current_dir(tree.root()).status()?.success();
     Ok(is_built.then(|| tree.target().join("release")))
 }
 
-/// Builds the laboratory as people install it. That profile has a folder of its own.
+/// Builds `outvote-laboratory` with the `dist` profile that releases use. Returns its path, or
+/// `None` if the build failed.
 ///
 /// # Errors
-/// When cargo cannot be started.
+/// Fails if Cargo cannot be started.
 pub(crate) fn build_program(tree: &Tree) -> io::Result<Option<PathBuf>> {
-    // Not quietly: it takes minutes.
+    // The build takes minutes, so show Cargo's progress.
     let arguments = ["build", "--profile", "dist", "--package", "outvote-laboratory"];
     let is_built = cargo_command().args(arguments).current_dir(tree.root()).status()?.success();
     let program = format!("outvote-laboratory{}", std::env::consts::EXE_SUFFIX);
     Ok(is_built.then(|| tree.target().join("dist").join(program)))
 }
 
-/// Builds the program and runs the command; whether it found nothing wrong.
+/// Builds the program, runs the command, and returns true if it succeeds.
 pub(crate) fn run(tree: &Tree, nightly: &Nightly, more: &[&str]) -> io::Result<bool> {
     let Some(program) = build_program(tree)? else { return Ok(false) };
     let judged = (nightly.name == "sim" && judges_coverage(more)).then_some("--require-coverage");

@@ -7,16 +7,16 @@ use crate::tree::Tree;
 use std::io;
 use std::process::Command;
 
-/// The sources of what drives other systems: a workspace of its own, so that nothing of theirs
-/// weighs on ours.
+/// The drivers for the other systems. They are a separate workspace, which keeps their dependencies
+/// out of ours.
 const SOURCES: &str = "bench/peer-drivers";
-/// Where others' programs are kept, below the target folder.
+/// The directory of the other systems' binaries, relative to the target directory.
 const TOOLS: &str = "peers";
 
-/// Builds, and measures what these arguments say; answers whether all went well.
+/// Builds the programs, runs the benchmark, and returns true on success.
 ///
 /// # Errors
-/// When a program cannot be started.
+/// Fails if a program cannot be started.
 pub(crate) fn peers(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
     let Some(release) = build(tree)? else { return Ok(false) };
     let Some(program) = build_program(tree)? else { return Ok(false) };

@@ -14,27 +14,27 @@ use std::time::{Duration, Instant};
 
 /// Turns off optimisation for the code of most test programs.
 const RUSTC_WRAPPER: &str = "xtask/scripts/rustc-wrapper";
-/// How long each program took when it last ran, below the target folder.
+/// The file with each program's last duration, relative to the target directory.
 const TIMES: &str = "xtask-times.json";
-/// What a program is given that nobody has run here yet, seconds.
+/// The assumed duration, in seconds, of a program that has never run here.
 const FIRST_TIME_S: f64 = 60.0;
-/// Lets a program open as many files as this user may: test programs hold a cluster for each
-/// processor, or crowds of connections, and many systems begin with 1,024.
+/// Raises the open file limit to its maximum. Tests run several clusters or open many connections,
+/// and the usual default of 1,024 is too low.
 const WITH_ALL_FILES: &str = r#"ulimit -S -n "$(ulimit -H -n)" 2>/dev/null; exec "$0" "$@""#;
 
 /// A built test program.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Program {
-    /// The folder of its crate, where its tests run.
+    /// The crate's directory, in which its tests run.
     pub folder: PathBuf,
-    /// Its source in that folder, such as `tests/disks.rs`.
+    /// The source file, relative to that directory, such as `tests/disks.rs`.
     pub source: String,
-    /// The program.
+    /// The executable.
     pub path: PathBuf,
 }
 
 impl Program {
-    /// Its crate's folder and its source, for people: `cli tests/bench.rs`.
+    /// Returns a display name, such as `cli tests/bench.rs`.
     #[must_use]
     pub fn name(&self) -> String {
         let folder = self.folder.file_name().unwrap_or_default().to_string_lossy();
@@ -42,7 +42,7 @@ impl Program {
     }
 }
 
-/// What a program said, and how long it took.
+/// The output and duration of one test program.
 pub(crate) struct ProgramRun {
     pub(crate) program: Program,
     pub(crate) output: io::Result<Finished>,
@@ -64,7 +64,7 @@ pub(crate) fn build(tree: &Tree, selection: &[&str]) -> Result<Vec<Program>, Str
     }
 }
 
-/// The test programs in Cargo's messages.
+/// Extracts the test programs from Cargo's JSON output.
 #[must_use]
 pub fn programs_in(messages: &str) -> Vec<Program> {
     let read = |line: &str| {
@@ -79,16 +79,17 @@ pub fn programs_in(messages: &str) -> Vec<Program> {
     messages.lines().filter_map(read).collect()
 }
 
-/// How programs are run.
+/// Limits on running the test programs.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Schedule {
-    /// How many at a time.
+    /// The maximum number of programs that run concurrently.
     pub(crate) at_a_time: usize,
-    /// None begins that would not have ended by then.
+    /// A program is not started if its last duration suggests that it would miss this deadline.
     pub(crate) until: Option<Instant>,
 }
 
-/// Runs these programs, and hands each to `ended`. Gives back those that did not begin in time.
+/// Runs the programs and passes each result to the callback. Returns the programs that were not
+/// started because of the deadline.
 pub(crate) fn run_programs(
     tree: &Tree,
     mut programs: Vec<Program>,
@@ -99,7 +100,8 @@ pub(crate) fn run_programs(
     let times = times(tree);
     let last = |program: &Program| times.get(&program.name()).copied().unwrap_or(f64::MAX);
     programs.sort_by(|one, other| last(one).total_cmp(&last(other)));
-    // Where all are run, none is waited for at the end; else most find their time.
+    // Without a deadline, start the longest first, so that none runs alone at the end. With one,
+    // start the shortest first, so that as many as possible fit.
     if pace.until.is_none() {
         programs.reverse();
     }
@@ -119,12 +121,12 @@ pub(crate) fn run_programs(
                 while let Some(program) = next() {
                     let start = Instant::now();
                     let path = program.path.to_string_lossy().into_owned();
-                    // As Cargo has it for them; else it would be that of this program.
+                    // Set this as Cargo would. Otherwise the test would inherit xtask's value.
                     let folder = program.folder.to_string_lossy().into_owned();
                     let environment = [environment, &[("CARGO_MANIFEST_DIR", folder.as_str())]].concat();
                     let output =
                         run_with(&program.folder, "sh", &["-c", WITH_ALL_FILES, &path], &environment);
-                    // Whoever counts is there until all have ended.
+                    // The receiver outlives all workers.
                     let _ = done.send(ProgramRun { program, output, seconds: start.elapsed().as_secs_f64() });
                 }
             });
@@ -135,15 +137,15 @@ pub(crate) fn run_programs(
     waiting.into_inner().unwrap_or_else(PoisonError::into_inner).into()
 }
 
-/// How long each program took when it last ran, by its name.
+/// Returns each program's last duration in seconds, by name.
 pub(crate) fn times(tree: &Tree) -> BTreeMap<String, f64> {
     let text = fs::read_to_string(tree.target().join(TIMES)).unwrap_or_default();
     serde_json::from_str(&text).unwrap_or_default()
 }
 
-/// Keeps them, with those of programs that did not run now.
+/// Saves the new durations, and keeps those of the programs that did not run.
 pub(crate) fn save_times(tree: &Tree, taken: BTreeMap<String, f64>) -> io::Result<()> {
-    // Parts of the gate run side by side, and each changes the one file.
+    // Steps run concurrently, and all of them update this file.
     static TURN: Mutex<()> = Mutex::new(());
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let mut all = times(tree);

@@ -59,7 +59,7 @@ fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
     Ok(report)
 }
 
-/// `cargo xtask proof [MISTAKE]`: the shortest runs in which mistakes break safety.
+/// `cargo xtask proof [BUG]`: prints a shortest run in which each injected bug breaks safety.
 pub(crate) fn counterexamples(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> io::Result<()> {
     let (model, z3) = (read(tree).map_err(io::Error::other)?, Z3::install(tree).map_err(io::Error::other)?);
     let names: Vec<&str> = model.mistakes.iter().map(|(name, _)| name.as_str()).collect();

@@ -12,12 +12,12 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// By then all test programs have ended.
+/// No test program is started that is expected to end later than this.
 const TIME_LIMIT: Duration = Duration::from_secs(170);
-/// Where `main` is, if it is anywhere: on the server, or here.
+/// The branches to compare with, in order of preference.
 const MAIN: &[&str] = &["origin/main", "main"];
 
-/// Clippy on every library and binary, and the tests of what changed.
+/// Runs clippy on every library and binary, and the tests of the changed crates.
 pub(crate) fn check(tree: &Tree) -> Report {
     let until = Some(Instant::now() + TIME_LIMIT);
     let (crates, selection) = match changed(tree).and_then(|paths| tests_of(tree, &folders_of(&paths))) {
@@ -25,7 +25,7 @@ pub(crate) fn check(tree: &Tree) -> Report {
         Err(reason) => return Report::one_failed(reason),
     };
     let selection: Vec<&str> = selection.iter().map(String::as_str).collect();
-    // The whole workspace is selected, so that nothing is built anew for other features.
+    // Selecting the whole workspace keeps the features the same, which avoids rebuilds.
     let mut report =
         clippy(tree, &[&["--workspace", "--release", "--lib", "--bins"], &selection[..]].concat());
     if selection.is_empty() {
@@ -43,7 +43,7 @@ pub(crate) fn check(tree: &Tree) -> Report {
     report
 }
 
-/// Files that are not as on `main`, those that git does not know yet among them.
+/// Returns the files that differ from `main`, including untracked ones.
 fn changed(tree: &Tree) -> Result<BTreeSet<String>, String> {
     let git = |arguments: &[&str]| match run(tree.root(), "git", arguments) {
         Ok(finished) if finished.success => Ok(finished.stdout),
@@ -58,13 +58,13 @@ fn changed(tree: &Tree) -> Result<BTreeSet<String>, String> {
     Ok(tracked.lines().chain(others.lines()).map(str::to_owned).collect())
 }
 
-/// The folders of the crates that these files belong to: `crates/types`, `apps/chat`, `xtask`.
+/// Maps changed files to the crate directories whose tests should run, such as `crates/types`.
 #[must_use]
 pub fn folders_of(paths: &BTreeSet<String>) -> BTreeSet<String> {
     let folder = |path: &String| {
         let mut parts = path.split('/');
         match (parts.next()?, parts.next()?) {
-            // Their tests start the program, so the program's crate has them.
+            // These crates are tested through the `outvote` program.
             ("crates", "command") => Some("crates/cli".to_owned()),
             ("apps", "chat") if parts.next() == Some("terminal") => Some("crates/cli".to_owned()),
             ("apps", "chat") if path.starts_with("apps/chat/web/") => None,
@@ -78,7 +78,8 @@ pub fn folders_of(paths: &BTreeSet<String>) -> BTreeSet<String> {
     paths.iter().filter_map(folder).collect()
 }
 
-/// Those of these folders that have tests, and what selects their tests, in Cargo's words.
+/// Returns the directories in `folders` that are crates, and the Cargo arguments that select their
+/// tests.
 fn tests_of(tree: &Tree, folders: &BTreeSet<String>) -> Result<(Vec<String>, Vec<String>), String> {
     let listed = run(tree.root(), &cargo(), &["metadata", "--no-deps", "--format-version", "1", "--locked"])
         .map_err(|error| format!("cargo cannot be started: {error}"))?;
@@ -93,7 +94,7 @@ fn tests_of(tree: &Tree, folders: &BTreeSet<String>) -> Result<(Vec<String>, Vec
         };
         crates.push(folder.clone());
         if package["name"] == "outvote-cli" {
-            // Its tests start the laboratory, which Cargo builds with the laboratory's own tests.
+            // Its tests run `outvote-laboratory`, which Cargo builds only with that crate's tests.
             selection.insert("--test=laboratory".to_owned());
         }
         for target in package["targets"].as_array().into_iter().flatten() {

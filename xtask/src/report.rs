@@ -6,13 +6,13 @@
 pub struct Report {
     /// Checks or tests that passed.
     pub passed: u64,
-    /// What failed, each with how to mend it.
+    /// A message for each failure, which should say how to fix it.
     pub failures: Vec<String>,
     /// Failed tests beyond those that `failures` lists.
     pub more_failed: u64,
     /// What was skipped and why.
     pub skipped: Vec<String>,
-    /// Remarks that fail nothing.
+    /// Warnings, which do not fail the step.
     pub warnings: Vec<String>,
 }
 
@@ -23,7 +23,7 @@ impl Report {
         Self { passed: 1, ..Self::default() }
     }
 
-    /// A report of one check that failed, with what failed and how to mend it.
+    /// A report of one check that failed. The message should say how to fix it.
     #[must_use]
     pub fn one_failed(what: impl Into<String>) -> Self {
         Self { failures: vec![what.into()], ..Self::default() }
@@ -35,7 +35,7 @@ impl Report {
         Self { skipped: vec![reason.into()], ..Self::default() }
     }
 
-    /// One check: passed when `complaints` is empty, else each complaint is a failure of its own.
+    /// Records one check. It passes if the list is empty, and otherwise each entry is a failure.
     pub fn check(&mut self, complaints: Vec<String>) {
         if complaints.is_empty() {
             self.passed += 1;
@@ -65,7 +65,7 @@ impl Report {
     }
 }
 
-/// The sums over all steps.
+/// The totals over all steps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Totals {
     /// Checks and tests that passed.
@@ -77,14 +77,14 @@ pub struct Totals {
 }
 
 impl Totals {
-    /// Counts a report in.
+    /// Adds a report to the totals.
     pub fn count(&mut self, report: &Report) {
         self.passed += report.passed;
         self.failed += report.failed();
         self.skipped += report.skipped.len() as u64;
     }
 
-    /// The plain closing line of the gate.
+    /// Returns the summary line that ends the output.
     #[must_use]
     pub fn line(&self) -> String {
         format!("{} passed, {} failed, {} skipped", self.passed, self.failed, self.skipped)

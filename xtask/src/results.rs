@@ -11,26 +11,26 @@ use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// Where the gate keeps what became of each test, below the target folder.
+/// The file with the test results of `cargo xtask check`, relative to the target directory.
 const FILE: &str = "xtask-results.json";
-/// Where nightly commands leave what became of the rows that they play, below the target folder.
+/// The directory with the results of nightly commands, relative to the target directory.
 const NIGHTLY: &str = "nightly";
-/// What stands in a browser test's title for a value that is known only when it runs.
+/// Starts an interpolated value in the title of a browser test.
 const VALUE_OPENS: &str = "${";
 
-/// What became of a test, worst first.
+/// The result of a test, ordered from worst to best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TestResult {
-    /// It failed.
+    /// The test failed.
     Failed,
-    /// It was not run, or found that this host cannot do what it needs.
+    /// The test was ignored, or the host lacks something that it needs.
     Skipped,
-    /// It passed.
+    /// The test passed.
     Passed,
 }
 
 impl TestResult {
-    /// Its word in files and tables.
+    /// Returns the name used in files and tables.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -45,52 +45,53 @@ impl TestResult {
     }
 }
 
-/// What became of one test.
+/// One test and its result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
-    /// The file that was run, such as `tests/disks.rs`, as far as the runner tells.
+    /// The file that was run, such as `tests/disks.rs`. Empty if the test runner does not report
+    /// it.
     pub target: String,
     /// The test's name as the runner prints it.
     pub name: String,
-    /// What became of it.
+    /// The test's result.
     pub verdict: TestResult,
 }
 
-/// What became of tests that ran together, and when.
+/// The results of one step's tests, and when they ran.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Dated {
-    /// The day, as `2026-11-29`.
+    /// The date, such as `2026-11-29`.
     pub date: String,
     /// The commit that was checked out.
     pub commit: String,
-    /// The tests.
+    /// The result of each test.
     pub tests: Vec<Outcome>,
 }
 
-/// What a nightly command found about one row.
+/// A nightly command's result for one fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NightlyResult {
-    /// The day, as the command wrote it.
+    /// The date that the command recorded.
     pub date: String,
-    /// What was run.
+    /// The test or command that ran.
     pub test: String,
-    /// What became of it.
+    /// The result.
     pub verdict: TestResult,
-    /// The figure or the reason, in the command's words.
+    /// The measurement or the reason that the command reported.
     pub detail: String,
 }
 
-/// Everything that is known of earlier runs.
+/// The saved results of earlier runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Results {
-    /// By the part of the gate that ran them.
+    /// The results of `cargo xtask check`, by step.
     pub parts: BTreeMap<String, Dated>,
-    /// By row.
+    /// The results of nightly commands, by fault ID.
     pub nights: BTreeMap<String, Vec<NightlyResult>>,
 }
 
 impl Results {
-    /// Reads what the gate and the nightly commands have left below the target folder.
+    /// Loads all saved results from the target directory.
     #[must_use]
     pub fn load(tree: &Tree) -> Self {
         let mut results = Self::default();
@@ -106,7 +107,7 @@ impl Results {
         results
     }
 
-    /// Takes in the gate's own file.
+    /// Adds the results that `cargo xtask check` saved.
     pub fn read_parts(&mut self, text: &str) {
         let Ok(Value::Object(parts)) = serde_json::from_str(text) else { return };
         for (part, value) in parts {
@@ -127,9 +128,9 @@ impl Results {
         }
     }
 
-    /// Takes in a nightly command's file: `{"rows": {"F-P01": {"result": "passed", "detail": "...",
-    /// "test": "..."}}, "date": "...", "command": "..."}`. A row that was played on another day
-    /// says so itself.
+    /// Adds the results that a nightly command saved: `{"rows": {"F-P01": {"result": "passed",
+    /// "detail": "...", "test": "..."}}, "date": "...", "command": "..."}`. A row's own `date`
+    /// overrides the file's.
     pub fn read_night(&mut self, text: &str) {
         let Ok(value) = serde_json::from_str::<Value>(text) else { return };
         let rows = value["rows"].as_object().into_iter().flatten();
@@ -145,8 +146,8 @@ impl Results {
         }
     }
 
-    /// What became of a test when it last ran: the worst of all that bear its name, and the day and
-    /// commit.
+    /// Returns a test's last result and the run that produced it. If several tests match, the worst
+    /// result counts.
     #[must_use]
     pub fn of(&self, player: &CoveringTest) -> Option<(TestResult, &Dated)> {
         let found = self.parts.values().flat_map(|dated| {
@@ -160,7 +161,7 @@ fn text_of(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }
 
-/// Whether a runner's words mean the test that a comment stands above.
+/// Returns true if a test runner's result refers to the test that was found in the source.
 fn is_same(player: &CoveringTest, test: &Outcome) -> bool {
     if !player.path.ends_with(".rs") {
         let fits = match player.name.split_once(VALUE_OPENS) {
@@ -178,12 +179,12 @@ fn is_same(player: &CoveringTest, test: &Outcome) -> bool {
     name == player.name && is_present
 }
 
-/// Keeps what became of the tests of one part of the gate. What other parts have left there stays.
+/// Saves the test results of one step, and keeps those of the other steps.
 ///
 /// # Errors
-/// When the file cannot be written.
+/// Fails if the file cannot be written.
 pub(crate) fn keep(tree: &Tree, part: &str, tests: &[Outcome]) -> std::io::Result<()> {
-    // Parts of the gate run side by side, and each changes the one file.
+    // Steps run concurrently, and all of them update this file.
     static TURN: Mutex<()> = Mutex::new(());
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let path = tree.target().join(FILE);
@@ -197,8 +198,7 @@ pub(crate) fn keep(tree: &Tree, part: &str, tests: &[Outcome]) -> std::io::Resul
     fs::write(path, format!("{all:#}\n"))
 }
 
-/// Keeps what a nightly run of `cargo xtask NAME ARGUMENTS` found (its `rows` and whatever else) in
-/// place of the one before.
+/// Saves the results of the nightly command `cargo xtask NAME ARGUMENTS`, replacing earlier ones.
 pub(crate) fn keep_night(
     tree: &Tree,
     name: &str,
@@ -213,7 +213,7 @@ pub(crate) fn keep_night(
     fs::write(path, found.to_string())
 }
 
-/// What the last nightly run of this name has left, if there was one.
+/// Returns the saved results of a nightly command, or null if there are none.
 pub(crate) fn last_night(tree: &Tree, name: &str) -> Value {
     let text = fs::read_to_string(night(tree, name)).unwrap_or_default();
     serde_json::from_str(&text).unwrap_or_default()
@@ -231,7 +231,7 @@ pub(crate) fn commit(tree: &Tree) -> String {
         .map_or_else(String::new, |it| it.stdout.trim().to_owned())
 }
 
-/// The day in UTC.
+/// Returns today's date in UTC.
 pub(crate) fn today() -> String {
     let seconds = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
     date_of(seconds / 86_400)
@@ -251,8 +251,8 @@ fn date_of(days: u64) -> String {
     format!("{year:04}-{month:02}-{day:02}")
 }
 
-/// What became of each test of `cargo test`. It names the files that it runs on one stream and
-/// their tests on the other, both in the same order.
+/// Parses the test results of `cargo test`. It prints the file names to stderr and the results to
+/// stdout, in the same order.
 #[must_use]
 pub fn libtest_results(stdout: &str, stderr: &str) -> Vec<Outcome> {
     let targets: Vec<&str> = stderr.lines().filter_map(|line| target_of(line.trim_start())).collect();
@@ -284,8 +284,8 @@ fn is_block(line: &str) -> bool {
     line.starts_with("running ") && (line.ends_with(" tests") || line.ends_with(" test"))
 }
 
-/// `Running tests/disks.rs (target/...)`, `Running unittests src/lib.rs (...)`, `Doc-tests
-/// outvote`.
+/// Extracts the target from `Running tests/disks.rs (target/...)`,
+/// `Running unittests src/lib.rs (...)` or `Doc-tests outvote`.
 fn target_of(line: &str) -> Option<&str> {
     if let Some(name) = line.strip_prefix("Doc-tests ") {
         return Some(name);
@@ -295,7 +295,7 @@ fn target_of(line: &str) -> Option<&str> {
     rest.split(" (").next()
 }
 
-/// What became of each test of Node's own runner, from its `spec` output.
+/// Parses the test results in the `spec` output of Node's test runner.
 #[must_use]
 pub fn spec_results(stdout: &str) -> Vec<Outcome> {
     let read = |line: &str| {
@@ -310,7 +310,7 @@ pub fn spec_results(stdout: &str) -> Vec<Outcome> {
     stdout.lines().filter_map(read).collect()
 }
 
-/// What became of each test of the browser, from Playwright's JSON report.
+/// Parses the browser test results in Playwright's JSON report.
 #[must_use]
 pub fn page_results(report: &str) -> Vec<Outcome> {
     let mut found = Vec::new();
@@ -320,7 +320,7 @@ pub fn page_results(report: &str) -> Vec<Outcome> {
     found
 }
 
-/// The specs of all suites, with those of the suites in them.
+/// Collects the results of all suites, including nested ones.
 fn suites(value: &Value, found: &mut Vec<Outcome>) {
     let mut waiting: Vec<&Value> = value["suites"].as_array().into_iter().flatten().collect();
     while let Some(suite) = waiting.pop() {

@@ -5,10 +5,10 @@ use crate::process::cargo_command;
 use crate::tree::Tree;
 use std::io;
 
-/// Answers whether so many seeds found nothing, and each rule that was left out was noticed.
+/// Runs the given number of seeds. Returns true if they pass and every injected bug is detected.
 ///
 /// # Errors
-/// When cargo cannot be started.
+/// Fails if Cargo cannot be started.
 pub(crate) fn search(tree: &Tree, seeds: &str) -> io::Result<bool> {
     let mut command = cargo_command();
     command.args(["test", "--release", "--package", "outvote-chat", "--features", "planted-bugs"]);

@@ -5,7 +5,7 @@ use crate::fault_book;
 use crate::rust_source;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The letters that begin a rule's number, with what they are about.
+/// The letters that a rule number can start with, in document order.
 const LETTERS: &str = "QMNVTDCERPXWBGH";
 
 /// The protocol's rules.
@@ -13,28 +13,28 @@ pub(crate) const PROTOCOL_RULES: &str = "docs/reference/protocol-rules.md";
 /// The chat's rules, which have the letter G.
 pub(crate) const CHAT_RULES: &str = "docs/reference/chat.md";
 
-/// The book in which a rule of this number belongs.
+/// Returns the document that must define the rule with this number.
 pub(crate) fn rules_document_of(number: &str) -> &'static str {
     if number.starts_with('G') { CHAT_RULES } else { PROTOCOL_RULES }
 }
 
-/// The most digits that a rule's number has; `P256` and the like are no rules.
+/// The maximum number of digits in a rule number, so that words such as `P256` do not match.
 const MAX_DIGITS: usize = 2;
 
-/// The rules of the book.
+/// The rules that a document defines.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Book {
     /// Every rule's number, with the line that states it.
     pub rules: BTreeMap<String, usize>,
-    /// What is wrong with the book itself.
+    /// Format errors in the document.
     pub complaints: Vec<String>,
 }
 
-/// Which rules are cited, each with the first place that does so.
+/// Maps each cited rule to the first place that cites it.
 pub type Citations = BTreeMap<String, String>;
 
-/// Reads the book. A rule is a list item `- **V3** text`; any other number in the text must be one
-/// of these.
+/// Parses a rules document. A rule is a list item `- **V3** text`, and every rule number that the
+/// text mentions must be defined.
 #[must_use]
 pub fn read_rules(text: &str) -> Book {
     let mut book = Book::default();
@@ -74,7 +74,8 @@ pub fn cited_in<'a>(sources: impl IntoIterator<Item = (&'a str, &'a str)>) -> Ci
     citations
 }
 
-/// What is missing between the book, the code and the tests.
+/// Describes each rule that the code or the tests do not cite, and each citation of an unknown
+/// rule.
 #[must_use]
 pub fn coverage(book: &Book, code: &Citations, tests: &Citations) -> Vec<String> {
     let mut complaints = unknown(book, code);
@@ -84,7 +85,7 @@ pub fn coverage(book: &Book, code: &Citations, tests: &Citations) -> Vec<String>
     complaints
 }
 
-/// Citations of rules that the book does not have.
+/// Describes each citation of a rule that is not defined.
 #[must_use]
 pub fn unknown(book: &Book, citations: &Citations) -> Vec<String> {
     let strangers = citations.iter().filter(|(number, _)| !book.rules.contains_key(*number));
@@ -103,7 +104,7 @@ fn uncited(book: &Book, citations: &Citations, what: &str) -> Vec<String> {
     ordered.into_iter().map(|number| format!("{what} {number}")).collect()
 }
 
-/// Reading order: by letter as in the book, then by number.
+/// The sort key: the letter's position in the document, then the number.
 fn order_of(number: &str) -> (Option<usize>, u32) {
     let letter = number.chars().next();
     let place = letter.and_then(|letter| LETTERS.find(letter));
@@ -120,7 +121,7 @@ fn is_number(word: &str) -> bool {
         && !digits.starts_with('0')
 }
 
-/// The rule numbers that stand in a text as words of their own. `F-P12` is a fault.
+/// Finds the rule numbers that appear as whole words. Fault IDs such as `F-P12` do not count.
 fn numbers_in(text: &str) -> BTreeSet<String> {
     text.replace(fault_book::PREFIX, "_")
         .split(|character: char| !(character.is_alphanumeric() || character == '_'))

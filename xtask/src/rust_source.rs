@@ -1,22 +1,22 @@
 //! A minimal Rust lexer that separates code from comments and string literals, which is all that
 //! this project's source checks need.
 
-/// One line of source, split.
+/// One source line, split into code and comment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Line {
-    /// The code on the line. Strings and characters are emptied, so that no brace or word in them
-    /// counts.
+    /// The code on the line. String and character literals are emptied, so their contents never
+    /// match.
     pub code: String,
     /// The comment on the line, doc comments included.
     pub comment: String,
 }
 
-/// A function and how long it is.
+/// A function's position and length.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Function {
-    /// Its name.
+    /// The function's name.
     pub name: String,
-    /// The line of its `fn`, from one.
+    /// The 1-based line number of its `fn`.
     pub line: usize,
     /// Lines from `fn` to the closing brace.
     pub length: usize,
@@ -75,8 +75,8 @@ impl Reader<'_> {
             }
             State::BlockComment { depth } => self.step_block_comment(character, depth),
             State::Text => {
-                // A backslash hides the next character, unless that is the line's end, which
-                // lines() must see.
+                // A backslash escapes the next character. A newline is not skipped, because `lines`
+                // must see it.
                 let hides = character == '\\' && self.peek(1) != Some('\n');
                 self.at += if hides { 2 } else { 1 };
                 if character == '"' {
@@ -142,7 +142,7 @@ impl Reader<'_> {
         }
     }
 
-    /// A character is skipped; a lifetime is code.
+    /// Skips a character literal, or only the quote of a lifetime.
     fn step_quote(&mut self) {
         let length = match (self.peek(1), self.peek(2)) {
             (Some('\\'), _) => (3..14).find(|&ahead| self.peek(ahead) == Some('\'')).map(|ahead| ahead + 1),
@@ -153,8 +153,8 @@ impl Reader<'_> {
         self.at += length.unwrap_or(1);
     }
 
-    /// Whether the code so far ends in a word that the next letter would belong to; `b` and `c`
-    /// open raw strings too.
+    /// Returns true if the next letter would continue an identifier. The string prefixes `b` and
+    /// `c` do not count as identifiers.
     fn follows_word(&self) -> bool {
         let mut before = self.line.code.chars().rev();
         match before.next() {
@@ -175,7 +175,7 @@ fn is_word(character: char) -> bool {
     character.is_alphanumeric() || character == '_'
 }
 
-/// Whether `word` stands in `code` as a word of its own, at the returned offsets.
+/// Returns the offsets at which `word` appears in `code` as a whole word.
 pub(crate) fn word_offsets<'a>(code: &'a str, word: &'a str) -> impl Iterator<Item = usize> + 'a {
     code.match_indices(word).filter_map(move |(offset, _)| {
         let before = code[..offset].chars().next_back();

@@ -3,23 +3,22 @@
 use crate::rust_source;
 use std::collections::BTreeMap;
 
-/// Where the table of scenarios begins.
+/// The heading above the table of scenarios.
 const HEADING: &str = "## Scenarios";
 
-/// The scenarios of the book.
+/// The scenarios that the document lists.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Scenarios {
     /// Every scenario's number, with the line that describes it.
     pub known: BTreeMap<u32, usize>,
-    /// Those that no test can play before a later feature exists, with the line that says why.
+    /// The scenarios that are postponed until a later feature exists, with the line that says why.
     pub later: BTreeMap<u32, usize>,
-    /// What is wrong with the book itself.
+    /// Format errors in the document.
     pub complaints: Vec<String>,
 }
 
-/// Reads the scenarios: rows `| 17 | ... |` of the table under the heading, and list items `-
-/// Scenario 33 later: why`. A list item `- Scenario 29 in part: why` says what a test leaves out;
-/// such a scenario has a test all the same.
+/// Parses the table rows `| 17 | ... |` and the list items `- Scenario 33 later: why`. An item
+/// `- Scenario 29 in part: why` says what a test omits, and that scenario still needs a test.
 #[must_use]
 pub fn read_scenarios(text: &str) -> Scenarios {
     let mut book = Scenarios::default();
@@ -74,7 +73,7 @@ pub fn scenarios_in<'a>(sources: impl IntoIterator<Item = (&'a str, &'a str)>) -
     found
 }
 
-/// The numbers between each word `scenario` and the end of its clause.
+/// Returns the numbers between each occurrence of "scenario" and the end of its clause.
 fn numbers_in(comment: &str) -> Vec<u32> {
     let lower = comment.to_lowercase();
     let after = lower.split("scenario").skip(1);
@@ -90,7 +89,7 @@ fn numbers_in(comment: &str) -> Vec<u32> {
         .collect()
 }
 
-/// What is missing between the scenarios and the tests.
+/// Describes every mismatch between the listed scenarios and the tests.
 #[must_use]
 pub fn scenario_coverage(book: &Scenarios, tests: &BTreeMap<u32, String>) -> Vec<String> {
     let strangers = tests.iter().filter(|(number, _)| !book.known.contains_key(number));

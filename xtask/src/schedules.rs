@@ -8,23 +8,23 @@ use serde_json::json;
 use std::io::{self, BufRead, BufReader, Write};
 use std::process::Stdio;
 
-/// Where the tests are; each file is a program of its own.
+/// The directory of the tests. Each file is a separate test program.
 const TESTS: &str = "testing/schedules/tests/";
-/// Schedules of each test unless told otherwise.
+/// The default number of schedules per test.
 const COUNT: &str = "1000000";
-/// The row that all of them play.
+/// The row of the fault catalogue that these tests cover.
 const ROW: &str = "F-P12";
-/// What a test says when it has tried all of its schedules.
+/// The end of the line that a test prints when all its schedules pass.
 const PASSED_MARK: &str = " schedules, none failed";
-/// What a test says when one of them failed.
+/// Part of the line that a test prints when a schedule fails.
 const FAILED_MARK: &str = ": failed under schedule ";
 
 const USAGE: &str = "cargo xtask schedules [--count N] [--seed S] [--only TEST]";
 
-/// Runs the command; answers whether no schedule failed.
+/// Runs the command, and returns true if every schedule passed.
 ///
 /// # Errors
-/// When nothing can be written, or a program cannot be started.
+/// Fails if writing the output fails or Cargo cannot be started.
 pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::Result<bool> {
     let (mut count, mut seed, mut only) = (COUNT, "0", None);
     let (pairs, rest) = arguments.as_chunks();
@@ -40,7 +40,7 @@ pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::
     if !rest.is_empty() || !is_some || seed.parse::<u64>().is_err() {
         return writeln!(out, "{USAGE}").map(|()| false);
     }
-    // The whole workspace is selected, so that nothing of others is built anew.
+    // Selecting the whole workspace avoids rebuilding dependencies with different features.
     let mut command = cargo_command();
     command.args(["test", "--workspace", "--release", "--no-fail-fast"]).current_dir(tree.root());
     command.args(programs(tree).iter().flat_map(|name| ["--test", name]));
@@ -67,7 +67,7 @@ pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::
         Some(first) => first.clone(),
     };
     writeln!(out, "{detail}")?;
-    // The row is all tests': a part of them can break it and not mend it.
+    // One failing test fails the row, but only a run of all tests can pass it.
     if only.is_none() || !is_good {
         keep(tree, arguments, is_good, &detail)?;
     }
@@ -81,7 +81,7 @@ fn programs(tree: &Tree) -> Vec<String> {
     names.filter(|name| !name.contains('/')).collect()
 }
 
-/// What came of the row, for the table of faults.
+/// Saves the result for `cargo xtask faults`.
 fn keep(tree: &Tree, arguments: &[&str], is_good: bool, detail: &str) -> io::Result<()> {
     let result = if is_good { "passed" } else { "failed" };
     let row = json!({"result": result, "detail": detail});

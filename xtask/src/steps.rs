@@ -28,7 +28,7 @@ pub(crate) struct Step {
     pub(crate) name: &'static str,
     pub(crate) about: &'static str,
     pub(crate) run: fn(&Tree) -> Report,
-    /// Steps that end before this one begins.
+    /// The steps that must finish before this one starts.
     pub(crate) after: &'static [&'static str],
     /// True if the step builds nothing and takes only seconds.
     pub(crate) only_reads: bool,

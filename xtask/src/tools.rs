@@ -4,10 +4,10 @@ use crate::process::{cargo, run_with};
 use crate::tree::Tree;
 use std::path::PathBuf;
 
-/// Where they are kept, below the target folder.
+/// The cache directory, relative to the target directory.
 const FOLDER: &str = "tools";
 
-/// The program of this package and version, built first if it is not there.
+/// Returns the path of a tool, and installs it first if necessary.
 pub(crate) fn tool(tree: &Tree, name: &str, version: &str) -> Result<PathBuf, String> {
     let folder = tree.target().join(FOLDER).join(format!("{name}-{version}"));
     let tool = folder.join("bin").join(name);

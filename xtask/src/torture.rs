@@ -10,10 +10,10 @@ use std::process::Command;
 /// Where the results are kept in the target folder, for `cargo xtask faults`.
 const RESULTS: &str = "nightly/torture.json";
 
-/// Builds, and plays what these arguments say; answers whether all went well.
+/// Builds the programs, runs the tests, and returns true if they pass.
 ///
 /// # Errors
-/// When a program cannot be started.
+/// Fails if a program cannot be started.
 pub(crate) fn torture(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
     let root = tree.root();
     let Some(release) = build(tree)? else { return Ok(false) };

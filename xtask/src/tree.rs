@@ -9,7 +9,7 @@ pub(crate) const CRATE_DIRECTORIES: &[&str] = &["crates", "apps", "testing", "be
 /// The directories of a crate in which Cargo looks for Rust files.
 const TARGET_DIRECTORIES: &[&str] = &["src", "tests", "examples", "benches"];
 
-/// The root of a checked-out tree.
+/// A checkout of the repository.
 #[derive(Clone, Debug)]
 pub struct Tree {
     root: PathBuf,
@@ -22,7 +22,7 @@ impl Tree {
         Self { root: root.into() }
     }
 
-    /// The tree that Cargo runs this program for; without Cargo, the one it was built from.
+    /// The checkout in which Cargo runs this program, or else the one in which it was built.
     #[must_use]
     pub fn own() -> Self {
         let manifest = std::env::var("CARGO_MANIFEST_DIR");
@@ -31,25 +31,25 @@ impl Tree {
         Self::at(manifest.parent().unwrap_or(manifest))
     }
 
-    /// Its folder.
+    /// Returns the root directory.
     #[must_use]
     pub fn root(&self) -> &Path {
         &self.root
     }
 
-    /// The path of `relative` in it.
+    /// Resolves a path relative to the root.
     #[must_use]
     pub fn path(&self, relative: &str) -> PathBuf {
         self.root.join(relative)
     }
 
-    /// The text of a file, or `None` when it is missing or no text.
+    /// Reads a file. Returns `None` if it is missing or is not UTF-8.
     #[must_use]
     pub fn read(&self, relative: &str) -> Option<String> {
         fs::read_to_string(self.path(relative)).ok()
     }
 
-    /// Where built things go: Cargo's own target folder.
+    /// Returns Cargo's target directory.
     #[must_use]
     pub fn target(&self) -> PathBuf {
         std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| self.path("target"), PathBuf::from)

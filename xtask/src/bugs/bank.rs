@@ -3,30 +3,30 @@
 
 use crate::tree::{CRATE_DIRECTORIES, Tree};
 
-/// Where mistakes are listed.
+/// The source files that declare injected bugs.
 const LISTS: &[&str] = &["crates/types/src/planted/bugs.rs", "crates/storage/src/planted.rs"];
 
-/// A planted mistake.
+/// A deliberate bug that can be enabled at run time, to check that the tests detect it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InjectedBug {
-    /// Its name.
+    /// The name of the bug's enum variant.
     pub name: String,
-    /// The rule, or the row of the catalogue, that it breaks.
+    /// The protocol rule or the row of the fault catalogue that the bug violates.
     pub rule: String,
-    /// What it comes to.
+    /// A description of the bug.
     pub what: String,
-    /// The sources that ask whether it is on.
+    /// The source files that check whether the bug is enabled.
     pub places: Vec<String>,
 }
 
 impl InjectedBug {
-    /// The first place without what all have in common.
+    /// The first of `places`, shortened for display.
     pub(super) fn place(&self) -> String {
         self.places.first().map_or_else(String::new, |path| path.replace("/src/", "/").replace(".rs", ""))
     }
 }
 
-/// The mistakes that a list names, in lines `NAME: "rule", "what";`.
+/// Parses bug declarations of the form `NAME: "rule", "description";`.
 #[must_use]
 pub fn bugs_in(text: &str) -> Vec<InjectedBug> {
     let read = |line: &str| {
@@ -43,7 +43,7 @@ pub fn bugs_in(text: &str) -> Vec<InjectedBug> {
     text.lines().filter_map(read).collect()
 }
 
-/// All mistakes, with their places.
+/// Returns all declared bugs, each with the files that use it.
 pub(super) fn bank(tree: &Tree) -> Vec<InjectedBug> {
     let mut planted: Vec<InjectedBug> =
         LISTS.iter().flat_map(|list| bugs_in(&tree.read(list).unwrap_or_default())).collect();

@@ -8,27 +8,27 @@ use std::io;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// A catcher that takes longer has not caught anything.
+/// A test that runs for longer than this is killed, and the bug counts as undetected.
 const TIMEOUT: Duration = Duration::from_secs(600);
-/// How often it is looked whether it has ended.
+/// How often to check whether the test has exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// Names the mistake to a program.
+/// The environment variable that selects the bug to enable.
 const BUG_VARIABLE: &str = "OUTVOTE_PLANTED_BUG";
-/// Says how many seeds a hunt may take.
+/// The environment variable that limits the number of seeds in a campaign.
 const SEEDS_VARIABLE: &str = "OUTVOTE_HUNT_SEEDS";
-/// Where a program's output goes, below the target folder.
+/// The file for the test's output, relative to the target directory.
 const LOG: &str = "xtask-bug.log";
-/// How many lines of it are shown.
+/// The number of output lines shown when a bug goes undetected.
 const SHOWN_LINES: usize = 15;
 
-/// How a mistake came out.
+/// How a bug was detected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Caught {
-    /// By a campaign.
+    /// By a campaign, which is a series of randomised simulations.
     Campaign {
-        /// What saw it.
+        /// The checker that reported the violation.
         checker: String,
-        /// After so many seeds.
+        /// The number of seeds that were tried.
         seeds: u64,
     },
     /// By one run of a test.
@@ -44,7 +44,7 @@ impl Caught {
     }
 }
 
-/// Whether the row's catcher catches its mistake; else what happened instead.
+/// Runs the row's test against its bug. If the bug goes undetected, the error quotes the output.
 pub(super) fn catch(tree: &Tree, programs: &Programs, row: &Row) -> Result<Caught, String> {
     let program = programs.get(row.catcher).ok_or("there is no such test program")?;
     let seeds = match row.catcher {
@@ -54,7 +54,7 @@ pub(super) fn catch(tree: &Tree, programs: &Programs, row: &Row) -> Result<Caugh
     let (test, bug) = match row.catcher {
         Catcher::Campaign(_) => (HUNT_TEST, Some(row.bug)),
         Catcher::Test(_, _, test) => (test, Some(row.bug)),
-        // A stage plants the mistake itself, after it has seen that all is well without.
+        // A scripted scenario first runs without the bug, and then enables the bug itself.
         Catcher::Stage(test) => (test, None),
     };
     let log = tree.target().join(LOG);
@@ -77,7 +77,7 @@ fn verdict(catcher: Catcher, test: &str, output: &str) -> Option<Caught> {
             let seeds = rest.split(' ').next()?.parse().ok()?;
             Some(Caught::Campaign { checker: checker.to_owned(), seeds })
         }
-        // The one test that was asked for, and no other way to end.
+        // Only a failure of this particular test counts. A crash or a timeout does not.
         Catcher::Test(..) => {
             let failed = output.contains(&format!("test {test} ... FAILED")) && ended("FAILED");
             failed.then_some(Caught::Test)
@@ -86,7 +86,7 @@ fn verdict(catcher: Catcher, test: &str, output: &str) -> Option<Caught> {
     }
 }
 
-/// Runs one test of a program, and gives what it said.
+/// Runs one test of a program, and returns its output.
 fn run_test(
     program: &Program,
     test: &str,
@@ -95,7 +95,7 @@ fn run_test(
 ) -> io::Result<String> {
     let file = File::create(log)?;
     let mut command = Command::new(&program.path);
-    // A test that passes must show what it printed as well, and one that fails its block.
+    // `--show-output` also prints the output of a test that passes.
     command.args([test, "--exact", "--show-output"]).current_dir(&program.folder);
     for (name, value) in variables {
         match value {

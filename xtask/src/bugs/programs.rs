@@ -7,11 +7,12 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-/// The features that let mistakes in. All crates but storage ask the types.
+/// The Cargo features that compile the bugs in. All crates except storage use the switch in
+/// `types`.
 pub(crate) const PLANTED_FEATURES: &str = "outvote-sim/planted-bugs,outvote-storage/planted-bugs";
 
-/// Where mistakes are planted and what plays them is built in half the time here: what it does with
-/// a mistake shows as well, and campaigns of seconds take some more of them.
+/// These crates are rebuilt when bugs are compiled in. A lower optimisation level halves their
+/// build time, and adds only seconds to the campaigns.
 const LIGHTLY_OPTIMISED: &[&str] = &[
     "outvote-types",
     "outvote-protocol",
@@ -30,8 +31,8 @@ const LIGHTLY_OPTIMISED: &[&str] = &[
     "outvote",
 ];
 
-/// What Cargo is told besides the features, for every program with mistakes in it, so that they
-/// share what is built.
+/// Returns the Cargo arguments that every build with injected bugs must use, so that these builds
+/// share their artifacts.
 pub(crate) fn settings() -> Vec<String> {
     let levels = LIGHTLY_OPTIMISED.iter().map(|name| format!("profile.release.package.{name}.opt-level=1"));
     levels.flat_map(|level| [String::from("--config"), level]).collect()
@@ -41,17 +42,17 @@ pub(crate) fn settings() -> Vec<String> {
 #[derive(Clone, Debug)]
 pub(super) struct Program {
     pub(super) path: PathBuf,
-    /// The folder of its crate, where tests run.
+    /// The crate's directory, in which its tests run.
     pub(super) folder: PathBuf,
 }
 
-/// All of them, by crate and name.
+/// The built test programs, by crate directory and program name.
 #[derive(Debug)]
 pub(super) struct Programs(BTreeMap<(String, String), Program>);
 
 impl Programs {
-    /// Builds the programs that the table names. The whole workspace is selected, so that nothing
-    /// of others is built anew.
+    /// Builds the programs that the table names. Selecting the whole workspace avoids rebuilding
+    /// third-party crates with different features.
     pub(super) fn build(tree: &Tree) -> Result<Self, String> {
         let wanted: BTreeSet<&str> = ROWS.iter().map(|row| program_of(row.catcher).1).collect();
         let mut arguments =
@@ -81,7 +82,7 @@ fn program_of(catcher: Catcher) -> (&'static str, &'static str) {
     }
 }
 
-/// A test program in a line of Cargo's messages.
+/// Extracts a test program from one line of Cargo's JSON output.
 fn built(line: &str) -> Option<((String, String), Program)> {
     let message: Value = serde_json::from_str(line).ok()?;
     let path = message.get("executable")?.as_str()?;

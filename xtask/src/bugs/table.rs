@@ -1,32 +1,32 @@
 //! Maps each injected bug to the test that must detect it.
 
-/// What catches a mistake.
+/// The test that must detect a bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Catcher {
-    /// A campaign of the simulator, within so many seeds from the first one.
+    /// A simulator campaign, which must find the bug within this many seeds.
     Campaign(u64),
-    /// A test that passes without the mistake fails with it: its crate's folder, its program, its
-    /// name.
+    /// An ordinary test, which must fail when the bug is enabled. The fields are the crate's
+    /// directory, the test program and the test's name.
     Test(&'static str, &'static str, &'static str),
-    /// A test of the simulator that plants the mistake itself and fails when nobody notices.
+    /// A scripted simulator test, which enables the bug itself and fails if no checker notices.
     Stage(&'static str),
 }
 
-/// A mistake and its catcher.
+/// An injected bug and the test that must detect it.
 #[derive(Clone, Copy, Debug)]
 pub struct Row {
-    /// The mistake.
+    /// The bug's name.
     pub bug: &'static str,
-    /// What must catch it.
+    /// The test that must detect the bug.
     pub catcher: Catcher,
-    /// Whether it takes more than some seconds, so that the gate leaves it to `cargo xtask bugs`.
+    /// True if detection takes more than a few seconds. CI leaves such bugs to `cargo xtask bugs`.
     pub is_slow: bool,
 }
 
-/// The program of hunts, and its one test.
+/// The crate and the test program that run a campaign against one bug.
 pub(super) const HUNT: (&str, &str) = ("sim", "hunt");
 pub(super) const HUNT_TEST: &str = "a_campaign_finds_the_planted_bug";
-/// The program of stages.
+/// The crate and the test program that hold the scripted tests.
 pub(super) const STAGES: (&str, &str) = ("sim", "planted");
 
 const fn campaign(bug: &'static str, seeds: u64) -> Row {
@@ -45,7 +45,7 @@ const fn test(bug: &'static str, package: &'static str, program: &'static str, t
     Row { bug, catcher: Catcher::Test(package, program, test), is_slow: false }
 }
 
-/// Every mistake of the bank.
+/// One row for each injected bug.
 #[rustfmt::skip]
 pub const ROWS: &[Row] = &[
     campaign("QuorumOffByOne", 60),

@@ -5,12 +5,11 @@ use super::model::{Claim, Model};
 use super::script::Script;
 use super::z3::Z3;
 
-/// A clause, where it is asked for, and what Z3 said of its opposite: `unsat` proves the clause,
-/// and
-/// `sat` refutes it.
+/// A description of a proof obligation, and Z3's answer for its negation: `unsat` proves the
+/// obligation, and `sat` refutes it.
 pub(crate) type Verdict = (String, String);
 
-/// Asks for every clause in every place.
+/// Checks every proof obligation.
 pub(crate) fn prove(z3: &Z3, model: &Model) -> Result<Vec<Verdict>, String> {
     let mut asked = Vec::new();
     let mut script = Script::new(model, None, false);
@@ -35,7 +34,7 @@ pub(crate) fn prove(z3: &Z3, model: &Model) -> Result<Vec<Verdict>, String> {
     Ok(asked.into_iter().zip(answers).map(|(place, answer)| (place, answer.word().to_owned())).collect())
 }
 
-/// Any state in which the invariant holds.
+/// Starts a script in an arbitrary state that satisfies the invariant.
 fn holding(model: &Model) -> Script<'_> {
     let mut script = Script::new(model, None, false);
     script.first_moment(false);

@@ -3,28 +3,28 @@
 use super::term::{Term, read};
 use std::collections::BTreeSet;
 
-/// A kind of thing, the letters of its variables, and the few that exist in a run.
+/// An SMT sort (a type), the letters that name its variables, and its values in example runs.
 pub(crate) struct Sort {
     pub(crate) name: String,
     pub(crate) letters: Vec<String>,
     pub(crate) few: Vec<String>,
 }
 
-/// A name with parameters. The body is a sort, a first value, a meaning or a new value.
+/// A name with parameters. The body is a sort, an initial value, a definition or an updated value.
 pub(crate) struct Function {
     pub(crate) name: String,
     pub(crate) parameters: Vec<String>,
     pub(crate) body: Term,
 }
 
-/// What may happen if its guard holds.
+/// A state transition, which is enabled when its guard holds.
 pub(crate) struct Step {
     pub(crate) guard: Function,
     pub(crate) words: String,
     pub(crate) sets: Vec<Function>,
 }
 
-/// A formula with its meaning in words.
+/// A description and the formula that it describes.
 pub(crate) type Claim = (String, Term);
 
 #[derive(Default)]
@@ -39,9 +39,9 @@ pub(crate) struct Model {
     pub(crate) safety: Vec<Claim>,
     pub(crate) world: Vec<Term>,
     pub(crate) examples: Vec<Claim>,
-    /// Each with its meaning.
+    /// The name and description of each injected bug.
     pub(crate) mistakes: Vec<(String, String)>,
-    /// The rules of the protocol that it cites.
+    /// The protocol rules that the model cites.
     pub(crate) rules: BTreeSet<String>,
 }
 
@@ -75,7 +75,8 @@ impl Model {
                 let guard = function(&[name.clone(), parameters.clone(), guard.clone()])?;
                 let sets =
                     sets.iter().map(|set| function(set.items().get(1..)?)).collect::<Option<Vec<_>>>()?;
-                // A misspelt name would leave the state as it is, and prove too much.
+                // A misspelt name would silently leave the state unchanged, and make the proof
+                // meaningless.
                 let is_known = |set: &Function| self.states.iter().any(|state| state.name == set.name);
                 sets.iter().all(is_known).then_some(())?;
                 self.steps.push(Step { guard, words: text(words), sets });
@@ -90,7 +91,7 @@ impl Model {
         Some(())
     }
 
-    /// The sort of a variable, by its letter.
+    /// Returns the sort of a variable, which its letter determines.
     pub(crate) fn sort_of(&self, variable: &str) -> Option<&Sort> {
         let letter = variable.trim_start_matches('?');
         self.sorts.iter().find(|sort| sort.letters.iter().any(|known| known == letter))

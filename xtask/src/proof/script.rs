@@ -4,17 +4,17 @@
 use super::model::{Function, Model, Step};
 use super::term::Term;
 
-/// Text for Z3, as it is being written.
+/// Builds the input for Z3.
 pub(crate) struct Script<'a> {
     pub(crate) model: &'a Model,
     mistake: Option<&'a str>,
-    /// Whether only the few things of each sort exist. Otherwise there are any number.
+    /// True if each sort has only its listed example values. Otherwise sorts are unbounded.
     is_small: bool,
     pub(crate) text: String,
 }
 
 impl<'a> Script<'a> {
-    /// Declares the sorts and what is given.
+    /// Declares the sorts and the constant functions.
     pub(crate) fn new(model: &'a Model, mistake: Option<&'a str>, is_small: bool) -> Self {
         let mut script = Self { model, mistake, is_small, text: String::new() };
         for sort in &model.sorts {
@@ -40,7 +40,7 @@ impl<'a> Script<'a> {
         self.append(&format!("(assert {})", self.formula(formula, moment)));
     }
 
-    /// Moment 0: the beginning, or any state at all.
+    /// Declares state 0, which is either the initial state or an arbitrary one.
     pub(crate) fn first_moment(&mut self, is_beginning: bool) {
         for state in &self.model.states {
             if is_beginning {
@@ -53,7 +53,8 @@ impl<'a> Script<'a> {
         self.model.assumptions.iter().for_each(|formula| self.assert(formula, 0));
     }
 
-    /// The next moment, to which this step leads if `taken@moment` holds. Its parameters are free.
+    /// Defines the next state, which results from this step if `taken@moment` holds. Z3 chooses the
+    /// step's parameters.
     pub(crate) fn step(&mut self, step: &Step, moment: usize) {
         let next = moment + 1;
         self.declare(&format!("taken@{moment}"), &[], "Bool");
@@ -68,7 +69,7 @@ impl<'a> Script<'a> {
                 self.define(state, next, &old);
                 continue;
             };
-            // A parameter of the step names the place that changes, and a variable stands for all.
+            // A step parameter selects the entry to update, while a variable matches all entries.
             let (mut here, mut names) = (format!("taken@{moment}"), String::from("(unused true)"));
             for (given, own) in set.parameters.iter().zip(&state.parameters) {
                 if given.starts_with('?') {
@@ -79,7 +80,7 @@ impl<'a> Script<'a> {
             }
             let new = format!("(ite (and {here}) (let ({names}) {}) {old})", self.formula(&set.body, moment));
             if self.is_small {
-                // Otherwise each moment would repeat the formulas of all before it.
+                // With a definition, each state would inline the formulas of all earlier states.
                 self.declare(&format!("{}@{next}", state.name), &state.parameters, "Bool");
                 let is_new = format!("(= ({}@{next} {at}) {new})", state.name);
                 self.append(&format!("(assert {})", self.quantified("all", &state.parameters, &is_new)));
@@ -149,7 +150,7 @@ impl<'a> Script<'a> {
         variables.iter().map(|variable| format!("({variable} {})", self.sort(variable))).collect()
     }
 
-    /// Z3 names a variable whose letter no sort has.
+    /// An unknown letter yields an undeclared sort, which Z3 reports as an error.
     fn sort(&self, variable: &str) -> &'a str {
         self.model.sort_of(variable).map_or("UnknownLetter", |sort| &sort.name)
     }

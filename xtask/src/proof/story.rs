@@ -10,7 +10,8 @@ use super::z3::Z3;
 const ROUNDS: usize = 3;
 const CORRECT: [&str; 3] = ["ada", "ben", "cy"];
 
-/// A run that ends where one of `goals` has the value `wanted`, in words.
+/// Searches for a run in which one of `goals` ends with the value `wanted`. If `is_short` is set,
+/// minimises the run and describes it line by line.
 pub(crate) fn find(
     z3: &Z3,
     model: &Model,
@@ -53,7 +54,7 @@ fn take_turns<'a>(script: &mut Script<'a>, rounds: usize) -> Vec<&'a Step> {
     turns
 }
 
-/// What several members do one after the other becomes one line.
+/// Describes the run that Z3 finds. Consecutive identical actions of several replicas share a line.
 fn tell(z3: &Z3, mut text: String, turns: &[&Step]) -> Result<Vec<String>, String> {
     for (turn, step) in turns.iter().enumerate() {
         let names: String = step.guard.parameters.iter().map(|name| format!(" {name}@{turn}")).collect();

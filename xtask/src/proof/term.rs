@@ -1,6 +1,6 @@
 //! S-expressions, the syntax of both the model files and Z3's output.
 
-/// A word, a text in quotes, or a list.
+/// An atom, a quoted string or a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Term {
     Word(String),
@@ -8,7 +8,7 @@ pub(crate) enum Term {
 }
 
 impl Term {
-    /// The word or text; nothing for a list.
+    /// Returns the atom or string, or an empty string for a list.
     pub(crate) fn word(&self) -> &str {
         match self {
             Self::Word(word) => word,
@@ -16,7 +16,7 @@ impl Term {
         }
     }
 
-    /// The items; none for a word.
+    /// Returns the items of a list, or an empty slice for an atom.
     pub(crate) fn items(&self) -> &[Self] {
         match self {
             Self::Word(_) => &[],
@@ -24,13 +24,13 @@ impl Term {
         }
     }
 
-    /// The words of a list.
+    /// Returns the atoms of a list.
     pub(crate) fn words(&self) -> Vec<String> {
         self.items().iter().map(|item| item.word().to_owned()).collect()
     }
 }
 
-/// All terms of a text, each with its first line. A comment runs from `;` to the end of its line.
+/// Parses all top-level terms, each with its first line number. `;` starts a line comment.
 pub(crate) fn read(text: &str) -> Result<Vec<(usize, Term)>, String> {
     let (mut terms, mut open) = (Vec::new(), Vec::<(usize, Vec<Term>)>::new());
     for (line, number) in text.lines().zip(1..) {

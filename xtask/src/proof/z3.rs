@@ -5,7 +5,7 @@ use crate::process::run;
 use crate::tree::Tree;
 use std::path::PathBuf;
 
-/// Raised by hand.
+/// The pinned version.
 const VERSION: &str = "5.5.0.0";
 
 pub(crate) struct Z3 {
@@ -13,7 +13,7 @@ pub(crate) struct Z3 {
 }
 
 impl Z3 {
-    /// Installs it below the target folder, unless it is there.
+    /// Installs Z3 in the target directory, unless it is already there.
     pub(crate) fn install(tree: &Tree) -> Result<Self, String> {
         let z3 = Self { folder: tree.target().join("tools").join(format!("z3-{VERSION}")) };
         if z3.program().is_file() {
@@ -43,7 +43,7 @@ impl Z3 {
         self.folder.join("bin").join("z3")
     }
 
-    /// Its answers to a script, which stays in its folder for whoever wants to look.
+    /// Runs a script and returns Z3's answers. The script is kept as `last.smt2` for debugging.
     pub(crate) fn ask(&self, script: &str) -> Result<Vec<Term>, String> {
         let file = self.folder.join("last.smt2");
         std::fs::write(&file, script).map_err(|error| format!("{}: {error}", file.display()))?;

@@ -9,14 +9,14 @@ use crate::report::Report;
 use crate::tree::Tree;
 
 const BOOK: &str = "testing/faults.md";
-/// The book has this many at least; fewer and the reader has not understood its format.
+/// Finding fewer rows than this means that the parser no longer understands the catalogue.
 const FEWEST_ROWS: usize = 230;
-/// Where comments may name rows.
+/// The directories that are searched for tests.
 const SEARCHED_DIRECTORIES: &[&str] =
     &["crates/", "apps/", "xtask/src/", "xtask/tests/", "testing/", "bench/"];
-/// What a source ends in.
+/// The file extensions that are searched.
 const ENDINGS: &[&str] = &[".rs", ".ts", ".mjs"];
-/// The tests of the reader itself hold examples of what it reads.
+/// The parser and its tests contain example comments, which must not count.
 const NOT_TESTS: &[&str] = &["xtask/tests/house/fault_book.rs", "xtask/src/fault_book.rs"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
@@ -51,21 +51,21 @@ pub(crate) fn run(tree: &Tree) -> Report {
     report
 }
 
-/// The rows of the tree's book.
+/// Reads the fault catalogue.
 pub(crate) fn book(tree: &Tree) -> Option<Faults> {
     tree.read(BOOK).map(|text| read_faults(&text))
 }
 
-/// Empties the state of the rows that are `open` and have a test by now, in the book itself.
+/// Edits the catalogue, removing the `open` state from each row that now has a test.
 ///
 /// # Errors
-/// When the book cannot be read or written.
+/// Fails if the catalogue cannot be read or written.
 pub(crate) fn settle(tree: &Tree) -> std::io::Result<()> {
     let text = std::fs::read_to_string(tree.path(BOOK))?;
     std::fs::write(tree.path(BOOK), settled(&text, &covering_tests(tree)))
 }
 
-/// The tests of the tree that name rows.
+/// Finds all tests in the repository that list fault IDs.
 pub(crate) fn covering_tests(tree: &Tree) -> CoveringTests {
     let is_wanted = |path: &String| {
         SEARCHED_DIRECTORIES.iter().any(|top| path.starts_with(top))

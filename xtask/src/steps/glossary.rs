@@ -6,7 +6,7 @@ use crate::report::Report;
 use crate::tree::Tree;
 
 const GLOSSARY: &str = "docs/reference/glossary.md";
-/// Fewer than this and the reader has not understood the format.
+/// Finding fewer identifiers than this means that the parser no longer understands the glossary.
 const FEWEST_IDENTIFIERS: usize = 50;
 
 pub(crate) fn run(tree: &Tree) -> Report {

@@ -8,13 +8,12 @@ use crate::report::Report;
 use crate::tools::tool;
 use crate::tree::Tree;
 
-/// The rules.
 const RULES: &str = "deny.toml";
-/// Raised by hand: a new version may judge anew.
+/// The version of cargo-deny is pinned, because a newer one may report different problems.
 const VERSION: &str = "0.20.2";
-/// The home of the database of known holes. Not every host can reach it.
+/// The RustSec advisory database. Not every host can reach it.
 const ADVISORY_DATABASE: &str = "https://github.com/rustsec/advisory-db";
-/// What becomes part of a program, and what tests and tools have besides.
+/// The dependency kinds that end up in a program. `ALL` adds those of tests.
 const SHIPPED: &str = "normal,build";
 const ALL: &str = "normal,build,dev";
 /// A build without NAT traversal must need none of the rules' exceptions on a supported system.

@@ -7,7 +7,7 @@ use crate::programs::{self, Schedule};
 use crate::report::Report;
 use crate::tree::Tree;
 
-/// Tests that plant a mistake themselves: shrinking, and the short games.
+/// The test programs that enable a bug themselves.
 const PLANTING: &[&str] = &["--test", "shrink", "--test", "planted_games"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
@@ -18,7 +18,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
         Ok(programs) => run_programs(tree, "planted", programs, Schedule { at_a_time: 1, until: None }),
         Err(reason) => return Report::one_failed(reason),
     };
-    // The table is for `cargo xtask bugs`; here what lives through counts.
+    // Only `cargo xtask bugs` prints the table. This step reports just the undetected bugs.
     match bugs::run(tree, Selection::Quick, &mut std::io::sink()) {
         Ok(caught) => report.add(caught),
         Err(error) => report.failures.push(format!("cannot run the injected bugs: {error}")),

@@ -1,5 +1,5 @@
 //! Checks the web app: type checks it, builds it, verifies that the committed build is up to date,
-//! and runs its tests. The browser tests run once a program to open it is available.
+//! and runs its unit tests. A separate step runs the browser tests.
 
 use super::tests::binary;
 use crate::process::{Finished, is_ci, run_with};
@@ -12,11 +12,11 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-/// The page's source.
+/// The web app's source.
 const SOURCE: &str = "apps/chat/web";
-/// Its built form, committed: whoever builds the crate needs no Node.
+/// The built web app. It is committed, so that building the crate does not require Node.
 const BUILT: &str = "apps/chat/dist";
-/// Where it is built anew for comparison, below the target folder.
+/// The directory of the fresh build for comparison, relative to the target directory.
 const REBUILT: &str = "xtask-page";
 /// The browser for the tests.
 const BROWSER: SystemPackage =
@@ -24,9 +24,9 @@ const BROWSER: SystemPackage =
 /// A lighter build of that browser, which most tests prefer when it is installed.
 const HEADLESS_SHELL: SystemPackage =
     SystemPackage { name: "chromium-headless-shell", programs: &["chromium-headless-shell"] };
-/// Tells the browser's tests where to write what became of each.
+/// The environment variable that tells the browser tests where to write their results.
 const RESULTS_VARIABLE: &str = "OUTVOTE_PAGE_RESULTS";
-/// Where that is, below the target folder.
+/// The results file, relative to the target directory.
 const RESULTS: &str = "xtask-page.json";
 /// Tells the tests which browser to start, so that they download none.
 const BROWSER_VARIABLE: &str = "PLAYWRIGHT_CHROMIUM_EXECUTABLE_PATH";
@@ -58,7 +58,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
     report
 }
 
-/// Keeps what became of each test.
+/// Saves the test results.
 fn keep(tree: &Tree, part: &str, tests: &[Outcome], report: &mut Report) {
     if let Err(error) = results::keep(tree, part, tests) {
         report.warnings.push(format!("cannot save the test results: {error}"));
@@ -66,8 +66,7 @@ fn keep(tree: &Tree, part: &str, tests: &[Outcome], report: &mut Report) {
 }
 
 fn npm(tree: &Tree, arguments: &[&str], cure: &str) -> Report {
-    // The system's browser is used; an installation that fetched one of its own would need another
-    // host.
+    // The tests use the system's browser, so Playwright must not download its own.
     let environment = [("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")];
     let outcome = run_with(&tree.path(SOURCE), "npm", arguments, &environment);
     judge(outcome, &format!("npm {}", arguments.join(" ")), cure)
@@ -81,8 +80,8 @@ fn judge(outcome: io::Result<Finished>, what: &str, cure: &str) -> Report {
     }
 }
 
-/// Builds the page elsewhere and compares what came of it with what is committed, byte for byte:
-/// the committed one may be read by a compiler meanwhile.
+/// Checks that a fresh build equals the committed one byte for byte. It builds into another
+/// directory, because a compiler may be reading the committed files.
 fn freshness(tree: &Tree) -> Report {
     let folder = match std::path::absolute(tree.target().join(REBUILT)) {
         Ok(folder) => folder,
@@ -97,7 +96,7 @@ fn freshness(tree: &Tree) -> Report {
     let names = before.keys().chain(after.keys());
     let mut stale: Vec<String> = names
         .filter(|name| match (before.get(*name), after.get(*name)) {
-            // Versions of Node compress differently. A test of the page unpacks these.
+            // Node versions compress differently. A test of the web app decompresses these files.
             (Some(_), Some(_)) if name.ends_with(".br") || name.ends_with(".gz") => false,
             (committed, built) => committed != built,
         })
@@ -119,7 +118,7 @@ fn freshness(tree: &Tree) -> Report {
     report
 }
 
-/// Every file below a folder, by its path in it.
+/// Reads every file below a directory, keyed by its relative path.
 fn contents(folder: &Path) -> BTreeMap<String, Vec<u8>> {
     let mut found = BTreeMap::new();
     let mut folders = vec![folder.to_path_buf()];
@@ -136,7 +135,7 @@ fn contents(folder: &Path) -> BTreeMap<String, Vec<u8>> {
     found
 }
 
-/// The tests in a browser, which start the real program.
+/// Runs the browser tests, which start the real `outvote` program.
 pub(crate) fn tests(tree: &Tree) -> Report {
     let browser = match BROWSER.find_or_install(tree) {
         Ok(browser) => browser,

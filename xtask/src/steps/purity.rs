@@ -6,12 +6,11 @@ use crate::rust_source::{lines, word_offsets};
 use crate::tree::{CRATE_DIRECTORIES, Tree};
 use toml::Table;
 
-/// Ring 1: `no_std`, no floats.
+/// The crates that must be `no_std` and use no floating point.
 const NO_STD: &[&str] = &["types", "protocol"];
-/// Compiled only where mistakes are planted, never into a program that anybody runs: it reads the
-/// environment.
+/// This file reads the environment, but it is compiled only into tests with injected bugs.
 const SWITCH: &str = "crates/types/src/planted/switch.rs";
-/// Everything that the simulator runs as shipped.
+/// The crates that the simulator runs unchanged, which must therefore be deterministic.
 const NO_CLOCK: &[&str] = &[
     "crates/types",
     "crates/protocol",
@@ -22,7 +21,7 @@ const NO_CLOCK: &[&str] = &[
     "testing/adversary",
 ];
 
-/// What each pure crate's `clippy.toml` must ban.
+/// The types that the `clippy.toml` of each deterministic crate must ban.
 const BANNED_TYPES: &[&str] = &[
     "std::collections::HashMap",
     "std::collections::HashSet",
@@ -40,8 +39,8 @@ const BANNED_METHODS: &[&str] =
 const CONSTRUCTOR: &str = "vouched_for";
 const MAY_VOUCH: &[&str] = &["crates/types/src/verified.rs", "crates/crypto/src/", "testing/sim/src/"];
 
-/// How a replica starts whose key signs elsewhere too, and the only sources that may name it: liars
-/// of the simulator.
+/// The start mode for a replica that shares its key with another, and the only sources that may use
+/// it. It exists for the simulator's Byzantine replicas.
 const TWIN: &str = "Twin";
 const MAY_START_TWINS: &[&str] = &["crates/protocol/src/", "testing/sim/src/"];
 
@@ -74,13 +73,13 @@ pub(crate) fn run(tree: &Tree) -> Report {
     report
 }
 
-/// Whether a library says `#![no_std]`, without a condition.
+/// Returns true if the source declares `#![no_std]` unconditionally.
 #[must_use]
 pub fn is_no_std(text: &str) -> bool {
     lines(text).iter().any(|line| line.code.trim() == "#![no_std]")
 }
 
-/// Uses of `std` and of floating point in a source, each as `LINE: what`.
+/// Reports each use of `std` or floating point as `LINE: description`.
 #[must_use]
 pub fn impurities(text: &str) -> Vec<String> {
     let mut found = Vec::new();
@@ -112,8 +111,8 @@ fn has_float_literal(code: &str) -> bool {
     })
 }
 
-/// What a pure crate's `clippy.toml` lacks. Clippy reads one file only, so it must repeat the
-/// root's keys.
+/// Describes the settings missing from a deterministic crate's `clippy.toml`. Clippy reads only one
+/// file, so it must also repeat the root file's settings.
 #[must_use]
 pub fn missing_bans(text: &str, root: &str) -> Vec<String> {
     let (Ok(own), Ok(root)) = (text.parse::<Table>(), root.parse::<Table>()) else {

@@ -7,10 +7,11 @@ use crate::rule_book::{
 };
 use crate::tree::{CRATE_DIRECTORIES, Tree};
 
-/// The simulator and the liars speak of rules but do not carry them out: their word proves none.
+/// The simulator and the adversary mention rules without implementing them, so their citations do
+/// not count.
 const NO_PROOF: &[&str] = &["testing/sim/", "testing/adversary/"];
-/// Each book with the fewest rules that it has. With fewer, the reader has not understood its
-/// format.
+/// Each rules document and its minimum number of rules. Finding fewer means that the parser no
+/// longer understands the document.
 const BOOKS: [(&str, usize); 2] = [(PROTOCOL_RULES, 90), (CHAT_RULES, 20)];
 
 pub(crate) fn run(tree: &Tree) -> Report {
@@ -49,7 +50,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
     report
 }
 
-/// Complaints that differ only in their last word, the rule's number, become one with all numbers.
+/// Merges consecutive messages that differ only in their last word, such as a rule number.
 pub(super) fn grouped(complaints: Vec<String>) -> Vec<String> {
     let mut groups: Vec<(String, Vec<String>)> = Vec::new();
     for complaint in complaints {
@@ -62,7 +63,7 @@ pub(super) fn grouped(complaints: Vec<String>) -> Vec<String> {
     groups.into_iter().map(|(what, numbers)| format!("{what} {}", numbers.join(", "))).collect()
 }
 
-/// The Rust files of every crate's and application's `part`, as pairs of path and text.
+/// Returns the path and text of the Rust files in every crate's `part` directory, such as `src`.
 pub(super) fn sources(tree: &Tree, part: &str) -> Vec<(String, String)> {
     let files = tree.rust_files(CRATE_DIRECTORIES, part).into_iter();
     files.filter_map(|path| tree.read(&path).map(|text| (path, text))).collect()

@@ -7,7 +7,7 @@ use crate::rule_book::PROTOCOL_RULES as BOOK;
 use crate::scenario_book::{read_scenarios, scenario_coverage, scenarios_in};
 use crate::tree::Tree;
 
-/// The book has this many at least; fewer and the reader has not understood its format.
+/// Finding fewer scenarios than this means that the parser no longer understands the document.
 const FEWEST_SCENARIOS: usize = 50;
 
 pub(crate) fn run(tree: &Tree) -> Report {

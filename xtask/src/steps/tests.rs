@@ -16,21 +16,21 @@ use std::sync::OnceLock;
 
 /// How many lines of one failed test are shown; the rest is in the log.
 const SHOWN_LINES: usize = 40;
-/// Where the whole output goes, below the target folder.
+/// The suffix of the file with a step's full output, in the target directory.
 const LOG: &str = "xtask-tests.log";
-/// Where tests write that they could not be done here, below the target folder.
+/// The suffix of the file in which tests record that they were skipped, in the target directory.
 const SKIPPED: &str = "xtask-skipped.txt";
-/// Programs that run at a time. Most of them wait for much of their time.
+/// The number of test programs that run concurrently. Most of them spend much of their time
+/// waiting.
 const AT_A_TIME: usize = 2;
-/// What measures has the machine to itself.
+/// The test programs that measure time. They run while nothing else does.
 const TIMING_SENSITIVE: &[&str] = &[
     "cli tests/flood.rs",
     "laboratory tests/attack.rs",
     "laboratory tests/bench.rs",
     "laboratory tests/growth.rs",
 ];
-/// An ignored test is fine in CI only when its reason begins so and names what only some hosts
-/// offer.
+/// CI accepts a skipped test only if its reason starts with this text.
 const HOST_REASON: &str = "needs a host";
 /// The tests of the deployment guide, of service units and of HTTPS failover run these programs.
 const TEST_PACKAGES: [SystemPackage; 3] = [
@@ -39,7 +39,7 @@ const TEST_PACKAGES: [SystemPackage; 3] = [
     SystemPackage { name: "openssl", programs: &["openssl"] },
 ];
 
-/// What was built in this process: another step may hold Cargo's lock by now.
+/// Caches the build result. Running Cargo again could block on a lock that another step holds.
 static BUILT: OnceLock<Result<Vec<Program>, String>> = OnceLock::new();
 
 fn built(tree: &Tree) -> Result<Vec<Program>, String> {
@@ -59,7 +59,7 @@ pub(crate) fn build(tree: &Tree) -> Report {
     }
 }
 
-/// The binary, as the tests start it.
+/// Returns the path of the `outvote` program, and builds it if necessary.
 pub(crate) fn binary(tree: &Tree) -> Result<PathBuf, String> {
     if BUILT.get().is_none() {
         let arguments = ["build", "--quiet", "--release", "--workspace"];
@@ -72,7 +72,7 @@ pub(crate) fn binary(tree: &Tree) -> Result<PathBuf, String> {
     Ok(tree.target().join("release").join("outvote"))
 }
 
-/// Runs all but those that measure.
+/// Runs all tests except the timing-sensitive ones.
 pub(crate) fn run(tree: &Tree) -> Report {
     // Without a package, the tests that need it report themselves as skipped.
     let missing: Vec<String> = NETWORK_PACKAGES
@@ -86,7 +86,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
     report
 }
 
-/// Runs those that measure.
+/// Runs the timing-sensitive tests.
 pub(crate) fn measuring(tree: &Tree) -> Report {
     selected(tree, "measuring", 1, |program| TIMING_SENSITIVE.contains(&program.name().as_str()))
 }
@@ -99,10 +99,10 @@ fn selected(tree: &Tree, part: &str, at_a_time: usize, is_wanted: impl Fn(&Progr
     }
 }
 
-/// Runs these programs, and keeps what became of each test, and how long each program took.
+/// Runs the test programs, and saves each test's result and each program's duration.
 pub(crate) fn run_programs(tree: &Tree, part: &str, programs: Vec<Program>, pace: Schedule) -> Report {
     let list = tree.target().join(format!("{part}-{SKIPPED}"));
-    // What an earlier run left there; that there was none is fine.
+    // Remove the file of an earlier run, if there is one.
     let _ = fs::remove_file(&list);
     let environment = [(SKIPPED_VARIABLE, &*list.to_string_lossy())];
     let (mut report, mut output, mut times) = (Report::default(), Output::default(), BTreeMap::new());
@@ -129,17 +129,18 @@ pub(crate) fn run_programs(tree: &Tree, part: &str, programs: Vec<Program>, pace
     report
 }
 
-/// What all programs said.
+/// The collected output of all test programs.
 #[derive(Default)]
 struct Output {
     out: String,
-    /// That, and what went to the other stream.
+    /// Standard output and standard error together.
     log: String,
     outcomes: Vec<Outcome>,
 }
 
 impl Output {
-    /// Takes in what a program said; what is wrong with its end, if no failed test explains it.
+    /// Adds a program's output. Returns an error message if the program failed although none of its
+    /// tests did.
     fn take(&mut self, played: ProgramRun) -> Option<String> {
         let name = played.program.name();
         let finished = match played.output {
@@ -155,8 +156,7 @@ impl Output {
     }
 }
 
-/// What became of each test. One that found that it cannot be done here was skipped, though it says
-/// that it passed.
+/// Marks the tests that skipped themselves at run time, which libtest reports as passed.
 fn outcomes_of(mut outcomes: Vec<Outcome>, skipped: &[Ignored]) -> Vec<Outcome> {
     for outcome in &mut outcomes {
         let name = outcome.name.rsplit("::").next().unwrap_or(&outcome.name);
@@ -167,15 +167,14 @@ fn outcomes_of(mut outcomes: Vec<Outcome>, skipped: &[Ignored]) -> Vec<Outcome> 
     outcomes
 }
 
-/// The verdict on what test programs printed.
+/// Builds a report from the output of test programs.
 pub(crate) fn judge(out: &str, skipped: &[Ignored]) -> Report {
     let counts = libtest::counts(out);
-    // A test that found that it cannot be done here ended well, but it passed nothing.
+    // libtest counts a test that skipped itself as passed.
     let passed = counts.passed.saturating_sub(skipped.len() as u64);
     let mut report = Report { passed, ..Report::default() };
     report.failures = libtest::failures(out, SHOWN_LINES);
-    // Tests that failed without a block of their own are counted all the same, but nothing is
-    // counted twice.
+    // Count the failed tests that printed no output, without counting the others twice.
     report.more_failed = counts.failed.saturating_sub(report.failures.len() as u64);
     if counts.passed == 0 {
         report.failures.push("no test ran, which counts as a failure".to_owned());
@@ -185,8 +184,7 @@ pub(crate) fn judge(out: &str, skipped: &[Ignored]) -> Report {
     report
 }
 
-/// The verdict on tests that were not run: in CI each needs a reason that names what only some
-/// hosts offer.
+/// Reports the tests that did not run. In CI, each one fails unless it needs a special host.
 #[must_use]
 pub fn not_run(tests: &[Ignored], is_ci: bool) -> Report {
     let mut report = Report::default();

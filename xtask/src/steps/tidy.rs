@@ -7,18 +7,18 @@ pub mod sources;
 use crate::report::Report;
 use crate::tree::Tree;
 
-/// Decision records live here.
+/// The directory of the architecture decision records.
 const DECISIONS: &str = "docs/adr/";
-/// The most lines that the map of the code may have.
+/// The maximum length of `ARCHITECTURE.md`.
 const MAX_ARCHITECTURE_LINES: usize = 250;
-/// Built by a tool, or kept as it was released: nobody edits it.
+/// Generated files and released data, which are never edited manually.
 const BUILT: &[&str] =
     &["Cargo.lock", "apps/chat/web/package-lock.json", "apps/chat/dist/", "testing/released/"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let mut report = Report::default();
     for path in tree.files().iter().filter(|path| !BUILT.iter().any(|built| path.starts_with(built))) {
-        // What is no text, such as a picture, has no lines to check.
+        // Skip binary files, such as images.
         let Some(text) = tree.read(path) else { continue };
         let mut complaints: Vec<String> = sources::machine_paths(&text);
         if path.ends_with(".rs") {
@@ -28,7 +28,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
             complaints.extend(sources::page(path, &text, &mut report.warnings));
         } else if path.ends_with(".md") {
             complaints.extend(documents::broken_links(tree, path, &text));
-            // Data of tests may be of a day.
+            // Test data may contain dates.
             if !path.contains("/tests/") {
                 complaints.extend(documents::dates(&text));
             }

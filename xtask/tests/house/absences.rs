@@ -1,4 +1,5 @@
-//! What is never there: packages that would bring in what no replica does.
+//! Checks that the workspace has no dependencies for features that a replica must not have, such as
+//! decompression or fetching URLs.
 #![allow(clippy::expect_used, reason = "a helper of tests may panic like a test")]
 
 /// The packages of the whole tree, those of tests included.

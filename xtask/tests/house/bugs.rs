@@ -1,4 +1,4 @@
-//! The bug bank: its list is read as it is written, and its table names nothing twice.
+//! Tests parsing the list of injected bugs, and checks that the table has no duplicates.
 
 use std::collections::BTreeSet;
 use xtask::bugs::bugs_in;

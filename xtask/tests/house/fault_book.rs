@@ -1,4 +1,4 @@
-//! The book of faults, how tests name its rows, and what is found wrong between the two.
+//! Tests parsing the fault catalogue and matching its rows with the tests that cover them.
 
 use xtask::{
     CoveringTest, Faults, Outcome, Results, Shown, State, TestResult, covering_tests_in, fault_coverage,
@@ -96,7 +96,7 @@ fn a_list_above_nothing_above_a_helper_or_with_other_words_is_found() {
         "{:?}",
         covering_tests.complaints
     );
-    // A run of a night is no test, and lives in the sources.
+    // A case of a nightly run is an ordinary function in `src`, and not a test.
     assert_eq!(
         covering_tests_in([("crates/a/src/t.rs", "// Faults: F-N01\nfn play() {}\n")]).by_row.len(),
         1

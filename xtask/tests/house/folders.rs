@@ -1,4 +1,4 @@
-//! Arrows between the folders of a crate.
+//! Tests the check of imports between a crate's directories.
 
 use xtask::{Directory, LayeredCrate, forbidden_imports, paths_in};
 

@@ -1,4 +1,5 @@
-//! The gate's last word, and what long runs are asked.
+//! Tests the totals and the verdict of `cargo xtask check`, and the options of long-running
+//! commands.
 #![allow(clippy::expect_used, reason = "a helper of tests may panic like a test")]
 
 use std::fs;
@@ -11,7 +12,7 @@ fn gate(tree: &Tree, step: &str) -> (bool, String) {
     (is_good, String::from_utf8(out).expect("text"))
 }
 
-/// This book of the protocol, and a chat's whose 20 rules are all cited: 41 checks that pass.
+/// Writes the given protocol rules, and 20 chat rules that are all cited and add 41 passing checks.
 fn write_books(root: &std::path::Path, protocol: &str) {
     let chat: String = (1..=20).map(|number| format!("- **G{number}** A rule.\n")).collect();
     let citing: String = (1..=20).map(|number| format!("// G{number}\n")).collect();

@@ -1,4 +1,4 @@
-//! What the glossary names is in the code.
+//! Tests the check that every identifier in the glossary exists in the code.
 
 use xtask::{Code, Identifier, read_glossary};
 

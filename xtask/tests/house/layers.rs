@@ -1,4 +1,4 @@
-//! Arrows between crates.
+//! Tests the check of dependencies between crates.
 
 use xtask::{Package, Row, violations};
 

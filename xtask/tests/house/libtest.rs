@@ -1,4 +1,4 @@
-//! What `cargo test` printed, in numbers.
+//! Tests parsing the output of `cargo test`.
 
 use xtask::tests::not_run;
 use xtask::{Counts, counts, failures, ignored, skipped};

@@ -1,5 +1,5 @@
-//! The house's own checks, tried on examples that fit on a page. One program, since each costs a
-//! second to build.
+//! Tests of xtask's own checks, using small examples. They share one test program to save link
+//! time.
 
 mod absences;
 mod api;

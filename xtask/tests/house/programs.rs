@@ -1,4 +1,4 @@
-//! Which test programs there are, which of them belong to what changed, and what waits for what.
+//! Tests finding the test programs, mapping changed files to crates, and the order of the CI steps.
 
 use std::collections::BTreeSet;
 use xtask::{folders_of, needs, programs_in};

@@ -1,4 +1,4 @@
-//! What the pure crates must not name.
+//! Tests the check that the deterministic crates use neither `std` nor floating point.
 
 use xtask::purity::{impurities, is_no_std, missing_bans};
 

@@ -1,4 +1,4 @@
-//! What the runners print, read back as what became of each test.
+//! Tests parsing the results that each test runner prints.
 
 use serde_json::{Map, Value, json};
 use xtask::{Outcome, Results, TestResult, fuzz_record, libtest_results, page_results, spec_results};

@@ -1,4 +1,4 @@
-//! The book's format, and both directions between the book and its citations.
+//! Tests parsing the numbered rules, and matching them with their citations in code and tests.
 
 use xtask::{cited_in, coverage, read_rules};
 

@@ -1,4 +1,4 @@
-//! Code is told from comments and text.
+//! Tests the lexer that separates code from comments and string literals.
 
 use xtask::{functions, lines};
 

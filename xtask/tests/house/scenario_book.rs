@@ -1,4 +1,4 @@
-//! The scenarios of the book, and how tests name them.
+//! Tests parsing the scenarios, and matching them with the tests that cover them.
 
 use xtask::{read_scenarios, scenario_coverage, scenarios_in};
 

@@ -1,4 +1,4 @@
-//! Lengths, leftovers, links, names and decisions.
+//! Tests the checks of size limits, leftover notes, links, names and decision records.
 
 use std::fs;
 use xtask::Tree;
@@ -8,7 +8,7 @@ fn complaints(path: &str, text: &str) -> Vec<String> {
     sources::rust(path, text, &mut Vec::new())
 }
 
-/// Words that this file must not contain whole, since it is checked too.
+/// Assembles a forbidden word from parts, because this file is checked too.
 fn joined(parts: &[&str]) -> String {
     parts.concat()
 }

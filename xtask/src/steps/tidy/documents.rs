@@ -19,7 +19,7 @@ const MONTHS: &[&str] = &[
     "December",
 ];
 
-/// Relative links of a document that lead nowhere, each as `LINE: what`.
+/// Reports each broken relative link as `LINE: description`.
 #[must_use]
 pub fn broken_links(tree: &Tree, path: &str, text: &str) -> Vec<String> {
     let mut found = Vec::new();
@@ -38,15 +38,15 @@ pub fn broken_links(tree: &Tree, path: &str, text: &str) -> Vec<String> {
     found
 }
 
-/// Dates in prose, each as `LINE: what`: a document says what holds, and no day on which it was
-/// found. Measured figures have one.
+/// Reports each date in prose as `LINE: description`. Documents describe the present, so only
+/// measurements may have a date.
 #[must_use]
 pub fn dates(text: &str) -> Vec<String> {
     let mut found = Vec::new();
     for (line, content) in prose(text) {
         // Every second part, split at backticks, is code.
         let has_date = content.split('`').step_by(2).any(has_date);
-        // A figure comes with the command that made it, and when.
+        // Measurements appear in tables, or in a "Made on" line with their command.
         let is_measured = content.starts_with('|') || content.contains("Made on ");
         if has_date && !is_measured {
             found.push(format!(
@@ -57,7 +57,7 @@ pub fn dates(text: &str) -> Vec<String> {
     found
 }
 
-/// Whether it names a day, as `2026-11-29` or as `29 November 2026`.
+/// Returns true if the text contains a date such as `2026-11-29` or `29 November 2026`.
 fn has_date(text: &str) -> bool {
     let is_number =
         |word: &str, digits: usize| word.len() == digits && word.bytes().all(|byte| byte.is_ascii_digit());
@@ -68,7 +68,7 @@ fn has_date(text: &str) -> bool {
     })
 }
 
-/// The relative link targets of a document, each with its line. What stands in code is no link.
+/// Returns the relative link targets outside code, each with its line number.
 #[must_use]
 pub fn links(text: &str) -> Vec<(usize, String)> {
     let mut found = Vec::new();
@@ -88,7 +88,7 @@ pub fn links(text: &str) -> Vec<(usize, String)> {
     found
 }
 
-/// The anchors of a document's headings, as code hosts make them.
+/// Returns the anchors that GitHub generates for a document's headings.
 #[must_use]
 pub fn anchors(text: &str) -> Vec<String> {
     let headings = prose(text).into_iter().filter(|(_, line)| line.starts_with('#'));
@@ -134,8 +134,8 @@ fn beside(path: &str, target: &str) -> String {
     parts.join("/")
 }
 
-/// What is wrong with the decision records: `NNNN-words.md`, each number once, each with a line
-/// `Status: ...`.
+/// Checks that each decision record is named `NNNN-words.md`, has a unique number, and contains a
+/// `Status: ...` line.
 #[must_use]
 pub fn decisions(tree: &Tree, folder: &str) -> Vec<String> {
     let mut found = Vec::new();

@@ -3,7 +3,7 @@
 
 use crate::rust_source::lines;
 
-/// Words of identifiers and files, and what to say instead.
+/// Each retired word and its suggested replacement.
 const RETIRED: &[(&str, &str)] = &[
     ("breath", "throttle"),
     ("heed", "update_from"),
@@ -15,13 +15,13 @@ const RETIRED: &[(&str, &str)] = &[
     ("turnover", "execution_backlog"),
     ("untaken", "unproposed"),
 ];
-/// Names that tell nothing of a file, though the words are fine elsewhere.
+/// File names that are too vague, although the words are acceptable in identifiers.
 const VAGUE_FILES: &[&str] =
     &["done", "found", "growth", "news", "own", "owners", "passage", "row", "seen", "turns", "wants", "word"];
-/// Where they were.
+/// The directories in which those file names are rejected.
 const ENGINE: &[&str] = &["crates/protocol/src/", "crates/node/src/"];
 
-/// Retired names in a Rust source and in its path, each as `LINE: what`.
+/// Reports each retired word in a Rust file's code or name as `LINE: description`.
 #[must_use]
 pub fn retired(path: &str, text: &str) -> Vec<String> {
     let file = path.rsplit('/').next().unwrap_or(path).trim_end_matches(".rs");
@@ -41,7 +41,7 @@ fn advice(old: &str, new: &str) -> String {
     format!("the name `{old}` is retired; use `{new}` or another descriptive name")
 }
 
-/// What is retired of an identifier's words.
+/// Returns the retired words in an identifier.
 fn in_name(name: &str) -> impl Iterator<Item = &'static (&'static str, &'static str)> {
     let words = format!("_{}_", in_snake_case(name));
     RETIRED.iter().filter(move |(old, _)| words.contains(&format!("_{old}_")))

@@ -2,29 +2,29 @@
 
 use crate::rust_source::{Line, functions, lines, word_offsets};
 
-/// Above this a file should be asked whether it is two.
+/// A longer file causes a warning.
 const LONG_FILE_LINES: usize = 400;
-/// Above this a file is refused.
+/// A longer file is an error.
 const MAX_FILE_LINES: usize = 600;
-/// Above this a function is refused.
+/// A longer function is an error.
 const MAX_FUNCTION_LINES: usize = 70;
-/// A library's root has a doc, modules in reading order and re-exports.
+/// The limit for `lib.rs`, which holds only documentation, modules and re-exports.
 const MAX_LIBRARY_LINES: usize = 150;
 
-/// The most columns of a line with nothing but a comment.
+/// The maximum width of a line that contains only a comment.
 const MAX_COMMENT_COLUMNS: usize = 100;
 
-/// Notes to oneself. They are in an issue, or done.
+/// Markers of unfinished work, which belongs in an issue instead.
 const LEFTOVER_WORDS: &[&str] = &["TODO", "FIXME", "XXX"];
 const LEFTOVER_MACROS: &[&str] = &["todo!", "unimplemented!", "dbg!"];
 const PANICS: &[&str] = &[".unwrap()", ".expect("];
 const ITEMS: &[&str] = &["fn", "impl", "struct", "enum", "trait", "macro_rules"];
 
-/// The folders that begin a path of somebody's machine. Written apart, so that this file passes its
-/// own check.
+/// The top-level directories of machine-specific paths. The names are split so that this file
+/// passes its own check.
 const MACHINE_FOLDERS: &[&[&str]] = &[&["wo", "rk"], &["ho", "me"], &["ro", "ot"], &["Us", "ers"]];
 
-/// Everything that is wrong with a Rust source; what is only unwise is added to `warnings`.
+/// Returns the errors in a Rust source, and adds lesser problems to `warnings`.
 #[must_use]
 pub fn rust(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
     let split = lines(text);
@@ -39,7 +39,7 @@ pub fn rust(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
         found.extend(too_long);
         warnings.extend(long);
         found.extend(long_functions(&split));
-        // An example is one file that users read; its test may stand in it.
+        // An example is a single file, so it may contain its own test.
         if !path.contains("/examples/") {
             found.extend(inline_tests(&split));
         }
@@ -53,7 +53,7 @@ pub fn rust(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
     found
 }
 
-/// Everything that is wrong with a source of the page.
+/// Returns the errors in a source file of the web app.
 #[must_use]
 pub fn page(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
     let (mut found, long) = length(path, text, MAX_FILE_LINES);
@@ -66,7 +66,7 @@ pub fn page(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
     found
 }
 
-/// A crate of ours takes the workspace's lints, which forbid unsafe code and count warnings.
+/// Checks that a crate inherits the workspace's lints, which forbid unsafe code among other things.
 #[must_use]
 pub fn manifest(text: &str) -> Vec<String> {
     let takes_lints = text
@@ -77,14 +77,14 @@ pub fn manifest(text: &str) -> Vec<String> {
     if takes_lints { Vec::new() } else { vec!["1: add `[lints]` with `workspace = true`".to_owned()] }
 }
 
-/// Lines that name a folder of somebody's machine.
+/// Reports each line that contains a machine-specific absolute path.
 #[must_use]
 pub fn machine_paths(text: &str) -> Vec<String> {
     let mut found = Vec::new();
     for folder in MACHINE_FOLDERS {
         let folder = format!("/{}/", folder.concat());
         for (index, line) in text.lines().enumerate() {
-            // Only the beginning of a path counts: `docs/home/` is a fine folder of ours.
+            // Only the start of a path counts, so `docs/home/` is allowed.
             let is_leading = |offset: usize| {
                 let before = line[..offset].chars().next_back();
                 !before.is_some_and(|before| before.is_alphanumeric() || "_-.~/})".contains(before))
@@ -100,7 +100,7 @@ pub fn machine_paths(text: &str) -> Vec<String> {
     found
 }
 
-/// Refusals and warnings for a file's length.
+/// Returns the errors and the warnings about a file's length.
 fn length(path: &str, text: &str, max: usize) -> (Vec<String>, Vec<String>) {
     let count = text.lines().count();
     if count > max {
@@ -112,7 +112,7 @@ fn length(path: &str, text: &str, max: usize) -> (Vec<String>, Vec<String>) {
     }
 }
 
-/// Comments wrap, but for tables, whose rows have one line each, and drawings.
+/// Reports comments that are too wide. Table rows and text diagrams are exempt.
 fn wide_comments(text: &str) -> Vec<String> {
     let mut is_drawing = false;
     let mut found = Vec::new();
@@ -147,7 +147,7 @@ fn leftovers(split: &[Line]) -> Vec<String> {
     found
 }
 
-/// `name` ends in `!`, which ends a word by itself.
+/// Returns true if `code` calls the macro `name`, which includes the `!`.
 fn calls_macro(code: &str, name: &str) -> bool {
     let word = name.trim_end_matches('!');
     word_offsets(code, word).any(|offset| code[offset + word.len()..].starts_with('!'))
@@ -201,8 +201,8 @@ fn library(split: &[Line]) -> Vec<String> {
     found
 }
 
-/// A test is a fact in the present tense: `a_torn_tail_is_dropped`, in a file that says what it is
-/// about.
+/// Checks that each test's name is a sentence, such as `a_torn_tail_is_dropped`, and that its file
+/// is named after a topic.
 fn test_names(path: &str, split: &[Line]) -> Vec<String> {
     let mut found = Vec::new();
     let file = path.rsplit('/').next().unwrap_or(path).trim_end_matches(".rs");
