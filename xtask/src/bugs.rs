@@ -1,24 +1,24 @@
 //! `cargo xtask bugs`: enables each injected bug in turn, and reports which test detects it.
 //!
-//! The bugs are listed next to the code that they affect (the `planted` modules of `types` and
+//! The bugs are listed next to the code that they affect (the `declared` modules of `types` and
 //! `storage`), and [`table`] names the test that must detect each. The command fails if a bug goes
 //! undetected, a bug has no row in the table, or a row has no bug.
 
-mod bank;
-mod catch;
+mod declarations;
+mod detection;
 mod programs;
 pub mod table;
 
-pub use bank::{InjectedBug, bugs_in};
+pub use declarations::{InjectedBug, bugs_in};
 
 use crate::report::Report;
 use crate::tree::Tree;
-use bank::bank;
-use catch::{Caught, catch};
+use declarations::declared_bugs;
+use detection::{Detection, detect};
 use programs::Programs;
-pub(crate) use programs::{PLANTED_FEATURES, settings};
+pub(crate) use programs::{INJECTED_BUG_FEATURES, settings};
 use std::io::{self, Write};
-use table::{Catcher, ROWS, Row};
+use table::{Detector, ROWS, Row};
 
 /// Selects the injected bugs to try.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,8 +47,8 @@ impl Selection<'_> {
 /// Fails if writing to `out` fails.
 pub fn run(tree: &Tree, selection: Selection<'_>, out: &mut impl Write) -> io::Result<Report> {
     let mut report = Report::default();
-    let planted = bank(tree);
-    report.check(unpaired(&planted));
+    let declared = declared_bugs(tree);
+    report.check(table_mismatches(&declared));
     // The consistency check above must not count as a detected bug.
     let checks = report.passed;
     let rows: Vec<&Row> = ROWS.iter().filter(|row| selection.has(row)).collect();
@@ -63,8 +63,8 @@ pub fn run(tree: &Tree, selection: Selection<'_>, out: &mut impl Write) -> io::R
     writeln!(out, "| bug | rule | what is wrong | place | caught by | after |\n|---|---|---|---|---|---|")?;
     let mut seeds = Vec::new();
     for row in rows {
-        let Some(bug) = planted.iter().find(|bug| bug.name == row.bug) else { continue };
-        match catch(tree, &programs, row) {
+        let Some(bug) = declared.iter().find(|bug| bug.name == row.bug) else { continue };
+        match detect(tree, &programs, row) {
             Ok(caught) => {
                 report.passed += 1;
                 seeds.extend(caught.seeds());
@@ -85,36 +85,36 @@ pub fn run(tree: &Tree, selection: Selection<'_>, out: &mut impl Write) -> io::R
     Ok(report)
 }
 
-fn line(out: &mut impl Write, bug: &InjectedBug, row: &Row, caught: &Caught) -> io::Result<()> {
+fn line(out: &mut impl Write, bug: &InjectedBug, row: &Row, caught: &Detection) -> io::Result<()> {
     let (by, after) = match caught {
-        Caught::Campaign { checker, seeds } => (format!("campaign, {checker}"), format!("{seeds} seeds")),
-        Caught::Test => (row.catcher.describe(), String::from("1 run")),
+        Detection::Campaign { checker, seeds } => (format!("campaign, {checker}"), format!("{seeds} seeds")),
+        Detection::Test => (row.detector.describe(), String::from("1 run")),
     };
     writeln!(out, "| {} | {} | {} | {} | {by} | {after} |", bug.name, bug.rule, bug.what, bug.place())?;
     out.flush()
 }
 
 /// Describes each bug that has no table row or is never enabled, and each row that has no bug.
-fn unpaired(planted: &[InjectedBug]) -> Vec<String> {
-    let bare = planted.iter().filter(|bug| !ROWS.iter().any(|row| row.bug == bug.name));
+fn table_mismatches(declared: &[InjectedBug]) -> Vec<String> {
+    let bare = declared.iter().filter(|bug| !ROWS.iter().any(|row| row.bug == bug.name));
     let bare = bare.map(|bug| {
         format!("{} has no row in xtask/src/bugs/table.rs; name the test that detects it", bug.name)
     });
-    let lost = ROWS.iter().filter(|row| !planted.iter().any(|bug| bug.name == row.bug));
+    let lost = ROWS.iter().filter(|row| !declared.iter().any(|bug| bug.name == row.bug));
     let lost = lost
         .map(|row| format!("{} has a row in xtask/src/bugs/table.rs but no such bug is declared", row.bug));
-    let unused = planted.iter().filter(|bug| bug.places.is_empty());
+    let unused = declared.iter().filter(|bug| bug.places.is_empty());
     let unused =
         unused.map(|bug| format!("{} is declared, but no code checks whether it is enabled", bug.name));
     bare.chain(lost).chain(unused).collect()
 }
 
-impl Catcher {
+impl Detector {
     fn describe(self) -> String {
         match self {
             Self::Campaign(_) => String::from("campaign"),
             Self::Test(package, program, test) => format!("{package}, {program}: {test}"),
-            Self::Stage(test) => format!("a simulator scenario: {test}"),
+            Self::Scenario(test) => format!("a simulator scenario: {test}"),
         }
     }
 }

@@ -91,12 +91,12 @@ impl Rules {
             expression.is_ok_and(|it| it.evaluate(|wanted| self.licences.contains(&wanted.to_string())))
         };
         let others = all.iter().filter(|dependency| !is_allowed(&dependency.licence));
-        let complain = |Dependency { name, licence }: &Dependency| {
+        let describe_problem = |Dependency { name, licence }: &Dependency| {
             format!(
                 "{name} is under {licence:?}; use another crate, or allow the licence in deny.toml with a reason"
             )
         };
-        others.map(complain).collect()
+        others.map(describe_problem).collect()
     }
 
     /// Describes each dependency that is banned.

@@ -1,13 +1,13 @@
 //! `cargo xtask faults`: prints the fault catalogue, with the tests that cover each fault and their
 //! latest results.
 
-use crate::fault_book::{CoveringTest, CoveringTests, Fault, Faults, State};
+use crate::fault_catalogue::{CoveringTest, CoveringTests, Fault, Faults, State};
 use crate::results::{Results, TestResult};
 use std::io::{self, Write};
 
 /// Selects the rows to print.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Shown {
+pub enum RowFilter {
     /// Every row.
     All,
     /// The rows that are untested or only partly tested, although they could be tested.
@@ -24,35 +24,35 @@ const NEVER: &str = "not run here yet";
 /// # Errors
 /// Fails if writing to `out` fails.
 pub fn print_faults(
-    book: &Faults,
+    catalogue: &Faults,
     covering_tests: &CoveringTests,
     results: &Results,
-    shown: &Shown,
+    shown: &RowFilter,
     out: &mut impl Write,
 ) -> io::Result<bool> {
-    let rows: Vec<&Fault> = book.rows.iter().filter(|row| is_shown(row, shown)).collect();
+    let rows: Vec<&Fault> = catalogue.rows.iter().filter(|row| is_shown(row, shown)).collect();
     for row in &rows {
         let tests = covering_tests.by_row.get(&row.number).map(Vec::as_slice).unwrap_or_default();
         print_row(row, tests, results, out)?;
-        if matches!(shown, Shown::Row(_)) {
+        if matches!(shown, RowFilter::Row(_)) {
             writeln!(out, "     expected: {}\n     measure:  {}", row.expected, row.measure)?;
         }
     }
     match shown {
-        Shown::Row(number) if rows.is_empty() => {
+        RowFilter::Row(number) if rows.is_empty() => {
             writeln!(out, "There is no row {number} in testing/faults.md.")?
         }
-        Shown::Row(_) => {}
-        Shown::All | Shown::Open => writeln!(out, "{}", sums(book, covering_tests, results))?,
+        RowFilter::Row(_) => {}
+        RowFilter::All | RowFilter::Open => writeln!(out, "{}", totals(catalogue, covering_tests, results))?,
     }
-    Ok(!rows.is_empty() || *shown == Shown::Open)
+    Ok(!rows.is_empty() || *shown == RowFilter::Open)
 }
 
-fn is_shown(row: &Fault, shown: &Shown) -> bool {
+fn is_shown(row: &Fault, shown: &RowFilter) -> bool {
     match shown {
-        Shown::All => true,
-        Shown::Open => matches!(row.state, State::Open(_) | State::InPart(_)),
-        Shown::Row(number) => row.number == *number,
+        RowFilter::All => true,
+        RowFilter::Open => matches!(row.state, State::Open(_) | State::InPart(_)),
+        RowFilter::Row(number) => row.number == *number,
     }
 }
 
@@ -73,18 +73,29 @@ fn print_row(row: &Fault, tests: &[CoveringTest], results: &Results, out: &mut i
         );
         writeln!(out, "     {}: {}   {output}", test.path, test.name)?;
     }
-    for night in results.nights.get(&row.number).into_iter().flatten() {
-        let detail = if night.detail.is_empty() { String::new() } else { format!(": {}", night.detail) };
-        writeln!(out, "     nightly {}   {}, {}{detail}", night.test, night.verdict.word(), night.date)?;
+    for nightly in results.nightly_results.get(&row.number).into_iter().flatten() {
+        let detail = if nightly.detail.is_empty() { String::new() } else { format!(": {}", nightly.detail) };
+        writeln!(
+            out,
+            "     nightly {}   {}, {}{detail}",
+            nightly.test,
+            nightly.verdict.word(),
+            nightly.date
+        )?;
     }
     Ok(())
 }
 
 /// Summarises a row's results: failed if any test failed, otherwise passed if any test passed.
 fn last_result(row: &Fault, tests: &[CoveringTest], results: &Results) -> Option<&'static str> {
-    let nights = results.nights.get(&row.number).into_iter().flatten().map(|night| night.verdict);
-    let known: Vec<TestResult> =
-        tests.iter().filter_map(|test| results.of(test)).map(|(verdict, _)| verdict).chain(nights).collect();
+    let nightly_results =
+        results.nightly_results.get(&row.number).into_iter().flatten().map(|nightly| nightly.verdict);
+    let known: Vec<TestResult> = tests
+        .iter()
+        .filter_map(|test| results.of(test))
+        .map(|(verdict, _)| verdict)
+        .chain(nightly_results)
+        .collect();
     if known.contains(&TestResult::Failed) {
         return Some(TestResult::Failed.word());
     }
@@ -98,16 +109,16 @@ fn last_result(row: &Fault, tests: &[CoveringTest], results: &Results) -> Option
     }
 }
 
-fn sums(book: &Faults, covering_tests: &CoveringTests, results: &Results) -> String {
+fn totals(catalogue: &Faults, covering_tests: &CoveringTests, results: &Results) -> String {
     let count =
-        |is_counted: fn(&State) -> bool| book.rows.iter().filter(|row| is_counted(&row.state)).count();
-    let failed = book.rows.iter().filter(|row| {
+        |is_counted: fn(&State) -> bool| catalogue.rows.iter().filter(|row| is_counted(&row.state)).count();
+    let failed = catalogue.rows.iter().filter(|row| {
         let tests = covering_tests.by_row.get(&row.number).map(Vec::as_slice).unwrap_or_default();
         last_result(row, tests, results) == Some(TestResult::Failed.word())
     });
     format!(
         "{} rows: {} tested, {} tested in part, {} open, {} later, {} by design; {} failed when they last ran",
-        book.rows.len(),
+        catalogue.rows.len(),
         count(|state| matches!(state, State::Tested)),
         count(|state| matches!(state, State::InPart(_))),
         count(|state| matches!(state, State::Open(_))),

@@ -1,7 +1,7 @@
 //! `cargo xtask fuzz`: runs each target of `testing/fuzzing` under a coverage-guided fuzzer, for a
 //! given number of executions or minutes.
 
-use crate::results::{commit, keep_night, last_night, today};
+use crate::results::{commit, load_nightly, save_nightly, today};
 use crate::tree::Tree;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,7 +34,7 @@ const SLOWER: &[(&str, u64)] = &[
     ("peer", 2_000),
 ];
 /// How often a progress line is printed.
-const PULSE: Duration = Duration::from_secs(20);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
 /// The command-line options.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -100,7 +100,7 @@ pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::
         outcomes.insert(target.name.clone(), outcome);
     }
     table(&outcomes, out)?;
-    keep(tree, &tests, &outcomes, arguments)?;
+    save_results(tree, &tests, &outcomes, arguments)?;
     Ok(outcomes.values().all(|outcome| outcome.is_good))
 }
 
@@ -143,11 +143,11 @@ fn targets(tests: &str) -> Vec<Target> {
 
 /// Returns the fuzzer binary for a target. Decoders have their own, which links nothing else.
 fn program_of(target: &str) -> &'static str {
-    if slower(target) == 1 { "decoders" } else { "any" }
+    if execution_divisor(target) == 1 { "decoders" } else { "any" }
 }
 
 /// Returns the divisor for the target's number of executions.
-fn slower(target: &str) -> u64 {
+fn execution_divisor(target: &str) -> u64 {
     SLOWER.iter().find(|(name, _)| *name == target).map_or(1, |(_, by)| *by)
 }
 
@@ -208,7 +208,7 @@ fn fuzz(tree: &Tree, target: &Target, options: &Options, out: &mut impl Write) -
     let limit = match (options.minutes, options.executions) {
         (Some(minutes), _) => format!("-max_total_time={}", minutes * 60),
         (None, executions) => {
-            format!("-runs={}", executions.unwrap_or(EXECUTIONS).div_ceil(slower(&target.name)))
+            format!("-runs={}", executions.unwrap_or(EXECUTIONS).div_ceil(execution_divisor(&target.name)))
         }
     };
     let mut child = Command::new(program(tree, &target.name)?)
@@ -224,7 +224,7 @@ fn fuzz(tree: &Tree, target: &Target, options: &Options, out: &mut impl Write) -
     let mut outcome = Outcome::default();
     let mut recent_lines = Vec::new();
     if let Some(stderr) = child.stderr.take() {
-        listen(stderr, target, &mut outcome, &mut recent_lines, out)?;
+        read_progress(stderr, target, &mut outcome, &mut recent_lines, out)?;
     }
     // A run with no executions proves nothing, so it counts as a failure.
     outcome.is_good = child.wait()?.success() && outcome.crash.is_none() && outcome.executions > 0;
@@ -243,7 +243,7 @@ fn shown(tree: &Tree, file: &Path) -> String {
 /// The number of output lines shown for a target that fails.
 const SHOWN_LINES: usize = 40;
 
-fn listen(
+fn read_progress(
     stderr: impl io::Read,
     target: &Target,
     outcome: &mut Outcome,
@@ -263,7 +263,7 @@ fn listen(
         } else if let Some((_, path)) = line.split_once("Test unit written to ") {
             outcome.crash = Some(PathBuf::from(path.trim()));
         }
-        if line.starts_with('#') && last.elapsed() >= PULSE {
+        if line.starts_with('#') && last.elapsed() >= PROGRESS_INTERVAL {
             last = Instant::now();
             writeln!(out, "{:<15} {line}", target.name)?;
             out.flush()?;
@@ -291,7 +291,7 @@ fn table(outcomes: &BTreeMap<String, Outcome>, out: &mut impl Write) -> io::Resu
 }
 
 /// Saves these results for `cargo xtask faults`, and keeps the earlier results of other targets.
-fn keep(
+fn save_results(
     tree: &Tree,
     tests: &str,
     outcomes: &BTreeMap<String, Outcome>,
@@ -303,8 +303,8 @@ fn keep(
         let last = json!({"result": result, "executions": executions, "date": date, "commit": commit});
         (name.clone(), last)
     });
-    let record = fuzz_record(tests, &last_night(tree, "fuzz"), found.collect());
-    keep_night(tree, "fuzz", arguments, record)
+    let record = fuzz_record(tests, &load_nightly(tree, "fuzz"), found.collect());
+    save_nightly(tree, "fuzz", arguments, record)
 }
 
 /// Merges the new results in `found` into the record `before`, and derives a result for each fault
@@ -315,13 +315,16 @@ pub fn fuzz_record(tests: &str, before: &Value, found: Map<String, Value>) -> Va
     let mut known = before["targets"].as_object().cloned().unwrap_or_default();
     known.extend(found);
     known.retain(|name, _| targets.iter().any(|target| target.name == *name));
-    let mut played: BTreeMap<&str, Vec<(&str, &Value)>> = BTreeMap::new();
+    let mut targets_by_fault: BTreeMap<&str, Vec<(&str, &Value)>> = BTreeMap::new();
     for target in &targets {
         let Some(last) = known.get(&target.name) else { continue };
-        target.rows.iter().for_each(|row| played.entry(row).or_default().push((target.name.as_str(), last)));
+        target
+            .rows
+            .iter()
+            .for_each(|row| targets_by_fault.entry(row).or_default().push((target.name.as_str(), last)));
     }
     let rows: Map<String, Value> =
-        played.into_iter().map(|(row, targets)| (row.to_owned(), row_of(&targets))).collect();
+        targets_by_fault.into_iter().map(|(row, targets)| (row.to_owned(), row_of(&targets))).collect();
     json!({"targets": known, "rows": rows})
 }
 

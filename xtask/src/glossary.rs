@@ -23,7 +23,7 @@ pub struct Glossary {
     /// The identifiers that the glossary mentions, each with its line number.
     pub identifiers: Vec<(usize, Identifier)>,
     /// Format errors in the glossary.
-    pub complaints: Vec<String>,
+    pub problems: Vec<String>,
 }
 
 /// Parses the glossary's three-column tables. The last column lists identifiers, or is `-` if the
@@ -39,7 +39,7 @@ pub fn read_glossary(text: &str) -> Glossary {
         let columns: Vec<&str> = row.split(" | ").collect();
         let [word, _, named] = columns[..] else {
             glossary
-                .complaints
+                .problems
                 .push(format!("line {line}: a row needs three columns: term, meaning and identifier"));
             continue;
         };
@@ -47,12 +47,12 @@ pub fn read_glossary(text: &str) -> Glossary {
             continue;
         }
         for one in word.split(", ").filter(|one| !words.insert((*one).to_owned())) {
-            glossary.complaints.push(format!("line {line}: `{one}` is explained twice"));
+            glossary.problems.push(format!("line {line}: `{one}` is explained twice"));
         }
         let found = identifiers(named);
         if found.is_empty() && named != "-" {
             glossary
-                .complaints
+                .problems
                 .push(format!("line {line}: `{named}` names nothing; write `-` if there is nothing to name"));
         }
         glossary.identifiers.extend(found.into_iter().map(|identifier| (line, identifier)));

@@ -6,19 +6,18 @@
 
 mod acme;
 pub mod api;
-mod arrows;
 pub mod bugs;
-mod check;
+mod cli;
+mod crate_graph;
 pub mod crates;
 mod dependencies;
-mod fault_book;
+mod fault_catalogue;
 mod faults;
-mod folders;
 mod fuzz;
-mod gate;
 mod glossary;
 mod growth;
 mod history;
+mod imports;
 mod layers;
 mod libtest;
 mod metadata;
@@ -33,9 +32,10 @@ mod quick;
 mod report;
 mod results;
 mod rooms;
-mod rule_book;
+mod rule_citations;
+mod runner;
 mod rust_source;
-mod scenario_book;
+mod scenario_list;
 mod schedules;
 mod steps;
 mod system_package;
@@ -43,29 +43,29 @@ mod tools;
 mod torture;
 mod tree;
 
-pub use arrows::{Package, violations};
-pub use check::main_with;
+pub use cli::main_with;
+pub use crate_graph::{Package, violations};
 pub use dependencies::{Dependency, Rules, any_version, foreign_sources, read_dependencies};
-pub use fault_book::{
+pub use fault_catalogue::{
     CoveringTest, CoveringTests, Fault, Faults, State, covering_tests_in, fault_coverage, read_faults,
     settled, tag,
 };
-pub use faults::{Shown, print_faults};
-pub use folders::{forbidden_imports, paths_in};
+pub use faults::{RowFilter, print_faults};
 pub use fuzz::fuzz_record;
-pub use gate::{needs, run};
 pub use glossary::{Code, Glossary, Identifier, read_glossary};
+pub use imports::{forbidden_imports, paths_in};
 pub use layers::{Directory, LayeredCrate, Row};
 pub use libtest::{Counts, Ignored, SKIPPED_VARIABLE, counts, failures, ignored, skipped};
-pub use nightly::judges_coverage;
+pub use nightly::requires_coverage;
 pub use programs::{Program, programs_in};
 pub use quick::folders_of;
 pub use report::{Report, Totals};
 pub use results::{
-    Dated, NightlyResult, Outcome, Results, TestResult, libtest_results, page_results, spec_results,
+    NightlyResult, Outcome, Results, StepResults, TestResult, browser_results, libtest_results, spec_results,
 };
-pub use rule_book::{Book, Citations, cited_in, coverage, read_rules, unknown};
+pub use rule_citations::{Citations, RuleSet, cited_in, coverage, read_rules, unknown};
+pub use runner::{prerequisites, run};
 pub use rust_source::{Function, Line, functions, lines};
-pub use scenario_book::{Scenarios, read_scenarios, scenario_coverage, scenarios_in};
+pub use scenario_list::{Scenarios, read_scenarios, scenario_coverage, scenarios_in};
 pub use steps::{purity, tests, tidy};
 pub use tree::Tree;

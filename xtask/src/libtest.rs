@@ -70,9 +70,9 @@ pub fn skipped(list: &str) -> Vec<Ignored> {
 }
 
 /// Returns the output of each failed test, from its `---- NAME stdout ----` line, truncated to
-/// `most_lines` lines.
+/// `max_lines` lines.
 #[must_use]
-pub fn failures(output: &str, most_lines: usize) -> Vec<String> {
+pub fn failures(output: &str, max_lines: usize) -> Vec<String> {
     let mut blocks: Vec<Vec<&str>> = Vec::new();
     let mut is_open = false;
     for line in output.lines() {
@@ -85,5 +85,5 @@ pub fn failures(output: &str, most_lines: usize) -> Vec<String> {
             block.push(line);
         }
     }
-    blocks.iter().map(|block| block[..block.len().min(most_lines)].join("\n").trim_end().to_owned()).collect()
+    blocks.iter().map(|block| block[..block.len().min(max_lines)].join("\n").trim_end().to_owned()).collect()
 }

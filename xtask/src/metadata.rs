@@ -1,6 +1,6 @@
 //! Reads the dependency graph from `cargo metadata`.
 
-use crate::arrows::Package;
+use crate::crate_graph::Package;
 use crate::process::{cargo, run};
 use crate::tree::Tree;
 use serde_json::Value;

@@ -35,20 +35,21 @@ pub(crate) const ALL: &[Nightly] = &[
 
 /// A campaign at least this long must deliver each message type in each replica state and under
 /// each fault. Shorter ones cannot: 60,000 seeds were too few for the rare evidence messages.
-const JUDGED_FROM: [(&str, f64); 2] = [("--minutes", 480.0), ("--seeds", 1_000_000.0)];
+const FULL_COVERAGE_FROM: [(&str, f64); 2] = [("--minutes", 480.0), ("--seeds", 1_000_000.0)];
 /// With these options, full coverage is either unreachable or already required.
-const NOT_JUDGED: [&str; 3] = ["--beyond-bound", "--liars-beyond", "--require-coverage"];
+const COVERAGE_EXEMPT_OPTIONS: [&str; 3] = ["--beyond-bound", "--liars-beyond", "--require-coverage"];
 
 /// Returns true if a simulator campaign with these arguments must reach full coverage.
 #[must_use]
-pub fn judges_coverage(arguments: &[&str]) -> bool {
+pub fn requires_coverage(arguments: &[&str]) -> bool {
     let value = |option: &str| -> Option<f64> {
         let mut words = arguments.iter().skip_while(|word| word.split('=').next() != Some(option));
         let joined = words.next()?.split_once('=').map(|(_, value)| value);
         joined.or_else(|| words.next().copied())?.parse().ok()
     };
     let reaches = |(option, least): &(&str, f64)| value(option).is_some_and(|given| given >= *least);
-    JUDGED_FROM.iter().any(reaches) && !arguments.iter().any(|word| NOT_JUDGED.contains(word))
+    FULL_COVERAGE_FROM.iter().any(reaches)
+        && !arguments.iter().any(|word| COVERAGE_EXEMPT_OPTIONS.contains(word))
 }
 
 /// Builds all binaries with the same features as the tests, so that no dependency is rebuilt.
@@ -78,8 +79,8 @@ pub(crate) fn build_program(tree: &Tree) -> io::Result<Option<PathBuf>> {
 /// Builds the program, runs the command, and returns true if it succeeds.
 pub(crate) fn run(tree: &Tree, nightly: &Nightly, more: &[&str]) -> io::Result<bool> {
     let Some(program) = build_program(tree)? else { return Ok(false) };
-    let judged = (nightly.name == "sim" && judges_coverage(more)).then_some("--require-coverage");
-    let arguments = nightly.arguments.iter().chain(more).copied().chain(judged);
+    let coverage_flag = (nightly.name == "sim" && requires_coverage(more)).then_some("--require-coverage");
+    let arguments = nightly.arguments.iter().chain(more).copied().chain(coverage_flag);
     let status = Command::new(program).args(arguments).current_dir(tree.root()).status()?;
     Ok(status.success())
 }

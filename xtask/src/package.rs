@@ -147,8 +147,8 @@ fn output_of(command: &mut Command) -> io::Result<String> {
     let output = command.stdin(Stdio::null()).output();
     let output = output.map_err(|error| io::Error::other(format!("cannot start {name}: {error}")))?;
     if !output.status.success() {
-        let complaint = String::from_utf8_lossy(&output.stderr);
-        return Err(io::Error::other(format!("{command:?} failed ({})\n{complaint}", output.status)));
+        let problem = String::from_utf8_lossy(&output.stderr);
+        return Err(io::Error::other(format!("{command:?} failed ({})\n{problem}", output.status)));
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }

@@ -17,10 +17,10 @@ const RUSTC_WRAPPER: &str = "xtask/scripts/rustc-wrapper";
 /// The file with each program's last duration, relative to the target directory.
 const TIMES: &str = "xtask-times.json";
 /// The assumed duration, in seconds, of a program that has never run here.
-const FIRST_TIME_S: f64 = 60.0;
+const DEFAULT_DURATION_S: f64 = 60.0;
 /// Raises the open file limit to its maximum. Tests run several clusters or open many connections,
 /// and the usual default of 1,024 is too low.
-const WITH_ALL_FILES: &str = r#"ulimit -S -n "$(ulimit -H -n)" 2>/dev/null; exec "$0" "$@""#;
+const RAISE_FILE_LIMIT: &str = r#"ulimit -S -n "$(ulimit -H -n)" 2>/dev/null; exec "$0" "$@""#;
 
 /// A built test program.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -83,7 +83,7 @@ pub fn programs_in(messages: &str) -> Vec<Program> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Schedule {
     /// The maximum number of programs that run concurrently.
-    pub(crate) at_a_time: usize,
+    pub(crate) concurrency: usize,
     /// A program is not started if its last duration suggests that it would miss this deadline.
     pub(crate) until: Option<Instant>,
 }
@@ -93,29 +93,29 @@ pub(crate) struct Schedule {
 pub(crate) fn run_programs(
     tree: &Tree,
     mut programs: Vec<Program>,
-    pace: Schedule,
+    schedule: Schedule,
     environment: &[(&str, &str)],
-    mut ended: impl FnMut(ProgramRun),
+    mut on_finished: impl FnMut(ProgramRun),
 ) -> Vec<Program> {
     let times = times(tree);
     let last = |program: &Program| times.get(&program.name()).copied().unwrap_or(f64::MAX);
     programs.sort_by(|one, other| last(one).total_cmp(&last(other)));
     // Without a deadline, start the longest first, so that none runs alone at the end. With one,
     // start the shortest first, so that as many as possible fit.
-    if pace.until.is_none() {
+    if schedule.until.is_none() {
         programs.reverse();
     }
     let waiting = Mutex::new(VecDeque::from(programs));
     let next = || {
         let mut waiting = waiting.lock().unwrap_or_else(PoisonError::into_inner);
-        let takes = times.get(&waiting.front()?.name()).copied().unwrap_or(FIRST_TIME_S);
+        let takes = times.get(&waiting.front()?.name()).copied().unwrap_or(DEFAULT_DURATION_S);
         let takes = Duration::from_secs_f64(takes);
-        let is_late = pace.until.is_some_and(|until| Instant::now() + takes > until);
+        let is_late = schedule.until.is_some_and(|until| Instant::now() + takes > until);
         if is_late { None } else { waiting.pop_front() }
     };
     let (done, all) = mpsc::channel();
     thread::scope(|scope| {
-        for _ in 0..pace.at_a_time {
+        for _ in 0..schedule.concurrency {
             let (done, next) = (done.clone(), &next);
             scope.spawn(move || {
                 while let Some(program) = next() {
@@ -125,14 +125,14 @@ pub(crate) fn run_programs(
                     let folder = program.folder.to_string_lossy().into_owned();
                     let environment = [environment, &[("CARGO_MANIFEST_DIR", folder.as_str())]].concat();
                     let output =
-                        run_with(&program.folder, "sh", &["-c", WITH_ALL_FILES, &path], &environment);
+                        run_with(&program.folder, "sh", &["-c", RAISE_FILE_LIMIT, &path], &environment);
                     // The receiver outlives all workers.
                     let _ = done.send(ProgramRun { program, output, seconds: start.elapsed().as_secs_f64() });
                 }
             });
         }
         drop(done);
-        all.iter().for_each(&mut ended);
+        all.iter().for_each(&mut on_finished);
     });
     waiting.into_inner().unwrap_or_else(PoisonError::into_inner).into()
 }
@@ -146,8 +146,8 @@ pub(crate) fn times(tree: &Tree) -> BTreeMap<String, f64> {
 /// Saves the new durations, and keeps those of the programs that did not run.
 pub(crate) fn save_times(tree: &Tree, taken: BTreeMap<String, f64>) -> io::Result<()> {
     // Steps run concurrently, and all of them update this file.
-    static TURN: Mutex<()> = Mutex::new(());
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    static FILE_LOCK: Mutex<()> = Mutex::new(());
+    let _guard = FILE_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
     let mut all = times(tree);
     all.extend(taken);
     fs::write(tree.target().join(TIMES), format!("{:#}\n", json!(all)))

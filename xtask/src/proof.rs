@@ -1,14 +1,14 @@
 //! Uses Z3 to check the proof in `testing/proof/` that honest replicas never decide differently.
 
+mod example_run;
 mod induction;
 mod model;
 mod script;
-mod story;
 mod term;
 mod z3;
 
 use crate::report::Report;
-use crate::rule_book::{PROTOCOL_RULES, read_rules};
+use crate::rule_citations::{PROTOCOL_RULES, read_rules};
 use crate::tree::Tree;
 use model::Model;
 use std::io::{self, Write};
@@ -28,8 +28,8 @@ pub(crate) fn run(tree: &Tree) -> Report {
 
 fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
     let (model, mut report) = (read(tree)?, Report::default());
-    let book = read_rules(&tree.read(PROTOCOL_RULES).unwrap_or_default());
-    let unknown = model.rules.iter().filter(|rule| !book.rules.contains_key(*rule));
+    let rule_set = read_rules(&tree.read(PROTOCOL_RULES).unwrap_or_default());
+    let unknown = model.rules.iter().filter(|rule| !rule_set.rules.contains_key(*rule));
     report.check(unknown.map(|rule| format!("{MODEL} cites {rule}, which {PROTOCOL_RULES} lacks")).collect());
     let sizes = z3.ask(&tree.read(QUORUMS).ok_or(format!("{QUORUMS} is missing"))?)?;
     let mut verdicts = induction::prove(z3, &model)?;
@@ -39,7 +39,7 @@ fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
     }
     // A proof about a model in which nothing can happen would be worthless.
     for (words, goal) in &model.examples {
-        let run = story::find(z3, &model, None, (&[goal], true), false)?;
+        let run = example_run::find(z3, &model, None, (&[goal], true), false)?;
         report.check(
             run.is_none()
                 .then(|| format!("the model cannot reach this example: {words}"))
@@ -47,8 +47,8 @@ fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
                 .collect(),
         );
     }
-    for (name, _) in &model.mistakes {
-        let run = story::find(z3, &model, Some(name), (&safety(&model), false), false)?;
+    for (name, _) in &model.bugs {
+        let run = example_run::find(z3, &model, Some(name), (&safety(&model), false), false)?;
         report.check(
             run.is_none()
                 .then(|| format!("the injected bug {name} does not break safety"))
@@ -62,14 +62,14 @@ fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
 /// `cargo xtask proof [BUG]`: prints a shortest run in which each injected bug breaks safety.
 pub(crate) fn counterexamples(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> io::Result<()> {
     let (model, z3) = (read(tree).map_err(io::Error::other)?, Z3::install(tree).map_err(io::Error::other)?);
-    let names: Vec<&str> = model.mistakes.iter().map(|(name, _)| name.as_str()).collect();
+    let names: Vec<&str> = model.bugs.iter().map(|(name, _)| name.as_str()).collect();
     if only.is_some_and(|name| !names.contains(&name)) {
         return Err(io::Error::other(format!("{MODEL} has no such bug; it has {}", names.join(", "))));
     }
     writeln!(out, "There are four replicas. Replica dee lies, and has signed every possible message.")?;
-    for (name, words) in model.mistakes.iter().filter(|(name, _)| only.is_none_or(|only| only == name)) {
+    for (name, words) in model.bugs.iter().filter(|(name, _)| only.is_none_or(|only| only == name)) {
         writeln!(out, "\n{name}: {words}")?;
-        let run = story::find(&z3, &model, Some(name), (&safety(&model), false), true);
+        let run = example_run::find(&z3, &model, Some(name), (&safety(&model), false), true);
         let run = run.and_then(|run| run.ok_or(format!("the injected bug {name} does not break safety")));
         run.map_err(io::Error::other)?.iter().try_for_each(|line| writeln!(out, "    {line}"))?;
     }

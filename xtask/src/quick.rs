@@ -35,7 +35,7 @@ pub(crate) fn check(tree: &Tree) -> Report {
         match programs::build(tree, &selection) {
             Ok(programs) => {
                 let programs = programs.into_iter().filter(is_changed).collect();
-                report.add(run_programs(tree, "quick", programs, Schedule { at_a_time: 2, until }));
+                report.add(run_programs(tree, "quick", programs, Schedule { concurrency: 2, until }));
             }
             Err(reason) => report.failures.push(reason),
         }

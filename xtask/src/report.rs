@@ -36,11 +36,11 @@ impl Report {
     }
 
     /// Records one check. It passes if the list is empty, and otherwise each entry is a failure.
-    pub fn check(&mut self, complaints: Vec<String>) {
-        if complaints.is_empty() {
+    pub fn check(&mut self, problems: Vec<String>) {
+        if problems.is_empty() {
             self.passed += 1;
         }
-        self.failures.extend(complaints);
+        self.failures.extend(problems);
     }
 
     /// Adds the findings of another report to this one.

@@ -1,7 +1,7 @@
 //! Stores the latest result of each test. `cargo xtask check` writes the results, and `cargo xtask
 //! faults` reads them.
 
-use crate::fault_book::{CoveringTest, with_prefix};
+use crate::fault_catalogue::{CoveringTest, with_prefix};
 use crate::process;
 use crate::tree::Tree;
 use serde_json::{Value, json};
@@ -59,7 +59,7 @@ pub struct Outcome {
 
 /// The results of one step's tests, and when they ran.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Dated {
+pub struct StepResults {
     /// The date, such as `2026-11-29`.
     pub date: String,
     /// The commit that was checked out.
@@ -85,9 +85,9 @@ pub struct NightlyResult {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Results {
     /// The results of `cargo xtask check`, by step.
-    pub parts: BTreeMap<String, Dated>,
+    pub parts: BTreeMap<String, StepResults>,
     /// The results of nightly commands, by fault ID.
-    pub nights: BTreeMap<String, Vec<NightlyResult>>,
+    pub nightly_results: BTreeMap<String, Vec<NightlyResult>>,
 }
 
 impl Results {
@@ -96,19 +96,19 @@ impl Results {
     pub fn load(tree: &Tree) -> Self {
         let mut results = Self::default();
         let text = fs::read_to_string(tree.target().join(FILE)).unwrap_or_default();
-        results.read_parts(&text);
+        results.read_steps(&text);
         let mut paths: Vec<PathBuf> = fs::read_dir(tree.target().join(NIGHTLY))
             .map(|entries| entries.flatten().map(|entry| entry.path()).collect())
             .unwrap_or_default();
         paths.sort();
         for path in paths.iter().filter(|path| path.extension().is_some_and(|ending| ending == "json")) {
-            results.read_night(&fs::read_to_string(path).unwrap_or_default());
+            results.read_nightly(&fs::read_to_string(path).unwrap_or_default());
         }
         results
     }
 
     /// Adds the results that `cargo xtask check` saved.
-    pub fn read_parts(&mut self, text: &str) {
+    pub fn read_steps(&mut self, text: &str) {
         let Ok(Value::Object(parts)) = serde_json::from_str(text) else { return };
         for (part, value) in parts {
             let tests = value["tests"].as_array().into_iter().flatten();
@@ -119,7 +119,7 @@ impl Results {
                     verdict: TestResult::of(test["verdict"].as_str()?)?,
                 })
             });
-            let dated = Dated {
+            let dated = StepResults {
                 date: text_of(&value["date"]),
                 commit: text_of(&value["commit"]),
                 tests: tests.collect(),
@@ -131,13 +131,13 @@ impl Results {
     /// Adds the results that a nightly command saved: `{"rows": {"F-P01": {"result": "passed",
     /// "detail": "...", "test": "..."}}, "date": "...", "command": "..."}`. A row's own `date`
     /// overrides the file's.
-    pub fn read_night(&mut self, text: &str) {
+    pub fn read_nightly(&mut self, text: &str) {
         let Ok(value) = serde_json::from_str::<Value>(text) else { return };
         let rows = value["rows"].as_object().into_iter().flatten();
         for (row, found) in rows {
             let Some(verdict) = found["result"].as_str().and_then(TestResult::of) else { continue };
             let test = found["test"].as_str().or(value["command"].as_str()).unwrap_or_default();
-            self.nights.entry(with_prefix(row)).or_default().push(NightlyResult {
+            self.nightly_results.entry(with_prefix(row)).or_default().push(NightlyResult {
                 date: text_of(found.get("date").unwrap_or(&value["date"])),
                 test: test.to_owned(),
                 verdict,
@@ -149,9 +149,13 @@ impl Results {
     /// Returns a test's last result and the run that produced it. If several tests match, the worst
     /// result counts.
     #[must_use]
-    pub fn of(&self, player: &CoveringTest) -> Option<(TestResult, &Dated)> {
+    pub fn of(&self, covering_test: &CoveringTest) -> Option<(TestResult, &StepResults)> {
         let found = self.parts.values().flat_map(|dated| {
-            dated.tests.iter().filter(|test| is_same(player, test)).map(move |test| (test.verdict, dated))
+            dated
+                .tests
+                .iter()
+                .filter(|test| is_same(covering_test, test))
+                .map(move |test| (test.verdict, dated))
         });
         found.min_by_key(|(verdict, _)| *verdict)
     }
@@ -162,31 +166,31 @@ fn text_of(value: &Value) -> String {
 }
 
 /// Returns true if a test runner's result refers to the test that was found in the source.
-fn is_same(player: &CoveringTest, test: &Outcome) -> bool {
-    if !player.path.ends_with(".rs") {
-        let fits = match player.name.split_once(VALUE_OPENS) {
+fn is_same(covering_test: &CoveringTest, test: &Outcome) -> bool {
+    if !covering_test.path.ends_with(".rs") {
+        let fits = match covering_test.name.split_once(VALUE_OPENS) {
             Some((before, rest)) => {
                 let after = rest.rsplit_once('}').map_or("", |(_, after)| after);
                 test.name.starts_with(before) && test.name.ends_with(after)
             }
-            None => test.name == player.name,
+            None => test.name == covering_test.name,
         };
-        return fits && (test.target.is_empty() || player.path.ends_with(&test.target));
+        return fits && (test.target.is_empty() || covering_test.path.ends_with(&test.target));
     }
     let (module, name) = test.name.rsplit_once("::").unwrap_or(("", &test.name));
-    let file = player.path.rsplit('/').next().unwrap_or_default().trim_end_matches(".rs");
-    let is_present = player.path.ends_with(&test.target) || module.rsplit("::").next() == Some(file);
-    name == player.name && is_present
+    let file = covering_test.path.rsplit('/').next().unwrap_or_default().trim_end_matches(".rs");
+    let is_present = covering_test.path.ends_with(&test.target) || module.rsplit("::").next() == Some(file);
+    name == covering_test.name && is_present
 }
 
 /// Saves the test results of one step, and keeps those of the other steps.
 ///
 /// # Errors
 /// Fails if the file cannot be written.
-pub(crate) fn keep(tree: &Tree, part: &str, tests: &[Outcome]) -> std::io::Result<()> {
+pub(crate) fn save(tree: &Tree, part: &str, tests: &[Outcome]) -> std::io::Result<()> {
     // Steps run concurrently, and all of them update this file.
-    static TURN: Mutex<()> = Mutex::new(());
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    static FILE_LOCK: Mutex<()> = Mutex::new(());
+    let _guard = FILE_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
     let path = tree.target().join(FILE);
     let before = fs::read_to_string(&path).ok().and_then(|text| serde_json::from_str::<Value>(&text).ok());
     let mut all = before.filter(Value::is_object).unwrap_or_else(|| json!({}));
@@ -199,7 +203,7 @@ pub(crate) fn keep(tree: &Tree, part: &str, tests: &[Outcome]) -> std::io::Resul
 }
 
 /// Saves the results of the nightly command `cargo xtask NAME ARGUMENTS`, replacing earlier ones.
-pub(crate) fn keep_night(
+pub(crate) fn save_nightly(
     tree: &Tree,
     name: &str,
     arguments: &[&str],
@@ -208,18 +212,18 @@ pub(crate) fn keep_night(
     found["date"] = today().into();
     found["commit"] = commit(tree).into();
     found["command"] = format!("cargo xtask {name} {}", arguments.join(" ")).trim().into();
-    let path = night(tree, name);
+    let path = nightly_path(tree, name);
     fs::create_dir_all(path.parent().unwrap_or(tree.root()))?;
     fs::write(path, found.to_string())
 }
 
 /// Returns the saved results of a nightly command, or null if there are none.
-pub(crate) fn last_night(tree: &Tree, name: &str) -> Value {
-    let text = fs::read_to_string(night(tree, name)).unwrap_or_default();
+pub(crate) fn load_nightly(tree: &Tree, name: &str) -> Value {
+    let text = fs::read_to_string(nightly_path(tree, name)).unwrap_or_default();
     serde_json::from_str(&text).unwrap_or_default()
 }
 
-fn night(tree: &Tree, name: &str) -> PathBuf {
+fn nightly_path(tree: &Tree, name: &str) -> PathBuf {
     tree.target().join(NIGHTLY).join(format!("{name}.json"))
 }
 
@@ -312,7 +316,7 @@ pub fn spec_results(stdout: &str) -> Vec<Outcome> {
 
 /// Parses the browser test results in Playwright's JSON report.
 #[must_use]
-pub fn page_results(report: &str) -> Vec<Outcome> {
+pub fn browser_results(report: &str) -> Vec<Outcome> {
     let mut found = Vec::new();
     if let Ok(value) = serde_json::from_str::<Value>(report) {
         suites(&value, &mut found);

@@ -2,7 +2,7 @@
 //! or the requested number.
 
 use crate::process::cargo_command;
-use crate::results::keep_night;
+use crate::results::save_nightly;
 use crate::tree::Tree;
 use serde_json::json;
 use std::io::{self, BufRead, BufReader, Write};
@@ -47,29 +47,29 @@ pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::
     command.arg("--").args(only).args(["--nocapture", "--test-threads", "1"]);
     command.env("OUTVOTE_SCHEDULES", count).env("OUTVOTE_SCHEDULES_SEED", seed);
     let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn()?;
-    let (mut well, mut badly) = (0u64, Vec::new());
+    let (mut passed, mut failures) = (0u64, Vec::new());
     for line in child.stdout.take().into_iter().flat_map(|stdout| BufReader::new(stdout).lines()) {
         let line = line?;
         if line.ends_with(PASSED_MARK) {
-            well += 1;
+            passed += 1;
             writeln!(out, "{}", line.rsplit(" ... ").next().unwrap_or(&line))?;
         } else if line.contains(FAILED_MARK) {
-            badly.push(line.rsplit(" ... ").next().unwrap_or(&line).to_owned());
+            failures.push(line.rsplit(" ... ").next().unwrap_or(&line).to_owned());
             writeln!(out, "{line}")?;
         } else if line.starts_with("OUTVOTE_SCHEDULE=") {
             writeln!(out, "{line}")?;
         }
         out.flush()?;
     }
-    let is_good = child.wait()?.success() && badly.is_empty() && well > 0;
-    let detail = match badly.first() {
-        None => format!("{well} tests, {count} schedules each"),
+    let is_good = child.wait()?.success() && failures.is_empty() && passed > 0;
+    let detail = match failures.first() {
+        None => format!("{passed} tests, {count} schedules each"),
         Some(first) => first.clone(),
     };
     writeln!(out, "{detail}")?;
     // One failing test fails the row, but only a run of all tests can pass it.
     if only.is_none() || !is_good {
-        keep(tree, arguments, is_good, &detail)?;
+        save_result(tree, arguments, is_good, &detail)?;
     }
     Ok(is_good)
 }
@@ -82,8 +82,8 @@ fn programs(tree: &Tree) -> Vec<String> {
 }
 
 /// Saves the result for `cargo xtask faults`.
-fn keep(tree: &Tree, arguments: &[&str], is_good: bool, detail: &str) -> io::Result<()> {
+fn save_result(tree: &Tree, arguments: &[&str], is_good: bool, detail: &str) -> io::Result<()> {
     let result = if is_good { "passed" } else { "failed" };
     let row = json!({"result": result, "detail": detail});
-    keep_night(tree, "schedules", arguments, json!({"rows": {ROW: row}}))
+    save_nightly(tree, "schedules", arguments, json!({"rows": {ROW: row}}))
 }

@@ -6,15 +6,15 @@ mod docs;
 pub(crate) mod faults;
 mod format;
 mod glossary;
+mod injected_bugs;
 mod layers;
 mod licences;
-mod mistakes;
-mod page;
 pub mod purity;
 mod rules;
 mod scenarios;
 pub mod tests;
 pub mod tidy;
+mod web_app;
 
 use crate::api;
 use crate::crates;
@@ -34,11 +34,11 @@ pub(crate) struct Step {
     pub(crate) only_reads: bool,
 }
 
-const fn reading(name: &'static str, about: &'static str, run: fn(&Tree) -> Report) -> Step {
+const fn source_step(name: &'static str, about: &'static str, run: fn(&Tree) -> Report) -> Step {
     Step { name, about, run, after: &[], only_reads: true }
 }
 
-const fn working(
+const fn build_step(
     name: &'static str,
     about: &'static str,
     run: fn(&Tree) -> Report,
@@ -48,43 +48,66 @@ const fn working(
 }
 
 /// The steps that `cargo xtask check --quick` runs in addition to the source checks.
-pub(crate) const QUICK: &[Step] =
-    &[working("changed", "clippy, and the tests of the crates that changed since main", quick::check, &[])];
+pub(crate) const QUICK: &[Step] = &[build_step(
+    "changed",
+    "clippy, and the tests of the crates that changed since main",
+    quick::check,
+    &[],
+)];
 
 /// All steps. Each is listed after its prerequisites.
 pub(crate) const ALL: &[Step] = &[
-    reading("format", "the code is formatted with cargo fmt", format::run),
-    reading("layers", "dependencies between crates and directories follow xtask/src/layers.rs", layers::run),
-    reading("purity", "the deterministic crates use no clock, randomness or hash order", purity::run),
-    reading("rules", "each protocol and chat rule is cited by the code and by a test", rules::run),
-    reading("scenarios", "each scenario of docs/reference/protocol-rules.md has a test", scenarios::run),
-    reading("faults", "each fault in testing/faults.md has a test, or a reason why not", faults::run),
-    reading("glossary", "each identifier in docs/reference/glossary.md exists", glossary::run),
-    reading("tidy", "size limits, leftover notes, links, names, dates and decision records", tidy::run),
-    working("licences", "licences, bans, sources and advisories of dependencies", licences::run, &[]),
-    working("crates", "every published crate can be packaged, and is complete", crates::check, &["licences"]),
-    working(
+    source_step("format", "the code is formatted with cargo fmt", format::run),
+    source_step(
+        "layers",
+        "dependencies between crates and directories follow xtask/src/layers.rs",
+        layers::run,
+    ),
+    source_step("purity", "the deterministic crates use no clock, randomness or hash order", purity::run),
+    source_step("rules", "each protocol and chat rule is cited by the code and by a test", rules::run),
+    source_step("scenarios", "each scenario of docs/reference/protocol-rules.md has a test", scenarios::run),
+    source_step("faults", "each fault in testing/faults.md has a test, or a reason why not", faults::run),
+    source_step("glossary", "each identifier in docs/reference/glossary.md exists", glossary::run),
+    source_step("tidy", "size limits, leftover notes, links, names, dates and decision records", tidy::run),
+    build_step("licences", "licences, bans, sources and advisories of dependencies", licences::run, &[]),
+    build_step(
+        "crates",
+        "every published crate can be packaged, and is complete",
+        crates::check,
+        &["licences"],
+    ),
+    build_step(
         "proof",
         "Z3 proves safety for every cluster size, and refutes each injected bug",
         proof::run,
         &[],
     ),
-    working("build", "the binary and every test program compile", tests::build, &[]),
-    working("page", "the web app: types, lints, unit tests, and an up-to-date build", page::run, &[]),
-    working("tests", "all Rust tests except the timing-sensitive ones", tests::run, &["build"]),
-    working("clippy", "clippy has no warnings, with and without the demo feature", clippy::run, &["build"]),
-    working("docs", "rustdoc has no warnings, and the examples pass", docs::run, &["clippy"]),
-    working("api", "the released API is unchanged, and new public types can grow", api::run, &["docs"]),
-    working(
+    build_step("build", "the binary and every test program compile", tests::build, &[]),
+    build_step("page", "the web app: types, lints, unit tests, and an up-to-date build", web_app::run, &[]),
+    build_step("tests", "all Rust tests except the timing-sensitive ones", tests::run, &["build"]),
+    build_step(
+        "clippy",
+        "clippy has no warnings, with and without the demo feature",
+        clippy::run,
+        &["build"],
+    ),
+    build_step("docs", "rustdoc has no warnings, and the examples pass", docs::run, &["clippy"]),
+    build_step("api", "the released API is unchanged, and new public types can grow", api::run, &["docs"]),
+    build_step(
         "mistakes",
         "the tests detect the injected bugs that take seconds to find",
-        mistakes::run,
+        injected_bugs::run,
         &["clippy"],
     ),
     // These tests run in real time. Next to a compiler, replicas stall for seconds, which causes
     // view changes and makes the web app report replicas as offline.
-    working("browser", "the web app's tests in Chromium", page::tests, &["page", "tests", "api", "mistakes"]),
-    working(
+    build_step(
+        "browser",
+        "the web app's tests in Chromium",
+        web_app::tests,
+        &["page", "tests", "api", "mistakes"],
+    ),
+    build_step(
         "measuring",
         "the timing-sensitive tests, with no other step running",
         tests::measuring,

@@ -1,6 +1,6 @@
 //! Builds the test programs with the injected bugs compiled in.
 
-use super::table::{Catcher, HUNT, ROWS, STAGES};
+use super::table::{CAMPAIGN_PROGRAM, Detector, ROWS, SCENARIO_PROGRAM};
 use crate::process::{cargo, run};
 use crate::tree::Tree;
 use serde_json::Value;
@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 /// The Cargo features that compile the bugs in. All crates except storage use the switch in
 /// `types`.
-pub(crate) const PLANTED_FEATURES: &str = "outvote-sim/planted-bugs,outvote-storage/planted-bugs";
+pub(crate) const INJECTED_BUG_FEATURES: &str = "outvote-sim/planted-bugs,outvote-storage/planted-bugs";
 
 /// These crates are rebuilt when bugs are compiled in. A lower optimisation level halves their
 /// build time, and adds only seconds to the campaigns.
@@ -54,9 +54,9 @@ impl Programs {
     /// Builds the programs that the table names. Selecting the whole workspace avoids rebuilding
     /// third-party crates with different features.
     pub(super) fn build(tree: &Tree) -> Result<Self, String> {
-        let wanted: BTreeSet<&str> = ROWS.iter().map(|row| program_of(row.catcher).1).collect();
+        let wanted: BTreeSet<&str> = ROWS.iter().map(|row| program_of(row.detector).1).collect();
         let mut arguments =
-            vec!["test", "--workspace", "--release", "--no-run", "--features", PLANTED_FEATURES];
+            vec!["test", "--workspace", "--release", "--no-run", "--features", INJECTED_BUG_FEATURES];
         arguments.extend(["--message-format", "json-render-diagnostics"]);
         arguments.extend(wanted.iter().flat_map(|name| ["--test", name]));
         let settings = settings();
@@ -68,17 +68,17 @@ impl Programs {
         Ok(Self(finished.stdout.lines().filter_map(built).collect()))
     }
 
-    pub(super) fn get(&self, catcher: Catcher) -> Option<&Program> {
-        let (package, program) = program_of(catcher);
+    pub(super) fn get(&self, detector: Detector) -> Option<&Program> {
+        let (package, program) = program_of(detector);
         self.0.get(&(package.to_owned(), program.to_owned()))
     }
 }
 
-fn program_of(catcher: Catcher) -> (&'static str, &'static str) {
-    match catcher {
-        Catcher::Campaign(_) => HUNT,
-        Catcher::Stage(_) => STAGES,
-        Catcher::Test(package, program, _) => (package, program),
+fn program_of(detector: Detector) -> (&'static str, &'static str) {
+    match detector {
+        Detector::Campaign(_) => CAMPAIGN_PROGRAM,
+        Detector::Scenario(_) => SCENARIO_PROGRAM,
+        Detector::Test(package, program, _) => (package, program),
     }
 }
 

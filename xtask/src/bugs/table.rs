@@ -2,14 +2,14 @@
 
 /// The test that must detect a bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Catcher {
+pub enum Detector {
     /// A simulator campaign, which must find the bug within this many seeds.
     Campaign(u64),
     /// An ordinary test, which must fail when the bug is enabled. The fields are the crate's
     /// directory, the test program and the test's name.
     Test(&'static str, &'static str, &'static str),
     /// A scripted simulator test, which enables the bug itself and fails if no checker notices.
-    Stage(&'static str),
+    Scenario(&'static str),
 }
 
 /// An injected bug and the test that must detect it.
@@ -18,38 +18,38 @@ pub struct Row {
     /// The bug's name.
     pub bug: &'static str,
     /// The test that must detect the bug.
-    pub catcher: Catcher,
+    pub detector: Detector,
     /// True if detection takes more than a few seconds. CI leaves such bugs to `cargo xtask bugs`.
     pub is_slow: bool,
 }
 
 /// The crate and the test program that run a campaign against one bug.
-pub(super) const HUNT: (&str, &str) = ("sim", "hunt");
-pub(super) const HUNT_TEST: &str = "a_campaign_finds_the_planted_bug";
+pub(super) const CAMPAIGN_PROGRAM: (&str, &str) = ("sim", "hunt");
+pub(super) const CAMPAIGN_TEST: &str = "a_campaign_finds_the_planted_bug";
 /// The crate and the test program that hold the scripted tests.
-pub(super) const STAGES: (&str, &str) = ("sim", "planted");
+pub(super) const SCENARIO_PROGRAM: (&str, &str) = ("sim", "planted");
 
 const fn campaign(bug: &'static str, seeds: u64) -> Row {
-    Row { bug, catcher: Catcher::Campaign(seeds), is_slow: false }
+    Row { bug, detector: Detector::Campaign(seeds), is_slow: false }
 }
 
 const fn slow_campaign(bug: &'static str, seeds: u64) -> Row {
-    Row { bug, catcher: Catcher::Campaign(seeds), is_slow: true }
+    Row { bug, detector: Detector::Campaign(seeds), is_slow: true }
 }
 
-const fn stage(bug: &'static str, test: &'static str) -> Row {
-    Row { bug, catcher: Catcher::Stage(test), is_slow: false }
+const fn scenario(bug: &'static str, test: &'static str) -> Row {
+    Row { bug, detector: Detector::Scenario(test), is_slow: false }
 }
 
 const fn test(bug: &'static str, package: &'static str, program: &'static str, test: &'static str) -> Row {
-    Row { bug, catcher: Catcher::Test(package, program, test), is_slow: false }
+    Row { bug, detector: Detector::Test(package, program, test), is_slow: false }
 }
 
 /// One row for each injected bug.
 #[rustfmt::skip]
 pub const ROWS: &[Row] = &[
     campaign("QuorumOffByOne", 60),
-    stage("RankBySequence", "ranking_by_sequence_first_is_caught"),
+    scenario("RankBySequence", "ranking_by_sequence_first_is_caught"),
     // Faults: F-R08
     campaign("VerifySaysYes", 400),
     campaign("CommitAfterPrepare", 60),
@@ -60,10 +60,10 @@ pub const ROWS: &[Row] = &[
     campaign("SendBeforeDurable", 60),
     campaign("VotesAgainAfterRestart", 60),
     slow_campaign("NewViewAfterRestart", 400),
-    stage("LockLoweredByTransfer", "a_lock_lowered_by_state_transfer_is_caught"),
-    stage("ViewChangeSentOnce", "a_view_change_sent_once_is_caught"),
-    stage("VotesSentOnce", "votes_sent_once_are_caught"),
-    stage("ParentUnchecked", "an_unchecked_parent_is_caught"),
+    scenario("LockLoweredByTransfer", "a_lock_lowered_by_state_transfer_is_caught"),
+    scenario("ViewChangeSentOnce", "a_view_change_sent_once_is_caught"),
+    scenario("VotesSentOnce", "votes_sent_once_are_caught"),
+    scenario("ParentUnchecked", "an_unchecked_parent_is_caught"),
     campaign("TimestampUnchecked", 60),
     campaign("NeverSuspects", 60),
     campaign("RequestsForgotten", 60),
@@ -76,35 +76,35 @@ pub const ROWS: &[Row] = &[
     campaign("LockGoesDown", 60),
     campaign("ViewNotPromised", 60),
     // Faults: F-T03
-    stage("OldBlocksVotedFor", "a_vote_for_a_block_of_an_earlier_view_is_caught"),
+    scenario("OldBlocksVotedFor", "a_vote_for_a_block_of_an_earlier_view_is_caught"),
     slow_campaign("SitsOutTooShort", 400),
     campaign("ProposesOwnClock", 60),
     campaign("OpenSlotTolerated", 60),
     campaign("RelaysToLastLeader", 60),
-    stage("EndsOnPrepares", "changes::an_end_after_prepares_is_caught"),
-    stage("ProofOneCommitShort", "changes::a_proof_one_commit_short_is_caught"),
-    stage("CommitsAboveBorder", "changes::blocks_above_the_border_are_caught"),
-    stage("AnythingAboveChange", "changes::a_second_change_is_caught"),
-    stage("ChangeBelowUnseen", "changes::a_change_that_is_overlooked_is_caught"),
-    stage("NothingAboveEmptyBlock", "changes::nothing_above_an_empty_block_stops"),
-    stage("BorderClosesNextEpoch", "changes::an_epoch_closed_by_its_border_stops"),
-    stage("EntersAtCertifiedBlock", "changes::entering_at_the_certified_block_is_caught"),
-    stage("BorderRanksAsGenesis", "changes::a_border_that_ranks_as_genesis_stops"),
-    stage("OldKeysCount", "changes::old_keys_that_count_are_caught"),
-    stage("OldQuorumCounts", "changes::an_old_quorum_is_caught"),
-    stage("ChangeUnchecked", "changes::a_change_that_is_believed_is_caught"),
-    stage("EntersBeforeState", "changes::entering_before_the_state_is_caught"),
-    stage("VotesBeforeFirstLease", "changes::a_vote_before_the_first_lease_is_caught"),
-    stage("OldLogStaysOpen", "changes::an_old_log_that_stays_open_is_caught"),
-    stage("BorderHealsLostDisk", "changes::a_lost_disk_that_a_border_heals_is_caught"),
-    stage("EntersUnreminded", "changes::entering_without_reminders_is_caught"),
+    scenario("EndsOnPrepares", "changes::an_end_after_prepares_is_caught"),
+    scenario("ProofOneCommitShort", "changes::a_proof_one_commit_short_is_caught"),
+    scenario("CommitsAboveBorder", "changes::blocks_above_the_border_are_caught"),
+    scenario("AnythingAboveChange", "changes::a_second_change_is_caught"),
+    scenario("ChangeBelowUnseen", "changes::a_change_that_is_overlooked_is_caught"),
+    scenario("NothingAboveEmptyBlock", "changes::nothing_above_an_empty_block_stops"),
+    scenario("BorderClosesNextEpoch", "changes::an_epoch_closed_by_its_border_stops"),
+    scenario("EntersAtCertifiedBlock", "changes::entering_at_the_certified_block_is_caught"),
+    scenario("BorderRanksAsGenesis", "changes::a_border_that_ranks_as_genesis_stops"),
+    scenario("OldKeysCount", "changes::old_keys_that_count_are_caught"),
+    scenario("OldQuorumCounts", "changes::an_old_quorum_is_caught"),
+    scenario("ChangeUnchecked", "changes::a_change_that_is_believed_is_caught"),
+    scenario("EntersBeforeState", "changes::entering_before_the_state_is_caught"),
+    scenario("VotesBeforeFirstLease", "changes::a_vote_before_the_first_lease_is_caught"),
+    scenario("OldLogStaysOpen", "changes::an_old_log_that_stays_open_is_caught"),
+    scenario("BorderHealsLostDisk", "changes::a_lost_disk_that_a_border_heals_is_caught"),
+    scenario("EntersUnreminded", "changes::entering_without_reminders_is_caught"),
     campaign("GateOffByOne", 60),
     campaign("DuplicateExecuted", 60),
     campaign("HeldOutOfOrder", 60),
-    stage("BucketUnchecked", "an_unchecked_bucket_is_caught"),
+    scenario("BucketUnchecked", "an_unchecked_bucket_is_caught"),
     campaign("CheckpointBytesForgotten", 60),
-    stage("StuckTransferKept", "a_transfer_that_is_waited_for_in_vain_is_caught"),
-    stage("SnapshotDiesWithProcess", "a_snapshot_that_dies_with_its_process_is_caught"),
+    scenario("StuckTransferKept", "a_transfer_that_is_waited_for_in_vain_is_caught"),
+    scenario("SnapshotDiesWithProcess", "a_snapshot_that_dies_with_its_process_is_caught"),
     campaign("HeldNotReleased", 60),
     campaign("SessionsNotFlushed", 60),
     campaign("OldValueStaysInSum", 60),
@@ -114,7 +114,7 @@ pub const ROWS: &[Row] = &[
     campaign("BytesSinceCheckpointKept", 60),
     campaign("OneWordIsEnough", 60),
     campaign("RetriesUnderNewNonce", 60),
-    stage("LowestLockIsLatest", "a_latest_answer_by_the_lowest_lock_is_caught"),
+    scenario("LowestLockIsLatest", "a_latest_answer_by_the_lowest_lock_is_caught"),
     test("LongJobsUndivided", "schedules", "workers", "no_member_waits_for_all_of_anothers_long_job"),
     test("EndHeardByOne", "schedules", "workers", "an_end_at_any_moment_ends_every_thread_and_keeps_no_job"),
     test("WokenTooEarly", "schedules", "workers", "every_job_of_either_kind_is_judged_once_and_no_thread_ends_before_it_is_told_to"),

@@ -17,7 +17,7 @@ pub(crate) fn prove(z3: &Z3, model: &Model) -> Result<Vec<Verdict>, String> {
     ask(&mut script, "at the beginning", &model.invariant, 0, &mut asked);
     script.append("(reset)");
     let mut text = script.text;
-    let mut script = holding(model);
+    let mut script = assume_invariant(model);
     ask(&mut script, "safety", &model.safety, 0, &mut asked);
     for step in &model.steps {
         script.append("(push)");
@@ -35,7 +35,7 @@ pub(crate) fn prove(z3: &Z3, model: &Model) -> Result<Vec<Verdict>, String> {
 }
 
 /// Starts a script in an arbitrary state that satisfies the invariant.
-fn holding(model: &Model) -> Script<'_> {
+fn assume_invariant(model: &Model) -> Script<'_> {
     let mut script = Script::new(model, None, false);
     script.first_moment(false);
     model.invariant.iter().for_each(|(_, formula)| script.assert(formula, 0));

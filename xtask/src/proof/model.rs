@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 pub(crate) struct Sort {
     pub(crate) name: String,
     pub(crate) letters: Vec<String>,
-    pub(crate) few: Vec<String>,
+    pub(crate) example_values: Vec<String>,
 }
 
 /// A name with parameters. The body is a sort, an initial value, a definition or an updated value.
@@ -40,7 +40,7 @@ pub(crate) struct Model {
     pub(crate) world: Vec<Term>,
     pub(crate) examples: Vec<Claim>,
     /// The name and description of each injected bug.
-    pub(crate) mistakes: Vec<(String, String)>,
+    pub(crate) bugs: Vec<(String, String)>,
     /// The protocol rules that the model cites.
     pub(crate) rules: BTreeSet<String>,
 }
@@ -60,8 +60,12 @@ impl Model {
         let (form, rest) = term.items().split_first()?;
         let text = |term: &Term| term.word().to_owned();
         match (form.word(), rest) {
-            ("sort", [name, letters, few]) => {
-                self.sorts.push(Sort { name: text(name), letters: letters.words(), few: few.words() });
+            ("sort", [name, letters, example_values]) => {
+                self.sorts.push(Sort {
+                    name: text(name),
+                    letters: letters.words(),
+                    example_values: example_values.words(),
+                });
             }
             ("given", _) => self.givens.push(function(rest)?),
             ("state", _) => self.states.push(function(rest)?),
@@ -85,7 +89,7 @@ impl Model {
             ("safety", [words, formula]) => self.safety.push((text(words), formula.clone())),
             ("example", [words, formula]) => self.examples.push((text(words), formula.clone())),
             ("world", [formula]) => self.world.push(formula.clone()),
-            ("mistake", [name, words]) => self.mistakes.push((text(name), text(words))),
+            ("mistake", [name, words]) => self.bugs.push((text(name), text(words))),
             _ => return None,
         }
         Some(())

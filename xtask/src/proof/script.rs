@@ -7,7 +7,7 @@ use super::term::Term;
 /// Builds the input for Z3.
 pub(crate) struct Script<'a> {
     pub(crate) model: &'a Model,
-    mistake: Option<&'a str>,
+    bug: Option<&'a str>,
     /// True if each sort has only its listed example values. Otherwise sorts are unbounded.
     is_small: bool,
     pub(crate) text: String,
@@ -15,12 +15,13 @@ pub(crate) struct Script<'a> {
 
 impl<'a> Script<'a> {
     /// Declares the sorts and the constant functions.
-    pub(crate) fn new(model: &'a Model, mistake: Option<&'a str>, is_small: bool) -> Self {
-        let mut script = Self { model, mistake, is_small, text: String::new() };
+    pub(crate) fn new(model: &'a Model, bug: Option<&'a str>, is_small: bool) -> Self {
+        let mut script = Self { model, bug, is_small, text: String::new() };
         for sort in &model.sorts {
-            let few: Vec<String> = sort.few.iter().map(|one| format!("({}.{one})", sort.name)).collect();
+            let example_values: Vec<String> =
+                sort.example_values.iter().map(|one| format!("({}.{one})", sort.name)).collect();
             script.append(&if is_small {
-                format!("(declare-datatype {} ({}))", sort.name, few.join(" "))
+                format!("(declare-datatype {} ({}))", sort.name, example_values.join(" "))
             } else {
                 format!("(declare-sort {} 0)", sort.name)
             });
@@ -93,13 +94,13 @@ impl<'a> Script<'a> {
 
     pub(crate) fn formula(&self, term: &Term, moment: usize) -> String {
         let Term::List(items) = term else { return self.word(term.word(), moment) };
-        let is_made = |name: &Term| self.mistake == Some(name.word());
+        let is_enabled = |name: &Term| self.bug == Some(name.word());
         match (items.first().map_or("", Term::word), items.as_slice()) {
             (which @ ("all" | "some"), [_, variables, body]) => {
                 self.quantified(which, &variables.words(), &self.formula(body, moment))
             }
-            ("made", [_, name]) => is_made(name).to_string(),
-            ("unless", [_, name, _]) if is_made(name) => true.to_string(),
+            ("made", [_, name]) => is_enabled(name).to_string(),
+            ("unless", [_, name, _]) if is_enabled(name) => true.to_string(),
             ("unless", [_, _, rule]) => self.formula(rule, moment),
             _ => {
                 let items: Vec<String> = items.iter().map(|item| self.formula(item, moment)).collect();
@@ -123,9 +124,9 @@ impl<'a> Script<'a> {
             return format!("({which} ({}) {body})", self.typed(variables));
         }
         variables.iter().fold(body.to_owned(), |body, variable| {
-            let few = self.model.sort_of(variable).map_or(&[][..], |sort| &sort.few);
+            let example_values = self.model.sort_of(variable).map_or(&[][..], |sort| &sort.example_values);
             let case = |one| format!("(let (({variable} {}.{one})) {body})", self.sort(variable));
-            let cases: Vec<String> = few.iter().map(case).collect();
+            let cases: Vec<String> = example_values.iter().map(case).collect();
             format!("({} {})", if which == "all" { "and" } else { "or" }, cases.join(" "))
         })
     }

@@ -2,40 +2,40 @@
 //! state explains why not.
 
 use super::rules::grouped;
-use crate::fault_book::{
+use crate::fault_catalogue::{
     CoveringTests, Faults, State, covering_tests_in, fault_coverage, read_faults, settled,
 };
 use crate::report::Report;
 use crate::tree::Tree;
 
-const BOOK: &str = "testing/faults.md";
+const CATALOGUE: &str = "testing/faults.md";
 /// Finding fewer rows than this means that the parser no longer understands the catalogue.
-const FEWEST_ROWS: usize = 230;
+const MIN_ROWS: usize = 230;
 /// The directories that are searched for tests.
 const SEARCHED_DIRECTORIES: &[&str] =
     &["crates/", "apps/", "xtask/src/", "xtask/tests/", "testing/", "bench/"];
 /// The file extensions that are searched.
 const ENDINGS: &[&str] = &[".rs", ".ts", ".mjs"];
 /// The parser and its tests contain example comments, which must not count.
-const NOT_TESTS: &[&str] = &["xtask/tests/house/fault_book.rs", "xtask/src/fault_book.rs"];
+const NOT_TESTS: &[&str] = &["xtask/tests/checks/fault_catalogue.rs", "xtask/src/fault_catalogue.rs"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
-    let Some(book) = book(tree) else {
-        return Report::one_failed(format!("{BOOK} is missing"));
+    let Some(catalogue) = catalogue(tree) else {
+        return Report::one_failed(format!("{CATALOGUE} is missing"));
     };
     let mut report = Report::default();
-    report.check(book.complaints.iter().map(|complaint| format!("{BOOK}, {complaint}")).collect());
-    if book.rows.len() < FEWEST_ROWS {
-        let found = book.rows.len();
-        report.failures.push(format!("{BOOK} has {found} rows, expected {FEWEST_ROWS} at least"));
+    report.check(catalogue.problems.iter().map(|problem| format!("{CATALOGUE}, {problem}")).collect());
+    if catalogue.rows.len() < MIN_ROWS {
+        let found = catalogue.rows.len();
+        report.failures.push(format!("{CATALOGUE} has {found} rows, expected {MIN_ROWS} at least"));
     }
-    let complaints = fault_coverage(&book, &covering_tests(tree));
-    report.passed += book.rows.len().saturating_sub(complaints.len()) as u64;
-    let failed = complaints.len() as u64;
-    let grouped = grouped(complaints);
+    let problems = fault_coverage(&catalogue, &covering_tests(tree));
+    report.passed += catalogue.rows.len().saturating_sub(problems.len()) as u64;
+    let failed = problems.len() as u64;
+    let grouped = grouped(problems);
     report.more_failed += failed.saturating_sub(grouped.len() as u64);
     report.failures.extend(grouped);
-    let open: Vec<&str> = book
+    let open: Vec<&str> = catalogue
         .rows
         .iter()
         .filter(|row| matches!(row.state, State::Open(_)))
@@ -52,8 +52,8 @@ pub(crate) fn run(tree: &Tree) -> Report {
 }
 
 /// Reads the fault catalogue.
-pub(crate) fn book(tree: &Tree) -> Option<Faults> {
-    tree.read(BOOK).map(|text| read_faults(&text))
+pub(crate) fn catalogue(tree: &Tree) -> Option<Faults> {
+    tree.read(CATALOGUE).map(|text| read_faults(&text))
 }
 
 /// Edits the catalogue, removing the `open` state from each row that now has a test.
@@ -61,8 +61,8 @@ pub(crate) fn book(tree: &Tree) -> Option<Faults> {
 /// # Errors
 /// Fails if the catalogue cannot be read or written.
 pub(crate) fn settle(tree: &Tree) -> std::io::Result<()> {
-    let text = std::fs::read_to_string(tree.path(BOOK))?;
-    std::fs::write(tree.path(BOOK), settled(&text, &covering_tests(tree)))
+    let text = std::fs::read_to_string(tree.path(CATALOGUE))?;
+    std::fs::write(tree.path(CATALOGUE), settled(&text, &covering_tests(tree)))
 }
 
 /// Finds all tests in the repository that list fault IDs.

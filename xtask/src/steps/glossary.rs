@@ -7,7 +7,7 @@ use crate::tree::Tree;
 
 const GLOSSARY: &str = "docs/reference/glossary.md";
 /// Finding fewer identifiers than this means that the parser no longer understands the glossary.
-const FEWEST_IDENTIFIERS: usize = 50;
+const MIN_IDENTIFIERS: usize = 50;
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let Some(text) = tree.read(GLOSSARY) else {
@@ -19,11 +19,11 @@ pub(crate) fn run(tree: &Tree) -> Report {
     let missing = code.lacks(&glossary, |path| tree.path(path).is_file());
     let mut report = Report::default();
     report.passed += (glossary.identifiers.len() - missing.len()) as u64;
-    let wrong = glossary.complaints.iter().chain(&missing);
+    let wrong = glossary.problems.iter().chain(&missing);
     report.failures.extend(wrong.map(|wrong| format!("{GLOSSARY}, {wrong}")));
-    if glossary.identifiers.len() < FEWEST_IDENTIFIERS {
+    if glossary.identifiers.len() < MIN_IDENTIFIERS {
         report.failures.push(format!(
-            "{GLOSSARY} names {} identifiers, expected {FEWEST_IDENTIFIERS} at least; a row is `| word | meaning | identifier |`",
+            "{GLOSSARY} names {} identifiers, expected {MIN_IDENTIFIERS} at least; a row is `| word | meaning | identifier |`",
             glossary.identifiers.len()
         ));
     }

@@ -1,8 +1,8 @@
 //! Checks the dependencies between crates and between directories against the tables in
 //! `xtask/src/layers.rs`, and limits the number of crates that a client builds.
 
-use crate::arrows::violations;
-use crate::folders::forbidden_imports;
+use crate::crate_graph::violations;
+use crate::imports::forbidden_imports;
 use crate::layers::{LAYERED_CRATES, LayeredCrate, TABLE};
 use crate::metadata::packages;
 use crate::process::{self, cargo};
@@ -45,9 +45,9 @@ fn check_client_crates(tree: &Tree) -> Result<(), String> {
     }
 }
 
-fn of(rows: usize, complaints: Vec<String>) -> Report {
-    let passed = rows.saturating_sub(complaints.len()) as u64;
-    Report { passed, failures: complaints, ..Report::default() }
+fn of(rows: usize, problems: Vec<String>) -> Report {
+    let passed = rows.saturating_sub(problems.len()) as u64;
+    Report { passed, failures: problems, ..Report::default() }
 }
 
 fn directories(tree: &Tree, layered: &LayeredCrate) -> Vec<String> {

@@ -11,7 +11,7 @@ const NO_STD: &[&str] = &["types", "protocol"];
 /// This file reads the environment, but it is compiled only into tests with injected bugs.
 const SWITCH: &str = "crates/types/src/planted/switch.rs";
 /// The crates that the simulator runs unchanged, which must therefore be deterministic.
-const NO_CLOCK: &[&str] = &[
+const DETERMINISTIC_CRATES: &[&str] = &[
     "crates/types",
     "crates/protocol",
     "crates/replica",
@@ -37,7 +37,8 @@ const BANNED_METHODS: &[&str] =
 
 /// The hidden constructor of `Verified`, and the only sources that may name it.
 const CONSTRUCTOR: &str = "vouched_for";
-const MAY_VOUCH: &[&str] = &["crates/types/src/verified.rs", "crates/crypto/src/", "testing/sim/src/"];
+const MAY_CONSTRUCT_VERIFIED: &[&str] =
+    &["crates/types/src/verified.rs", "crates/crypto/src/", "testing/sim/src/"];
 
 /// The start mode for a replica that shares its key with another, and the only sources that may use
 /// it. It exists for the simulator's Byzantine replicas.
@@ -49,10 +50,10 @@ pub(crate) fn run(tree: &Tree) -> Report {
     for name in NO_STD {
         let library = format!("crates/{name}/src/lib.rs");
         let is_declared = tree.read(&library).is_some_and(|text| is_no_std(&text));
-        let complaint = format!(
+        let problem = format!(
             "{library} does not begin with `#![no_std]`; this crate must not use the operating system"
         );
-        report.check(if is_declared { Vec::new() } else { vec![complaint] });
+        report.check(if is_declared { Vec::new() } else { vec![problem] });
         for path in tree.rust_files(&["crates"], "src") {
             if path.starts_with(&format!("crates/{name}/")) && path != SWITCH {
                 let text = tree.read(&path).unwrap_or_default();
@@ -61,13 +62,13 @@ pub(crate) fn run(tree: &Tree) -> Report {
         }
     }
     let root = tree.read("clippy.toml").unwrap_or_default();
-    for directory in NO_CLOCK {
+    for directory in DETERMINISTIC_CRATES {
         let path = format!("{directory}/clippy.toml");
-        let complaints = match tree.read(&path) {
+        let problems = match tree.read(&path) {
             Some(text) => missing_bans(&text, &root),
             None => vec!["is missing; copy crates/replica/clippy.toml".to_owned()],
         };
-        report.check(complaints.into_iter().map(|what| format!("{path} {what}")).collect());
+        report.check(problems.into_iter().map(|what| format!("{path} {what}")).collect());
     }
     report.check(unauthorised_constructors(tree));
     report
@@ -151,7 +152,9 @@ fn unauthorised_constructors(tree: &Tree) -> Vec<String> {
     let makes = "constructs a Verified; only the crypto and sim crates may, after checking signatures";
     let starts = "starts a replica that shares its key; only the simulator's liars may";
     let mut found = Vec::new();
-    for (word, allowed, what) in [(CONSTRUCTOR, MAY_VOUCH, makes), (TWIN, MAY_START_TWINS, starts)] {
+    for (word, allowed, what) in
+        [(CONSTRUCTOR, MAY_CONSTRUCT_VERIFIED, makes), (TWIN, MAY_START_TWINS, starts)]
+    {
         for path in tree.rust_files(CRATE_DIRECTORIES, "src") {
             if allowed.iter().any(|allowed| path.starts_with(allowed)) {
                 continue;

@@ -2,59 +2,60 @@
 //! test, and that every cited rule exists.
 
 use crate::report::Report;
-use crate::rule_book::{
-    Book, CHAT_RULES, Citations, PROTOCOL_RULES, cited_in, coverage, read_rules, rules_document_of, unknown,
+use crate::rule_citations::{
+    CHAT_RULES, Citations, PROTOCOL_RULES, RuleSet, cited_in, coverage, read_rules, rules_document_of,
+    unknown,
 };
 use crate::tree::{CRATE_DIRECTORIES, Tree};
 
 /// The simulator and the adversary mention rules without implementing them, so their citations do
 /// not count.
-const NO_PROOF: &[&str] = &["testing/sim/", "testing/adversary/"];
+const IGNORED_CITATIONS: &[&str] = &["testing/sim/", "testing/adversary/"];
 /// Each rules document and its minimum number of rules. Finding fewer means that the parser no
 /// longer understands the document.
-const BOOKS: [(&str, usize); 2] = [(PROTOCOL_RULES, 90), (CHAT_RULES, 20)];
+const RULE_DOCUMENTS: [(&str, usize); 2] = [(PROTOCOL_RULES, 90), (CHAT_RULES, 20)];
 
 pub(crate) fn run(tree: &Tree) -> Report {
-    let (mut report, mut book) = (Report::default(), Book::default());
-    for (path, fewest) in BOOKS {
+    let (mut report, mut rule_set) = (Report::default(), RuleSet::default());
+    for (path, minimum) in RULE_DOCUMENTS {
         let Some(text) = tree.read(path) else {
             return Report::one_failed(format!("{path} is missing"));
         };
-        let Book { rules, mut complaints } = read_rules(&text);
-        let strays = rules.iter().filter(|(number, _)| rules_document_of(number) != path);
-        complaints.extend(
-            strays.map(|(number, line)| {
+        let RuleSet { rules, mut problems } = read_rules(&text);
+        let misplaced = rules.iter().filter(|(number, _)| rules_document_of(number) != path);
+        problems.extend(
+            misplaced.map(|(number, line)| {
                 format!("line {line}: {number} belongs in {}", rules_document_of(number))
             }),
         );
-        report.check(complaints.iter().map(|complaint| format!("{path}, {complaint}")).collect());
-        if rules.len() < fewest {
+        report.check(problems.iter().map(|problem| format!("{path}, {problem}")).collect());
+        if rules.len() < minimum {
             report.failures.push(format!(
-                "{path} has {} rules, expected {fewest} at least; a rule is a line `- **V3** text`",
+                "{path} has {} rules, expected {minimum} at least; a rule is a line `- **V3** text`",
                 rules.len()
             ));
         }
-        book.rules.extend(rules);
+        rule_set.rules.extend(rules);
     }
-    let is_proof = |path: &str| !NO_PROOF.iter().any(|folder| path.starts_with(folder));
-    let code = citations(tree, "src", is_proof);
-    let talk = citations(tree, "src", |path| !is_proof(path));
-    report.check(unknown(&book, &talk));
-    let complaints = coverage(&book, &code, &citations(tree, "tests", |_| true));
+    let is_implementation = |path: &str| !IGNORED_CITATIONS.iter().any(|folder| path.starts_with(folder));
+    let code = citations(tree, "src", is_implementation);
+    let mentions = citations(tree, "src", |path| !is_implementation(path));
+    report.check(unknown(&rule_set, &mentions));
+    let problems = coverage(&rule_set, &code, &citations(tree, "tests", |_| true));
     // Every rule counts as two checks, cited by code and by a test.
-    report.passed += (2 * book.rules.len()).saturating_sub(complaints.len()) as u64;
-    let failed = complaints.len() as u64;
-    let grouped = grouped(complaints);
+    report.passed += (2 * rule_set.rules.len()).saturating_sub(problems.len()) as u64;
+    let failed = problems.len() as u64;
+    let grouped = grouped(problems);
     report.more_failed += failed.saturating_sub(grouped.len() as u64);
     report.failures.extend(grouped);
     report
 }
 
 /// Merges consecutive messages that differ only in their last word, such as a rule number.
-pub(super) fn grouped(complaints: Vec<String>) -> Vec<String> {
+pub(super) fn grouped(problems: Vec<String>) -> Vec<String> {
     let mut groups: Vec<(String, Vec<String>)> = Vec::new();
-    for complaint in complaints {
-        let (what, number) = complaint.rsplit_once(' ').unwrap_or((&complaint, ""));
+    for problem in problems {
+        let (what, number) = problem.rsplit_once(' ').unwrap_or((&problem, ""));
         match groups.last_mut() {
             Some((last, numbers)) if last == what => numbers.push(number.to_owned()),
             _ => groups.push((what.to_owned(), vec![number.to_owned()])),

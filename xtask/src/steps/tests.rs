@@ -22,7 +22,7 @@ const LOG: &str = "xtask-tests.log";
 const SKIPPED: &str = "xtask-skipped.txt";
 /// The number of test programs that run concurrently. Most of them spend much of their time
 /// waiting.
-const AT_A_TIME: usize = 2;
+const CONCURRENCY: usize = 2;
 /// The test programs that measure time. They run while nothing else does.
 const TIMING_SENSITIVE: &[&str] = &[
     "cli tests/flood.rs",
@@ -81,7 +81,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
         .filter_map(|one| one.find_or_install(tree).err())
         .collect();
     let mut report =
-        selected(tree, "tests", AT_A_TIME, |program| !TIMING_SENSITIVE.contains(&program.name().as_str()));
+        selected(tree, "tests", CONCURRENCY, |program| !TIMING_SENSITIVE.contains(&program.name().as_str()));
     report.warnings.extend(missing);
     report
 }
@@ -91,24 +91,24 @@ pub(crate) fn measuring(tree: &Tree) -> Report {
     selected(tree, "measuring", 1, |program| TIMING_SENSITIVE.contains(&program.name().as_str()))
 }
 
-fn selected(tree: &Tree, part: &str, at_a_time: usize, is_wanted: impl Fn(&Program) -> bool) -> Report {
-    let pace = Schedule { at_a_time, until: None };
+fn selected(tree: &Tree, part: &str, concurrency: usize, is_wanted: impl Fn(&Program) -> bool) -> Report {
+    let schedule = Schedule { concurrency, until: None };
     match built(tree) {
-        Ok(programs) => run_programs(tree, part, programs.into_iter().filter(is_wanted).collect(), pace),
+        Ok(programs) => run_programs(tree, part, programs.into_iter().filter(is_wanted).collect(), schedule),
         Err(reason) => Report::one_failed(reason),
     }
 }
 
 /// Runs the test programs, and saves each test's result and each program's duration.
-pub(crate) fn run_programs(tree: &Tree, part: &str, programs: Vec<Program>, pace: Schedule) -> Report {
+pub(crate) fn run_programs(tree: &Tree, part: &str, programs: Vec<Program>, schedule: Schedule) -> Report {
     let list = tree.target().join(format!("{part}-{SKIPPED}"));
     // Remove the file of an earlier run, if there is one.
     let _ = fs::remove_file(&list);
     let environment = [(SKIPPED_VARIABLE, &*list.to_string_lossy())];
     let (mut report, mut output, mut times) = (Report::default(), Output::default(), BTreeMap::new());
-    let late = programs::run_programs(tree, programs, pace, &environment, |played| {
-        times.insert(played.program.name(), played.seconds);
-        report.failures.extend(output.take(played));
+    let late = programs::run_programs(tree, programs, schedule, &environment, |program_run| {
+        times.insert(program_run.program.name(), program_run.seconds);
+        report.failures.extend(output.take(program_run));
     });
     report.skipped.extend(
         late.iter()
@@ -117,10 +117,10 @@ pub(crate) fn run_programs(tree: &Tree, part: &str, programs: Vec<Program>, pace
     let skipped = libtest::skipped(&fs::read_to_string(&list).unwrap_or_default());
     report.add(judge(&output.out, &skipped));
     let log = tree.target().join(format!("{part}-{LOG}"));
-    let kept = fs::write(&log, output.log)
-        .and_then(|()| results::keep(tree, part, &outcomes_of(output.outcomes, &skipped)))
+    let saved = fs::write(&log, output.log)
+        .and_then(|()| results::save(tree, part, &outcomes_of(output.outcomes, &skipped)))
         .and_then(|()| programs::save_times(tree, times));
-    if let Err(error) = kept {
+    if let Err(error) = saved {
         report.warnings.push(format!("cannot save the test results: {error}"));
     }
     if !report.is_good() {
@@ -141,13 +141,14 @@ struct Output {
 impl Output {
     /// Adds a program's output. Returns an error message if the program failed although none of its
     /// tests did.
-    fn take(&mut self, played: ProgramRun) -> Option<String> {
-        let name = played.program.name();
-        let finished = match played.output {
+    fn take(&mut self, program_run: ProgramRun) -> Option<String> {
+        let name = program_run.program.name();
+        let finished = match program_run.output {
             Ok(finished) => finished,
             Err(error) => return Some(format!("{name} cannot be started: {error}")),
         };
-        let heading = format!("Running {} ({name}, {:.1} s)", played.program.source, played.seconds);
+        let heading =
+            format!("Running {} ({name}, {:.1} s)", program_run.program.source, program_run.seconds);
         self.outcomes.extend(libtest_results(&finished.stdout, &heading));
         self.out.extend([&finished.stdout, "\n"]);
         self.log.extend([&heading, "\n", &finished.stdout, "\n", &finished.stderr, "\n"]);

@@ -20,22 +20,22 @@ pub(crate) fn run(tree: &Tree) -> Report {
     for path in tree.files().iter().filter(|path| !BUILT.iter().any(|built| path.starts_with(built))) {
         // Skip binary files, such as images.
         let Some(text) = tree.read(path) else { continue };
-        let mut complaints: Vec<String> = sources::machine_paths(&text);
+        let mut problems: Vec<String> = sources::machine_paths(&text);
         if path.ends_with(".rs") {
-            complaints.extend(sources::rust(path, &text, &mut report.warnings));
-            complaints.extend(names::retired(path, &text));
+            problems.extend(sources::rust(path, &text, &mut report.warnings));
+            problems.extend(names::retired(path, &text));
         } else if path.ends_with(".ts") || path.ends_with(".svelte") {
-            complaints.extend(sources::page(path, &text, &mut report.warnings));
+            problems.extend(sources::page(path, &text, &mut report.warnings));
         } else if path.ends_with(".md") {
-            complaints.extend(documents::broken_links(tree, path, &text));
+            problems.extend(documents::broken_links(tree, path, &text));
             // Test data may contain dates.
             if !path.contains("/tests/") {
-                complaints.extend(documents::dates(&text));
+                problems.extend(documents::dates(&text));
             }
         } else if path.ends_with("Cargo.toml") && path.contains('/') {
-            complaints.extend(sources::manifest(&text));
+            problems.extend(sources::manifest(&text));
         }
-        report.check(complaints.into_iter().map(|complaint| format!("{path}:{complaint}")).collect());
+        report.check(problems.into_iter().map(|problem| format!("{path}:{problem}")).collect());
     }
     report.check(architecture(tree));
     report.check(documents::decisions(tree, DECISIONS));

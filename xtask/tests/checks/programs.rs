@@ -1,7 +1,7 @@
 //! Tests finding the test programs, mapping changed files to crates, and the order of the CI steps.
 
 use std::collections::BTreeSet;
-use xtask::{folders_of, needs, programs_in};
+use xtask::{folders_of, prerequisites, programs_in};
 
 const MESSAGES: &str = r#"{"reason":"compiler-artifact","manifest_path":"/x/crates/cli/Cargo.toml","target":{"src_path":"/x/crates/cli/src/main.rs"},"profile":{"test":false},"executable":"/x/outvote"}
 {"reason":"compiler-artifact","manifest_path":"/x/crates/cli/Cargo.toml","target":{"src_path":"/x/crates/cli/tests/bench.rs"},"profile":{"test":true},"executable":"/x/bench-1"}
@@ -36,7 +36,7 @@ fn a_changed_file_belongs_to_its_crate() {
 #[test]
 fn what_a_step_waits_for_is_a_step_above_it() {
     let mut above = BTreeSet::new();
-    for (name, after) in needs() {
+    for (name, after) in prerequisites() {
         assert!(after.iter().all(|other| above.contains(other)), "{name} waits for {after:?}");
         assert!(above.insert(name), "{name} is there twice");
     }

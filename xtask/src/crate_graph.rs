@@ -37,9 +37,9 @@ fn violations_of(row: &Row, package: &Package, graph: &BTreeMap<&str, &Package>)
     for name in &package.depends_on {
         let is_own = graph.get(name.as_str()).is_some_and(|package| package.is_own);
         let is_allowed = if is_own {
-            row.may_name.contains(&name.as_str())
+            row.allowed_internal.contains(&name.as_str())
         } else {
-            row.may_use.is_none_or(|allowed| allowed.contains(&name.as_str()))
+            row.allowed_external.is_none_or(|allowed| allowed.contains(&name.as_str()))
         };
         if !is_allowed {
             found

@@ -4,7 +4,7 @@ use std::fs;
 use xtask::Tree;
 use xtask::tidy::{documents, names, sources};
 
-fn complaints(path: &str, text: &str) -> Vec<String> {
+fn problems(path: &str, text: &str) -> Vec<String> {
     sources::rust(path, text, &mut Vec::new())
 }
 
@@ -16,12 +16,12 @@ fn joined(parts: &[&str]) -> String {
 #[test]
 fn a_clean_source_passes() {
     let text = "//! Doc.\n\n/// Adds.\npub fn add(a: u8, b: u8) -> u8 {\n    a + b\n}\n";
-    assert_eq!(complaints("crates/x/src/add.rs", text), Vec::<String>::new());
+    assert_eq!(problems("crates/x/src/add.rs", text), Vec::<String>::new());
 }
 
 #[test]
 fn a_file_over_the_limit_is_refused_and_a_long_one_is_warned_about() {
-    assert_eq!(complaints("crates/x/src/a.rs", &"use a;\n".repeat(601)).len(), 1);
+    assert_eq!(problems("crates/x/src/a.rs", &"use a;\n".repeat(601)).len(), 1);
     let mut warnings = Vec::new();
     assert_eq!(
         sources::rust("crates/x/src/a.rs", &"use a;\n".repeat(600), &mut warnings),
@@ -33,20 +33,17 @@ fn a_file_over_the_limit_is_refused_and_a_long_one_is_warned_about() {
 #[test]
 fn a_function_over_the_limit_is_refused() {
     let body = |lines: usize| format!("fn f() {{\n{}}}\n", "    a();\n".repeat(lines));
-    assert_eq!(complaints("crates/x/src/a.rs", &body(68)), Vec::<String>::new());
-    assert_eq!(complaints("crates/x/src/a.rs", &body(69)).len(), 1);
+    assert_eq!(problems("crates/x/src/a.rs", &body(68)), Vec::<String>::new());
+    assert_eq!(problems("crates/x/src/a.rs", &body(69)).len(), 1);
 }
 
 #[test]
 fn leftovers_are_found_in_comments_and_in_code_but_not_in_text() {
     let word = joined(&["TO", "DO"]);
-    assert_eq!(complaints("crates/x/src/a.rs", &format!("// {word} later\n")).len(), 1);
+    assert_eq!(problems("crates/x/src/a.rs", &format!("// {word} later\n")).len(), 1);
+    assert_eq!(problems("crates/x/src/a.rs", &format!("fn a() {{ {}!() }}\n", word.to_lowercase())).len(), 1);
     assert_eq!(
-        complaints("crates/x/src/a.rs", &format!("fn a() {{ {}!() }}\n", word.to_lowercase())).len(),
-        1
-    );
-    assert_eq!(
-        complaints("crates/x/src/a.rs", &format!("const A: &str = \"{word}\";\n")),
+        problems("crates/x/src/a.rs", &format!("const A: &str = \"{word}\";\n")),
         Vec::<String>::new()
     );
 }
@@ -54,29 +51,29 @@ fn leftovers_are_found_in_comments_and_in_code_but_not_in_text() {
 #[test]
 fn panics_are_refused_in_sources_and_allowed_in_tests() {
     let text = "fn a() { b().unwrap(); c().expect(\"why\"); d().unwrap_or(1); }\n";
-    assert_eq!(complaints("crates/x/src/a.rs", text).len(), 2);
-    assert_eq!(complaints("crates/x/tests/facts.rs", text), Vec::<String>::new());
+    assert_eq!(problems("crates/x/src/a.rs", text).len(), 2);
+    assert_eq!(problems("crates/x/tests/facts.rs", text), Vec::<String>::new());
 }
 
 #[test]
 fn a_library_root_holds_no_items() {
     let good = "//! Doc: a fn.\n\nmod a;\n\npub use a::{B, C};\n";
-    assert_eq!(complaints("crates/x/src/lib.rs", good), Vec::<String>::new());
-    assert_eq!(complaints("crates/x/src/lib.rs", "mod a;\npub struct B;\n").len(), 1);
+    assert_eq!(problems("crates/x/src/lib.rs", good), Vec::<String>::new());
+    assert_eq!(problems("crates/x/src/lib.rs", "mod a;\npub struct B;\n").len(), 1);
 }
 
 #[test]
 fn tests_beside_the_code_are_refused() {
-    assert_eq!(complaints("crates/x/src/a.rs", "#[cfg(test)]\nmod tests {}\n").len(), 1);
+    assert_eq!(problems("crates/x/src/a.rs", "#[cfg(test)]\nmod tests {}\n").len(), 1);
 }
 
 #[test]
 fn a_test_has_the_name_of_a_fact() {
     let named = |name: &str| format!("#[test]\n#[should_panic]\nfn {name}() {{}}\n");
-    assert_eq!(complaints("crates/x/tests/log.rs", &named("a_torn_tail_is_dropped")), Vec::<String>::new());
-    assert_eq!(complaints("crates/x/tests/log.rs", &named("test_torn_tail")).len(), 1);
-    assert_eq!(complaints("crates/x/tests/log.rs", &named("works")).len(), 1);
-    assert_eq!(complaints("crates/x/tests/log_test.rs", "").len(), 1);
+    assert_eq!(problems("crates/x/tests/log.rs", &named("a_torn_tail_is_dropped")), Vec::<String>::new());
+    assert_eq!(problems("crates/x/tests/log.rs", &named("test_torn_tail")).len(), 1);
+    assert_eq!(problems("crates/x/tests/log.rs", &named("works")).len(), 1);
+    assert_eq!(problems("crates/x/tests/log_test.rs", "").len(), 1);
 }
 
 #[test]
@@ -139,12 +136,12 @@ fn a_decision_has_a_number_of_its_own_and_a_status() {
 #[test]
 fn a_comment_wraps_unless_it_is_a_table_or_one_long_word() {
     let words = "word ".repeat(20);
-    assert_eq!(complaints("crates/x/src/a.rs", &format!("// {words}\n")).len(), 1);
-    assert_eq!(complaints("crates/x/tests/a_b.rs", &format!("    /// {words}\n")).len(), 1);
+    assert_eq!(problems("crates/x/src/a.rs", &format!("// {words}\n")).len(), 1);
+    assert_eq!(problems("crates/x/tests/a_b.rs", &format!("    /// {words}\n")).len(), 1);
     let drawing = format!("/// ```text\n/// {words}\n/// ```\n");
     let (table, long) = (format!("//! | {words} |\n"), format!("// {}\n", "w".repeat(120)));
     for fine in [drawing, table, long, format!("// {}\n", &words[3..])] {
-        assert_eq!(complaints("crates/x/src/a.rs", &fine), Vec::<String>::new());
+        assert_eq!(problems("crates/x/src/a.rs", &fine), Vec::<String>::new());
     }
 }
 

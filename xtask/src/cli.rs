@@ -4,10 +4,9 @@ use crate::acme;
 use crate::api;
 use crate::bugs::{self, Selection};
 use crate::crates;
-use crate::fault_book::with_prefix;
-use crate::faults::{Shown, print_faults};
+use crate::fault_catalogue::with_prefix;
+use crate::faults::{RowFilter, print_faults};
 use crate::fuzz;
-use crate::gate::{list, print, quick, run};
 use crate::growth::growth;
 use crate::history;
 use crate::nat;
@@ -18,6 +17,7 @@ use crate::proof;
 use crate::report::Report;
 use crate::results::Results;
 use crate::rooms;
+use crate::runner::{list, print, quick, run};
 use crate::schedules;
 use crate::steps;
 use crate::torture::torture;
@@ -78,9 +78,9 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
             crates::verify(&Tree::own(), project, &mut io::stdout().lock()).map(|()| true)
         }
         ["package", arguments @ ..] => package::run(&Tree::own(), arguments),
-        ["bugs"] => plant(Selection::All, &mut io::stdout().lock()),
-        ["bugs", "--quick"] => plant(Selection::Quick, &mut io::stdout().lock()),
-        ["bugs", "--only", bug] => plant(Selection::One(bug), &mut io::stdout().lock()),
+        ["bugs"] => inject_bugs(Selection::All, &mut io::stdout().lock()),
+        ["bugs", "--quick"] => inject_bugs(Selection::Quick, &mut io::stdout().lock()),
+        ["bugs", "--only", bug] => inject_bugs(Selection::One(bug), &mut io::stdout().lock()),
         ["check", "--list"] => list(&mut io::stdout().lock()).map(|()| true),
         ["proof", only @ ..] if only.len() < 2 => {
             proof::counterexamples(&Tree::own(), only.first().copied(), &mut io::stdout().lock())
@@ -90,10 +90,10 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["bench", "growth", arguments @ ..] => growth(&Tree::own(), arguments),
         ["bench", "history", arguments @ ..] => history::measure(&Tree::own(), arguments),
         ["torture", arguments @ ..] => torture(&Tree::own(), arguments),
-        ["faults"] => faults(&Tree::own(), &Shown::All),
-        ["faults", "--open"] => faults(&Tree::own(), &Shown::Open),
+        ["faults"] => faults(&Tree::own(), &RowFilter::All),
+        ["faults", "--open"] => faults(&Tree::own(), &RowFilter::Open),
         ["faults", "--settle"] => steps::faults::settle(&Tree::own()).map(|()| true),
-        ["faults", "--row", number] => faults(&Tree::own(), &Shown::Row(with_prefix(number))),
+        ["faults", "--row", number] => faults(&Tree::own(), &RowFilter::Row(with_prefix(number))),
         ["schedules", rest @ ..] => schedules::run(&Tree::own(), rest, &mut io::stdout().lock()),
         ["rooms"] => rooms::search(&Tree::own(), "1000"),
         ["rooms", seeds] if seeds.parse::<u64>().is_ok() => rooms::search(&Tree::own(), seeds),
@@ -134,17 +134,17 @@ fn timed(name: &str, check: impl FnOnce() -> Report) -> io::Result<bool> {
     Ok(report.is_good())
 }
 
-fn plant(selection: Selection<'_>, out: &mut impl Write) -> io::Result<bool> {
+fn inject_bugs(selection: Selection<'_>, out: &mut impl Write) -> io::Result<bool> {
     let start = Instant::now();
     let report = bugs::run(&Tree::own(), selection, out)?;
     print(out, "bugs", &report, start.elapsed().as_secs_f64())?;
     Ok(report.is_good())
 }
 
-fn faults(tree: &Tree, shown: &Shown) -> io::Result<bool> {
-    let Some(book) = steps::faults::book(tree) else {
+fn faults(tree: &Tree, shown: &RowFilter) -> io::Result<bool> {
+    let Some(catalogue) = steps::faults::catalogue(tree) else {
         return writeln!(io::stderr(), "testing/faults.md is missing").map(|()| false);
     };
     let covering_tests = steps::faults::covering_tests(tree);
-    print_faults(&book, &covering_tests, &Results::load(tree), shown, &mut io::stdout().lock())
+    print_faults(&catalogue, &covering_tests, &Results::load(tree), shown, &mut io::stdout().lock())
 }

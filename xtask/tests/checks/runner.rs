@@ -4,16 +4,16 @@
 
 use std::fs;
 use std::process::ExitCode;
-use xtask::{Tree, judges_coverage, main_with, run};
+use xtask::{Tree, main_with, requires_coverage, run};
 
-fn gate(tree: &Tree, step: &str) -> (bool, String) {
+fn run_step(tree: &Tree, step: &str) -> (bool, String) {
     let mut out = Vec::new();
     let is_good = run(tree, Some(step), &mut out).expect("written to memory");
     (is_good, String::from_utf8(out).expect("text"))
 }
 
 /// Writes the given protocol rules, and 20 chat rules that are all cited and add 41 passing checks.
-fn write_books(root: &std::path::Path, protocol: &str) {
+fn write_rules(root: &std::path::Path, protocol: &str) {
     let chat: String = (1..=20).map(|number| format!("- **G{number}** A rule.\n")).collect();
     let citing: String = (1..=20).map(|number| format!("// G{number}\n")).collect();
     fs::write(root.join("docs/reference/protocol-rules.md"), protocol).expect("the protocol's book");
@@ -25,27 +25,27 @@ fn write_books(root: &std::path::Path, protocol: &str) {
 }
 
 #[test]
-fn a_failure_fails_the_gate_and_is_counted_in_the_last_line() {
+fn a_failure_fails_the_run_and_is_counted_in_the_last_line() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (is_good, text) = gate(&Tree::at(folder.path()), "rules");
+    let (is_good, text) = run_step(&Tree::at(folder.path()), "rules");
     assert!(!is_good);
     assert_eq!(text.lines().last(), Some("0 passed, 1 failed, 0 skipped"));
     assert!(text.contains("docs/reference/protocol-rules.md is missing"), "{text}");
 }
 
 #[test]
-fn rules_cited_by_code_and_tests_pass_the_gate() {
+fn rules_cited_by_code_and_tests_pass() {
     let folder = tempfile::tempdir().expect("a folder");
     for part in ["docs/reference", "crates/a/src", "crates/a/tests"] {
         fs::create_dir_all(folder.path().join(part)).expect("folders");
     }
     let numbers: Vec<String> = (1..=90).map(|number| format!("V{number}")).collect();
-    let book: String = numbers.iter().map(|number| format!("- **{number}** A rule.\n")).collect();
+    let rule_set: String = numbers.iter().map(|number| format!("- **{number}** A rule.\n")).collect();
     let citing: String = numbers.iter().map(|number| format!("// {number}\n")).collect();
-    write_books(folder.path(), &book);
+    write_rules(folder.path(), &rule_set);
     fs::write(folder.path().join("crates/a/src/a.rs"), &citing).expect("code");
     fs::write(folder.path().join("crates/a/tests/a.rs"), &citing).expect("a test");
-    let (is_good, text) = gate(&Tree::at(folder.path()), "rules");
+    let (is_good, text) = run_step(&Tree::at(folder.path()), "rules");
     assert!(is_good, "{text}");
     assert_eq!(text.lines().last(), Some("223 passed, 0 failed, 0 skipped"));
 }
@@ -56,29 +56,29 @@ fn uncited_rules_are_counted_one_by_one_and_listed_in_one_line() {
     for part in ["docs/reference", "crates/a/src"] {
         fs::create_dir_all(folder.path().join(part)).expect("folders");
     }
-    let book: String = (1..=90).map(|number| format!("- **V{number}** A rule.\n")).collect();
+    let rule_set: String = (1..=90).map(|number| format!("- **V{number}** A rule.\n")).collect();
     let citing: String = (1..=88).map(|number| format!("// V{number}\n")).collect();
-    write_books(folder.path(), &book);
+    write_rules(folder.path(), &rule_set);
     fs::write(folder.path().join("crates/a/src/a.rs"), &citing).expect("code");
-    let (is_good, text) = gate(&Tree::at(folder.path()), "rules");
+    let (is_good, text) = run_step(&Tree::at(folder.path()), "rules");
     assert!(!is_good);
     assert!(text.contains("correct replica or client cites V89, V90\n"), "{text}");
     assert_eq!(text.lines().last(), Some("131 passed, 92 failed, 0 skipped"));
 }
 
 #[test]
-fn the_simulator_and_the_liars_prove_no_rule() {
+fn citations_in_the_simulator_do_not_count() {
     let folder = tempfile::tempdir().expect("a folder");
     for part in ["docs/reference", "testing/sim/src", "testing/sim/tests"] {
         fs::create_dir_all(folder.path().join(part)).expect("folders");
     }
     let numbers: Vec<String> = (1..=90).map(|number| format!("V{number}")).collect();
-    let book: String = numbers.iter().map(|number| format!("- **{number}** A rule.\n")).collect();
+    let rule_set: String = numbers.iter().map(|number| format!("- **{number}** A rule.\n")).collect();
     let citing: String = numbers.iter().map(|number| format!("// {number}\n")).collect();
-    write_books(folder.path(), &book);
+    write_rules(folder.path(), &rule_set);
     fs::write(folder.path().join("testing/sim/src/a.rs"), format!("{citing}// V91\n")).expect("code");
     fs::write(folder.path().join("testing/sim/tests/a.rs"), &citing).expect("a test");
-    let (is_good, text) = gate(&Tree::at(folder.path()), "rules");
+    let (is_good, text) = run_step(&Tree::at(folder.path()), "rules");
     assert!(!is_good);
     assert!(text.contains("a.rs:91 cites V91"), "{text}");
     assert_eq!(text.lines().last(), Some("132 passed, 91 failed, 0 skipped"));
@@ -86,21 +86,21 @@ fn the_simulator_and_the_liars_prove_no_rule() {
 
 #[test]
 fn an_unknown_step_fails_and_the_steps_are_named() {
-    let (is_good, text) = gate(&Tree::own(), "polish");
+    let (is_good, text) = run_step(&Tree::own(), "polish");
     assert!(!is_good);
     assert!(text.contains("licences"), "{text}");
 }
 
 #[test]
-fn no_schedule_at_all_is_no_campaign() {
+fn zero_schedules_are_rejected() {
     let words = ["schedules", "--count", "0"].map(str::to_owned);
     assert_ne!(format!("{:?}", main_with(&words)), format!("{:?}", ExitCode::SUCCESS));
 }
 
 #[test]
-fn a_long_campaign_fails_if_some_pair_never_met() {
+fn only_long_campaigns_require_full_coverage() {
     for long in [&["--minutes", "480"][..], &["--replicas", "4", "--minutes=480"], &["--seeds", "1000000"]] {
-        assert!(judges_coverage(long), "{long:?}");
+        assert!(requires_coverage(long), "{long:?}");
     }
     for other in [
         &["--replicas", "7"][..],
@@ -112,6 +112,6 @@ fn a_long_campaign_fails_if_some_pair_never_met() {
         &["--liars-beyond", "--minutes", "600"],
         &["--minutes", "600", "--require-coverage"],
     ] {
-        assert!(!judges_coverage(other), "{other:?}");
+        assert!(!requires_coverage(other), "{other:?}");
     }
 }

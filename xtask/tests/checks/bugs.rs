@@ -14,7 +14,7 @@ fn a_list_is_read_line_by_line() {
 }
 
 #[test]
-fn no_mistake_has_two_rows() {
+fn no_bug_has_two_rows() {
     let names: BTreeSet<&str> = ROWS.iter().map(|row| row.bug).collect();
     assert_eq!(names.len(), ROWS.len());
     assert!(names.len() >= 57, "the bank only grows");

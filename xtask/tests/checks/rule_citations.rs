@@ -2,31 +2,31 @@
 
 use xtask::{cited_in, coverage, read_rules};
 
-const BOOK: &str = "# Rules\n\nSee V1.\n\n- **V1** A leader leads.\n- **V2** A replica follows.\n";
+const DOCUMENT: &str = "# Rules\n\nSee V1.\n\n- **V1** A leader leads.\n- **V2** A replica follows.\n";
 
 #[test]
 fn a_rule_is_a_list_item_that_begins_with_its_number() {
-    let book = read_rules(BOOK);
-    assert_eq!(book.rules.keys().collect::<Vec<_>>(), ["V1", "V2"]);
-    assert_eq!(book.complaints, Vec::<String>::new());
+    let rule_set = read_rules(DOCUMENT);
+    assert_eq!(rule_set.rules.keys().collect::<Vec<_>>(), ["V1", "V2"]);
+    assert_eq!(rule_set.problems, Vec::<String>::new());
 }
 
 #[test]
 fn a_number_given_twice_is_found() {
-    let book = read_rules("- **V1** One.\n- **V1** Another.\n");
-    assert_eq!(book.complaints, ["line 2: rule V1 is already defined on line 1"]);
+    let rule_set = read_rules("- **V1** One.\n- **V1** Another.\n");
+    assert_eq!(rule_set.problems, ["line 2: rule V1 is already defined on line 1"]);
 }
 
 #[test]
 fn a_mention_of_no_rule_is_found() {
-    let book = read_rules("- **V1** As V3 says.\n");
-    assert_eq!(book.complaints, ["line 1: V3 is mentioned but not defined"]);
+    let rule_set = read_rules("- **V1** As V3 says.\n");
+    assert_eq!(rule_set.problems, ["line 1: V3 is mentioned but not defined"]);
 }
 
 #[test]
 fn sizes_curves_and_the_base_window_are_no_rules() {
-    let book = read_rules("- **V1** P256, X25519, T0, B_1, E=256 and `S` stand for other things.\n");
-    assert_eq!(book.complaints, Vec::<String>::new());
+    let rule_set = read_rules("- **V1** P256, X25519, T0, B_1, E=256 and `S` stand for other things.\n");
+    assert_eq!(rule_set.problems, Vec::<String>::new());
 }
 
 #[test]
@@ -49,7 +49,7 @@ fn a_rule_without_code_or_without_a_test_is_found_and_so_is_a_citation_without_a
     let code = cited_in([("c.rs", "// V1: leads\n// V7: what?\n")]);
     let tests = cited_in([("t.rs", "// V2\n")]);
     assert_eq!(
-        coverage(&read_rules(BOOK), &code, &tests),
+        coverage(&read_rules(DOCUMENT), &code, &tests),
         [
             "c.rs:2 cites V7, which docs/reference/protocol-rules.md does not have",
             "no comment in the code of a correct replica or client cites V2",
@@ -59,24 +59,24 @@ fn a_rule_without_code_or_without_a_test_is_found_and_so_is_a_citation_without_a
 }
 
 #[test]
-fn a_citation_of_no_rule_of_the_chat_names_the_chats_book() {
+fn an_unknown_chat_rule_is_reported_with_the_chat_document() {
     let (code, tests) = (cited_in([("c.rs", "// G1, G7\n")]), cited_in([("t.rs", "// G1\n")]));
-    let complaints = coverage(&read_rules("- **G1** A name is unique.\n"), &code, &tests);
-    assert_eq!(complaints, ["c.rs:1 cites G7, which docs/reference/chat.md does not have"]);
+    let problems = coverage(&read_rules("- **G1** A name is unique.\n"), &code, &tests);
+    assert_eq!(problems, ["c.rs:1 cites G7, which docs/reference/chat.md does not have"]);
 }
 
 #[test]
 fn full_coverage_has_nothing_to_say() {
     let all = cited_in([("c.rs", "// V1, V2\n")]);
-    assert_eq!(coverage(&read_rules(BOOK), &all, &all), Vec::<String>::new());
+    assert_eq!(coverage(&read_rules(DOCUMENT), &all, &all), Vec::<String>::new());
 }
 
 #[test]
-fn the_real_book_can_be_read() {
+fn the_real_document_can_be_parsed() {
     let text = xtask::Tree::own()
         .read("docs/reference/protocol-rules.md")
         .expect("docs/reference/protocol-rules.md");
-    let book = read_rules(&text);
-    assert_eq!(book.complaints, Vec::<String>::new());
-    assert!(book.rules.len() >= 90, "{} rules", book.rules.len());
+    let rule_set = read_rules(&text);
+    assert_eq!(rule_set.problems, Vec::<String>::new());
+    assert!(rule_set.rules.len() >= 90, "{} rules", rule_set.rules.len());
 }

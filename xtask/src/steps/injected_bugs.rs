@@ -2,20 +2,21 @@
 //! simulator reduces such a failure to a short reproduction.
 
 use super::tests::run_programs;
-use crate::bugs::{self, PLANTED_FEATURES, Selection};
+use crate::bugs::{self, INJECTED_BUG_FEATURES, Selection};
 use crate::programs::{self, Schedule};
 use crate::report::Report;
 use crate::tree::Tree;
 
 /// The test programs that enable a bug themselves.
-const PLANTING: &[&str] = &["--test", "shrink", "--test", "planted_games"];
+const SELF_INJECTING_TESTS: &[&str] = &["--test", "shrink", "--test", "planted_games"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let settings = bugs::settings();
-    let features = ["--features", PLANTED_FEATURES].into_iter().chain(settings.iter().map(String::as_str));
-    let selection: Vec<&str> = PLANTING.iter().copied().chain(features).collect();
+    let features =
+        ["--features", INJECTED_BUG_FEATURES].into_iter().chain(settings.iter().map(String::as_str));
+    let selection: Vec<&str> = SELF_INJECTING_TESTS.iter().copied().chain(features).collect();
     let mut report = match programs::build(tree, &selection) {
-        Ok(programs) => run_programs(tree, "planted", programs, Schedule { at_a_time: 1, until: None }),
+        Ok(programs) => run_programs(tree, "planted", programs, Schedule { concurrency: 1, until: None }),
         Err(reason) => return Report::one_failed(reason),
     };
     // Only `cargo xtask bugs` prints the table. This step reports just the undetected bugs.

@@ -22,7 +22,7 @@ number! {
 
 fn lacks(rows: &str) -> Vec<String> {
     let glossary = read_glossary(&format!("{HEAD}{rows}"));
-    assert_eq!(glossary.complaints, Vec::<String>::new());
+    assert_eq!(glossary.problems, Vec::<String>::new());
     Code::read([SOURCE])
         .lacks(&glossary, |path| path == "crates/node/Cargo.toml" || path == "docs/reference/receipt.md")
 }
@@ -42,7 +42,7 @@ fn a_row_names_items_variants_crates_and_files() {
 }
 
 #[test]
-fn what_nobody_has_is_named_with_its_line() {
+fn missing_identifiers_are_reported_with_their_line() {
     let rows =
         "| a | b | `Viewer`, `Record::Lost` |\n| c | d | `gateway` crate |\n| e | f | `docs/none.md` |\n";
     let expected = [
@@ -64,8 +64,8 @@ fn comments_and_fields_define_nothing() {
 #[test]
 fn a_row_that_names_nothing_and_a_word_that_stands_twice_are_wrong() {
     let rows = "| a | b | the code |\n| c | d |\n| e, f | g | - |\n| f | g | - |\n";
-    let complaints = read_glossary(&format!("{HEAD}{rows}")).complaints;
-    assert_eq!(complaints.len(), 3, "{complaints:?}");
-    assert!(complaints[0].contains("line 3") && complaints[1].contains("line 4"), "{complaints:?}");
-    assert!(complaints[2].contains("`f` is explained twice"), "{complaints:?}");
+    let problems = read_glossary(&format!("{HEAD}{rows}")).problems;
+    assert_eq!(problems.len(), 3, "{problems:?}");
+    assert!(problems[0].contains("line 3") && problems[1].contains("line 4"), "{problems:?}");
+    assert!(problems[2].contains("`f` is explained twice"), "{problems:?}");
 }

@@ -1,7 +1,7 @@
 //! Tests parsing the results that each test runner prints.
 
 use serde_json::{Map, Value, json};
-use xtask::{Outcome, Results, TestResult, fuzz_record, libtest_results, page_results, spec_results};
+use xtask::{Outcome, Results, TestResult, browser_results, fuzz_record, libtest_results, spec_results};
 
 fn outcome(target: &str, name: &str, verdict: TestResult) -> Outcome {
     Outcome { target: target.to_owned(), name: name.to_owned(), verdict }
@@ -51,14 +51,14 @@ fn playwrights_report_is_read_with_its_nested_suites() {
             {"title": "two", "ok": false, "file": "a.spec.ts", "tests": [{"status": "unexpected"}]},
             {"title": "three", "ok": true, "file": "a.spec.ts", "tests": [{"status": "skipped"}]}]}]}]}"#;
     assert_eq!(
-        page_results(report),
+        browser_results(report),
         [
             outcome("a.spec.ts", "one", TestResult::Passed),
             outcome("a.spec.ts", "two", TestResult::Failed),
             outcome("a.spec.ts", "three", TestResult::Skipped),
         ]
     );
-    assert_eq!(page_results("no JSON"), []);
+    assert_eq!(browser_results("no JSON"), []);
 }
 
 #[test]
@@ -73,12 +73,15 @@ fn a_run_of_one_fuzzing_target_leaves_what_is_known_of_the_others() {
     let third = fuzz_record(tests, &second, found("gone", "failed", "2026-12-20"));
     assert_eq!(second, third, "a target that the tests do not name any more is forgotten");
     let mut results = Results::default();
-    results.read_night(&second.to_string());
+    results.read_nightly(&second.to_string());
     let known = |row: &str| {
-        let night = &results.nights[row][0];
-        (night.verdict, night.date.clone(), night.test.clone())
+        let nightly = &results.nightly_results[row][0];
+        (nightly.verdict, nightly.date.clone(), nightly.test.clone())
     };
     assert_eq!(known("F-M01"), (TestResult::Passed, "2026-12-19".to_owned(), "fuzz frames".to_owned()));
     assert_eq!(known("F-M02"), (TestResult::Failed, "2026-12-19".to_owned(), "fuzz frames, http".to_owned()));
-    assert!(results.nights["F-M02"][0].detail.contains("http: 7 executions, 2026-12-20"), "{results:?}");
+    assert!(
+        results.nightly_results["F-M02"][0].detail.contains("http: 7 executions, 2026-12-20"),
+        "{results:?}"
+    );
 }

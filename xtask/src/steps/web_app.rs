@@ -4,7 +4,7 @@
 use super::tests::binary;
 use crate::process::{Finished, is_ci, run_with};
 use crate::report::Report;
-use crate::results::{self, Outcome, page_results, spec_results};
+use crate::results::{self, Outcome, browser_results, spec_results};
 use crate::system_package::SystemPackage;
 use crate::tree::Tree;
 use std::collections::BTreeMap;
@@ -38,19 +38,19 @@ pub(crate) fn run(tree: &Tree) -> Report {
         ));
     }
     let mut report = Report::default();
-    for (arguments, cure) in [
+    for (arguments, hint) in [
         (&["ci", "--no-audit", "--no-fund"][..], "make package-lock.json match package.json: `npm install`"),
         (&["run", "check"][..], "see `npm run check`"),
     ] {
-        report.add(npm(tree, arguments, cure));
+        report.add(npm(tree, arguments, hint));
         if !report.is_good() {
             return report;
         }
     }
-    report.add(freshness(tree));
+    report.add(check_build_is_current(tree));
     let tested = run_with(&tree.path(SOURCE), "npm", &["run", "test:unit"], &[]);
     if let Ok(finished) = &tested {
-        keep(tree, "page", &spec_results(&finished.stdout), &mut report);
+        save(tree, "page", &spec_results(&finished.stdout), &mut report);
     }
     report.add(judge(tested, "npm run test:unit", "see `npm run test:unit`"));
     // Install it while other steps compile. The browser tests report any failure.
@@ -59,30 +59,30 @@ pub(crate) fn run(tree: &Tree) -> Report {
 }
 
 /// Saves the test results.
-fn keep(tree: &Tree, part: &str, tests: &[Outcome], report: &mut Report) {
-    if let Err(error) = results::keep(tree, part, tests) {
+fn save(tree: &Tree, part: &str, tests: &[Outcome], report: &mut Report) {
+    if let Err(error) = results::save(tree, part, tests) {
         report.warnings.push(format!("cannot save the test results: {error}"));
     }
 }
 
-fn npm(tree: &Tree, arguments: &[&str], cure: &str) -> Report {
+fn npm(tree: &Tree, arguments: &[&str], hint: &str) -> Report {
     // The tests use the system's browser, so Playwright must not download its own.
     let environment = [("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")];
     let outcome = run_with(&tree.path(SOURCE), "npm", arguments, &environment);
-    judge(outcome, &format!("npm {}", arguments.join(" ")), cure)
+    judge(outcome, &format!("npm {}", arguments.join(" ")), hint)
 }
 
-fn judge(outcome: io::Result<Finished>, what: &str, cure: &str) -> Report {
+fn judge(outcome: io::Result<Finished>, what: &str, hint: &str) -> Report {
     match outcome {
         Ok(finished) if finished.success => Report::one_passed(),
-        Ok(finished) => Report::one_failed(format!("{what} in {SOURCE}/ fails; {cure}\n{}", finished.tail())),
+        Ok(finished) => Report::one_failed(format!("{what} in {SOURCE}/ fails; {hint}\n{}", finished.tail())),
         Err(error) => Report::one_failed(format!("{what} cannot be started: {error}; install Node and npm")),
     }
 }
 
 /// Checks that a fresh build equals the committed one byte for byte. It builds into another
 /// directory, because a compiler may be reading the committed files.
-fn freshness(tree: &Tree) -> Report {
+fn check_build_is_current(tree: &Tree) -> Report {
     let folder = match std::path::absolute(tree.target().join(REBUILT)) {
         Ok(folder) => folder,
         Err(error) => return Report::one_failed(format!("{REBUILT}: {error}")),
@@ -156,7 +156,7 @@ pub(crate) fn tests(tree: &Tree) -> Report {
     ];
     let outcome = run_with(&tree.path(SOURCE), "npm", &["run", "test:browser"], &environment);
     let mut report = Report::default();
-    keep(tree, "browser", &page_results(&fs::read_to_string(&list).unwrap_or_default()), &mut report);
+    save(tree, "browser", &browser_results(&fs::read_to_string(&list).unwrap_or_default()), &mut report);
     report.add(judge(outcome, "npm run test:browser", "see `npm run test:browser`"));
     report
 }

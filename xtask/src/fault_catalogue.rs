@@ -57,7 +57,7 @@ pub struct Faults {
     /// Every row, in catalogue order.
     pub rows: Vec<Fault>,
     /// Format errors in the catalogue.
-    pub complaints: Vec<String>,
+    pub problems: Vec<String>,
 }
 
 /// A test, or a case of a nightly run, that covers a fault.
@@ -77,13 +77,13 @@ pub struct CoveringTests {
     /// The tests, by fault ID.
     pub by_row: BTreeMap<String, Vec<CoveringTest>>,
     /// Errors in the comments that list faults.
-    pub complaints: Vec<String>,
+    pub problems: Vec<String>,
 }
 
 /// Parses the fault catalogue.
 #[must_use]
 pub fn read_faults(text: &str) -> Faults {
-    let mut book = Faults::default();
+    let mut catalogue = Faults::default();
     for (index, line) in text.lines().enumerate() {
         let Some(inner) = line.strip_prefix('|').and_then(|rest| rest.strip_suffix('|')) else {
             continue;
@@ -96,20 +96,22 @@ pub fn read_faults(text: &str) -> Faults {
         let place = index + 1;
         let [_, fault, expected, measure, state] = cells.as_slice() else {
             let found = cells.len();
-            book.complaints.push(format!("line {place}: row {number} has {found} cells, but needs {CELLS}"));
+            catalogue
+                .problems
+                .push(format!("line {place}: row {number} has {found} cells, but needs {CELLS}"));
             continue;
         };
         let state = read_state(state).unwrap_or_else(|| {
-            book.complaints.push(format!(
+            catalogue.problems.push(format!(
                 "line {place}: the state of {number} is empty, or `in part: ...`, `later: ...`, `open: ...` or \
                  `by design: ...` with a reason"
             ));
             State::Tested
         });
         if fault.is_empty() || expected.is_empty() || measure.is_empty() {
-            book.complaints.push(format!("line {place}: row {number} has an empty cell"));
+            catalogue.problems.push(format!("line {place}: row {number} has an empty cell"));
         }
-        book.rows.push(Fault {
+        catalogue.rows.push(Fault {
             number: number.to_owned(),
             line: place,
             fault: (*fault).to_owned(),
@@ -118,9 +120,9 @@ pub fn read_faults(text: &str) -> Faults {
             state,
         });
     }
-    let order = numbering_errors(&book.rows);
-    book.complaints.extend(order);
-    book
+    let order = numbering_errors(&catalogue.rows);
+    catalogue.problems.extend(order);
+    catalogue
 }
 
 /// Checks that the rows of each category are numbered consecutively from 01.
@@ -201,20 +203,20 @@ impl CoveringTests {
     fn read_tag(&mut self, path: &str, index: usize, list: &str, lines: &[&str]) {
         let place = format!("{path}:{}", index + 1);
         let Some(item) = item_below(lines, index) else {
-            self.complaints.push(format!("{place} names faults, but no test follows the comment"));
+            self.problems.push(format!("{place} names faults, but no test follows the comment"));
             return;
         };
         if item.is_function && !item.is_test && path.contains("/tests/") {
-            self.complaints.push(format!("{place} names faults above {}, which is not a test", item.name));
+            self.problems.push(format!("{place} names faults above {}, which is not a test", item.name));
             return;
         }
         for number in list.split(',').map(str::trim) {
             if is_number(number) {
-                let player = CoveringTest { path: path.to_owned(), line: index + 1, name: item.name.clone() };
-                self.by_row.entry(number.to_owned()).or_default().push(player);
+                let covering_test =
+                    CoveringTest { path: path.to_owned(), line: index + 1, name: item.name.clone() };
+                self.by_row.entry(number.to_owned()).or_default().push(covering_test);
             } else {
-                self.complaints
-                    .push(format!("{place}: write `{MARK} F-N01, F-P03`; `{number}` is not a row"));
+                self.problems.push(format!("{place}: write `{MARK} F-N01, F-P03`; `{number}` is not a row"));
             }
         }
     }
@@ -295,32 +297,35 @@ pub fn settled(text: &str, covering_tests: &CoveringTests) -> String {
 
 /// Describes every mismatch between the catalogue and the tests.
 #[must_use]
-pub fn fault_coverage(book: &Faults, covering_tests: &CoveringTests) -> Vec<String> {
-    let mut complaints = covering_tests.complaints.clone();
+pub fn fault_coverage(catalogue: &Faults, covering_tests: &CoveringTests) -> Vec<String> {
+    let mut problems = covering_tests.problems.clone();
     for (number, places) in &covering_tests.by_row {
-        let is_known = book.rows.iter().any(|row| row.number == *number);
-        let strangers = places.iter().filter(|_| !is_known);
-        complaints.extend(strangers.map(|player| {
-            format!("{}:{} names {number}, which testing/faults.md does not have", player.path, player.line)
+        let is_known = catalogue.rows.iter().any(|row| row.number == *number);
+        let undefined = places.iter().filter(|_| !is_known);
+        problems.extend(undefined.map(|covering_test| {
+            format!(
+                "{}:{} names {number}, which testing/faults.md does not have",
+                covering_test.path, covering_test.line
+            )
         }));
     }
-    for row in &book.rows {
+    for row in &catalogue.rows {
         let number = &row.number;
         let place = covering_tests.by_row.get(number).and_then(|covering_tests| covering_tests.first());
         match (&row.state, place) {
             (State::Tested | State::InPart(_), None) => {
-                complaints.push(format!("no test names, in a comment `// {MARK} ...`, {number}"));
+                problems.push(format!("no test names, in a comment `// {MARK} ...`, {number}"));
             }
-            (State::Later(_), Some(player)) => complaints.push(format!(
+            (State::Later(_), Some(covering_test)) => problems.push(format!(
                 "{}:{} tests {number}, which is marked as later; write `in part: ...` in its row",
-                player.path, player.line
+                covering_test.path, covering_test.line
             )),
-            (State::Open(_) | State::ByDesign(_), Some(player)) => complaints.push(format!(
+            (State::Open(_) | State::ByDesign(_), Some(covering_test)) => problems.push(format!(
                 "{}:{} tests {number}; clear the state of its row, or write `in part: ...` there",
-                player.path, player.line
+                covering_test.path, covering_test.line
             )),
             _ => {}
         }
     }
-    complaints
+    problems
 }

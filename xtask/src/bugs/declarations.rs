@@ -44,12 +44,12 @@ pub fn bugs_in(text: &str) -> Vec<InjectedBug> {
 }
 
 /// Returns all declared bugs, each with the files that use it.
-pub(super) fn bank(tree: &Tree) -> Vec<InjectedBug> {
-    let mut planted: Vec<InjectedBug> =
+pub(super) fn declared_bugs(tree: &Tree) -> Vec<InjectedBug> {
+    let mut declared: Vec<InjectedBug> =
         LISTS.iter().flat_map(|list| bugs_in(&tree.read(list).unwrap_or_default())).collect();
     for path in tree.rust_files(CRATE_DIRECTORIES, "src") {
         let text = tree.read(&path).unwrap_or_default();
-        for bug in &mut planted {
+        for bug in &mut declared {
             let asked = format!("Bug::{}", bug.name);
             let asks = |at: usize| !text[at + asked.len()..].starts_with(char::is_alphanumeric);
             if text.match_indices(&asked).any(|(at, _)| asks(at)) {
@@ -57,5 +57,5 @@ pub(super) fn bank(tree: &Tree) -> Vec<InjectedBug> {
             }
         }
     }
-    planted
+    declared
 }

@@ -27,17 +27,17 @@ fn no_std_must_be_unconditional() {
 #[test]
 fn the_root_keys_must_be_repeated() {
     let own = xtask::Tree::own().read("crates/replica/clippy.toml").expect("crates/replica/clippy.toml");
-    let complaints = missing_bans(&own, "allow-unwrap-in-tests = true\nmsrv = \"1.95\"\n");
-    assert_eq!(complaints.len(), 1, "{complaints:?}");
-    assert!(complaints[0].contains("msrv"), "{complaints:?}");
-    let complaints = missing_bans(&own, "disallowed-methods = [{ path = \"std::process::exit\" }]\n");
-    assert_eq!(complaints.len(), 1, "{complaints:?}");
-    assert!(complaints[0].contains("std::process::exit"), "{complaints:?}");
+    let problems = missing_bans(&own, "allow-unwrap-in-tests = true\nmsrv = \"1.95\"\n");
+    assert_eq!(problems.len(), 1, "{problems:?}");
+    assert!(problems[0].contains("msrv"), "{problems:?}");
+    let problems = missing_bans(&own, "disallowed-methods = [{ path = \"std::process::exit\" }]\n");
+    assert_eq!(problems.len(), 1, "{problems:?}");
+    assert!(problems[0].contains("std::process::exit"), "{problems:?}");
 }
 
 // Faults: F-X10
 #[test]
 fn a_ban_needs_its_reason() {
     let own = "disallowed-types = [{ path = \"std::collections::HashMap\" }]";
-    assert!(missing_bans(own, "").iter().any(|complaint| complaint.contains("HashMap")));
+    assert!(missing_bans(own, "").iter().any(|problem| problem.contains("HashMap")));
 }

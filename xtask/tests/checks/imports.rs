@@ -4,7 +4,10 @@ use xtask::{Directory, LayeredCrate, forbidden_imports, paths_in};
 
 const CRATE: LayeredCrate = LayeredCrate {
     sources: "x/src/",
-    directories: &[Directory { name: "low", may_name: &[] }, Directory { name: "high", may_name: &["low"] }],
+    directories: &[
+        Directory { name: "low", allowed_internal: &[] },
+        Directory { name: "high", allowed_internal: &["low"] },
+    ],
 };
 
 fn with(high: &str, low: &str) -> Vec<String> {
@@ -19,13 +22,13 @@ fn with(high: &str, low: &str) -> Vec<String> {
 }
 
 #[test]
-fn allowed_arrows_ones_own_room_and_common_ground_pass() {
+fn permitted_imports_pass() {
     assert_eq!(with("use crate::low::Deep;", "use super::Deep;\nuse crate::limits::MOST;"), [""; 0]);
     assert_eq!(with("// crate::limits::MOST\nconst A: &str = \"crate::limits::MOST\";", ""), [""; 0]);
 }
 
 #[test]
-fn an_arrow_upwards_is_found_however_it_is_written() {
+fn an_upward_import_is_found_however_it_is_written() {
     let wanted =
         |line: u8| vec![format!("x/src/low/deep.rs:{line}: low names high; xtask/src/layers.rs forbids it")];
     assert_eq!(with("", "use crate::high::Roof;"), wanted(1));
@@ -34,7 +37,7 @@ fn an_arrow_upwards_is_found_however_it_is_written() {
 }
 
 #[test]
-fn a_room_is_entered_by_its_front_door() {
+fn importing_an_inner_module_is_reported() {
     let found = with("use crate::low::deep::Deep;", "");
     assert_eq!(
         found,
@@ -43,7 +46,7 @@ fn a_room_is_entered_by_its_front_door() {
 }
 
 #[test]
-fn a_room_without_a_row_and_a_row_without_a_room_are_found() {
+fn unlisted_and_missing_directories_are_reported() {
     let found = forbidden_imports(&CRATE, &[("limits.rs", ""), ("low/mod.rs", ""), ("shed/a.rs", "")]);
     assert_eq!(
         found,

@@ -15,12 +15,12 @@ const CORRECT: [&str; 3] = ["ada", "ben", "cy"];
 pub(crate) fn find(
     z3: &Z3,
     model: &Model,
-    mistake: Option<&str>,
+    bug: Option<&str>,
     (goals, wanted): (&[&Term], bool),
     is_short: bool,
 ) -> Result<Option<Vec<String>>, String> {
     for rounds in 2..=ROUNDS {
-        let mut script = Script::new(model, mistake, true);
+        let mut script = Script::new(model, bug, true);
         script.first_moment(true);
         model.world.iter().for_each(|fact| script.assert(fact, 0));
         let turns = take_turns(&mut script, rounds);
@@ -34,7 +34,7 @@ pub(crate) fn find(
             return Ok(Some(Vec::new()));
         }
         text.extend((0..turns.len()).map(|turn| format!("(assert-soft (not taken@{turn}))")));
-        return tell(z3, text + "(check-sat)", &turns).map(Some);
+        return describe_run(z3, text + "(check-sat)", &turns).map(Some);
     }
     Ok(None)
 }
@@ -55,7 +55,7 @@ fn take_turns<'a>(script: &mut Script<'a>, rounds: usize) -> Vec<&'a Step> {
 }
 
 /// Describes the run that Z3 finds. Consecutive identical actions of several replicas share a line.
-fn tell(z3: &Z3, mut text: String, turns: &[&Step]) -> Result<Vec<String>, String> {
+fn describe_run(z3: &Z3, mut text: String, turns: &[&Step]) -> Result<Vec<String>, String> {
     for (turn, step) in turns.iter().enumerate() {
         let names: String = step.guard.parameters.iter().map(|name| format!(" {name}@{turn}")).collect();
         text += &format!("(get-value (taken@{turn}{names}))");
@@ -77,7 +77,7 @@ fn tell(z3: &Z3, mut text: String, turns: &[&Step]) -> Result<Vec<String>, Strin
             _ => lines.push((replica.to_owned(), what.to_owned())),
         }
     }
-    let mut story = Vec::new();
+    let mut description = Vec::new();
     for (block, row) in blocks.into_iter().zip(rows) {
         let [view, changes, empty, on @ ..] = row.as_slice() else { continue };
         let parent = ["the base", "A", "B", "C"].into_iter().zip(on).find(|(_, is)| **is == "true");
@@ -88,11 +88,12 @@ fn tell(z3: &Z3, mut text: String, turns: &[&Step]) -> Result<Vec<String>, Strin
         };
         let is_named = lines.iter().any(|(_, what)| what.split(' ').any(|word| word == block));
         if let Some((parent, _)) = parent.filter(|_| is_named) {
-            story.push(format!("block {block} of view {view} is built on {parent} and holds {holds}"));
+            description.push(format!("block {block} of view {view} is built on {parent} and holds {holds}"));
         }
     }
-    story.extend(lines.into_iter().map(|(replica, what)| format!("{replica}: {what}").replace("all: ", "")));
-    Ok(story)
+    description
+        .extend(lines.into_iter().map(|(replica, what)| format!("{replica}: {what}").replace("all: ", "")));
+    Ok(description)
 }
 
 /// The values of an answer to `get-value`, without their sorts.

@@ -14,39 +14,39 @@ pub struct Scenarios {
     /// The scenarios that are postponed until a later feature exists, with the line that says why.
     pub later: BTreeMap<u32, usize>,
     /// Format errors in the document.
-    pub complaints: Vec<String>,
+    pub problems: Vec<String>,
 }
 
 /// Parses the table rows `| 17 | ... |` and the list items `- Scenario 33 later: why`. An item
 /// `- Scenario 29 in part: why` says what a test omits, and that scenario still needs a test.
 #[must_use]
 pub fn read_scenarios(text: &str) -> Scenarios {
-    let mut book = Scenarios::default();
+    let mut listed = Scenarios::default();
     let section = text.lines().enumerate().skip_while(|(_, line)| *line != HEADING).skip(1);
     for (index, line) in section.take_while(|(_, line)| !line.starts_with("## ")) {
         let place = index + 1;
         if let Some(number) = row_number(line) {
-            if book.known.insert(number, place).is_some() {
-                book.complaints.push(format!("line {place}: scenario {number} is listed twice"));
+            if listed.known.insert(number, place).is_some() {
+                listed.problems.push(format!("line {place}: scenario {number} is listed twice"));
             }
         } else if let Some((number, what)) = item(line) {
             let (kind, reason) = what.split_once(':').unwrap_or((what, ""));
             if reason.trim().is_empty() || !matches!(kind, "later" | "in part") {
-                book.complaints.push(format!(
+                listed.problems.push(format!(
                     "line {place}: write `- Scenario {number} later: why` or `- Scenario {number} in part: why`"
                 ));
-            } else if !book.known.contains_key(&number) {
-                book.complaints.push(format!("line {place}: there is no scenario {number}"));
+            } else if !listed.known.contains_key(&number) {
+                listed.problems.push(format!("line {place}: there is no scenario {number}"));
             } else if kind == "later" {
-                book.later.insert(number, place);
+                listed.later.insert(number, place);
             }
         }
     }
-    let gaps = (1..).zip(book.known.keys()).find(|(expected, number)| expected != *number);
+    let gaps = (1..).zip(listed.known.keys()).find(|(expected, number)| expected != *number);
     if let Some((expected, _)) = gaps {
-        book.complaints.push(format!("scenario {expected} is missing from the table"));
+        listed.problems.push(format!("scenario {expected} is missing from the table"));
     }
-    book
+    listed
 }
 
 fn row_number(line: &str) -> Option<u32> {
@@ -91,18 +91,18 @@ fn numbers_in(comment: &str) -> Vec<u32> {
 
 /// Describes every mismatch between the listed scenarios and the tests.
 #[must_use]
-pub fn scenario_coverage(book: &Scenarios, tests: &BTreeMap<u32, String>) -> Vec<String> {
-    let strangers = tests.iter().filter(|(number, _)| !book.known.contains_key(number));
-    let mut complaints: Vec<String> = strangers
+pub fn scenario_coverage(listed: &Scenarios, tests: &BTreeMap<u32, String>) -> Vec<String> {
+    let undefined = tests.iter().filter(|(number, _)| !listed.known.contains_key(number));
+    let mut problems: Vec<String> = undefined
         .map(|(number, place)| {
             format!("{place} tests scenario {number}, which protocol-rules.md does not have")
         })
         .collect();
-    let early = book.later.keys().filter_map(|number| Some((number, tests.get(number)?)));
-    complaints.extend(
+    let early = listed.later.keys().filter_map(|number| Some((number, tests.get(number)?)));
+    problems.extend(
         early.map(|(number, place)| format!("{place} tests scenario {number}, which is marked as later")),
     );
-    let missing = book.known.keys().filter(|n| !tests.contains_key(n) && !book.later.contains_key(n));
-    complaints.extend(missing.map(|number| format!("no comment in a test names scenario {number}")));
-    complaints
+    let missing = listed.known.keys().filter(|n| !tests.contains_key(n) && !listed.later.contains_key(n));
+    problems.extend(missing.map(|number| format!("no comment in a test names scenario {number}")));
+    problems
 }

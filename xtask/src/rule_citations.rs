@@ -1,7 +1,7 @@
 //! Parses the numbered rules of the protocol and the chat, and finds where code and tests cite
 //! them.
 
-use crate::fault_book;
+use crate::fault_catalogue;
 use crate::rust_source;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,11 +23,11 @@ const MAX_DIGITS: usize = 2;
 
 /// The rules that a document defines.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Book {
+pub struct RuleSet {
     /// Every rule's number, with the line that states it.
     pub rules: BTreeMap<String, usize>,
     /// Format errors in the document.
-    pub complaints: Vec<String>,
+    pub problems: Vec<String>,
 }
 
 /// Maps each cited rule to the first place that cites it.
@@ -36,28 +36,29 @@ pub type Citations = BTreeMap<String, String>;
 /// Parses a rules document. A rule is a list item `- **V3** text`, and every rule number that the
 /// text mentions must be defined.
 #[must_use]
-pub fn read_rules(text: &str) -> Book {
-    let mut book = Book::default();
+pub fn read_rules(text: &str) -> RuleSet {
+    let mut rule_set = RuleSet::default();
     for (index, line) in text.lines().enumerate() {
         let Some(rest) = line.strip_prefix("- **") else { continue };
         let Some((number, statement)) = rest.split_once("** ") else { continue };
         if !is_number(number) {
-            book.complaints.push(format!("line {}: `{number}` is not a valid rule number", index + 1));
+            rule_set.problems.push(format!("line {}: `{number}` is not a valid rule number", index + 1));
         } else if statement.trim().is_empty() {
-            book.complaints.push(format!("line {}: rule {number} has no text", index + 1));
-        } else if let Some(first) = book.rules.insert(number.to_owned(), index + 1) {
-            book.complaints
+            rule_set.problems.push(format!("line {}: rule {number} has no text", index + 1));
+        } else if let Some(first) = rule_set.rules.insert(number.to_owned(), index + 1) {
+            rule_set
+                .problems
                 .push(format!("line {}: rule {number} is already defined on line {first}", index + 1));
         }
     }
     for (index, line) in text.lines().enumerate() {
         for number in numbers_in(line) {
-            if !book.rules.contains_key(&number) {
-                book.complaints.push(format!("line {}: {number} is mentioned but not defined", index + 1));
+            if !rule_set.rules.contains_key(&number) {
+                rule_set.problems.push(format!("line {}: {number} is mentioned but not defined", index + 1));
             }
         }
     }
-    book
+    rule_set
 }
 
 /// The rules that the comments of Rust sources cite. `sources` are pairs of path and text.
@@ -77,28 +78,28 @@ pub fn cited_in<'a>(sources: impl IntoIterator<Item = (&'a str, &'a str)>) -> Ci
 /// Describes each rule that the code or the tests do not cite, and each citation of an unknown
 /// rule.
 #[must_use]
-pub fn coverage(book: &Book, code: &Citations, tests: &Citations) -> Vec<String> {
-    let mut complaints = unknown(book, code);
-    complaints.extend(unknown(book, tests));
-    complaints.extend(uncited(book, code, "no comment in the code of a correct replica or client cites"));
-    complaints.extend(uncited(book, tests, "no comment in a test cites"));
-    complaints
+pub fn coverage(rule_set: &RuleSet, code: &Citations, tests: &Citations) -> Vec<String> {
+    let mut problems = unknown(rule_set, code);
+    problems.extend(unknown(rule_set, tests));
+    problems.extend(uncited(rule_set, code, "no comment in the code of a correct replica or client cites"));
+    problems.extend(uncited(rule_set, tests, "no comment in a test cites"));
+    problems
 }
 
 /// Describes each citation of a rule that is not defined.
 #[must_use]
-pub fn unknown(book: &Book, citations: &Citations) -> Vec<String> {
-    let strangers = citations.iter().filter(|(number, _)| !book.rules.contains_key(*number));
-    strangers
+pub fn unknown(rule_set: &RuleSet, citations: &Citations) -> Vec<String> {
+    let undefined = citations.iter().filter(|(number, _)| !rule_set.rules.contains_key(*number));
+    undefined
         .map(|(number, place)| {
             format!("{place} cites {number}, which {} does not have", rules_document_of(number))
         })
         .collect()
 }
 
-fn uncited(book: &Book, citations: &Citations, what: &str) -> Vec<String> {
+fn uncited(rule_set: &RuleSet, citations: &Citations, what: &str) -> Vec<String> {
     let missing: Vec<&str> =
-        book.rules.keys().filter(|number| !citations.contains_key(*number)).map(String::as_str).collect();
+        rule_set.rules.keys().filter(|number| !citations.contains_key(*number)).map(String::as_str).collect();
     let mut ordered: Vec<&str> = missing.clone();
     ordered.sort_by_key(|number| order_of(number));
     ordered.into_iter().map(|number| format!("{what} {number}")).collect()
@@ -123,7 +124,7 @@ fn is_number(word: &str) -> bool {
 
 /// Finds the rule numbers that appear as whole words. Fault IDs such as `F-P12` do not count.
 fn numbers_in(text: &str) -> BTreeSet<String> {
-    text.replace(fault_book::PREFIX, "_")
+    text.replace(fault_catalogue::PREFIX, "_")
         .split(|character: char| !(character.is_alphanumeric() || character == '_'))
         .filter(|word| is_number(word))
         .map(str::to_owned)

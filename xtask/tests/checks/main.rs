@@ -1,24 +1,24 @@
 //! Tests of xtask's own checks, using small examples. They share one test program to save link
 //! time.
 
-mod absences;
 mod api;
 mod bugs;
 mod crates;
 mod dependencies;
-mod fault_book;
-mod folders;
-mod gate;
+mod fault_catalogue;
+mod forbidden_packages;
 mod glossary;
+mod imports;
 mod layers;
 mod libtest;
 mod package;
 mod programs;
 mod purity;
 mod results;
-mod rule_book;
+mod rule_citations;
+mod runner;
 mod rust_source;
-mod scenario_book;
+mod scenario_list;
 mod tidy;
 mod tree;
 mod tutorial;

@@ -28,7 +28,7 @@ pub fn forbidden_imports(layered: &LayeredCrate, sources: &[(&str, &str)]) -> Ve
                 continue;
             }
             let place = format!("{}{path}:{line}", layered.sources);
-            if !from.may_name.contains(&to.as_str()) {
+            if !from.allowed_internal.contains(&to.as_str()) {
                 let from = from.name;
                 found.push(format!("{place}: {from} names {to}; xtask/src/layers.rs forbids it"));
             } else if rest.len() > 1 && modules.contains(&named[..2]) {

@@ -3,8 +3,8 @@
 use xtask::{Package, Row, violations};
 
 const TABLE: &[Row] = &[
-    Row { name: "low", may_name: &[], may_use: Some(&["hash"]), must_not_reach: &["clock"] },
-    Row { name: "high", may_name: &["low"], may_use: None, must_not_reach: &["socket"] },
+    Row { name: "low", allowed_internal: &[], allowed_external: Some(&["hash"]), must_not_reach: &["clock"] },
+    Row { name: "high", allowed_internal: &["low"], allowed_external: None, must_not_reach: &["socket"] },
 ];
 
 fn package(name: &str, is_own: bool, depends_on: &[&str]) -> Package {
@@ -29,12 +29,12 @@ fn with(low: &[&str], high: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn allowed_arrows_pass() {
+fn allowed_dependencies_pass() {
     assert_eq!(with(&["hash"], &["low", "hash"]), Vec::<String>::new());
 }
 
 #[test]
-fn an_arrow_upwards_is_found() {
+fn an_upward_dependency_is_found() {
     assert_eq!(with(&["high"], &[]), ["low depends on high; the table in xtask/src/layers.rs forbids it"]);
 }
 
@@ -64,7 +64,7 @@ fn a_crate_without_a_row_and_a_row_without_a_crate_are_found() {
 }
 
 #[test]
-fn a_circle_of_others_ends() {
+fn a_dependency_cycle_does_not_hang_the_check() {
     let packages = [
         package("low", true, &["hash"]),
         package("high", true, &["low"]),

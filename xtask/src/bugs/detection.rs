@@ -1,7 +1,7 @@
 //! Runs one test against one injected bug, to see whether the test detects it.
 
 use super::programs::{Program, Programs};
-use super::table::{Catcher, HUNT_TEST, Row};
+use super::table::{CAMPAIGN_TEST, Detector, Row};
 use crate::tree::Tree;
 use std::fs::File;
 use std::io;
@@ -23,7 +23,7 @@ const SHOWN_LINES: usize = 15;
 
 /// How a bug was detected.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Caught {
+pub(super) enum Detection {
     /// By a campaign, which is a series of randomised simulations.
     Campaign {
         /// The checker that reported the violation.
@@ -35,7 +35,7 @@ pub(super) enum Caught {
     Test,
 }
 
-impl Caught {
+impl Detection {
     pub(super) const fn seeds(&self) -> Option<u64> {
         match self {
             Self::Campaign { seeds, .. } => Some(*seeds),
@@ -45,44 +45,44 @@ impl Caught {
 }
 
 /// Runs the row's test against its bug. If the bug goes undetected, the error quotes the output.
-pub(super) fn catch(tree: &Tree, programs: &Programs, row: &Row) -> Result<Caught, String> {
-    let program = programs.get(row.catcher).ok_or("there is no such test program")?;
-    let seeds = match row.catcher {
-        Catcher::Campaign(seeds) => seeds.to_string(),
-        Catcher::Test(..) | Catcher::Stage(_) => String::new(),
+pub(super) fn detect(tree: &Tree, programs: &Programs, row: &Row) -> Result<Detection, String> {
+    let program = programs.get(row.detector).ok_or("there is no such test program")?;
+    let seeds = match row.detector {
+        Detector::Campaign(seeds) => seeds.to_string(),
+        Detector::Test(..) | Detector::Scenario(_) => String::new(),
     };
-    let (test, bug) = match row.catcher {
-        Catcher::Campaign(_) => (HUNT_TEST, Some(row.bug)),
-        Catcher::Test(_, _, test) => (test, Some(row.bug)),
+    let (test, bug) = match row.detector {
+        Detector::Campaign(_) => (CAMPAIGN_TEST, Some(row.bug)),
+        Detector::Test(_, _, test) => (test, Some(row.bug)),
         // A scripted scenario first runs without the bug, and then enables the bug itself.
-        Catcher::Stage(test) => (test, None),
+        Detector::Scenario(test) => (test, None),
     };
     let log = tree.target().join(LOG);
     let output = run_test(program, test, &[(BUG_VARIABLE, bug), (SEEDS_VARIABLE, Some(&seeds))], &log)
         .map_err(|error| format!("{}: {error}", program.path.display()))?;
-    verdict(row.catcher, test, &output).ok_or_else(|| {
+    verdict(row.detector, test, &output).ok_or_else(|| {
         let lines: Vec<&str> = output.lines().collect();
         let end = lines[lines.len().saturating_sub(SHOWN_LINES)..].join("\n");
-        format!("the bug was not detected by {}\n{end}", row.catcher.describe())
+        format!("the bug was not detected by {}\n{end}", row.detector.describe())
     })
 }
 
-fn verdict(catcher: Catcher, test: &str, output: &str) -> Option<Caught> {
+fn verdict(detector: Detector, test: &str, output: &str) -> Option<Detection> {
     let ended = |how: &str| output.contains(&format!("test result: {how}."));
-    match catcher {
-        Catcher::Campaign(_) => {
+    match detector {
+        Detector::Campaign(_) => {
             let line =
                 output.lines().find_map(|line| line.split_once("caught by ")).filter(|_| ended("ok"))?;
             let (checker, rest) = line.1.split_once(" after ")?;
             let seeds = rest.split(' ').next()?.parse().ok()?;
-            Some(Caught::Campaign { checker: checker.to_owned(), seeds })
+            Some(Detection::Campaign { checker: checker.to_owned(), seeds })
         }
         // Only a failure of this particular test counts. A crash or a timeout does not.
-        Catcher::Test(..) => {
+        Detector::Test(..) => {
             let failed = output.contains(&format!("test {test} ... FAILED")) && ended("FAILED");
-            failed.then_some(Caught::Test)
+            failed.then_some(Detection::Test)
         }
-        Catcher::Stage(_) => (ended("ok") && output.contains("1 passed")).then_some(Caught::Test),
+        Detector::Scenario(_) => (ended("ok") && output.contains("1 passed")).then_some(Detection::Test),
     }
 }
 

@@ -12,12 +12,12 @@ fn both_processors_are_built_unless_a_program_is_given() {
     let all = Options::parse(&[]).unwrap();
     assert_eq!((all.targets.len(), &*all.profile, &*all.features), (2, "dist", "overlay"));
     assert_eq!(Options::parse(&["--program", "outvote"]).unwrap().targets, []);
-    for (arguments, complaint) in [
+    for (arguments, problem) in [
         (&["--target", "wasm32-wasip1"][..], "Choose x86_64-"),
         (&["--profile"], "needs a value"),
         (&["--fast"], "unknown option"),
     ] {
-        assert!(Options::parse(arguments).unwrap_err().contains(complaint));
+        assert!(Options::parse(arguments).unwrap_err().contains(problem));
     }
 }
 
@@ -62,9 +62,9 @@ fn the_install_script_installs_only_an_archive_that_matches_its_checksum() {
     let shell = |script: &str| {
         assert!(Command::new("sh").args(["-ec", script]).current_dir(directory).status().unwrap().success());
     };
-    let refused = |complaint: &str| {
+    let refused = |problem: &str| {
         let output = install(directory);
-        assert!(String::from_utf8_lossy(&output.stderr).contains(complaint), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stderr).contains(problem), "{output:?}");
         assert!(!output.status.success() && !directory.join("my prefix").exists());
     };
     let mut without_source = Command::new("sh");

@@ -15,7 +15,7 @@ pub(crate) fn list(out: &mut impl Write) -> io::Result<()> {
 }
 
 /// Returns the name of each step with the names of its prerequisites.
-pub fn needs() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
+pub fn prerequisites() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
     steps::ALL.iter().map(|step| (step.name, step.after))
 }
 
@@ -41,17 +41,17 @@ pub(crate) fn quick(tree: &Tree, out: &mut impl Write) -> io::Result<bool> {
 }
 
 fn all(tree: &Tree, steps: Vec<&'static Step>, out: &mut impl Write) -> io::Result<bool> {
-    let mut sums = Totals::default();
+    let mut totals = Totals::default();
     run_concurrently(
         steps,
         |step| (step.run)(tree),
         |name, report, seconds| {
-            sums.count(&report);
+            totals.count(&report);
             print(out, name, &report, seconds)
         },
     )?;
-    writeln!(out, "{}", sums.line())?;
-    Ok(sums.failed == 0)
+    writeln!(out, "{}", totals.line())?;
+    Ok(totals.failed == 0)
 }
 
 /// Starts each step as soon as its prerequisites have finished, and passes its name, its report and
@@ -59,16 +59,16 @@ fn all(tree: &Tree, steps: Vec<&'static Step>, out: &mut impl Write) -> io::Resu
 fn run_concurrently(
     mut waiting: Vec<&'static Step>,
     run: impl Fn(&Step) -> Report + Sync,
-    mut ended: impl FnMut(&str, Report, f64) -> io::Result<()>,
+    mut on_finished: impl FnMut(&str, Report, f64) -> io::Result<()>,
 ) -> io::Result<()> {
     let (done, all) = mpsc::channel();
     let mut running: Vec<&str> = Vec::new();
     thread::scope(|scope| {
         loop {
-            let open: Vec<&str> =
+            let unfinished: Vec<&str> =
                 waiting.iter().map(|step| step.name).chain(running.iter().copied()).collect();
             let (later, ready): (Vec<_>, Vec<_>) =
-                waiting.into_iter().partition(|step| step.after.iter().any(|name| open.contains(name)));
+                waiting.into_iter().partition(|step| step.after.iter().any(|name| unfinished.contains(name)));
             waiting = later;
             for step in ready {
                 running.push(step.name);
@@ -86,7 +86,7 @@ fn run_concurrently(
             }
             let Ok((name, report, seconds)) = all.recv() else { return Ok(()) };
             running.retain(|other| *other != name);
-            ended(name, report, seconds)?;
+            on_finished(name, report, seconds)?;
         }
     })
 }
