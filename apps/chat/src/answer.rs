@@ -387,7 +387,8 @@ pub enum ChatAnswer {
         offer: Option<OfferView>,
     } = 149,
     /// The users to whom the requested keys belong.
-    Whose {
+    #[serde(rename = "whose")]
+    UsersOfKeys {
         /// For each requested key, its user, or `None` if the key is unknown.
         #[serde(serialize_with = "as_hexes")]
         people: Vec<Option<PublicKey>>,

@@ -58,7 +58,7 @@ pub enum Content {
         /// The index of the message in this room to which this one replies.
         reply: Option<u64>,
         /// For an imported message, the time at which it was originally sent.
-        said: Option<WallTime>,
+        original_time: Option<WallTime>,
     } = 0,
     /// An edit that replaces the text of one of the author's own messages.
     Edit {
@@ -125,7 +125,7 @@ pub struct Attachment {
     /// The index of the message in this room to which this one replies.
     pub reply: Option<u64>,
     /// For an imported message, the time at which it was originally sent.
-    pub said: Option<WallTime>,
+    pub original_time: Option<WallTime>,
 }
 
 /// A reference to a message that a user reports to the moderators. It is encoded as an optional
@@ -194,7 +194,7 @@ impl Content {
     /// Creates a plain text message.
     #[must_use]
     pub fn text(text: impl Into<String>) -> Self {
-        Self::Text { text: text.into(), reply: None, said: None }
+        Self::Text { text: text.into(), reply: None, original_time: None }
     }
 
     /// Returns the canonical encoding of the content.
@@ -226,7 +226,9 @@ impl Content {
     pub(crate) fn preview(bytes: &[u8]) -> Vec<u8> {
         let cut = |text: &str| text.chars().take(PREVIEW_CHARACTERS).collect::<String>();
         match Self::read(bytes) {
-            Some(Self::Text { text, reply, said }) => encode(&Self::Text { text: cut(&text), reply, said }),
+            Some(Self::Text { text, reply, original_time }) => {
+                encode(&Self::Text { text: cut(&text), reply, original_time })
+            }
             Some(Self::File(file)) => encode(&Self::File(Attachment {
                 name: cut(&file.name),
                 media: cut(&file.media),

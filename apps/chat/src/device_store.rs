@@ -3,7 +3,7 @@
 //! A user who has not been active under rules version 5 has no records here. Such a user implicitly
 //! has device list 0, in which their identity key is the only device.
 
-use crate::devices::{DeviceRecord, Head, KeyStanding, Proposal};
+use crate::devices::{DeviceKeyStatus, DeviceRecord, Head, Proposal};
 use crate::keys::{self, DeviceRecordKind};
 use crate::records::StoredInvitation;
 use crate::refusal::Refusal;
@@ -28,11 +28,11 @@ impl Device {
         Self { person, used: WallTime(0), known: DeviceRecord::first(person) }
     }
 
-    pub(crate) const fn standing(&self) -> KeyStanding {
+    pub(crate) const fn standing(&self) -> DeviceKeyStatus {
         match self.known {
-            DeviceRecord { struck: Some(_), .. } => KeyStanding::StruckOff,
-            DeviceRecord { is_code: true, .. } => KeyStanding::Code,
-            _ => KeyStanding::Device,
+            DeviceRecord { struck: Some(_), .. } => DeviceKeyStatus::Revoked,
+            DeviceRecord { is_code: true, .. } => DeviceKeyStatus::Code,
+            _ => DeviceKeyStatus::Device,
         }
     }
 }

@@ -308,7 +308,7 @@ pub(crate) fn of_devices(what: DeviceRecordKind, owner: &PublicKey) -> Vec<u8> {
     key(OF_DEVICES, &[&[what as u8], &owner.0])
 }
 
-pub(crate) fn seat_of(member: &PublicKey) -> Vec<u8> {
+pub(crate) fn owner_link_of(member: &PublicKey) -> Vec<u8> {
     key(OWNER_LINK, &[&[0], &member.0])
 }
 

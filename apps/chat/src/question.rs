@@ -228,8 +228,9 @@ pub enum ChatQuestion {
         /// The offer's public key.
         key: PublicKey,
     } = 22,
-    /// Maps current or revoked device keys to their users. Returns [`crate::ChatAnswer::Whose`].
-    Whose {
+    /// Maps current or revoked device keys to their users. Returns
+    /// [`crate::ChatAnswer::UsersOfKeys`].
+    UsersOfKeys {
         /// The device keys to look up.
         keys: BoundedVec<PublicKey, { MAX_PAGE as usize }>,
     } = 23,

@@ -173,7 +173,7 @@ pub(crate) struct StoredInvitation {
     pub(crate) created: WallTime,
     pub(crate) is_revoked: bool,
     /// The users who joined through the link, each with the time of joining.
-    pub(crate) came: Vec<(PublicKey, WallTime)>,
+    pub(crate) guests: Vec<(PublicKey, WallTime)>,
 }
 
 impl StoredInvitation {
@@ -183,7 +183,7 @@ impl StoredInvitation {
         let Opens::Room { uses, .. } = self.opens;
         if self.is_revoked {
             InvitationState::Withdrawn
-        } else if self.came.len() >= usize::from(uses) {
+        } else if self.guests.len() >= usize::from(uses) {
             InvitationState::UsedUp
         } else if self.until <= now {
             InvitationState::Expired

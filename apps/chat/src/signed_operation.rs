@@ -56,7 +56,7 @@ impl SignedOperation {
         let domain = Domain::clients(&self.cluster);
         let bytes = operation.author_signing_bytes(&domain, &self.session, self.nonce, self.index);
         let check = Check { key: self.author, bytes, signature: self.signature };
-        let is_good = VERIFIER.is_usable_key(&self.author) && VERIFIER.verify_one(&check);
-        ChatOperation::decode(&self.payload).ok().filter(|_| is_good)
+        let is_valid = VERIFIER.is_usable_key(&self.author) && VERIFIER.verify_one(&check);
+        ChatOperation::decode(&self.payload).ok().filter(|_| is_valid)
     }
 }

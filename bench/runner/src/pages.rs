@@ -75,7 +75,7 @@ pub type Registrations<'a> = Pin<Box<dyn Future<Output = Result<(), String>> + S
 pub struct ChatOperations {
     /// Brings these sessions into the lobby under their names, by the link of the replica with this
     /// home.
-    pub let_in: for<'a> fn(&'a Path, &'a [Guest]) -> Registrations<'a>,
+    pub register_users: for<'a> fn(&'a Path, &'a [Guest]) -> Registrations<'a>,
     /// The question for the rooms of this person, who has read all of this room, as the page with
     /// this number asks it; in hexadecimal.
     pub own_rooms: fn(&KeyPair, &Domain, &str, u32) -> String,
@@ -270,7 +270,7 @@ pub(crate) async fn people(
         (person.clone(), key.public_key(), format!("person-{number}"))
     });
     let (home, named) = (cluster.files.home(REPLICA), named.collect::<Vec<_>>());
-    (phrases.let_in)(&home, &named)
+    (phrases.register_users)(&home, &named)
         .await
         .map_err(|reason| BenchError::Cluster(format!("is closed: {reason}")))?;
     Ok(people)

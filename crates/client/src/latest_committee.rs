@@ -161,7 +161,7 @@ async fn ask(address: String, mut from: Epoch) -> Option<Response> {
     let (mut reader, mut writer, key) = connect_unpinned(&address, &Limits::default()).await.ok()?;
     let mut pages = Vec::new();
     while pages.len() < MAX_PAGES {
-        writer.send(&[encode(&ToReplica::AskNews { from })]).await.ok()?;
+        writer.send(&[encode(&ToReplica::GetGossip { from })]).await.ok()?;
         let news = loop {
             if let ToClient::News(news) = decode(&reader.next().await.ok()??).ok()? {
                 break *news;

@@ -45,7 +45,7 @@ impl Lineage {
     ) -> Result<Self, EpochChangeError> {
         let mut lineage = Self::new(first)?;
         for proof in proofs {
-            let next = lineage.judge(verifier, lineage.epoch(), &proof)?;
+            let next = lineage.verify_proof(verifier, lineage.epoch(), &proof)?;
             lineage.push(proof, next);
         }
         Ok(lineage)
@@ -139,7 +139,7 @@ impl Lineage {
         if known.is_some_and(|known| known.border() == proof.border()) {
             return Ok(false);
         }
-        let next = self.judge(verifier, epoch, &proof)?;
+        let next = self.verify_proof(verifier, epoch, &proof)?;
         if let Some(known) = known {
             return Err(conflicting_proofs(epoch, known, &proof));
         }
@@ -177,7 +177,7 @@ impl Lineage {
     }
 
     /// Verifies `proof` against the known committee of `epoch`, and returns the next committee.
-    fn judge<V: Verify + ?Sized>(
+    fn verify_proof<V: Verify + ?Sized>(
         &self,
         verifier: &V,
         epoch: Epoch,

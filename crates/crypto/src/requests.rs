@@ -57,7 +57,7 @@ impl PendingRequests {
         let mut checks = Vec::with_capacity(requests.len());
         let mut names = Vec::with_capacity(requests.len());
         let requests = requests.into_iter().map(|request| {
-            let fate = match form_error(scheme, &request) {
+            let check_count = match form_error(scheme, &request) {
                 Some(reason) => Err(Rejected::because(reason)),
                 None => {
                     let before = checks.len();
@@ -70,7 +70,7 @@ impl PendingRequests {
                     Ok(checks.len() - before)
                 }
             };
-            (request, fate)
+            (request, check_count)
         });
         let requests = requests.collect();
         Self { checks, names, requests }
@@ -81,8 +81,8 @@ impl PendingRequests {
     #[must_use]
     pub fn first(mut self, judged: usize) -> Self {
         let (mut signatures, mut whole) = (0, 0);
-        for (_, fate) in &self.requests {
-            let own = fate.as_ref().copied().unwrap_or_default();
+        for (_, check_count) in &self.requests {
+            let own = check_count.as_ref().copied().unwrap_or_default();
             if signatures + own > judged {
                 break;
             }
@@ -103,8 +103,8 @@ impl PendingRequests {
     pub fn finish(self, verdicts: &[bool]) -> Vec<Result<Verified<Request>, Rejected>> {
         assert_eq!(verdicts.len(), self.checks.len(), "there is one result for each signature check");
         let mut rest = verdicts;
-        let judged = self.requests.into_iter().map(|(request, fate)| {
-            let (own, others) = rest.split_at(fate?);
+        let judged = self.requests.into_iter().map(|(request, check_count)| {
+            let (own, others) = rest.split_at(check_count?);
             rest = others;
             if own.iter().all(|verdict| *verdict) {
                 Ok(Verified::vouched_for(request))

@@ -21,7 +21,7 @@ const DRAFTS_MAX: u32 = 1024;
 pub fn replace(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
     // Write directly to a device or pipe. Otherwise, a process running as root could replace
     // `/dev/null` with a regular file.
-    if fs::metadata(path).is_ok_and(|there| !there.is_file() && !there.is_dir()) {
+    if fs::metadata(path).is_ok_and(|existing| !existing.is_file() && !existing.is_dir()) {
         return OpenOptions::new().write(true).open(path)?.write_all(content);
     }
     // `/dev/stdout` may be a link to a regular file.
@@ -144,7 +144,7 @@ impl Drop for Draft {
 /// name. Only the holder of a draft's lock may delete or rename it. Anything that is not a regular
 /// file is left alone, because a symbolic link could redirect the write.
 fn take(place: &Path, mode: u32) -> io::Result<Option<File>> {
-    let is_file = fs::symlink_metadata(place).is_ok_and(|there| there.is_file());
+    let is_file = fs::symlink_metadata(place).is_ok_and(|existing| existing.is_file());
     if is_file
         // NFS locks a file exclusively only if it is open for writing.
         && let Ok(left) = OpenOptions::new().write(true).open(place).or_else(|_| File::open(place))

@@ -318,7 +318,7 @@ impl ClusterDir {
 /// Checks that all ports are free before starting, because a replica would report the failure only
 /// in its log.
 pub fn check_ports(listen_addrs: &[ListenAddresses]) -> Result<(), Failure> {
-    let began = Instant::now();
+    let started = Instant::now();
     let first = listen_addrs.first().map_or(FIRST_PORT, |listen_addr| listen_addr.http.port());
     // Suggest a port that is far enough away for a hundred replicas' HTTP and peer ports.
     let other = if first < 60_000 { first + 1000 } else { FIRST_PORT };
@@ -329,7 +329,7 @@ pub fn check_ports(listen_addrs: &[ListenAddresses]) -> Result<(), Failure> {
                     "cannot listen on {address}: {error}. Choose other ports, such as --port {other}"
                 )));
             }
-            if began.elapsed() > PORTS_TIMEOUT {
+            if started.elapsed() > PORTS_TIMEOUT {
                 return Err(Failure::failed(format!(
                     "port {} is already in use, perhaps by another Outvote cluster. Choose other \
                      ports, such as --port {other}",

@@ -20,7 +20,7 @@ pub enum Suspicion {
     /// V6: nothing was committed in this view in time.
     ViewStuck,
     /// V7: too many replicas abstain in this view to form a quorum.
-    TooManySitOut,
+    TooManyAbstain,
     /// V8: other replicas suspect the leader, and this replica sees no commits either.
     OthersSuspect,
     /// V9: the authenticated connection to the leader is down.
@@ -61,7 +61,7 @@ impl fmt::Display for Suspicion {
             Self::LeaderResigned => "the leader asked to be replaced",
             Self::LeaderSlow => "the leader is much slower than the others",
             Self::ViewStuck => "no blocks are being committed under this leader",
-            Self::TooManySitOut => "too many replicas cannot vote under this leader",
+            Self::TooManyAbstain => "too many replicas cannot vote under this leader",
             Self::OthersSuspect => "other replicas suspect the leader, and no blocks are being committed",
             Self::LinkDown => "the connection to the leader is down",
             Self::HandingOver => "this replica is the leader and cannot make progress",

@@ -65,9 +65,9 @@ impl StateFetches {
         if self.blocks.remove(&from) {
             return false;
         }
-        let owed = self.has_outstanding(from);
+        let is_expected = self.has_outstanding(from);
         self.open.retain(|(peer, _)| *peer != from);
-        owed
+        is_expected
     }
 
     /// Discards all outstanding requests when a transfer starts or ends.

@@ -15,7 +15,7 @@ pub const MAX_CHARACTERS: usize = 32 << 20;
 
 /// Returns true if `text` has a line that sets the `borders` key.
 #[must_use]
-pub fn has_borders(text: &str) -> bool {
+pub fn has_epoch_change_proofs(text: &str) -> bool {
     text.lines().any(|line| line.strip_prefix(KEY).is_some_and(|rest| rest.trim_start().starts_with('=')))
 }
 

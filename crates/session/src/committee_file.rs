@@ -188,7 +188,7 @@ impl CommitteeFile {
     /// See [`CommitteeFileError`].
     pub fn parse_with_lineage(text: &str) -> Result<(Self, Lineage), CommitteeFileError> {
         let is_long = text.len() > MAX_FILE_CHARACTERS;
-        if is_long && (text.len() > borders::MAX_CHARACTERS || !borders::has_borders(text)) {
+        if is_long && (text.len() > borders::MAX_CHARACTERS || !borders::has_epoch_change_proofs(text)) {
             let message = "the file is too long to be a committee file".into();
             return Err(CommitteeFileError::Syntax { line: 1, message });
         }

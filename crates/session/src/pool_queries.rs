@@ -96,8 +96,8 @@ impl Pool {
     /// latest query's ID.
     pub(crate) fn ask_for_locks(&mut self) {
         for (to, id) in core::mem::take(&mut self.lock_requests) {
-            let (highest, owed) = self.locks_outstanding.entry(to).or_default();
-            (*highest, *owed) = (id.max(*highest), *owed + 1);
+            let (highest, outstanding) = self.locks_outstanding.entry(to).or_default();
+            (*highest, *outstanding) = (id.max(*highest), *outstanding + 1);
             // No challenge is needed, because the authenticated connection and the ID already show
             // that the statement is fresh.
             let message = ToReplica::Inspect { id, what: Challenge::default().report_name() };
@@ -114,7 +114,8 @@ impl Pool {
     /// statement was requested after all queries up to `id` had started. It must not be used for
     /// later queries.
     pub(crate) fn on_statement(&mut self, now: Instant, from: ReplicaId, id: u64, json: &[u8]) {
-        let Some((_, owed)) = self.locks_outstanding.get_mut(&from).filter(|(highest, _)| id <= *highest)
+        let Some((_, outstanding)) =
+            self.locks_outstanding.get_mut(&from).filter(|(highest, _)| id <= *highest)
         else {
             return;
         };
@@ -128,8 +129,8 @@ impl Pool {
         };
         // B3: each statement costs a scan of all pending queries, so accept no more statements than
         // were requested.
-        let Some(fewer) = owed.checked_sub(1) else { return };
-        *owed = fewer;
+        let Some(fewer) = outstanding.checked_sub(1) else { return };
+        *outstanding = fewer;
         let (quorum, earlier) = (self.keyring().quorum(), self.queries.range(..=id));
         let wanting = earlier.filter(|(_, query)| query.wants_lock(from, statement.locked, quorum));
         let wanting: Vec<u64> = wanting.map(|(id, _)| *id).collect();

@@ -117,9 +117,9 @@ impl Query {
     /// Returns true if this reported lock could affect the query's lower bound. Called before
     /// verifying the report's signature.
     pub(crate) fn wants_lock(&self, from: ReplicaId, locked: Sequence, quorum: Quorum) -> bool {
-        let is_news =
+        let is_new =
             |locks: &BTreeMap<ReplicaId, Sequence>| locks.get(&from).is_none_or(|known| locked < *known);
-        self.locks.as_ref().is_some_and(is_news) && self.floor(quorum).is_none_or(|floor| locked < floor)
+        self.locks.as_ref().is_some_and(is_new) && self.floor(quorum).is_none_or(|floor| locked < floor)
     }
 
     /// Records a replica's lock, keeping the lowest. Any report made since the query started is

@@ -48,7 +48,7 @@ pub(crate) struct Listener {
 
 enum Admitted {
     /// A peer only announced that it is running, and needs no lasting connection.
-    Knocked,
+    CallbackRequested,
     Member(ReplicaId, Class, Stream),
     Client((ClientPermit, Evicted), Stream),
 }
@@ -199,14 +199,14 @@ impl Listener {
                 let mut stream = TlsStream::Server(stream);
                 let introduced = self.shared.introduce(peer, &mut stream).await;
                 let is_new = introduced.map_err(|error| FailureReason::Member(peer, error.to_string()))?;
-                if class != Class::Knock {
+                if class != Class::CallbackRequest {
                     return Ok(Admitted::Member(peer, class, stream));
                 }
                 if is_new {
                     // The peer is a new process, so any existing connections lead to its old one.
                     self.shared.drop_links(peer);
                 }
-                Ok(Admitted::Knocked)
+                Ok(Admitted::CallbackRequested)
             }
             Err(verdict) => Err(FailureReason::Member(
                 peer,
@@ -217,7 +217,7 @@ impl Listener {
 
     async fn serve(&self, admitted: Admitted, remote: SocketAddr, unfinished: &[AllUnfinished; 2]) {
         match admitted {
-            Admitted::Knocked => {}
+            Admitted::CallbackRequested => {}
             Admitted::Member(peer, class, stream) => {
                 self.admission.record_address(peer, remote.ip());
                 link::serve(&self.shared, peer, class, stream).await;

@@ -61,22 +61,22 @@ impl Counts {
 /// A rate limiter: the handshakes started in the current second, and when that second began.
 #[derive(Debug)]
 struct Rate {
-    begun: Counts,
+    started: Counts,
     since: Instant,
 }
 
 impl Rate {
     fn new() -> Self {
-        Self { begun: Counts::default(), since: Instant::now() }
+        Self { started: Counts::default(), since: Instant::now() }
     }
 
     /// Counts a new handshake, and returns true if it is within the rate limit.
     fn allows(&mut self, from: IpAddr, max: u32) -> bool {
         let now = Instant::now();
         if now.duration_since(self.since) >= Duration::from_secs(1) {
-            *self = Self { begun: Counts::default(), since: now };
+            *self = Self { started: Counts::default(), since: now };
         }
-        self.begun.add(from, usize::try_from(max).unwrap_or(usize::MAX))
+        self.started.add(from, usize::try_from(max).unwrap_or(usize::MAX))
     }
 }
 
@@ -136,7 +136,7 @@ type ClientSlots = BTreeMap<IpAddr, Vec<ClientSlot>>;
 
 #[derive(Debug, Default)]
 struct Clients {
-    seats: Mutex<ClientSlots>,
+    slots: Mutex<ClientSlots>,
     /// A coarse clock in seconds, advanced by the listener, which avoids a clock call per frame.
     now_s: AtomicU64,
 }
@@ -244,18 +244,18 @@ impl Admission {
     /// this address is at its limit, or if all slots are taken and nobody can be evicted.
     pub(crate) fn client(&self, ip: IpAddr) -> Option<(ClientPermit, Evicted)> {
         let (from, now_s) = (network(ip), self.clients.now_s.load(Ordering::Relaxed));
-        let mut seats = lock(&self.clients.seats);
-        let own = seats.get(&from).map_or(0, Vec::len);
+        let mut slots = lock(&self.clients.slots);
+        let own = slots.get(&from).map_or(0, Vec::len);
         if own >= self.per_ip_max {
             return None;
         }
-        let all: usize = seats.values().map(Vec::len).sum();
-        if all >= self.clients_max && !evict_idle(&mut seats, own, now_s) {
+        let all: usize = slots.values().map(Vec::len).sum();
+        if all >= self.clients_max && !evict_idle(&mut slots, own, now_s) {
             return None;
         }
         let (taken, displaced) = oneshot::channel();
         let used_at_s = Arc::new(AtomicU64::new(now_s));
-        seats.entry(from).or_default().push(ClientSlot { used_at_s: Arc::clone(&used_at_s), _taken: taken });
+        slots.entry(from).or_default().push(ClientSlot { used_at_s: Arc::clone(&used_at_s), _taken: taken });
         Some((ClientPermit { clients: Arc::clone(&self.clients), from, used_at_s }, displaced))
     }
 }
@@ -263,15 +263,15 @@ impl Admission {
 /// B1: evicts the longest-idle client of the address with the most connections, for a newcomer
 /// whose address has `own`. The newcomer's address never ends up with more than the other, so a
 /// flood cannot evict anybody and two addresses cannot keep evicting each other.
-fn evict_idle(seats: &mut ClientSlots, own: usize, now_s: u64) -> bool {
-    let by_address = seats.values_mut().map(|crowd| (crowd.len(), crowd));
-    let Some(crowd) = largest_above(by_address, own + 1) else { return false };
+fn evict_idle(slots: &mut ClientSlots, own: usize, now_s: u64) -> bool {
+    let by_address = slots.values_mut().map(|of_address| (of_address.len(), of_address));
+    let Some(of_address) = largest_above(by_address, own + 1) else { return false };
     let idlest =
-        crowd.iter().enumerate().map(|(at, seat)| (seat.used_at_s.load(Ordering::Relaxed), at)).min();
+        of_address.iter().enumerate().map(|(at, seat)| (seat.used_at_s.load(Ordering::Relaxed), at)).min();
     let Some((used_at_s, at)) = idlest else { return false };
-    let may = now_s.saturating_sub(used_at_s) > IDLE_MIN_S || crowd.len() > own + EXCESS_CONNECTIONS_MIN;
+    let may = now_s.saturating_sub(used_at_s) > IDLE_MIN_S || of_address.len() > own + EXCESS_CONNECTIONS_MIN;
     if may {
-        crowd.remove(at);
+        of_address.remove(at);
     }
     may
 }
@@ -293,12 +293,12 @@ impl ClientPermit {
 
 impl Drop for ClientPermit {
     fn drop(&mut self) {
-        let mut seats = lock(&self.clients.seats);
-        if let Some(crowd) = seats.get_mut(&self.from) {
+        let mut slots = lock(&self.clients.slots);
+        if let Some(of_address) = slots.get_mut(&self.from) {
             // The entry is already gone if this client was evicted.
-            crowd.retain(|seat| !Arc::ptr_eq(&seat.used_at_s, &self.used_at_s));
-            if crowd.is_empty() {
-                seats.remove(&self.from);
+            of_address.retain(|seat| !Arc::ptr_eq(&seat.used_at_s, &self.used_at_s));
+            if of_address.is_empty() {
+                slots.remove(&self.from);
             }
         }
     }

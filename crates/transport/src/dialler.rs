@@ -47,14 +47,14 @@ impl Dialler {
             }
             // F-N12: always wait the minimum backoff, because a liar could knock endlessly as a new
             // process.
-            let knocked = async {
-                let knocked = self.shared.knocked(self.peer);
+            let callback_requested = async {
+                let callback_requested = self.shared.callback_requested(self.peer);
                 tokio::time::sleep(limits.backoff_min).await;
-                knocked.await;
+                callback_requested.await;
             };
             tokio::select! {
                 () = tokio::time::sleep(jittered(pause)) => {}
-                () = knocked => {}
+                () = callback_requested => {}
                 () = self.shared.stopped() => return,
             }
             // F-N12: back off exponentially, so that repeated resets do not cause a connection
@@ -89,11 +89,11 @@ impl DialRequester {
     pub(crate) async fn run(self) {
         let limits = &self.shared.limits;
         loop {
-            let knock = async {
+            let request_callback = async {
                 if !self.shared.is_up(self.peer) {
                     let other = (&self.side, self.ours);
-                    let knocked = call(&self.shared, self.peer, Class::Knock, other);
-                    match tokio::time::timeout(limits.handshake_timeout, knocked).await {
+                    let callback_requested = call(&self.shared, self.peer, Class::CallbackRequest, other);
+                    match tokio::time::timeout(limits.handshake_timeout, callback_requested).await {
                         Ok(Ok(_)) => {}
                         // Log only at debug level, because the dialling peer reports connection
                         // failures.
@@ -106,7 +106,7 @@ impl DialRequester {
                 tokio::time::sleep(jittered(DIAL_REQUEST_INTERVAL)).await;
             };
             tokio::select! {
-                () = knock => {}
+                () = request_callback => {}
                 () = self.shared.stopped() => return,
             }
         }

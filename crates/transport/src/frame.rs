@@ -46,14 +46,14 @@ impl FrameBuffer {
     /// # Errors
     /// Fails if a frame exceeds the size limit. The stream is unusable afterwards.
     pub fn next_frame(&mut self) -> Result<Option<Vec<u8>>, TransportError> {
-        let Some((length, rest)) = self.begun()? else { return Ok(None) };
+        let Some((length, rest)) = self.partial_frame()? else { return Ok(None) };
         let Some(frame) = rest.get(..length).map(<[u8]>::to_vec) else { return Ok(None) };
         self.bytes.advance(HEADER_BYTES + length);
         Ok(Some(frame))
     }
 
     /// Returns the next frame's length and the buffered bytes after its prefix.
-    fn begun(&self) -> Result<Option<(usize, &[u8])>, TransportError> {
+    fn partial_frame(&self) -> Result<Option<(usize, &[u8])>, TransportError> {
         let Some((length, rest)) = self.bytes.split_first_chunk::<HEADER_BYTES>() else {
             return Ok(None);
         };
@@ -99,7 +99,7 @@ impl FrameBuffer {
 
     /// Moves a partly received frame into its own buffer if it is large.
     fn begin_long(&mut self) -> Result<(), TransportError> {
-        let Some((length, part)) = self.begun()? else { return Ok(()) };
+        let Some((length, part)) = self.partial_frame()? else { return Ok(()) };
         let missing = length.saturating_sub(part.len());
         if missing == 0 || length < LONG_FRAME_BYTES {
             return Ok(());
@@ -145,8 +145,8 @@ impl FrameBuffer {
 
 /// M1: returns how much to allocate ahead for a large frame. A false length can reserve only as
 /// much as has actually arrived, or one step.
-fn bytes_to_reserve(came: usize, missing: usize) -> usize {
-    missing.min(came.max(RESERVE_STEP_BYTES))
+fn bytes_to_reserve(received: usize, missing: usize) -> usize {
+    missing.min(received.max(RESERVE_STEP_BYTES))
 }
 
 /// Writes frames, combining small ones into one TLS record and system call.

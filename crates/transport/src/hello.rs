@@ -19,13 +19,13 @@ pub enum Class {
     /// The connection for fetched data, such as blocks and state.
     Bulk = 1,
     /// A short connection on which the non-dialling replica announces that it is running.
-    Knock = 2,
+    CallbackRequest = 2,
 }
 
 impl Class {
     /// The two lasting connections that make up a link between replicas.
     pub const BOTH: [Self; 2] = [Self::Urgent, Self::Bulk];
-    const ALL: [Self; 3] = [Self::Urgent, Self::Bulk, Self::Knock];
+    const ALL: [Self; 3] = [Self::Urgent, Self::Bulk, Self::CallbackRequest];
 
     pub(crate) const fn is_urgent(self) -> bool {
         matches!(self, Self::Urgent)
@@ -110,7 +110,7 @@ pub async fn answer<S: AsyncRead + AsyncWrite + Unpin>(
     ours: &ClusterIdentity,
     is_theirs_to_dial: bool,
 ) -> io::Result<Result<Class, HelloRejection>> {
-    let verdict = judge(stream, ours, is_theirs_to_dial).await?;
+    let verdict = check_hello(stream, ours, is_theirs_to_dial).await?;
     let mut bytes = match &verdict {
         Ok(_) => vec![WELCOME],
         Err(HelloRejection::OtherVersion) => vec![OTHER_VERSION],
@@ -125,7 +125,7 @@ pub async fn answer<S: AsyncRead + AsyncWrite + Unpin>(
     Ok(verdict)
 }
 
-async fn judge<S: AsyncRead + Unpin>(
+async fn check_hello<S: AsyncRead + Unpin>(
     stream: &mut S,
     ours: &ClusterIdentity,
     is_theirs_to_dial: bool,
@@ -145,7 +145,9 @@ async fn judge<S: AsyncRead + Unpin>(
             Err(HelloRejection::OtherCluster(ours.differing(&theirs)))
         }
         // In each pair, one replica may only dial and the other may only knock.
-        Some(class) if (class == Class::Knock) == is_theirs_to_dial => Err(HelloRejection::WrongDirection),
+        Some(class) if (class == Class::CallbackRequest) == is_theirs_to_dial => {
+            Err(HelloRejection::WrongDirection)
+        }
         Some(class) => Ok(class),
     })
 }

@@ -75,7 +75,7 @@ impl Instance {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DuplicateProof {
     /// The older process, which signed the statement.
-    pub elder: Instance,
+    pub older: Instance,
     /// The newer process, which must exit.
     pub younger: Instance,
     /// The signature, made with the link key that both processes use.
@@ -83,27 +83,27 @@ pub struct DuplicateProof {
 }
 
 impl DuplicateProof {
-    /// Signs the statement that `elder` has seen `younger`.
+    /// Signs the statement that `older` has seen `younger`.
     #[must_use]
-    pub fn sign(key: &LinkKey, cluster: &Digest, elder: Instance, younger: Instance) -> Self {
-        let signature = key.sign(&statement(cluster, elder, younger));
-        Self { elder, younger, signature }
+    pub fn sign(key: &LinkKey, cluster: &Digest, older: Instance, younger: Instance) -> Self {
+        let signature = key.sign(&statement(cluster, older, younger));
+        Self { older, younger, signature }
     }
 
     /// Returns true if the proof is valid for this link key and cluster.
     #[must_use]
     pub fn holds(&self, key: &PublicKey, cluster: &Digest) -> bool {
-        let bytes = statement(cluster, self.elder, self.younger);
+        let bytes = statement(cluster, self.older, self.younger);
         let check = Check { key: *key, bytes, signature: self.signature };
-        self.elder < self.younger && Verifier::default().verify_one(&check)
+        self.older < self.younger && Verifier::default().verify_one(&check)
     }
 }
 
 /// Returns the bytes to sign: the domain, a kind that no message uses, and the digest of the
 /// cluster and both instances.
-fn statement(cluster: &Digest, elder: Instance, younger: Instance) -> [u8; 65] {
+fn statement(cluster: &Digest, older: Instance, younger: Instance) -> [u8; 65] {
     let reply =
-        [&cluster.0[..], &Instance::to_bytes(Some(elder)), &Instance::to_bytes(Some(younger))].concat();
+        [&cluster.0[..], &Instance::to_bytes(Some(older)), &Instance::to_bytes(Some(younger))].concat();
     let mut bytes = [0; 65];
     bytes[..32].copy_from_slice(&Digest::of(DOMAIN).0);
     bytes[33..].copy_from_slice(&Digest::of(&reply).0);
@@ -124,7 +124,7 @@ impl KnownProcesses {
     /// seen.
     pub fn meet(&mut self, this: Instance) -> (bool, ProcessNotice) {
         if let Some(proof) = self.proof.filter(|proof| proof.younger == this) {
-            return (false, ProcessNotice { other: Some(proof.elder), signature: Some(proof.signature) });
+            return (false, ProcessNotice { other: Some(proof.older), signature: Some(proof.signature) });
         }
         let is_new = self.latest != Some(this);
         if is_new {

@@ -43,12 +43,12 @@ pub enum ExchangeOutcome {
     /// An older process is running with the peer's key, and the peer was sent the proof.
     PeerIsYounger {
         /// The older process, which keeps running.
-        elder: Instance,
+        older: Instance,
     },
     /// An older process is running with this replica's key, so this process must exit.
     WeAreYounger {
         /// The older process, which keeps running.
-        elder: Instance,
+        older: Instance,
     },
 }
 
@@ -67,11 +67,11 @@ impl InstanceExchange<'_> {
         let (is_new, notice) = self.peer().meet(theirs);
         send(stream, &encode_notice(&notice)).await?;
         let received = decode_notice(&receive(stream).await?);
-        if let Some(elder) = self.elder(&received) {
-            return Ok(ExchangeOutcome::WeAreYounger { elder });
+        if let Some(older) = self.older(&received) {
+            return Ok(ExchangeOutcome::WeAreYounger { older });
         }
-        if let (Some(elder), Some(_)) = (notice.other, notice.signature) {
-            return Ok(ExchangeOutcome::PeerIsYounger { elder });
+        if let (Some(older), Some(_)) = (notice.other, notice.signature) {
+            return Ok(ExchangeOutcome::PeerIsYounger { older });
         }
         let newer_seen = received.other.filter(|other| self.own < *other);
         let statement =
@@ -79,7 +79,7 @@ impl InstanceExchange<'_> {
         send(stream, &encode_signature(statement.map(|proof| proof.signature))).await?;
         let answer = decode_signature(&receive(stream).await?);
         let proof = notice.other.zip(answer).map(|(younger, signature)| DuplicateProof {
-            elder: theirs,
+            older: theirs,
             younger,
             signature,
         });
@@ -90,10 +90,10 @@ impl InstanceExchange<'_> {
 
     /// Returns the older process with this replica's key, if the notice proves that one exists. A
     /// claim without that process's signature is ignored, because the peer may lie.
-    fn elder(&self, received: &ProcessNotice) -> Option<Instance> {
-        let (elder, signature) = received.other.zip(received.signature)?;
-        let proof = DuplicateProof { elder, younger: self.own, signature };
-        proof.holds(&self.key.public_key(), &self.cluster.cluster).then_some(elder)
+    fn older(&self, received: &ProcessNotice) -> Option<Instance> {
+        let (older, signature) = received.other.zip(received.signature)?;
+        let proof = DuplicateProof { older, younger: self.own, signature };
+        proof.holds(&self.key.public_key(), &self.cluster.cluster).then_some(older)
     }
 
     fn peer(&self) -> MutexGuard<'_, KnownProcesses> {

@@ -86,7 +86,7 @@ struct Slot {
     /// The processes seen with this peer's key.
     processes: Mutex<KnownProcesses>,
     /// Wakes the dialler from its backoff when the peer knocks.
-    knocked: Notify,
+    callback_requested: Notify,
 }
 
 impl Slot {
@@ -254,8 +254,8 @@ impl Shared {
                 self.sink.on_link(LinkEvent::Duplicate(id));
                 Err(TransportError::PeerRunsTwice { peer: id })
             }
-            ExchangeOutcome::WeAreYounger { elder } => {
-                let earlier_us = self.own.started_us().saturating_sub(elder.started_us());
+            ExchangeOutcome::WeAreYounger { older } => {
+                let earlier_us = self.own.started_us().saturating_sub(older.started_us());
                 self.sink.on_link(LinkEvent::Younger { shown_by: id, earlier_us });
                 Err(TransportError::WeRunTwice)
             }
@@ -286,12 +286,12 @@ impl Shared {
         if was_up {
             self.sink.on_link(LinkEvent::Down(id));
         }
-        slot.knocked.notify_waiters();
+        slot.callback_requested.notify_waiters();
     }
 
     /// Resolves when the peer next knocks, or when another event makes redialling worthwhile.
-    pub(crate) fn knocked(&self, id: ReplicaId) -> impl Future<Output = ()> {
-        self.slots[id.index()].knocked.notified()
+    pub(crate) fn callback_requested(&self, id: ReplicaId) -> impl Future<Output = ()> {
+        self.slots[id.index()].callback_requested.notified()
     }
 
     pub(crate) fn address(&self, id: ReplicaId) -> String {
@@ -436,6 +436,6 @@ fn slot(member: &PeerAddress, limits: &Limits) -> Slot {
         allowances: [ReceiveBudget::new(limits.unread_max), ReceiveBudget::new(limits.unread_max)],
         peer: Mutex::new(Peer { address: member.address.clone(), ..Peer::default() }),
         processes: Mutex::default(),
-        knocked: Notify::new(),
+        callback_requested: Notify::new(),
     }
 }

@@ -52,7 +52,11 @@ impl Pinned {
         self.refused.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
-    fn judge(&self, shown: &CertificateDer<'_>, more: &[CertificateDer<'_>]) -> Result<(), Error> {
+    fn check_certificate(
+        &self,
+        shown: &CertificateDer<'_>,
+        more: &[CertificateDer<'_>],
+    ) -> Result<(), Error> {
         let key = key_of(shown).filter(|_| more.is_empty());
         if key.is_some_and(|key| self.keys.as_ref().is_none_or(|keys| keys.contains(&key))) {
             return Ok(());
@@ -101,7 +105,7 @@ impl ServerCertVerifier for Pinned {
         _: &[u8],
         _: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        self.judge(end_entity, intermediates).map(|()| ServerCertVerified::assertion())
+        self.check_certificate(end_entity, intermediates).map(|()| ServerCertVerified::assertion())
     }
     raw_ed25519_only!();
 }
@@ -116,7 +120,7 @@ impl ClientCertVerifier for Pinned {
         intermediates: &[CertificateDer<'_>],
         _: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        self.judge(end_entity, intermediates).map(|()| ClientCertVerified::assertion())
+        self.check_certificate(end_entity, intermediates).map(|()| ClientCertVerified::assertion())
     }
     raw_ed25519_only!();
 }

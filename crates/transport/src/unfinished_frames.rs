@@ -103,9 +103,9 @@ impl Unfinished {
                 return Err(io::Error::new(io::ErrorKind::TimedOut, reason).into());
             }
             record_activity();
-            let begun = Instant::now();
+            let started = Instant::now();
             let moved = tokio::time::timeout(POLL_INTERVAL, moving.as_mut()).await;
-            self.waited += begun.elapsed();
+            self.waited += started.elapsed();
             if let Ok(moved) = moved {
                 return moved;
             }

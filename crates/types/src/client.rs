@@ -128,15 +128,15 @@ pub enum ToReplica {
         behaviour: Blob<64>,
     },
     /// Asks for information about membership changes. The response is [`ToClient::News`]. A replica
-    /// that predates membership changes closes the connection on receiving this message, `Bring` or
-    /// `Copy`.
-    AskNews {
+    /// that predates membership changes closes the connection on receiving this message, `Gossip`
+    /// or `Copy`.
+    GetGossip {
         /// The first epoch for which the client wants the epoch change proof.
         from: Epoch,
     },
-    /// Delivers gossip about membership changes. There is no response, but a subsequent `AskNews`
+    /// Delivers gossip about membership changes. There is no response, but a subsequent `GetGossip`
     /// shows what the replica accepted.
-    Bring(alloc::boxed::Box<MembershipGossip>),
+    Gossip(alloc::boxed::Box<MembershipGossip>),
     /// A member's or learner's request to copy blocks or state. The response is
     /// [`ToClient::Copied`].
     Copy(alloc::boxed::Box<CopyRequest>),
@@ -389,8 +389,8 @@ pub enum ToClient {
     },
     /// This replica has no result yet for the request named in [`ToReplica::Ask`].
     NotYet(Hint),
-    /// The response to [`ToReplica::AskNews`]. Never sent unsolicited, because older clients cannot
-    /// decode it.
+    /// The response to [`ToReplica::GetGossip`]. Never sent unsolicited, because older clients
+    /// cannot decode it.
     News(alloc::boxed::Box<GossipResponse>),
     /// The response to [`ToReplica::Copy`].
     Copied(alloc::boxed::Box<CopyResponse>),

@@ -156,7 +156,7 @@ impl MembershipStatement {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct CopyRequest {
     /// The requester's consensus key.
-    pub asker: PublicKey,
+    pub requester: PublicKey,
     /// The requested data, or `None` to request the state digest.
     pub fetch: Option<Fetch>,
     /// The requester's signature.

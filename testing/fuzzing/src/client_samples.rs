@@ -32,10 +32,10 @@ pub fn to_replica() -> Vec<ToReplica> {
         ToReplica::More { upto: Sequence(2) },
         ToReplica::Inspect { id: 1, what: blob(b"status") },
         ToReplica::Behave { id: 1, behaviour: blob(b"mute") },
-        ToReplica::AskNews { from: Epoch(1) },
-        ToReplica::Bring(Box::new(gossip())),
+        ToReplica::GetGossip { from: Epoch(1) },
+        ToReplica::Gossip(Box::new(gossip())),
         ToReplica::Copy(Box::new(CopyRequest {
-            asker: SESSION,
+            requester: SESSION,
             fetch: fetches().pop(),
             signature: SIGNATURE,
         })),

@@ -170,7 +170,7 @@ impl World {
             ToReplica::Query { id, min_sequence, question } => {
                 let caller = QuerySender::Question { client, id, question: Digest::of(&question) };
                 let (question, whom) = (question.into_inner(), Some(client as u64));
-                self.hand_over(to, Input::Query { asker: whom, question, min_sequence, to: caller });
+                self.hand_over(to, Input::Query { requester: whom, question, min_sequence, to: caller });
             }
             ToReplica::Inspect { id, .. } => {
                 // R9: sessions ask for no other report, and read nothing else of this one.
@@ -189,8 +189,8 @@ impl World {
             | ToReplica::Follow { .. }
             | ToReplica::More { .. }
             | ToReplica::Behave { .. }
-            | ToReplica::AskNews { .. }
-            | ToReplica::Bring(_)
+            | ToReplica::GetGossip { .. }
+            | ToReplica::Gossip(_)
             | ToReplica::Copy(_)
             | ToReplica::Apply(_) => {}
         }

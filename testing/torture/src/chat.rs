@@ -76,7 +76,7 @@ impl ChatLoad {
         let named = people.iter().zip(0..).map(|((person, key), number): (_, u32)| {
             (person.clone(), key.public_key(), format!("person-{number}"))
         });
-        outvote_chat::let_in(home, &named.collect::<Vec<_>>()).await.map_err(RoundError::failed)?;
+        outvote_chat::register_users(home, &named.collect::<Vec<_>>()).await.map_err(RoundError::failed)?;
         let open = |room: &str, access| ChatOperation::CreateRoom { room: room.into(), access };
         must(first, open(CLUB, Access::InviteOnly)).await?;
         for (_, member) in &people[1..] {

@@ -232,7 +232,7 @@ impl From<DirError> for Error {
     fn from(mut error: DirError) -> Self {
         let kind = match &error {
             // An expired invitation has the same code. The message is replicated, so it is stable.
-            DirError::Rejected { reason, .. } if *reason == DeviceRefusal::StruckOff.to_string() => {
+            DirError::Rejected { reason, .. } if *reason == DeviceRefusal::Revoked.to_string() => {
                 ErrorKind::Revoked
             }
             DirError::Rejected { .. } | DirError::Client(ClientError::Refused { .. }) => ErrorKind::Rejected,

@@ -212,20 +212,20 @@ impl Chain {
         self.listed().filter(|(_, known)| is_by_it(known)).map(|(key, _)| *key).collect()
     }
 
-    /// Builds the next device list from the current or revoked keys for which `stays` returns true,
-    /// plus `devices` and `codes`. Those two may include an existing key, in order to give it its
-    /// first label.
+    /// Builds the next device list from the current or revoked keys for which `is_kept` returns
+    /// true, plus `devices` and `codes`. Those two may include an existing key, in order to give it
+    /// its first label.
     ///
     /// # Errors
     /// Fails if the list would have no device, or too many devices or recovery codes.
     pub fn next(
         &self,
-        stays: impl Fn(&PublicKey, &DeviceRecord) -> bool,
+        is_kept: impl Fn(&PublicKey, &DeviceRecord) -> bool,
         devices: Vec<DeviceEntry>,
         codes: Vec<DeviceEntry>,
     ) -> Result<DeviceList, DeviceRefusal> {
         let with = |mut keys: Vec<DeviceEntry>, is_code: bool| {
-            let old = self.keys().filter(|(key, known)| known.is_code == is_code && stays(key, known));
+            let old = self.keys().filter(|(key, known)| known.is_code == is_code && is_kept(key, known));
             keys.extend(old.map(|(key, _)| DeviceEntry::again(*key)));
             keys.sort_by_key(|listed| listed.key);
             keys.dedup_by_key(|listed| listed.key);

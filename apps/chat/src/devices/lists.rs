@@ -239,7 +239,7 @@ impl DeviceState {
         if step.list.keys().all(|(listed, _)| self.keys.contains_key(&listed.key)) {
             Ok(())
         } else if device.struck.is_some() {
-            Err(DeviceRefusal::StruckOff)
+            Err(DeviceRefusal::Revoked)
         } else {
             Err(DeviceRefusal::BadList)
         }

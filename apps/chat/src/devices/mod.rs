@@ -22,5 +22,5 @@ pub use pairing::{COMMITMENT_LABEL, PairingNonce, PairingSecret};
 pub use refusal::DeviceRefusal;
 pub(crate) use views::as_hexes;
 pub use views::{
-    KeyStanding, KeyUsed, ListsAfter, MAX_PEOPLE_ASKED, OfferView, OwnDevices, PersonDevices, Proposal,
+    DeviceKeyStatus, KeyUsed, ListsAfter, MAX_PEOPLE_ASKED, OfferView, OwnDevices, PersonDevices, Proposal,
 };

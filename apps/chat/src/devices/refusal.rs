@@ -9,7 +9,7 @@ pub enum DeviceRefusal {
     Unsigned,
     /// The key has been revoked.
     #[error("this device was removed: add it anew from another device, or use your recovery code")]
-    StruckOff,
+    Revoked,
     /// A recovery code tried to do something other than sign a device list.
     #[error("a recovery code only adds and removes devices: add this device with it first")]
     IsCode,
@@ -49,7 +49,7 @@ impl DeviceRefusal {
     pub const fn code(self) -> &'static str {
         match self {
             Self::Unsigned => "signature-missing",
-            Self::StruckOff | Self::OfferOver => "revoked",
+            Self::Revoked | Self::OfferOver => "revoked",
             Self::IsCode | Self::NoVote | Self::Outvoted | Self::NotProposed => "not-allowed",
             Self::BadList => "bad-operation",
             Self::ListChanged => "list-changed",

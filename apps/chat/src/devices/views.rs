@@ -59,13 +59,14 @@ pub struct PersonDevices {
 #[borsh(use_discriminant = true)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
-pub enum KeyStanding {
+pub enum DeviceKeyStatus {
     /// A current device, which can read and write as the user.
     Device = 0,
     /// A recovery code, which can only sign device lists.
     Code = 1,
     /// A revoked key, which is no longer on the list.
-    StruckOff = 2,
+    #[serde(rename = "struck-off")]
+    Revoked = 2,
 }
 
 /// The time at which a device or recovery code was last used.
@@ -88,7 +89,7 @@ pub struct OwnDevices {
     /// The user's name.
     pub name: String,
     /// The status of the key that signed the query.
-    pub standing: KeyStanding,
+    pub standing: DeviceKeyStatus,
     /// The number of the user's current device list.
     pub number: u32,
     /// The time of last use for each key on the current list.

@@ -167,8 +167,8 @@ impl Changes {
 /// Returns the user to whom a device key belongs, or the key itself if that is unknown.
 pub(super) async fn person_of(handle: &NodeHandle, key: PublicKey) -> PublicKey {
     let machine = LocalReader { handle: handle.clone(), vouches: true };
-    match machine.ask(&ChatQuestion::Whose { keys: BoundedVec::truncated(vec![key]) }).await {
-        Ok(ChatAnswer::Whose { people }) => people.first().copied().flatten().unwrap_or(key),
+    match machine.ask(&ChatQuestion::UsersOfKeys { keys: BoundedVec::truncated(vec![key]) }).await {
+        Ok(ChatAnswer::UsersOfKeys { people }) => people.first().copied().flatten().unwrap_or(key),
         // Older rules versions have no devices, so the key is the user.
         _ => key,
     }

@@ -111,8 +111,8 @@ async fn owner(handle: &NodeHandle, request: ResetRequest) -> Result<String, Api
     };
     if let Some(question) = request.question {
         let question = bytes(&question)?;
-        if let Ok(ChatQuestion::Signed { reader, question: wished, .. }) = ChatQuestion::decode(&question)
-            && *wished == *lobby.encode()
+        if let Ok(ChatQuestion::Signed { reader, question: inner, .. }) = ChatQuestion::decode(&question)
+            && *inner == *lobby.encode()
         {
             match ask_bytes(handle, question).await {
                 // Check the list of owners rather than the caller's role, because the first user

@@ -18,7 +18,7 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// Fails if the owner link has already been used, a name is taken, or the cluster does not respond.
-pub async fn let_in(home: &Path, people: &[(Client, PublicKey, String)]) -> Result<(), String> {
+pub async fn register_users(home: &Path, people: &[(Client, PublicKey, String)]) -> Result<(), String> {
     let Some((first, guests)) = people.split_first() else { return Ok(()) };
     let committee = &first.0.committee().committee;
     let member = Home::new(home).keys().map_err(|error| error.to_string())?.consensus;

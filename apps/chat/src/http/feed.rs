@@ -139,13 +139,13 @@ impl EventBatch {
 pub(crate) struct Feed {
     pub(crate) handle: NodeHandle,
     news: broadcast::Sender<Notification>,
-    seats: Arc<Mutex<ListenerSlots>>,
+    slots: Arc<Mutex<ListenerSlots>>,
 }
 
 /// One listener's subscription to a `Feed`.
 pub(crate) struct Listener {
     news: broadcast::Receiver<Notification>,
-    seat: ListenerSlot,
+    slot: ListenerSlot,
 }
 
 impl Listener {
@@ -154,7 +154,7 @@ impl Listener {
     pub(crate) async fn next(&mut self) -> Option<Notification> {
         tokio::select! {
             notification = self.news.recv() => notification.ok(),
-            _ = &mut self.seat => None,
+            _ = &mut self.slot => None,
         }
     }
 }
@@ -170,7 +170,7 @@ impl Feed {
         tokio::spawn(posts.follow(handle.executed()));
         tokio::spawn(follow_reports(handle.reports(), notifier));
         tokio::spawn(forward(waiting, news.clone()));
-        Self { handle, news, seats: Arc::default() }
+        Self { handle, news, slots: Arc::default() }
     }
 
     /// Returns a feed with a different broadcast channel, which shares this feed's listener limit.
@@ -182,8 +182,8 @@ impl Feed {
     pub(crate) fn listen(&self, from: IpAddr) -> Option<Listener> {
         // Ignore lock poisoning: slots are taken and released one at a time, so the table stays
         // consistent.
-        let seat = self.seats.lock().unwrap_or_else(PoisonError::into_inner).take(from)?;
-        Some(Listener { news: self.news.subscribe(), seat })
+        let slot = self.slots.lock().unwrap_or_else(PoisonError::into_inner).take(from)?;
+        Some(Listener { news: self.news.subscribe(), slot })
     }
 }
 

@@ -22,16 +22,16 @@ impl ListenerSlots {
     /// listener can be evicted.
     pub(crate) fn take(&mut self, from: IpAddr) -> Option<ListenerSlot> {
         self.0.retain(|_, taken| {
-            taken.retain(|seat| !seat.is_closed());
+            taken.retain(|slot| !slot.is_closed());
             !taken.is_empty()
         });
         let all: usize = self.0.values().map(VecDeque::len).sum();
         if all >= LISTENERS_MAX && !self.make_room(from) {
             return None;
         }
-        let (taken, seat) = oneshot::channel();
+        let (taken, slot) = oneshot::channel();
         self.0.entry(from).or_default().push_back(taken);
-        Some(seat)
+        Some(slot)
     }
 
     /// B1: evicts the oldest listener of the address with the most listeners, if that address has
@@ -41,7 +41,7 @@ impl ListenerSlots {
     fn make_room(&mut self, from: IpAddr) -> bool {
         let own = self.0.get(&from).map_or(0, VecDeque::len);
         let others = self.0.iter_mut().filter(|(other, _)| !other.is_loopback());
-        let crowd = others.map(|(_, taken)| taken).max_by_key(|taken| taken.len());
-        crowd.filter(|taken| taken.len() > own + 1).and_then(VecDeque::pop_front).is_some()
+        let largest = others.map(|(_, taken)| taken).max_by_key(|taken| taken.len());
+        largest.filter(|taken| taken.len() > own + 1).and_then(VecDeque::pop_front).is_some()
     }
 }

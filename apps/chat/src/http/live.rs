@@ -175,13 +175,13 @@ async fn broadcast_statements(
             latest.send_replace(String::new());
             joined.notified().await;
         }
-        let begun = Instant::now();
+        let started = Instant::now();
         if let Ok(json) = statements.shared().await {
             let notifier = event("statements", &json);
             latest.send_replace(notifier.clone());
             audience.broadcast(Notification::Statements(notifier.into())).await;
         }
-        sleep_until(begun + STATEMENTS_EVERY).await;
+        sleep_until(started + STATEMENTS_EVERY).await;
     }
 }
 

@@ -42,7 +42,7 @@ mod owner;
 mod page;
 mod upgrade;
 
-pub use enrol::let_in;
+pub use enrol::register_users;
 pub use owner::owner_link;
 
 use answers::Answers;

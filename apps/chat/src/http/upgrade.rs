@@ -175,7 +175,7 @@ impl ApprovalCollector {
             for approval in &approvals {
                 let known = self.known.get(&approval.replica);
                 let is_known = known == Some(approval);
-                if is_known || approval.is_good(&self.members, self.statement) {
+                if is_known || approval.is_valid(&self.members, self.statement) {
                     notified.insert(approval.replica);
                     if known.is_none_or(|known| approval.time < known.time) {
                         self.known.insert(approval.replica, *approval);

@@ -213,6 +213,6 @@ fn is_event(line: &str) -> bool {
     host.is_some_and(|(host, _)| host.contains('@') && !host.contains(' ')) || begins(tail, &EVENTS)
 }
 
-fn begins(text: &str, beginnings: &[&str]) -> bool {
-    beginnings.iter().any(|beginning| text.starts_with(beginning))
+fn begins(text: &str, prefixes: &[&str]) -> bool {
+    prefixes.iter().any(|beginning| text.starts_with(beginning))
 }

@@ -183,8 +183,8 @@ impl LogTime {
         Some(WallTime(seconds * 1_000_000))
     }
 
-    /// Converts an imported message's `said` field to a log timestamp. Zero seconds are treated as
-    /// unknown, because the original log may have had only minutes.
+    /// Converts an imported message's `original_time` field to a log timestamp. Zero seconds are
+    /// treated as unknown, because the original log may have had only minutes.
     #[must_use]
     pub fn from_original_time(said_us: u64) -> Self {
         let time = Self::of_agreed(said_us);

@@ -173,13 +173,13 @@ impl ImportPlan {
                 _ => (nick, None),
             };
             self.introduce(&nick);
-            let said = time.as_wall().filter(|_| self.has_fields);
-            let content = match (said, sent) {
+            let original_time = time.as_wall().filter(|_| self.has_fields);
+            let content = match (original_time, sent) {
                 (Some(_), Some(sent)) => {
                     self.store(&nick, &sent);
-                    Some(Content::File(Attachment { said, reply: None, ..sent.about.clone() }))
+                    Some(Content::File(Attachment { original_time, reply: None, ..sent.about.clone() }))
                 }
-                (Some(_), None) => Some(Content::Text { text: text.clone(), reply: None, said }),
+                (Some(_), None) => Some(Content::Text { text: text.clone(), reply: None, original_time }),
                 (None, _) => named.as_ref().map(|_| Content::text(stamped(time, text.clone()))),
             };
             let room = self.room.clone();

@@ -55,7 +55,7 @@ impl Posted {
         self.push(author, text, when);
     }
 
-    /// Adds an existing message that has its original time in the `said` field.
+    /// Adds an existing message whose content includes its `original_time`.
     pub fn add_imported(&mut self, author: &str, text: &str, said_us: u64) {
         self.push(author, text, MessageTime::Log(LogTime::from_original_time(said_us)));
     }

@@ -53,12 +53,12 @@ fn for_replica(approval: &GivenApproval, question: &[u8], state: Records<'_>) ->
     }
     check_time(approval.time, state)?;
     let statement = ChatQuestion::statement(question);
-    if !state.0.members().is_some_and(|members| approval.is_good(members, statement)) {
+    if !state.0.members().is_some_and(|members| approval.is_valid(members, statement)) {
         return Err(Refusal::BadOperation("question that a member signed"));
     }
     match ChatQuestion::decode(question).map_err(|_| Refusal::BadOperation("question"))? {
         ChatQuestion::Ticket { key } => invitations::for_replica(&key, state),
-        ChatQuestion::Whose { keys } => devices::people_of(&keys, state),
+        ChatQuestion::UsersOfKeys { keys } => devices::people_of(&keys, state),
         question => answer_to(Caller(None, None), question, state),
     }
 }
@@ -84,8 +84,8 @@ fn check(
     let Some(members) = state.0.members() else { return Err(bad) };
     let bytes = ChatQuestion::signing_bytes(&members.clients, reader, asked, question);
     let check = Check { key: *reader, bytes, signature: *signature };
-    let is_good = VERIFIER.is_usable_key(reader) && VERIFIER.verify_one(&check);
-    if is_good { Ok(()) } else { Err(bad) }
+    let is_valid = VERIFIER.is_usable_key(reader) && VERIFIER.verify_one(&check);
+    if is_valid { Ok(()) } else { Err(bad) }
 }
 
 impl Caller {
@@ -118,7 +118,7 @@ fn answer_to(caller: Caller, question: ChatQuestion, state: Records<'_>) -> Resu
         ChatQuestion::Devices { .. }
         | ChatQuestion::MyDevices {}
         | ChatQuestion::Offer { .. }
-        | ChatQuestion::Whose { .. }
+        | ChatQuestion::UsersOfKeys { .. }
             if !state.rules()?.has_devices() =>
         {
             Err(Refusal::BadOperation("question"))
@@ -126,7 +126,7 @@ fn answer_to(caller: Caller, question: ChatQuestion, state: Records<'_>) -> Resu
         ChatQuestion::Devices { people } => devices::lists(caller, &people, state),
         ChatQuestion::MyDevices {} => devices::mine(caller, state),
         ChatQuestion::Offer { key } => devices::offer(caller, &key, state),
-        ChatQuestion::Whose { keys } => devices::whose(caller, &keys, state),
+        ChatQuestion::UsersOfKeys { keys } => devices::users_for_caller(caller, &keys, state),
         ChatQuestion::Tickets { room } => {
             invitations::of_room(caller, &caller.load_room(&room, state)?, state)
         }

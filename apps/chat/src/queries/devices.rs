@@ -3,7 +3,9 @@
 use super::Result;
 use super::caller::Caller;
 use crate::answer::ChatAnswer;
-use crate::devices::{DeviceRefusal, KeyStanding, KeyUsed, ListsAfter, OfferView, OwnDevices, PersonDevices};
+use crate::devices::{
+    DeviceKeyStatus, DeviceRefusal, KeyUsed, ListsAfter, OfferView, OwnDevices, PersonDevices,
+};
 use crate::keys::{self, DeviceRecordKind};
 use crate::planted;
 use crate::question::ChatQuestion;
@@ -28,10 +30,11 @@ pub(super) fn caller(
         ChatQuestion::Devices { people } => people.iter().all(|asked| asked.person == device.person),
         _ => false,
     };
-    if is_about_lists || device.standing() == KeyStanding::Device || planted::is_on("devices-alone-read") {
+    if is_about_lists || device.standing() == DeviceKeyStatus::Device || planted::is_on("devices-alone-read")
+    {
         Ok(Caller(Some(device.person), Some(key)))
     } else {
-        Err(Refusal::Device(DeviceRefusal::StruckOff))
+        Err(Refusal::Device(DeviceRefusal::Revoked))
     }
 }
 
@@ -105,12 +108,12 @@ pub(super) fn offer(caller: Caller, key: &PublicKey, state: Records<'_>) -> Resu
     Ok(ChatAnswer::Offer { offer: Some(view) })
 }
 
-pub(super) fn whose(caller: Caller, keys: &[PublicKey], state: Records<'_>) -> Result {
+pub(super) fn users_for_caller(caller: Caller, keys: &[PublicKey], state: Records<'_>) -> Result {
     check_is_person(caller, state)?;
     people_of(keys, state)
 }
 
 pub(super) fn people_of(keys: &[PublicKey], state: Records<'_>) -> Result {
     let people = keys.iter().map(|key| state.person_of(key)).collect::<std::result::Result<_, _>>()?;
-    Ok(ChatAnswer::Whose { people })
+    Ok(ChatAnswer::UsersOfKeys { people })
 }

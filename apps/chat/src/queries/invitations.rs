@@ -43,7 +43,7 @@ fn view(
         state: invitation.state(state.time()?),
         uses,
         until_us: invitation.until.0,
-        came: invitation.came.iter().map(guest).collect::<std::result::Result<_, _>>()?,
+        came: invitation.guests.iter().map(guest).collect::<std::result::Result<_, _>>()?,
         label: invitation.label,
     })
 }
@@ -77,7 +77,7 @@ fn status(key: &PublicKey, state: Records<'_>) -> std::result::Result<Invitation
         return Ok(InvitationStatus { state, uses: 0, came: 0, until_us: 0, room: None, by: None });
     };
     let now = invitation.state(state.time()?);
-    let came = u16::try_from(invitation.came.len()).unwrap_or(u16::MAX);
+    let came = u16::try_from(invitation.guests.len()).unwrap_or(u16::MAX);
     let Opens::Room { room, uses, .. } = invitation.opens;
     let by = Some(PersonName { key: invitation.by, name: state.name_of(&invitation.by)? });
     Ok(InvitationStatus { state: now, uses, came, until_us: invitation.until.0, room: Some(room), by })

@@ -168,11 +168,11 @@ impl<'a> Summaries<'a> {
             let is_own = self.reader == Some(entry.message.author);
             let is_named = self.reader.is_some_and(|reader| entry.body.notify.contains(&reader));
             let is_about = self.is_sealed_about(&entry.body.content)?;
-            let is_news = (Content::is_standalone(&entry.body.content) && (is_named || !is_about))
+            let counts_as_unread = (Content::is_standalone(&entry.body.content) && (is_named || !is_about))
                 || (is_named
                     && Content::edited_index(&entry.body.content).is_some()
                     && self.state.rules()?.counts_mentions_in_edits());
-            if !is_own && !entry.message.deleted && is_news {
+            if !is_own && !entry.message.deleted && counts_as_unread {
                 unread += 1;
                 mentions += u32::from(is_named);
             }

@@ -2,7 +2,7 @@
 
 use super::{Outcome, Rules};
 use crate::device_store::Device;
-use crate::devices::{DeviceRefusal, KeyStanding};
+use crate::devices::{DeviceKeyStatus, DeviceRefusal};
 use crate::keys::{self, DeviceRecordKind};
 use crate::operation::ChatOperation;
 use crate::planted;
@@ -58,11 +58,11 @@ pub(super) fn resolve(
     let acting = ActingDevice { device: key, signed: SignedOperation::of(context, operation, state.0) };
     let Some(device) = state.read().device(&key)? else { return Ok((*context, acting)) };
     match device.standing() {
-        KeyStanding::Device => {}
+        DeviceKeyStatus::Device => {}
         _ if matches!(operation, ChatOperation::SetDevices { .. }) => {}
         _ if planted::is_on("devices-alone-write") => {}
-        KeyStanding::Code => return Err(Refusal::Device(DeviceRefusal::IsCode)),
-        KeyStanding::StruckOff => return Err(Refusal::Device(DeviceRefusal::StruckOff)),
+        DeviceKeyStatus::Code => return Err(Refusal::Device(DeviceRefusal::IsCode)),
+        DeviceKeyStatus::Revoked => return Err(Refusal::Device(DeviceRefusal::Revoked)),
     }
     let person = device.person;
     if context.time.0 >= device.used.0.saturating_add(USE_STEP_US) {

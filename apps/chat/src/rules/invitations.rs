@@ -49,7 +49,7 @@ pub(super) fn create(
         label,
         created: context.time,
         is_revoked: false,
-        came: Vec::new(),
+        guests: Vec::new(),
     };
     state.save(&keys::invitation(&key), &invitation);
     state.0.put(&keys::invitation_of(&room.name, &key), &[]);
@@ -118,8 +118,8 @@ pub(super) fn redeem(
             room.note(context, person, (Change::Joined, WallTime(0)), state)?;
         }
         // The limit counts distinct users, so a user who leaves and rejoins is not counted twice.
-        if invitation.came.iter().all(|(guest, _)| *guest != person) {
-            invitation.came.push((person, context.time));
+        if invitation.guests.iter().all(|(guest, _)| *guest != person) {
+            invitation.guests.push((person, context.time));
             state.save(&keys::invitation(&key), &invitation);
         }
     }

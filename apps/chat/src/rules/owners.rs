@@ -45,13 +45,13 @@ pub(super) fn open(
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let members = state.0.reader().members().filter(|_| context.author == key);
-    let members = members.filter(|members| approval.is_good(members, owner_link_statement(&key)));
+    let members = members.filter(|members| approval.is_valid(members, owner_link_statement(&key)));
     let member = members.and_then(|members| members.committee.member(approval.replica));
     let member = member.ok_or(Refusal::BadOperation("link that a member signed"))?.consensus_key;
-    match state.read().load::<PublicKey>(&keys::seat_of(&member))? {
+    match state.read().load::<PublicKey>(&keys::owner_link_of(&member))? {
         Some(known) if known == key => {}
         None if state.read().seat(&key)?.is_none() => {
-            state.save(&keys::seat_of(&member), &key);
+            state.save(&keys::owner_link_of(&member), &key);
             state.save(&keys::seat(&key), &OwnerInvitation { owner: None });
         }
         _ => return Err(Refusal::TooMany("links for this machine's owner: there is one for each machine")),
@@ -87,7 +87,7 @@ impl Records<'_> {
 
     /// Returns the user who redeemed the owner link of the replica with this consensus key.
     pub(crate) fn owner_of(&self, member: &PublicKey) -> Outcome<Option<PublicKey>> {
-        let Some(key) = self.load(&keys::seat_of(member))? else { return Ok(None) };
+        let Some(key) = self.load(&keys::owner_link_of(member))? else { return Ok(None) };
         Ok(self.seat(&key)?.and_then(|seat| seat.owner))
     }
 }

@@ -77,7 +77,7 @@ impl GivenApproval {
     }
 
     /// Returns true if this is a committee member's valid signature on `statement`.
-    pub(crate) fn is_good(&self, members: &Members, statement: Digest) -> bool {
+    pub(crate) fn is_valid(&self, members: &Members, statement: Digest) -> bool {
         let Some(member) = members.committee.member(self.replica) else { return false };
         let approval = Approval { replica: self.replica, time: self.time, statement };
         let bytes = members.replicas.signing_bytes(approval.kind(), &approval.digest());
@@ -96,7 +96,7 @@ pub(crate) fn suffice(members: &Members, now: WallTime, statement: Digest, given
     given.is_sorted_by(|item, next| item.replica < next.replica)
         && (are_all || given.iter().all(is_old))
         && given.len() >= quorum.quorum()
-        && given.iter().all(|item| item.is_good(members, statement))
+        && given.iter().all(|item| item.is_valid(members, statement))
 }
 
 pub(super) fn apply(

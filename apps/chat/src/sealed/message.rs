@@ -161,7 +161,7 @@ impl<'a> EncryptedMessage<'a> {
         let (device, bytes) =
             (PublicKey(*device), signed_bytes(&self.rotation, self.kind, &self.salt, content));
         let check = Check { key: device, bytes, signature: Signature(*signature) };
-        let is_good = is_well_formed && VERIFIER.is_usable_key(&device) && VERIFIER.verify_one(&check);
-        is_good.then(|| DecryptedMessage { device, content: content.to_vec() })
+        let is_valid = is_well_formed && VERIFIER.is_usable_key(&device) && VERIFIER.verify_one(&check);
+        is_valid.then(|| DecryptedMessage { device, content: content.to_vec() })
     }
 }

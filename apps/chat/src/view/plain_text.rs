@@ -22,7 +22,7 @@ impl MessageItem {
 
     /// Returns the message's text, preceded by the name of the attached file if there is one.
     #[must_use]
-    pub fn said(&self) -> String {
+    pub fn text_with_file_name(&self) -> String {
         match &self.file {
             Some(file) => format!("[file {}] {}", file.name, self.text).trim_end().into(),
             None => self.text.clone(),
@@ -32,7 +32,8 @@ impl MessageItem {
     /// Returns the sender and the start of the text, as quoted in a reply to this message.
     #[must_use]
     pub fn quoted(&self) -> String {
-        let text = if self.is_deleted || self.is_unknown { self.describe() } else { self.said() };
+        let text =
+            if self.is_deleted || self.is_unknown { self.describe() } else { self.text_with_file_name() };
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let quoted: String = text.chars().take(QUOTED).collect();
         let rest = if quoted.len() < text.len() { "..." } else { "" };
@@ -53,7 +54,11 @@ impl MessageItem {
             return UNKNOWN_KIND.into();
         }
         let annotations = self.annotations();
-        if annotations.is_empty() { self.said() } else { format!("{} {annotations}", self.said()) }
+        if annotations.is_empty() {
+            self.text_with_file_name()
+        } else {
+            format!("{} {annotations}", self.text_with_file_name())
+        }
     }
 
     /// Returns the message's annotations, such as `(to message 3) (edited) [👍 2]`.

@@ -39,8 +39,8 @@ impl RoomList {
         self.order.sort_by_key(|name| self.rooms.get(name).map(rank));
         let is_first = self.read.is_empty();
         for (name, room) in &self.rooms {
-            let is_news = !is_first && room.role.is_some();
-            self.read.entry(name.clone()).or_insert(if is_news { 0 } else { room.next_index });
+            let is_new = !is_first && room.role.is_some();
+            self.read.entry(name.clone()).or_insert(if is_new { 0 } else { room.next_index });
         }
     }
 

@@ -275,15 +275,15 @@ impl Timeline {
         message.nick = Nick::read(&entry.content).map(|nick| nick.0);
         message.reactions = self.reactions(entry.index);
         match content {
-            Some(Content::Text { text, reply, said }) => {
+            Some(Content::Text { text, reply, original_time }) => {
                 message.text.clone_from(text);
-                (message.reply, message.said_us) = (*reply, said.map(|said| said.0));
+                (message.reply, message.said_us) = (*reply, original_time.map(|time| time.0));
                 message.reported = Reported::read(&entry.content);
                 self.edit(&mut message, false);
             }
             Some(Content::File(file)) => {
                 message.text.clone_from(&file.text);
-                (message.reply, message.said_us) = (file.reply, file.said.map(|said| said.0));
+                (message.reply, message.said_us) = (file.reply, file.original_time.map(|time| time.0));
                 message.file = Some(file.clone());
                 self.edit(&mut message, true);
             }

@@ -30,7 +30,7 @@ fn a_whole_time_is_a_field_and_what_is_less_stays_in_the_text() {
         .collect();
     let text = |text: &str, seconds: u64| {
         let said = Some(WallTime(seconds * 1_000_000));
-        Some(Content::Text { text: text.into(), reply: None, said })
+        Some(Content::Text { text: text.into(), reply: None, original_time: said })
     };
     assert_eq!(said, [text("hello", 1_104_004_867), text("again", 1_104_004_920)]);
 
@@ -78,7 +78,7 @@ fn a_file_is_stored_before_its_message() {
         height: 480,
         text: "the hill".into(),
         reply: None,
-        said: None,
+        original_time: None,
     };
     let file = Some(Arc::new(LoggedFile { about: about.clone(), bytes }));
     let mut message = read("[2004-12-25 20:01:07] <rose> [file hill.webp] the hill").remove(0);
@@ -95,7 +95,7 @@ fn a_file_is_stored_before_its_message() {
     assert_eq!(pieces.collect::<Vec<_>>(), [Some((0, PIECE_BYTES)), Some((1, 1)), None]);
     let ChatOperation::PostContent { content, .. } = &planned[2].operation else { panic!("no message") };
     let said = Some(WallTime(1_104_004_867_000_000));
-    assert_eq!(Content::read(content), Some(Content::File(Attachment { said, ..about })));
+    assert_eq!(Content::read(content), Some(Content::File(Attachment { original_time: said, ..about })));
 }
 
 #[test]

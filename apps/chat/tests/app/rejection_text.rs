@@ -47,7 +47,7 @@ fn unclear_rejections_are_translated_and_keep_their_names() {
     }
     let devices = [
         DeviceRefusal::Unsigned,
-        DeviceRefusal::StruckOff,
+        DeviceRefusal::Revoked,
         DeviceRefusal::BadList,
         DeviceRefusal::ListChanged,
         DeviceRefusal::NoVote,

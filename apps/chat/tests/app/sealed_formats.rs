@@ -108,8 +108,8 @@ fn contents() -> Vec<(&'static str, Vec<u8>)> {
         Note::Draft { room: "lobby".into(), text: "so do".into(), reply: Some(7) },
     ];
     let (name, media, text) = ("cat.txt".into(), "text/plain".into(), "look".into());
-    let (file, reply, said) = (Digest::of(&FileKey([5; 32]).seal(b"miaow").unwrap()), None, None);
-    let file = Attachment { file, size: 5, name, media, width: 0, height: 0, text, reply, said };
+    let (file, reply, original_time) = (Digest::of(&FileKey([5; 32]).seal(b"miaow").unwrap()), None, None);
+    let file = Attachment { file, size: 5, name, media, width: 0, height: 0, text, reply, original_time };
     let (title, about) = (TitleEntry { number: 2, title }, Reported { room: "lobby".into(), index: 12 });
     let (report, file) = (MessageSecret([6; 32]).report(&about, "spam"), FileKey([5; 32]).content(file));
     assert_eq!(TitleEntry::read(&title.encode()), Some(title.clone()));

@@ -38,7 +38,7 @@ pub(crate) fn entry(index: u64, author: u8, content: &Content) -> EntryView {
 }
 
 fn reply(text: &str, reply: u64) -> Content {
-    Content::Text { text: text.into(), reply: Some(reply), said: None }
+    Content::Text { text: text.into(), reply: Some(reply), original_time: None }
 }
 
 fn edit(index: u64, text: &str) -> Content {
@@ -59,7 +59,7 @@ fn picture(text: &str) -> Content {
         height: 480,
         text: text.into(),
         reply: None,
-        said: None,
+        original_time: None,
     })
 }
 
@@ -182,7 +182,11 @@ fn deletions_and_others() -> Vec<Case> {
             vec![entry(
                 0,
                 1,
-                &Content::Text { text: "old".into(), reply: None, said: Some(WallTime(5 * HOUR_US)) },
+                &Content::Text {
+                    text: "old".into(),
+                    reply: None,
+                    original_time: Some(WallTime(5 * HOUR_US)),
+                },
             )],
         ),
         (

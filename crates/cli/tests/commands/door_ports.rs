@@ -212,8 +212,9 @@ fn a_stranger_learns_no_name_room_or_line_at_any_port() {
     comes_signed(hear(&mut live, &hex::encode(LAST)).lines().last().unwrap(), &file);
     let blocks = all_reach_each_other(&stage, "net")[0]["executed"].as_u64().unwrap();
     let key = owner.public_key();
-    let by =
-        |asker: &KeyPair| questions(key).iter().map(|question| signed(asker, question)).collect::<Vec<_>>();
+    let by = |requester: &KeyPair| {
+        questions(key).iter().map(|question| signed(requester, question)).collect::<Vec<_>>()
+    };
     let asked = [questions(key), by(&eve)].concat();
     let mut told = of_all_routes(port, key, &asked, blocks).into_bytes();
     told.extend(runtime.block_on(of_client_ports(file.clone(), &asked)));

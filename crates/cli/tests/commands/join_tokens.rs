@@ -127,7 +127,7 @@ impl Stranger {
         let bytes =
             MembershipStatement::Question { to, fetch: None }.signing_bytes(&Domain::clients(cluster));
         let request =
-            CopyRequest { asker: self.key.public_key(), fetch: None, signature: self.key.sign(&bytes) };
+            CopyRequest { requester: self.key.public_key(), fetch: None, signature: self.key.sign(&bytes) };
         let (mut reader, mut writer) = connect_client(address, to, &Limits::default()).await.unwrap();
         writer.send(&[encode(&ToReplica::Copy(request.into()))]).await.unwrap();
         loop {

@@ -12,7 +12,7 @@ use std::sync::Arc;
 /// The codes and messages with which replicas reject a command because other results have used up
 /// the result budget of its request or its block (E12). Both are replicated, so they never change.
 /// The message is compared too, because an application may use the same code for a final rejection.
-const NO_ROOM_REJECTIONS: [[&str; 2]; 2] = [
+const BUDGET_REJECTIONS: [[&str; 2]; 2] = [
     ["answers-too-long", "the answers to one request may have 1 MiB together: split the request"],
     ["no-room-for-answer", "other answers take the room of this block: ask again with a new request"],
 ];
@@ -95,7 +95,7 @@ impl Batches {
         let BatchResults { request_id, request, sequence, position, answers } = batch;
         let (mut count, mut bytes) = (0, 0);
         for ((caller, answer), index) in self.finish(request_id).into_iter().zip(answers).zip(0u32..) {
-            if had_no_room(&answer)
+            if is_answer_budget_exceeded(&answer)
                 && caller.resends < MAX_RESENDS
                 && !caller.reply.is_closed()
                 && let Some(operation) = request.body.operations.get(index as usize)
@@ -168,8 +168,8 @@ impl Drop for Batches {
     }
 }
 
-fn had_no_room(answer: &Answer) -> bool {
-    matches!(answer, Answer::Refused { code, message } if NO_ROOM_REJECTIONS.contains(&[code.as_str(), message.as_str()]))
+fn is_answer_budget_exceeded(answer: &Answer) -> bool {
+    matches!(answer, Answer::Refused { code, message } if BUDGET_REJECTIONS.contains(&[code.as_str(), message.as_str()]))
 }
 
 fn report(callers: Vec<Caller>, error: &BatchError) {

@@ -94,7 +94,7 @@ impl State {
     fn on_message(&mut self, at: usize, message: ToReplica) {
         // All may have fallen silent meanwhile.
         let Some(connection) = self.connections.get_mut(at) else { return };
-        connection.is_link |= !matches!(message, ToReplica::AskNews { .. });
+        connection.is_link |= !matches!(message, ToReplica::GetGossip { .. });
         let replica = connection.replica;
         let mut replies = Vec::new();
         match message {

@@ -325,7 +325,7 @@ pub(crate) fn attempt(
         )
     }));
     let is_stopped = faults.is_stopped();
-    let mut done = judge(outcome, faults)?;
+    let mut done = outcome_of(outcome, faults)?;
     done.reading = MeteredState::room_of(entries.get());
     // E12: reject the operation if its result exceeds the budget, before its writes take effect.
     done.answer = room.fit(done.answer);
@@ -379,13 +379,16 @@ pub(crate) fn ask(
     let faults = FaultCell::default();
     let outcome =
         catch_unwind(AssertUnwindSafe(|| application.query(question, &host::reader(store, &faults))));
-    judge(outcome, faults).map(|done| done.answer)
+    outcome_of(outcome, faults).map(|done| done.answer)
 }
 
 /// The rejection message that clients see when the application panics.
 const PANICKED: &str = "the application failed on this operation";
 
-fn judge(outcome: Result<Answer, Box<dyn Any + Send>>, faults: FaultCell) -> Result<Attempt, BackendError> {
+fn outcome_of(
+    outcome: Result<Answer, Box<dyn Any + Send>>,
+    faults: FaultCell,
+) -> Result<Attempt, BackendError> {
     let (answer, panic) = match (faults.into_inner(), outcome) {
         (Some(Fault::Database(message)), _) => return Err(BackendError(message)),
         (Some(Fault::Rejected(answer)), _) | (None, Ok(answer)) => (bounded(answer), None),

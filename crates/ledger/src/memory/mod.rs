@@ -24,7 +24,7 @@ pub struct MemoryBackend {
     settles_after: u32,
     /// The remaining number of times that `is_flush_done` returns false, if a commit is in
     /// progress.
-    asks_left: Option<u32>,
+    polls_left: Option<u32>,
 }
 
 /// The state and the archive's tables.
@@ -33,7 +33,7 @@ struct Database {
     state: Contents,
     tables: Contents,
     /// The commit in progress, started through one of the handles.
-    begun: Option<PendingCommit>,
+    pending_commit: Option<PendingCommit>,
 }
 
 /// A commit that is not durable yet.
@@ -67,18 +67,19 @@ impl MemoryBackend {
         Self::default()
     }
 
-    /// Creates an empty backend that simulates slow commits: `is_flush_done` returns false `asks`
+    /// Creates an empty backend that simulates slow commits: `is_flush_done` returns false `polls`
     /// times before each one completes.
     #[must_use]
-    pub fn with_commit_delay(asks: u32) -> Self {
-        Self { settles_after: asks, ..Self::default() }
+    pub fn with_commit_delay(polls: u32) -> Self {
+        Self { settles_after: polls, ..Self::default() }
     }
 
     /// Returns an independent copy of the durable contents, like a backup.
     #[must_use]
     pub fn copy(&self) -> Self {
         let database = self.lock();
-        let copy = Database { state: database.state.copy(), tables: database.tables.copy(), begun: None };
+        let copy =
+            Database { state: database.state.copy(), tables: database.tables.copy(), pending_commit: None };
         let inner = Arc::new(Mutex::new(copy));
         Self { inner, settles_after: self.settles_after, ..Self::default() }
     }
@@ -111,20 +112,20 @@ impl MemoryBackend {
     /// caller was notified. Call this on a clone after dropping the handle that started the commit.
     pub fn land(&self) {
         let mut database = self.lock();
-        if let Some(begun) = database.begun.take() {
-            database.commit(begun);
+        if let Some(pending_commit) = database.pending_commit.take() {
+            database.commit(pending_commit);
         }
     }
 
     /// Simulates a power failure before the commit in progress became durable, by discarding that
     /// commit.
     pub fn lose(&self) {
-        self.lock().begun = None;
+        self.lock().pending_commit = None;
     }
 
     /// Completes this handle's commit in progress, if there is one.
     fn end_commit(&mut self) {
-        if self.asks_left.take().is_some() {
+        if self.polls_left.take().is_some() {
             self.land();
         }
     }
@@ -132,7 +133,7 @@ impl MemoryBackend {
     /// Fails if a commit is in progress. Guards the operations that require `wait_for_flush` to be
     /// called first.
     fn refuse_during_commit(&self) -> Result<(), BackendError> {
-        if self.asks_left.is_some() {
+        if self.polls_left.is_some() {
             return Err(BackendError("only reads are allowed during a commit".into()));
         }
         Ok(())
@@ -169,21 +170,21 @@ impl Backend for MemoryBackend {
     fn commit(&mut self, writes: Writes) -> Result<(), BackendError> {
         let commit = self.begin(Arc::new(writes))?;
         let mut database = self.lock();
-        database.begun = None;
+        database.pending_commit = None;
         database.commit(commit);
         Ok(())
     }
 
     fn begin_commit(&mut self, writes: Arc<Writes>) -> Result<(), BackendError> {
-        let begun = self.begin(writes)?;
-        self.lock().begun = Some(begun);
-        self.asks_left = Some(self.settles_after);
+        let pending_commit = self.begin(writes)?;
+        self.lock().pending_commit = Some(pending_commit);
+        self.polls_left = Some(self.settles_after);
         Ok(())
     }
 
     fn is_flush_done(&mut self) -> Result<bool, BackendError> {
-        if let Some(asks_left @ 1..) = &mut self.asks_left {
-            *asks_left -= 1;
+        if let Some(polls_left @ 1..) = &mut self.polls_left {
+            *polls_left -= 1;
             return Ok(false);
         }
         self.end_commit();

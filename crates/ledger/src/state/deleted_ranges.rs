@@ -80,11 +80,12 @@ impl DeletedRanges {
         let mut ranges = self.ranges.borrow_mut();
         loop {
             let last = ranges.range::<Key, _>(..=&end).next_back();
-            let met = last.filter(|(_, its_end)| **its_end >= start);
-            let met = met.map(|(its_start, its_end)| (its_start.clone(), its_end.clone()));
-            let Some((its_start, its_end)) = met else { break };
-            ranges.remove(&its_start);
-            (start, end) = (start.min(its_start), end.max(its_end));
+            let overlapping = last.filter(|(_, other_end)| **other_end >= start);
+            let overlapping =
+                overlapping.map(|(other_start, other_end)| (other_start.clone(), other_end.clone()));
+            let Some((other_start, other_end)) = overlapping else { break };
+            ranges.remove(&other_start);
+            (start, end) = (start.min(other_start), end.max(other_end));
         }
         ranges.insert(start, end);
     }

@@ -110,7 +110,7 @@ impl<T> KeyMap<T> {
         let (place, mark) = place(key, self.places.len());
         let notes = self.places.get(place)?.iter().filter(|note| note.mark == mark);
         let mut noted = notes.map(|note| note.at as usize);
-        noted.find(|at| self.values.get(*at).is_some_and(|(there, _)| there == key))
+        noted.find(|at| self.values.get(*at).is_some_and(|(stored, _)| stored == key))
     }
 
     /// Looks up `key` in the tree, creates its value if necessary, and adds it to the hash index.

@@ -44,7 +44,7 @@ impl<T> Ledger<T> {
         self.archive.add(Arc::clone(&block));
         self.out.push(Output::Executed(block));
         self.out.extend(alarms.into_iter().map(|alarm| Output::Alarm { sequence, alarm }));
-        (self.did, self.worked_at) = (Some(LongWork::Block), Some(self.now));
+        (self.last_long_work, self.worked_at) = (Some(LongWork::Block), Some(self.now));
         self.digests.on_executed(self.now);
         // D6: at a checkpoint, return first so that replies go out. The checkpoint's flush may have
         // to wait for the previous flush.

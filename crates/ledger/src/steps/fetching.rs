@@ -37,7 +37,7 @@ impl<T> Ledger<T> {
     pub(super) fn on_state_data(&mut self, from: ReplicaId, data: Data) -> Result<(), ExecutionError> {
         let Some(transfer) = &mut self.transfer else { return Ok(()) };
         let outputs = transfer.on_data(&mut self.executor, from, data, self.now)?;
-        self.did = Some(LongWork::StateData);
+        self.last_long_work = Some(LongWork::StateData);
         self.on_transfer(outputs)
     }
 

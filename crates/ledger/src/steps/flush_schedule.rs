@@ -74,7 +74,7 @@ pub(super) struct FlushSchedule {
     /// The amount that was unflushed at the time when `flushed` became durable.
     gathered: FlushThresholds,
     /// The last block in the most recent flush that was not for a checkpoint.
-    began: Sequence,
+    last_started: Sequence,
     /// The totals executed since startup. `done_before` holds their values when the last flush
     /// started.
     done: ExecutedAmount,
@@ -96,7 +96,7 @@ impl FlushSchedule {
             at: FlushThresholds::WHILE_FLUSHING,
             archive_at: 0,
             gathered: FlushThresholds { bytes: 0, blocks: 0 },
-            began: Sequence(0),
+            last_started: Sequence(0),
             done: ExecutedAmount::default(),
             done_before: ExecutedAmount::default(),
             last_flush: ExecutedAmount::default(),
@@ -168,7 +168,7 @@ impl FlushSchedule {
             executor.begin_side_commit()?;
             return Ok(true);
         }
-        self.began = executor.executed();
+        self.last_started = executor.executed();
         self.done_before = self.done;
         executor.begin_flush()?;
         self.at = FlushThresholds { bytes: FLUSH_BYTES, blocks: self.flush_blocks };
@@ -179,7 +179,7 @@ impl FlushSchedule {
     /// since.
     fn on_flushed(&mut self, flushed: Sequence, gathered: FlushThresholds) {
         (self.flushed, self.gathered) = (flushed, gathered);
-        if self.flushed.0 == self.began.0 {
+        if self.flushed.0 == self.last_started.0 {
             self.last_flush = self.since_flush();
         } else {
             // This was a checkpoint's flush, which may have waited for its turn. Its duration does

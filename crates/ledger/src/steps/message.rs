@@ -15,7 +15,7 @@ pub enum Input<T> {
     /// A client's query to the application.
     Query {
         /// Identifies the client, so that clients are served in turn (B3).
-        asker: Option<u64>,
+        requester: Option<u64>,
         /// The query, in the application's encoding.
         question: Vec<u8>,
         /// The query waits until this block has been executed.

@@ -99,9 +99,9 @@ pub struct Ledger<T> {
     /// The log has been allowed to discard the blocks below this one.
     released: Sequence,
     is_flushing: bool,
-    /// The time at which the last step started. `did` records its slow work, if any.
+    /// The time at which the last step started. `last_long_work` records its slow work, if any.
     now: Instant,
-    did: Option<LongWork>,
+    last_long_work: Option<LongWork>,
     /// The time at which a block was last executed. It is shifted forward by the duration of later
     /// steps, during which no block could arrive.
     worked_at: Option<Instant>,
@@ -142,7 +142,7 @@ impl<T> Ledger<T> {
             released: Sequence(0),
             is_flushing: false,
             now: Instant(0),
-            did: None,
+            last_long_work: None,
             worked_at: None,
             out: Vec::new(),
         })
@@ -202,7 +202,7 @@ impl<T> Ledger<T> {
     /// # Errors
     /// Fails if the database fails. The ledger is then unusable, and the replica must stop (D20).
     pub fn step(&mut self, now: Instant, input: Input<T>) -> Result<Vec<Output<T>>, ExecutionError> {
-        (self.now, self.did) = (now, None);
+        (self.now, self.last_long_work) = (now, None);
         // Answering a query should neither wait for a flush nor have the flush's time charged to
         // it.
         if !matches!(input, Input::Answer) {
@@ -210,9 +210,9 @@ impl<T> Ledger<T> {
         }
         match input {
             Input::FromOrdering(message) => self.on_ordering(message)?,
-            Input::Query { asker, question, min_sequence, to } => {
+            Input::Query { requester, question, min_sequence, to } => {
                 let at = min_sequence.max(self.executor.executed());
-                self.questions.add(now, asker, at, question, to);
+                self.questions.add(now, requester, at, question, to);
             }
             // B3: queue session lookups like queries, because they also read the state.
             Input::Session { key, to } => self.questions.add_session(now, key, to),
@@ -243,7 +243,7 @@ impl<T> Ledger<T> {
     /// during a step need not call this.
     pub fn ended(&mut self, now: Instant) {
         let took_us = now.since(self.now);
-        match self.did.take() {
+        match self.last_long_work.take() {
             Some(LongWork::Block) => self.digests.on_executed(now),
             Some(LongWork::Answer { was_at_work }) => self.questions.answered(now, took_us, was_at_work),
             // C11: pause the transfer's timeouts only for its own work. Time spent on other work
@@ -363,7 +363,7 @@ impl<T> Ledger<T> {
         };
         // Determine this as of the step's start. No block is executed during a query, so afterwards
         // a slow query would always appear to have run on an idle replica.
-        self.did = Some(LongWork::Answer { was_at_work: self.is_at_work() });
+        self.last_long_work = Some(LongWork::Answer { was_at_work: self.is_at_work() });
         match found {
             Ok(found) => self.out.push(Output::Answer { to, sequence, found }),
             // There is no state to read during a state transfer, so drop the query.

@@ -55,7 +55,7 @@ pub struct QueryQueue<T> {
     oldest: Option<Instant>,
     /// The time in microseconds spent answering since the last pause.
     worked_us: u64,
-    rests_until: Instant,
+    paused_until: Instant,
 }
 
 impl<T> Default for QueryQueue<T> {
@@ -69,7 +69,7 @@ impl<T> Default for QueryQueue<T> {
             bytes: 0,
             oldest: None,
             worked_us: 0,
-            rests_until: Instant(0),
+            paused_until: Instant(0),
         }
     }
 }
@@ -77,8 +77,8 @@ impl<T> Default for QueryQueue<T> {
 impl<T> QueryQueue<T> {
     /// Queues a query until block `sequence`, which may already be executed, has been reached.
     /// Drops the query if the queue is full. Each client gets one answer per round, and a query
-    /// without an `asker` joins the next round.
-    pub fn add(&mut self, now: Instant, asker: Option<u64>, sequence: Sequence, text: Vec<u8>, to: T) {
+    /// without a `requester` joins the next round.
+    pub fn add(&mut self, now: Instant, requester: Option<u64>, sequence: Sequence, text: Vec<u8>, to: T) {
         // B1: the queue is limited by count and by size.
         while self.questions.len() >= QUEUED_QUERIES_MAX || self.bytes + text.len() > WAITING_BYTES_MAX {
             // B3: evict queries that wait for a later block first. Otherwise an attacker could fill
@@ -90,20 +90,20 @@ impl<T> QueryQueue<T> {
         self.count += 1;
         self.bytes += text.len();
         self.oldest.get_or_insert(now);
-        let turn = self.next_turn_of(asker);
+        let turn = self.next_turn_of(requester);
         self.questions.insert((sequence, turn, self.count), Query { text, to, asked_at: now });
     }
 
     /// B3: assigns a query its round-robin turn. A client with many queries waits behind the other
     /// clients' next query, and a new client waits behind those already in the current round.
-    fn next_turn_of(&mut self, asker: Option<u64>) -> u64 {
+    fn next_turn_of(&mut self, requester: Option<u64>) -> u64 {
         let next = self.turn + 1;
-        let Some(asker) = asker else { return next };
+        let Some(requester) = requester else { return next };
         // B1: limit the size of this table. A client that is forgotten only gains a turn or two.
         if self.turns.len() >= QUEUED_QUERIES_MAX {
             self.turns.clear();
         }
-        let last = self.turns.entry(asker).or_default();
+        let last = self.turns.entry(requester).or_default();
         *last = next.max(*last + 1);
         *last
     }
@@ -121,7 +121,7 @@ impl<T> QueryQueue<T> {
     #[must_use]
     pub fn next_turn(&self, executed: Sequence) -> Option<Instant> {
         let is_due = !self.sessions.is_empty() || self.is_answerable(executed);
-        is_due.then_some(self.rests_until)
+        is_due.then_some(self.paused_until)
     }
 
     /// Returns true if some query's block has been executed.
@@ -145,7 +145,7 @@ impl<T> QueryQueue<T> {
 
     /// Takes the next session lookup, unless answering is paused. Call this before [`Self::take`].
     pub fn take_session(&mut self, now: Instant) -> Option<(PublicKey, T)> {
-        if self.rests_until > now {
+        if self.paused_until > now {
             return None;
         }
         self.sessions.pop_front().map(|question| (question.key, question.to))
@@ -153,7 +153,7 @@ impl<T> QueryQueue<T> {
 
     /// Takes the next query whose block has been executed, unless answering is paused.
     pub fn take(&mut self, now: Instant, executed: Sequence) -> Option<(Vec<u8>, T)> {
-        if self.rests_until > now || !self.is_answerable(executed) {
+        if self.paused_until > now || !self.is_answerable(executed) {
             return None;
         }
         self.requeue_answerable(executed);
@@ -171,7 +171,7 @@ impl<T> QueryQueue<T> {
     pub fn answered(&mut self, now: Instant, took_us: u64, was_at_work: bool) {
         self.worked_us += took_us;
         if self.worked_us >= WORK_US {
-            self.rests_until = if was_at_work { now.plus(self.worked_us * PAUSE_FACTOR) } else { now };
+            self.paused_until = if was_at_work { now.plus(self.worked_us * PAUSE_FACTOR) } else { now };
             self.worked_us = 0;
         }
     }

@@ -97,7 +97,7 @@ pub struct Transfer {
     deadline: ProgressDeadline,
     purpose: Purpose,
     /// Whether installation has started modifying the state, in this process or an earlier one.
-    is_begun: bool,
+    has_started: bool,
     is_done: bool,
     /// The total time in microseconds during which the transfer was too busy to receive responses.
     busy_us: u64,
@@ -117,8 +117,8 @@ impl Transfer {
     ) -> Self {
         // If an earlier transfer has started replacing the state, the old state can only be
         // restored from a savepoint. Without one, treat this as a repair.
-        let is_begun = executor.installing.is_some();
-        let is_lost = is_begun && !executor.has_savepoint;
+        let has_started = executor.installing.is_some();
+        let is_lost = has_started && !executor.has_savepoint;
         Self {
             me,
             required: certificate,
@@ -128,7 +128,7 @@ impl Transfer {
             weak: quorum.weak(),
             deadline: ProgressDeadline::default(),
             purpose: if repair || is_lost { Purpose::Repair } else { Purpose::CatchUp },
-            is_begun,
+            has_started,
             is_done: false,
             busy_us: 0,
         }
@@ -247,7 +247,7 @@ impl Transfer {
             return Ok(());
         }
         let is_needless = executor.executed() >= manifest.certificate.sequence;
-        if is_needless && self.purpose == Purpose::CatchUp && !self.is_begun {
+        if is_needless && self.purpose == Purpose::CatchUp && !self.has_started {
             // Normal execution has reached the checkpoint in the meantime.
             self.give_up(out);
         } else {
@@ -256,7 +256,7 @@ impl Transfer {
             self.wanted = wanted.into_iter().map(whole).collect();
             self.deadline = ProgressDeadline::begin(now);
             self.peers[at].offers = self.peers[at].offers.saturating_add(1);
-            self.is_begun = true;
+            self.has_started = true;
             self.required = manifest.certificate.clone();
             self.target = Some(manifest);
             self.peers.iter_mut().for_each(|peer| peer.task = None);

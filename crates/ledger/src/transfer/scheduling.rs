@@ -13,7 +13,7 @@ impl Transfer {
         let mut out = Vec::new();
         // C11: give up if no peer can serve the state any more, because the next checkpoint may not
         // become stable without this replica.
-        let is_stuck = self.is_begun && self.target.is_none() && self.peers.iter().all(Peer::is_unhelpful);
+        let is_stuck = self.has_started && self.target.is_none() && self.peers.iter().all(Peer::is_unhelpful);
         if is_stuck && self.purpose == Purpose::CatchUp && !planted::is_on(Bug::StuckTransferKept) {
             self.give_up(&mut out);
             return out;

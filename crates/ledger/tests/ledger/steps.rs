@@ -63,9 +63,9 @@ impl Node {
     }
 }
 
-fn question(asker: &str) -> Input<Rc<str>> {
-    let (question, to) = (b"get key".into(), Rc::from(asker));
-    Input::Query { asker: None, question, min_sequence: Sequence(0), to }
+fn question(requester: &str) -> Input<Rc<str>> {
+    let (question, to) = (b"get key".into(), Rc::from(requester));
+    Input::Query { requester: None, question, min_sequence: Sequence(0), to }
 }
 
 fn put(nonce: u64) -> Vec<Request> {
@@ -243,12 +243,12 @@ fn no_range_leads_over_the_hole_that_a_fetched_state_leaves() {
 #[test]
 fn each_question_has_one_answer_or_none() {
     let mut node = Node::on(MemoryBackend::new());
-    let asker: Rc<str> = "ann".into();
+    let requester: Rc<str> = "ann".into();
     let ask = |text: &str, at| Input::Query {
-        asker: Some(1),
+        requester: Some(1),
         question: text.into(),
         min_sequence: Sequence(at),
-        to: Rc::clone(&asker),
+        to: Rc::clone(&requester),
     };
     node.step(ask("get key", 1));
     node.step(ask("get key", 99));
@@ -264,10 +264,10 @@ fn each_question_has_one_answer_or_none() {
     assert_eq!((&**to, &value[..]), ("ann", &b"1"[..]));
     drop(outputs);
     assert!(!node.ledger.may_answer(node.now) && node.step(Input::Answer).is_empty());
-    assert_eq!(Rc::strong_count(&asker), 2, "the other one waits");
+    assert_eq!(Rc::strong_count(&requester), 2, "the other one waits");
     node.now = node.now.plus(10_000_000);
     node.step(Input::Tick);
-    assert_eq!(Rc::strong_count(&asker), 1);
+    assert_eq!(Rc::strong_count(&requester), 1);
 }
 
 // B3: what an answer took is made up for with time for blocks, also where one of these took long,

@@ -76,7 +76,7 @@ fn questions_have_their_turns_in_order_and_not_before_their_state() {
 #[test]
 fn who_asks_much_keeps_nobody_elses_questions_waiting() {
     let (mut questions, now) = (Questions::default(), BEGUN);
-    let mut ask = |asker, at, text: &str| questions.add(now, Some(asker), at, text.into(), ());
+    let mut ask = |requester, at, text: &str| questions.add(now, Some(requester), at, text.into(), ());
     (0..64).for_each(|_| ask(1, NOW, "greedy"));
     // Blocks are executed meanwhile.
     ask(2, NOW.next(), "other");
@@ -91,12 +91,12 @@ fn who_asks_much_keeps_nobody_elses_questions_waiting() {
 // B1: each asker holds something that is free again once it is let go of.
 #[test]
 fn questions_that_find_no_room_or_wait_too_long_are_let_go() {
-    let (mut questions, asker) = (QueryQueue::default(), Rc::new(()));
-    (0..5_000).for_each(|_| questions.add(BEGUN, None, NOW, vec![0; 100], Rc::clone(&asker)));
-    let waiting = Rc::strong_count(&asker) - 1;
+    let (mut questions, requester) = (QueryQueue::default(), Rc::new(()));
+    (0..5_000).for_each(|_| questions.add(BEGUN, None, NOW, vec![0; 100], Rc::clone(&requester)));
+    let waiting = Rc::strong_count(&requester) - 1;
     assert!((1..5_000).contains(&waiting), "{waiting}");
     questions.expire(questions.next_expiry().unwrap());
-    assert_eq!((Rc::strong_count(&asker), questions.next_expiry()), (1, None));
+    assert_eq!((Rc::strong_count(&requester), questions.next_expiry()), (1, None));
 }
 
 // B3: anybody can ask for a state that never comes.

@@ -62,9 +62,9 @@ pub(crate) async fn with_ledger<T: Send + 'static>(
 
 impl ExecutionJob {
     /// Creates a job that queries the application once block `min_sequence` has been executed.
-    /// `asker` identifies the client's connection.
+    /// `requester` identifies the client's connection.
     pub(crate) fn query(
-        asker: Option<u64>,
+        requester: Option<u64>,
         question: Vec<u8>,
         min_sequence: Sequence,
         on_result: impl FnOnce(Sequence, Answer) + Send + 'static,
@@ -74,16 +74,16 @@ impl ExecutionJob {
                 on_result(sequence, answer);
             }
         });
-        Self::Step(Input::Query { asker, question, min_sequence, to })
+        Self::Step(Input::Query { requester, question, min_sequence, to })
     }
 
     /// R11: makes this query run exactly `lead` blocks after its minimum sequence number, provided
     /// that those blocks arrive soon.
     pub(crate) fn scheduled_after(self, lead: u16) -> Self {
         match self {
-            Self::Step(Input::Query { asker, question, min_sequence, to }) if lead > 0 => {
+            Self::Step(Input::Query { requester, question, min_sequence, to }) if lead > 0 => {
                 let at = Sequence(min_sequence.0.saturating_add(lead.into()));
-                Self::Leading(ScheduledQuery { asker, question, min_sequence, at, to })
+                Self::Leading(ScheduledQuery { requester, question, min_sequence, at, to })
             }
             other => other,
         }
@@ -95,8 +95,8 @@ impl ExecutionJob {
         on_result: impl FnOnce(Sequence, SessionState) + Send + 'static,
     ) -> Self {
         let to: LookupCallback = Box::new(move |sequence, found| {
-            if let LookupResult::Session(standing) = found {
-                on_result(sequence, standing);
+            if let LookupResult::Session(session_state) = found {
+                on_result(sequence, session_state);
             }
         });
         Self::Step(Input::Session { key, to })
@@ -179,10 +179,10 @@ impl ExecutionThread {
     fn answer_scheduled(&mut self) -> Result<(), NodeError> {
         let sequence = self.ledger.executor().executed();
         for asked in self.leading.take_due(self.clock.now(), sequence) {
-            let ScheduledQuery { asker, question, min_sequence, at, to } = asked;
-            let begun = self.clock.now();
+            let ScheduledQuery { requester, question, min_sequence, at, to } = asked;
+            let started = self.clock.now();
             if at == sequence
-                && self.leading.has_time(begun)
+                && self.leading.has_time(started)
                 && let Ok(answer) = self.ledger.executor().query(&question)
             {
                 self.route_outputs(vec![Output::Answer {
@@ -190,9 +190,9 @@ impl ExecutionThread {
                     sequence,
                     found: LookupResult::Answer(answer),
                 }]);
-                self.leading.answered(begun, self.clock.now());
+                self.leading.answered(started, self.clock.now());
             } else {
-                self.step(Input::Query { asker, question, min_sequence, to })?;
+                self.step(Input::Query { requester, question, min_sequence, to })?;
             }
         }
         Ok(())

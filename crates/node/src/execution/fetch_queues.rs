@@ -109,10 +109,10 @@ impl FetchQueues {
         }
     }
 
-    /// Records that `peer` was served, and delays its next response by `rests`.
-    pub(crate) fn answered(&self, peer: ReplicaId, rests: Duration) {
+    /// Records that `peer` was served, and delays its next response by `pause`.
+    pub(crate) fn answered(&self, peer: ReplicaId, pause: Duration) {
         if let Some(line) = self.lines().by_peer.get_mut(&peer) {
-            line.due = Instant::now() + rests;
+            line.due = Instant::now() + pause;
         }
     }
 

@@ -49,8 +49,8 @@ impl FetchThread {
                 Some(state.chunk(bucket, &after).map_err(ExecutionError::from)?)
             }
             PeerFetch::Blocks(fetch) => {
-                let begun = Instant::now();
-                let archived = self.archive.serve(&fetch, || begun.elapsed() < RANGE_TIME_MAX)?;
+                let started = Instant::now();
+                let archived = self.archive.serve(&fetch, || started.elapsed() < RANGE_TIME_MAX)?;
                 match &fetch {
                     // C9: fall back to the log, because the block may have been proposed but, as
                     // far as this replica knows, not committed.

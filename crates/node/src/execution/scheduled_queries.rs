@@ -20,7 +20,7 @@ const AHEAD_US: u64 = 5_000 * PARTS;
 
 /// A query for the ledger, and the block at which it is to be answered.
 pub(crate) struct ScheduledQuery {
-    pub(super) asker: Option<u64>,
+    pub(super) requester: Option<u64>,
     pub(super) question: Vec<u8>,
     pub(super) min_sequence: Sequence,
     pub(super) at: Sequence,
@@ -50,22 +50,22 @@ impl ScheduledQueries {
     /// enough.
     pub(super) fn take_due(&mut self, now: Instant, executed: Sequence) -> Vec<ScheduledQuery> {
         let are_all_due = now >= self.idle_at || self.waiting.len() > WAITING_MAX;
-        let is_due = |(came, question): &mut (Instant, ScheduledQuery)| {
-            are_all_due || question.at <= executed || came.plus(WAIT_MAX_US) <= now
+        let is_due = |(arrived_at, question): &mut (Instant, ScheduledQuery)| {
+            are_all_due || question.at <= executed || arrived_at.plus(WAIT_MAX_US) <= now
         };
         self.waiting.extract_if(.., is_due).map(|(_, question)| question).collect()
     }
 
     /// Returns the time at which the next query becomes due if no block arrives.
     pub(super) fn wake_at(&self) -> Option<Instant> {
-        self.waiting.first().map(|(came, _)| came.plus(WAIT_MAX_US).min(self.idle_at))
+        self.waiting.first().map(|(arrived_at, _)| arrived_at.plus(WAIT_MAX_US).min(self.idle_at))
     }
 
     pub(super) fn has_time(&self, now: Instant) -> bool {
         self.used_until <= now.plus(AHEAD_US)
     }
 
-    pub(super) fn answered(&mut self, begun: Instant, now: Instant) {
-        self.used_until = self.used_until.max(begun).plus(now.since(begun).saturating_mul(PARTS));
+    pub(super) fn answered(&mut self, started: Instant, now: Instant) {
+        self.used_until = self.used_until.max(started).plus(now.since(started).saturating_mul(PARTS));
     }
 }

@@ -66,8 +66,8 @@ pub(crate) struct ConnectionPermit {
     /// Declared first and so dropped first, so that a connection never appears to hold a slot that
     /// is already free.
     _mark: Arc<()>,
-    _in_all: Option<OwnedSemaphorePermit>,
-    _of_its_address: Option<OwnedSemaphorePermit>,
+    _total: Option<OwnedSemaphorePermit>,
+    _per_address: Option<OwnedSemaphorePermit>,
 }
 
 /// The connection slots and the response budget of one address.
@@ -113,7 +113,7 @@ impl ConnectionPermits {
         let item = self.pool(is_health_only).take().await;
         let mark = Arc::new(());
         let caller = Caller { is_health_only, unread, place: Arc::downgrade(&mark), ..Caller::of(from) };
-        (ConnectionPermit { _mark: mark, _in_all: item, _of_its_address: own }, caller)
+        (ConnectionPermit { _mark: mark, _total: item, _per_address: own }, caller)
     }
 
     /// B1: returns true if a slot is free or about to be. If none is free, evicts the first of:

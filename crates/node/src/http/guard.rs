@@ -195,11 +195,12 @@ fn host(request: &Request) -> Option<Authority> {
 /// if the page does not read the response, as for an image (F-W03). A user who follows a link to
 /// the web app is allowed.
 fn is_for_another_site(headers: &HeaderMap) -> bool {
-    let says = |name: &str, word: &str| headers.get(name).is_some_and(|value| value == word);
-    let is_elsewhere = says("sec-fetch-site", "cross-site") || says("sec-fetch-site", "same-site");
+    let has_header = |name: &str, expected: &str| headers.get(name).is_some_and(|value| value == expected);
+    let is_cross_origin =
+        has_header("sec-fetch-site", "cross-site") || has_header("sec-fetch-site", "same-site");
     // A navigation has no destination after the web app's own service worker has forwarded it.
-    let is_forwarded = says("sec-fetch-mode", "navigate") && says("sec-fetch-dest", "empty");
-    is_elsewhere && !says("sec-fetch-dest", "document") && !is_forwarded
+    let is_forwarded = has_header("sec-fetch-mode", "navigate") && has_header("sec-fetch-dest", "empty");
+    is_cross_origin && !has_header("sec-fetch-dest", "document") && !is_forwarded
 }
 
 fn foreign_host(host: Option<&Authority>) -> ApiError {

@@ -88,19 +88,19 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
         };
         return Err(ApiError::unavailable(what, "use another replica"));
     }
-    let (here, away): (Vec<_>, Vec<_>) = report.replicas.iter().partition(|replica| replica.reachable);
+    let (here, offline): (Vec<_>, Vec<_>) = report.replicas.iter().partition(|replica| replica.reachable);
     // The replica's own entry is filled in by its first report, after its log has been recovered.
     let Some(me) = report.replicas.get(usize::from(report.me)).filter(|me| me.reachable) else {
         return Err(ApiError::unavailable("this replica is starting", "try again in a second"));
     };
     if here.len() < report.quorum {
-        let away: Vec<String> = away.iter().map(|replica| replica.id.to_string()).collect();
+        let offline: Vec<String> = offline.iter().map(|replica| replica.id.to_string()).collect();
         let message = format!(
             "{} of {} replicas are reachable, but {} are needed: no messages from replica {}",
             here.len(),
             report.n,
             report.quorum,
-            away.join(" and ")
+            offline.join(" and ")
         );
         let remedy = "start the other replicas, or run `outvote doctor`; if this replica's address has changed, \
                 announce it with `outvote committee address HOST:PORT`";

@@ -23,7 +23,7 @@ pub(crate) const MEDIA_TYPE: &str = "application/openmetrics-text";
 pub(crate) async fn metrics(State(handle): State<NodeHandle>, headers: HeaderMap) -> Response {
     let report = handle.report();
     let mut registry = Registry::with_prefix("outvote");
-    of_the_cluster(&mut registry, &report, handle.committee().committee.quorum().ok());
+    register_cluster_metrics(&mut registry, &report, handle.committee().committee.quorum().ok());
     if let Some(me) = report.replicas.get(usize::from(report.me)) {
         of_this_replica(&mut registry, me);
     }
@@ -59,7 +59,7 @@ fn counter(value: u64) -> Counter {
     counter
 }
 
-fn of_the_cluster(registry: &mut Registry, report: &Report, quorum: Option<Quorum>) {
+fn register_cluster_metrics(registry: &mut Registry, report: &Report, quorum: Option<Quorum>) {
     let reachable = report.replicas.iter().filter(|replica| replica.reachable).count();
     let met: u64 = report.replicas.iter().map(|replica| replica.twins_met).sum();
     if let Some(quorum) = quorum {

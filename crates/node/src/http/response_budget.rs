@@ -97,10 +97,10 @@ impl ResponseBudget {
             let enough = by_address.get(&newcomer.from).copied().unwrap_or_default() + 2 * bytes;
             let others = by_address.into_iter().filter(|(other, _)| !other.is_loopback());
             let others = others.map(|(other, theirs)| (theirs, other));
-            let Some(crowd) = largest_above(others, enough) else { return false };
+            let Some(largest) = largest_above(others, enough) else { return false };
             unread.retain(|answer| {
                 let Some(answer) = answer.upgrade() else { return false };
-                let keep = all <= max || answer.from != crowd;
+                let keep = all <= max || answer.from != largest;
                 if !keep {
                     answer.evict_signal.notify_one();
                     all -= answer.bytes as usize;

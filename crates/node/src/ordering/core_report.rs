@@ -47,15 +47,15 @@ impl CoreReport {
                 own.repairing |= is_repairing;
             });
             for entry in report.replicas.iter_mut().filter(|entry| entry.id != me.0) {
-                let is_heard = reachability.reaches(ReplicaId(entry.id));
-                changed |= std::mem::replace(&mut entry.reachable, is_heard) != is_heard;
-                if is_heard == entry.away_since_us.is_some() {
-                    entry.away_since_us = (!is_heard).then(|| Clock::wall().0);
+                let is_reachable = reachability.reaches(ReplicaId(entry.id));
+                changed |= std::mem::replace(&mut entry.reachable, is_reachable) != is_reachable;
+                if is_reachable == entry.away_since_us.is_some() {
+                    entry.away_since_us = (!is_reachable).then(|| Clock::wall().0);
                     changed = true;
                 }
                 // H19: peer connections exist only within one epoch, so a reachable peer has
                 // entered this epoch.
-                if is_heard && let Err(at) = report.entered.binary_search(&entry.id) {
+                if is_reachable && let Err(at) = report.entered.binary_search(&entry.id) {
                     report.entered.insert(at, entry.id);
                     changed = true;
                 }

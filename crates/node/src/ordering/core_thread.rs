@@ -160,7 +160,7 @@ impl CoreThread {
             if has_news || now.since(reported_at) >= REPORT_EVERY_US {
                 reported_at = now;
                 self.check_disk();
-                for (peer, presence) in self.reachability.look(now) {
+                for (peer, presence) in self.reachability.poll(now) {
                     operator_log::log_reachability(peer, presence);
                 }
                 self.renew_report();
@@ -270,12 +270,12 @@ impl CoreThread {
     /// B3: processes peers' frames round-robin within a time budget, so that no peer can delay
     /// other work for long.
     fn process_peer_frames(&mut self, inbox: &mut Inbox) {
-        let began = self.clock.now();
-        inbox.frames.wake(began);
+        let started = self.clock.now();
+        inbox.frames.wake(started);
         loop {
             let now = self.clock.now();
             if self.sinks.has_urgent
-                || now.since(began) >= ROUND_US
+                || now.since(started) >= ROUND_US
                 || !inbox.frames.serve(now, |from, frames| self.process_time_slice(now, from, frames))
             {
                 return;
@@ -287,13 +287,13 @@ impl CoreThread {
     /// status.
     fn process_time_slice(
         &mut self,
-        began: Instant,
+        started: Instant,
         from: ReplicaId,
         frames: &mut IntoIter<Vec<u8>>,
     ) -> PeerFeedback {
-        let mut now = began;
+        let mut now = started;
         while !self.sinks.has_urgent
-            && now.since(began) < TURN_US
+            && now.since(started) < TURN_US
             && self.replica.accepts_more(from)
             && let Some(bytes) = frames.next()
         {

@@ -58,18 +58,19 @@ impl<H> FrameQueue<H> {
         !self.waiting.is_empty()
     }
 
-    /// Serves the next peer, and returns false if there is none. `hear` processes as many frames of
-    /// one bundle as fit into a turn. It is first called with no frames, so that invalid signatures
-    /// found since the peer's last turn pause the peer before more of its frames are processed.
+    /// Serves the next peer, and returns false if there is none. `on_frames` processes as many
+    /// frames of one bundle as fit into a turn. It is first called with no frames, so that invalid
+    /// signatures found since the peer's last turn pause the peer before more of its frames are
+    /// processed.
     pub(crate) fn serve(
         &mut self,
         now: Instant,
-        mut hear: impl FnMut(ReplicaId, &mut IntoIter<Vec<u8>>) -> PeerFeedback,
+        mut on_frames: impl FnMut(ReplicaId, &mut IntoIter<Vec<u8>>) -> PeerFeedback,
     ) -> bool {
         let Some((line, mut bundle)) = self.waiting.pop() else { return false };
-        let mut rest = self.penalty_us(line, hear(bundle.from, &mut Vec::new().into_iter()).bad);
+        let mut rest = self.penalty_us(line, on_frames(bundle.from, &mut Vec::new().into_iter()).bad);
         if rest == 0 {
-            let PeerFeedback { bad, is_full } = hear(bundle.from, &mut bundle.frames);
+            let PeerFeedback { bad, is_full } = on_frames(bundle.from, &mut bundle.frames);
             rest = self.penalty_us(line, bad).max(if is_full { FULL_US } else { 0 });
         }
         if !bundle.frames.as_slice().is_empty() {
@@ -93,11 +94,11 @@ impl<H> FrameQueue<H> {
     pub(crate) fn wake(&mut self, now: Instant) {
         let Self { waiting, paused_until, .. } = self;
         paused_until.retain(|line, until| {
-            let rests = *until > now;
-            if !rests {
+            let is_paused = *until > now;
+            if !is_paused {
                 waiting.resume(*line);
             }
-            rests
+            is_paused
         });
     }
 

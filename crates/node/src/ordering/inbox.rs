@@ -90,7 +90,7 @@ pub(crate) struct Inbox {
     /// Peers' frames that have been received from `events` but not yet processed.
     pub(crate) frames: FrameQueue<FramePermit>,
     /// The remainder of a partly processed portion.
-    begun: Option<RequestChunk>,
+    current_chunk: Option<RequestChunk>,
 }
 
 /// The input for one round of the core's loop.
@@ -107,7 +107,10 @@ pub(crate) fn inbox() -> (CoreSender, Inbox) {
     let (events, receiver) = unbounded_channel();
     let (portions, asked) = unbounded_channel();
     let frames = FrameQueue::new();
-    (CoreSender { events, portions }, Inbox { events: receiver, portions: asked, frames, begun: None })
+    (
+        CoreSender { events, portions },
+        Inbox { events: receiver, portions: asked, frames, current_chunk: None },
+    )
 }
 
 impl Inbox {
@@ -118,7 +121,7 @@ impl Inbox {
 
     /// Returns true if input is left over from an earlier round.
     fn is_busy(&self) -> bool {
-        self.begun.is_some() || self.frames.has_turns()
+        self.current_chunk.is_some() || self.frames.has_turns()
     }
 
     /// Waits until there is work, and fills the empty `round` with the new input. Returns false if
@@ -128,7 +131,7 @@ impl Inbox {
             tokio::select! {
                 biased;
                 count = self.events.recv_many(&mut round.events, EVENTS_PER_ROUND) => if count == 0 { return false },
-                Some(portion) = self.portions.recv() => self.begun = Some(portion),
+                Some(portion) = self.portions.recv() => self.current_chunk = Some(portion),
             }
         }
         while round.events.len() < EVENTS_PER_ROUND
@@ -142,7 +145,8 @@ impl Inbox {
 
     fn portion(&mut self, round: &mut Round) {
         while round.requests.len() < REQUESTS_PER_ROUND {
-            let Some(mut portion) = self.begun.take().or_else(|| self.portions.try_recv().ok()) else {
+            let Some(mut portion) = self.current_chunk.take().or_else(|| self.portions.try_recv().ok())
+            else {
                 return;
             };
             let left = REQUESTS_PER_ROUND - round.requests.len();
@@ -150,7 +154,7 @@ impl Inbox {
             if portion.requests.is_empty() {
                 round.done.push(portion.room);
             } else {
-                self.begun = Some(portion);
+                self.current_chunk = Some(portion);
             }
         }
     }

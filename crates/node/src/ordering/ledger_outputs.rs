@@ -41,7 +41,7 @@ impl LedgerOutputs {
 
 impl crate::execution::ExecutionOutputs for LedgerOutputs {
     fn executed(&mut self, block: &Arc<ArchivedBlock>) {
-        self.replies.tell(block);
+        self.replies.publish(block);
         self.is_small = is_small(block.header());
     }
 

@@ -85,7 +85,7 @@ impl Reachability {
 
     /// Advances the timers, and returns the members whose reachability should be reported. Must be
     /// called more than once per second.
-    pub(crate) fn look(&mut self, now: Instant) -> Vec<(ReplicaId, ReachabilityChange)> {
+    pub(crate) fn poll(&mut self, now: Instant) -> Vec<(ReplicaId, ReachabilityChange)> {
         let passed = now.since(self.checked_at).min(STEP_MAX_US);
         self.checked_at = now;
         let others = (0..).map(ReplicaId).zip(&mut self.members).filter(|(id, _)| *id != self.me);

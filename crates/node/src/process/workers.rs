@@ -218,7 +218,7 @@ impl Workers {
 
 /// Verifies the next checks of all `jobs` in one batch. A single job, such as a proposal, is
 /// verified without copying its checks.
-fn judge(scheme: &dyn Scheme, jobs: &[Job]) -> Vec<bool> {
+fn verify_jobs(scheme: &dyn Scheme, jobs: &[Job]) -> Vec<bool> {
     match jobs {
         [only] => scheme.verify(only.next()),
         several => scheme.verify(&several.iter().map(Job::next).collect::<Vec<_>>().concat()),
@@ -231,7 +231,7 @@ fn work(scheme: &dyn Scheme, queue: &Queue) {
         if jobs.is_empty() {
             return;
         }
-        let mut verdicts = judge(scheme, &jobs).into_iter();
+        let mut verdicts = verify_jobs(scheme, &jobs).into_iter();
         for mut job in jobs {
             let count = job.next().len();
             job.verdicts.extend(verdicts.by_ref().take(count));

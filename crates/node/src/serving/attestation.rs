@@ -127,8 +127,8 @@ pub(super) async fn attest(
             // B1: the budget is held until the query is answered, even if the caller hangs up.
             let budget = state.query_budget.take_session()?;
             let (sender, receiver) = oneshot::channel();
-            let job = ExecutionJob::session(session, move |sequence, standing| {
-                let _ = sender.send((sequence, standing.next));
+            let job = ExecutionJob::session(session, move |sequence, session_state| {
+                let _ = sender.send((sequence, session_state.next));
                 drop(budget);
             });
             execution.send(job).ok()?;

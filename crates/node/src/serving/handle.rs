@@ -252,8 +252,9 @@ impl NodeHandle {
         let place = proof.iter().position(|outcome| outcome.body.replica == me).unwrap_or(0);
         let own = proof.get_mut(place)?;
         own.body = QueryResponse { replica: me, ..own.body };
-        let truth = ToClient::Answer { id: 0, outcome: own.clone(), answer: answered.answer.clone() };
-        let ToClient::Answer { outcome, answer, .. } = lies.answer(truth)? else { return None };
+        let honest_response =
+            ToClient::Answer { id: 0, outcome: own.clone(), answer: answered.answer.clone() };
+        let ToClient::Answer { outcome, answer, .. } = lies.answer(honest_response)? else { return None };
         *own = outcome;
         (answer != answered.answer).then_some(Answered { answer, proof, ..*answered })
     }
@@ -263,8 +264,8 @@ impl NodeHandle {
         // B1: the budget travels with the lookup, as in `query`.
         let room = self.state.query_budget.take_session()?;
         let (sender, receiver) = oneshot::channel();
-        let job = ExecutionJob::session(session, move |_, standing| {
-            let _ = sender.send(standing.next);
+        let job = ExecutionJob::session(session, move |_, session_state| {
+            let _ = sender.send(session_state.next);
             drop(room);
         });
         self.execution.send(job).ok()?;

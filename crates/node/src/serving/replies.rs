@@ -21,7 +21,7 @@ impl Replies {
     }
 
     /// Records a newly archived block's requests as executed, and sends the signed reply.
-    pub(crate) fn tell(&self, block: &Arc<ArchivedBlock>) {
+    pub(crate) fn publish(&self, block: &Arc<ArchivedBlock>) {
         // Record the requests before sending the reply. A client that resends a request and misses
         // the reply then finds it recorded, and gets its result from the archive. In the other
         // order, the request would briefly count as new, and the client would wait until its next

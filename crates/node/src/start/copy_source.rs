@@ -44,14 +44,19 @@ pub(super) enum Fetched {
 #[derive(Clone)]
 pub(super) struct CopySource {
     resources: Arc<NodeResources>,
-    judge: Arc<CopyVerifier>,
+    verifier: Arc<CopyVerifier>,
     member: Member,
     line: Arc<Mutex<PeerConnection>>,
 }
 
 impl CopySource {
-    pub(super) fn new(resources: &Arc<NodeResources>, judge: &Arc<CopyVerifier>, member: Member) -> Self {
-        Self { resources: Arc::clone(resources), judge: Arc::clone(judge), member, line: Arc::default() }
+    pub(super) fn new(resources: &Arc<NodeResources>, verifier: &Arc<CopyVerifier>, member: Member) -> Self {
+        Self {
+            resources: Arc::clone(resources),
+            verifier: Arc::clone(verifier),
+            member,
+            line: Arc::default(),
+        }
     }
 
     /// H18: sends a request whose signature is valid only for this member.
@@ -62,7 +67,7 @@ impl CopySource {
         let signature =
             scheme.sign(&MembershipStatement::Question { to, fetch: fetch.clone() }.signing_bytes(&clients));
         let question =
-            [ToReplica::Copy(Box::new(CopyRequest { asker: scheme.public_key(), fetch, signature }))];
+            [ToReplica::Copy(Box::new(CopyRequest { requester: scheme.public_key(), fetch, signature }))];
         match self.line.lock().await.ask_of(&address, to, &question, RESPONSE_TIMEOUT).await {
             Ok(ToClient::Copied(copied)) => Some(*copied),
             _ => None,
@@ -75,7 +80,7 @@ impl CopySource {
         let CopyResponse::Data(data) = self.ask(Some(fetch)).await? else { return None };
         let is_settled = self.resources.state.changes.known().is_flush_done();
         let is_forged =
-            matches!(&data, Data::Manifest(manifest) if !self.judge.is_manifest(manifest, is_settled));
+            matches!(&data, Data::Manifest(manifest) if !self.verifier.is_manifest(manifest, is_settled));
         (!is_forged).then_some(data)
     }
 
@@ -106,7 +111,7 @@ impl CopySource {
         }
         let mut blocks = match self.data(Fetch::Range { first, last, replica: NOT_A_MEMBER }).await? {
             Data::Range { blocks, certificate } => {
-                self.judge.range(blocks.into_inner(), certificate).unwrap_or_default()
+                self.verifier.range(blocks.into_inner(), certificate).unwrap_or_default()
             }
             Data::Gone { oldest } if oldest > first => return self.state(at, false).await,
             _ => Vec::new(),
@@ -114,7 +119,8 @@ impl CopySource {
         blocks.retain(|block| (first..=last).contains(&block.sequence()));
         // The last blocks of an epoch may have no certificate other than the proof of its final
         // block.
-        let border = || self.judge.next_epoch_end(at.sequence).map(|border| (border.sequence, border.id()));
+        let border =
+            || self.verifier.next_epoch_end(at.sequence).map(|border| (border.sequence, border.id()));
         let below = blocks.first().map(|lowest| (Sequence(lowest.sequence().0 - 1), lowest.header().parent));
         let ((mut sequence, mut id), mut bridge, mut bytes) = (below.or_else(border)?, Vec::new(), 0);
         while sequence > at.sequence {
@@ -124,8 +130,8 @@ impl CopySource {
             let Data::Block(block) = self.data(Fetch::Block { id, replica: NOT_A_MEMBER }).await? else {
                 return None;
             };
-            let block = self.judge.block(id, *block)?;
-            if block.sequence() != sequence || self.judge.is_open_end(block.header()) {
+            let block = self.verifier.block(id, *block)?;
+            if block.sequence() != sequence || self.verifier.is_open_end(block.header()) {
                 return None;
             }
             (sequence, id) = (Sequence(sequence.0 - 1), block.header().parent);

@@ -46,11 +46,11 @@ pub(super) fn durable_state(
     base: &EpochBase,
 ) -> Result<Sequence, ExecutionError> {
     let executor = ledger.executor();
-    let is_at_border = executor.executed() == base.sequence;
-    if executor.interrupted_transfer().is_some() || (is_at_border && executor.executed_id() != base.id) {
+    let is_at_epoch_end = executor.executed() == base.sequence;
+    if executor.interrupted_transfer().is_some() || (is_at_epoch_end && executor.executed_id() != base.id) {
         return Ok(Sequence(0));
     }
-    if is_at_border && executor.restarts_at() < base.sequence {
+    if is_at_epoch_end && executor.restarts_at() < base.sequence {
         ledger.freeze()?;
     }
     Ok(ledger.executor().restarts_at())
@@ -85,7 +85,7 @@ struct MemberResponse {
 
 pub(super) struct Copier {
     resources: Arc<NodeResources>,
-    judge: Arc<CopyVerifier>,
+    verifier: Arc<CopyVerifier>,
     /// For a member, the epoch boundary at which copying stops. `None` for a new machine.
     goal: Option<EpochBase>,
     /// The ledger's state transfer messages.
@@ -120,7 +120,7 @@ impl Copier {
         from_ledger: mpsc::UnboundedReceiver<FromLedger>,
     ) -> Self {
         let identity = resources.state.identity();
-        let judge = Arc::new(CopyVerifier::new(Arc::clone(&identity.lineage)));
+        let verifier = Arc::new(CopyVerifier::new(Arc::clone(&identity.lineage)));
         let goal = (identity.me != NOT_A_MEMBER).then(|| identity.lineage.base());
         let (sources, visits, visited, shown) = Default::default();
         Self {
@@ -128,7 +128,7 @@ impl Copier {
             comparing: BTreeMap::new(),
             digests: BTreeMap::new(),
             resources,
-            judge,
+            verifier,
             goal,
             from_ledger,
             sources,
@@ -146,7 +146,7 @@ impl Copier {
     /// epoch ends.
     pub(super) async fn run(mut self, events: mpsc::UnboundedSender<EpochEvent>) {
         loop {
-            let (goal, judge) = (self.goal.clone(), Arc::clone(&self.judge));
+            let (goal, verifier) = (self.goal.clone(), Arc::clone(&self.verifier));
             let (at, is_at_end, fetching, is_done) = ledger(&self.resources, move |ledger| {
                 let is_done = match &goal {
                     Some(base) => durable_state(ledger, base)? >= base.sequence,
@@ -154,7 +154,8 @@ impl Copier {
                 };
                 let executor = ledger.executor();
                 let at = Position { sequence: executor.executed(), id: executor.executed_id() };
-                let is_at_end = executor.executed_header().is_some_and(|last| judge.is_open_end(&last.body));
+                let is_at_end =
+                    executor.executed_header().is_some_and(|last| verifier.is_open_end(&last.body));
                 Ok((at, is_at_end, ledger.transfer().map(Transfer::checkpoint), is_done))
             })
             .await;
@@ -187,7 +188,7 @@ impl Copier {
     }
 
     fn source(&mut self, member: Member) -> CopySource {
-        let new = || CopySource::new(&self.resources, &self.judge, member);
+        let new = || CopySource::new(&self.resources, &self.verifier, member);
         self.sources.entry(member.consensus_key).or_insert_with(new).clone()
     }
 

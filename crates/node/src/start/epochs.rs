@@ -70,10 +70,10 @@ pub(super) struct Epochs {
 }
 
 impl Epochs {
-    pub(super) fn new(resources: NodeResources, log: OpenLog, away: OfflineSince) -> Self {
+    pub(super) fn new(resources: NodeResources, log: OpenLog, offline_since: OfflineSince) -> Self {
         let (resources, events) = (Arc::new(resources), mpsc::unbounded_channel().1);
         Self {
-            maintenance: MembershipMaintenance::new(&resources, away),
+            maintenance: MembershipMaintenance::new(&resources, offline_since),
             resources,
             log: Some(log),
             events,
@@ -157,7 +157,7 @@ impl Epochs {
                     }
                 }
             }
-            self.maintenance.look(&resources).await?;
+            self.maintenance.run_once(&resources).await?;
             tokio::select! {
                 biased;
                 Some(event) = self.events.recv() => match event {
@@ -244,7 +244,7 @@ impl Epochs {
                 }
                 StartupStep::Run { .. } => break self.run_replica(&mut epoch_runtime, log, events),
                 other => {
-                    break self.stay_outside(
+                    break self.run_as_non_member(
                         &mut epoch_runtime,
                         log,
                         (other != StartupStep::LacksProofs).then_some(events),
@@ -278,7 +278,7 @@ impl Epochs {
 
     /// Starts a runtime without a consensus core. If `events` is `None`, the node copies nothing,
     /// because its state may be ahead of the proofs that it has.
-    fn stay_outside(
+    fn run_as_non_member(
         &mut self,
         epoch_runtime: &mut EpochRuntime,
         log: OpenLog,

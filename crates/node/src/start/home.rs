@@ -79,7 +79,7 @@ impl Home {
     /// Fails if the values have changed and cannot be written.
     pub fn note_address(&self, address: &str, http: &str, name: &str) -> Result<(), NodeError> {
         let (path, text) = (self.address_file(), format!("{address}\n{http}\n{name}\n"));
-        if text_file::read_small(&path).is_ok_and(|noted| noted == text) {
+        if text_file::read_small(&path).is_ok_and(|saved| saved == text) {
             Ok(())
         } else {
             write(&path, &text)
@@ -103,7 +103,7 @@ impl Home {
     /// Returns the address, HTTP address and name that [`Home::note_address`] has recorded.
     #[doc(hidden)]
     #[must_use]
-    pub fn noted_address(&self) -> Option<(String, String, String)> {
+    pub fn saved_address(&self) -> Option<(String, String, String)> {
         self.own_place().map(|saved| (saved.place.address, saved.place.http, saved.place.name))
     }
 
@@ -313,7 +313,7 @@ pub(super) fn committee_text(path: &Path) -> Result<String, NodeError> {
     read_of_home(path, |source| NodeError::NoCommittee { path: path.into(), source }).or_else(|error| {
         let is_long = matches!(error, NodeError::TooLong { .. });
         let whole = is_long.then(|| text_file::read(path, borders::MAX_CHARACTERS as u64).ok()).flatten();
-        whole.filter(|text| borders::has_borders(text)).ok_or(error)
+        whole.filter(|text| borders::has_epoch_change_proofs(text)).ok_or(error)
     })
 }
 

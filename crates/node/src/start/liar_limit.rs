@@ -25,7 +25,7 @@ pub struct LiarRefusal {
 enum ReplicaCondition {
     Honest,
     Lies,
-    Away,
+    Offline,
     Voteless,
 }
 
@@ -73,28 +73,31 @@ pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<Liar
     let others: Vec<(String, ReplicaCondition)> = others
         .map(|other| {
             let is_caught = || list("evidence").any(|evidence| evidence["accused"] == other["id"]);
-            let standing = match &other["behaviour"] {
-                _ if other["reachable"] != true => ReplicaCondition::Away,
+            let condition = match &other["behaviour"] {
+                _ if other["reachable"] != true => ReplicaCondition::Offline,
                 // A replica whose lies were proven loses its vote as soon as it follows the
                 // protocol again.
                 _ if other["observer"] == true || is_caught() => ReplicaCondition::Voteless,
                 behaviour if behaviour == "honest" => ReplicaCondition::Honest,
                 _ => ReplicaCondition::Lies,
             };
-            (other["id"].to_string(), standing)
+            (other["id"].to_string(), condition)
         })
         .collect();
-    let those = |standing: ReplicaCondition| -> Vec<&str> {
-        others.iter().filter(|(_, other)| *other == standing).map(|(id, _)| id.as_str()).collect()
+    let ids_in = |condition: ReplicaCondition| -> Vec<&str> {
+        others.iter().filter(|(_, other)| *other == condition).map(|(id, _)| id.as_str()).collect()
     };
-    let honest = those(ReplicaCondition::Honest).len();
+    let honest = ids_in(ReplicaCondition::Honest).len();
     if honest >= needed {
         return None;
     }
-    let (lying, away, voteless) =
-        (those(ReplicaCondition::Lies), those(ReplicaCondition::Away), those(ReplicaCondition::Voteless));
+    let (lying, offline, voteless) = (
+        ids_in(ReplicaCondition::Lies),
+        ids_in(ReplicaCondition::Offline),
+        ids_in(ReplicaCondition::Voteless),
+    );
     let named =
-        [(&lying, "already lying"), (&away, "not answering"), (&voteless, "permanently unable to vote")];
+        [(&lying, "already lying"), (&offline, "not answering"), (&voteless, "permanently unable to vote")];
     let named = named.iter().filter(|(ids, _)| !ids.is_empty());
     let named: Vec<String> =
         named.map(|(ids, what)| format!("{what}: replica {}", ids.join(" and "))).collect();
@@ -114,7 +117,7 @@ pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<Liar
     } else if let Some(id) = lying.first() {
         format!("run `outvote traitor {id} honest` first")
     } else {
-        let id = away.join(" and ");
+        let id = offline.join(" and ");
         format!(
             "wait until replica {id} answers; if you made it mute, run `outvote traitor {id} honest` first"
         )

@@ -39,18 +39,18 @@ pub(super) struct MembershipMaintenance {
     /// H25: the address that `outvote init` wrote to this replica directory.
     own_place: Option<SavedAddress>,
     web_announcement: WebAnnouncement,
-    away: OfflineSince,
+    offline_since: OfflineSince,
     /// The version and the absences that were last written to the `SavedMembership` file.
-    /// `noted_at` is the time of that write.
-    noted: (u64, OfflineSince),
-    noted_at: Option<Instant>,
+    /// `saved_at` is the time of that write.
+    last_saved: (u64, OfflineSince),
+    saved_at: Option<Instant>,
 }
 
 impl MembershipMaintenance {
-    pub(super) fn new(resources: &NodeResources, away: OfflineSince) -> Self {
+    pub(super) fn new(resources: &NodeResources, offline_since: OfflineSince) -> Self {
         let (filed, version) =
             (resources.state.identity().committee.clone(), *resources.state.changes.versions().borrow());
-        let noted = (version, away.clone());
+        let last_saved = (version, offline_since.clone());
         let mut own_place = resources.home.own_place();
         if let (Some(saved), Some(http)) = (&mut own_place, &resources.web_address) {
             saved.place.http.clone_from(http);
@@ -63,9 +63,9 @@ impl MembershipMaintenance {
             renewals: 0,
             own_place,
             web_announcement: WebAnnouncement::new(resources.web_address.clone()),
-            away,
-            noted,
-            noted_at: None,
+            offline_since,
+            last_saved,
+            saved_at: None,
         }
     }
 
@@ -75,20 +75,20 @@ impl MembershipMaintenance {
         (self.role, self.given, self.is_cleared) = (role, None, false);
         self.filed = resources.state.identity().committee.clone();
         for (id, member) in (0..).map(ReplicaId).zip(self.filed.committee.members.iter()) {
-            let since = self.away.get(&member.consensus_key).map(|since| since.0);
+            let since = self.offline_since.get(&member.consensus_key).map(|since| since.0);
             resources.state.status.change_entry(id, |entry| entry.away_since_us = since);
         }
     }
 
     pub(super) fn record_offline_members(&mut self, resources: &NodeResources) {
         let members = self.filed.committee.members.iter();
-        self.away = resources.state.status.read(|report| {
+        self.offline_since = resources.state.status.read(|report| {
             let since = report.replicas.iter().map(|entry| entry.away_since_us.map(WallTime));
             members.zip(since).filter_map(|(member, since)| Some((member.consensus_key, since?))).collect()
         });
     }
 
-    pub(super) async fn look(&mut self, resources: &Arc<NodeResources>) -> Result<(), NodeError> {
+    pub(super) async fn run_once(&mut self, resources: &Arc<NodeResources>) -> Result<(), NodeError> {
         let membership = &resources.state.changes;
         membership.prune(Clock::wall());
         if self.role == Role::Member {
@@ -143,7 +143,8 @@ impl MembershipMaintenance {
         let changes = known.change_reports(&resources.own().consensus_key, executed);
         let forks: Vec<_> = known.fork.iter().map(|fork| fork.report.clone()).collect();
         let (committee, epoch) = (&self.filed.committee, Some(self.filed.committee.epoch()));
-        let has_entered = |member| known.heard(member).is_some_and(|heard| heard.standing.entered == epoch);
+        let has_entered =
+            |member| known.heard(member).is_some_and(|heard| heard.node_status.entered == epoch);
         let entered = (0..).zip(committee.members.iter()).filter(|(_, member)| has_entered(member));
         let entered: Vec<u16> = entered.map(|(id, _)| id).collect();
         drop(known);
@@ -213,14 +214,14 @@ impl MembershipMaintenance {
 
     async fn save_membership(&mut self, resources: &Arc<NodeResources>) {
         let now = Clock::wall();
-        let long = self.away.iter().filter(|(_, since)| now.since(**since) >= LONG_OFFLINE_US);
+        let long = self.offline_since.iter().filter(|(_, since)| now.since(**since) >= LONG_OFFLINE_US);
         let due =
             (*resources.state.changes.versions().borrow(), long.map(|(key, since)| (*key, *since)).collect());
-        if due == self.noted || self.noted_at.is_some_and(|at| at.elapsed() < SAVE_INTERVAL) {
+        if due == self.last_saved || self.saved_at.is_some_and(|at| at.elapsed() < SAVE_INTERVAL) {
             return;
         }
-        (self.noted, self.noted_at) = (due, Some(Instant::now()));
-        let notes = SavedMembership::of(&resources.state.changes.known(), self.noted.1.clone());
+        (self.last_saved, self.saved_at) = (due, Some(Instant::now()));
+        let notes = SavedMembership::of(&resources.state.changes.known(), self.last_saved.1.clone());
         if let Err(error) = blocking(resources, move |resources| notes.save(&resources.home)).await {
             tracing::warn!(%error, "cannot save the pending membership changes; they will be fetched from peers after a \
                     restart");

@@ -34,14 +34,14 @@ pub(super) struct SavedMembership {
     gossip: MembershipGossip,
     /// H20: two conflicting proofs for the end of the same epoch, or empty if no fork is known.
     fork: Vec<EpochChangeProof>,
-    away: OfflineSince,
+    offline_since: OfflineSince,
 }
 
 impl SavedMembership {
-    pub(super) fn of(known: &MembershipState, away: OfflineSince) -> Self {
+    pub(super) fn of(known: &MembershipState, offline_since: OfflineSince) -> Self {
         let fork = known.fork.iter().flat_map(|fork| fork.proofs.clone()).collect();
         let gossip = known.gossip(Epoch(u64::MAX));
-        Self { gossip, fork, away }
+        Self { gossip, fork, offline_since }
     }
 
     pub(super) fn save(&self, home: &Home) -> Result<(), NodeError> {
@@ -52,7 +52,7 @@ impl SavedMembership {
 /// The membership data that was loaded from a replica directory.
 pub(super) struct LoadedMembership {
     pub(super) membership: SharedMembership,
-    pub(super) away: OfflineSince,
+    pub(super) offline_since: OfflineSince,
     handovers: Handovers,
     /// The path of the file that contains the current committee.
     pub(super) path: PathBuf,
@@ -103,11 +103,11 @@ impl LoadedMembership {
         let notes = text_file::read_bytes(&home.root().join(MEMBERSHIP_FILE), MEMBERSHIP_BYTES_MAX)
             .ok()
             .and_then(|bytes| decode::<SavedMembership>(&bytes).ok());
-        let SavedMembership { gossip, fork, away } = notes.unwrap_or_default();
+        let SavedMembership { gossip, fork, offline_since } = notes.unwrap_or_default();
         let fork = MembershipGossip { borders: BoundedVec::truncated(fork), ..MembershipGossip::default() };
         // Invalid entries are ignored.
         let _ = (membership.take(&fork), membership.take(&gossip));
-        Ok(Self { membership, away, handovers, path })
+        Ok(Self { membership, offline_since, handovers, path })
     }
 
     /// Returns the identity that the consensus key `key` has in the current committee.

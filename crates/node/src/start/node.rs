@@ -198,7 +198,7 @@ impl Node {
                 shutdown,
             };
             start_execution(&resources, ledger, executed, jobs)?;
-            let mut epochs = Epochs::new(resources, log, roster.away);
+            let mut epochs = Epochs::new(resources, log, roster.offline_since);
             epochs.start().await.map(|()| epochs)
         };
         let started = tokio::select! {

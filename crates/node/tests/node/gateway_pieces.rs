@@ -134,7 +134,7 @@ async fn whoever_has_much_to_tell_lets_others_have_their_turn() {
     drop(sender);
     let done = Arc::new(AtomicUsize::new(0));
     let counted = Arc::clone(&done);
-    let telling = tokio::spawn(throttle::in_turns(jobs, move |job| {
+    let telling = tokio::spawn(throttle::run_throttled(jobs, move |job| {
         thread::sleep(Duration::from_millis(1));
         assert_eq!(counted.fetch_add(1, Ordering::Relaxed), job, "in their order");
     }));

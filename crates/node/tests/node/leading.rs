@@ -20,7 +20,7 @@ fn waiting_for(blocks: impl IntoIterator<Item = u64>) -> ScheduledQueries {
     questions.on_block(ms(0));
     for at in blocks.into_iter().map(Sequence) {
         let question =
-            ScheduledQuery { asker: None, question: Vec::new(), min_sequence: Sequence(0), at, to: () };
+            ScheduledQuery { requester: None, question: Vec::new(), min_sequence: Sequence(0), at, to: () };
         questions.add(ms(0), question);
     }
     questions

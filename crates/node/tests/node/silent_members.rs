@@ -16,7 +16,7 @@ const SECOND_US: u64 = 1_000_000;
 /// Both have a link, and the clock stands at a minute.
 fn linked() -> (Reachability, Instant) {
     let (mut members, now) = (Reachability::new(ReplicaId(0), 4), Instant(60 * SECOND_US));
-    members.look(now);
+    members.poll(now);
     members.on_link(IDLE, true);
     members.on_link(FROZEN, true);
     (members, now)
@@ -26,7 +26,7 @@ fn linked() -> (Reachability, Instant) {
 fn pass(members: &mut Reachability, now: Instant, seconds: u64) -> Instant {
     (0..2 * seconds).fold(now, |now, _| {
         let now = now.plus(SECOND_US / 2);
-        members.look(now);
+        members.poll(now);
         now
     })
 }
@@ -55,7 +55,7 @@ fn whoever_says_nothing_for_ten_seconds_is_away_though_its_link_stands() {
 fn whoever_was_stopped_itself_takes_nobody_for_silent() {
     let (mut members, now) = linked();
     let now = now.plus(3_600 * SECOND_US);
-    members.look(now);
+    members.poll(now);
     assert!(members.reaches(IDLE) && members.reaches(FROZEN), "what they said is still to be read");
     members.on_message(IDLE);
     pass(&mut members, now, 9);
@@ -75,7 +75,7 @@ fn each_absence_is_told_once_and_so_is_its_end_but_a_link_that_flaps_is_not() {
             55 => members.on_message(FROZEN),
             _ => {}
         }
-        let news = members.look(start.plus(second * SECOND_US));
+        let news = members.poll(start.plus(second * SECOND_US));
         told.extend(news.into_iter().map(|(peer, presence)| (second, peer, presence)));
     }
     let expected = [

@@ -52,7 +52,7 @@ impl Replica {
 
     /// W7: in crash-tolerant mode, returns true if only the leader vouches for this block and the
     /// leader's clock seems far off. The leader checks its own blocks against the last agreed time.
-    pub(super) fn doubts_time(&mut self, certificate: &Certificate) -> bool {
+    pub(super) fn distrusts_time(&mut self, certificate: &Certificate) -> bool {
         let is_alone = certificate.phase == Phase::Prepare && self.quorum.doubts_leaders_clock();
         if !is_alone || self.quorum.quorum() == 1 {
             return false;

@@ -28,11 +28,11 @@ impl Replica {
             return self.on_late_commit(certificate);
         }
         // Q7: a prepare certificate that ranks no higher than the lock cannot raise it.
-        let is_news = match certificate.phase {
+        let is_new = match certificate.phase {
             Phase::Commit => true,
             Phase::Prepare => certificate.rank() > self.lock.rank || planted::is_on(Bug::LockGoesDown),
         };
-        if !is_news {
+        if !is_new {
             if self.is_commit_vote_missing(&certificate) {
                 return self.vote_commit(&certificate);
             }

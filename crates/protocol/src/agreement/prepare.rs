@@ -62,7 +62,7 @@ impl Replica {
             && self.chain.has_incomplete()
             && let Some(entry) = self.chain.entries.get_mut(&vote.body.id)
         {
-            entry.echoers.insert(vote.body.replica);
+            entry.holders.insert(vote.body.replica);
         }
         if mine.is_some() {
             // T6: keep this replica's PREPARE, without the batches, for retransmission.
@@ -101,7 +101,7 @@ impl Replica {
         let counted = slot.count(&vote, self.quorum);
         let voted_at = slot.voted_at;
         let is_known = slot.first.as_ref().is_some_and(|(first, _)| *first == id);
-        let is_news = phase == Phase::Commit && slot.first.is_some() && !is_known;
+        let is_new = phase == Phase::Commit && slot.first.is_some() && !is_known;
         if phase == Phase::Prepare && view == self.current.view {
             self.measure_prepare(&vote.body, voted_at);
             self.on_new_slot(sequence);
@@ -112,13 +112,13 @@ impl Replica {
             self.trust_time(vote.body.rank(), id);
         }
         match counted {
-            Counted::Completes(certificate) if self.doubts_time(&certificate) => {
+            Counted::Completes(certificate) if self.distrusts_time(&certificate) => {
                 let rank = certificate.rank();
                 self.slots.at(rank).doubted = Some(Box::new(certificate));
             }
             Counted::Completes(certificate) => self.on_certificate(certificate, None),
             Counted::Contradicts(first) => self.convict(Evidence::Votes(first, vote)),
-            Counted::New if is_news && self.quorum.prepares_alone() => {
+            Counted::New if is_new && self.quorum.prepares_alone() => {
                 self.show_header(vote.body.rank(), replica);
             }
             Counted::New if !is_known => {

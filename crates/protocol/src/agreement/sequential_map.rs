@@ -87,9 +87,9 @@ impl<K: SequentialKey, T> SequentialMap<K, T> {
         self.0.pop_front().map(|(_, value)| value)
     }
 
-    /// Removes and returns the first entry if its key satisfies `goes`.
-    pub(crate) fn pop_first_if(&mut self, goes: impl Fn(K) -> bool) -> Option<T> {
-        self.0.pop_front_if(|(key, _)| goes(*key)).map(|(_, value)| value)
+    /// Removes and returns the first entry if its key satisfies `should_pop`.
+    pub(crate) fn pop_first_if(&mut self, should_pop: impl Fn(K) -> bool) -> Option<T> {
+        self.0.pop_front_if(|(key, _)| should_pop(*key)).map(|(_, value)| value)
     }
 
     /// Keeps only the keys that satisfy `keep`. If two kept keys are in one consecutive series,

@@ -121,8 +121,8 @@ impl Slot {
             return Counted::New;
         }
         let mut equal = Vec::with_capacity(count);
-        let those = votes.iter().filter(counts);
-        equal.extend(those.map(|(replica, (_, signature))| (*replica, *signature)));
+        let matching = votes.iter().filter(counts);
+        equal.extend(matching.map(|(replica, (_, signature))| (*replica, *signature)));
         *done = true;
         Counted::Completes(Certificate {
             phase: body.phase,

@@ -22,7 +22,7 @@ impl MissingBatches {
         let is_taken = header.view == self.view || self.has_room;
         entry.block.is_none()
             && !entry.invalid
-            && !entry.echoers.is_empty()
+            && !entry.holders.is_empty()
             && header.sequence <= self.last
             && is_taken
     }
@@ -36,7 +36,7 @@ impl Replica {
         }
         let now = self.now;
         let retry = now.plus(self.fetch_retry_us());
-        let lacking = self.lacking_batches();
+        let lacking = self.find_missing_batches();
         let (me, quorum) = (self.config.me, self.quorum);
         let mut fetches = Vec::new();
         for (id, entry) in &mut self.chain.entries {
@@ -44,8 +44,8 @@ impl Replica {
             if !lacking.has(entry) || self.catch_up.piece_fetches.contains_key(id) || entry.fetch_due > now {
                 continue;
             }
-            let echoers = entry.echoers;
-            let mut others: Vec<_> = quorum.members().filter(|id| *id != me && echoers.has(*id)).collect();
+            let holders = entry.holders;
+            let mut others: Vec<_> = quorum.members().filter(|id| *id != me && holders.has(*id)).collect();
             // Ask the leader last. If it did not send the batches, it may be withholding them, and
             // waiting for it would delay every slot.
             let leader = entry.header.body.leader;
@@ -73,7 +73,7 @@ impl Replica {
         }
     }
 
-    fn lacking_batches(&self) -> MissingBatches {
+    fn find_missing_batches(&self) -> MissingBatches {
         let has_room = self.chain.has_room_for(MAX_BATCH_BYTES);
         MissingBatches { view: self.current.view, last: self.fetched_end(), has_room }
     }
@@ -83,7 +83,7 @@ impl Replica {
         if !self.chain.has_incomplete() {
             return None;
         }
-        let lacking = self.lacking_batches();
+        let lacking = self.find_missing_batches();
         let entries = self.chain.entries.iter();
         let waiting = entries
             .filter(|(id, entry)| lacking.has(entry) && !self.catch_up.piece_fetches.contains_key(*id));

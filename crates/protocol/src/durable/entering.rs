@@ -42,8 +42,8 @@ impl Replica {
     /// H16: starts voting once `q - 1` peers have sent STATUS, and therefore also their reminders
     /// (D22). An observer does not wait.
     pub(crate) fn try_enter(&mut self) {
-        let has_heard = self.peer_statuses().count().saturating_add(1) >= self.quorum.quorum();
-        let is_due = has_heard || !self.may_vote();
+        let has_quorum_of_statuses = self.peer_statuses().count().saturating_add(1) >= self.quorum.quorum();
+        let is_due = has_quorum_of_statuses || !self.may_vote();
         let Some(EpochEntry { first_start, early }) = self.entering.take_if(|_| is_due) else { return };
         // T7: start the view's timers now.
         self.current = CurrentView::begin(View(0), self.leader(), Justification::Genesis, self.now);

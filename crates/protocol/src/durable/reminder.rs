@@ -43,8 +43,8 @@ impl HighestStatements {
     /// does not show whether its lease covers that vote.
     fn exceed(&self, status: &Status) -> bool {
         let Reminder { prepare, commit, head } = &self.0;
-        let sits = |view| view == status.view && status.sitting_out;
-        prepare.as_ref().is_some_and(|vote| vote.body.view > status.view || sits(vote.body.view))
+        let abstains_in = |view| view == status.view && status.sitting_out;
+        prepare.as_ref().is_some_and(|vote| vote.body.view > status.view || abstains_in(vote.body.view))
             || commit.as_ref().is_some_and(|vote| vote.body.rank() > status.rank)
             || head.as_ref().is_some_and(|head| head.body.view > status.view || head.body.rank > status.rank)
     }

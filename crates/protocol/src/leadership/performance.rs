@@ -140,8 +140,8 @@ impl Replica {
         if self.relays.len() > 0 {
             self.performance.asked_at = self.now;
         }
-        let is_owed = self.must_propose();
-        self.performance.rounds.follow(is_owed, self.now);
+        let is_proposal_due = self.must_propose();
+        self.performance.rounds.follow(is_proposal_due, self.now);
         if self.now.since(self.performance.period_at) >= PERFORMANCE_PERIOD_US {
             self.end_period();
         }
@@ -160,7 +160,7 @@ impl Replica {
             return;
         }
         self.forgive();
-        match self.performance.rounds.judge(debt, self.now) {
+        match self.performance.rounds.evaluate(debt, self.now) {
             // V10: the leader is on time again.
             SpeedVerdict::InTime if !self.performance.has_joined => self.clear_slow_suspicion(),
             // V5, P10: the leader is too slow.

@@ -67,7 +67,7 @@ pub(super) struct Rounds {
     /// How many periods ended with an open round that was already late.
     open_late: usize,
     /// When the last verdict was made.
-    judged_at: Instant,
+    evaluated_at: Instant,
     /// The lateness found by the last verdict.
     before: Lateness,
 }
@@ -79,31 +79,31 @@ impl Rounds {
             is_counted: false,
             ended: Vec::new(),
             open_late: 0,
-            judged_at: now,
+            evaluated_at: now,
             before: Lateness { rounds: 0, us: 0, of_us: PERFORMANCE_PERIOD_US },
         }
     }
 
     /// Starts a round when the leader is required to propose. Cancels it when the leader no longer
     /// is, for example because the pipeline is full.
-    pub(super) fn follow(&mut self, owes: bool, now: Instant) {
-        self.since = if owes { self.since.or(Some(now)) } else { None };
+    pub(super) fn follow(&mut self, is_proposal_due: bool, now: Instant) {
+        self.since = if is_proposal_due { self.since.or(Some(now)) } else { None };
         self.is_counted &= self.since.is_some();
     }
 
-    /// Completes the open round after a proposal. If `owes_more`, the next round starts
+    /// Completes the open round after a proposal. If `is_next_due`, the next round starts
     /// immediately.
-    pub(super) fn end(&mut self, owes_more: bool, now: Instant) {
+    pub(super) fn end(&mut self, is_next_due: bool, now: Instant) {
         let Some(since) = self.since else { return };
         let is_counted = core::mem::take(&mut self.is_counted);
         if self.ended.len() < ROUNDS_MAX {
             self.ended.push(Round { took_us: now.since(since), is_counted });
         }
-        self.since = owes_more.then_some(now);
+        self.since = is_next_due.then_some(now);
     }
 
     /// P10: judges a period's rounds against `allowance_us`, the time allowed for each round.
-    pub(super) fn judge(&mut self, allowance_us: Option<u64>, now: Instant) -> SpeedVerdict {
+    pub(super) fn evaluate(&mut self, allowance_us: Option<u64>, now: Instant) -> SpeedVerdict {
         let late_by =
             |took_us: u64| allowance_us.map(|debt| took_us.saturating_sub(debt)).filter(|us| *us > 0);
         if self.since.is_some_and(|at| late_by(now.since(at)).is_some()) {
@@ -124,7 +124,7 @@ impl Rounds {
         let lateness = Lateness {
             rounds: late.len(),
             us: late.iter().fold(0, |sum, us| sum.saturating_add((*us).min(LATE_MAX_US))),
-            of_us: now.since(core::mem::replace(&mut self.judged_at, now)),
+            of_us: now.since(core::mem::replace(&mut self.evaluated_at, now)),
         };
         let before = core::mem::replace(&mut self.before, lateness);
         // The leader is slow if most of this second's rounds were late, or if the delays add up to

@@ -96,7 +96,7 @@ impl Replica {
         match reason {
             Suspicion::RequestBypassed => self.bypassed_at().is_none_or(|at| at > self.now),
             Suspicion::ChangeHeldBack => self.change_overdue_at().is_none_or(|at| at > self.now),
-            Suspicion::TooManySitOut => !self.too_many_abstain(),
+            Suspicion::TooManyAbstain => !self.too_many_abstain(),
             _ => false,
         }
     }
@@ -116,15 +116,15 @@ impl Replica {
     /// too.
     pub(crate) fn check_abstentions(&mut self) {
         if !self.is_leaving && self.too_many_abstain() {
-            self.suspect(Suspicion::TooManySitOut);
+            self.suspect(Suspicion::TooManyAbstain);
         }
     }
 
     fn too_many_abstain(&self) -> bool {
         let view = self.current.view;
         let others = self.peers.iter().filter_map(|peer| peer.status.as_ref());
-        let sitting = others.filter(|status| status.view == view && status.sitting_out).count();
-        let all = sitting.saturating_add(usize::from(self.current.sitting_out));
+        let abstaining = others.filter(|status| status.view == view && status.sitting_out).count();
+        let all = abstaining.saturating_add(usize::from(self.current.sitting_out));
         all > self.quorum.away()
     }
 }

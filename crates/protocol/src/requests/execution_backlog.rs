@@ -132,8 +132,9 @@ impl Replica {
         }
         // Drop the weight for a request that has long been rejected. Otherwise two clients that
         // take all free capacity could keep other clients' large requests out forever.
-        let has_lasted = self.refusals.is_persistent(&request.body.session, request.body.nonce, self.now);
-        let weight = if has_lasted { 1 } else { OPERATIONS_WEIGHT };
+        let is_long_rejected =
+            self.refusals.is_persistent(&request.body.session, request.body.nonce, self.now);
+        let weight = if is_long_rejected { 1 } else { OPERATIONS_WEIGHT };
         let waiting = self.pool.own_operations().saturating_add(self.backlog.unexecuted.operations);
         waiting.saturating_add(own.saturating_mul(weight)) > OPERATIONS_WAITING_MAX
     }

@@ -17,8 +17,8 @@ impl SessionCounts {
     /// Returns the session's key in the eviction order, or `None` if it has no request to evict.
     fn place(self, key: PublicKey) -> Option<(usize, PublicKey)> {
         // P4: a proposed request is never evicted, because it will leave the pool soon anyway.
-        let gives = self.free > 0;
-        (self.count > 0 && gives).then_some((self.count, key))
+        let has_free = self.free > 0;
+        (self.count > 0 && has_free).then_some((self.count, key))
     }
 }
 

@@ -265,7 +265,7 @@ fn more_that_sit_out_than_can_be_spared_is_a_reason_at_once() {
     cluster.restart(2);
     cluster.run_ms(5);
     for i in 0..4 {
-        assert_eq!(cluster.suspicions(i), vec![Suspicion::TooManySitOut], "replica {i}");
+        assert_eq!(cluster.suspicions(i), vec![Suspicion::TooManyAbstain], "replica {i}");
         assert_eq!(cluster.view(i), 0, "replica {i}");
     }
     cluster.loses = Box::new(|_, _, _| false);

@@ -31,7 +31,7 @@ impl LineagePart {
         let first = decode::<Committee>(&self.first.0).ok().filter(|first| first.config_digest() == cluster);
         let first = first.ok_or(ReceiptError::Malformed("`first` is not the cluster's first committee"))?;
         check_committee(&first)?;
-        let proofs = self.borders.iter().map(border_proof).collect::<Option<Vec<_>>>();
+        let proofs = self.borders.iter().map(epoch_change_proof).collect::<Option<Vec<_>>>();
         let proofs = proofs.filter(|proofs| !proofs.is_empty());
         let proofs = proofs.ok_or(ReceiptError::Malformed("`borders` is empty or exceeds a size limit"))?;
         let lineage = Lineage::of(verify, first, proofs)?;
@@ -44,7 +44,7 @@ impl LineagePart {
     }
 }
 
-fn border_proof(proof: &BlockProof) -> Option<EpochChangeProof> {
+fn epoch_change_proof(proof: &BlockProof) -> Option<EpochChangeProof> {
     let headers = BoundedVec::new(proof.headers.iter().map(HeaderPart::header).collect::<Option<_>>()?)?;
     let votes = BoundedVec::new(proof.commits.iter().map(SignaturePart::pair).collect())?;
     let last: &Header = headers.last()?;

@@ -126,13 +126,13 @@ impl VotingSearch {
         }
         let (counter, payload) = (le_u64(record, 0), &record[COUNTER_BYTES..]);
         self.highest = self.highest.max(counter);
-        let is_news = self.recent.last().is_none_or(|held| {
+        let is_new = self.recent.last().is_none_or(|held| {
             // Keep the first of two equal copies, because it shows whether the preceding records
             // survived.
             let is_copy = held.counter == counter && held.payload == payload;
             held.counter <= counter && !is_copy
         });
-        if is_news {
+        if is_new {
             let is_dropped = limit.is_some_and(|limit| index >= limit);
             let index = limit.is_none().then_some(index);
             let is_repeated = self.group.is_some_and(|group| group.start == HEADER_SECTORS);

@@ -81,11 +81,11 @@ impl<B: StorageBackend> ChecksummedBlocks<B> {
         }
         // Read the first checksum page and redb's first page, as far as they exist.
         let mut pages = vec![0; 2 * BLOCK];
-        let there = usize::try_from(length).map_or(0, |length| length - BLOCK).min(pages.len());
-        self.inner.read(BLOCK as u64, &mut pages[..there])?;
+        let available = usize::try_from(length).map_or(0, |length| length - BLOCK).min(pages.len());
+        self.inner.read(BLOCK as u64, &mut pages[..available])?;
         let (seals, library) = pages.split_at(BLOCK);
         let is_uninitialised_file = !library.starts_with(REDB_MAGIC) && seals.iter().all(|byte| *byte == 0);
-        if !is_uninitialised_file && there < pages.len() {
+        if !is_uninitialised_file && available < pages.len() {
             return Err(damaged("it is truncated".to_owned()));
         }
         Ok(is_uninitialised_file)

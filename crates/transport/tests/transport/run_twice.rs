@@ -132,17 +132,17 @@ const FINE: ExchangeOutcome = ExchangeOutcome::Fine { is_new: true, has_proven: 
 // Faults: F-O02
 #[tokio::test]
 async fn the_elder_proves_that_it_lives_and_the_younger_one_is_shown_it() {
-    let (peer, elder, younger) = (End::new(1, 1), End::new(2, 10), End::new(2, 20));
-    assert_eq!(peer.meets(&elder).await, (FINE, FINE));
+    let (peer, older, younger) = (End::new(1, 1), End::new(2, 10), End::new(2, 20));
+    assert_eq!(peer.meets(&older).await, (FINE, FINE));
     // Who comes later may have taken the place of one that has ended.
     assert_eq!(peer.meets(&younger).await, (FINE, FINE));
     let newer_seen = Some(instance(20));
-    let (at_peer, at_elder) = peer.meets(&elder).await;
+    let (at_peer, at_elder) = peer.meets(&older).await;
     assert_eq!(at_peer, ExchangeOutcome::Fine { is_new: true, has_proven: true, newer_seen: None });
     assert_eq!(at_elder, ExchangeOutcome::Fine { is_new: false, has_proven: false, newer_seen });
     for _ in 0..2 {
-        let elder = instance(10);
-        let told = (ExchangeOutcome::PeerIsYounger { elder }, ExchangeOutcome::WeAreYounger { elder });
+        let older = instance(10);
+        let told = (ExchangeOutcome::PeerIsYounger { older }, ExchangeOutcome::WeAreYounger { older });
         assert_eq!(peer.meets(&younger).await, told);
     }
     // One that is started after both have ended is neither.
@@ -169,12 +169,12 @@ async fn a_clock_that_was_set_back_before_a_restart_makes_no_duplicate() {
 // Faults: F-O02
 #[tokio::test]
 async fn nobody_but_the_holder_of_the_key_can_make_a_process_end() {
-    let (elder, younger, cluster) = (instance(10), instance(20), cluster().cluster);
+    let (older, younger, cluster) = (instance(10), instance(20), cluster().cluster);
     let (own, liar) = (End::new(2, 20).key, End::new(1, 1).key);
-    let proof = DuplicateProof::sign(&own, &cluster, elder, younger);
+    let proof = DuplicateProof::sign(&own, &cluster, older, younger);
     assert!(proof.holds(&own.public_key(), &cluster));
     assert!(
-        !DuplicateProof::sign(&liar, &cluster, elder, younger).holds(&own.public_key(), &cluster),
+        !DuplicateProof::sign(&liar, &cluster, older, younger).holds(&own.public_key(), &cluster),
         "another key"
     );
     assert!(!proof.holds(&own.public_key(), &Digest([1; 32])), "another cluster");
@@ -183,12 +183,12 @@ async fn nobody_but_the_holder_of_the_key_can_make_a_process_end() {
         "another process"
     );
     assert!(
-        !DuplicateProof::sign(&own, &cluster, younger, elder).holds(&own.public_key(), &cluster),
+        !DuplicateProof::sign(&own, &cluster, younger, older).holds(&own.public_key(), &cluster),
         "not the elder"
     );
     // A member that shows anything else than that is not believed, and nothing comes of it.
     let (peer, victim) = (End::new(1, 1), End::new(2, 20));
-    let made_up = DuplicateProof { elder, younger, signature: Signature([7; 64]) };
+    let made_up = DuplicateProof { older, younger, signature: Signature([7; 64]) };
     peer.other.lock().unwrap().keep(made_up);
     let (mut near, mut far) = duplex(1024);
     let (peer_key, own_key) = (peer.key.public_key(), victim.key.public_key());

@@ -96,9 +96,9 @@ fn introduced(stream: &mut ScriptedStream<'_>, ours: &ClusterIdentity) {
     let (key, own, peer) = (key(), Instance::new(5, [5; 16]), Mutex::new(KnownProcesses::default()));
     let peer_key = LinkKey::new(KeyPair::from_seed([2; 32])).public_key();
     let introduction = InstanceExchange { key: &key, cluster: ours, own, peer_key: &peer_key, peer: &peer };
-    if let Ok(ExchangeOutcome::WeAreYounger { elder }) = now(introduction.make(stream)) {
+    if let Ok(ExchangeOutcome::WeAreYounger { older }) = now(introduction.make(stream)) {
         let message = &stream.bytes_read()[24..];
-        let proof = DuplicateProof::sign(&key, &ours.cluster, elder, own);
+        let proof = DuplicateProof::sign(&key, &ours.cluster, older, own);
         assert!(message[24..].starts_with(&proof.signature.0), "nobody else can have signed it");
     }
 }
@@ -113,16 +113,16 @@ fn greeting(class: Class) -> Vec<u8> {
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let mut all = vec![vec![2, 1], vec![2, 2], vec![3, 4], chosen(2, [vec![3], vec![7; 72]].concat())];
     // Another process that is younger, an elder one, and one with a proof.
-    let (elder, younger) = ([vec![0; 7], vec![4; 17]].concat(), [vec![0; 7], vec![6; 17]].concat());
+    let (older, younger) = ([vec![0; 7], vec![4; 17]].concat(), [vec![0; 7], vec![6; 17]].concat());
     let proof = OURS.with(|ours| {
         DuplicateProof::sign(&key(), &ours.cluster, Instance::new(4, [4; 16]), Instance::new(5, [5; 16]))
             .signature
             .0
     });
-    for (other, signature) in [(&younger, [0; 64]), (&elder, [0; 64]), (&elder, [7; 64]), (&elder, proof)] {
-        all.push(chosen(4, [&elder[..], other, &signature, &[9; 64]].concat()));
+    for (other, signature) in [(&younger, [0; 64]), (&older, [0; 64]), (&older, [7; 64]), (&older, proof)] {
+        all.push(chosen(4, [&older[..], other, &signature, &[9; 64]].concat()));
     }
-    for class in [Class::Urgent, Class::Bulk, Class::Knock] {
+    for class in [Class::Urgent, Class::Bulk, Class::CallbackRequest] {
         all.extend([chosen(0, greeting(class)), chosen(1, greeting(class))]);
     }
     all

@@ -65,7 +65,7 @@ impl Handle {
                 format!("a message must have 1 to {MAX_TEXT_BYTES} bytes, but this one has {}", text.len());
             return Err(Error::invalid_input(message));
         }
-        self.session.compose(room.into(), &Content::Text { text, reply, said: None }).await
+        self.session.compose(room.into(), &Content::Text { text, reply, original_time: None }).await
     }
 }
 

@@ -7,7 +7,7 @@ use crate::error::{Error, Remedy};
 use crate::session::{ChatSession, Reader, upgrade_required};
 use outvote_chat::ChatOperation;
 use outvote_chat::devices::{
-    COMMITMENT_LABEL, DeviceEntry, DeviceRefusal, KeyStanding, OfferCode, OfferView, PairingNonce,
+    COMMITMENT_LABEL, DeviceEntry, DeviceKeyStatus, DeviceRefusal, OfferCode, OfferView, PairingNonce,
     PairingSecret, Proposal,
 };
 use outvote_chat::terminal::escape_name;
@@ -46,7 +46,7 @@ impl ChatSession {
         let first = open_offer(self, &code.keys()).await?;
         let link = PairingSecret::of_offer(code, &first).ok_or_else(|| Error::refused(UNPROVEN))?;
         if let Ok(here) = self.for_user(&first.name).reader().await
-            && here.own_devices().await?.is_some_and(|report| report.standing == KeyStanding::Device)
+            && here.own_devices().await?.is_some_and(|report| report.standing == DeviceKeyStatus::Device)
         {
             let name = escape_name(&first.name);
             return Err(Error::invalid_input(format!(

@@ -54,7 +54,7 @@ pub(super) fn prepare(
     let [width, height] = sides.map(|side| u16::try_from(side).unwrap_or(u16::MAX));
     let name = file_name(&path.file_name().unwrap_or(path.as_os_str()).to_string_lossy(), &media);
     let (file, size) = (Digest::of(&bytes), u32::try_from(bytes.len()).unwrap_or(u32::MAX));
-    Ok((Attachment { file, size, name, media, width, height, text, reply: None, said: None }, bytes))
+    Ok((Attachment { file, size, name, media, width, height, text, reply: None, original_time: None }, bytes))
 }
 
 /// Handles a file whose location metadata cannot be removed. In a terminal this is an error, so

@@ -141,7 +141,7 @@ impl Reply {
         let MessageArgs { room: typed, message } = self.to;
         let (room, text) = (context.resolve_room(&typed).await?, text::read(&self.text)?);
         let answered = subject(context, &room, message).await?;
-        let content = Content::Text { text, reply: Some(message), said: None };
+        let content = Content::Text { text, reply: Some(message), original_time: None };
         let answer = post(context, &room, &content).await?;
         let recipient = answered.map(|answered| format!(" to {}", escape_name(&answered.author)));
         let recipient = recipient.unwrap_or_default();

@@ -173,7 +173,7 @@ fn format_details(
     let time = LogTime::of_agreed(message.time_us);
     let mut lines = vec![
         format!("#{} by {}, {time} UTC", message.index, people.shown(&message.key, &message.author)),
-        format!("  {}", text(&message.said())),
+        format!("  {}", text(&message.text_with_file_name())),
     ];
     lines.extend(
         message.nick.as_ref().map(|nick| format!("imported, originally written by {}", escape_name(nick))),

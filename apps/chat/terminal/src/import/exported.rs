@@ -123,8 +123,10 @@ impl Exported {
         let (content, nick) = (Content::read(&bytes), Nick::read(&bytes).map(|nick| nick.0));
         let nick = nick.or_else(|| self.nick.clone()).unwrap_or_else(|| self.author.clone());
         let (original_time, of_page) = match content {
-            Some(Content::Text { said, .. }) => (said, None),
-            Some(Content::File(file)) => (file.said, Some(Attachment { text: self.text.clone(), ..file })),
+            Some(Content::Text { original_time, .. }) => (original_time, None),
+            Some(Content::File(file)) => {
+                (file.original_time, Some(Attachment { text: self.text.clone(), ..file }))
+            }
             _ => (None, None),
         };
         let about = self.file.as_ref().and_then(|file| self.attachment(file)).or(of_page);
@@ -148,7 +150,7 @@ impl Exported {
         let media = file.media.chars().take(MEDIA_CHARACTERS).collect();
         let (name, text) = (file_name(&file.name, ""), self.text.clone());
         let file = Digest::from_hex(&file.file)?;
-        Some(Attachment { file, size, name, media, width, height, text, reply: None, said: None })
+        Some(Attachment { file, size, name, media, width, height, text, reply: None, original_time: None })
     }
 }
 

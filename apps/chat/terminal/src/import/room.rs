@@ -74,7 +74,9 @@ pub(super) async fn read(
             let nick = message.nick.as_ref().unwrap_or(&message.author);
             forgotten += u64::from(message.is_deleted && reader.block(message.sequence).is_none());
             // A log may contain the original text or the edited one.
-            for text in [hidden.unwrap_or_else(|| message.said())].iter().chain(&message.first_text) {
+            for text in
+                [hidden.unwrap_or_else(|| message.text_with_file_name())].iter().chain(&message.first_text)
+            {
                 match message.said_us {
                     Some(said_us) => posted.add_imported(nick, text, said_us),
                     None => posted.add(nick, text, message.time_us, is_import),

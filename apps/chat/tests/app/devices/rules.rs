@@ -3,7 +3,7 @@
 
 use super::home::{Home, cluster, list_of, new, set, signed, signed_for};
 use crate::rules::town::{Town, code, person, refused, text};
-use outvote_chat::devices::{Chain, DeviceEntry, KeyStanding, ListsAfter, OfferView};
+use outvote_chat::devices::{Chain, DeviceEntry, DeviceKeyStatus, ListsAfter, OfferView};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, InvitationState, Opens};
 use outvote_crypto::KeyPair;
 use outvote_types::{BoundedVec, Digest, PublicKey, WallTime};
@@ -75,11 +75,14 @@ fn a_second_device_answers_an_offer_and_is_the_same_person() {
     home.town.hide(laptop, "attic", entry.index).unwrap();
     assert_eq!(home.town.rooms(phone, &[]), home.town.rooms(laptop, &[]));
     let own = home.own(phone);
-    assert_eq!((own.person, own.standing, own.number), (laptop.public_key(), KeyStanding::Device, 1));
+    assert_eq!((own.person, own.standing, own.number), (laptop.public_key(), DeviceKeyStatus::Device, 1));
     assert!(own.used.iter().any(|used| (used.key, used.time_us) == (phone.public_key(), written)));
     let keys = BoundedVec::new(vec![phone.public_key(), spy.public_key()]).unwrap();
     let people = vec![Some(laptop.public_key()), None];
-    assert_eq!(home.town.ask_as(ben, &ChatQuestion::Whose { keys }), Ok(ChatAnswer::Whose { people }));
+    assert_eq!(
+        home.town.ask_as(ben, &ChatQuestion::UsersOfKeys { keys }),
+        Ok(ChatAnswer::UsersOfKeys { people })
+    );
     assert!(home.town.ask_as(spy, &lists_of(&[laptop.public_key()])).is_err());
     assert_eq!(refused(home.town.ask_as(spy, &ChatQuestion::MyDevices {})), "not-registered");
 }
@@ -143,7 +146,7 @@ fn a_phone_that_is_struck_off_neither_writes_nor_reads_and_its_links_end() {
     let by_dead_link = home.town.sandbox.apply_in(ben, links[0].public_key(), &redeem.encode());
     assert_eq!(refused(code(&by_dead_link)), "revoked");
     for (keys, standing, why) in
-        [(&phone, KeyStanding::StruckOff, "revoked"), (&paper, KeyStanding::Code, "not-allowed")]
+        [(&phone, DeviceKeyStatus::Revoked, "revoked"), (&paper, DeviceKeyStatus::Code, "not-allowed")]
     {
         assert_eq!(refused(home.town.say(keys, "attic", &text("hello"))), why);
         assert_eq!(refused(offer(&mut home, keys, &person(42), u64::MAX)), why);
@@ -181,7 +184,7 @@ fn of_two_devices_that_strike_each_other_off_the_first_counts_and_the_code_settl
     assert_eq!(home.list(&phone, &[&phone], &[]), Ok(false), "alone it only waits");
     assert_eq!(
         [&laptop, &phone].map(|keys| home.own(keys).standing),
-        [KeyStanding::Device, KeyStanding::StruckOff]
+        [DeviceKeyStatus::Device, DeviceKeyStatus::Revoked]
     );
 }
 

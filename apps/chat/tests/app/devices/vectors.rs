@@ -277,7 +277,7 @@ fn exchanges(offer: &KeyPair) -> Vec<Value> {
         ("SetDevices", Ok(signed(laptop, &set(&list_of(&home.chain, &[laptop, phone], &[]))))),
         ("Devices", Err(ChatQuestion::Devices { people })),
         ("MyDevices", Err(ChatQuestion::MyDevices {})),
-        ("Whose", Err(ChatQuestion::Whose { keys })),
+        ("UsersOfKeys", Err(ChatQuestion::UsersOfKeys { keys })),
     ];
     home.town.sandbox.context.time = WallTime(30_000 * DAY_US);
     let exchange = |(name, step): (&str, Result<SignedOperation, ChatQuestion>)| {

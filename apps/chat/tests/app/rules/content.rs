@@ -46,7 +46,8 @@ fn content_that_is_too_long_or_names_too_many_is_no_operation() {
 
 #[test]
 fn a_reader_passes_over_what_a_newer_program_adds() {
-    let mut bytes = Content::Text { text: "hi".into(), reply: Some(3), said: Some(WallTime(9)) }.encode();
+    let mut bytes =
+        Content::Text { text: "hi".into(), reply: Some(3), original_time: Some(WallTime(9)) }.encode();
     let known = Content::read(&bytes);
     bytes.extend(b"and more");
     assert_eq!(Content::read(&bytes), known);

@@ -108,12 +108,12 @@ fn a_question_grows_old_with_the_chat_and_needs_no_exact_clock() {
     town.wait(100 * MINUTE_US);
     town.say(&ada, "attic", &text("later")).unwrap();
     let now = town.sandbox.context.time.0;
-    for (asked, is_good) in
+    for (asked, is_valid) in
         [(now + 1000 * MINUTE_US, true), (now - 9 * MINUTE_US, true), (now - 12 * MINUTE_US, false)]
     {
         let answer = town.ask(&question.signed(&ada, &clients, WallTime(asked)));
-        assert_eq!(answer.is_ok(), is_good, "{answer:?}");
-        assert!(is_good || refused(answer) == "question-outdated");
+        assert_eq!(answer.is_ok(), is_valid, "{answer:?}");
+        assert!(is_valid || refused(answer) == "question-outdated");
     }
     // Whose clock is wrong takes the chat's own time.
     let Ok(ChatAnswer::Rules { time_us, .. }) = town.ask(&ChatQuestion::Rules {}) else { panic!() };

@@ -26,7 +26,7 @@ const MESSAGES_PER_SECOND: u64 = 200;
 const CLIENTS: usize = 64;
 /// The chat operations and queries that `--pages` uses to simulate users and their browsers.
 const PHRASES: ChatOperations = ChatOperations {
-    let_in: |home, people| Box::pin(outvote_chat::let_in(home, people)),
+    register_users: |home, people| Box::pin(outvote_chat::register_users(home, people)),
     say: |room, text| ChatOperation::Post { room: room.into(), text: text.into() }.encode(),
     own_rooms: |person, clients, room, page| {
         let seen = BoundedVec::truncated(vec![ReadMark { room: room.into(), next: u64::MAX }]);
@@ -252,7 +252,7 @@ impl Bench {
     }
 
     async fn measure(&self, options: &Options, root: &Path, output: Output) -> Result<(), Failure> {
-        let begun = Instant::now();
+        let started = Instant::now();
         let dir = ClusterDir::new(root);
         let replicas = self.replicas.unwrap_or(self.mode.default_replicas());
         let cluster_settings = ClusterSettings {
@@ -281,7 +281,7 @@ impl Bench {
             Cluster::start_with_cpu_limit(&program, app, files, self.share).map_err(failure_of)?;
         let progress: &(dyn Fn(&str) + Sync) = &note;
         if self.first_commit {
-            let report = outvote_bench::first_commit(&cluster, begun).await.map_err(failure_of)?;
+            let report = outvote_bench::first_commit(&cluster, started).await.map_err(failure_of)?;
             output.print(&report, |report| report.to_text())?;
         } else if let Some(seconds) = self.idle {
             let seconds = Duration::from_secs(seconds);

@@ -160,7 +160,7 @@ async fn wait_until_known_absent(client: &Client, block: Sequence, position: u32
                  {POSITION_HINT}",
                 count - 1
             )),
-            _ if block.operations.get(position as usize).is_some_and(|there| there.payload.is_empty()) => {
+            _ if block.operations.get(position as usize).is_some_and(|stored| stored.payload.is_empty()) => {
                 // The payload may really be empty instead of concealed. In that case the receipt
                 // arrives during this pause.
                 tokio::time::sleep(OUTCOME_TIMEOUT).await;

@@ -223,8 +223,8 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
         ToReplica::Submit(_)
         | ToReplica::Ask { .. }
         | ToReplica::Query { .. }
-        | ToReplica::AskNews { .. }
-        | ToReplica::Bring(_)
+        | ToReplica::GetGossip { .. }
+        | ToReplica::Gossip(_)
         | ToReplica::Copy(_)
         | ToReplica::Apply(_) => return,
         ToReplica::Watch(sessions) => {
@@ -297,9 +297,9 @@ fn session(id: ConnectionId, key: PublicKey, turn: OwnedSemaphorePermit, context
     // B1: use the shared budget, because a client's lookups stay queued after it disconnects.
     let Some(room) = context.state.query_budget.take_session() else { return };
     let gateway = context.ports.gateway.clone();
-    let job = ExecutionJob::session(key, move |sequence, standing| {
+    let job = ExecutionJob::session(key, move |sequence, session_state| {
         let _held = (turn, room);
-        let message = Box::new(ToClient::Session { session: key, next: standing.next, sequence });
+        let message = Box::new(ToClient::Session { session: key, next: session_state.next, sequence });
         let _ = gateway.send(GatewayJob::Send { id, message });
     });
     let _ = context.ports.execution.send(job);

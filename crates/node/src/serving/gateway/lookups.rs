@@ -148,7 +148,7 @@ impl Lookups {
             }
             self.send_outcomes(outcomes)?;
             drop(turns);
-            self.give_turns()?;
+            self.serve_round_robin()?;
         }
     }
 
@@ -174,8 +174,8 @@ impl Lookups {
     }
 
     /// B3: serves one job for each waiting connection, regardless of how many jobs it has queued.
-    fn give_turns(&mut self) -> Result<(), NodeError> {
-        let begun = Instant::now();
+    fn serve_round_robin(&mut self) -> Result<(), NodeError> {
+        let started = Instant::now();
         for _ in 0..self.lines.owners().min(TURNS_AT_ONCE_MAX) {
             match self.lines.pop() {
                 Some((id, Job::Answer(ask, _turn))) => self.asked(id, ask)?,
@@ -183,7 +183,7 @@ impl Lookups {
                 None => break,
             }
             self.throttle.rest(&self.state.activity);
-            if begun.elapsed() >= TURNS_WITHIN {
+            if started.elapsed() >= TURNS_WITHIN {
                 break;
             }
         }
@@ -256,10 +256,10 @@ impl Lookups {
             }
             self.throttle.rest(&self.state.activity);
         }
-        for (sequence, askers) in by_block {
+        for (sequence, requesters) in by_block {
             let Some(block) = self.archive.block(sequence)? else { continue };
             let reply = reply_on(&block, &self.reply_signer);
-            for (id, positions) in wanted(&block, &askers) {
+            for (id, positions) in wanted(&block, &requesters) {
                 send_results(&block, &reply, self.state.policy.hint(), &positions, |message| {
                     // Many large results may not fit into the client's queue. The client asks again
                     // for those that it does not receive.
@@ -292,10 +292,10 @@ impl Lookups {
 
 /// Returns the positions of the results that each connection has asked for. B3: a block may have
 /// 65,536 results or more, so it is scanned only once, regardless of the number of requests.
-fn wanted(block: &ArchivedBlock, askers: &Requesters) -> BTreeMap<ConnectionId, Vec<usize>> {
+fn wanted(block: &ArchivedBlock, requesters: &Requesters) -> BTreeMap<ConnectionId, Vec<usize>> {
     let mut wanted: BTreeMap<ConnectionId, Vec<usize>> = BTreeMap::new();
     for (position, result) in block.results.iter().enumerate().filter(|(_, result)| result.is_final()) {
-        for id in askers.get(&(result.session, result.nonce)).into_iter().flatten() {
+        for id in requesters.get(&(result.session, result.nonce)).into_iter().flatten() {
             wanted.entry(*id).or_default().push(position);
         }
     }

@@ -51,7 +51,7 @@ use outvote_types::{Nonce, PublicKey, Reply, Sequence, Signed, ToClient};
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use subscriptions::Subscriptions;
-use throttle::in_turns;
+use throttle::run_throttled;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 
@@ -136,7 +136,7 @@ impl Gateway {
 
     /// Runs until all senders have been dropped. It never waits for anything except its next job.
     pub(crate) async fn run(mut self, jobs: UnboundedReceiver<GatewayJob>) {
-        in_turns(jobs, |job| self.handle(job)).await;
+        run_throttled(jobs, |job| self.handle(job)).await;
     }
 
     fn handle(&mut self, job: GatewayJob) {

@@ -27,7 +27,7 @@ impl Lookups {
     /// may not send signed replies.
     pub(super) fn receipt_parts(
         &self,
-        asker: ConnectionId,
+        requester: ConnectionId,
         place: &OperationLocator,
     ) -> Result<Option<ReceiptParts>, NodeError> {
         // C4, D17: a replica that has diverged or lost its voting state signs no replies.
@@ -54,7 +54,8 @@ impl Lookups {
         };
         // Anyone can get the proof for a concealed operation, but only the session's owner gets its
         // bytes.
-        let is_shown = !result.is_concealed() || self.state.session_owners.of(&result.session) == Some(asker);
+        let is_shown =
+            !result.is_concealed() || self.state.session_owners.of(&result.session) == Some(requester);
         let payload = if is_shown { operation.payload.clone() } else { Blob::default() };
         Ok(Some(ReceiptParts {
             payload,

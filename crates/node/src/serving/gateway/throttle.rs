@@ -49,11 +49,11 @@ impl Throttle {
 /// Processes `jobs` until all senders have been dropped, yielding every `TIME_SLICE`. B3: the tasks
 /// that write to clients may share this thread. Without yielding, their queues would grow, and
 /// clients that do read would be disconnected.
-pub(super) async fn in_turns<J>(mut jobs: UnboundedReceiver<J>, mut work: impl FnMut(J)) {
+pub(super) async fn run_throttled<J>(mut jobs: UnboundedReceiver<J>, mut work: impl FnMut(J)) {
     while let Some(job) = jobs.recv().await {
-        let begun = Instant::now();
+        let started = Instant::now();
         work(job);
-        while begun.elapsed() < TIME_SLICE
+        while started.elapsed() < TIME_SLICE
             && let Ok(job) = jobs.try_recv()
         {
             work(job);

@@ -105,14 +105,14 @@ impl AddressBook {
     /// Returns the address that this new machine still has to sign. The proposer may be a liar, so
     /// the proposed address is used only if the replica directory has none of its own. An address
     /// that was corrected in the directory replaces one that was signed before the correction.
-    pub(super) fn unconfirmed(&self, of: &PublicKey, noted: Option<&SavedAddress>) -> Option<NodeAddress> {
-        if let Some(noted) = noted.filter(|noted| noted.place.is_sound()) {
-            let mut place = noted.place.clone();
+    pub(super) fn unconfirmed(&self, of: &PublicKey, saved: Option<&SavedAddress>) -> Option<NodeAddress> {
+        if let Some(saved) = saved.filter(|saved| saved.place.is_sound()) {
+            let mut place = saved.place.clone();
             if place.name.is_empty() {
                 place.name =
                     self.proposed.get(of).map(|announced| announced.place.name.clone()).unwrap_or_default();
             }
-            let is_outdated = |own: &Announcement| own.signed.body.time < noted.written && own.place != place;
+            let is_outdated = |own: &Announcement| own.signed.body.time < saved.written && own.place != place;
             return self.own.get(of).is_none_or(is_outdated).then_some(place);
         }
         let proposed = self.proposed.get(of)?;

@@ -95,7 +95,7 @@ impl GossipPeer {
         from: Epoch,
     ) -> Result<(GossipResponse, PublicKey), String> {
         let messages =
-            [ToReplica::Bring(Box::new(membership.known().gossip(received))), ToReplica::AskNews { from }];
+            [ToReplica::Gossip(Box::new(membership.known().gossip(received))), ToReplica::GetGossip { from }];
         let (ToClient::News(news), shown) =
             self.line.ask((address, None), &messages, RESPONSE_TIMEOUT).await?
         else {
@@ -137,13 +137,13 @@ impl GossipPeer {
             membership.on_contact(|contacts| contacts.on_attempt(key, address, None));
             return false;
         };
-        let standing =
+        let node_status =
             NodeStatus { may_vote: news.may_vote, entered: news.is_in_epoch.then_some(news.epoch) };
         let has_caught_up = news.executed.plus(LAG_BLOCKS) >= goal;
         // The news describes the machine that answered, even if another one was expected.
         membership.on_peer_status(
             shown,
-            ReceivedStatus { at: Instant::now(), standing, executed: news.executed, has_caught_up },
+            ReceivedStatus { at: Instant::now(), node_status, executed: news.executed, has_caught_up },
         );
         membership.on_contact(|contacts| contacts.on_attempt(key, address, Some(shown)));
         let peer = Member { consensus_key: key, link_key: shown };

@@ -63,7 +63,7 @@ impl MembershipState {
         let changes = self.open.wanted().filter(|entry| entry.approvals().count() >= needed);
         let running =
             changes.flat_map(|entry| entry.change.come.iter()).filter_map(|member| self.heard(member));
-        running.filter(|heard| heard.standing.may_vote).map(|heard| heard.executed.next()).min()
+        running.filter(|heard| heard.node_status.may_vote).map(|heard| heard.executed.next()).min()
     }
 
     fn newcomer_facts(&self, entry: &Entry, member: &Member, me: &PublicKey) -> NewcomerFacts {
@@ -81,7 +81,7 @@ impl MembershipState {
         };
         NewcomerFacts {
             reach,
-            may_vote: heard.is_some_and(|heard| heard.standing.may_vote),
+            may_vote: heard.is_some_and(|heard| heard.node_status.may_vote),
             has_consented,
             has_caught_up: heard.is_some_and(|heard| heard.has_caught_up),
             reported: self.contacts.reported(member),
@@ -126,7 +126,9 @@ impl MembershipState {
         };
         let is_ready = |member: &Member| match member.consensus_key == *me {
             true => self.own.may_vote,
-            false => self.heard(member).is_some_and(|heard| heard.standing.may_vote && heard.has_caught_up),
+            false => {
+                self.heard(member).is_some_and(|heard| heard.node_status.may_vote && heard.has_caught_up)
+            }
         };
         let needed = if quorum.n() == 1 { next.n() } else { next.quorum() };
         (members.iter().filter(|member| is_ready(member)).count() < needed).then(|| {

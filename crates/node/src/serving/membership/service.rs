@@ -40,7 +40,7 @@ pub(crate) struct MembershipService {
     link_key: PublicKey,
     /// B3: signatures from unauthenticated senders are verified for one sender at a time.
     checking: Arc<Semaphore>,
-    brought: Budget,
+    gossip_budget: Budget,
     /// B3: each requester is served one request at a time, regardless of how many connections it
     /// uses.
     turns: Mutex<BTreeMap<PublicKey, RequesterLock>>,
@@ -64,7 +64,7 @@ impl MembershipService {
             archive,
             link_key,
             checking,
-            brought: Budget::new(GOSSIP_BYTES_MAX),
+            gossip_budget: Budget::new(GOSSIP_BYTES_MAX),
             turns: Mutex::default(),
         }
     }
@@ -73,7 +73,7 @@ impl MembershipService {
     pub(crate) const fn handles(message: &ToReplica) -> bool {
         matches!(
             message,
-            ToReplica::AskNews { .. } | ToReplica::Bring(_) | ToReplica::Copy(_) | ToReplica::Apply(_)
+            ToReplica::GetGossip { .. } | ToReplica::Gossip(_) | ToReplica::Copy(_) | ToReplica::Apply(_)
         )
     }
 
@@ -81,7 +81,7 @@ impl MembershipService {
     /// there is one. After an error, the caller must close the connection.
     pub(crate) async fn answer(&self, message: ToReplica, bytes: usize) -> Result<Option<ToClient>, Forged> {
         match message {
-            ToReplica::AskNews { from } => {
+            ToReplica::GetGossip { from } => {
                 let known = self.state.changes.known();
                 let epoch = known.lineage.epoch();
                 Ok(Some(ToClient::News(Box::new(GossipResponse {
@@ -93,10 +93,10 @@ impl MembershipService {
                     gossip: known.gossip(from),
                 }))))
             }
-            ToReplica::Bring(received) => {
+            ToReplica::Gossip(received) => {
                 // Drop a large message if the budget is exhausted. Members repeat their gossip for
                 // as long as it is relevant.
-                let room = self.brought.take(bytes);
+                let room = self.gossip_budget.take(bytes);
                 if room.is_some() || bytes <= SMALL_BYTES {
                     self.check(move |state| (state.changes.take(&received), drop(room)).0).await?;
                 }
@@ -126,12 +126,15 @@ impl MembershipService {
     /// H18: serves a copy request. Blocks contain private rooms' messages, so only members and the
     /// new machines of an open change may fetch them.
     async fn copy(&self, question: CopyRequest) -> Result<CopyResponse, Forged> {
-        let CopyRequest { asker, fetch, signature } = question;
+        let CopyRequest { requester, fetch, signature } = question;
         let clients = {
             let known = self.state.changes.known();
             let present = known.lineage.present();
-            let may_ask =
-                present.members.iter().chain(known.newcomers()).any(|member| member.consensus_key == asker);
+            let may_ask = present
+                .members
+                .iter()
+                .chain(known.newcomers())
+                .any(|member| member.consensus_key == requester);
             // H21: a former member keeps serving until the next committee has the state.
             let may_answer = present.members.iter().any(|member| member.link_key == self.link_key)
                 || !known.is_flush_done();
@@ -142,10 +145,10 @@ impl MembershipService {
         };
         let bytes =
             MembershipStatement::Question { to: self.link_key, fetch: fetch.clone() }.signing_bytes(&clients);
-        let check = Check { key: asker, bytes, signature };
+        let check = Check { key: requester, bytes, signature };
         self.check(move |state| state.changes.verifier.verify_one(&check).then_some(()).ok_or(Forged))
             .await?;
-        let mut due = self.turn_of(asker).lock_owned().await;
+        let mut due = self.turn_of(requester).lock_owned().await;
         tokio::time::sleep_until((*due).into()).await;
         let found = self.find(fetch).await.unwrap_or(CopyResponse::Refused);
         if self.state.activity.is_at_work() {
@@ -156,12 +159,12 @@ impl MembershipService {
         Ok(found)
     }
 
-    fn turn_of(&self, asker: PublicKey) -> RequesterLock {
+    fn turn_of(&self, requester: PublicKey) -> RequesterLock {
         // Entries are added and removed in single steps, so the map is valid even if the mutex is
         // poisoned.
         let (mut turns, now) = (self.turns.lock().unwrap_or_else(PoisonError::into_inner), Instant::now());
         turns.retain(|_, turn| Arc::strong_count(turn) > 1 || turn.try_lock().is_ok_and(|due| *due > now));
-        Arc::clone(turns.entry(asker).or_insert_with(|| Arc::new(now.into())))
+        Arc::clone(turns.entry(requester).or_insert_with(|| Arc::new(now.into())))
     }
 
     /// Reads the requested data. Returns `None` if the database fails, because the node's own
@@ -193,9 +196,9 @@ impl MembershipService {
                 spawn_blocking(read).await.ok()?.ok()?
             }
             Some(fetch) => {
-                let begun = Instant::now();
+                let started = Instant::now();
                 let read = move || -> Result<_, ExecutionError> {
-                    archive.serve(&fetch, || begun.elapsed() < RANGE_TIME_MAX)
+                    archive.serve(&fetch, || started.elapsed() < RANGE_TIME_MAX)
                 };
                 spawn_blocking(read).await.ok()?.ok()?
             }

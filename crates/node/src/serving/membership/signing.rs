@@ -312,11 +312,11 @@ impl SharedMembership {
     }
 
     /// H25: a proposed new machine signs its own address, so that the members can check it.
-    pub(crate) fn confirm_address(&self, key: &dyn Scheme, noted: Option<&SavedAddress>) {
+    pub(crate) fn confirm_address(&self, key: &dyn Scheme, saved: Option<&SavedAddress>) {
         let of = key.public_key();
         let place = {
             let known = self.known();
-            known.addresses.unconfirmed(&of, noted).filter(|_| known.peers().contains_key(&of))
+            known.addresses.unconfirmed(&of, saved).filter(|_| known.peers().contains_key(&of))
         };
         if let Some(address) = place.and_then(|place| self.sign_address(key, of, &place).ok()) {
             self.take_own(&self.present(), Vec::new(), vec![address]);

@@ -35,7 +35,7 @@ pub(crate) struct NodeStatus {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ReceivedStatus {
     pub(crate) at: Instant,
-    pub(crate) standing: NodeStatus,
+    pub(crate) node_status: NodeStatus,
     pub(crate) executed: Sequence,
     pub(crate) has_caught_up: bool,
 }

@@ -278,12 +278,12 @@ fn operator_of(home_dir: &HomeDir) -> Result<Operator, Failure> {
     let home = Home::new(home_dir.path());
     if !home.config().exists() {
         let homes = ClusterDir::new(home_dir.path()).homes();
-        let such = homes.first().map(|home| format!(", such as --home {}", shell_word(home)));
+        let example = homes.first().map(|home| format!(", such as --home {}", shell_word(home)));
         return Err(Failure::usage(format!(
             "this command signs with a replica's key, but {} is not a replica directory. Pass one with \
              --home{}",
             home_dir.path().display(),
-            such.unwrap_or_default()
+            example.unwrap_or_default()
         )));
     }
     Ok(Operator::of(&home)?)
@@ -330,7 +330,7 @@ impl Announce {
         let notified = runtime.block_on(announcing).map_err(refused)?;
         let keys = Home::new(self.home_dir.path()).keys()?;
         let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
-        self.update_noted_address(&operator, &own);
+        self.update_saved_address(&operator, &own);
         self.warn_of_shared_web_address(&operator, &own);
         if runtime.block_on(Operator::link_key_at(address)) != Some(own.link_key) {
             note(&format!(
@@ -365,7 +365,7 @@ impl Announce {
 
     /// A new machine signs the address in its `config/address` whenever it is proposed again, so
     /// that file must not keep the old address. The announcement is valid even if this fails.
-    fn update_noted_address(&self, operator: &Operator, own: &Member) {
+    fn update_saved_address(&self, operator: &Operator, own: &Member) {
         let home = Home::new(self.home_dir.path());
         let is_newcomer = !operator.committee().committee.members.contains(own);
         if let Some(place) = operator.place_of(own).filter(|_| is_newcomer)

@@ -264,10 +264,10 @@ fn time_flushes(probe: &Path) -> std::io::Result<Duration> {
     let mut file = File::create(probe)?;
     let mut times = Vec::new();
     for _ in 0..FSYNC_SAMPLES {
-        let began = Instant::now();
+        let started = Instant::now();
         file.write_all(&[0; 512])?;
         file.sync_data()?;
-        times.push(began.elapsed());
+        times.push(started.elapsed());
     }
     times.sort();
     Ok(times[times.len() / 2])

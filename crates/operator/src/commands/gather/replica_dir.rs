@@ -89,7 +89,7 @@ impl ReplicaDir {
 
     /// Returns the address, HTTP address and name that the directory records.
     fn noted(&self) -> (String, String, String) {
-        self.home.noted_address().unwrap_or_default()
+        self.home.saved_address().unwrap_or_default()
     }
 
     /// Returns this machine's public identity.

@@ -35,7 +35,7 @@ async fn ask(fleet: &Fleet, place: u16, messages: &[ToReplica]) -> Option<ToClie
 
 /// Whether that member goes on listening after this.
 async fn bring(fleet: &Fleet, place: u16, gossip: MembershipGossip) -> bool {
-    ask(fleet, place, &[ToReplica::Bring(gossip.into()), ToReplica::AskNews { from: Epoch(0) }])
+    ask(fleet, place, &[ToReplica::Gossip(gossip.into()), ToReplica::GetGossip { from: Epoch(0) }])
         .await
         .is_some()
 }
@@ -62,7 +62,7 @@ async fn copy(fleet: &Fleet, key: &KeyPair, meant_for: usize) -> Option<CopyResp
     let word =
         MembershipStatement::Question { to: committee.members[meant_for].link_key, fetch: fetch.clone() };
     let signature = key.sign(&word.signing_bytes(&Domain::clients(&committee.cluster_id())));
-    let question = CopyRequest { asker: key.public_key(), fetch, signature };
+    let question = CopyRequest { requester: key.public_key(), fetch, signature };
     match ask(fleet, 0, &[ToReplica::Copy(question.into())]).await? {
         ToClient::Copied(copied) => Some(*copied),
         other => panic!("{other:?}"),
@@ -151,7 +151,7 @@ async fn has_its_places_back_and_no_withdrawn_change(fleet: &Fleet) {
     let propose = || fleet.handle(0).propose_change(Wish { mode: Some(Mode::Federated), ..Wish::default() });
     let open: Vec<_> = (0..4).map(|_| propose().unwrap()).collect();
     assert_eq!(propose(), Err(ChangeRefusal::TooMany));
-    let Some(ToClient::News(kept)) = ask(fleet, 0, &[ToReplica::AskNews { from: Epoch(1) }]).await else {
+    let Some(ToClient::News(kept)) = ask(fleet, 0, &[ToReplica::GetGossip { from: Epoch(1) }]).await else {
         panic!("no news");
     };
     fleet.handle(0).withdraw_change(open[0]).unwrap();
@@ -249,9 +249,12 @@ async fn a_key_that_was_replaced_is_worth_nothing_and_former_keys_tell_no_other_
     fleet.restart(2).await;
     assert!(bring(&fleet, 2, borders(&[&other, &real])).await);
     fleet.until("the fork is shown", || !fleet.report(2).forks.is_empty()).await;
-    let Some(ToClient::News(news)) =
-        ask(&fleet, 2, &[ToReplica::Bring(borders(&[&real]).into()), ToReplica::AskNews { from: Epoch(0) }])
-            .await
+    let Some(ToClient::News(news)) = ask(
+        &fleet,
+        2,
+        &[ToReplica::Gossip(borders(&[&real]).into()), ToReplica::GetGossip { from: Epoch(0) }],
+    )
+    .await
     else {
         panic!("no news");
     };

@@ -33,7 +33,7 @@ pub(crate) struct HeldBlock {
     pub(crate) ordered: bool,
     /// The replicas that prepared the block and can therefore supply it. Updated only while some
     /// block is incomplete.
-    pub(crate) echoers: MemberSet,
+    pub(crate) holders: MemberSet,
     /// When to request the missing batches next. `fetches` counts the attempts so far.
     pub(crate) fetch_due: Instant,
     pub(crate) fetches: usize,
@@ -54,7 +54,7 @@ impl HeldBlock {
             received_wall: wall,
             whole_at: now,
             ordered: false,
-            echoers: MemberSet::default(),
+            holders: MemberSet::default(),
             fetch_due,
             fetches: 0,
         };

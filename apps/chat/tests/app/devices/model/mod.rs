@@ -12,7 +12,7 @@ mod thief;
 use super::home::{Home, cluster, encryption_key, list_of, set, signed_for};
 use crate::rules::town::{person, text};
 use outvote_chat::ChatAnswer;
-use outvote_chat::devices::{Chain, DeviceList, KeyStanding};
+use outvote_chat::devices::{Chain, DeviceKeyStatus, DeviceList};
 use outvote_crypto::KeyPair;
 use outvote_types::{Digest, PublicKey};
 use std::rc::Rc;
@@ -251,7 +251,7 @@ impl Life {
             promise(town.say(&key.keys, "attic", &text("hello")).is_err(), "only devices write")?;
             promise(town.entries(&key.keys, "attic").is_err(), "only devices read")?;
         }
-        let is_hers = |key: &Key| key.is_code || self.home.own(&key.keys).standing == KeyStanding::Device;
+        let is_hers = |key: &Key| key.is_code || self.home.own(&key.keys).standing == DeviceKeyStatus::Device;
         promise(self.hers.iter().all(is_hers), "her devices are hers")
     }
 }
