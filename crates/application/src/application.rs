@@ -60,7 +60,7 @@ pub struct Context {
 /// # fn apply_second(_: &[u8], _: &mut StateWriter<'_>) -> Answer { Answer::done(Vec::new()) }
 /// fn apply(operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
 ///     match state.get(b"rules") {
-///         // For its operation "use the second rules" it puts `rules`.
+///         // `apply_first` writes the key `rules` when it executes your upgrade operation.
 ///         None => apply_first(operation, state),
 ///         Some(_) => apply_second(operation, state),
 ///     }

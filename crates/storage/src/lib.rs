@@ -21,12 +21,12 @@
 //! use outvote_storage::{Log, LogEntry, LogOptions, SimDisk, VotingStatus};
 //!
 //! # fn main() -> Result<(), outvote_storage::StorageError> {
-//! let identity = [7; 32]; // of this cluster and this key: another log is refused
+//! let identity = [7; 32]; // identifies the cluster and key, so a foreign log is refused
 //! let (mut log, _) = Log::open(SimDisk::new(), identity, LogOptions::default())?;
-//! log.init_voting_state(b"view 0")?; // once, when the key is made
+//! log.init_voting_state(b"view 0")?; // only once, when the key is generated
 //! let block = log.append(1, b"a block")?;
 //! log.promise(b"view 1")?;
-//! log.sync()?; // one write, one sync: only now may anything be sent that rests on these
+//! log.sync()?; // messages that depend on these records may be sent only after this
 //! assert_eq!(log.read(block)?.payload, b"a block");
 //!
 //! let (log, recovery) = Log::open(log.into_disk(), identity, LogOptions::default())?;

@@ -1,5 +1,5 @@
-//! Reconnection loops. A replica dials the peers with a higher index, and *knocks* at those with a
-//! lower index to announce that it is running.
+//! Reconnection loops. A replica dials the peers with a higher index, and sends a *callback
+//! request* to those with a lower index, which asks them to dial it.
 
 use crate::dial::{Stream, dial_host, dial_key, explain};
 use crate::error::TransportError;
@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 /// A connection that lasted this long resets the reconnection backoff.
 const STABLE_CONNECTION: Duration = Duration::from_secs(1);
-/// The interval between knocks while a peer is not connected.
+/// The interval between callback requests while a peer is not connected.
 const DIAL_REQUEST_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Maintains one connection to one peer until the transport stops.
@@ -45,8 +45,8 @@ impl Dialler {
                 }
                 Err(error) => self.shared.failed(self.peer, &error),
             }
-            // F-N12: always wait the minimum backoff, because a liar could knock endlessly as a new
-            // process.
+            // F-N12: always wait the minimum backoff, because a liar could request callbacks
+            // endlessly as a new process.
             let callback_requested = async {
                 let callback_requested = self.shared.callback_requested(self.peer);
                 tokio::time::sleep(limits.backoff_min).await;
@@ -76,7 +76,7 @@ impl Dialler {
 
 /// Announces this process to a peer that should dial it, for as long as the two are not connected.
 /// The peer can then skip its backoff. It also learns of this process if it is dialling another one
-/// with the same key (D27). Over the overlay, a knock also makes the connection that the peer's
+/// with the same key (D27). Over the overlay, the request also makes the connection that the peer's
 /// streams then use, which matters if only this side can reach the other.
 pub(crate) struct DialRequester {
     pub(crate) shared: Arc<Shared>,

@@ -145,7 +145,7 @@ impl TransportError {
     }
 }
 
-/// A key in words: all of it, so that people can compare.
+/// Formats a key in full, so that operators can compare it with their committee files.
 pub(crate) fn key_text(key: Option<PublicKey>) -> String {
     key.map_or_else(|| "none (no raw Ed25519 key)".into(), |key| key.to_hex())
 }

@@ -18,7 +18,8 @@ pub enum Class {
     Urgent = 0,
     /// The connection for fetched data, such as blocks and state.
     Bulk = 1,
-    /// A short connection on which the non-dialling replica announces that it is running.
+    /// A short connection on which the non-dialling replica announces that it is running, so that
+    /// its peer dials it.
     CallbackRequest = 2,
 }
 
@@ -39,7 +40,7 @@ pub enum HelloRejection {
     OtherVersion,
     /// The committees differ, in the parts with these names.
     OtherCluster(Vec<&'static str>),
-    /// The wrong replica of the pair dialled or knocked.
+    /// The wrong replica of the pair dialled or requested a callback.
     WrongDirection,
 }
 
@@ -144,7 +145,7 @@ async fn check_hello<S: AsyncRead + Unpin>(
         Some(_) if hello[1..33] != ours.cluster.0 => {
             Err(HelloRejection::OtherCluster(ours.differing(&theirs)))
         }
-        // In each pair, one replica may only dial and the other may only knock.
+        // In each pair, one replica may only dial and the other may only request a callback.
         Some(class) if (class == Class::CallbackRequest) == is_theirs_to_dial => {
             Err(HelloRejection::WrongDirection)
         }

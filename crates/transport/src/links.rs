@@ -85,7 +85,7 @@ struct Slot {
     peer: Mutex<Peer>,
     /// The processes seen with this peer's key.
     processes: Mutex<KnownProcesses>,
-    /// Wakes the dialler from its backoff when the peer knocks.
+    /// Wakes the dialler from its backoff when the peer requests a callback.
     callback_requested: Notify,
 }
 
@@ -289,7 +289,8 @@ impl Shared {
         slot.callback_requested.notify_waiters();
     }
 
-    /// Resolves when the peer next knocks, or when another event makes redialling worthwhile.
+    /// Resolves when the peer next requests a callback, or when another event makes redialling
+    /// worthwhile.
     pub(crate) fn callback_requested(&self, id: ReplicaId) -> impl Future<Output = ()> {
         self.slots[id.index()].callback_requested.notified()
     }

@@ -52,7 +52,7 @@ impl ResultKind {
     }
 }
 
-/// Code and message of [`Answer::too_many_new_sessions`].
+/// The error code and message of [`Answer::too_many_new_sessions`].
 const TOO_MANY_NEW_SESSIONS: [&str; 2] =
     ["too-many-new-sessions", "too many new sessions at once; try again in a second"];
 

@@ -72,8 +72,8 @@ impl Contents {
             let Ok(at) = self.newest.find_or_make(&key, make);
             let Some((_, newest)) = self.newest.at(at) else { continue };
             let written = std::mem::replace(newest, Written { value, since });
-            // Keep the old value only if a pinned version might see it. One that was written after
-            // the last pinned version is never needed.
+            // Keep the old value only if a pinned version might see it. A value that was written
+            // after the last pinned version is never needed.
             if last_held.is_some_and(|held| written.since <= held) {
                 self.former.push_back(OldValue { key, written, until: since });
             }

@@ -12,8 +12,8 @@
 //! 4. `commit`: a quorum of COMMIT votes makes the block final, and it is executed.
 //!
 //! If the leader fails, `view_change` moves to the next leader, and `new_view` checks that this
-//! leader keeps every committed block. `evidence` catches liars, and `border` ends the epoch at a
-//! membership change.
+//! leader keeps every committed block. `evidence` catches liars, and `epoch_end` ends the epoch at
+//! a membership change.
 
 mod chain;
 mod current_view;

@@ -162,21 +162,21 @@ async fn a_client_and_a_member_exchange_frames() {
     served.writer.send(&[b"welcome"]).await.unwrap();
     assert_eq!(reader.next().await.unwrap().unwrap(), b"welcome");
     writer.close().await;
-    assert!(served.reader.next().await.unwrap().is_none(), "an end, not a break");
+    assert!(served.reader.next().await.unwrap().is_none(), "a clean close is not an error");
     drop(served);
-    assert!(reader.next().await.is_err(), "a break, not an end");
+    assert!(reader.next().await.is_err(), "a dropped connection is an error");
 }
 
-// Clients that connect anew say at once all that they wait for.
+// A client that reconnects resends all its pending requests immediately after the handshake.
 #[tokio::test]
-async fn what_a_client_says_right_behind_its_handshake_is_no_part_of_it() {
+async fn a_frame_sent_right_after_the_handshake_does_not_count_towards_its_limit() {
     let (mut member, address) = with_clients().await;
     let (_reader, mut writer) = connect_client(&address, public(1), &limits()).await.unwrap();
-    // There is one thread: the member sees the end of the handshake together with this, which is
-    // more than a stranger may send.
+    // The test has one thread, so the replica reads the end of the handshake together with this
+    // frame, which exceeds the size limit for handshakes.
     let frame = vec![7u8; 20_000];
     writer.send(&[&frame]).await.unwrap();
-    let served = tokio::time::timeout(PATIENCE, member.clients.recv()).await.expect("let in");
+    let served = tokio::time::timeout(PATIENCE, member.clients.recv()).await.expect("the client is accepted");
     assert_eq!(served.unwrap().reader.next().await.unwrap().as_ref(), Some(&frame));
 }
 

@@ -20,7 +20,7 @@ export const EMOJI: readonly { symbol: string; word: string }[] = WORDS.join('|'
 /** The emoji that are offered first. */
 export const FAVOURITES = EMOJI.slice(0, 5);
 
-/** The emoji in a text that was typed or pasted, each whole: a family is one, and so is a flag. */
+/** Returns the emoji in a text. A sequence, such as a family or a flag, counts as one emoji. */
 export function emojiIn(text: string): string[] {
   const part = String.raw`\p{Extended_Pictographic}[\p{Emoji_Modifier}\ufe0f\u{e0020}-\u{e007f}]*`;
   const whole = new RegExp(String.raw`\p{Regional_Indicator}{2}|[#*0-9]\ufe0f?\u20e3|${part}(?:\u200d${part})*`, 'gu');

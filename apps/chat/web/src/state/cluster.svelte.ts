@@ -52,7 +52,7 @@ type Fault = { replica: number; reason: string; isSigned: boolean };
 
 /** The maximum pieces of evidence kept per member, because a liar can generate any number. */
 const MAX_EVIDENCE = 8;
-/** Reasons kept per replica, so that a persistent liar cannot fill the page. */
+/** The maximum number of reasons stored per replica, so that a liar cannot flood the display. */
 const MAX_REASONS = 5;
 /** The maximum number of entries in the list of recent cluster events. */
 const MAX_STATUS_CHANGES = 8;

@@ -156,7 +156,7 @@ impl GossipPeer {
     }
 }
 
-/// Has one task speak with each of those who matter, for as long as the node runs.
+/// Runs one gossip task for each peer, and starts and stops tasks as the set of peers changes.
 pub(crate) async fn run_gossip(state: Arc<ServingState>, me: Member) {
     let (mut tasks, mut running) = (JoinSet::new(), BTreeMap::<PublicKey, AbortHandle>::new());
     let mut versions = state.changes.versions();

@@ -4,10 +4,10 @@ import { clusterNowMs } from '../cluster-clock.ts';
 import { clock, fullTime } from '../times.ts';
 
 export const HOUR_US = 3_600 * 1_000_000;
-/** Stands for "until I allow it": replicas know only times. It lies in the year 2255. */
+/** The end time, in the year 2255, of an indefinite mute or ban. Replicas require an end time. */
 export const NO_END_US = 9e15;
 
-/** How a sentence about a restriction ends, as " until 21:00"; nothing for one without an end. */
+/** Formats the end of a mute or ban, as in " until 21:00". Returns '' if it is indefinite. */
 export function until(untilUs: number, fromUs = clusterNowMs() * 1_000): string {
   if (untilUs >= NO_END_US) {
     return '';

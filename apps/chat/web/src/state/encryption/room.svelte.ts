@@ -189,7 +189,10 @@ export class EncryptedRoom {
     }
   }
 
-  /** K13: stores the names of a verified roster. One that was heard differently halts the room. */
+  /**
+   * K13: stores the names of a verified roster. If replicas reported a different name for a member,
+   * the room is halted.
+   */
   #verifyNames(names: Iterable<readonly [string, string]>): void {
     const { people } = this.#chat;
     for (const [person, name] of names) {
