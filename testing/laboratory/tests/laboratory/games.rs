@@ -40,5 +40,5 @@ fn mutations_are_counted_and_a_seed_can_be_played_again() {
     assert!(first["mutations"]["prepare.vote.view plus one"].as_u64().unwrap() > 0, "{first}");
     let one = stage.json(&["mutate", "--seed", "3", "--trace", "one.trace"]);
     assert!(one["blocks"].as_u64().unwrap() > 0 && one["failure"].is_null(), "{one}");
-    assert!(std::fs::read_to_string(stage.path("one.trace")).unwrap().contains("MENDED"));
+    assert!(std::fs::read_to_string(stage.path("one.trace")).unwrap().contains("REPAIRED"));
 }

@@ -36,7 +36,7 @@ impl ScenarioCluster<'_> {
 
     /// Mends everything and lets `ask` hand in requests. They must be done within this time.
     pub(crate) fn end(mut self, patience_us: u64, ask: impl FnOnce(&mut Self)) -> FinalState {
-        self.log("MENDED");
+        self.log("REPAIRED");
         let (mended_us, height) = (self.world.now_us, self.height());
         if self.has_no_violation() {
             self.heal_links();

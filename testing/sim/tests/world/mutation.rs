@@ -38,6 +38,6 @@ fn a_seed_plays_the_same_game_again() {
             (verdict.end.text, tally.counts())
         });
         assert_eq!(first, second, "{}", game.command());
-        assert!(first.0.unwrap().contains("MENDED"));
+        assert!(first.0.unwrap().contains("REPAIRED"));
     }
 }
