@@ -1,4 +1,4 @@
-//! What was said elsewhere, brought in.
+//! Tests importing the logs of other chat systems.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 #[path = "imports/messengers.rs"]

@@ -1,6 +1,6 @@
-//! CometBFT's JSON-RPC. Transactions go in by `broadcast_tx_sync`, several in one post, to all
-//! validators in turn, and are awaited by reading each block; with one in flight
-//! `broadcast_tx_commit` does both.
+//! A client for CometBFT's JSON-RPC. It submits batches of `broadcast_tx_sync` calls to the
+//! validators in turn, and reads each block to see which transactions have committed. With a single
+//! request in flight, it uses `broadcast_tx_commit` instead.
 
 use crate::http_client::HttpClient;
 use base64::Engine as _;

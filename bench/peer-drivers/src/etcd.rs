@@ -1,5 +1,5 @@
-//! etcd's gRPC, as much of it as a load needs, with its messages written down here: no compiler of
-//! interface files is needed.
+//! A minimal gRPC client for etcd. The messages are defined here, so the build does not need
+//! `protoc`.
 
 use http::uri::PathAndQuery;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! SIGKILL of who leads, and the time until a client sees the next commit.
+//! Kills the leader with SIGKILL, and measures the time until a client sees the next commit.
 
 use crate::cometbft::{height, transactions};
 use crate::http_client::HttpClient;

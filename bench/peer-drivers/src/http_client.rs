@@ -1,4 +1,4 @@
-//! As much HTTP as JSON-RPC on one kept connection needs.
+//! A minimal HTTP client for JSON-RPC over one persistent connection.
 
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};

@@ -1,8 +1,9 @@
-//! Drives other systems as their users would, and measures as `outvote bench` does: `loops` and
-//! `recorder` are its own files.
+//! Generates load on other systems through their ordinary client interfaces. It compiles the
+//! `loops` and `recorder` files of `outvote bench`, so all systems are measured in the same way.
 //!
-//! Reading order: `etcd`, `cometbft` (with `http_client`) and `members` speak to each system;
-//! `target` makes them one; `load` loads it; `reads` reads from etcd; `failover` kills who leads.
+//! `etcd`, `cometbft` (with `http_client`) and `members` are the clients for each system, and
+//! `target` gives them one interface. `load` measures writes, `reads` measures etcd's reads, and
+//! `failover` kills the leader.
 
 #[path = "../../runner/src/load/loops.rs"]
 pub mod loops;

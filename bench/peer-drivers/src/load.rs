@@ -1,4 +1,4 @@
-//! Loads a system and measures, with the loops and the recorder of `outvote bench`.
+//! Measures a system's writes, using the load loops and the recorder of `outvote bench`.
 
 use crate::loops::{self, Schedule};
 use crate::recorder::{Latency, Recorder};

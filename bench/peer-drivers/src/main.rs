@@ -1,4 +1,5 @@
-//! The program behind `cargo xtask bench peers` that loads another system: prints one line of JSON.
+//! The load generator that `cargo xtask bench peers` runs against other systems. It prints its
+//! result as one line of JSON.
 
 use clap::Parser;
 use outvote_peer_load::{Kind, Load, Payload, Readers, Target, failover, measure, read};

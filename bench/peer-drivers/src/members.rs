@@ -1,4 +1,4 @@
-//! Members that are built here, spoken to in their frames.
+//! A client for the openraft and commonware stores in this workspace, which share a frame format.
 
 use outvote_peer_wire::{Connection, DONE, PUT, WHO_LEADS};
 use std::sync::Arc;

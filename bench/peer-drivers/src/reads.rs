@@ -1,4 +1,4 @@
-//! Reads of etcd, alone or while others write other keys.
+//! Measures etcd's reads, with and without concurrent writes to other keys.
 
 use crate::etcd::Member;
 use crate::load::{Load, Measured, drive};

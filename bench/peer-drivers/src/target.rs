@@ -1,4 +1,4 @@
-//! One face for all systems.
+//! A common client interface for all benchmarked systems.
 
 use crate::cometbft::{Pool, own_address, proposer, put_and_wait};
 use crate::http_client::HttpClient;

@@ -1,4 +1,4 @@
-//! CometBFT's answers, as they come.
+//! Tests parsing CometBFT's responses.
 
 use outvote_peer_load::cometbft::{refused, transactions};
 use outvote_peer_load::rate_of_blocks;

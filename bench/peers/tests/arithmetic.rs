@@ -1,4 +1,4 @@
-//! Medians, ratios, and what loads print.
+//! Tests medians, ratios, and parsing the load generator's output.
 #![allow(clippy::unwrap_used, reason = "a helper of tests may panic like a test")]
 
 use outvote_peers::bft_comparison::bft_rows;

@@ -1,4 +1,4 @@
-//! The section of the page, and the table of systems.
+//! Tests the generated documentation section and the table of systems.
 #![allow(clippy::unwrap_used, reason = "a helper of tests may panic like a test")]
 
 use outvote_bench::document::replace_section;

@@ -1,4 +1,4 @@
-//! What one of many may take from the others.
+//! Tests the fair queues, caches and rate limits that stop one client from starving the others.
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

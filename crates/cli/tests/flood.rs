@@ -1,5 +1,5 @@
-//! Crowds of connections that say nothing, or little: the replica stays small, and whoever has
-//! something to say is heard.
+//! Floods a replica with idle or nearly idle connections. Its memory use must stay low, and real
+//! clients must still be served.
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

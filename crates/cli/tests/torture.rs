@@ -1,5 +1,5 @@
-//! One round of `cargo xtask torture`: the harness and its judges at work. The others are for the
-//! night.
+//! Runs one round of `cargo xtask torture`, to test the harness and its checkers. The other rounds
+//! run nightly.
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

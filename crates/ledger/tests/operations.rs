@@ -1,4 +1,4 @@
-//! What an application may do, and what happens when it does more.
+//! Tests the limits on an application's operations, and what happens when it exceeds them.
 #![allow(clippy::unwrap_used)]
 
 #[path = "ledger/common/mod.rs"]

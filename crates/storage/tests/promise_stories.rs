@@ -1,6 +1,6 @@
-//! Stories of one log: power failures that leave any sectors of the write under way, writes that
-//! land nowhere, rot, restarts. What was acted upon is kept beside it, and no opening may know less
-//! without saying so (D13, D14, scenario 49).
+//! Randomised histories of one log, with torn writes, lost writes, bit rot and restarts. The test
+//! tracks the voting state that was acted on, and reopening the log must either recover it or
+//! report the loss (D13, D14, scenario 49).
 
 #![allow(
     clippy::unwrap_used,

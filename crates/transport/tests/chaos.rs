@@ -1,4 +1,4 @@
-//! Two members behind a proxy that harms the bytes and connections between them.
+//! Tests two replicas connected through a proxy that corrupts bytes and breaks connections.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 #[path = "transport/common/mod.rs"]

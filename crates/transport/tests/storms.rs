@@ -1,5 +1,5 @@
-//! Connections that come and go by the thousand leave nothing behind. Alone in its process: it
-//! counts what the process holds.
+//! Tests that thousands of short connections leak no resources. This is a separate test program
+//! because it counts the resources of its own process.
 #![cfg(target_os = "linux")]
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

@@ -1,4 +1,4 @@
-//! Blocks that only the log has.
+//! Tests reading blocks that exist only in the write-ahead log.
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

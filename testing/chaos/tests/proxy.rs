@@ -1,4 +1,4 @@
-//! What a proxy does to the bytes and connections that it passes on.
+//! Tests each fault that the proxy can apply to bytes and connections.
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

@@ -1,4 +1,4 @@
-//! What is drawn from a seed.
+//! Tests the seeded random number generator.
 
 use outvote_chaos::{Delay, Random};
 use std::time::Duration;

@@ -1,5 +1,5 @@
-//! One program for all targets, those that only decode included: `OUTVOTE_FUZZ_TARGET` names the
-//! target.
+//! The fuzzer binary that contains all targets, including the decoders. `OUTVOTE_FUZZ_TARGET`
+//! selects one.
 #![no_main]
 
 mod chosen;

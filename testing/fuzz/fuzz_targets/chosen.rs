@@ -1,4 +1,4 @@
-//! The target that the environment names.
+//! Looks up the fuzz target that `OUTVOTE_FUZZ_TARGET` names.
 
 use outvote_fuzzing::Target;
 use std::sync::OnceLock;

@@ -1,5 +1,5 @@
-//! The decoders alone, which run several times as fast where nothing else is linked:
-//! `OUTVOTE_FUZZ_TARGET` names one.
+//! The fuzzer binary with only the decoder targets, which run several times faster when nothing
+//! else is linked. `OUTVOTE_FUZZ_TARGET` selects one.
 #![no_main]
 
 mod chosen;

@@ -1,4 +1,4 @@
-//! Every kept input, and each of them mutated a little, from a fixed seed.
+//! Runs every saved fuzzing input, and small mutations of it from a fixed seed.
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "tests")]
 
 use outvote_fuzzing::mutation::mutated;

@@ -1,4 +1,4 @@
-//! The HTTP side of a replica, one hostile connection at a time.
+//! Tests a replica's HTTP interface with individual hostile connections.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use outvote_fuzzing::http_answer;

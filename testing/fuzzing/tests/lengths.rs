@@ -1,4 +1,5 @@
-//! Every message, cut, lengthened, with lying lengths, unknown tags and the largest numbers.
+//! Tests decoding every message when it is truncated or extended, or has false lengths, unknown
+//! tags or maximal numbers.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use borsh::{BorshDeserialize, BorshSerialize};

@@ -1,4 +1,5 @@
-//! `outvote attack`, as short as it can be: that it attacks and measures, not how much is kept.
+//! A smoke test of `outvote attack`. It checks that attacks run and are measured, but not the
+//! figures.
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

@@ -1,4 +1,4 @@
-//! `outvote bench`, as short as it can be: that it runs and says everything, not how fast it is.
+//! A smoke test of `outvote bench`. It checks that the report is complete, but not the figures.
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

@@ -1,5 +1,5 @@
-//! `outvote growth`, as short as it can be: that it measures and keeps what it measured, not how
-//! much it is.
+//! A smoke test of `outvote growth`. It checks that results are measured and saved, but not the
+//! figures.
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

@@ -1,4 +1,4 @@
-//! Clients' places at the listener, under every order of turns that is drawn (row F-P12).
+//! Tests the listener's client slots under random thread schedules (fault F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

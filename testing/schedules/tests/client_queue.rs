@@ -1,5 +1,5 @@
-//! A follower's stream that pauses for its client's queue, under every order of turns that is drawn
-//! (row F-P12).
+//! Tests a block stream that pauses while its client's queue is full, under random thread schedules
+//! (fault F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

@@ -1,4 +1,4 @@
-//! The commit that others need not wait for, under every order of turns that is drawn (row F-P12).
+//! Tests the background state commit under random thread schedules (fault F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

@@ -1,4 +1,5 @@
-//! Word of new blocks for those who follow, under every order of turns that is drawn (row F-P12).
+//! Tests the signal that tells followers about new blocks, under random thread schedules (fault
+//! F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

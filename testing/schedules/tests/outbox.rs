@@ -1,4 +1,4 @@
-//! The queue of frames to a peer, under every order of turns that is drawn (row F-P12).
+//! Tests the queue of outgoing frames to a peer under random thread schedules (fault F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

@@ -1,4 +1,4 @@
-//! What a connection earns and spends, under every order of turns that is drawn (row F-P12).
+//! Tests a connection's credit for repeated requests under random thread schedules (fault F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

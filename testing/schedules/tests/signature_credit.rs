@@ -1,5 +1,5 @@
-//! A connection whose signatures are judged a few first and then more, under every order of turns
-//! that is drawn (row F-P12).
+//! Tests a connection's signature verification credit, which grows with each valid signature, under
+//! random thread schedules (fault F-P12).
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test stops at the first surprise")]
 

@@ -1,4 +1,4 @@
-//! The queue of the threads that verify signatures, under every order of turns that is drawn (row
+//! Tests the job queue of the signature verification threads under random thread schedules (fault
 //! F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]

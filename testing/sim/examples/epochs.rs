@@ -1,4 +1,5 @@
-//! Every setup of changing committees: `cargo run --release -p outvote-sim --example epochs`.
+//! Model-checks every membership change setup: `cargo run --release -p outvote-sim --example
+//! epochs`.
 #![allow(clippy::print_stdout, reason = "the output is what it is for")]
 
 use outvote_sim::model::epochs::{SETUPS, search};

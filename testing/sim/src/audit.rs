@@ -9,8 +9,8 @@
 //! replica never does (D1, D21). Two quorums overlap in `f + 1` members, so a fork exposes that
 //! many culprits.
 //!
-//! The audit shares no code with the protocol core (ring 1). It trusts no replica: it reads the
-//! signed bytes and verifies each signature against the committee.
+//! The audit shares no code with the protocol core. It trusts no replica: it reads the signed bytes
+//! and verifies each signature against the committee.
 
 use outvote_crypto::{Check, Keyring, Scheme};
 use outvote_replica::{Justification, Record};

@@ -2,11 +2,10 @@
 //! also contains independent invariant checkers and an abstract model of the protocol. It is
 //! internal to Outvote.
 //!
-//! The production protocol and replica code (rings 1 and 2) runs here unchanged, together with
-//! execution, liars and clients. Everything runs on one thread and is driven by one seed, so the
-//! same seed produces a byte-identical trace. [`campaign()`] runs many seeds in parallel,
-//! [`replay`] runs one seed and records its events as text, and [`World`] lets tests script their
-//! own scenarios.
+//! The production protocol and replica code runs here unchanged, together with execution, liars and
+//! clients. Everything runs on one thread and is driven by one seed, so the same seed produces a
+//! byte-identical trace. [`campaign()`] runs many seeds in parallel, [`replay`] runs one seed and
+//! records its events as text, and [`World`] lets tests script their own scenarios.
 
 pub mod random;
 

@@ -1,5 +1,5 @@
-//! A campaign against a program with the planted bug that the environment names: it must be found,
-//! and without one nothing must. `cargo xtask bugs` runs it for every bug that campaigns find.
+//! Runs a simulator campaign with the injected bug that the environment names. The campaign must
+//! find the bug, and must find nothing if no bug is named. `cargo xtask bugs` runs this test.
 
 #![allow(clippy::print_stdout, reason = "the number of seeds is what is wanted")]
 

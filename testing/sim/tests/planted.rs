@@ -1,6 +1,6 @@
-//! Planted bugs that show only when the right things come together: each has a stage of its own on
-//! which it is caught, and on which nothing is wrong without it. Those that any campaign finds are
-//! hunted in `hunt.rs`; `cargo xtask bugs` runs both.
+//! Tests the injected bugs that show only under a particular combination of events. Each has a
+//! scripted scenario that passes without the bug and fails with it. `hunt.rs` covers the bugs that
+//! random campaigns find, and `cargo xtask bugs` runs both.
 
 #![allow(clippy::print_stdout, reason = "what caught the bug is what is wanted")]
 

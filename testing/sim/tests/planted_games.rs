@@ -1,6 +1,6 @@
-//! Planted bugs against the short games: twins and mutated messages find them without the whole
-//! world. `cargo test -p outvote-sim --features planted-bugs --test planted_games -- --nocapture`
-//! prints after how many games.
+//! Tests that the short Twins and message mutation scenarios detect injected bugs. `cargo test -p
+//! outvote-sim --features planted-bugs --test planted_games -- --nocapture` prints how many
+//! scenarios each bug took.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 #![allow(clippy::print_stdout, reason = "the counts are what is wanted")]
 

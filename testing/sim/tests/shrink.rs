@@ -1,5 +1,5 @@
-//! A failing seed is cut down to what makes it fail, and the command that is printed plays it.
-//! A target of its own: the planted mistake is on in the whole process.
+//! Tests that a failing seed is shrunk to a minimal reproduction, and that the printed command
+//! replays it. This is a separate test program because the injected bug affects the whole process.
 
 #![allow(clippy::expect_used, reason = "a test that cannot go on stops")]
 

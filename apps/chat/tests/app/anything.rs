@@ -1,4 +1,5 @@
-//! Whatever people do in whatever order: no panic, dense indexes, and two replicas that agree.
+//! Applies random operations in random order. Nothing may panic, message indexes must have no gaps,
+//! and two replicas must reach the same state.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::common::Town;

@@ -1,4 +1,4 @@
-//! The HTTP side goes on while a member is replaced.
+//! Tests that the HTTP API keeps serving while a replica is replaced.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::cluster::{Cluster, Person, submission};

@@ -1,4 +1,4 @@
-//! Closed rooms, as replicas serve them to browsers and to programs that follow the blocks.
+//! Tests access control for private rooms, both over HTTP and for programs that follow the blocks.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::cluster::{Cluster, Person, submission};

@@ -1,4 +1,5 @@
-//! Rows of the chat's state that are whole for the database, and nothing that the chat writes.
+//! Tests rows of the chat's state that the database considers intact, but that the chat would never
+//! write.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::common::{ADA, BOB, EVE};

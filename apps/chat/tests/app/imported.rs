@@ -1,5 +1,5 @@
-//! Imported messages in a chat of the second rules: their times are fields, and closed rooms let
-//! their people in first.
+//! Tests imported messages under version 2 of the rules: timestamps are stored as fields, and a
+//! private room admits its members before their messages are imported.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use outvote_chat::import::{ImportPlan, LogDay, LogLines, LogTime, LoggedFile, Message, Posted};

@@ -1,4 +1,4 @@
-//! The chat: its rules, its page and its API.
+//! Tests of the chat's rules, its HTTP API and the serving of its web app.
 
 #[cfg(feature = "routes")]
 mod answer_vectors;

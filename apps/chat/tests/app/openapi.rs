@@ -1,5 +1,5 @@
-//! `/openapi.json` against four real replicas: what it says is served is served, as it says, and
-//! nothing else is.
+//! Checks `/openapi.json` against four real replicas: every documented route behaves as described,
+//! and no other route exists.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::cluster::{Cluster, Person, Response, submission};

@@ -1,4 +1,4 @@
-//! The page as browsers, caches and proxies ask for it.
+//! Tests serving the web app's files to browsers, caches and proxies.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::cluster::{Cluster, Response};

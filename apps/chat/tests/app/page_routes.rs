@@ -1,4 +1,5 @@
-//! Whatever the page reads is covered by signatures, or stands here with its reason.
+//! Checks that every route that the web app reads is covered by signatures, or is listed here with
+//! a reason.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::cluster::Cluster;

@@ -1,4 +1,4 @@
-//! A person's list of rooms.
+//! Tests the query that lists a user's rooms.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use crate::rules::town::{Town, person};

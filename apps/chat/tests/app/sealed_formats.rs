@@ -1,5 +1,5 @@
-//! The bytes of what is sealed, against the published vectors and against our own, which the page
-//! reads too.
+//! Checks the encryption formats against published test vectors and against our own, which the web
+//! app's tests also read.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::views::kept;

@@ -1,5 +1,4 @@
-//! What is said in an invite-only room is told to its members, whatever is asked and however: rule
-//! and check are one.
+//! Checks that no query reveals a private room's contents to anybody but its members.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::common::Town;

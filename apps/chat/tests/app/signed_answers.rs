@@ -1,4 +1,5 @@
-//! Signed answers, statements and the stream of both, from four real replicas.
+//! Tests signed query responses, status statements and their event stream, against four real
+//! replicas.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::cluster::{Cluster, Person, Response};

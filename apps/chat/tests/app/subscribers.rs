@@ -1,4 +1,4 @@
-//! A crowd of pages that listen to one replica and never read.
+//! Tests a replica with many event stream subscribers that never read.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 // No part of the crate's face, and it knows nothing of the rest of it.

@@ -1,4 +1,4 @@
-//! What strangers wrote cannot do anything to a terminal.
+//! Tests that untrusted text cannot inject control sequences into a terminal.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use outvote_chat::composed;

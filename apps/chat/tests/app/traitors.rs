@@ -1,4 +1,4 @@
-//! Replicas that lie on demand, over HTTP.
+//! Tests the demo's HTTP routes that make a replica lie or reset the chat.
 
 use crate::cluster::{Cluster, Person, Response};
 use crate::served::{create, register};

@@ -1,4 +1,4 @@
-//! Logs whose clocks have twelve hours.
+//! Tests importing logs with 12-hour timestamps.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use outvote_chat::import::{ClockTurn, LogLines, Message, Posted};

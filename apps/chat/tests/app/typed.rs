@@ -1,4 +1,5 @@
-//! What people type, paste and attach. The page reads the same vectors.
+//! Tests the handling of typed, pasted and attached input. The web app's tests read the same
+//! vectors.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use outvote_chat::Invitation;

@@ -1,8 +1,8 @@
-//! What people see: the cases in `vectors/`, by which the page computes the same, and that no order
-//! of arrival makes a difference.
+//! Tests how messages are displayed, using the cases in `vectors/` that the web app's tests also
+//! read. The result must not depend on the order in which data arrives.
 //!
-//! `OUTVOTE_WRITE_VECTORS=1 cargo test -p outvote-chat --test app vectors` writes them anew; read
-//! the difference before you keep it.
+//! `OUTVOTE_WRITE_VECTORS=1 cargo test -p outvote-chat --test app vectors` regenerates the cases.
+//! Review the diff before committing it.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::rules::town::{committee, person};

@@ -1,4 +1,4 @@
-//! What the engine asks of an application: to build blocks, to judge them, to execute final ones.
+//! Implements the engine's application interface: building, verifying and executing blocks.
 
 use crate::block::Block;
 use crate::desk::Desk;

@@ -1,4 +1,4 @@
-//! A block: clients' operations, and its place in the chain.
+//! The block type: client operations and their position in the chain.
 
 use bytes::{BufMut, Bytes};
 use commonware_codec::{Buf, BufsMut, EncodeSize, Error, FixedSize as _, Read, ReadExt as _, Write};

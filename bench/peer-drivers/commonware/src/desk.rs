@@ -1,4 +1,4 @@
-//! Where clients wait: for a block that takes their operation, then until that block is final.
+//! Holds client operations until a block includes them, and responds when that block is finalised.
 
 use crate::block::{BODY_MAX, Block, LENGTH_BYTES};
 use commonware_cryptography::blake3::Digest;

@@ -1,7 +1,7 @@
 //! One validator of a key-value store on commonware's Simplex: `outvote-peer-commonware --id 0
 //! --clients 127.0.0.1:7000 --links 127.0.0.1:7100,127.0.0.1:7101,... --folder DIR`.
 //!
-//! `validator` puts the engine's parts together; `block`, `desk` and `application` are the store.
+//! `validator` assembles the engine. `block`, `mempool` and `application` implement the store.
 
 mod application;
 mod block;

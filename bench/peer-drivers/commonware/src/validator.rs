@@ -1,5 +1,5 @@
-//! The engine's parts, put together and set for a fast network: links, the spreading and keeping
-//! of blocks (its `marshal`), and Simplex.
+//! Assembles the engine and tunes it for a fast network: peer connections, block dissemination and
+//! storage (commonware's `marshal`), and Simplex consensus.
 
 use crate::application::{ACKNOWLEDGED_TOGETHER, Builder, Executor, State};
 use crate::block::Block;

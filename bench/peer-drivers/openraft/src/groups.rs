@@ -1,5 +1,5 @@
-//! openraft 0.9 flushes the log for each proposal and waits for it; so what waits meanwhile becomes
-//! one proposal. Without this its throughput is that of the disk's flushes.
+//! Batches waiting operations into one proposal. openraft 0.9 waits for an fsync after each
+//! proposal, so without batching the disk's fsync rate would limit its throughput.
 
 use crate::types::{Group, TypeConfig};
 use openraft::Raft;

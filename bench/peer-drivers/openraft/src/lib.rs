@@ -1,9 +1,9 @@
-//! A replicated key-value store on openraft: what a user of that crate would have to write around
-//! it.
+//! A replicated key-value store on openraft, with only the parts that any user of that crate must
+//! write.
 //!
-//! Reading order: `types` is what is replicated; `log_file` is the disk; `log_store` and `state`
-//! are what openraft asks for; `network` carries its messages; `groups` puts operations that wait
-//! together into one entry of the log.
+//! `types` defines the replicated data. `log_file` stores the log, `log_store` and `state`
+//! implement openraft's storage traits, and `network` carries its messages. `groups` batches
+//! waiting operations into one log entry.
 
 #![allow(clippy::result_large_err, reason = "the errors are openraft's own")]
 

@@ -1,4 +1,4 @@
-//! The log on disk: records are appended, all that wait in one write and one sync.
+//! The append-only log file. All waiting records share one write and one fsync.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read as _, Write as _};

@@ -1,4 +1,4 @@
-//! The log as openraft asks for it: in memory as well as on disk.
+//! Implements openraft's log storage trait, keeping the log both in memory and on disk.
 
 use crate::log_file::LogFile;
 use crate::types::TypeConfig;

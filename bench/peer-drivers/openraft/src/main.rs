@@ -1,5 +1,5 @@
-//! One member: `outvote-peer-openraft --id 0 --members 127.0.0.1:7000,127.0.0.1:7001,127.0.0.1:7002
-//! --folder DIR`.
+//! Runs one replica: `outvote-peer-openraft --id 0 --members
+//! 127.0.0.1:7000,127.0.0.1:7001,127.0.0.1:7002 --folder DIR`.
 
 use clap::Parser;
 use openraft::{BasicNode, Config, Raft, SnapshotPolicy};

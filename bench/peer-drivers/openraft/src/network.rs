@@ -1,4 +1,4 @@
-//! Raft's messages between members, over the same frames as the clients'.
+//! Carries Raft messages between replicas, with the same framing that clients use.
 
 use crate::types::TypeConfig;
 use openraft::error::{InstallSnapshotError, NetworkError, RPCError, RaftError, RemoteError, Unreachable};

@@ -1,4 +1,4 @@
-//! The state: a map in memory, replayed from the log after a start.
+//! The state machine: an in-memory map, rebuilt from the log at startup.
 
 use crate::types::TypeConfig;
 use openraft::storage::{RaftStateMachine, Snapshot};

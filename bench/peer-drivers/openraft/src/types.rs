@@ -1,4 +1,4 @@
-//! What is replicated.
+//! The replicated commands and openraft's type configuration.
 
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;

@@ -1,4 +1,4 @@
-//! The asking end.
+//! The client side of a connection.
 
 use crate::frame::{Frame, READ_BYTES, write};
 use std::collections::HashMap;

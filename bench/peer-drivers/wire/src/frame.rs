@@ -1,4 +1,4 @@
-//! Frames, and how they are read and written.
+//! Reads and writes frames.
 
 use std::io;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};

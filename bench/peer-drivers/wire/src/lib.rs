@@ -1,5 +1,6 @@
-//! Frames over TCP: `length u32, id u64, kind u8, body`, little-endian. Many questions may wait on
-//! one connection; what waits together is written together.
+//! A minimal RPC protocol over TCP. A frame is `length u32, id u64, kind u8, body`, in
+//! little-endian order. Many requests may be in flight on one connection, and queued frames are
+//! written together.
 
 mod frame;
 

@@ -1,4 +1,4 @@
-//! The answering end.
+//! The server side of a connection.
 
 use crate::frame::{Frame, READ_BYTES, write};
 use std::future::Future;

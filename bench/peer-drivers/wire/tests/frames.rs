@@ -1,4 +1,4 @@
-//! Questions find their answers.
+//! Tests that responses are matched with their requests.
 
 use outvote_peer_wire::{Connection, DONE, PUT, serve};
 use tokio::net::TcpListener;

@@ -1,4 +1,4 @@
-//! The arithmetic of attack figures, the drawings, and the table of attacks.
+//! Tests the calculation of attack results, the plots, and the table of attacks.
 
 use outvote_bench::attack::metrics::{
     Span, goodput, latency_ms, recovery_after_attack_s, recovery_s, retained_share, series,

@@ -1,4 +1,4 @@
-//! What is kept of each series, and the section that is made of it.
+//! Tests the saved record of each scaling series, and the documentation generated from it.
 
 use outvote_bench::document::{group_digits, replace_section, wrap_text};
 use outvote_bench::growth::{

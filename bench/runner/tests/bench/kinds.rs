@@ -1,4 +1,4 @@
-//! The table of kinds, from a report as the sampler prints it.
+//! Tests grouping the samples of a `perf` report into kinds of work.
 
 use outvote_bench::{kind_of, kinds_of};
 

@@ -1,4 +1,4 @@
-//! What a measurement is made of, and what is written of it.
+//! Tests of the benchmark runner's components and reports.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test stops at the first surprise")]
 
 mod attack_figures;

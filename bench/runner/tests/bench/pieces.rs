@@ -1,4 +1,4 @@
-//! The pieces of a measurement.
+//! Tests the building blocks of a measurement, such as payloads, the recorder and CPU counters.
 
 use outvote_bench::cluster::{LINKS_ABOVE, free_ports, with_setting};
 use outvote_bench::load::Payloads;

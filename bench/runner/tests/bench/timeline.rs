@@ -1,4 +1,4 @@
-//! The way of an operation, from calls as `strace` prints them.
+//! Tests reconstructing an operation's timeline from `strace` output.
 
 use outvote_bench::{Syscall, SyscallCounts, SyscallEffect, TimelineReport, parse_syscalls};
 use std::collections::BTreeMap;

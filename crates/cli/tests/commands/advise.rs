@@ -1,4 +1,4 @@
-//! `outvote advise` without a terminal: what suits whom.
+//! Tests the recommendations of `outvote advise` in non-interactive use.
 
 use crate::common::Stage;
 use serde_json::Value;

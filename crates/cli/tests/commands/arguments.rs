@@ -1,5 +1,5 @@
-//! Any arguments whatsoever: an answer or a sentence, an exit code that the manual knows, and never
-//! a panic.
+//! Passes arbitrary arguments to the program. It must produce output or an error message, exit with
+//! a documented code, and never panic.
 
 use crate::common::Stage;
 use std::ffi::{OsStr, OsString};

@@ -1,5 +1,5 @@
-//! Files that people hand in or keep, damaged in every way: an error that names the file and the
-//! cure, and the file stays.
+//! Tests damaged input files: the error must name the file and suggest a fix, and the file must
+//! stay unchanged.
 
 use crate::common::demo::Demo;
 use crate::common::{Ended, Stage, ended, set_mode};

@@ -1,4 +1,4 @@
-//! Wrong clocks, by processes whose wall clocks are shifted.
+//! Tests replica processes whose wall clocks are shifted.
 
 use crate::common::running::{PATIENCE, Running};
 use crate::common::skipped::cannot_be_done_here;

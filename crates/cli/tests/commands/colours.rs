@@ -1,4 +1,5 @@
-//! Colour is for terminals, and for those who want it.
+//! Tests that output is coloured only on a terminal, and only if the user has not turned colour
+//! off.
 
 use crate::common::Stage;
 use crate::common::demo::PATIENCE;

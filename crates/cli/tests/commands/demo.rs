@@ -1,5 +1,4 @@
-//! The demo from outside: four processes on free ports, one chat, a dead leader, a liar, a second
-//! start.
+//! End-to-end tests of the demo's four processes: chatting, a killed leader, a liar and a restart.
 
 use crate::common::demo::{Demo, PATIENCE, history, kill, signal};
 use crate::common::running::all_reach_each_other;

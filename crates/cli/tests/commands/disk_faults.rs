@@ -1,5 +1,5 @@
-//! A disk that reports errors: the replica ends with the cause and the cure, the others go on, and
-//! nothing is lost.
+//! Tests disk I/O errors: the replica exits with the cause and a fix, the others continue, and no
+//! data is lost.
 
 use crate::common::running::{PATIENCE, Running, all_reach_each_other, chat_goes_on};
 use crate::common::skipped::cannot_be_done_here;

@@ -1,4 +1,4 @@
-//! Coming into a chat that is no demonstration, as people do.
+//! Tests joining an invitation-only chat through the command line.
 
 use crate::common::running::{PATIENCE, Running};
 use crate::common::{Stage, free_ports, until, until_is};

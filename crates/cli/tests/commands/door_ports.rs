@@ -1,4 +1,4 @@
-//! What the ports of a chat that is no demonstration give to somebody who was not invited.
+//! Tests that the ports of an invitation-only chat reveal nothing private to an uninvited user.
 
 use crate::common::running::{PATIENCE, all_reach_each_other};
 use crate::common::{Stage, until};

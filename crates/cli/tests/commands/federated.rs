@@ -1,5 +1,5 @@
-//! Replicas that trust each other, from outside: what they say of themselves, what they survive,
-//! and what one lie does to them.
+//! End-to-end tests of crash-tolerant ("federated") mode: its status output, the failures that it
+//! survives, and the fork that one liar can cause.
 
 use crate::common::demo::{Demo, PATIENCE, is_last, kill};
 use crate::common::until;

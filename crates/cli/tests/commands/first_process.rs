@@ -1,5 +1,5 @@
-//! The first process of a container: the system keeps all signals from it that it does not handle
-//! itself.
+//! Tests running as PID 1 of a container, where the kernel ignores every signal that the process
+//! does not handle.
 
 use crate::common::demo::signal;
 use crate::common::running::{PATIENCE, Running};

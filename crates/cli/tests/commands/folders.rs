@@ -1,5 +1,5 @@
-//! Folders as people have them: fresh disks, links, odd names, `~`, a variable that is there and
-//! empty, a folder that is read-only.
+//! Tests unusual directories: empty mount points, symbolic links, odd names, `~`, an empty
+//! environment variable, and read-only directories.
 
 use crate::common::running::Running;
 use crate::common::skipped::cannot_be_done_here;

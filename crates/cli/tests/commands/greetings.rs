@@ -1,5 +1,5 @@
-//! What the commands that stay say when they serve, for people and for programs, and where they
-//! look for a home.
+//! Tests the startup output of long-running commands, as text and as JSON, and how they locate the
+//! replica directory.
 
 use crate::common::demo::{PATIENCE, signal};
 use crate::common::{Stage, until};

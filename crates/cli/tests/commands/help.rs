@@ -1,4 +1,4 @@
-//! The help of every command, found by walking from command to command as a reader would.
+//! Checks the help text of every command, discovering subcommands from their parent's help.
 
 use crate::common::{Stage, ended};
 use std::collections::BTreeSet;

@@ -1,5 +1,5 @@
-//! Homes that cannot be used: each gets an error that names the thing and the cure, and nothing is
-//! lost.
+//! Tests unusable replica directories: each causes an error that names the problem and a fix, and
+//! no data is lost.
 
 use crate::common::running::PATIENCE;
 use crate::common::skipped::cannot_be_done_here;

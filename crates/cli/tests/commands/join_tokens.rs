@@ -1,4 +1,4 @@
-//! Bad join tokens, and what a good one does not allow.
+//! Tests invalid join tokens, and the limits of a valid one.
 
 use crate::common::terminal::Terminal;
 use crate::common::{Stage, free_ports};

@@ -1,5 +1,5 @@
-//! A replica that answers people's commands with whatever it likes: it ends none of them, and
-//! convicts nobody.
+//! Tests commands against a replica that sends arbitrary responses. It must not crash a command or
+//! get an honest replica blamed.
 
 use crate::common::demo::PATIENCE;
 use crate::common::{Stage, until};

@@ -1,6 +1,6 @@
-//! The commands, run as people run them: the real binary, in a folder of its own. One program, so
-//! that what waits in one test leaves the processor to another; what measures has a program to
-//! itself.
+//! End-to-end tests that run the real binary in a temporary directory. They share one test program,
+//! so that one test can use the CPU while another waits. Timing-sensitive tests have their own
+//! programs.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test stops at the first surprise")]
 
 #[path = "../common/mod.rs"]

@@ -1,4 +1,5 @@
-//! The evening after a disk died, as operators type it, in a cluster that a release has stored.
+//! Tests the operator commands that replace a dead replica, in a cluster whose data an earlier
+//! release wrote.
 
 use crate::common::demo::{Demo, PATIENCE};
 use crate::common::running::{Running, all_reach_each_other};

@@ -1,4 +1,5 @@
-//! Friends move their chat to a new cluster after a machine died. No secret key leaves its home.
+//! Tests migrating a chat to a new cluster after a machine has died, without copying any secret key
+//! out of its replica directory.
 
 use crate::common::Stage;
 use crate::common::running::{PATIENCE, Running, all_reach_each_other};

@@ -1,5 +1,5 @@
-//! Operators' odd days: a dump, a folder in memory, a firewall in one direction, a log that nobody
-//! reads, Ctrl-C too early.
+//! Tests operational problems: core dumps, a directory on tmpfs, a one-way firewall, an unread log,
+//! and an early Ctrl-C.
 
 use crate::common::demo::{Demo, signal};
 use crate::common::running::{PATIENCE, Running, all_reach_each_other, chat_goes_on};

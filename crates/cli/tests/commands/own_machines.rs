@@ -1,5 +1,5 @@
-//! Four people who never share a private key: each makes a home, all install one committee file,
-//! and the chat runs.
+//! Tests setting up a cluster without sharing private keys: four operators each create a replica
+//! directory, and all install the same committee file.
 
 use crate::common::running::{PATIENCE, Running, all_reach_each_other};
 use crate::common::{Stage, free_ports, until, until_is};

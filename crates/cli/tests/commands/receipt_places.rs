@@ -1,5 +1,5 @@
-//! Receipts of a running cluster: of a message that had to wait for an earlier one, and of places
-//! where nothing stands.
+//! Tests receipts from a running cluster, for a message that waited for an earlier one and for log
+//! positions that hold no operation.
 
 use crate::common::demo::{Demo, PATIENCE};
 use crate::common::until;

@@ -1,5 +1,5 @@
-//! The vectors of `docs/receipt-vectors.json`, given to the program and to the verifier that
-//! `docs/reference/receipt.md` prints: all agree on each.
+//! Checks that the program and the verifier listed in `docs/reference/receipt.md` agree on every
+//! vector in `docs/receipt-vectors.json`.
 
 use crate::common::{Stage, ended};
 use crate::receipts::{can_run_python, document, documents_verifier};

@@ -1,5 +1,5 @@
-//! The verifier that `docs/reference/receipt.md` prints for readers, run as they would, beside the
-//! program's own: what one refuses, the other refuses, too.
+//! Runs the verifier listed in `docs/reference/receipt.md` alongside the program's own, and checks
+//! that both reject the same receipts.
 
 use crate::common::skipped::cannot_be_done_here;
 use crate::common::{Ended, Stage, ended};

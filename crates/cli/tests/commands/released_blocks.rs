@@ -1,4 +1,4 @@
-//! The blocks that a release ordered, executed again by today's chat.
+//! Re-executes the blocks that an earlier release ordered, using the current chat code.
 
 use crate::released::{read, releases, second_release, unpacked};
 use outvote::{Answer, Application, Context, Digest, Home, PublicKey, Sandbox, StateReader, StateWriter};

@@ -1,4 +1,5 @@
-//! What a release has stored opens, and can then change its members.
+//! Tests that a cluster with the data of an earlier release starts, and can then change its
+//! membership.
 
 use crate::released::{releases, second_release, unpacked};
 use outvote::{Home, Listeners, Member, Newcomer, Node, ReplicaId, RunningNode, Wish};

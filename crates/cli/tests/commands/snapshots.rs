@@ -1,4 +1,4 @@
-//! A chat that moves from one committee to the next, and files that are none it could go on from.
+//! Tests moving a chat to a new committee with a snapshot, and rejecting invalid snapshot files.
 
 use crate::common::demo::{Demo, PATIENCE, history};
 use crate::common::running::{Running, all_reach_each_other, chat_goes_on};

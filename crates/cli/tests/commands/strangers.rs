@@ -1,5 +1,5 @@
-//! Replicas that do not belong together: each side says in its log what differs, and the others go
-//! on.
+//! Tests replicas with mismatched clusters or committee files: both sides log the difference, and
+//! the other replicas continue.
 
 use crate::common::running::{Running, all_reach_each_other, chat_goes_on};
 use crate::common::{Stage, free_ports};

@@ -1,5 +1,4 @@
-//! The demo as the one that watches over its replicas: what keeps them from starting, or from
-//! ending.
+//! Tests how the demo supervises its replica processes when they fail to start, die or hang.
 
 use crate::common::demo::{kill, signal};
 use crate::common::running::{PATIENCE, Running, all_reach_each_other};

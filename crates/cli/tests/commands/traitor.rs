@@ -1,4 +1,4 @@
-//! `outvote traitor` at a live demo: a replica takes up every behaviour, and says so.
+//! Tests that `outvote traitor` can switch a demo replica to every Byzantine behaviour.
 
 use crate::common::demo::{Demo, PATIENCE};
 use crate::common::until;

@@ -1,4 +1,5 @@
-//! Wrong usage and wrong files: exit code 2, with what, where and how to mend it.
+//! Tests usage errors and invalid files: the exit code is 2, and the message says what is wrong,
+//! where, and how to fix it.
 
 use crate::common::{Ended, Stage, ended};
 use std::fs;

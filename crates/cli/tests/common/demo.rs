@@ -1,4 +1,4 @@
-//! The demo from outside: a process for each replica, and the one that watches over them.
+//! Test fixture: runs the demo, which is a supervisor and one process per replica.
 
 use super::{Ended, NOTHING_WAITS, Stage, free_ports, until, until_is};
 use serde_json::Value;

@@ -1,4 +1,4 @@
-//! Runs the real binary in a folder of its own.
+//! Test fixture: runs the real binary in a temporary directory.
 
 #![allow(dead_code, reason = "each test file uses its part")]
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test stops at the first surprise")]

@@ -1,4 +1,4 @@
-//! Single replicas of a trial network, each a process with a log of its own.
+//! Test fixture: runs individual replicas of a test network as processes, each with a log file.
 
 pub(crate) use super::demo::PATIENCE;
 use super::{Stage, until};

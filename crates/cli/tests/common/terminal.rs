@@ -1,4 +1,4 @@
-//! A terminal that a program takes for a real one: typed into, looked at, resized.
+//! Test fixture: a pseudo-terminal that tests can type into, read and resize.
 
 use crate::common::demo::{PATIENCE, signal};
 use crate::common::{PROGRAM, until};

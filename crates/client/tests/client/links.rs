@@ -1,4 +1,4 @@
-//! What one replica may make a client keep of it, or for it.
+//! Tests the limits on the data that a client buffers from or for one replica.
 
 #[path = "../../src/link.rs"]
 #[allow(dead_code, reason = "most of it has its tests with a whole client")]

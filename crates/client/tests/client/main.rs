@@ -1,4 +1,4 @@
-//! The half of a client that has sockets.
+//! Tests of the client's networking layer. The protocol logic is tested in `outvote-session`.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test stops at the first surprise")]
 
 #[allow(dead_code, reason = "the cluster's tests reach the rest")]

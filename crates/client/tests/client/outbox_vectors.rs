@@ -1,4 +1,4 @@
-//! Which request of an outbox gets which nonce. The page's outbox plays the same vectors.
+//! Tests how the outbox assigns nonces to requests. The web app's outbox uses the same vectors.
 
 use crate::contents::{Contents, NonceStatus, WaitingRequest};
 use serde::Deserialize;

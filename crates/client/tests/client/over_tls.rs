@@ -1,4 +1,4 @@
-//! The client against replicas that order what comes, lie or are dead.
+//! Tests the client over TLS, against honest, lying and dead replicas.
 
 use crate::replicas::{BABBLED, NO_MESSAGES, Replicas, start};
 use crate::support::{answer, key, operation, request};

@@ -1,5 +1,5 @@
-//! Four listeners with real TLS and real keys, whose replicas order what comes and may lie or be
-//! dead.
+//! Test fixture: four fake replicas with real TLS and keys. They order requests on arrival, and can
+//! lie or be offline.
 
 use crate::support::{Cluster, Executed, answer, key, result};
 use outvote_client::CommitteeFile;

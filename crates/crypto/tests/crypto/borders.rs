@@ -1,5 +1,5 @@
-//! Changes of the members and border proofs. The proofs are `docs/border-vectors.json` as well, for
-//! readers in other languages.
+//! Tests membership changes and epoch change proofs. The proofs are also published in
+//! `docs/border-vectors.json`, for verifiers in other languages.
 
 use crate::common::key;
 use outvote_crypto::{Checker, Ed25519, Lineage, Rejected, Verifier, check_signed_change, sign_body};

@@ -1,4 +1,4 @@
-//! Who may follow a committee: whom a quorum of its members had named.
+//! Tests handovers: a successor cluster is accepted only if a quorum of the old committee named it.
 
 use crate::common::{World, key};
 use outvote_crypto::{

@@ -1,4 +1,5 @@
-//! B4, M1: no bytes make the checker panic, and none that were tampered with are vouched for.
+//! Tests that no input makes the message verifier panic, and that it accepts no tampered message
+//! (B4, M1).
 
 use crate::common::World;
 use outvote_crypto::Checker;

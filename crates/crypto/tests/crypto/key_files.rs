@@ -1,4 +1,4 @@
-//! Key files are private, never overwritten, and say what is wrong with them.
+//! Tests that key files are private, are never overwritten, and cause clear errors when invalid.
 
 use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole};
 use std::fs::{self, Permissions};

@@ -1,4 +1,4 @@
-//! Which messages of strangers are vouched for, and what that costs; keys, and words for a shell.
+//! Tests of message verification and its cost, key files, and shell quoting.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 mod common;

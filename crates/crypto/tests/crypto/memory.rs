@@ -1,4 +1,5 @@
-//! What no verdict shows: whether a batch holds at once, and how much is kept in memory.
+//! Tests properties that verification results do not reveal: whether batch verification succeeds in
+//! one pass, and the size of the caches.
 
 use crate::common::{World, key};
 use allocation_counter::measure;

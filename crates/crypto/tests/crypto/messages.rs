@@ -1,4 +1,4 @@
-//! What each message must be made of.
+//! Tests the validity conditions of each message type.
 
 use crate::common::World;
 use crate::why;

@@ -1,4 +1,4 @@
-//! Requests are judged one by one, and cheap checks come first.
+//! Tests that requests are verified individually, with the cheap checks first.
 
 use crate::common::{World, key};
 use outvote_crypto::{RequestChecker, sign_request};

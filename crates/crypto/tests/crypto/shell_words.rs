@@ -1,4 +1,4 @@
-//! Paths in commands that are pasted.
+//! Tests shell quoting of paths in commands that users copy and paste.
 
 use outvote_crypto::shell::shell_word;
 use std::ffi::OsStr;

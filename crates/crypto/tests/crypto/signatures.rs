@@ -1,4 +1,4 @@
-//! Whose signature counts for what, and which are remembered.
+//! Tests which signatures are valid for which statements, and which are cached.
 
 use crate::common::{World, key};
 use crate::why;

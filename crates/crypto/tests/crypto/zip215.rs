@@ -1,4 +1,5 @@
-//! M6: one verdict on the same bytes, single, batched, cached and through the checker.
+//! Tests that single, batched and cached verification and the message verifier all agree on the
+//! same bytes (M6).
 
 use crate::common::{World, committee_of, key};
 use curve25519_dalek::constants::{ED25519_BASEPOINT_POINT, EIGHT_TORSION};

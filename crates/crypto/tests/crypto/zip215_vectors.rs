@@ -1,5 +1,5 @@
-//! The vectors of rule M6, in a file that the page's tests read too: every edge of Ed25519 and its
-//! verdict by ZIP-215.
+//! Test vectors for rule M6: the edge cases of Ed25519 and their validity under ZIP-215. The web
+//! app's tests read the same file.
 
 use crate::common::key;
 use curve25519_dalek::constants::{ED25519_BASEPOINT_POINT, EIGHT_TORSION};

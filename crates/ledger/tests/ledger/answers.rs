@@ -1,4 +1,4 @@
-//! What answers may take of the room that every replica has for a block.
+//! Tests the per-block limits on the size of query responses and on the data that queries read.
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Bench, Words, code, request};

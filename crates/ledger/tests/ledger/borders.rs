@@ -1,4 +1,4 @@
-//! The state at the border between two epochs.
+//! Tests the state at the transition between two epochs.
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Chain, config, request};

@@ -1,5 +1,5 @@
-//! Checkpoints are flushes, too: they hold up no later block, and one that may become stable is
-//! waited for.
+//! Tests flushing checkpoints to disk: a checkpoint does not block later blocks, and the ledger
+//! waits for one that may still become stable.
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Bench, config, open};

@@ -1,5 +1,4 @@
-//! Rows of the state database that are whole for the database, and nothing that this program
-//! writes.
+//! Tests state rows that the database considers intact, but that Outvote would never write.
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Bench, Words, client, config, request};

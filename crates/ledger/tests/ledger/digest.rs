@@ -1,5 +1,5 @@
-//! The state's root: the same whatever the flushes, equal to a full count, and restored by a
-//! replay.
+//! Tests that the state root is independent of flush timing, equals a full recomputation, and is
+//! restored by replay.
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Bench, Chain, assert_index_is_exact, config, open, request};

@@ -1,4 +1,4 @@
-//! A database that fails: nothing wrong becomes durable, and a restart goes on.
+//! Tests database failures: no wrong data becomes durable, and a restart recovers.
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Bench, Words, config, open, request};

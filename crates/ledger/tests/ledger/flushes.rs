@@ -1,5 +1,5 @@
-//! Flushes that take their time: what is under way is read like anything else, and counts for
-//! nothing before it is durable.
+//! Tests slow flushes: data that is being flushed stays readable, but does not count as durable
+//! yet.
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Bench, Chain, Words, config, kinds, open, request};

@@ -1,5 +1,4 @@
-//! Transfers of a state that a client made hard to send, or that a liar would hold up: rules C6,
-//! C11.
+//! Tests state transfer with oversized buckets, and with a liar that tries to stall it (C6, C11).
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Bench, Words, assert_index_is_exact, config, open, request};

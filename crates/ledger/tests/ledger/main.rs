@@ -1,4 +1,5 @@
-//! Executing what was agreed: operations, sessions, checkpoints, transfers.
+//! Tests of the ledger, which executes committed blocks: operations, sessions, checkpoints and
+//! state transfer.
 
 mod answers;
 mod borders;

@@ -1,4 +1,4 @@
-//! The backend in memory, whose copies share what they can.
+//! Tests the in-memory backend, whose snapshots share data.
 #![allow(clippy::unwrap_used)]
 
 use outvote_ledger::{Backend, BackendSnapshot, MemoryBackend, Value, Writes};

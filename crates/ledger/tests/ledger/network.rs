@@ -1,5 +1,5 @@
-//! Replicas with a state to fetch, and a network that carries the fetches to them, some of them
-//! liars.
+//! Test fixture: honest and lying peers that serve a state, and a network that carries fetch
+//! requests to them.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Bench, assert_index_is_exact, config, open, request};

@@ -1,5 +1,5 @@
-//! Ranges over what was deleted lately: they find the same as ever, and do not go through all that
-//! is gone again and again.
+//! Tests range reads over recently deleted keys: results are correct, and the deleted keys are not
+//! scanned again by every query.
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Chain, Words, config, request};

@@ -1,4 +1,5 @@
-//! What becomes of the state that a transfer is to replace: rules C4 and C11.
+//! Tests what happens to a replica's own state when a state transfer starts, finishes or is
+//! abandoned (C4, C11).
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Bench, Words, config, open, request};

@@ -1,4 +1,4 @@
-//! Exactly once and in order per session: rules E2 to E9.
+//! Tests that each session's requests are executed exactly once and in order (E2 to E9).
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{Bench, client, code, request};

@@ -1,4 +1,4 @@
-//! A state in a file: written, read back, and gone on from by another committee.
+//! Tests snapshot files: writing, reading, and starting another committee from one.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{Bench, GENESIS, Words, config, kinds, request};

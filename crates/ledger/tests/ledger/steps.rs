@@ -1,4 +1,5 @@
-//! The whole ledger, step by step: what ordering and clients hear, and what a crash leaves.
+//! Tests the whole ledger step by step: its outputs to consensus and to clients, and its state
+//! after a crash.
 #![allow(clippy::unwrap_used, clippy::panic)]
 
 use crate::common::{Chain, Words, config, request};

@@ -1,4 +1,4 @@
-//! Questions that need no order, beside the blocks that are executed.
+//! Tests the scheduling of unordered queries between the execution of blocks.
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 

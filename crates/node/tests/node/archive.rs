@@ -1,5 +1,4 @@
-//! The archive of committed blocks: what peers get of it, and what becomes of blocks that are given
-//! up.
+//! Tests the archive of committed blocks: serving ranges to peers, and deleting abandoned blocks.
 
 use outvote_ledger::archive::Row;
 use outvote_ledger::archive::probes::{block_rows, deleted_rows, ended_at, ended_rows, read_rows};

@@ -1,4 +1,4 @@
-//! Whose clock is wrong: the majority says so, whatever one liar tells.
+//! Tests detecting a wrong clock by majority, even if one replica lies about its time.
 
 use outvote_node::clocks::{ClockComparison, ClockReading, compare, prevents_voting};
 use std::time::Duration;

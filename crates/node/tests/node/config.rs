@@ -1,4 +1,4 @@
-//! The local configuration: documented defaults, named mistakes, the environment.
+//! Tests the local configuration: documented defaults, error messages and environment variables.
 
 use outvote_node::{LogFormat, NodeConfig};
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! What one client of the gateway can take from the others: memory, and turns.
+//! Tests that one client of the gateway cannot exhaust memory or starve the others.
 
 // No part of the crate's face, and they know nothing of the rest of it.
 #[path = "../../src/serving/gateway/client_queue.rs"]

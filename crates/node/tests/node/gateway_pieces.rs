@@ -1,4 +1,4 @@
-//! What a replica remembers of clients' requests, and how fast it lets them be repeated.
+//! Tests the gateway's record of recent requests, and its rate limit on repeated ones.
 
 // No part of the crate's face, and they know next to nothing of the rest of it.
 #[path = "../../src/process/activity.rs"]

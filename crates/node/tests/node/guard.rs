@@ -1,5 +1,4 @@
-//! Whose requests the HTTP side answers: the rules at the head of `src/http/guard.rs`, case by
-//! case.
+//! Tests which HTTP requests are accepted, following the rules at the top of `src/http/guard.rs`.
 
 use outvote_ledger::{
     Answer, Application, Context, Executor, ExecutorConfig, MemoryBackend, StateReader, StateWriter,

@@ -1,4 +1,4 @@
-//! What one client of the HTTP side can take from the others: places, and memory for answers that
+//! Tests that one HTTP client cannot exhaust the connection slots, or the memory for responses that
 //! it does not read.
 
 // No part of the crate's face, and they know nothing of the rest of it.

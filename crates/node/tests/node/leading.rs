@@ -1,4 +1,4 @@
-//! Questions that wait for a block which is still to come.
+//! Tests queries that wait for a future block.
 
 #[path = "../../src/execution/scheduled_queries.rs"]
 #[allow(dead_code, reason = "the node reads the rest")]

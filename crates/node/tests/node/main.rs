@@ -1,4 +1,4 @@
-//! The process of a replica, part by part. Its whole runs in the tests of `outvote`.
+//! Tests of the node's individual components. Whole nodes are tested in the `outvote` crate.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

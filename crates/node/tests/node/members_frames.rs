@@ -1,4 +1,5 @@
-//! Members' lines before the core: whoever floods, or brings bad signatures, slows itself alone.
+//! Tests the per-peer queues in front of the consensus core: a peer that floods or sends invalid
+//! signatures slows only its own queue.
 
 // No part of the crate's face, and it knows nothing of the rest of it.
 #[path = "../../src/ordering/frame_queue.rs"]

@@ -1,4 +1,4 @@
-//! Folders that are filled whole or not at all, and files that are replaced so.
+//! Tests creating directories and replacing files atomically.
 
 use outvote_node::atomic_file::{self, Draft};
 use outvote_node::new_directory::NewDirectory;

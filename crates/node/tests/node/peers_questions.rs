@@ -1,4 +1,4 @@
-//! Whom a replica answers first of those that ask for what only its disk holds.
+//! Tests the fair scheduling of peers' requests for data that must be read from disk.
 
 // No part of the crate's face, and it knows nothing of the rest of it.
 #[path = "../../src/execution/fetch_queues.rs"]

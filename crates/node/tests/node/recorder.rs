@@ -1,4 +1,4 @@
-//! What a demonstration tells those who watch it.
+//! Tests the event trace that the demo streams to its viewers.
 
 use outvote_node::recorder::Recorder;
 use outvote_replica::Note;

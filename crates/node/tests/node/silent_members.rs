@@ -1,5 +1,5 @@
-//! Who counts as reachable: a link that stands is not enough, and a pause of this replica's own is
-//! nobody else's silence.
+//! Tests peer reachability: an open but silent connection counts as unreachable, and a replica's
+//! own pause is not blamed on its peers.
 
 // No part of the crate's face, and it knows nothing of the rest of it.
 #[path = "../../src/ordering/reachability.rs"]

@@ -1,5 +1,5 @@
-//! The thread that commits the state while blocks are executed, over a file that takes its time,
-//! fails or breaks off.
+//! Tests the thread that commits the state in the background, with storage that is slow, fails or
+//! panics.
 
 use crate::archive::commit;
 use outvote_ledger::{Answer, Application, Backend, Context, StateReader, StateWriter, Value, Writes};

@@ -1,4 +1,5 @@
-//! A replica is never half alive: whoever works for it is watched, and what goes wrong is heard of.
+//! Tests that every thread and task of a replica is supervised, so that a failure is reported and
+//! never leaves the replica half running.
 
 // No part of the crate's face, and they know nothing of the rest of it.
 #[path = "../../src/process/supervisor.rs"]

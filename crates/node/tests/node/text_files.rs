@@ -1,4 +1,4 @@
-//! Text files as editors and mail programs leave them.
+//! Tests reading text files that editors or mail programs have altered.
 
 use outvote_node::text_file::{TextFileError, decode};
 

@@ -1,4 +1,4 @@
-//! Counting through dead leaders, returns and lies.
+//! Tests a replicated counter through leader failures, restarts and lies.
 
 use crate::support::{Counter, count_up, leader, until, until_level};
 use outvote::{Cluster, ReplicaId};

@@ -1,4 +1,4 @@
-//! Bytes on a replica's disk that are whole and yet nothing that this program writes.
+//! Tests data on a replica's disk that has valid checksums, but that Outvote would never write.
 
 use crate::support::{Counter, count_up, own, submit, until, until_level};
 use crate::wire::{connect_to, say};

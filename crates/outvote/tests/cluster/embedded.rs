@@ -1,4 +1,5 @@
-//! One replica in a folder of a program: made where there is none, killed at any moment, and alone.
+//! Tests a single replica embedded in a program: it creates its directory if necessary, and
+//! survives being killed at any moment.
 #![allow(clippy::print_stdout, reason = "a program that is killed has no other way to tell")]
 
 use crate::support::Counter;

@@ -1,4 +1,4 @@
-//! Replicas that trust each other: a majority decides, from one of them on.
+//! Tests crash-tolerant ("federated") mode, in which a majority decides, with one or more replicas.
 
 use crate::support::{Counter, count_up, in_the_end, own, submit, until, until_level};
 use outvote::{Client, Cluster, ClusterBuilder, KeyPair, Mode, Nonce, Outcome, ReplicaId, Tunables};

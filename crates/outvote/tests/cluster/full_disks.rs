@@ -1,5 +1,5 @@
-//! Disks that are full or read-only: a replica stops with the cause and the cure, and comes back
-//! with all that it had.
+//! Tests full and read-only disks: the replica stops with the cause and a fix, and restarts without
+//! data loss.
 
 use crate::disks::{LAST, copy, data};
 use crate::skipped::cannot_be_done_here;

@@ -1,4 +1,5 @@
-//! What a program of the user's own has of the replica in it, and what is left when that one ends.
+//! Tests the handles through which a program uses its embedded replica, including after the replica
+//! has stopped.
 
 use crate::support::{Counter, PATIENCE, count_up};
 use outvote::{Client, Cluster, Home, KeyPair, Node, ReplicaId};

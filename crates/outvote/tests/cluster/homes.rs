@@ -1,4 +1,4 @@
-//! To which application a home belongs.
+//! Tests that a replica directory is bound to one application.
 
 use outvote::{
     Answer, Application, CommitteeFile, Context, Home, KeyPair, Member, MemberEntry, Node, NodeError,

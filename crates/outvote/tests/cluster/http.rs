@@ -1,4 +1,4 @@
-//! The HTTP side as a stranger finds it.
+//! Tests the HTTP API from an unauthenticated client.
 
 use crate::support::{Counter, count_up, leader, own, until};
 use outvote::{Cluster, ReplicaId};

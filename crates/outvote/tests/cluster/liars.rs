@@ -1,4 +1,4 @@
-//! Every lie that `outvote traitor` knows, told by the leader and by a follower.
+//! Tests every Byzantine behaviour of `outvote traitor`, in the leader and in a follower.
 
 use crate::support::{Counter, count_of, count_up, leader, own};
 use outvote::{Cluster, Lie, ReplicaId};

@@ -1,4 +1,5 @@
-//! Real replicas in one process: keys, TLS, disks, votes, liars, and clients that trust nobody.
+//! Integration tests with real replicas in one process, including keys, TLS, disks, liars and
+//! verifying clients.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "tests")]
 
 mod skipped;

@@ -1,4 +1,4 @@
-//! What each replica knows of the others, and how many may be away.
+//! Tests what each replica reports about the others, and how many may be offline.
 
 use crate::support::{Counter, PATIENCE, count_up, leader, until};
 use outvote::{Cluster, ReplicaId};

@@ -1,5 +1,5 @@
-//! A replica that is alone, and a disk that has lost something: what can be had again is, and over
-//! the rest nothing is begun.
+//! Tests data loss in a cluster of one replica: it rebuilds what it can, and otherwise reports the
+//! loss and refuses to start.
 
 use crate::damage::{REPLICAS_RECORD, log_of};
 use crate::disks::copy;

@@ -1,4 +1,4 @@
-//! Requests that survive the end of their program.
+//! Tests that requests in the outbox survive a restart of the client program.
 
 use crate::support::{PATIENCE, count_of, until};
 use outvote::{

@@ -1,4 +1,5 @@
-//! Requests that are poison to whoever executes them.
+//! Tests poison requests, which fail when they are executed. They are rejected, and the cluster
+//! continues.
 
 use crate::support::{Counter, count_up, own, settled, until, until_level};
 use outvote::{

@@ -1,4 +1,4 @@
-//! Answers that can be handed on, and answers that show the latest, among real replicas.
+//! Tests transferable signed responses and linearizable reads, against real replicas.
 
 use crate::support::{Counter, count_of, count_up};
 use outvote::{Client, Cluster, Mode, ReplicaId, SignedAnswer};

@@ -1,4 +1,4 @@
-//! What a replica knows of the time before its process started.
+//! Tests what a replica still knows and serves after a restart.
 
 use crate::support::{Counter, count_of, count_up, own, until, until_level};
 use crate::wire::{connect_to, hear, say};

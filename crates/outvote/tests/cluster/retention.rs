@@ -1,4 +1,4 @@
-//! What is kept is bounded, when the configuration says so.
+//! Tests that the configured retention limits the stored history.
 
 use crate::support::{Counter, count_up, own, submit, until};
 use crate::typed::Board;

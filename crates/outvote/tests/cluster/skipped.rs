@@ -1,4 +1,4 @@
-//! How a test says that it cannot be done on this host.
+//! Lets a test report that it was skipped because this host lacks something.
 
 /// Says so where the gate looks: what a passed test prints nobody sees.
 #[allow(clippy::print_stderr, reason = "also says so to whoever runs the test by hand")]

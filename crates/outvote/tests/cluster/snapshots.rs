@@ -1,4 +1,4 @@
-//! The state of an application of one's own in a file, and replicas that go on from it.
+//! Tests saving a custom application's state to a snapshot, and starting replicas from it.
 
 use crate::full_disks::Tiny;
 use crate::skipped::cannot_be_done_here;

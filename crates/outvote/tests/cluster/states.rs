@@ -1,4 +1,4 @@
-//! States that are wrong, lost, or behind.
+//! Tests replicas whose application state is wrong, lost or out of date.
 
 use crate::support::{Counter, PATIENCE, count_up, leader, own, settled, submit, until, until_level};
 use crate::wire::{connect_to, hear, say};

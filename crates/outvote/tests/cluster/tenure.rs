@@ -1,4 +1,4 @@
-//! Leaders that take turns because the members agreed on it.
+//! Tests scheduled leader rotation, which the committee can enable.
 
 use crate::support::{Counter, count_up, until_level};
 use outvote::{Cluster, ReplicaId};

@@ -1,4 +1,4 @@
-//! Clients that misbehave on the wire: each hurts only itself.
+//! Tests that a client that violates the wire protocol harms only itself.
 
 use crate::disks::{LAST, data, other_committee};
 use crate::support::{Counter, PATIENCE, count_up, until};

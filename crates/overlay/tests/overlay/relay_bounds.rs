@@ -1,4 +1,4 @@
-//! What strangers and lying relays cannot do to a member.
+//! Tests that outsiders and malicious relays cannot exhaust a replica's resources.
 
 use crate::common::*;
 use crate::relay_server::{Server, no_dns, token};

@@ -1,4 +1,5 @@
-//! Each waiting request once, in one list; all else is worked out from it.
+//! The reference model of the request pool: one list of waiting requests, from which everything
+//! else is computed.
 
 use crate::limits::{
     NONCES_REMEMBERED, RELAY_PLACES, REQUESTS_PER_SESSION, RETURNED_PER_SESSION, SESSIONS_REMEMBERED,

@@ -1,5 +1,5 @@
-//! The request pool keeps the same facts in a dozen tables. A list that keeps each of them once,
-//! and works out the rest anew each time, says after every operation what all of them must hold.
+//! Model-based tests of the request pool. The pool keeps a dozen indexes, which are compared after
+//! every operation with a simple list that recomputes everything.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test stops at the first surprise")]
 
 extern crate alloc;

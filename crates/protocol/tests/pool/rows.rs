@@ -1,4 +1,4 @@
-//! Rows guess where an entry lies. A map that does not guess says what they must find.
+//! Checks `SequentialMap`, which predicts the position of an entry, against a `BTreeMap`.
 
 use crate::Dice;
 use crate::sequential_map::SequentialMap;

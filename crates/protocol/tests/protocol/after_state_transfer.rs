@@ -1,4 +1,4 @@
-//! What becomes of a replica once a fetched state is in place.
+//! Tests a replica's behaviour after it has installed a state from its peers.
 #![allow(clippy::unwrap_used)]
 
 use crate::catch_up::order_many;

@@ -1,4 +1,4 @@
-//! The leader's measure of itself, alone (N2).
+//! Unit tests of the leader's adaptive batch size (N2).
 
 #[path = "../../src/requests/batch_size.rs"]
 #[allow(unreachable_pub, reason = "a part of the crate, looked at from outside")]

@@ -1,4 +1,5 @@
-//! A change of the members ends an epoch, and the next one begins on its border.
+//! Tests that a membership change ends an epoch, and that the next epoch starts from its final
+//! block.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::cluster::{Cluster, EPOCH_US, block, promises, propose, request};

@@ -1,4 +1,4 @@
-//! Obtaining what one lacks, and losing nothing on the way.
+//! Tests how a lagging replica fetches missing data without losing any.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, request};

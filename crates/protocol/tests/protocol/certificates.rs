@@ -1,4 +1,4 @@
-//! Certificates and openings that do not fit, and the clocks of a view that does not get going.
+//! Tests invalid certificates and NEWVIEW messages, and the timers of a view that fails to start.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, block, first_of, request, signed};

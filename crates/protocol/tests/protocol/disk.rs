@@ -1,4 +1,4 @@
-//! What must be durable before what, and the restart rule.
+//! Tests which state must be durable before which message is sent, and the rule for restarts.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, block, request, vote};

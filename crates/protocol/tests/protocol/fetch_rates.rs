@@ -1,4 +1,4 @@
-//! How often a peer is answered that fetches without end.
+//! Tests the rate limit for a peer that fetches endlessly.
 
 use crate::cluster::{Cluster, request};
 use outvote_types::{Data, Fetch, Message, ReplicaId, Sequence};

@@ -1,4 +1,4 @@
-//! How long a new leader has for its first sign of life.
+//! Tests the timeout within which a new leader must first show progress.
 
 use crate::cluster::{Cluster, request};
 use crate::suspicions::{reasons_in, settled};

@@ -1,4 +1,4 @@
-//! Who gives way where too much waits, and who is told (P4, P5).
+//! Tests which requests are evicted from a full pool, and which clients are notified (P4, P5).
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, envelope_of, first_of, request, request_of};

@@ -1,4 +1,5 @@
-//! A window without room, and views that begin far above the last block that was agreed on.
+//! Tests a full window of sequence numbers, and views that start far above the last committed
+//! block.
 #![allow(clippy::unwrap_used)]
 
 use crate::certificates::{certificate, opening_on};

@@ -1,4 +1,4 @@
-//! What is kept of the blocks around the committed one, and for how long.
+//! Tests which blocks and votes are kept near the committed block, and for how long.
 
 use crate::certificates::{certificate, opening_on, timeout};
 use crate::cluster::{Cluster, EPOCH_US, block, chain, propose, request, vote};

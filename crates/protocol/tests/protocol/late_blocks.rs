@@ -1,4 +1,4 @@
-//! Blocks and votes that come after those of later slots.
+//! Tests blocks and votes that arrive after those of later slots.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, request};

@@ -1,4 +1,4 @@
-//! What liars do, and what it costs them.
+//! Tests Byzantine replicas, and how honest ones detect and replace them.
 #![allow(clippy::unwrap_used)]
 
 use crate::catch_up::ranges_asked;

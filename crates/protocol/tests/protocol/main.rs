@@ -1,4 +1,4 @@
-//! Ring 1: the rules, on clusters of the real replica in one thread and virtual time.
+//! Tests of the protocol core, using deterministic single-threaded clusters in virtual time.
 
 mod after_state_transfer;
 mod batch_size;

@@ -1,4 +1,4 @@
-//! A set of members, alone (N9).
+//! Unit tests of the set of replica IDs (N9).
 
 #[path = "../../src/agreement/member_set.rs"]
 mod set;

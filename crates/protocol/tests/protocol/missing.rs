@@ -1,4 +1,4 @@
-//! Blocks that are not all here: in a log, on their way, or in parts.
+//! Tests missing blocks: holes in the log, blocks in transit, and partly received blocks.
 
 use crate::certificates::{certificate, timeout};
 use crate::cluster::{Cluster, EPOCH_US, block, chain, prepare, propose, request, signed};

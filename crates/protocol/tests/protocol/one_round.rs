@@ -1,4 +1,4 @@
-//! One round of votes, where members trust each other.
+//! Tests crash-tolerant mode, which has a single round of votes.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, EPOCH_US, HOP_US, block, propose, request, vote};

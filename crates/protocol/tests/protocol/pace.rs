@@ -1,4 +1,4 @@
-//! How soon a leader proposes: a client that is alone waits for nobody, and a crowd shares blocks.
+//! Tests when a leader proposes: immediately for a single client, and in shared blocks under load.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, HOP_US, request};

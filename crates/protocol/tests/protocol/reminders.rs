@@ -1,4 +1,4 @@
-//! What replicas remember of each other's words, and when they show it (D22).
+//! Tests reminders, with which replicas show a peer its own highest signed statements (D22).
 
 use crate::cluster::{Cluster, signed};
 use crate::rollback::ordered;

@@ -1,4 +1,4 @@
-//! Batches, fairness, relays, late leaders.
+//! Tests request batching, fairness, relaying, and leaders that propose too late.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, EPOCH_US, block, first_of, propose, request, request_of, session};

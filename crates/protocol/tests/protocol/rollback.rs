@@ -1,5 +1,5 @@
-//! Old copies of a disk: who remembers what was signed, who shows it, and what the signer makes of
-//! it.
+//! Tests rollback detection: peers remember what a replica signed, and show it after the replica
+//! restarts from an old copy of its disk.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, block, request, signed, vote};

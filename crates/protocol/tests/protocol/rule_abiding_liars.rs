@@ -1,4 +1,4 @@
-//! Liars and clients that know the rules, and do as much harm as these let them.
+//! Tests liars and clients that do as much harm as possible without breaking any rule.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, EPOCH_US, HOP_US, block, propose, request, signed};

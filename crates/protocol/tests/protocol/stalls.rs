@@ -1,5 +1,5 @@
-//! What one dead or lying member must not keep back for good from whoever was away: with four
-//! members all others are needed then.
+//! Tests that one dead or lying replica cannot stop a lagging one from catching up. In a cluster of
+//! four, a quorum then needs the lagging replica.
 #![allow(clippy::unwrap_used)]
 
 use crate::certificates::{certificate, opening_on};

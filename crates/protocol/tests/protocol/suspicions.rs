@@ -1,4 +1,4 @@
-//! Reasons to suspect, each one alone: nothing else in these tests can be the cause.
+//! Tests each reason for suspecting the leader in isolation.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, EPOCH_US, block, propose, request, signed};

@@ -1,4 +1,4 @@
-//! Rotation of leaders that did nothing wrong.
+//! Tests scheduled rotation of leaders that have not failed.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, request, signed};

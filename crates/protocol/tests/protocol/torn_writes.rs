@@ -1,4 +1,4 @@
-//! What a write that the power tore leaves of the promises, and what still holds then (D13).
+//! Tests the persisted voting state after a power failure has torn a write (D13).
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, promises, request, signed};

@@ -1,5 +1,5 @@
-//! What replicas say to each other, in plain words. The texts lie in `snapshots/`, to be read: an
-//! ordinary block first, then a leader that falls silent, then one that lies.
+//! Snapshot tests of the messages between replicas. The transcripts in `snapshots/` are meant to be
+//! read: first an ordinary block, then a leader that goes silent, then one that lies.
 
 use crate::cluster::{Cluster, EPOCH_US, Said, block, propose, request};
 use outvote_protocol::Note;

@@ -1,4 +1,4 @@
-//! Changes of view: the leader dies, restarts, or lies.
+//! Tests view changes after the leader dies, restarts or lies.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, request, signed};

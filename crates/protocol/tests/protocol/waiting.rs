@@ -1,4 +1,5 @@
-//! Requests that wait: who gives way to whom, and who sees to it that they are ordered.
+//! Tests waiting requests: their priority, and which replica is responsible for getting them
+//! ordered.
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, request};

@@ -1,4 +1,5 @@
-//! One replica whose other threads answer at once, and its disk when it is told to.
+//! Test fixture: one replica whose worker threads respond immediately, and whose disk writes
+//! complete when the test says so.
 
 use crate::family::{Family, WALL_US, replica_id};
 use crate::intake::{NOW_US, frame, give, recovered};

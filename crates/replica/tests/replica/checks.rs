@@ -1,5 +1,5 @@
-//! Signatures that are checked elsewhere: the order of each peer is kept, and none has more than
-//! its place.
+//! Tests signature verification on worker threads: each peer's messages keep their order, and each
+//! peer's share is limited.
 
 use crate::family::{Family, replica_id};
 use crate::intake::{frame, give, ignored, jobs, long_relay, one, status_of, taken};

@@ -1,4 +1,4 @@
-//! What waits for the disk, and what clients are told without it.
+//! Tests which messages wait for a disk write, and which replies to clients do not.
 
 use crate::alone::Alone;
 use crate::family::{Family, replica_id};

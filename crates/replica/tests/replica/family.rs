@@ -1,4 +1,4 @@
-//! The keys and the committee of a test, and what its members may say.
+//! Test fixture: a committee with its keys, and builders for its members' messages.
 
 use outvote_crypto::{Ed25519, KeyPair, Scheme, sign_body, sign_request};
 use outvote_protocol::{Config, Justification, Record, Tunables, VotingState};

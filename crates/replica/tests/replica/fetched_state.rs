@@ -1,4 +1,4 @@
-//! Pieces of the state that peers send, and are sent: nobody's but what was asked for (C10).
+//! Tests sending and receiving state transfer data. Only requested data is accepted (C10).
 
 use crate::family::{Family, replica_id};
 use crate::intake::{frame, give, one};

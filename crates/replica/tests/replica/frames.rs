@@ -1,4 +1,4 @@
-//! Frames as the rules and the simulator see them: shared by several replicas, or of no use.
+//! Tests frames that several replicas share in memory, and frames that are discarded.
 
 use crate::family::{Family, replica_id};
 use crate::intake::{frame, give, ignored, jobs, long_relay, one, samples, status_of};

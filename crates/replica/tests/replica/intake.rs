@@ -1,4 +1,4 @@
-//! What comes in: junk, forgeries, replays and floods.
+//! Tests incoming garbage, forgeries, replays and floods.
 
 use crate::family::{Family, WALL_US, replica_id};
 use outvote_crypto::Check;

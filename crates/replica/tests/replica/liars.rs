@@ -1,4 +1,4 @@
-//! Lies under valid signatures: a replica keeps the proof, and suspects.
+//! Tests validly signed lies: a replica keeps the evidence and suspects the liar.
 
 use crate::alone::Alone;
 use crate::family::{Family, replica_id};

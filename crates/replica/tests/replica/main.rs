@@ -1,4 +1,5 @@
-//! Ring 2: one whole replica with real keys. Clusters of them are the simulator's.
+//! Tests of one complete replica with real keys. Clusters of such replicas are tested in the
+//! simulator.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 mod alone;

@@ -1,4 +1,4 @@
-//! A committee file is taken whole or refused with the line, the key and the cure.
+//! Tests that an invalid committee file is rejected with the line, the key and a suggested fix.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::support::key;

@@ -1,4 +1,4 @@
-//! How much a session has under way at once, and what slows it down (P5).
+//! Tests a session's limit on requests in flight, and its reaction to backpressure (P5).
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::support::single::{CLIENT, PROVEN_NEXT, finish, proven_session, session, tick_to};

@@ -1,4 +1,5 @@
-//! Questions for the latest, and questions among replicas that stand at different blocks.
+//! Tests linearizable reads, and queries to replicas that have executed different numbers of
+//! blocks.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::pools::{answered, nonces, pass_time, says};

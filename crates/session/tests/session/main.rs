@@ -1,4 +1,4 @@
-//! The client's half of the protocol, without links.
+//! Tests of the client protocol, without any networking.
 
 mod committee_files;
 mod in_flight;

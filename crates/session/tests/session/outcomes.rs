@@ -1,4 +1,4 @@
-//! What a session makes of the words of four replicas, one of which may lie.
+//! Tests how a session derives outcomes from the replies of four replicas, one of which may lie.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::support::single::{CLIENT, is_committed, one_in_flight, session};

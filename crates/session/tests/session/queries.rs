@@ -1,4 +1,5 @@
-//! Questions: `f + 1` replicas settle one, or the order does.
+//! Tests queries, which are settled by `f + 1` matching responses or else ordered through
+//! consensus.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::pools::{answered, commit, connected, nonces, pass_time, says};

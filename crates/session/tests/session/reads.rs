@@ -1,4 +1,4 @@
-//! Many reads at once: what they share, and what they must not.
+//! Tests concurrent reads: which work they may share, and which they must not.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::latest::{lock, stated};

@@ -1,4 +1,4 @@
-//! A receipt holds, or it does not: nothing in it can be changed unseen.
+//! Tests that receipt verification detects a change to any part of a receipt.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::support::{Cluster, Executed, answer, key, operation, request, result};

@@ -1,5 +1,5 @@
-//! Test vectors for whoever writes a verifier: `docs/receipt-vectors.json`. The page's verifier and
-//! the one in `docs/reference/receipt.md` are held to the same file by their own tests.
+//! Generates and checks `docs/receipt-vectors.json`, the test vectors for receipt verifiers. The
+//! web app's verifier and the one in `docs/reference/receipt.md` are tested against the same file.
 #![allow(unreachable_pub, clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 mod cases;

@@ -1,4 +1,5 @@
-//! The stream of committed blocks: without a gap, each once, and none on one replica's word.
+//! Tests the stream of committed blocks: it has no gaps or duplicates, and never trusts a single
+//! replica.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::support::{Cluster, Executed, at, key, request, verify};

@@ -1,4 +1,4 @@
-//! Where a session sends what is in flight, how long it waits, and for whom.
+//! Tests a session's choice of replicas, its retries and its timeouts.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::support::single::{

@@ -1,5 +1,5 @@
-//! What could keep a session from going on, or have its user do something twice: late words, lost
-//! outcomes, and liars in the way.
+//! Tests late replies, lost outcomes and liars. None may stall a session or make its user submit a
+//! request twice.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::pools::{answered, commit, connected, nonces, pass_time, says};

@@ -1,6 +1,6 @@
-//! Every crash point of every short workload leaves a legal log and a legal state, and every failed
-//! write is the last one. `cargo run --release -p outvote-storage --example crash_points` goes on
-//! from here.
+//! Checks that every crash point of every short workload leaves a valid log and state, and that
+//! nothing is written after a failed write. `cargo run --release -p outvote-storage --example
+//! crash_points` tries longer workloads.
 
 use crate::harness::judged::Judged;
 use crate::harness::log::{LogSubject, Step as LogStep};

@@ -1,4 +1,4 @@
-//! Disks that fail: the error names the file and the cure, and nothing is tried again.
+//! Tests disk errors: the message names the file and a fix, and the operation is not retried.
 
 use crate::harness::judged::fingerprint;
 use crate::skipped::cannot_be_done_here;

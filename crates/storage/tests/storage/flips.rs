@@ -1,5 +1,5 @@
-//! Every byte of a small log, of a small database and of what says whose they are is flipped: an
-//! error that names it, or the right data.
+//! Corrupts each byte of a small log, a small database and the directory's ownership record in
+//! turn. Reading must return either the correct data or an error that names the damaged file.
 
 use crate::harness::Failure;
 use crate::harness::flips::{

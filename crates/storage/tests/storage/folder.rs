@@ -1,4 +1,5 @@
-//! One process at a time in a data folder, and never an older program in a newer one.
+//! Tests that only one process can open a data directory, and that an older program refuses a newer
+//! format.
 
 use outvote_storage::{
     Crash, DATA_VERSION, DataDir, Disk, Fault, SimDisk, StorageError, check_owner, check_version,

@@ -1,5 +1,5 @@
-//! The log is crashed at every operation that makes the first promise, and many times over in long
-//! workloads. Short ones are tried in all ways by `crash_points`, whose log and model these are.
+//! Crashes the log at every I/O operation of its first voting state write, and repeatedly during
+//! long workloads. `crash_points` covers short workloads exhaustively, with the same log and model.
 
 use crate::harness::log::{IDENTITY, LogSubject, OPTIONS, Step};
 use crate::harness::{Depth, Left, SharedDisk, Subject, choices};

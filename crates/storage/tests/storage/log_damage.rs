@@ -1,5 +1,5 @@
-//! Rot, tears, misdirected and lost writes, foreign and newer files: damage is found, and never
-//! becomes a wrong record.
+//! Tests bit rot, torn, misdirected and lost writes, and files of another replica or a newer
+//! version. Damage must be detected, and never be read as a wrong record.
 
 use outvote_storage::{
     Crash, Disk, Fault, LOG_VERSION, Log, LogEntry, LogOptions, SECTOR_BYTES, SimDisk, StorageError,

@@ -1,6 +1,5 @@
-//! Misdirected writes: a sector, or a whole file, that is intact but in the wrong place says no
-//! more than rot would. And lost ones, for which something older comes back that is intact and in
-//! its place.
+//! Tests misdirected writes, which leave an intact sector or file in the wrong place and must be
+//! treated like corruption. Also tests lost writes, which leave intact but stale data.
 
 use outvote_storage::{Disk, Log, LogEntry, LogOptions, Position, Recovery, SECTOR_BYTES, SimDisk};
 

@@ -1,6 +1,5 @@
-//! Disks that say "written" and lie: the write is lost, or lands elsewhere in the file. Every write
-//! of every short workload is such a one in turn. What comes back is what was written, and what
-//! does not come back is named.
+//! Tests disks that acknowledge a write but lose it or put it elsewhere in the file, for each write
+//! of every short workload. Recovered data must be correct, and missing data must be reported.
 
 use crate::harness::flips::quieten_the_database;
 use crate::harness::log::{LogSubject, Step};

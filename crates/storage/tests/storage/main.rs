@@ -1,5 +1,5 @@
-//! Logs and states on disks that crash, fail, fill up, lie and rot. `promise_stories` is a program
-//! of its own, for campaigns.
+//! Tests of the log and the state database on disks that crash, fail, fill up, lose writes and
+//! corrupt data. `promise_stories` is a separate test program, for long randomised runs.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test that cannot go on fails")]
 
 mod harness;

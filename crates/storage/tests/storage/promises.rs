@@ -1,4 +1,5 @@
-//! The rules for the one record that cannot be fetched from peers (scenario 49).
+//! Tests the storage of the persisted voting state ("promise"), the only record that peers cannot
+//! restore (scenario 49).
 
 use outvote_storage::{
     Crash, Disk, Log, LogOptions, LossReason, SimDisk, StorageError, VOTING_STATE_MAX_BYTES, VotingRecord,

@@ -1,4 +1,5 @@
-//! The state database: whole batches, steady snapshots, and no wrong answer from a damaged file.
+//! Tests the state database: atomic batches, consistent snapshots, and no wrong data from a damaged
+//! file.
 
 use std::ops::Bound;
 use std::sync::{Arc, Mutex};

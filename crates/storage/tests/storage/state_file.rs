@@ -1,5 +1,5 @@
-//! The state's file: what is read of a large one that was never checked as a whole is what was
-//! written, or an error.
+//! Tests that reading a large state file, which is never verified as a whole, returns either the
+//! written data or an error.
 
 use outvote_storage::{Change, StateOptions, StateStore, StorageError};
 use std::ops::Range;

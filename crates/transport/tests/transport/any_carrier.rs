@@ -1,5 +1,5 @@
-//! Links and clients, whatever carries them. `outvote-overlay` runs these tests too, with its own
-//! module `common`.
+//! Tests replica and client connections independently of the underlying network. `outvote-overlay`
+//! runs these tests too, with its own `common` module.
 
 use crate::common::*;
 use outvote_transport::{Limits, LinkEvent, TransportError, connect_client};

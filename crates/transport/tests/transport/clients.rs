@@ -1,4 +1,4 @@
-//! Clients at the listener, and what strangers can do there.
+//! Tests client connections to the listener, including hostile ones.
 
 use crate::common::*;
 use crate::unfinished_frames::{AllUnfinished, Unfinished};

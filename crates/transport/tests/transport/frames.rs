@@ -1,4 +1,4 @@
-//! The frame parser, however the stream is cut.
+//! Tests the frame parser with the stream split at arbitrary points.
 
 use outvote_transport::TransportError;
 use outvote_transport::frame::{FrameBuffer, write_frames};

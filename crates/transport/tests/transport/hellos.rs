@@ -1,5 +1,4 @@
-//! The first bytes between members: what is not a greeting of this cluster and this version gets no
-//! further.
+//! Tests the greeting between replicas: a peer of another cluster or version is refused.
 
 use crate::common::*;
 use outvote_transport::hello::{Class, HelloRejection, answer, greet};

@@ -1,5 +1,6 @@
-//! Links between machines that may lie: who is let in, what is taken from them, and what breaks
-//! off. `storms` and `chaos` count what their process holds, and are programs of their own.
+//! Tests of the transport between mutually distrusting machines: authentication, limits and
+//! disconnects. `storms` and `chaos` count their process's resources, so they are separate test
+//! programs.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 mod common;

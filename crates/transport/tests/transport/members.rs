@@ -1,4 +1,4 @@
-//! Links between members: they talk, they end, they come back, and nothing grows without a bound.
+//! Tests connections between replicas: delivery, disconnection, reconnection and bounded queues.
 
 use crate::common::*;
 use outvote_transport::{Limits, LinkEvent, TransportError, bind};

@@ -1,5 +1,5 @@
-//! Where members dial from, and the places that are kept for them there; and which client gives its
-//! place to whom.
+//! Tests connection slots: those reserved for replicas' addresses, and which client is evicted when
+//! all are taken.
 
 use crate::admission::Admission;
 use crate::common::limits;

@@ -1,4 +1,4 @@
-//! Names with several addresses.
+//! Tests connecting to a host name that has several addresses.
 
 use crate::common::within;
 use crate::first_to_answer::first_to_answer;

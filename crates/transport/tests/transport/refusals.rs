@@ -1,4 +1,5 @@
-//! What is refused is counted each time and said once, and strangers cannot fill the log.
+//! Tests that every refused connection is counted but repeats are not logged, so that outsiders
+//! cannot flood the log.
 
 use outvote_transport::failure_log::{FailureLog, FailureReason};
 use outvote_types::ReplicaId;

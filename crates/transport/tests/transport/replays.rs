@@ -1,5 +1,5 @@
-//! What was recorded is of no use to whoever plays it back, and strangers get little for what they
-//! send.
+//! Tests that replaying recorded traffic achieves nothing, and that outsiders cannot provoke large
+//! responses.
 
 use crate::common::*;
 use outvote_transport::probes::Handshakes;

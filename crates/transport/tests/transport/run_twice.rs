@@ -1,5 +1,6 @@
-//! Two processes with one key: noticed by whoever meets both, and the younger one ends (D27). A
-//! restart is none of that, and a wrong clock decides at most which of the two ends.
+//! Tests two processes with the same key: a peer that sees both notices, and the newer one exits
+//! (D27). A restart must not trigger this, and a wrong clock may affect only which of the two
+//! exits.
 
 use crate::common::*;
 use outvote_crypto::KeyPair;

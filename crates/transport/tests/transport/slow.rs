@@ -1,4 +1,4 @@
-//! Clients behind slow links, and those that pause: who moves is waited for.
+//! Tests slow and pausing clients: a connection stays open as long as it makes progress.
 
 use crate::common::*;
 use crate::unfinished_frames::{AllUnfinished, Unfinished};

@@ -1,4 +1,4 @@
-//! What exactly is negotiated, and who gets no further than the handshake.
+//! Tests the negotiated TLS parameters, and which peers fail the handshake.
 
 use crate::common::*;
 use outvote_transport::{Limits, tls};

@@ -1,4 +1,4 @@
-//! What the members of a committee agree on.
+//! Tests the committee and its parameters.
 #![allow(clippy::unwrap_used)]
 
 use outvote_types::{BoundedVec, Committee, Epoch, Member, Mode, Parameters, PublicKey};

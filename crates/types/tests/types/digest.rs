@@ -1,4 +1,4 @@
-//! What a digest is, however the bytes come, and in which order digests stand.
+//! Tests that a digest does not depend on how its input is split, and the ordering of digests.
 
 use outvote_types::{Digest, PublicKey};
 use sha2::{Digest as _, Sha256};

@@ -1,4 +1,4 @@
-//! One value, one encoding; a decoder never trusts a length.
+//! Tests that each value has exactly one encoding, and that a decoder never trusts a length field.
 #![allow(clippy::unwrap_used)]
 
 use borsh::{BorshDeserialize, BorshSerialize};

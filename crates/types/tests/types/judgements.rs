@@ -1,5 +1,5 @@
-//! What certificates, openings, headers and evidence are judged by: each condition on its own, at
-//! its very edge.
+//! Tests each validity condition of certificates, NEWVIEW messages, headers and evidence at its
+//! boundary.
 #![allow(clippy::unwrap_used)]
 
 use outvote_types::evidence::is_header_allowed;

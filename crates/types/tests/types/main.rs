@@ -1,4 +1,4 @@
-//! What goes over the wire and into proofs: encoded, judged, counted.
+//! Tests of the types used on the wire and in proofs: encoding, validation and quorum arithmetic.
 
 mod committee;
 mod digest;

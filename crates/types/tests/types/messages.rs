@@ -1,4 +1,4 @@
-//! What is signed, what is identified, and what is allowed.
+//! Tests the signed bytes, the identifiers and the validity of messages.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use outvote_types::block::{Batch, Block, Header};

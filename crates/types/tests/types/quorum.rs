@@ -1,4 +1,4 @@
-//! The arithmetic that everything rests on, for every committee size that the wire format carries.
+//! Tests quorum arithmetic for every committee size that the wire format allows.
 #![allow(clippy::unwrap_used)]
 
 use outvote_types::limits::MAX_REPLICAS;

@@ -1,4 +1,4 @@
-//! Hash trees: what leads to a root, and to no other.
+//! Tests Merkle trees and their inclusion proofs.
 #![allow(clippy::unwrap_used)]
 
 use outvote_types::client::{Bundle, OperationOutcome, ProvenResult};

@@ -1,4 +1,4 @@
-//! `outvote advise`, where it measures.
+//! Tests the measurements of `outvote advise`.
 
 use crate::common::Stage;
 use crate::common::skipped::cannot_be_done_here;

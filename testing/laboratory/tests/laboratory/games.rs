@@ -1,4 +1,4 @@
-//! `outvote twins` and `outvote mutate`: counted, resumed, replayed.
+//! Tests counting, resuming and replaying scenarios with `outvote twins` and `outvote mutate`.
 
 use crate::common::Stage;
 

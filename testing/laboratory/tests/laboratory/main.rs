@@ -1,4 +1,4 @@
-//! What the laboratory's commands say, and that the same input gives the same again.
+//! Tests the output of the testing commands, and that it is deterministic.
 
 #[path = "../../../../crates/cli/tests/common/mod.rs"]
 mod common;

@@ -1,4 +1,4 @@
-//! `outvote sim`: same seeds, same hash.
+//! Tests that `outvote sim` produces the same trace hash for the same seeds.
 
 use crate::common::Stage;
 

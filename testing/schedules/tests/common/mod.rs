@@ -1,4 +1,5 @@
-//! What the node's workers name of the rest of it, for those tests that take them in.
+//! Stand-ins for the node modules that the worker pool imports, for the tests that include its
+//! source.
 
 use outvote_crypto::{Check, KeyPair, Scheme};
 use outvote_types::{PublicKey, Signature};

@@ -1,5 +1,5 @@
-//! Clusters whose members change: scenarios, and a campaign. `OUTVOTE_CHANGE_SEEDS=FIRST..END`
-//! makes that a longer one.
+//! Tests membership changes with scripted scenarios and a campaign of random seeds. Set
+//! `OUTVOTE_CHANGE_SEEDS=FIRST..END` for a longer campaign.
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a test stops at the first surprise")]
 
 mod stages;

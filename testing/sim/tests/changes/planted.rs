@@ -1,5 +1,5 @@
-//! Planted mistakes in changing the members. Each is caught on a stage on which nothing is wrong
-//! without it; `cargo xtask bugs` runs them.
+//! Tests that injected bugs in membership changes are detected. Each has a scenario that passes
+//! without the bug and fails with it. `cargo xtask bugs` runs these tests.
 
 #[allow(dead_code, reason = "not each stage is needed here")]
 #[path = "stages.rs"]

@@ -1,5 +1,5 @@
-//! Changes of the members on a stage each. All say what went wrong, so that planted mistakes can be
-//! tried on them.
+//! Scripted membership change scenarios. They return their failure instead of panicking, so that
+//! they can also run with injected bugs.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use outvote_adversary::context::{read, send, send_each};

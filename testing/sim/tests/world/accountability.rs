@@ -1,4 +1,4 @@
-//! More liars than any protocol survives: the forks that they make name them.
+//! Tests accountability: when too many liars cause a fork, an audit identifies them.
 
 use outvote_crypto::Keyring;
 use outvote_replica::{Justification, Record};

@@ -1,5 +1,5 @@
-//! Members at odds with the rest: a leader that will hear of no checkpoint, one that sends no
-//! COMMIT, timers that all ring at once, and an observer that lies.
+//! Tests uncooperative replicas: a leader that ignores checkpoints, a liar that sends no COMMIT,
+//! simultaneous timeouts, and a lying observer.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

@@ -1,5 +1,5 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about checkpoints, fetched states, and the
-//! blocks that are kept beside them.
+//! Scenarios of `docs/reference/protocol-rules.md` about checkpoints, state transfer and block
+//! retention.
 
 use crate::stage::*;
 use outvote_replica::Suspicion;

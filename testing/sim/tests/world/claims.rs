@@ -1,5 +1,5 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about claims without the certificate that they
-//! need, and certificates and openings that are put together of the wrong signatures.
+//! Scenarios of `docs/reference/protocol-rules.md` about claims that lack a certificate, and
+//! certificates and NEWVIEW messages built from the wrong signatures.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

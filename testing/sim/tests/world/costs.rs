@@ -1,4 +1,5 @@
-//! A block costs the delays, messages and signatures that `docs/reference/benchmarks.md` says.
+//! Checks that a block costs the network delays, messages and signatures that
+//! `docs/reference/benchmarks.md` states.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

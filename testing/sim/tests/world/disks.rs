@@ -1,5 +1,5 @@
-//! Disks that fail, rot, fill up and lie: within the bound all is repaired, beyond it replicas stop
-//! and say what they lack.
+//! Tests disks that fail, corrupt data, fill up or lose writes. Within the tolerated limit
+//! everything is repaired. Beyond it, replicas stop and report what is missing.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

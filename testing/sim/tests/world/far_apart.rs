@@ -1,6 +1,6 @@
-//! Replicas and clients in five zones of the world: what a request waits for, and what shorter ways
-//! to an answer would save. With `--nocapture` it prints the figures of
-//! `docs/reference/benchmarks.md`.
+//! Simulates replicas and clients in five geographic regions, to show where a request's latency
+//! comes from and what shorter response paths would save. With `--nocapture` it prints the figures
+//! of `docs/reference/benchmarks.md`.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 #![allow(clippy::print_stdout, reason = "the figures are what is wanted")]
 

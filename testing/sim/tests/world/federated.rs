@@ -1,4 +1,4 @@
-//! Replicas that trust each other: one to seven, of which a majority decides.
+//! Tests crash-tolerant ("federated") mode with one to seven replicas.
 
 use crate::stage::*;
 use outvote_sim::{Kind, Mode, Plan, RuleEffect, Run, World};

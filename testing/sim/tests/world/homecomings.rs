@@ -1,4 +1,5 @@
-//! Somebody comes back after a long time, and is needed, and a liar keeps to itself what it has.
+//! Tests a replica that returns after a long absence and is needed for a quorum, while a liar
+//! withholds data from it.
 
 use crate::stage::*;
 use outvote_adversary::Behaviour;

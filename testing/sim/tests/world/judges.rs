@@ -1,4 +1,5 @@
-//! What the simulator's judges must see. Each is shown what it is for, and must say so.
+//! Tests the simulator's invariant checkers: each must report the violation that it exists to
+//! detect.
 
 use crate::stage::*;
 use outvote_adversary::Behaviour;

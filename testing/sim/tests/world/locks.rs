@@ -1,5 +1,4 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about locks that others know nothing of, and
-//! leaders that tell two stories.
+//! Scenarios of `docs/reference/protocol-rules.md` about hidden locks and equivocating leaders.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

@@ -1,5 +1,5 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about disks that are wiped, and disks that are
-//! put back from a copy.
+//! Scenarios of `docs/reference/protocol-rules.md` about disks that are wiped or restored from an
+//! old copy.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

@@ -1,4 +1,4 @@
-//! Scenarios, and campaigns that a gate has time for, in the simulated world.
+//! Simulator tests: scripted scenarios, and campaigns that are short enough for CI.
 
 mod accountability;
 mod at_odds;

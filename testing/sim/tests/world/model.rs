@@ -1,5 +1,5 @@
-//! The abstract model: the protocol never forks, and each broken rule does. The full sizes are in
-//! `examples/model.rs`.
+//! Checks that the abstract model never forks, and that it does fork when any rule is broken.
+//! `examples/model.rs` runs the largest sizes.
 #![allow(clippy::print_stdout, clippy::expect_used, reason = "the counts are what is wanted")]
 
 use outvote_sim::model::{Configuration, Mutant, SearchLimits, SearchResult, search, walk};

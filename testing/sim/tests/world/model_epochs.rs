@@ -1,5 +1,5 @@
-//! The model of changing committees: nothing goes wrong, and something does with each broken rule.
-//! The large setups are in `examples/epochs.rs`.
+//! Checks that the membership change model holds its invariants, and violates them when any rule is
+//! broken. `examples/epochs.rs` runs the large setups.
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
 use outvote_sim::model::epochs::{Failure, Mutant, SearchResult, Setup, search};

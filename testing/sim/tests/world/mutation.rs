@@ -1,5 +1,5 @@
-//! Small-scope mutation: liars that change a field of what they say now and then, correctly signed.
-//! Scenario 30. Q4, N16
+//! Tests liars that occasionally change one field of a message and sign it correctly. Scenario 30.
+//! Q4, N16
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use outvote_adversary::mutator::{MutationCounts, all_mutations};

@@ -1,5 +1,5 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about messages that are almost right: one field
-//! off, one attachment exchanged.
+//! Scenarios of `docs/reference/protocol-rules.md` about almost valid messages, with one wrong
+//! field or one swapped attachment.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

@@ -1,5 +1,5 @@
-//! Seeds that a campaign failed on once. What they draw may change with the generators; they are
-//! cheap, and stay.
+//! Regression tests: seeds on which a campaign once failed. A change to the generators may alter
+//! what a seed does, but they are cheap to keep.
 
 use crate::stage::*;
 use outvote_adversary::Behaviour;

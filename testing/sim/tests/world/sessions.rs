@@ -1,5 +1,5 @@
-//! Clients as shipped among liars, crashes and partitions: they never take a false answer for true,
-//! and nothing that they submit is lost or runs twice.
+//! Tests the production client protocol under liars, crashes and partitions: it never accepts a
+//! false response, and no request is lost or executed twice.
 
 use crate::stage::*;
 use outvote_adversary::Behaviour;

@@ -1,5 +1,5 @@
-//! What the swarm draws, one thing at a time: networks of odd shapes, stopped processes, deaths at
-//! each step of the protocol.
+//! Tests each kind of swarm fault on its own: unusual network topologies, paused processes, and
+//! crashes at each protocol step.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

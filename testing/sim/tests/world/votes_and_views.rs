@@ -1,4 +1,4 @@
-//! Scenarios of `docs/reference/protocol-rules.md` about votes, locks and changes of the view.
+//! Scenarios of `docs/reference/protocol-rules.md` about votes, locks and view changes.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;

@@ -1,4 +1,4 @@
-//! The oracle of the chat accepts what may be and names what may not.
+//! Tests that the chat checker accepts valid histories and reports invalid ones.
 
 use outvote_torture::{PostOutcome, PostedMessage, Removal, check_room};
 

@@ -1,4 +1,4 @@
-//! The checker accepts what a store may do and names what it may not.
+//! Tests that the linearizability checker accepts valid histories and reports invalid ones.
 
 use outvote_chaos::Random;
 use outvote_torture::{Anomaly, Call, HistoryOperation, Response, anomalies};

@@ -1,4 +1,4 @@
-//! Verdicts, and results as the table of faults reads them.
+//! Tests a round's verdict, and the results file that `cargo xtask faults` reads.
 
 use outvote_torture::{
     Call, CertifiedRead, HistoryOperation, Outcome, RecordedHistory, Response, RoundResult, all_nemeses,

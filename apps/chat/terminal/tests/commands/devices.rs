@@ -1,4 +1,4 @@
-//! One name on several terminals: each replica's home is another device.
+//! Tests one user with several devices. Each replica directory acts as another device.
 
 use crate::common::running::{PATIENCE, Running, all_reach_each_other};
 use crate::common::{Ended, Stage, ended, until};

@@ -1,6 +1,5 @@
-//! Real chat into a cluster of real processes, while replica 2 equivocates the whole time and the
-//! leader's process is killed twice: every message stands once and in the files' order, and what
-//! was agreed can be proven.
+//! Imports a real chat log into a cluster of processes, while replica 2 equivocates and the leader
+//! is killed twice. Every message must appear once and in order, with a valid receipt.
 
 #![allow(clippy::print_stderr, reason = "shows the import's own report")]
 

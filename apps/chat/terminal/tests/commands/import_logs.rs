@@ -1,4 +1,4 @@
-//! People's own logs: nothing is lost, nothing is posted twice, and nobody is invented.
+//! Tests importing chat logs: no message is lost or duplicated, and no user is invented.
 
 use crate::common::Ended;
 use crate::common::demo::Demo;

@@ -1,4 +1,4 @@
-//! Importing private conversations: they arrive whole, and never become public unasked.
+//! Tests importing private conversations: they arrive complete, and become public only on request.
 
 use crate::common::demo::{Demo, history};
 use crate::common::until_is;

@@ -1,4 +1,4 @@
-//! Invitation links from a terminal.
+//! Tests invitation links in the command-line client.
 
 use crate::common::demo::{Demo, PATIENCE, signal};
 use crate::common::running::all_reach_each_other;

@@ -1,4 +1,4 @@
-//! Where people's keys land, and how they are found again.
+//! Tests where the command-line client stores users' keys, and how it finds them again.
 
 use crate::common::demo::{Demo, PATIENCE};
 use crate::common::{Stage, until};

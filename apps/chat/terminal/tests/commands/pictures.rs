@@ -1,4 +1,4 @@
-//! Pictures lose the place where they were taken, and stay upright.
+//! Tests that sending a picture removes its location data and preserves its orientation.
 
 use crate::common::demo::Demo;
 use crate::common::terminal::Terminal;

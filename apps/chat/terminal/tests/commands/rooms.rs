@@ -1,4 +1,4 @@
-//! Rooms and their history from a terminal.
+//! Tests rooms and their history in the command-line client.
 
 use crate::common::demo::{Demo, PATIENCE};
 use crate::common::{until, until_is};

@@ -1,4 +1,5 @@
-//! Sealed rooms between terminals: what people read, and what the machines cannot.
+//! Tests end-to-end encrypted rooms in the command-line client: members can read the messages, and
+//! replicas cannot.
 
 use crate::common::demo::{Demo, PATIENCE, signal};
 use crate::common::running::{Running, all_reach_each_other};

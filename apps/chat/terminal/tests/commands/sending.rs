@@ -1,5 +1,5 @@
-//! What was sent while the cluster waited, or by a command that was killed, arrives once and in
-//! order.
+//! Tests that messages arrive exactly once and in order, even if the cluster was unavailable or the
+//! sending command was killed.
 
 use crate::common::demo::{Demo, PATIENCE, history, signal};
 use crate::common::running::all_reach_each_other;

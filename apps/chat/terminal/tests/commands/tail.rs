@@ -1,5 +1,4 @@
-//! `outvote chat tail` at a live cluster: every message once and in order, whatever happens to the
-//! replicas meanwhile.
+//! Tests that `outvote chat tail` prints every message once and in order, even while replicas fail.
 
 use crate::common::demo::{Demo, PATIENCE, is_last, kill, signal};
 use crate::common::running::all_reach_each_other;

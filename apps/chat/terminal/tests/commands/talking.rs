@@ -1,4 +1,4 @@
-//! What people do in a chat besides writing: files, answers, signs, reports, and a room that moves.
+//! Tests files, replies, reactions, edits, reports, and exporting a room into another.
 
 use crate::common::demo::Demo;
 use serde_json::Value;

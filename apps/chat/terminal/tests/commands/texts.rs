@@ -1,4 +1,5 @@
-//! A text is a text, whatever it looks like, and a name is one name, however it was typed.
+//! Tests that message text is never interpreted, and that different spellings of a name identify
+//! the same user.
 
 use crate::common::demo::{Demo, PATIENCE, history};
 use crate::common::{Ended, ended, until, until_is};

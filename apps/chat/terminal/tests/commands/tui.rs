@@ -1,4 +1,4 @@
-//! `outvote chat tui` on a terminal, at a live cluster.
+//! Tests `outvote chat tui` in a pseudo-terminal, against a live cluster.
 
 use crate::common::demo::{Demo, PATIENCE, history, is_last, kill};
 use crate::common::terminal::Terminal;

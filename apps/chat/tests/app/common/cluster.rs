@@ -1,4 +1,4 @@
-//! Four real replicas that serve the chat, and a browser of a few lines.
+//! Test fixture: four real replicas that serve the chat, and a minimal HTTP client.
 #![allow(dead_code, unreachable_pub, reason = "each test file uses its own part of this")]
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 

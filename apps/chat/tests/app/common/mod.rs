@@ -1,4 +1,4 @@
-//! A chat without a cluster, and short words for what people do in it.
+//! Test fixture: the chat's state machine without a cluster, and helpers that build its operations.
 #![allow(dead_code, unreachable_pub, reason = "each test file uses its own part of this")]
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 

@@ -1,4 +1,5 @@
-//! Ada and her devices in a town, with the chain that a client makes of her lists.
+//! Test fixture: the user Ada with her devices, and the chain of device lists that a client
+//! verifies.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::rules::town::{DAY_US, Town, code, committee, person};

@@ -1,4 +1,4 @@
-//! Lists of devices and recovery codes.
+//! Tests device lists and recovery codes.
 
 mod codes;
 mod home;

@@ -1,4 +1,4 @@
-//! What replicas do with devices, offers and codes.
+//! Tests the replicas' rules for devices, linking offers and recovery codes.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::home::{Home, cluster, list_of, new, set, signed, signed_for};

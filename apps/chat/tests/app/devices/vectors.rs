@@ -1,5 +1,5 @@
-//! What clients in other languages must have to the last byte, and lists that all replicas together
-//! might show.
+//! Byte-exact test vectors of device lists for clients in other languages, including forged lists
+//! that colluding replicas could serve.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::codes::{OFFER, RECOVERY, link_vector, owner_vectors, pasted_vectors};

@@ -1,5 +1,5 @@
-//! The chat as replicas execute it: whole blocks, with questions in their order and requests that
-//! come too early.
+//! Tests the chat under block execution, including ordered queries and requests that arrive out of
+//! order.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{committee, person};

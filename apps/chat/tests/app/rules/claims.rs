@@ -1,4 +1,4 @@
-//! A room whose owners are gone gets a new one by a rule.
+//! Tests the rule by which a room gets a new owner after its owners are gone.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{DAY_US, Town, person, refused, text};

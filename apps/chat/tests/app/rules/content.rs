@@ -1,4 +1,4 @@
-//! Content that replicas order and do not read.
+//! Tests opaque message content, which replicas order without parsing.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{Town, refused, text};

@@ -1,4 +1,4 @@
-//! The one room of two people.
+//! Tests direct messages: each pair of users has exactly one room.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{Town, person, refused, text};

@@ -1,4 +1,4 @@
-//! Only the invited get in, and each machine lets its owner in.
+//! Tests access control: only invited users and the owners of the replicas can register.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{DAY_US, Town, approval_of, code, committee, member, person, refused, text};

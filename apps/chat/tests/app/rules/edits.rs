@@ -1,4 +1,4 @@
-//! Edits belong to their message, and go when it is deleted.
+//! Tests that edits are attached to their message, and are deleted with it.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{Town, person, refused, text};

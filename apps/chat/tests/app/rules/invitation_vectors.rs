@@ -1,4 +1,4 @@
-//! What clients in other languages must have to the last byte.
+//! Byte-exact test vectors of invitations, for clients in other languages.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::rules::town::{committee, person};

@@ -1,4 +1,4 @@
-//! Who comes in by a link, and who does not.
+//! Tests which users an invitation link admits.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::rules::town::{DAY_US, Town, code, person, refused, text};

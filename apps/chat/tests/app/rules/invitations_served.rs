@@ -1,4 +1,4 @@
-//! An invitation among real replicas.
+//! Tests an invitation against real replicas.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::cluster::{Cluster, Person, submission};

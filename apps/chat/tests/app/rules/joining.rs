@@ -1,4 +1,4 @@
-//! Who gets into a room by asking.
+//! Tests which users may join a room without an invitation.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{Town, person, refused, text};

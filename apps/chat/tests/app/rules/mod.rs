@@ -1,4 +1,4 @@
-//! The chat's rules (`docs/reference/chat.md`), and how newer ones begin.
+//! Tests the chat's rules (`docs/reference/chat.md`), and upgrades between rules versions.
 
 pub mod town;
 

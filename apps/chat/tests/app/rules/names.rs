@@ -1,4 +1,4 @@
-//! One name is one name, however its accents are typed.
+//! Tests Unicode normalisation of names: composed and decomposed accents give the same name.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{Town, person, refused, text};

@@ -1,5 +1,5 @@
-//! A closed room is closed: reading it takes a member's signature, for that very question and not
-//! for long.
+//! Tests that reading a private room requires a member's signature, which is valid for one query
+//! and a short time.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{Town, committee, person, refused, text};

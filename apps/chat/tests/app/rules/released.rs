@@ -1,5 +1,5 @@
-//! Released rules never change. Drawn operations and questions meet each generation, and all
-//! answers and rows come to the digests that the released program gave.
+//! Checks that released rules never change. Seeded random operations and queries run against each
+//! rules version, and the responses and the state must have the digests that the release produced.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{DAY_US, approval_of, committee, person, use_rules_of};

@@ -1,4 +1,4 @@
-//! Who may do what in a room.
+//! Tests roles and permissions in a room.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{Town, person, refused, text};

@@ -1,4 +1,4 @@
-//! A room's title, sign and colour.
+//! Tests changing a room's title, icon and colour.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{DAY_US, Town, person, refused};

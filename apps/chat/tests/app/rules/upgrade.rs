@@ -1,5 +1,5 @@
-//! Newer rules begin when all members can follow, and until then old and new programs do the same,
-//! byte for byte.
+//! Tests that a new rules version takes effect only when all replicas support it, and that old and
+//! new programs produce identical bytes until then.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use super::town::{

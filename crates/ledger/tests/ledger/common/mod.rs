@@ -1,4 +1,4 @@
-//! A chain of blocks by hand, and an application whose operations do what tests need.
+//! Test fixture: a manually built chain of blocks, and an application that tests can script.
 #![allow(dead_code, clippy::unwrap_used, clippy::panic)]
 
 use outvote_ledger::state::lthash::bucket_of;

@@ -1,4 +1,5 @@
-//! Whoever was away finds the way, and who must not come back does not.
+//! Tests replicas that were offline during a membership change: they catch up, unless they must no
+//! longer vote.
 
 use super::fleet::{Fleet, copy_folder};
 use crate::support::Counter;

@@ -1,4 +1,4 @@
-//! Clients, streams and receipts find the way over borders.
+//! Tests that clients, block streams and receipts keep working across epoch changes.
 
 use super::fleet::Fleet;
 use crate::support::settled;

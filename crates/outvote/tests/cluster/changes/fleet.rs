@@ -1,4 +1,4 @@
-//! A cluster whose members change, with writers that remember what they were told.
+//! Test fixture: a cluster whose membership changes, with writers that record their results.
 #![allow(clippy::print_stdout, reason = "a test that fails says how all stand")]
 
 use crate::support::{PATIENCE, until};

@@ -1,5 +1,5 @@
-//! Killed on the way into an epoch (H13). Something that lies in the way of one step ends a node
-//! exactly there.
+//! Tests crashes at each step of entering a new epoch (H13). An obstacle placed before a step makes
+//! the node stop exactly there.
 
 use super::fleet::{Fleet, copy_folder};
 use outvote::{Mode, ReplicaId};

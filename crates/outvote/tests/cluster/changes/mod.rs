@@ -1,4 +1,4 @@
-//! The members change while the cluster runs.
+//! Tests membership changes in a running cluster.
 
 mod clients;
 mod fleet;

@@ -1,4 +1,5 @@
-//! What operators, strangers and the holders of former keys can and cannot do about changes.
+//! Tests what operators, outsiders and holders of old keys can and cannot do to a membership
+//! change.
 
 use super::fleet::{Fleet, Journal, copy_folder};
 use crate::wire::{connect_to, hear, say};

@@ -1,4 +1,4 @@
-//! Members are replaced, and the cluster grows, shrinks and changes its mode, while people write.
+//! Tests replacing, adding and removing replicas, and changing the mode, under write load.
 
 use super::fleet::Fleet;
 use outvote::{Cluster, ClusterError, Mode, NodeError, ReplicaId};

@@ -1,4 +1,4 @@
-//! What tests look at.
+//! Accessors with which tests inspect the cluster.
 
 use super::Cluster;
 use outvote_protocol::{Note, Output, Record, Suspicion, VotingState};

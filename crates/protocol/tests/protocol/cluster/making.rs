@@ -1,4 +1,4 @@
-//! What tests make by hand: committees, requests, blocks, votes.
+//! Builders for test data: committees, requests, blocks and votes.
 
 use outvote_protocol::Draft;
 use outvote_types::{

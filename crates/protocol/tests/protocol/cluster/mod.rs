@@ -1,6 +1,6 @@
-//! A tiny cluster of ring 1 alone: messages take a fixed time, disks are instant unless they are
-//! held, signatures are blank, and the executor answers with a digest. Everything happens in one
-//! order, so every run is the same.
+//! Test fixture: a small deterministic cluster of the protocol core alone. Messages have a fixed
+//! delay, disk writes complete instantly unless a test holds them, signatures are blank, and
+//! execution only returns a digest.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
 mod findings;

@@ -1,4 +1,4 @@
-//! How replicas of the cluster start, stop, and meet.
+//! Starts, stops and connects the replicas of the test cluster.
 
 use super::{Cluster, EPOCH_US};
 use outvote_protocol::{Config, Input, Recovered, Replica, Voting, WriteId};

@@ -1,5 +1,5 @@
-//! Receipts that hold, that were altered, and that lie on or beyond each bound, each with the
-//! verdict that every verifier must give.
+//! Valid receipts, altered receipts, and receipts at or beyond each limit, each with its expected
+//! verdict.
 
 use super::forge::{Draft, Forge, batch, chain, digest, path};
 use curve25519_dalek::constants::EIGHT_TORSION;

@@ -1,5 +1,5 @@
-//! Committees and receipts that break one rule and keep all the others: whatever a verifier would
-//! look at besides is signed and hashed as it ought to be.
+//! Builds committees and receipts that break exactly one rule, and are otherwise correctly signed
+//! and hashed.
 
 use borsh::to_vec;
 use curve25519_dalek::constants::{ED25519_BASEPOINT_POINT, EIGHT_TORSION};

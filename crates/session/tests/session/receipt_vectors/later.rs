@@ -1,4 +1,5 @@
-//! Receipts of clusters whose members have changed, read with files of several epochs.
+//! Receipts from clusters whose membership has changed, verified with committee files of different
+//! epochs.
 
 use super::cases::Case;
 use super::forge::{Draft, Forge, chain, digest, key, pair_of};

@@ -1,4 +1,5 @@
-//! The same receipt spelled otherwise: JSON leaves some freedom, and a receipt's fields leave none.
+//! Alternative encodings of one receipt. JSON formatting may vary, but each field has only one
+//! valid form.
 
 use super::cases::{Case, Cases};
 use super::forge::{Draft, Forge};

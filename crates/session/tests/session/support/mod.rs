@@ -1,4 +1,4 @@
-//! Four replicas with real keys whose every word the test chooses.
+//! Test fixture: four replicas with real keys, whose messages the test scripts.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, reason = "each test file uses its own part")]
 
 pub mod single;

@@ -1,4 +1,4 @@
-//! One session whose links are up, and what its clock makes of it.
+//! Test fixture: one connected session with a clock that the test controls.
 
 use super::{Cluster, at, key, operation, verify};
 use outvote_session::{Outcome, Output, RequestId, Session, Tunables};

@@ -1,5 +1,5 @@
-//! Bits that flip in files at rest. What is read is right or an error that names what is damaged,
-//! never anything else.
+//! Flips bits in stored files. Reading must return either the correct data or an error that names
+//! the damaged file.
 
 use super::log::{LogSubject, Step as LogStep};
 use super::state::{StateSubject, Step as StateStep};

@@ -1,5 +1,5 @@
-//! What was tried and found legal. Most crashes leave a disk that another one has left too, and
-//! workloads that begin alike crash alike: the same is judged once.
+//! Caches the crash states that have passed. Many crashes leave identical disks, and workloads with
+//! a common prefix share their crash states, so each is checked only once.
 
 use std::collections::HashMap;
 use std::hash::{Hash, Hasher};

@@ -1,4 +1,4 @@
-//! The log: appended groups, promises, seals, new segments, truncation.
+//! The log's workloads: group appends, voting state, seals, new segments and truncation.
 
 use super::{SharedDisk, Subject};
 use outvote_storage::{Log, LogEntry, LogOptions, Position, StorageError, VotingStatus};

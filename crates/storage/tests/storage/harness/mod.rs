@@ -1,10 +1,10 @@
-//! Every crash point of every short workload, on the real storage code: all that a workload asks of
-//! the disk is recorded by the simulated one, the power goes before each of these operations in
-//! turn, and of what was not synced every small subset survives. What is left is opened by the real
-//! code and must be legal.
+//! An exhaustive crash test of the production storage code. A simulated disk records every I/O
+//! operation of a short workload. Power is cut before each operation in turn, and every small
+//! subset of the unsynced writes is allowed to survive. The production code must then open the
+//! result in a valid state.
 //!
-//! Used by the tests `crash_points` (a part in each run of the gate) and by the example
-//! `crash_points` (all of it, for hours if wanted).
+//! The test `crash_points` runs a part of this search in CI. The example `crash_points` runs all of
+//! it, which can take hours.
 #![allow(dead_code, unreachable_pub, reason = "each user takes a part")]
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 

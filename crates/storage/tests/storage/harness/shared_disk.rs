@@ -1,4 +1,4 @@
-//! A simulated disk in the hands of a test and of the real code at once.
+//! A simulated disk that a test shares with the production code.
 
 use outvote_storage::{Disk, Fault, SimDisk, StorageError};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -1,4 +1,4 @@
-//! The state database: commits, the mark, and the way back to it.
+//! The state database's workloads: commits, setting the mark (a savepoint), and rolling back to it.
 
 use super::{SharedDisk, Subject};
 use outvote_storage::{Change, DiskFile, StateOptions, StateStore, StorageError};

@@ -1,4 +1,4 @@
-//! Many workloads on all cores. What comes of it does not depend on which thread is faster.
+//! Runs many workloads on all cores. The result does not depend on thread timing.
 
 use super::judged::Judged;
 use super::{Count, Depth, Failure, Subject, crash_workload};

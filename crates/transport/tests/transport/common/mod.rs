@@ -1,4 +1,4 @@
-//! Members on loopback, and a sink that remembers.
+//! Test fixture: replicas on loopback, and a sink that records what it receives.
 #![allow(dead_code, clippy::unwrap_used, unreachable_pub)]
 
 pub mod stranger;

@@ -1,4 +1,4 @@
-//! A stranger with TLS of its own.
+//! Test fixture: an outsider that speaks TLS directly.
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::CryptoProvider;

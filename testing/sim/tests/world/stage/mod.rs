@@ -1,4 +1,4 @@
-//! A small language for scenarios.
+//! Helpers for writing scripted scenarios.
 #![allow(dead_code, unreachable_pub, reason = "each test file uses a part of it")]
 #![allow(clippy::expect_used, reason = "a test that cannot go on stops")]
 

@@ -1,10 +1,10 @@
-//! A random search over the real rules and the real check of clients, for what is promised of lists
-//! and codes.
+//! A randomised test of the security guarantees of device lists and recovery codes, using the
+//! production rules and client checks.
 //!
-//! Ada loses a device or a code, several times in her life. Whoever has it signs anything with all
-//! that he ever got or made, sees her lists before they are ordered, and has all replicas show
-//! clients what the honest ones refused. What she may expect is worked out here from what she did,
-//! and not from what the rules know.
+//! The user Ada repeatedly loses a device or a recovery code. The thief signs arbitrary data with
+//! every key that he has obtained or created, sees her device lists before they are ordered, and
+//! makes all replicas show clients lists that honest replicas refused. The expected outcome is
+//! computed from Ada's actions, independently of the rules under test.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 mod thief;

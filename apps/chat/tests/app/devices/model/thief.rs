@@ -1,4 +1,4 @@
-//! What a thief does with the keys that he has, and lying replicas for him.
+//! The attacker of the randomised test: a thief with stolen keys, helped by lying replicas.
 
 use super::{Kept, Key, Life, promise};
 use crate::devices::home::{cluster, new, set, signed, signed_for};

@@ -1,4 +1,4 @@
-//! Who is who.
+//! Tests user registration and identities.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::common::{ADA, BOB, Town, refused};

@@ -1,4 +1,4 @@
-//! What was said, in which place, byte for byte.
+//! Tests that messages keep their position and their exact bytes.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::common::{ADA, BOB, Town, index, refused};

@@ -1,4 +1,4 @@
-//! The rules of 0.1.0.
+//! Tests the chat rules of release 0.1.0.
 
 mod identities;
 mod memberships;

@@ -1,4 +1,4 @@
-//! A device that does what `docs/reference/encryption.md` says, with the real checks and the real
+//! A test client that implements `docs/reference/encryption.md` with the production checks and
 //! formats.
 
 use crate::rules::town::{Town, code, committee, person};

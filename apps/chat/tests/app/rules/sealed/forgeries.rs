@@ -1,4 +1,5 @@
-//! What all replicas together can tell a member, with the keys of people who are not in the room.
+//! Builds the forged responses that colluding replicas can show a room member, using the keys of
+//! users outside the room.
 
 use super::client::{Device, drawn};
 use outvote_chat::sealed::{

@@ -1,4 +1,4 @@
-//! G54: how large and how busy a sealed room may be.
+//! Tests the limits on an encrypted room's size and activity (G54).
 
 use super::client::{den, drawn, refusal, submit};
 use crate::rules::town::{DAY_US, person};

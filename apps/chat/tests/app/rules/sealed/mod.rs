@@ -1,4 +1,5 @@
-//! Sealed rooms: the replicas' rules, and what clients check (`docs/reference/encryption.md`).
+//! Tests end-to-end encrypted ("sealed") rooms: the replicas' rules and the clients' checks
+//! (`docs/reference/encryption.md`).
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod client;

@@ -1,4 +1,4 @@
-//! What replicas do for sealed rooms, rule by rule.
+//! Tests each of the replicas' rules for encrypted rooms.
 
 use super::client::{Device, den, drawn, refusal, seals, submit};
 use crate::rules::town::{DAY_US, Town, person, refused, text};

@@ -1,7 +1,9 @@
-//! `vectors/rosters.json`: true and forged answers about one room, and what a client makes of each
-//! (K1, K3, K6, K10, K12). The page is held to the same file.
+//! Generates and checks `vectors/rosters.json`: genuine and forged responses about one room, each
+//! with the verdict that a client must reach (K1, K3, K6, K10, K12). The web app's tests read the
+//! same file.
 //!
-//! `OUTVOTE_WRITE_VECTORS=1` writes it anew. The outcomes are stated here, and not computed.
+//! Set `OUTVOTE_WRITE_VECTORS=1` to regenerate it. The expected verdicts are stated here, and not
+//! computed by the code under test.
 
 use super::client::{Device, den, drawn, submit};
 use super::forgeries::Forgery;

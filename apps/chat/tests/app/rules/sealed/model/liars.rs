@@ -1,8 +1,9 @@
-//! All replicas lie to one member, together with everybody who is out: strangers, people who were
-//! removed, and thieves of devices. They have all links that are over and all that was ever signed.
+//! The attackers of the randomised test. All replicas lie to one member, and collude with
+//! outsiders, removed users and device thieves. They hold every invitation link that is no longer
+//! valid, and everything that was ever signed.
 //!
-//! Who is still on the roster that the member checked last does not help them. To hide that
-//! removal is the attack that stays open.
+//! A user who is still on the last roster that the member verified does not help them. Hiding such
+//! a user's removal is a known attack that the design does not prevent.
 
 use super::super::client::{Device, drawn};
 use super::super::forgeries::Forgery;

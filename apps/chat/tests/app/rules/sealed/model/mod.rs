@@ -1,7 +1,8 @@
-//! A seeded search over the real rules and the real checks of clients.
+//! A seeded randomised test of encrypted rooms, using the production rules and client checks.
 //!
-//! `world` has honest replicas, and members who are slow, greedy or put out. `liars` lets all
-//! replicas lie to one member in between. `OUTVOTE_ROOM_SEEDS` sets the size of the search.
+//! `world` has honest replicas, and members who are slow, misbehave or get removed. `liars`
+//! occasionally makes all replicas lie to one member. `OUTVOTE_ROOM_SEEDS` sets the number of
+//! seeds.
 
 mod liars;
 mod world;

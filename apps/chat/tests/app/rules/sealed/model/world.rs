@@ -1,5 +1,5 @@
-//! Honest replicas, six people and one room. What is true is kept here, apart from both the rules
-//! and the clients.
+//! The model of the randomised test: honest replicas, six users and one room. It tracks the true
+//! state independently of the rules and the clients.
 
 use super::super::client::{Device, Done, Trouble, drawn, seals, submit};
 use super::{Dice, Finding, ensure};
