@@ -2,10 +2,11 @@
 
 use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
 
-/// Appends operations to one line per author, counts them, and refuses what begins with `no`.
+/// Adds each operation to a counter and stores each author's latest one. Refuses operations that
+/// start with `no`.
 pub(crate) struct TestApplication;
 
-/// Keys that it spreads its counters over.
+/// The number of counters.
 const CELLS: u64 = 97;
 
 impl Application for TestApplication {
@@ -32,8 +33,7 @@ impl Application for TestApplication {
     }
 }
 
-/// The key of a counter: its number without a leading zero. Each replica writes one for each
-/// operation, so it needs no memory of its own.
+/// Formats a counter's key into the given buffer, which avoids an allocation for every operation.
 fn cell(number: u64, room: &mut [u8; 7]) -> &[u8] {
     let digit = |number: u64| b'0' + (number % 10) as u8;
     if number < 10 {

@@ -7,11 +7,11 @@ use crate::world::World;
 use outvote_replica::Event;
 use outvote_types::ReplicaId;
 
-/// D28: how long a process lets its disk be at a write before it takes it for stuck.
+/// D28: how long a write may take before the process considers its disk stuck.
 const HANGS_US: u64 = 4_000_000;
 
 impl World {
-    /// Something happens to a disk.
+    /// Applies a disk fault.
     pub(crate) fn inject_disk_fault(&mut self, fault: &Fault) {
         match fault {
             Fault::FlushFails(id, down_us) => self.machines[id.index()].flush_fails = Some(*down_us),
@@ -42,25 +42,27 @@ impl World {
         }
     }
 
-    /// D20: after a failed flush nobody knows what the disk holds, so the process stops, and starts
-    /// again after a while.
+    /// D20: the disk's contents are unknown after a failed flush, so the process stops and later
+    /// restarts.
     pub(crate) fn fail_flush(&mut self, id: ReplicaId, down_us: u64) {
         self.crash(id);
         self.coverage.moment("flush_fails", self.now_us);
         self.schedule(self.now_us + down_us, SimEvent::Fault(Box::new(Fault::Restart(id))));
     }
 
-    /// A flush begins. One that takes too long is noticed, as in a node.
+    /// Schedules the end of a flush. As in a real node, the replica is notified if it takes too
+    /// long.
     pub(crate) fn time_flush(&mut self, id: ReplicaId) {
         let takes_us = self.machines[id.index()].disk_us;
         self.schedule_local(id, takes_us, LocalEvent::Flushed);
         if takes_us > HANGS_US {
-            // No simulated flush lasts longer and ends all the same, so nothing is said of its end.
+            // A simulated flush this slow never finishes, so the disk is never reported as working
+            // again.
             self.schedule_local(id, HANGS_US, LocalEvent::Event(Box::new(Event::Disk { is_stuck: true })));
         }
     }
 
-    /// The disk works again; a process whose flush never returned is ended by its watchdog.
+    /// Clears a disk's faults. A process whose flush is stuck is killed, as its watchdog would do.
     pub(crate) fn repair_disk(&mut self, id: ReplicaId) {
         let machine = &mut self.machines[id.index()];
         (machine.flush_fails, machine.is_full, machine.is_unreadable) = (None, false, false);
@@ -69,7 +71,7 @@ impl World {
         }
     }
 
-    /// The disk takes so long from now on. A flush that never returns goes on never returning.
+    /// Sets the latency of future flushes. A flush that is already stuck stays stuck.
     pub(crate) fn set_disk_latency(&mut self, id: ReplicaId, takes_us: u64) {
         let machine = &mut self.machines[id.index()];
         machine.disk_us = takes_us;

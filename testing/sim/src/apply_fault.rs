@@ -6,13 +6,13 @@ use crate::world::World;
 use outvote_replica::Event;
 use outvote_types::ReplicaId;
 
-/// How soon peers notice that a process is gone or back.
+/// How long peers take to notice that a process has stopped or started.
 const NOTICE_US: u64 = 2_000;
 
 impl World {
-    /// Something goes wrong, or right again.
+    /// Injects or repairs a fault.
     pub fn inject_fault(&mut self, fault: &Fault) {
-        // Its disks are elsewhere.
+        // The member's disks are currently in another epoch's world.
         if fault.damaged().is_some_and(|id| self.machines[id.index()].is_away) {
             return;
         }
@@ -64,7 +64,7 @@ impl World {
         }
     }
 
-    /// The checkers see what the wall clocks show.
+    /// Reports every machine's wall clock to the checkers.
     pub(crate) fn show_clocks(&mut self) {
         for machine in &self.machines {
             self.checkers.on_clock(machine.id, machine.wall(self.now_us));
@@ -103,7 +103,7 @@ impl World {
         }
     }
 
-    /// Power loss at one replica.
+    /// Cuts a replica's power.
     pub fn crash(&mut self, id: ReplicaId) {
         let (torn, scattered) = (self.plan.torn_writes, self.plan.scattered_writes);
         if self.machines[id.index()].replica.is_none() {
@@ -123,7 +123,7 @@ impl World {
         self.notice_sessions(id, false);
     }
 
-    /// Power returns.
+    /// Restarts a replica that is down.
     pub fn restart(&mut self, id: ReplicaId) {
         if self.machines[id.index()].replica.is_some() || self.machines[id.index()].is_away {
             return;
@@ -158,14 +158,14 @@ impl World {
         self.schedule_link(b, a, up);
     }
 
-    /// Messages on this link wait no more.
+    /// Delivers the messages that this link was holding back.
     fn release_link(&mut self, from: ReplicaId, to: ReplicaId) {
         for frame in self.links.release_link(from, to) {
             self.deliver(from, to, frame);
         }
     }
 
-    /// No client reaches the leader of the highest view that anybody correct is in.
+    /// Cuts off all clients from the leader of the highest view that an honest replica has reached.
     fn clients_lose_leader(&mut self) {
         let highest = self.correct().filter_map(|index| self.status(index)).max_by_key(|status| status.view);
         if let Some(status) = highest {
@@ -180,7 +180,7 @@ impl World {
         }
     }
 
-    /// Everything is mended: links, power, disks, clocks. Liars go on lying.
+    /// Repairs all links, power, disks and clocks. Liars keep lying.
     pub fn heal(&mut self) {
         self.show_clocks();
         self.links.heal_links();
@@ -202,7 +202,7 @@ impl World {
             self.machines[id.index()].clock_us = 0;
             self.restart(id);
         }
-        // Reconnections: whatever was reported down is up again.
+        // Report every link as connected again.
         for a in self.quorum.members() {
             for b in self.quorum.members().filter(|b| *b != a) {
                 self.schedule_link(a, b, true);

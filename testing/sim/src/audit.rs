@@ -20,7 +20,7 @@ use outvote_types::{
 };
 use std::collections::BTreeMap;
 
-/// What replicas hold that can name a liar.
+/// The signed records from replicas' logs that can identify a liar.
 #[derive(Clone, Debug, Default)]
 pub struct SignedRecords {
     certificates: Vec<Certificate>,
@@ -28,7 +28,7 @@ pub struct SignedRecords {
 }
 
 impl SignedRecords {
-    /// Adds what is in one replica's log.
+    /// Adds the records of one replica's log.
     pub fn add(&mut self, records: &[Record]) {
         for record in records {
             match record {
@@ -46,18 +46,18 @@ impl SignedRecords {
     }
 }
 
-/// Two signed things that no correct replica signs both.
+/// Two signed messages that no honest replica would both sign.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Proof {
     /// Two votes of one phase for different blocks in one slot (X1).
     TwoVotes(Box<(Signed<Vote>, Signed<Vote>)>),
-    /// Two openings of one view (X1).
+    /// Two different NEWVIEW messages for one view (X1).
     TwoOpenings(Box<(Signed<NewViewBody>, Signed<NewViewBody>)>),
     /// A COMMIT, and a head for a later view that claims a lower lock (D1, D21).
     ForgottenLock(Box<(Signed<Vote>, Signed<ViewChangeHead>)>),
 }
 
-/// Compared field by field: the ordering of ranks is part of what is judged.
+/// A rank as a plain tuple, so that the audit does not rely on the ordering of `Rank`.
 type RankFields = (View, Sequence);
 
 struct Audit<'a> {
@@ -70,7 +70,7 @@ struct Audit<'a> {
     culprits: BTreeMap<ReplicaId, Proof>,
 }
 
-/// The members that the held signatures convict, with one proof each. Never a correct one.
+/// Returns the members that the records prove to be liars, with one proof each.
 #[must_use]
 pub fn culprits(keyring: &Keyring, scheme: &dyn Scheme, held: &SignedRecords) -> BTreeMap<ReplicaId, Proof> {
     let mut audit = Audit {
@@ -123,7 +123,7 @@ impl Audit<'_> {
         }
     }
 
-    /// All certificates were read before.
+    /// Must be called after all certificates have been read.
     fn read_opening(&mut self, opening: &Signed<NewViewBody>) {
         for head in opening.body.heads.iter() {
             self.read_head(head);

@@ -13,14 +13,15 @@ use crate::world::World;
 use outvote_replica::{Record, VotingState};
 use outvote_types::ReplicaId;
 
-/// So often sectors are drawn to find some that may break.
+/// The number of attempts to find sectors that may be corrupted.
 const DRAWS: usize = 12;
-/// Sectors that break in a row where the bound does not hold: the most take both copies of a
-/// promise.
+/// The numbers of consecutive sectors to corrupt when there is no limit. The largest can destroy
+/// both copies of the voting state.
 const BURSTS: [usize; 4] = [1, 1, 4, 12];
 
 impl World {
-    /// Sectors break that `number` chooses among those that may. False if none was found.
+    /// Corrupts sectors within the limit, using `number` as the seed. Returns false if it finds
+    /// none.
     pub(crate) fn rot(&mut self, id: ReplicaId, number: u64) -> bool {
         let (machine, mut random) = (&self.machines[id.index()], Random::new(number));
         let is_unbounded = self.plan.beyond_bound || self.plan.lies(id);
@@ -39,8 +40,8 @@ impl World {
     }
 
     fn is_bounded(&self, machine: &Machine, rotten: &CorruptedDisk) -> bool {
-        // What rots in the last write is taken for never written, and what was said under it is
-        // forgotten.
+        // Corruption in the last write looks like a torn write, so the replica would forget
+        // messages that it has already sent.
         !rotten.looks_torn
             && !rotten.takes_promise
             && rotten.lost.iter().all(|record| self.is_elsewhere(machine, record))
@@ -48,8 +49,8 @@ impl World {
 
     fn is_elsewhere(&self, machine: &Machine, record: &Record) -> bool {
         match record {
-            // Its log, from which peers get it as well (C9), and nothing else: what was executed
-            // and not flushed, a crash takes, and the archive above it.
+            // Only a peer's log counts, from which it also serves blocks (C9). A crash can lose
+            // unflushed state and the archive entries that go with it.
             Record::Block(block) => {
                 let id = block.header.body.id();
                 self.others_have(machine, |other| other.disk.has_block(&id))
@@ -81,7 +82,8 @@ impl World {
         self.machines.iter().any(|other| other.id != machine.id && !self.plan.lies(other.id) && has(other))
     }
 
-    /// A replica's state database is gone, if it is the only one and can be had again.
+    /// Deletes a replica's state database, provided that this is the first such loss and peers can
+    /// restore it.
     pub(crate) fn lose_state(&mut self, id: ReplicaId) {
         let is_first = self.faults.get("state_lost").copied().unwrap_or_default() <= 1;
         if self.plan.beyond_bound || (is_first && self.is_state_elsewhere(&self.machines[id.index()])) {
@@ -90,9 +92,9 @@ impl World {
         }
     }
 
-    /// Whether others can give a replica its state again. Where they are no quorum without it,
-    /// nothing more becomes stable before it has one: then one of them must be able to serve the
-    /// last stable checkpoint, whoever starts anew meanwhile.
+    /// Returns true if peers can restore this replica's state. If they are not a quorum without it,
+    /// no new checkpoint can become stable, so one of them must be able to serve the last stable
+    /// checkpoint even after a restart.
     fn is_state_elsewhere(&self, machine: &Machine) -> bool {
         let is_other =
             |other: &&Machine| other.id != machine.id && !self.plan.lies(other.id) && !other.is_away;

@@ -7,23 +7,23 @@ use outvote_types::{Digest, Mode as Trust};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// What to run.
+/// The options of a campaign.
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
-    /// How many seeds, unless there is an end in time.
+    /// The number of seeds to run. Ignored if `time` is set.
     pub seeds: u64,
-    /// No new seed begins after so long.
+    /// The time after which no new seed is started.
     pub time: Option<Duration>,
-    /// What kind of trouble the seeds are in for.
+    /// The kind of faults to inject.
     pub mode: Mode,
-    /// The first one.
+    /// The first seed.
     pub first_seed: u64,
-    /// How far the replicas trust each other; `None` lets each seed choose.
+    /// The fault tolerance mode. `None` lets each seed choose.
     pub trust: Option<Trust>,
-    /// Replicas; `None` lets each seed choose: 4 or 7, now and then 10 or 13, and 1 to 7 where they
-    /// trust each other.
+    /// The number of replicas. `None` lets each seed choose: usually 4 or 7, occasionally 10 or 13,
+    /// and 1 to 7 in crash-tolerant mode.
     pub replicas: Option<usize>,
-    /// Threads; the outcome does not depend on how many.
+    /// The number of threads, which does not affect the results.
     pub jobs: usize,
 }
 
@@ -34,20 +34,20 @@ impl Default for Options {
     }
 }
 
-/// Threads that this machine can run at once.
+/// Returns the number of threads that this machine can run in parallel.
 #[must_use]
 pub fn cores() -> usize {
     std::thread::available_parallelism().map_or(1, std::num::NonZero::get)
 }
 
-/// What came of a campaign; the shape of `outvote sim --output json`.
+/// The results of a campaign, as printed by `outvote sim --output json`.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     /// Seeds run.
     pub seeds: u64,
-    /// The first one.
+    /// The first seed.
     pub first_seed: u64,
-    /// Seeds with a broken rule.
+    /// Seeds that violated an invariant.
     pub violations: u64,
     /// Seeds that stalled.
     pub stalls: u64,
@@ -61,22 +61,22 @@ pub struct Report {
     pub simulated_seconds: f64,
     /// Real time.
     pub wall_seconds: f64,
-    /// Seeds a second.
+    /// Seeds per second of real time.
     pub seeds_per_s: f64,
     /// Faults by kind.
     pub faults: BTreeMap<&'static str, u64>,
-    /// What met what.
+    /// The combinations of message, replica state and fault that occurred.
     pub coverage: Coverage,
     /// Hash over all traces.
     pub trace_hash: Digest,
-    /// What was wrong, and with which seed.
+    /// The outcomes of the seeds that failed.
     pub failures: Vec<Outcome>,
 }
 
-/// Failing seeds that a report keeps in full.
+/// The maximum number of failing outcomes that a report keeps.
 const MAX_FAILURES: usize = 64;
 
-/// Runs many seeds, and tells of each in their order.
+/// Runs many seeds in parallel, and calls `progress` for each in seed order.
 pub fn campaign(options: &Options, mut progress: impl FnMut(&Report, &Outcome)) -> Report {
     let started = Instant::now();
     let mut report = Report { first_seed: options.first_seed, ..Report::default() };
@@ -115,13 +115,13 @@ impl Report {
     }
 }
 
-/// One seed in so many is of replicas that trust each other.
+/// One in this many seeds uses crash-tolerant mode.
 const FEDERATED_EVERY: u64 = 3;
-/// They are 1 to 7.
+/// The largest cluster in crash-tolerant mode.
 const FEDERATED_MAX: u64 = 7;
 
-/// How far the replicas of a seed trust each other, and how many they are. Fewer than four can only
-/// trust each other.
+/// Returns a seed's fault tolerance mode and cluster size. Fewer than four replicas require
+/// crash-tolerant mode.
 #[must_use]
 pub const fn cluster_mode_for_seed(
     seed: u64,
@@ -143,7 +143,7 @@ const fn federated_of(seed: u64) -> usize {
     (seed / FEDERATED_EVERY % FEDERATED_MAX) as usize + 1
 }
 
-/// The size of the cluster that a seed runs with where replicas may lie.
+/// Returns a seed's cluster size in Byzantine mode.
 #[must_use]
 pub const fn replicas_for_seed(seed: u64, wanted: Option<usize>) -> usize {
     match wanted {

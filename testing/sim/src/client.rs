@@ -10,12 +10,12 @@ use outvote_types::{
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// After this long without an answer everybody is asked.
+/// After this long without a result, the request is sent to all replicas.
 const TIMEOUT_US: u64 = 1_500_000;
-/// The longest pause between two tries.
+/// The maximum interval between retries.
 const PATIENCE_MAX_US: u64 = 4_000_000;
 
-/// What one replica says became of a request: block, its identity, the result root, the leaf.
+/// One replica's report of a result: sequence number, block ID, result root and result leaf.
 type ReportedOutcome = (Sequence, Digest, Digest, (Digest, u8, Digest));
 
 struct Pending {
@@ -26,22 +26,22 @@ struct Pending {
     words: BTreeMap<ReplicaId, ReportedOutcome>,
 }
 
-/// An answer that `f + 1` replicas gave alike.
+/// A result on which `f + 1` replicas agreed.
 #[derive(Clone, Copy, Debug)]
 pub struct Accepted {
-    /// Whose.
+    /// The client's session key.
     pub session: PublicKey,
-    /// Which.
+    /// The request's nonce.
     pub nonce: Nonce,
-    /// The request's identity.
+    /// The request's digest.
     pub request: Digest,
-    /// Where it was executed.
+    /// The sequence number of the block that executed the request.
     pub sequence: Sequence,
-    /// That block.
+    /// That block's ID.
     pub id: Digest,
-    /// Its result root.
+    /// That block's result root.
     pub result_root: Digest,
-    /// What became of it.
+    /// Whether the request was applied or refused.
     pub kind: ResultKind,
     /// The digest of the application's answer.
     pub answer: Digest,
@@ -60,7 +60,7 @@ pub struct Client {
     think_us: u64,
     next_at: u64,
     pending: BTreeMap<Nonce, Pending>,
-    /// Requests that ended.
+    /// The number of requests that have finished.
     pub done: u64,
 }
 
@@ -91,36 +91,36 @@ impl Client {
         }
     }
 
-    /// The cluster has another committee. What former members said of what waits counts no more.
+    /// Switches to a new committee, and discards the old one's replies to pending requests.
     pub(crate) fn follow(&mut self, committee: &Committee, quorum: Quorum) {
         (self.committee, self.replicas, self.quorum) = (committee.clone(), committee.domain(), quorum);
         self.pending.values_mut().for_each(|pending| pending.words.clear());
     }
 
-    /// Its session.
+    /// Returns the client's session key.
     #[must_use]
     pub fn key(&self) -> PublicKey {
         self.scheme.public_key()
     }
 
-    /// Whether all that it wanted is done.
+    /// Returns true if all its requests have finished.
     #[must_use]
     pub fn is_done(&self) -> bool {
         self.next > self.total && self.pending.is_empty()
     }
 
-    /// Requests without an outcome.
+    /// Returns the number of pending requests.
     #[must_use]
     pub fn waiting(&self) -> usize {
         self.pending.len()
     }
 
-    /// The names of these.
+    /// Returns the nonces of the pending requests.
     pub fn pending_ids(&self) -> impl Iterator<Item = Nonce> + '_ {
         self.pending.keys().copied()
     }
 
-    /// Wants so many more requests.
+    /// Raises the number of requests to submit.
     pub fn add_requests(&mut self, more: u64) {
         self.total += more;
     }
@@ -135,7 +135,7 @@ impl Client {
         sign_request(&*self.scheme, &self.clients, body)
     }
 
-    /// What it does now: requests, each with whether everybody gets it.
+    /// Returns the requests to send now. The flag is true for retries, which go to all replicas.
     pub fn act(&mut self, now_us: u64) -> Vec<(Request, bool)> {
         let mut out = Vec::new();
         for pending in self.pending.values_mut().filter(|pending| pending.again_at <= now_us) {
@@ -153,7 +153,7 @@ impl Client {
         out
     }
 
-    /// Waits for an answer to this request of its own.
+    /// Adds a request to the pending ones.
     pub fn track(&mut self, request: Request, now_us: u64) {
         let digest = request.digest();
         let again_at = now_us + TIMEOUT_US;
@@ -161,7 +161,7 @@ impl Client {
         self.pending.insert(pending.request.body.nonce, pending);
     }
 
-    /// When it wants to act again.
+    /// Returns when the client next needs to act.
     #[must_use]
     pub fn wake_at(&self) -> Option<u64> {
         let again = self.pending.values().map(|pending| pending.again_at).min();
@@ -169,10 +169,10 @@ impl Client {
         [again, fresh].into_iter().flatten().min()
     }
 
-    /// A replica's word on a block; what is accepted because of it.
+    /// Processes a replica's reply, and returns the results that now have enough matching replies.
     pub fn on_reply(&mut self, reply: &Signed<Reply>, bundle: &Bundle) -> Vec<Accepted> {
         let Some(member) = self.committee.member(reply.body.replica) else { return Vec::new() };
-        // Half of all answers come when enough others have said the same.
+        // Skip verification for late replies, which are about half of all replies.
         if !bundle.results.iter().any(|result| self.pending.contains_key(&result.nonce)) {
             return Vec::new();
         }
@@ -186,7 +186,7 @@ impl Client {
     }
 
     fn check_single_reply(&mut self, reply: &Reply, result: &ProvenResult) -> Option<Accepted> {
-        // Its requests have one operation.
+        // This client's requests have one operation each.
         let [OperationOutcome { kind, answer }] = &*result.operations else { return None };
         let is_final = matches!(kind, ResultKind::Applied | ResultKind::Refused);
         let pending = self.pending.get_mut(&result.nonce).filter(|_| is_final)?;

@@ -20,12 +20,12 @@ use outvote_crypto::Keyring;
 use outvote_types::{Digest, Mode, Quorum, ReplicaId};
 use std::collections::BTreeSet;
 
-/// How long the two sides go on after they have parted, microseconds.
+/// How long the two sides run after the split, in microseconds.
 const APART_US: u64 = 4_000_000;
-/// What a game of its own means for the generator.
+/// Makes this test's random numbers independent of other uses of the same seed.
 const SALT: u64 = 0x636f_6c6c_7564_6572;
 
-/// Who is on which side; who is on none lies on both.
+/// The honest replicas of each side, and the liars, which take part in both.
 struct Partition {
     first: Vec<ReplicaId>,
     second: Vec<ReplicaId>,
@@ -49,7 +49,7 @@ fn sides(quorum: Quorum, random: &mut Random) -> Partition {
     Partition { first, second, liars }
 }
 
-/// One side's world: all as planned, but the other side is cut off.
+/// Runs one side's world, in which the other side is cut off at `apart_us`.
 fn side(plan: &Plan, apart_us: u64, others: &[ReplicaId], keep_text: bool) -> World {
     let mut plan = plan.clone();
     plan.faults.push((apart_us, Fault::Partition(others.to_vec())));
@@ -75,7 +75,7 @@ fn plan(seed: u64, replicas: usize, random: &mut Random) -> Plan {
         reordering: random.chance(500_000),
         ..Network::calm()
     };
-    // Leaders die now and then, so that the sides fork in one view or across several.
+    // Kill some leaders, so that forks occur both within one view and across views.
     for _ in 0..random.below(4) {
         let step = Step::Sends(*random.pick(&[Kind::Propose, Kind::Commit, Kind::NewView]));
         let (is_done, down_us) = (random.chance(500_000), random.between(10_000, 500_000));
@@ -85,7 +85,7 @@ fn plan(seed: u64, replicas: usize, random: &mut Random) -> Plan {
     plan
 }
 
-/// Plays one seed: a fork of which too few are named, or an honest member named, is a violation.
+/// Runs one seed. It fails if the audit names an honest replica, or too few liars after a fork.
 pub(crate) fn simulate(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
     let mut random = Random::new(seed ^ SALT);
     let mut outcome = Outcome::blank(seed, replicas);
@@ -96,7 +96,7 @@ pub(crate) fn simulate(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
     let first = side(&plan, apart_us, &sides.second, keep_text);
     let second = side(&plan, apart_us, &sides.first, keep_text);
     for world in [&first, &second] {
-        // Each side is a cluster with no more faulty members than it survives.
+        // On its own, each side is a cluster within its fault tolerance, so all checks must pass.
         outcome.violations.extend(world.checkers.found().iter().cloned());
         outcome.committed_ops += world.checkers.committed_operations();
         outcome.simulated_us += world.now_us - START_US;
@@ -115,8 +115,8 @@ pub(crate) fn simulate(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
     outcome
 }
 
-/// What the honest members hold together names more liars than they survive, if there is a fork,
-/// and never anybody else.
+/// Audits the honest replicas' records. After a fork they must identify more than `f` liars, and
+/// they must never implicate an honest replica.
 pub(crate) fn judge(
     outcome: &mut Outcome,
     world: &World,
@@ -139,7 +139,7 @@ pub(crate) fn judge(
     *outcome.faults.entry("fork_with_enough_named").or_default() += u64::from(is_forked && is_enough);
 }
 
-/// Whether the honest members of the two sides committed different blocks in one place.
+/// Returns true if the two sides committed different blocks at the same sequence number.
 fn is_forked(first: &World, of_first: &[ReplicaId], second: &World, of_second: &[ReplicaId]) -> bool {
     let height = |world: &World, honest: &[ReplicaId]| {
         let committed =

@@ -13,15 +13,15 @@ use outvote_adversary::Behaviour;
 use outvote_replica::Status;
 use outvote_types::ReplicaId;
 
-/// The state of a replica, as far as it decides what a message means to it.
+/// The states of a replica that affect how it handles a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum State {
-    /// The view is open, and it leads it.
+    /// It leads the current view.
     Leading = 0,
-    /// The view is open, and somebody else leads it.
+    /// It follows another replica's lead.
     Following = 1,
-    /// It has left a view, and the next one is not open.
+    /// It is in a view change.
     Changing = 2,
     /// It has restarted, and may not prepare in this view.
     SittingOut = 3,
@@ -42,7 +42,7 @@ impl State {
         Self::Observing,
     ];
 
-    /// Its name in reports.
+    /// Returns the state's name in reports.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -74,7 +74,7 @@ impl State {
     }
 }
 
-/// What may be at work; the first stands for nothing at all.
+/// The faults that can be active. The first entry means that none is.
 pub const FAULTS: [&str; 47] = [
     "calm",
     "crash",
@@ -125,21 +125,21 @@ pub const FAULTS: [&str; 47] = [
     "real_signatures",
 ];
 
-/// How long something that happens in a moment counts as at work, microseconds.
+/// How long an instantaneous fault counts as active, in microseconds.
 const MOMENT_US: u64 = 500_000;
 
 const CELLS: usize = Kind::ALL.len() * State::ALL.len() * FAULTS.len();
 
-/// Counts of messages by kind, receiver's state and fault at work.
+/// Counts of messages by kind, receiver's state and active fault.
 #[derive(Clone, Debug, Default)]
 pub struct Coverage {
     counts: Vec<u64>,
-    /// Places in [`FAULTS`], and until when each is at work.
+    /// The active faults, as indexes into [`FAULTS`], each with its end time.
     active: Vec<(usize, u64)>,
 }
 
 impl Coverage {
-    /// A message arrives.
+    /// Counts a delivered message.
     pub(crate) fn on_frame(&mut self, now_us: u64, kind: Kind, state: State) {
         if self.counts.is_empty() {
             self.counts = vec![0; CELLS];
@@ -156,12 +156,12 @@ impl Coverage {
         }
     }
 
-    /// Something is at work from now on.
+    /// Marks a fault as active until it is ended.
     pub(crate) fn begin(&mut self, word: &str) {
         self.until(word, u64::MAX);
     }
 
-    /// Something happened that shows for a while.
+    /// Marks an instantaneous fault as active for a short time.
     pub(crate) fn moment(&mut self, word: &str, now_us: u64) {
         self.until(word, now_us + MOMENT_US);
     }
@@ -177,17 +177,17 @@ impl Coverage {
         }
     }
 
-    /// Something is over.
+    /// Marks a fault as no longer active.
     pub(crate) fn end(&mut self, word: &str) {
         self.active.retain(|(fault, _)| FAULTS[*fault] != word);
     }
 
-    /// Everything is mended; only lies, drifting timers and the like go on.
+    /// Ends all open-ended faults except those in `lasting`, such as lies and timer drift.
     pub(crate) fn heal(&mut self, lasting: &[&str]) {
         self.active.retain(|(fault, until)| *until < u64::MAX || lasting.contains(&FAULTS[*fault]));
     }
 
-    /// The network's mood.
+    /// Updates the active faults to match the network conditions.
     pub(crate) fn mood(&mut self, mood: &Network) {
         let features = [
             ("loss", mood.loss > 0),
@@ -201,7 +201,7 @@ impl Coverage {
         }
     }
 
-    /// A fault strikes.
+    /// Records an injected or repaired fault.
     pub(crate) fn inject_fault(
         &mut self,
         fault: &Fault,
@@ -231,7 +231,7 @@ impl Coverage {
                 self.end("crash");
                 self.moment("restart", now_us);
             }
-            // These show when they spring, or later.
+            // These are recorded later, when they take effect.
             Fault::Trap(_) | Fault::FlushFails(..) | Fault::CopyDisk(_) => {}
             Fault::Clock(..)
             | Fault::Rot(..)
@@ -252,7 +252,7 @@ impl Coverage {
         }
     }
 
-    /// How often each triple was seen, for those that were: (kind, state, fault) and the count.
+    /// Returns the count of each (kind, state, fault) combination that occurred.
     pub fn triples(&self) -> impl Iterator<Item = (&'static str, &'static str, &'static str, u64)> {
         self.counts.iter().enumerate().filter(|(_, count)| **count > 0).map(|(cell, count)| {
             let (row, fault) = (cell / FAULTS.len(), cell % FAULTS.len());
@@ -261,7 +261,7 @@ impl Coverage {
         })
     }
 
-    /// Which pairs were seen.
+    /// Summarises which pairs of kind, state and fault occurred.
     #[must_use]
     pub fn pairs(&self) -> Pairs {
         let mut seen = std::collections::BTreeSet::new();
@@ -285,22 +285,22 @@ impl Coverage {
     }
 }
 
-/// How many pairs were seen.
+/// The pairwise coverage of message kinds, replica states and faults.
 #[derive(Clone, Debug)]
 pub struct Pairs {
-    /// Seen at least once.
+    /// The number of pairs that occurred.
     pub seen: usize,
-    /// All that can meet.
+    /// The number of pairs that can occur.
     pub possible: usize,
-    /// Those never seen.
+    /// The possible pairs that never occurred.
     pub never: Vec<String>,
 }
 
-/// Pairs that cannot meet, or only where nobody looks, with the reason.
+/// The pairs that need not occur, each with the reason.
 pub const IMPOSSIBLE: &[(&str, &str, &str)] = &[
-    // The place of lies whose names are newer than this list; a seed of such a lie fills it.
+    // The catch-all for behaviours that have no entry of their own in `FAULTS`.
     ("*", "other_lie", "every behaviour has a name of its own at present"),
-    // Calm means that nobody is faulty, either.
+    // "calm" also means that no replica is faulty.
     (
         "EVIDENCE",
         "calm",

@@ -6,7 +6,7 @@ use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
 use std::hash::{BuildHasherDefault, Hasher};
 
-/// A replica's place in a table, which has as many places as were ever asked for.
+/// Returns a replica's entry in a table, growing the table if necessary.
 pub(crate) fn place_of<T: Clone + Default>(table: &mut Vec<T>, replica: ReplicaId) -> &mut T {
     let place = replica.index();
     if table.len() <= place {
@@ -15,13 +15,13 @@ pub(crate) fn place_of<T: Clone + Default>(table: &mut Vec<T>, replica: ReplicaI
     &mut table[place]
 }
 
-/// Digests are as good as random, so their first bytes serve as a hash.
+/// A hasher that uses a digest's first bytes, which are already uniformly distributed.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct FirstBytes(u64);
 
 impl Hasher for FirstBytes {
     fn write(&mut self, bytes: &[u8]) {
-        // How many there are is said first, and gives way to them.
+        // The length prefix is written first, and the digest's bytes then overwrite it.
         if let Some(first) = bytes.first_chunk() {
             self.0 = u64::from_le_bytes(*first);
         }
@@ -31,21 +31,21 @@ impl Hasher for FirstBytes {
     }
 }
 
-/// Digests, in an order of which nothing may depend.
+/// A set of digests. Nothing may depend on its iteration order.
 pub(crate) type Digests = HashSet<Digest, BuildHasherDefault<FirstBytes>>;
-/// The same, with something about each.
+/// A map keyed by digest. Nothing may depend on its iteration order.
 pub(crate) type ByDigest<T> = HashMap<Digest, T, BuildHasherDefault<FirstBytes>>;
 
-/// Headers that a thread remembers, each in the place that its sequence gives it.
+/// The size of each thread's header cache, which is indexed by sequence number.
 const HEADERS_MAX: usize = 64;
 
 thread_local! {
-    /// All disks take the same blocks at about the same time, and the judges ask for their names
-    /// again and again.
+    /// All replicas write the same blocks at about the same time, and the checkers need their IDs
+    /// repeatedly.
     static HEADERS: RefCell<Vec<Option<(Header, Digest)>>> = const { RefCell::new(Vec::new()) };
 }
 
-/// [`Header::id`], of a header that is known or not: it is known only if all of it is the same.
+/// Returns [`Header::id`], from the cache if an identical header is in it.
 pub(crate) fn id_of(header: &Header) -> Digest {
     HEADERS.with_borrow_mut(|headers| {
         if headers.is_empty() {

@@ -14,46 +14,47 @@ use outvote_wal::{Executed, ReplicaLog, WalError};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// Small segments, so that releases drop some.
+/// Segments are small, so that releasing old blocks really deletes some.
 const OPTIONS: LogOptions = LogOptions { segment_bytes: 1 << 16, group_max_bytes: 32 << 20 };
 const IDENTITY: [u8; 32] = [0; 32];
-/// The checkers want all blocks, so the log is read as if none had been executed.
+/// The checkers need all blocks, so the log is read as if none had been executed.
 const NOTHING_EXECUTED: Executed = Executed { sequence: Sequence(0), id: Digest::ZERO, header: None };
-/// Before which operation of a write the power goes. A write is its bytes and their sync; in a new
-/// segment a file and its name come first. Before a sync the write is torn.
+/// The I/O operations of a write before which power may fail. A write consists of its bytes and a
+/// sync, preceded by creating a file if it starts a segment. Failing before the sync tears it.
 const POWER_GOES_BEFORE: [u64; 8] = [0, 1, 1, 1, 2, 3, 3, 4];
-/// Parts of a million of what no sync covered that are there after a crash.
+/// The probability that a piece of unsynced data survives a crash, in parts per million.
 const SURVIVING_PPM: u64 = 700_000;
 
 /// One replica's log.
 pub struct Disk {
     log: ReplicaLog<SimDisk>,
-    /// What the last opening read, and the end that it dropped.
+    /// The records that the log recovered when it was last opened.
     found: Recovered,
     torn_tail: Option<TornTail>,
     waiting: VecDeque<(WriteId, Vec<Record>)>,
     flushing: usize,
-    /// What becomes of the next write, if it does not land in its place.
+    /// Set if the next write is to be lost or misdirected.
     next_write: Option<damage::MisdirectedWrite>,
-    /// Blocks that were on this disk and rotted, and the sectors that broke.
+    /// The blocks that were lost to corruption.
     rotted: Digests,
     broken: Vec<damage::Sector>,
-    /// This and all below is noted of the records that were read or synced since the opening.
+    /// The number of records recovered or synced since the log was opened. The fields below
+    /// summarise the same records.
     count: usize,
     promise: Option<VotingState>,
     stable: Option<CheckpointCertificate>,
     /// The blocks that were not released.
     blocks: Vec<(Digest, Arc<Block>)>,
-    /// The names of all blocks.
+    /// The IDs of all blocks, including released ones.
     written: Digests,
 }
 
-/// No fault was planned that makes this fail, so a failure is a finding.
+/// Unwraps a storage result. No injected fault can cause this error, so it indicates a bug.
 fn sound<T>(result: Result<T, impl std::fmt::Display>) -> T {
     result.unwrap_or_else(|error| panic!("the log fails on a disk that works: {error}"))
 }
 
-/// A log of one segment that holds this promise and nothing else (D16).
+/// Creates a log that holds only this voting state (D16).
 fn new_log(promise: Option<&VotingState>) -> ReplicaLog<SimDisk> {
     let (mut log, _) = sound(Log::open(SimDisk::new(), IDENTITY, LogOptions::default()));
     if let Some(promise) = promise {
@@ -71,7 +72,8 @@ fn write<'a>(
 }
 
 impl Disk {
-    /// The log of a home that was just made: D16: the first promise is made together with the key.
+    /// Creates the log of a new replica. Its first voting state is created together with its key
+    /// (D16).
     #[must_use]
     pub fn first(committee: &Committee) -> Self {
         Self::with(vec![Record::Promise(VotingState {
@@ -90,7 +92,7 @@ impl Disk {
         Self::laid_out(records, |_| false)
     }
 
-    /// Reads a disk as a start does.
+    /// Recovers the log from a disk, as a starting replica does.
     fn open(files: SimDisk) -> Result<Self, WalError> {
         let (log, recovery) = Log::open(files, IDENTITY, OPTIONS)?;
         let (log, found, _) = ReplicaLog::recover(log, NOTHING_EXECUTED)?;
@@ -114,19 +116,20 @@ impl Disk {
         Ok(disk)
     }
 
-    /// A copy of all that is flushed.
+    /// Returns a copy of the flushed data.
     #[must_use]
     pub(crate) fn copy(&self) -> Self {
         sound(Self::open(self.log.disk().clone()))
     }
 
-    /// Hands over a group; true if a flush must be started for it.
+    /// Queues records for writing. Returns true if this starts a flush.
     pub fn append(&mut self, ticket: WriteId, records: Vec<Record>) -> bool {
         self.waiting.push_back((ticket, records));
         self.begin_flush()
     }
 
-    /// Starts a flush of all that waits, unless one is under way or nothing waits.
+    /// Starts flushing the queued records. Returns false if a flush is running or nothing is
+    /// queued.
     pub fn begin_flush(&mut self) -> bool {
         if self.flushing > 0 || self.waiting.is_empty() {
             return false;
@@ -135,7 +138,7 @@ impl Disk {
         true
     }
 
-    /// The flush is done; the ticket up to which everything is durable.
+    /// Completes the flush, and returns the ID of the last write that is now durable.
     pub fn end_flush(&mut self) -> Option<WriteId> {
         let (ticket, _) = self.waiting.get(self.flushing.checked_sub(1)?)?;
         let (ticket, records) = (*ticket, self.take_flush());
@@ -168,15 +171,15 @@ impl Disk {
         }
     }
 
-    /// Power loss. Of the write under way nothing has arrived, or if it is `torn` its first
-    /// sectors, or if it is also `scattered` any of them.
+    /// Simulates power loss. The running write is lost, unless it is `torn`, which keeps its first
+    /// sectors, or also `scattered`, which keeps arbitrary ones.
     pub fn crash(&mut self, random: &mut Random, torn: bool, scattered: bool) {
         let mut random = random.fork();
         let under_way = self.take_flush();
         if torn {
             let files = self.log.disk_mut();
             files.fail_at(files.operations() + random.pick(&POWER_GOES_BEFORE), Fault::Stop);
-            // It fails, unless the power goes right after it.
+            // The write fails, unless power is lost just after it.
             let _ = write(&mut self.log, &under_way);
         }
         let (mut files, mut has_gap) = (self.log.disk().clone(), false);
@@ -189,7 +192,7 @@ impl Disk {
         self.replace(sound(Self::open(files)));
     }
 
-    /// The same disk, read anew.
+    /// Replaces the log with a reopened one, keeping the record of injected faults.
     fn replace(&mut self, opened: Self) {
         let (rotted, broken) = (std::mem::take(&mut self.rotted), std::mem::take(&mut self.broken));
         *self = Self { rotted, broken, next_write: self.next_write, ..opened };
@@ -201,24 +204,25 @@ impl Disk {
         self.blocks.retain(|(_, block)| block.header.body.sequence >= from);
     }
 
-    /// What the last opening read: a replica starts from it.
+    /// Returns the records recovered when the log was last opened, from which a replica starts.
     pub(crate) const fn found(&self) -> &Recovered {
         &self.found
     }
 
-    /// What a restart is told of its promises.
+    /// Returns whether the recovered log allows the replica to vote.
     #[must_use]
     pub const fn voting(&self) -> Voting {
         self.found.voting
     }
 
-    /// What a restart would read now; of the promises, the latest.
+    /// Returns the records that a restart would recover now. Only the latest voting state is
+    /// included.
     #[must_use]
     pub fn records(&self) -> Vec<Record> {
         self.copy().found.records
     }
 
-    /// The latest promise that survives a crash.
+    /// Returns the latest durable voting state.
     #[must_use]
     pub const fn promise(&self) -> Option<&VotingState> {
         self.promise.as_ref()
@@ -241,13 +245,13 @@ impl Disk {
         self.written.contains(id)
     }
 
-    /// Records that were read at the last opening, or written since.
+    /// Returns the number of records recovered at the last opening or written since.
     #[must_use]
     pub const fn len(&self) -> usize {
         self.count
     }
 
-    /// Whether there are none.
+    /// Returns true if the log has no records.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.count == 0

@@ -8,13 +8,11 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::sync::Arc;
 
-/// Something that will happen. What is large is boxed: thousands of these are moved about while
-/// they wait.
+/// A scheduled event. Large payloads are boxed, because thousands of events are queued.
 pub(crate) enum SimEvent {
-    /// A frame arrives. What stands for its bytes in the trace is worked out once for all who get
-    /// it.
+    /// A frame arrives. `mixed` is its hash for the trace, computed once for all recipients.
     Frame { from: ReplicaId, to: ReplicaId, frame: Arc<SharedFrame>, mixed: u64 },
-    /// Something inside one replica's process; void if it restarted since.
+    /// An event inside one replica's process. It is dropped if the process has restarted since.
     Local { at: ReplicaId, incarnation: u64, what: LocalEvent },
     /// A client's request arrives.
     Submit { to: ReplicaId, request: Box<Request> },
@@ -22,19 +20,19 @@ pub(crate) enum SimEvent {
     Answer { client: usize, answer: Box<(Signed<Reply>, Bundle)> },
     /// A client wants to act.
     ClientWake { client: usize },
-    /// What a session says arrives at a replica.
+    /// A session's message arrives at a replica.
     FromSession { client: usize, to: ReplicaId, message: Box<ToReplica> },
-    /// What a replica says arrives at a session.
+    /// A replica's message arrives at a session.
     ToSession { client: usize, from: ReplicaId, message: Box<ToClient> },
-    /// A session's timer rings.
+    /// A session's timer fires.
     SessionWake { client: usize },
     /// A session's link to a replica came up or went down.
     SessionLink { client: usize, peer: ReplicaId, up: bool },
-    /// Something goes wrong.
+    /// A fault is injected or repaired.
     Fault(Box<Fault>),
 }
 
-/// Something inside one replica's process.
+/// An event inside one replica's process.
 pub(crate) enum LocalEvent {
     /// The flush is done.
     Flushed,
@@ -44,33 +42,30 @@ pub(crate) enum LocalEvent {
     Execute,
     /// An answer to a peer is looked up.
     Serve { to: ReplicaId, fetch: Box<Fetch> },
-    /// A timer rings.
+    /// A timer fires.
     Wake,
 }
 
-/// Bits of a key that say where something waits; so many happenings at once would not fit into
-/// memory.
+/// The number of key bits for the index into `waiting`. More events would not fit in memory.
 const PLACE_BITS: u32 = 24;
 
-/// So much stands in order at most. Most seeds have less under way.
+/// The maximum length of the sorted list. Most seeds have fewer pending events.
 const SOON_MAX: usize = 128;
 
-/// All that will happen.
+/// A priority queue of events.
 #[derive(Default)]
 pub(crate) struct EventQueue {
-    /// When; below that the how-manieth to be entered, for what was entered first happens first at
-    /// equal times; and then its place in `waiting`. One number, for keys are compared again and
-    /// again, and no processor can guess how two of them will compare; and nothing else, for they
-    /// are moved as often.
+    /// Each key packs the time, the insertion counter (which breaks ties) and the index into
+    /// `waiting`. Keys are compared and moved constantly, so a single integer is much faster than a
+    /// tuple.
     ///
-    /// What happens soonest, in order, and the very next at the end: to take that costs nothing,
-    /// and a short row makes room for another one sooner than a heap finds its next. It is empty
-    /// only if nothing else waits.
+    /// This list holds the earliest keys, sorted with the next one last. A short sorted list is
+    /// faster than a heap. It is empty only if the whole queue is.
     soon: Vec<u128>,
-    /// Whatever happens after all that.
+    /// The keys of all later events.
     later: BinaryHeap<Reverse<u128>>,
     waiting: Vec<Option<SimEvent>>,
-    /// Places where nothing waits any more.
+    /// The unused indexes of `waiting`.
     free: Vec<usize>,
     entered: u64,
 }
@@ -104,29 +99,29 @@ impl EventQueue {
         }
     }
 
-    /// Puts the next ones in order, if there is none.
+    /// Refills the sorted list from the heap when it is empty.
     fn look_ahead(&mut self) {
         if self.soon.is_empty() {
-            // There is to be room for what comes in between.
+            // Fill only half, to leave room for new events.
             let next = std::iter::from_fn(|| self.later.pop()).take(SOON_MAX / 2);
             self.soon.extend(next.map(|Reverse(key)| key));
             self.soon.reverse();
         }
     }
 
-    /// Whether anything will happen but replicas' timers.
+    /// Returns true if any event other than a replica's timer is pending.
     pub(crate) fn has_work(&self) -> bool {
         let is_timer =
             |happening: &SimEvent| matches!(happening, SimEvent::Local { what: LocalEvent::Wake, .. });
         !self.waiting.iter().flatten().all(is_timer)
     }
 
-    /// When the next thing happens.
+    /// Returns the time of the next event.
     pub(crate) fn next_at(&self) -> Option<u64> {
         self.soon.last().map(|key| at_us(*key))
     }
 
-    /// The next thing to happen.
+    /// Removes and returns the next event.
     pub(crate) fn pop(&mut self) -> Option<(u64, SimEvent)> {
         let key = self.soon.pop()?;
         self.look_ahead();
@@ -134,7 +129,7 @@ impl EventQueue {
         self.waiting[place(key)].take().map(|happening| (at_us(key), happening))
     }
 
-    /// Drops all others.
+    /// Removes the events for which `keep` returns false.
     pub(crate) fn retain(&mut self, keep: impl Fn(&SimEvent) -> bool) {
         let (waiting, free) = (&mut self.waiting, &mut self.free);
         let mut stays = |key: u128| {

@@ -5,90 +5,90 @@ use crate::plan::{Network, STUCK_US};
 use outvote_adversary::Behaviour;
 use outvote_types::ReplicaId;
 
-/// One thing that goes wrong, or right again.
+/// A fault, or the repair of one.
 #[derive(Clone, Debug)]
 pub enum Fault {
     /// Power loss.
     Crash(ReplicaId),
     /// Power returns.
     Restart(ReplicaId),
-    /// Those in the set and those outside hear nothing of each other.
+    /// Separates these replicas from all others.
     Partition(Vec<ReplicaId>),
-    /// The first hears nothing of the second any more.
+    /// Drops the messages between two replicas in one direction.
     OneWay(ReplicaId, ReplicaId),
     /// A link is reported down, or up again.
     Link(ReplicaId, ReplicaId, bool),
-    /// Everybody hears its two neighbours alone, in the order of the members.
+    /// Connects each replica only to its two neighbours in member order.
     Ring,
-    /// Two halves hear nothing of each other; this one hears both and is heard by both.
+    /// Splits the cluster into two halves, both of which stay connected to this replica.
     Bridge(ReplicaId),
-    /// All cuts are mended.
+    /// Repairs all partitions.
     Mend,
-    /// Messages on a link wait, few of them, the oldest are dropped.
+    /// Holds back the messages on a link in a small buffer, which drops the oldest when full.
     Clog(ReplicaId, ReplicaId),
-    /// They arrive.
+    /// Delivers the messages that a link was holding back.
     Unclog(ReplicaId, ReplicaId),
-    /// Nobody hears anybody.
+    /// Drops all messages between replicas.
     Blip,
-    /// That is over.
+    /// Ends a `Blip`.
     BlipOver,
-    /// No client reaches the leader of the highest view, or is reached by it.
+    /// Cuts off all clients from the leader of the highest view.
     ClientsLoseLeader,
     /// Clients reach everybody again.
     ClientsBack,
-    /// The process is stopped as by SIGSTOP: it does nothing, and what reaches it waits.
+    /// Pauses the process as SIGSTOP does. Its incoming events are queued.
     Pause(ReplicaId),
-    /// The process goes on.
+    /// Resumes a paused process.
     Resume(ReplicaId),
-    /// The next replica that takes this step dies at it.
+    /// Kills the next replica that takes a given step.
     Trap(Trap),
     /// A wall clock jumps.
     Clock(ReplicaId, i64),
     /// A disk becomes slow or fast; from [`STUCK_US`] on, a flush never returns.
     Disk(ReplicaId, u64),
-    /// The next flush fails, which stops the process for so many microseconds.
+    /// Makes the next flush fail, which stops the process for this many microseconds.
     FlushFails(ReplicaId, u64),
-    /// Nothing can be written, which stops the process at the first try.
+    /// Fills the disk, which stops the process at its next write.
     DiskFull(ReplicaId),
     /// There is space again, and the process is started if it does not run.
     DiskSpace(ReplicaId),
-    /// Nothing that peers ask for can be read.
+    /// Makes reads fail when peers fetch data.
     Unreadable(ReplicaId),
-    /// It can be read again.
+    /// Ends an `Unreadable` fault.
     Readable(ReplicaId),
-    /// Power loss, and sectors of the log have broken; the number says which, as far as the bound
-    /// allows it.
+    /// Power loss with corrupted log sectors. The number is the seed that selects them, within the
+    /// tolerated limit.
     Rot(ReplicaId, u64),
     /// Power loss, and the state database is gone.
     LoseState(ReplicaId),
-    /// The next write is reported as done and lands nowhere, or over older sectors.
+    /// The next write is acknowledged, but is lost or overwrites older sectors.
     LoseWrite(ReplicaId, Option<u64>),
     /// Power loss, and the last sectors of the log are gone although they were flushed.
     LoseSuffix(ReplicaId, u64),
-    /// A replica of the liars changes its behaviour.
+    /// A liar changes its behaviour.
     Behave(ReplicaId, Behaviour),
-    /// The network's mood changes.
+    /// The network conditions change.
     Mood(Network),
     /// A disk is copied.
     CopyDisk(ReplicaId),
-    /// The copy is put in its place.
+    /// The disk is replaced with its earlier copy.
     OldCopy(ReplicaId),
 }
 
-/// Kills whoever takes a step of the protocol, once.
+/// Kills the next replica that takes a given protocol step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Trap {
-    /// Whether only the leader of its own view steps into it.
+    /// If true, only a leader triggers the trap.
     pub leader_only: bool,
     /// The step.
     pub step: Step,
-    /// Whether the step is done, or dies with the process.
+    /// If true, the step takes effect before the crash.
     pub is_done: bool,
     /// How long the process is down, microseconds.
     pub down_us: u64,
 }
 
-/// A step of the protocol, as the world sees it.
+/// An externally visible step of the protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     /// A message of this kind is sent.
@@ -97,7 +97,7 @@ pub enum Step {
     Writes,
     /// A committed block is handed to execution.
     Executes,
-    /// A state is asked for.
+    /// A state transfer is requested.
     FetchesState,
     /// A peer is served from archive or state.
     Serves,
@@ -132,7 +132,7 @@ impl Step {
 }
 
 impl Fault {
-    /// A word for counting.
+    /// Returns the fault's name in reports.
     #[must_use]
     pub const fn word(&self) -> &'static str {
         match self {
@@ -173,7 +173,7 @@ impl Fault {
         }
     }
 
-    /// Whose log or state this copies, or changes at once.
+    /// Returns the replica whose log or state this fault copies or damages.
     pub(crate) const fn damaged(&self) -> Option<ReplicaId> {
         match self {
             Self::Rot(id, _) | Self::LoseState(id) | Self::CopyDisk(id) => Some(*id),
@@ -181,8 +181,8 @@ impl Fault {
         }
     }
 
-    /// Whose disk this takes promises from: that replica counts among the faulty, although it means
-    /// well.
+    /// Returns the replica that may lose its voting state to this fault. It counts as faulty,
+    /// although it follows the protocol.
     #[must_use]
     pub const fn victim(&self) -> Option<ReplicaId> {
         match self {
@@ -192,8 +192,7 @@ impl Fault {
     }
 }
 
-/// The word for counting a behaviour. What interfaces promise by name is the deed; all others go by
-/// their own names.
+/// Returns a behaviour's name in reports. The JSON output uses "equivocation" for `Equivocate`.
 #[must_use]
 pub const fn lie(behaviour: Behaviour) -> &'static str {
     match behaviour {

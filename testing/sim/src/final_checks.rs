@@ -8,8 +8,9 @@ use outvote_types::ReplicaId;
 use std::collections::BTreeMap;
 
 impl World {
-    /// B3: a node does not hear a member for a while that brought bad signatures. Here everybody is
-    /// heard at once, so nobody would miss a correct one that passes on what it has not checked.
+    /// B3: checks that no honest replica has forwarded an invalid signature. A real node would
+    /// ignore that peer for a while, but the simulator does not, so the bug would otherwise go
+    /// unnoticed.
     pub(crate) fn check_signatures(&mut self, at: ReplicaId) {
         let Some(replica) = self.machines[at.index()].replica.as_ref().filter(|_| !self.plan.lies(at)) else {
             return;
@@ -20,8 +21,8 @@ impl World {
         }
     }
 
-    /// D12, D13: within the bound, a log that is read anew has the promise that it had, or a later
-    /// one.
+    /// D12, D13: checks that a reopened log has its previous voting state or a later one, unless
+    /// the damage exceeds the limit.
     pub(crate) fn check_promise(&mut self, at: ReplicaId, before: Option<VotingState>) {
         let now = self.machines[at.index()].disk.promise().copied();
         let counter = |promise: Option<VotingState>| promise.map(|promise| promise.counter);
@@ -30,8 +31,8 @@ impl World {
         }
     }
 
-    /// Whoever has executed as much as somebody else has the same state. Roots are compared at
-    /// checkpoints, and blocks may follow the last one.
+    /// Checks that replicas that have executed equally many blocks have equal states. Checkpoints
+    /// alone would miss the blocks after the last one.
     pub fn compare_states(&mut self) {
         let correct: Vec<usize> = self.correct().collect();
         let mut known = BTreeMap::new();
@@ -46,7 +47,7 @@ impl World {
         }
     }
 
-    /// The run is over, and with it all processes.
+    /// Runs the checks for the end of a simulation.
     pub(crate) fn check_end(&mut self) {
         for id in self.quorum.members() {
             self.check_signatures(id);

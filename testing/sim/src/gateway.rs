@@ -12,15 +12,15 @@ use outvote_session::SignedStatement;
 use outvote_types::client::{ToClient, ToReplica};
 use outvote_types::{Blob, Digest, Nonce, PublicKey, ReplicaId, StatusStatement};
 
-/// After so long a stream sends again what was lost.
+/// The delay before a stream retransmits a lost packet.
 const RETRANSMISSION_US: u64 = 200_000;
-/// How often it does so for one message at most.
+/// The maximum number of retransmissions per message.
 const RETRANSMISSIONS_MAX: u32 = 10;
-/// What a busy replica says when to try again.
+/// The retry delay that a busy replica suggests.
 const RETRY_AFTER_MS: u32 = 50;
 
 impl World {
-    /// Adds a session that wants to submit so many requests.
+    /// Adds a session that will submit `requests` requests.
     pub fn add_session(&mut self, requests: u64) -> Option<usize> {
         let actor = 2_000 + self.sessions.len() as u64;
         let keys = keys::session(self.plan.seed, actor, self.plan.real_signatures);
@@ -40,7 +40,7 @@ impl World {
         self.schedule(at_us, SimEvent::SessionLink { client, peer, up });
     }
 
-    /// A replica's process began or ended: all sessions notice.
+    /// Notifies all sessions that a replica has started or stopped.
     pub(crate) fn notice_sessions(&mut self, peer: ReplicaId, up: bool) {
         for client in 0..self.sessions.len() {
             self.schedule_session_link(client, peer, up);
@@ -49,12 +49,12 @@ impl World {
 
     pub(crate) fn on_session_link(&mut self, client: usize, peer: ReplicaId, up: bool) {
         let machine = &self.machines[peer.index()];
-        // A notice that comes late is of a process that is no more, or that is there again.
+        // Ignore a stale notification: the replica has stopped or started again since.
         if up != (machine.replica.is_some() && !self.links.without_clients.contains(&peer)) {
             return;
         }
-        // A new process knows nothing of what the last one was told, even if nobody noticed that it
-        // was gone.
+        // Always reconnect, because a restarted process has forgotten the session even if its
+        // absence went unnoticed.
         self.sessions[client].on_link(peer, false);
         self.sessions[client].on_link(peer, up);
         if let (true, Some(replica), Some(hint)) = (up, &machine.replica, machine.hint()) {
@@ -104,15 +104,15 @@ impl World {
     }
 
     pub(crate) fn on_session_wake(&mut self, client: usize) {
-        // Another timer may have taken its place.
+        // This timer may have been superseded by another.
         if self.session_wakes[client].is_some_and(|at_us| at_us <= self.now_us) {
             self.session_wakes[client] = None;
             self.on_session(client);
         }
     }
 
-    /// When a message between a session and a replica arrives. Their link is a stream: it loses
-    /// nothing while it lives, but takes longer where packets are lost.
+    /// Returns the arrival time of a message between a session and a replica. Like TCP, the
+    /// connection loses nothing, but packet loss adds delay.
     fn session_arrival(&mut self, client: usize, peer: ReplicaId) -> u64 {
         let far_us = self.links.session_delay_us(client, peer);
         let mut at_us = self.now_us + far_us.unwrap_or_else(|| self.random.between(CLIENT_US.0, CLIENT_US.1));
@@ -125,14 +125,14 @@ impl World {
         at_us
     }
 
-    /// A replica says something to a session, unless it lies.
+    /// Sends a message from a replica to a session. A liar may alter or drop it.
     pub(crate) fn send_to_session(&mut self, client: usize, from: ReplicaId, message: ToClient) {
         let Some(message) = self.machines[from.index()].adversary.answer(message) else { return };
         let at_us = self.session_arrival(client, from);
         self.schedule(at_us, SimEvent::ToSession { client, from, message: Box::new(message) });
     }
 
-    /// R8: where one answer is enough, sessions hear of a new leader at once.
+    /// R8: if a single reply suffices, tells all sessions about a new leader immediately.
     pub(crate) fn announce_view(&mut self, at: ReplicaId) {
         let hint = self.machines[at.index()].hint().filter(|_| self.quorum.one_answer_suffices());
         if let Some(hint) = hint.filter(|_| !self.links.without_clients.contains(&at)) {
@@ -141,7 +141,7 @@ impl World {
         }
     }
 
-    /// What a session says reaches a replica.
+    /// Handles a session's message at a replica.
     pub(crate) fn on_session_message(&mut self, client: usize, to: ReplicaId, message: ToReplica) {
         let machine = &mut self.machines[to.index()];
         if machine.replica.is_none() {
@@ -173,7 +173,8 @@ impl World {
                 self.hand_over(to, Input::Query { requester: whom, question, min_sequence, to: caller });
             }
             ToReplica::Inspect { id, .. } => {
-                // R9: sessions ask for no other report, and read nothing else of this one.
+                // R9: this is the only report that sessions request, and they read only these
+                // fields.
                 let Some(replica) = &machine.replica else { return };
                 let (locked, may_vote) = (replica.locked(), !replica.status().observer);
                 let signed =
@@ -182,7 +183,7 @@ impl World {
                     Blob::new(SignedStatement::from(&signed).to_json().into_bytes()).unwrap_or_default();
                 self.send_to_session(client, to, ToClient::Report { id, json });
             }
-            // Receipts are put together from ring 3's archive, and the rest is for operators and
+            // Only a real node builds receipts, and the other messages are for operators and
             // followers.
             ToReplica::Receipt { .. }
             | ToReplica::ReceiptAt { .. }

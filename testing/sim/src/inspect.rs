@@ -5,7 +5,7 @@ use outvote_ledger::{Executor, MemoryBackend};
 use outvote_types::{Digest, Nonce, PublicKey, Sequence};
 
 impl Machine {
-    /// What its ledger has come to, for whoever looks into a stall.
+    /// Describes the ledger's progress, for debugging stalls.
     #[must_use]
     pub fn describe_state(&self) -> String {
         let executed = self.executor().map(Executor::executed);
@@ -20,8 +20,8 @@ impl Machine {
         standing.is_some_and(|standing| standing.next > nonce)
     }
 
-    /// Whether it has no block any more that tells what became of this request: it has a state that
-    /// it did not compute itself, or gave the block up.
+    /// Returns true if the replica lacks the block with this request's result, because it installed
+    /// a fetched state or has pruned the block.
     #[must_use]
     pub fn has_lost(&self, key: &PublicKey, nonce: Nonce) -> bool {
         match self.applied.get(&(nonce, *key)) {
@@ -30,7 +30,7 @@ impl Machine {
         }
     }
 
-    /// Whether it can tell what became of this request.
+    /// Returns true if the replica can still report this request's result.
     #[must_use]
     pub fn knows_outcome(&self, key: &PublicKey, nonce: Nonce) -> bool {
         self.executed_in(key, nonce).is_some()
@@ -43,11 +43,11 @@ impl Machine {
         is_state
             || self.installed.contains(id)
             || self.disk.has_block(id)
-            // It is asked of each block by each judge: where the block lies says enough.
+            // Several checkers call this for every block, so look up only its position.
             || self.archive.place_of(id).is_ok_and(|place| place.is_some())
     }
 
-    /// From now on nobody finds its blocks in the archive, until it starts again.
+    /// Hides the archived blocks until the replica restarts.
     pub fn hide_archive(&mut self) {
         self.archive = archive_of(&MemoryBackend::new());
     }
@@ -58,9 +58,9 @@ impl Machine {
         self.archive.block_by_id(id).is_ok_and(|block| block.is_some())
     }
 
-    /// Whether it can serve this stable checkpoint after a start, too (C6): that begins no later,
-    /// and whoever is down has it in the log that the checkpoint is stable, or it would come by and
-    /// keep no snapshot.
+    /// Returns true if the replica could serve this stable checkpoint after a restart (C6). Its
+    /// durable state must not be past the checkpoint. If it is down, its log must also record that
+    /// the checkpoint is stable, or replay would pass it without keeping a snapshot.
     #[must_use]
     pub(crate) fn serves_again(&self, checkpoint: Sequence) -> bool {
         let Some(ledger) = self.open_ledger(self.backend.copy()) else { return false };

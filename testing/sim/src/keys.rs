@@ -12,7 +12,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Verdicts that a thread remembers; then it forgets all.
+/// The size at which a thread's verification cache is cleared.
 const VERDICTS_MAX: usize = 4_096;
 
 /// The stand-in for Ed25519.
@@ -35,7 +35,8 @@ impl TagScheme {
 
 fn tag(key: &PublicKey, bytes: &[u8; 65]) -> Signature {
     let (mut a, mut b) = (0x243f_6a88_85a3_08d3u64, 0x1319_8a2e_0370_7344u64);
-    // Not `for`, which would ask at each word in which of the two it stands.
+    // `for_each` is faster than `for` here, which would check at each word which half of the chain
+    // it is in.
     little_endian(&key.0).chain(little_endian(bytes)).for_each(|word| {
         a = (a ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         a ^= a >> 29;
@@ -47,7 +48,7 @@ fn tag(key: &PublicKey, bytes: &[u8; 65]) -> Signature {
     Signature(signature)
 }
 
-/// Word by word: that takes less than the call which compares bytes of any number.
+/// Compares word by word, which is faster than a call to `memcmp`.
 fn is_same(one: &Signature, other: &Signature) -> bool {
     let words = one.0.as_chunks::<8>().0.iter().zip(other.0.as_chunks::<8>().0);
     words.fold(0, |apart, (one, other)| apart | (u64::from_ne_bytes(*one) ^ u64::from_ne_bytes(*other))) == 0
@@ -74,21 +75,20 @@ impl Scheme for TagScheme {
     }
 }
 
-/// More signatures than these are judged anew each time.
+/// Larger batches of signatures are not cached.
 const TOGETHER_MAX: usize = 8;
 
-/// By key, bytes and signature of all that were judged together.
+/// Maps a batch of (key, message, signature) triples to its verification results.
 type SignatureCache = BTreeMap<Vec<(PublicKey, [u8; 65], [u8; 64])>, Vec<bool>>;
 
 thread_local! {
-    /// What became of signatures. A vote goes to all other replicas, and the arithmetic was two
-    /// thirds of a seed with real signatures, which took six times as long as others. Several are
-    /// judged by one equation, whose verdict must not depend on the company: in another company
-    /// they are judged anew.
+    /// Caches verification, because every replica verifies the same votes, which took two thirds of
+    /// the time of a seed with real signatures. The key is the whole batch, so the cache cannot
+    /// hide a bug in which a result depends on the other signatures in its batch.
     static VERDICTS: RefCell<SignatureCache> = const { RefCell::new(SignatureCache::new()) };
 }
 
-/// Ed25519 as shipped.
+/// The production Ed25519 implementation, with a cache.
 struct RealScheme(Ed25519);
 
 impl Scheme for RealScheme {
@@ -112,7 +112,7 @@ impl Scheme for RealScheme {
     }
 }
 
-/// A session's key, and what judges the replicas' words for it.
+/// Returns a session's key and its verifier for replicas' signatures.
 #[must_use]
 pub fn session(seed: u64, actor: u64, real: bool) -> (SessionKey, SharedVerify) {
     if real {

@@ -10,22 +10,22 @@ use outvote_types::{Digest, FromLedger, PublicKey, ReplicaId, ToLedger};
 /// How long it takes to look something up for a peer.
 pub(crate) const SERVE_US: u64 = 100;
 
-/// A session that asked a replica something.
+/// The session that is waiting for a lookup in the ledger.
 pub enum QuerySender {
-    /// The application.
+    /// A query to the application.
     Question {
         /// The session.
         client: usize,
-        /// Its name for the question.
+        /// The session's ID for the query.
         id: u64,
-        /// The question's.
+        /// The query's digest.
         question: Digest,
     },
-    /// Where a session stands.
+    /// A lookup of a session's next nonce.
     Standing {
-        /// Who asks.
+        /// The index of the asking session.
         client: usize,
-        /// Which session.
+        /// The session key to look up.
         session: PublicKey,
     },
 }
@@ -35,13 +35,13 @@ fn is_block(input: &Input<QuerySender>) -> bool {
 }
 
 impl World {
-    /// Hands something to a replica's ledger, behind what waits there.
+    /// Queues an input for a replica's ledger.
     pub(crate) fn hand_over(&mut self, at: ReplicaId, input: Input<QuerySender>) {
         self.machines[at.index()].inputs.push_back(input);
         self.begin_execution(at);
     }
 
-    /// The next input is dealt with. A block takes its time.
+    /// Schedules the next input. Only blocks take simulated time.
     fn begin_execution(&mut self, at: ReplicaId) {
         let takes = self.plan.execute_us;
         let machine = &mut self.machines[at.index()];
@@ -64,7 +64,7 @@ impl World {
         self.arrange_wake(at);
     }
 
-    /// A process begins with what the last one left to be done.
+    /// Starts the ledger, which resumes the work that the previous process left unfinished.
     pub(crate) fn start_ledger(&mut self, at: ReplicaId) {
         let machine = &mut self.machines[at.index()];
         let now = machine.monotonic(self.now_us);
@@ -79,7 +79,7 @@ impl World {
         self.arrange_wake(at);
     }
 
-    /// What is due at a ledger, and all questions that have their turn, or one.
+    /// Runs the ledger's timers, and then answers either all due queries or only one.
     pub(crate) fn tick_ledger(&mut self, at: ReplicaId, answers_all: bool) {
         self.step_ledger(at, Input::Tick);
         loop {
@@ -115,7 +115,7 @@ impl World {
             Ok(outputs) => {
                 for output in outputs {
                     self.perform_ledger_output(at, output);
-                    // A step that follows from it may have been the process's last.
+                    // Handling the output may have crashed the process.
                     if self.machines[at.index()].incarnation != incarnation {
                         return;
                     }
@@ -138,7 +138,7 @@ impl World {
             }
             Output::Answer { to, sequence, found } => {
                 let machine = &self.machines[at.index()];
-                // C4: a replica whose state was outvoted answers nobody.
+                // C4: a replica whose state has diverged answers no queries.
                 let is_diverged = machine.replica.as_ref().is_none_or(Replica::is_diverged);
                 let (client, message) = match (to, found) {
                     _ if is_diverged => return,
@@ -179,11 +179,11 @@ impl World {
         }
     }
 
-    /// What judges and tests want to know of what a ledger says.
+    /// Reports a ledger's output to the checkers and the statistics.
     fn record_ledger_output(&mut self, at: ReplicaId, message: &FromLedger) {
         match message {
             FromLedger::Executed { sequence, state_root, .. } => {
-                // Of a block that was executed before, nobody may know the root any more.
+                // The state root of a block that was executed earlier may no longer be known.
                 let is_first = self.machines[at.index()].told_again.take() != Some(*sequence);
                 if is_first || state_root.is_some() {
                     self.checkers.on_state_root(at, *sequence, *state_root);

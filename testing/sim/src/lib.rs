@@ -73,6 +73,6 @@ pub use outcome::{Mode, Outcome, Run, replay, run, run_plan};
 pub use plan::{Fault, Network, Plan, Step, Trap};
 pub use shrink::{Reduction, shrink};
 pub use world::World;
-// The name that released programs know.
+// The released name of this item.
 #[doc(hidden)]
 pub use RuleEffect as Verdict;

@@ -24,60 +24,61 @@ use outvote_types::{
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-/// A liar floods others with one in so many of its replica's messages.
+/// A flooding liar adds its extra messages to one in this many real ones.
 const FLOOD_EVERY: u64 = 4;
 /// Microseconds between the simulation's origin and the Unix epoch.
 const WALL_US: u64 = 1_700_000_000_000_000;
 
-/// What a wall clock that is right shows.
+/// Converts simulated time to the reading of a correct wall clock.
 #[must_use]
 pub const fn wall_clock_at(now: Instant) -> WallTime {
     WallTime(WALL_US + now.0)
 }
 
-/// Where requests were applied. Numbers are compared sooner than keys, of which there are few.
+/// The sequence number at which each request was applied. The nonce comes first in the key because
+/// it is faster to compare.
 pub type Applied = BTreeMap<(Nonce, PublicKey), Sequence>;
 
-/// One replica and its surroundings.
+/// One replica and its environment.
 pub struct Machine {
-    /// Who it is.
+    /// The replica's ID.
     pub id: ReplicaId,
-    /// Its key.
+    /// The replica's signing key.
     pub scheme: Arc<dyn Scheme>,
-    /// What it tells clients in its own name.
+    /// Signs the replica's messages to clients.
     pub(crate) word: ReplySigner,
-    /// Running, or not.
+    /// The replica, or `None` while it is down.
     pub replica: Option<Replica>,
-    /// What stands between it and the world.
+    /// The wrapper that makes the replica lie, if it is a liar.
     pub adversary: Adversary,
-    /// Its log.
+    /// The write-ahead log.
     pub disk: Disk,
-    /// Its executed blocks, as whoever reads beside the ledger sees them.
+    /// A read handle to the executed blocks.
     pub archive: Archive,
-    /// What executes and keeps them; `None` while it is down.
+    /// The ledger, which executes and stores blocks. `None` while the process is down.
     pub ledger: Option<Ledger<QuerySender>>,
-    /// What waits for that.
+    /// The ledger's queued inputs.
     pub(crate) inputs: VecDeque<Input<QuerySender>>,
-    /// Whether the first of these is being dealt with.
+    /// Whether the first queued input is being processed.
     pub(crate) is_executing: bool,
     /// When the ledger wants its next tick, as of its last step.
     pub(crate) ledger_wakes_at: Option<Instant>,
-    /// Whether a state was half in place before the last step of the ledger.
+    /// Whether a state transfer was partly installed before the ledger's last step.
     pub(crate) was_installing: bool,
-    /// The block of which its ledger is about to speak, if not for the first time.
+    /// The block that the ledger is about to report, if it has executed that block before.
     pub(crate) told_again: Option<Sequence>,
-    /// Where its requests were applied, for judges.
+    /// The position of each applied request, for the checkers.
     pub applied: Applied,
-    /// Whose results it sends without being asked.
+    /// The sessions that have subscribed to their results.
     pub watched: BTreeSet<PublicKey>,
-    /// Counts the starts; what was scheduled for an earlier one is void.
+    /// Counts starts and crashes, so that the events of an earlier process can be dropped.
     pub incarnation: u64,
     /// The next wake-up that is scheduled.
     pub wake_us: Option<u64>,
     /// How long a flush takes.
     pub disk_us: u64,
-    /// Blocks whose state was fetched, durably: it stands for them (C6), also when more was
-    /// executed since.
+    /// The blocks whose state was durably installed by state transfer. The state counts as holding
+    /// the block (C6), even after later blocks are executed.
     pub installed: BTreeSet<outvote_types::Digest>,
     /// Whether a flush never returns while this process runs.
     pub is_stuck: bool,
@@ -85,29 +86,29 @@ pub struct Machine {
     pub clock_us: i64,
     /// How fast its timers run, in thousandths of true time.
     pub timer_rate: u64,
-    /// What a restart says of its promises, besides what the disk does.
+    /// Overrides the disk's voting permission at startup, unless it is `Allowed`.
     pub voting: Voting,
-    /// Where it stands, as of its last step.
+    /// The replica's coverage state after its last step.
     pub(crate) state: State,
-    /// What waits while the process is stopped; `None` while it is not.
+    /// The events queued while the process is paused, or `None` if it is not paused.
     pub(crate) inbox: Option<Vec<SimEvent>>,
-    /// Whether the next flush fails, and for how long the process is down then.
+    /// If set, the next flush fails and the process is down for this many microseconds.
     pub(crate) flush_fails: Option<u64>,
-    /// Whether nothing can be written.
+    /// Whether the disk is full.
     pub(crate) is_full: bool,
-    /// Whether nothing can be read for peers.
+    /// Whether reads for peers fail.
     pub(crate) is_unreadable: bool,
     /// A copy of its disk.
     pub backup: Option<Backup>,
-    /// Whether its member is not in this epoch yet, or any more: then nothing starts it.
+    /// True before the member enters this epoch and after it leaves. The replica cannot start then.
     pub(crate) is_away: bool,
-    /// Whether its ledger has lived on from the epoch before, and has not heard of this one.
+    /// True if the ledger survives from the previous epoch and has not been told about this one.
     pub(crate) is_entering: bool,
-    /// The proof with which its replica has ended the epoch, until its home has kept that.
+    /// The proof with which the replica ended the epoch, until its replica directory stores it.
     pub(crate) ended: Option<Box<EpochChangeProof>>,
     gateway: RequestChecker,
     pub(crate) backend: MemoryBackend,
-    /// Machines of one world hash the same states.
+    /// Shared by the machines of a world, which all hash the same states.
     memo: HashMemo,
     committee: Committee,
     base: EpochBase,
@@ -118,7 +119,7 @@ pub struct Machine {
 }
 
 impl Machine {
-    /// What its process tells clients of its term, if it runs.
+    /// Returns the view hint that the replica gives to clients, if it is running.
     #[must_use]
     pub fn hint(&self) -> Option<Hint> {
         self.replica.as_ref().map(|replica| {
@@ -134,7 +135,7 @@ impl Machine {
         Self::with_key(plan, committee, EpochBase::genesis(committee), id, scheme, memo)
     }
 
-    /// The same in any epoch.
+    /// Creates a machine with the given key in any epoch.
     pub(crate) fn with_key(
         plan: &Plan,
         committee: &Committee,
@@ -148,7 +149,7 @@ impl Machine {
         let seed = plan.seed ^ u64::from(id.0) << 48;
         let mut adversary = Adversary::new(behaviour, Arc::clone(&scheme), committee, id, seed).ok()?;
         if behaviour == Behaviour::Omit {
-            // A seed is over after a turn or two, so each begins with another one.
+            // A run lasts only one or two of the omitter's turns, so the seed chooses the first.
             adversary.lie(Box::new(Omitter::new(seed, TURN_US)));
         }
         let backend = MemoryBackend::with_commit_delay(plan.flush_lasts_blocks);
@@ -197,16 +198,16 @@ impl Machine {
         })
     }
 
-    /// Its monotonic clock, by which its timers run; at the start of the world all show the same.
+    /// Reads the monotonic clock that drives the timers. All machines agree at the world's start.
     #[must_use]
     pub const fn monotonic(&self, now_us: u64) -> Instant {
         Instant(START_US + now_us.saturating_sub(START_US) * self.timer_rate / TIMER_RATE_TRUE)
     }
 
-    /// When its monotonic clock shows this, in true time.
+    /// Converts a reading of the monotonic clock to true simulated time.
     const fn true_us(&self, at: Instant) -> u64 {
         let passed_us = at.0.saturating_sub(START_US);
-        // Most timers run true, and this is asked at each step.
+        // A fast path, because most timers do not drift and this runs at every step.
         if self.timer_rate == TIMER_RATE_TRUE {
             return START_US + passed_us;
         }
@@ -229,7 +230,7 @@ impl Machine {
         }
         let executor = ledger.executor();
         let executed = (executor.executed(), executor.executed_id());
-        // What was executed above the last flush comes again.
+        // Blocks executed after the last flush will be executed again.
         self.applied.retain(|_, sequence| *sequence <= executed.0);
         let recovered = Recovered {
             executed,
@@ -257,7 +258,7 @@ impl Machine {
         Some(actions)
     }
 
-    /// As a node does, on memory.
+    /// Opens a ledger as a real node does, but on an in-memory backend.
     pub(crate) fn open_ledger(&self, backend: MemoryBackend) -> Option<Ledger<QuerySender>> {
         let mut config = ExecutorConfig::new(&self.committee);
         config.execute_twice = false;
@@ -286,9 +287,8 @@ impl Machine {
         self.is_executing = false;
         self.is_stuck = self.disk_us >= STUCK_US;
         self.wake_us = None;
-        // What the state's database was at may have become durable, or nothing of it: turn and turn
-        // about, so that no draw is needed. Starts and crashes both count, so a process that runs
-        // has an odd number.
+        // A state commit in progress survives every other crash, which needs no random number. Both
+        // starts and crashes are counted, so a running process has an odd incarnation.
         if self.incarnation % 4 == 1 {
             self.backend.land();
         } else {
@@ -305,7 +305,7 @@ impl Machine {
         self.archive = archive_of(&self.backend);
         self.installed.clear();
         self.applied.clear();
-        // H13: no replica starts below its epoch's border.
+        // H13: a replica cannot start with a state from before its epoch.
         self.is_away |= self.base.sequence.0 > 0;
     }
 
@@ -316,8 +316,7 @@ impl Machine {
             return None;
         }
         let archived = self.archive.serve(fetch, || true).ok().flatten();
-        // C9: a block may have been proposed here and never agreed on, as far as this replica
-        // knows.
+        // C9: the log may hold a proposed block that this replica has not seen committed.
         let logged = || match fetch {
             Fetch::Block { id, .. } => self.disk.block(id),
             _ => None,
@@ -326,12 +325,12 @@ impl Machine {
         Some(found.unwrap_or_else(|| Data::Gone { oldest: self.archive.oldest() }))
     }
 
-    /// Where its state stands, while it runs.
+    /// Returns the executor, if the process is running.
     pub(crate) fn executor(&self) -> Option<&Executor> {
         self.ledger.as_ref().map(Ledger::executor)
     }
 
-    /// Up to which block its state is durable, while it runs.
+    /// Returns the sequence number up to which the state is durable, if the process is running.
     #[must_use]
     pub fn flushed(&self) -> Option<Sequence> {
         self.executor().map(Executor::flushed)
@@ -343,13 +342,13 @@ impl Machine {
         self.ledger.as_ref().is_some_and(|ledger| ledger.transfer().is_some())
     }
 
-    /// Whether its state is half another one.
+    /// Returns true if a state transfer is partly installed.
     #[must_use]
     pub fn is_installing(&self) -> bool {
         self.executor().is_some_and(|executor| executor.interrupted_transfer().is_some())
     }
 
-    /// Notes for judges what was applied.
+    /// Records a block's applied requests for the checkers.
     pub(crate) fn note_applied(&mut self, block: &ArchivedBlock) {
         for result in &block.results {
             if matches!(result.leaf.kind, ResultKind::Applied | ResultKind::Refused) {
@@ -358,10 +357,10 @@ impl Machine {
         }
     }
 
-    /// The block that tells what became of this request.
+    /// Returns the block that holds this request's result.
     #[must_use]
     pub fn executed_in(&self, key: &PublicKey, nonce: Nonce) -> Option<Arc<ArchivedBlock>> {
-        // As in a node, only what comes again is looked up.
+        // As in a real node, only a repeated request causes a lookup.
         self.applied.get(&(nonce, *key))?;
         let at = self.archive.executed_at(key, nonce).ok().flatten()?;
         self.archive.block(at).ok().flatten()
@@ -376,7 +375,7 @@ impl Machine {
         self.gateway.check(vec![request]).pop()?.ok()
     }
 
-    /// When it wants to be woken, in true time.
+    /// Returns the time of its next timer, in true simulated time.
     #[must_use]
     pub fn wake_at(&self) -> Option<u64> {
         let replica = self.replica.as_ref()?.wake_at();
@@ -385,7 +384,7 @@ impl Machine {
     }
 }
 
-/// The archive that a start would find.
+/// Returns the archive that a restarted process would find.
 pub(crate) fn archive_of(backend: &MemoryBackend) -> Archive {
     let archive = Archive::open(PendingBlocks::default(), backend.archive_store(), Sequence(0));
     let Ok(archive) = archive else { unreachable!("memory can be read") };

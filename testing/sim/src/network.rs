@@ -49,8 +49,8 @@ pub enum Kind {
     Reminder = 16,
 }
 
-/// How long a message takes from one zone of the world to another, microseconds: two coasts, two
-/// continents, an island.
+/// The one-way delays in microseconds between five regions: two coasts, two other continents and an
+/// island.
 pub const ZONES_US: [[u64; 5]; 5] = [
     [500, 35_000, 45_000, 70_000, 110_000],
     [35_000, 500, 75_000, 55_000, 90_000],
@@ -112,7 +112,7 @@ impl Kind {
     }
 }
 
-/// What a rule does with the messages that it fits.
+/// What happens to the messages that match a rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RuleEffect {
     /// They are lost.
@@ -123,20 +123,20 @@ pub enum RuleEffect {
     DropFirst,
 }
 
-// The name that released programs know.
+// The released name of this item.
 #[doc(hidden)]
 pub use RuleEffect as Verdict;
 
-/// A rule for some messages.
+/// A rule that drops or holds matching messages.
 #[derive(Clone, Copy, Debug)]
 pub struct Rule {
-    /// Only from this one.
+    /// Matches only this sender, if set.
     pub from: Option<ReplicaId>,
-    /// Only to this one.
+    /// Matches only this receiver, if set.
     pub to: Option<ReplicaId>,
-    /// Only of this kind.
+    /// Matches only this message kind, if set.
     pub kind: Option<Kind>,
-    /// What becomes of them.
+    /// What happens to matching messages.
     pub verdict: RuleEffect,
 }
 
@@ -150,33 +150,33 @@ impl Rule {
 
 /// The network's state.
 pub struct Links {
-    /// Its mood.
+    /// The current network conditions.
     pub mood: Network,
     cuts: BTreeSet<(ReplicaId, ReplicaId)>,
-    /// When the last message of each sender arrives at each receiver, where none overtakes another.
+    /// The last arrival time for each sender and receiver, used to keep a link in order.
     last: Vec<Vec<u64>>,
     /// The rules of a scenario.
     pub rules: Vec<Rule>,
-    /// What was lost once already, for [`RuleEffect::DropFirst`].
+    /// The messages that [`RuleEffect::DropFirst`] has already dropped once.
     seen: BTreeSet<(ReplicaId, ReplicaId, Digest)>,
-    /// Messages lost to mood or cuts.
+    /// The number of messages lost to random loss or partitions.
     pub lost: u64,
-    /// Messages that came twice.
+    /// The number of duplicated messages.
     pub doubled: u64,
-    /// Nobody hears anybody.
+    /// If true, all messages between replicas are dropped.
     pub is_silent: bool,
     /// Replicas that no client reaches, and that reach no client.
     pub without_clients: BTreeSet<ReplicaId>,
-    /// In which zone each replica is; nowhere in particular where it is empty.
+    /// The region of each replica. If empty, there are no geographic delays.
     pub zones: Vec<usize>,
-    /// In which zone each session is; those that are not named are near all replicas.
+    /// The region of each session. A session without an entry is close to all replicas.
     pub session_zones: Vec<usize>,
-    /// What waits on clogged links.
+    /// The messages held back on clogged links.
     clogs: BTreeMap<(ReplicaId, ReplicaId), VecDeque<Arc<SharedFrame>>>,
     clog_max: usize,
 }
 
-/// What becomes of one message.
+/// The fate of one message.
 pub enum Delivery {
     /// It arrives at these times; none if it is lost.
     Arrives([Option<u64>; 2]),
@@ -185,7 +185,7 @@ pub enum Delivery {
 }
 
 impl Links {
-    /// Links in this mood.
+    /// Creates links with the given network conditions.
     #[must_use]
     pub const fn new(mood: Network, zones: Vec<usize>, clog_max: usize) -> Self {
         Self {
@@ -210,22 +210,22 @@ impl Links {
         Some(ZONES_US[*self.session_zones.get(client)?][*self.zones.get(peer.index())?])
     }
 
-    /// `to` hears nothing of `from` any more.
+    /// Drops all messages from `from` to `to`.
     pub fn cut(&mut self, from: ReplicaId, to: ReplicaId) {
         self.cuts.insert((from, to));
     }
 
-    /// Whether `to` hears nothing of `from`.
+    /// Returns true if messages from `from` to `to` are dropped.
     pub(crate) fn is_cut(&self, from: ReplicaId, to: ReplicaId) -> bool {
         self.is_silent || self.cuts.contains(&(from, to))
     }
 
-    /// `to` hears `from` again.
+    /// Restores the link from `from` to `to`.
     pub fn uncut(&mut self, from: ReplicaId, to: ReplicaId) {
         self.cuts.remove(&(from, to));
     }
 
-    /// Those in `side` and all others hear nothing of each other.
+    /// Separates the replicas in `side` from all others.
     pub fn split(&mut self, quorum: Quorum, side: &[ReplicaId]) {
         for a in quorum.members().filter(|id| side.contains(id)) {
             for b in quorum.members().filter(|id| !side.contains(id)) {
@@ -235,7 +235,7 @@ impl Links {
         }
     }
 
-    /// Each of `n` hears its two neighbours alone.
+    /// Connects each replica only to its two neighbours.
     pub fn ring(&mut self, quorum: Quorum) {
         let n = quorum.n();
         for a in quorum.members() {
@@ -248,7 +248,7 @@ impl Links {
         }
     }
 
-    /// Two halves that hear nothing of each other but through the bridge, which hears both.
+    /// Splits the other replicas into two halves, both of which stay connected to `bridge`.
     pub fn bridge(&mut self, quorum: Quorum, bridge: ReplicaId) {
         let others: Vec<ReplicaId> = quorum.members().filter(|id| *id != bridge).collect();
         let (side, rest) = others.split_at(others.len() / 2);
@@ -260,28 +260,28 @@ impl Links {
         }
     }
 
-    /// Messages from `from` to `to` wait.
+    /// Holds back the messages from `from` to `to`.
     pub fn hold_link(&mut self, from: ReplicaId, to: ReplicaId) {
         self.clogs.entry((from, to)).or_default();
     }
 
-    /// Messages from `from` to `to` wait no more; these have waited.
+    /// Stops holding back a link, and returns its held messages.
     pub fn release_link(&mut self, from: ReplicaId, to: ReplicaId) -> VecDeque<Arc<SharedFrame>> {
         self.clogs.remove(&(from, to)).unwrap_or_default()
     }
 
-    /// All links on which messages wait.
+    /// Returns the links that are holding back messages.
     #[must_use]
     pub fn held_links(&self) -> Vec<(ReplicaId, ReplicaId)> {
         self.clogs.keys().copied().collect()
     }
 
-    /// Everybody hears everybody.
+    /// Repairs all cut links.
     pub fn heal_links(&mut self) {
         self.cuts.clear();
     }
 
-    /// What becomes of a message.
+    /// Decides whether and when a message arrives.
     pub fn delivery_of(
         &mut self,
         random: &mut Random,

@@ -11,8 +11,8 @@ use outvote_ledger::MemoryBackend;
 use outvote_replica::{Action, SharedFrame};
 use outvote_types::{Message, ReplicaId, decode};
 
-/// Of the seeds that leave room for one more faulty replica, so many parts of a million put an old
-/// copy back.
+/// The probability of a rollback in a seed that can tolerate one more faulty replica, in parts per
+/// million.
 const OLD_COPIES_PPM: u64 = 300_000;
 
 /// Everything that a backup of a data folder holds.
@@ -32,7 +32,7 @@ impl Machine {
         });
     }
 
-    /// Puts the copy in the place of the disk; false if there is none.
+    /// Replaces the disk with its copy. Returns false if there is no copy.
     fn put_copy_back(&mut self) -> bool {
         let Some(backup) = &self.backup else { return false };
         self.disk = backup.disk.copy();
@@ -57,9 +57,9 @@ impl World {
         self.restart(id);
     }
 
-    /// What a replica with an old copy says, and what it is reminded of, is judged although it
-    /// counts among the liars. It is what its process says: the liar before it may keep words back
-    /// that others then find in a certificate.
+    /// Checks the messages of a rolled-back replica, although it counts as a liar. They are
+    /// examined before the adversary can drop them, because peers may still find such a vote in a
+    /// certificate.
     pub(crate) fn check_old_copy_message(&mut self, from: ReplicaId, actions: &[Action]) {
         if !self.checkers.has_old_copy(from) {
             return;
@@ -73,7 +73,7 @@ impl World {
         }
     }
 
-    /// Looks at a reminder after it has arrived.
+    /// Reports a delivered reminder to the checkers.
     pub(crate) fn check_reminder(&mut self, from: ReplicaId, to: ReplicaId, frame: &SharedFrame) {
         if !self.checkers.has_old_copy(to) {
             return;
@@ -86,8 +86,8 @@ impl World {
 }
 
 impl Plan {
-    /// Takes a copy of one replica's disk and puts it back later, if fewer than `f` lie. From a
-    /// generator of its own, so that everything else in the plan stays what it is.
+    /// Sometimes plans a copy and a later rollback of one disk, if fewer than `f` replicas lie. A
+    /// separate random number generator leaves the rest of the plan unchanged.
     pub(crate) fn add_old_copy(&mut self) {
         let mut random = Random::new(self.seed ^ 0x6f6c_645f_636f_7079);
         if self.liars.len() >= self.liars_max() || !random.chance(OLD_COPIES_PPM) {
@@ -96,7 +96,7 @@ impl Plan {
         let honest: Vec<ReplicaId> =
             (0..self.replicas as u16).map(ReplicaId).filter(|id| !self.lies(*id)).collect();
         let victim = *random.pick(&honest);
-        // It forgets what it said, so it counts among the faulty, although it means well.
+        // The replica forgets its votes, so it counts as faulty although it follows the protocol.
         self.liars.push((victim, Behaviour::Honest));
         let copied_us = random.between(START_US + 10_000, START_US.midpoint(self.heal_us));
         let put_back_us = random.between(copied_us + 20_000, self.heal_us - 1);

@@ -14,28 +14,28 @@ use outvote_replica::Note;
 use outvote_types::{Digest, Mode as Trust};
 use std::collections::BTreeMap;
 
-/// After everything was mended, all work must be done within this time; more is a stall.
+/// All requests must finish within this time after the faults are repaired, or the run has stalled.
 pub const TIMEOUT_US: u64 = 60_000_000;
 /// Then all correct replicas must have caught up within this time.
 const CATCH_UP_US: u64 = 15_000_000;
-/// Frames for each committed block and simulated second, times n squared, at most.
+/// The message budget: the maximum frames per committed block and per simulated second, times n
+/// squared.
 const FRAMES_PER_UNIT: u64 = 60;
-/// Where damage is beyond repair, a halt is waited for no longer.
+/// How long to wait for progress when the damage exceeds the tolerated limit.
 const HALT_US: u64 = 30_000_000;
 
-/// What kind of trouble a seed is in for.
+/// The kind of faults that a run injects.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Mode {
-    /// No more than the protocol promises to survive.
+    /// Only faults that the protocol claims to tolerate.
     #[default]
     WithinBound,
-    /// Disks lose more than that: everything is repaired all the same, or replicas stop and say
-    /// what they lack.
+    /// More disk damage than is tolerated. Replicas must either recover, or stop and report what is
+    /// missing.
     BeyondBound,
-    /// `f + 1` to `2f` members lie together and split the honest ones: enough of them must be
-    /// named.
+    /// `f + 1` to `2f` colluding liars cause a fork. An audit must identify enough of them.
     LiarsBeyond,
-    /// Three members trust each other, and their leader lies: it must be named.
+    /// The leader of three replicas lies in crash-tolerant mode. An audit must identify it.
     TrustedLiar,
 }
 
@@ -47,32 +47,32 @@ impl Mode {
     }
 }
 
-/// One seed to be played.
+/// The parameters of one simulation run.
 #[derive(Clone, Debug)]
 pub struct Run {
     /// The seed.
     pub seed: u64,
-    /// How far they trust each other; asked only within the bound.
+    /// The fault tolerance mode. Only [`Mode::WithinBound`] uses it.
     pub trust: Trust,
     /// Replicas.
     pub replicas: usize,
-    /// What kind of trouble it is in for.
+    /// The kind of faults to inject.
     pub mode: Mode,
-    /// What is left of its plan.
+    /// The parts of the plan that shrinking has removed.
     pub reduction: Reduction,
 }
 
 impl Run {
-    /// A whole seed, which chooses what is `None`.
+    /// Creates the unshrunk run of a seed. The seed chooses the values that are `None`.
     #[must_use]
     pub fn of(seed: u64, mode: Mode, trust: Option<Trust>, replicas: Option<usize>) -> Self {
-        // All other kinds of trouble are about liars, or about what they would do to a quorum.
+        // The other kinds of run always use Byzantine mode here.
         let trust = if mode == Mode::WithinBound { trust } else { Some(Trust::Byzantine) };
         let (trust, replicas) = cluster_mode_for_seed(seed, trust, replicas);
         Self { seed, trust, replicas, mode, reduction: Reduction::default() }
     }
 
-    /// What the seed says, as far as it is left.
+    /// Returns the seed's plan, with the reduction applied.
     #[must_use]
     pub fn plan(&self) -> Plan {
         let plan = match self.mode {
@@ -82,7 +82,7 @@ impl Run {
         self.reduction.apply(plan)
     }
 
-    /// Plays it.
+    /// Runs the simulation.
     #[must_use]
     pub fn simulate(&self, keep_text: bool) -> Outcome {
         let mut outcome = match self.mode {
@@ -94,7 +94,7 @@ impl Run {
         outcome
     }
 
-    /// The one command that plays it again.
+    /// Returns the command that replays this run.
     #[must_use]
     pub fn command(&self) -> String {
         let mode = match self.mode {
@@ -102,7 +102,7 @@ impl Run {
             Mode::WithinBound => "",
             Mode::BeyondBound => " --beyond-bound",
             Mode::LiarsBeyond => " --liars-beyond",
-            // It is always played by three.
+            // This mode always has three replicas.
             Mode::TrustedLiar => return format!("outvote sim --seed {} --trusted-liar", self.seed),
         };
         let rest = self.reduction.arguments();
@@ -110,18 +110,18 @@ impl Run {
     }
 }
 
-/// What came of one seed.
+/// The result of one run.
 #[derive(Clone, Debug)]
 pub struct Outcome {
     /// The seed.
     pub seed: u64,
-    /// How far its replicas trust each other.
+    /// The fault tolerance mode.
     pub trust: Trust,
     /// Replicas.
     pub replicas: usize,
-    /// Broken rules; a stall is not among them.
+    /// The violated invariants. A stall is reported separately.
     pub violations: Vec<Violation>,
-    /// Work that was not done in time, in words.
+    /// A description of the stall, if the requests did not finish in time.
     pub stall: Option<String>,
     /// Operations executed.
     pub committed_ops: u64,
@@ -131,28 +131,28 @@ pub struct Outcome {
     pub view_changes: u64,
     /// How long it took in the simulation.
     pub simulated_us: u64,
-    /// Faults that struck, by kind.
+    /// The number of injected faults of each kind.
     pub faults: BTreeMap<&'static str, u64>,
-    /// What kind of trouble it was in for.
+    /// The kind of faults that were injected.
     pub mode: Mode,
-    /// What was left of its plan.
+    /// The parts of the plan that shrinking had removed.
     pub reduction: Reduction,
-    /// What met what.
+    /// The combinations of message, replica state and fault that occurred.
     pub coverage: Coverage,
     /// The hash over everything that happened.
     pub trace_hash: Digest,
-    /// The text of it, if asked for.
+    /// The trace as text, if it was requested.
     pub trace: Option<String>,
 }
 
 impl Outcome {
-    /// Whether nothing was wrong.
+    /// Returns true if the run neither violated an invariant nor stalled.
     #[must_use]
     pub const fn passed(&self) -> bool {
         self.violations.is_empty() && self.stall.is_none()
     }
 
-    /// What was played.
+    /// Returns the parameters of the run.
     #[must_use]
     pub fn run(&self) -> Run {
         let Self { seed, trust, replicas, mode, .. } = *self;
@@ -165,14 +165,14 @@ impl Outcome {
         self.run().command()
     }
 
-    /// A word for what went wrong first, so that two failures can be told apart.
+    /// Returns the name of the first failure, so that two failures can be compared.
     #[must_use]
     pub fn failure(&self) -> Option<&'static str> {
         let violation = self.violations.first().map(|violation| violation.name);
         violation.or_else(|| self.stall.as_ref().map(|_| "stall"))
     }
 
-    /// Of a seed that nothing is known of yet.
+    /// Creates an empty outcome.
     pub(crate) fn blank(seed: u64, replicas: usize) -> Self {
         Self {
             seed,
@@ -200,7 +200,7 @@ pub fn replay(seed: u64, replicas: Option<usize>) -> Outcome {
     Run::of(seed, Mode::default(), None, replicas).simulate(true)
 }
 
-/// Runs one seed of replicas that may lie.
+/// Runs one seed in Byzantine mode.
 #[must_use]
 pub fn run(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
     Run::of(seed, Mode::default(), Some(Trust::Byzantine), Some(replicas)).simulate(keep_text)
@@ -232,7 +232,7 @@ pub fn run_plan(plan: Plan, keep_text: bool) -> Outcome {
         for session in &world.sessions {
             *outcome.faults.entry("asked_again").or_default() += session.asked_again;
         }
-        // These are there by name even where nothing of the kind happened.
+        // These counters are reported even when they are zero.
         for word in ["crash", "equivocation"] {
             outcome.faults.entry(word).or_default();
         }
@@ -247,7 +247,7 @@ pub fn run_plan(plan: Plan, keep_text: bool) -> Outcome {
     outcome
 }
 
-/// The safety phase, then [`heal_and_check_liveness`]. What stalled, if anything.
+/// Runs the phase with faults, and then [`heal_and_check_liveness`]. Returns any stall.
 fn live(world: &mut World) -> Option<String> {
     while world.now_us < world.plan.heal_us && world.checkers.found().is_empty() {
         let next = (world.plan.heal_us - world.now_us).min(100_000);
@@ -256,7 +256,7 @@ fn live(world: &mut World) -> Option<String> {
     heal_and_check_liveness(world)
 }
 
-/// The healing and the liveness phase, of a seed or of a scenario. What stalled, if anything.
+/// Repairs all faults and checks that all requests finish. Returns a description of any stall.
 pub fn heal_and_check_liveness(world: &mut World) -> Option<String> {
     world.heal();
     ask_for_more(world);
@@ -299,8 +299,8 @@ pub fn heal_and_check_liveness(world: &mut World) -> Option<String> {
     (!caught_up).then(|| describe(world, "a replica lags"))
 }
 
-/// Where all work was done before everything was mended, there is one thing more to do: a cluster
-/// that nobody asks for anything looks sound whatever has become of it.
+/// Submits one more request if all have already finished, because an idle cluster looks healthy
+/// even when it is stuck.
 fn ask_for_more(world: &mut World) {
     if !world.all_clients_done() {
         return;
@@ -314,14 +314,14 @@ fn ask_for_more(world: &mut World) {
     }
 }
 
-/// Beyond the bound all work is done after all, or it halts and somebody names what is lacking.
-/// Never is anything else wrong.
+/// Checks a run with excessive damage: either all requests finish, or a replica reports what is
+/// missing.
 fn halt_or_repair(world: &mut World) -> Option<String> {
     let done =
         world.run_until(HALT_US, |world| !world.checkers.found().is_empty() || world.all_clients_done());
     world.check_end();
     let names = |note: &Note| matches!(note, Note::BlockMissing { .. } | Note::Observer { .. });
-    // Whoever starts with lost promises is told so by its disk, and tells people (D14, D17).
+    // A replica that has lost its voting state detects that at startup, and reports it (D14, D17).
     let observes = world.correct().any(|index| world.status(index).is_some_and(|status| status.observer));
     let is_named = observes || world.notes.iter().any(|(_, _, note)| names(note));
     let word = match (done, is_named) {

@@ -8,7 +8,7 @@ use outvote_adversary::Behaviour;
 use outvote_replica::Tunables;
 use outvote_types::{BoundedVec, Committee, Epoch, Member, Mode, Parameters, Quorum, ReplicaId};
 
-/// The network's mood.
+/// The network conditions.
 #[derive(Clone, Copy, Debug)]
 pub struct Network {
     /// Shortest delay.
@@ -26,7 +26,7 @@ pub struct Network {
 }
 
 impl Network {
-    /// What every network becomes when it is healed.
+    /// The conditions after all faults are repaired.
     #[must_use]
     pub const fn calm() -> Self {
         Self {
@@ -40,7 +40,7 @@ impl Network {
     }
 }
 
-/// A flush that takes so long never returns; a watchdog ends the process when the world is healed.
+/// A flush with this latency never finishes. The process is killed when the faults are repaired.
 pub const STUCK_US: u64 = 3_600_000_000;
 
 /// Everything that a seed decides.
@@ -50,25 +50,25 @@ pub struct Plan {
     pub seed: u64,
     /// Replicas.
     pub replicas: usize,
-    /// How far they trust each other.
+    /// The fault tolerance mode.
     pub trust: Mode,
-    /// Who lies, and how at first.
+    /// The liars and their initial behaviours.
     pub liars: Vec<(ReplicaId, Behaviour)>,
     /// Liars that run a second instance with their key. Faults strike only the first.
     pub twins: Vec<ReplicaId>,
-    /// What the members agree on.
+    /// The committee's parameters.
     pub parameters: Parameters,
-    /// Executed blocks between two flushes of the state, besides those at checkpoints; what came
-    /// since is executed again.
+    /// The number of executed blocks between state flushes, in addition to those at checkpoints.
+    /// Blocks after the last flush are executed again after a crash.
     pub flush_blocks: u64,
-    /// For how many blocks such a flush goes on before it is durable, or lost in a crash.
+    /// The number of blocks for which a flush stays in progress, and can be lost in a crash.
     pub flush_lasts_blocks: u32,
-    /// Whether archives keep no more blocks than they must (C2), or all, as a replica does unless
-    /// told otherwise.
+    /// Whether archives prune all blocks that they need not keep (C2). By default a replica keeps
+    /// all.
     pub gives_up_blocks: bool,
     /// Tuning, the same for all.
     pub tunables: Tunables,
-    /// The network at first.
+    /// The initial network conditions.
     pub network: Network,
     /// How long a flush takes.
     pub disk_us: u64,
@@ -76,51 +76,50 @@ pub struct Plan {
     pub execute_us: u64,
     /// Scripted clients.
     pub clients: usize,
-    /// Clients as shipped: sessions of `outvote-session`.
+    /// The number of clients that use the production `outvote-session` code.
     pub sessions: usize,
     /// Requests that each client submits.
     pub requests_per_client: u64,
-    /// Requests that a client has under way at most.
+    /// The maximum number of requests that a client has in flight.
     pub window: u64,
     /// The pause between two requests of a client.
     pub think_us: u64,
-    /// Faults with their times, rising.
+    /// The faults and their times, in chronological order.
     pub faults: Vec<(u64, Fault)>,
-    /// When everything is mended.
+    /// When all faults are repaired.
     pub heal_us: u64,
-    /// How fast each replica's timers run, in thousandths of true time; those that are not named
-    /// run true.
+    /// The speed of each replica's timers, in thousandths of true time. A replica without an entry
+    /// does not drift.
     pub timer_rates: Vec<u64>,
     /// Whether signatures are real.
     pub real_signatures: bool,
     /// Whether restarted replicas lose what was not flushed, or keep a random part of it.
     pub torn_writes: bool,
-    /// Whether of a write under way any sectors may have arrived, not only the first ones.
+    /// Whether any sectors of an interrupted write may survive, and not only the first ones.
     pub scattered_writes: bool,
-    /// Without effect: every seed writes the log as shipped.
+    /// Has no effect, because every seed uses the production log.
     #[doc(hidden)]
     pub shipped_log: bool,
-    /// In which zone of the world each replica is, if they are far from each other; see
-    /// [`crate::network::ZONES_US`].
+    /// The region of each replica, if they are far apart. See [`crate::network::ZONES_US`].
     pub zones: Vec<usize>,
-    /// Messages that wait at most on a clogged link; the oldest are dropped.
+    /// The maximum number of messages held on a clogged link. The oldest are dropped.
     pub clog_max: usize,
-    /// Whether messages for a process that is down wait for the next one, as many as on a clogged
-    /// link, or are lost.
+    /// Whether messages to a stopped replica are held until it restarts, up to `clog_max`, instead
+    /// of being lost.
     pub waits_for_absent: bool,
-    /// Whether damage to disks goes beyond what the protocol survives (one good copy of each
-    /// record, `f` disks whose promises are lost).
+    /// Whether disk damage may exceed what the protocol tolerates, which is one intact copy of each
+    /// record and at most `f` lost voting states.
     pub beyond_bound: bool,
 }
 
-/// So many behaviours are drawn from. Newer ones take the place of others by a coin of their own,
-/// or every seed would mean something else.
+/// The number of behaviours that a seed chooses from. Newer behaviours are selected separately, so
+/// that existing seeds keep their meaning.
 const DRAWN: usize = 19;
 
 /// The time at which every simulation starts.
 pub const START_US: u64 = 10_000_000;
 
-/// A true timer's rate.
+/// The rate of a timer that does not drift.
 pub const TIMER_RATE_TRUE: u64 = 1_000;
 /// The slowest timer.
 pub const TIMER_RATE_MIN: u64 = 500;
@@ -164,13 +163,13 @@ impl Plan {
         }
     }
 
-    /// What the seed says where replicas may lie.
+    /// Generates the plan of a seed in Byzantine mode.
     #[must_use]
     pub fn of(seed: u64, replicas: usize) -> Self {
         Self::among(Mode::Byzantine, seed, replicas)
     }
 
-    /// What the seed says of replicas that trust each other so far.
+    /// Generates the plan of a seed in the given mode.
     #[must_use]
     pub fn among(trust: Mode, seed: u64, replicas: usize) -> Self {
         let mut random = Random::new(seed ^ 0x6f75_7476_6f74_6521);
@@ -198,21 +197,22 @@ impl Plan {
         plan.heal_us = START_US + random.between(2_000_000, 8_000_000);
         plan.add_faults(&mut random);
         plan.add_omissions();
-        // Half of the seeds have clients as shipped, the others scripted ones.
+        // Half of the seeds use production clients, and the others scripted ones.
         if seed & 1 == 1 {
             std::mem::swap(&mut plan.clients, &mut plan.sessions);
         }
-        // A generator of its own, so that drifting timers leave the rest of a seed as it is without
-        // them.
+        // A separate generator, so that timer drift does not change the rest of the plan.
         let mut drift = Random::new(seed ^ 0x7469_6d65_7273_2121);
         if drift.chance(250_000) {
             plan.timer_rates = (0..replicas).map(|_| drift.between(TIMER_RATE_MIN, TIMER_RATE_MAX)).collect();
         }
         plan.add_checkpoints();
         plan.add_old_copy();
-        // Where blocks are given up, a laggard depends on snapshots. A stream of its own again.
+        // With pruning, a lagging replica needs state transfer. This also uses a separate
+        // generator.
         plan.gives_up_blocks = Random::new(seed ^ 0x6769_7665_735f_7570).chance(500_000);
-        // Done as fast as may be, all work is over when half of the faults have yet to strike.
+        // Spread the requests out, or they would all finish before half of the faults have
+        // occurred.
         if Random::new(seed ^ 0x6c61_7374_696e_6721).chance(150_000) {
             plan.think_us = (plan.heal_us - START_US) / plan.requests_per_client;
         }
@@ -220,8 +220,8 @@ impl Plan {
         plan
     }
 
-    /// Checkpoints by bytes, too, and flushes between them: on a stream of its own, so that it
-    /// changes nothing else.
+    /// Chooses the checkpoint size and the flush settings, with a separate generator so that
+    /// nothing else changes.
     fn add_checkpoints(&mut self) {
         let mut random = Random::new(self.seed ^ 0x6368_6563_6b70_6f69);
         self.parameters.checkpoint_bytes = *random.pick(&[600, 2_000, 10_000, 64 << 20]);
@@ -245,8 +245,8 @@ impl Plan {
             let other = ReplicaId(random.below(self.replicas as u64) as u16);
             let until = at + random.between(20_000, 1_500_000);
             let kind = random.below(8);
-            // The swarm: each seed knows only some kinds of faults, so that each gets time to
-            // unfold.
+            // Swarm testing: each seed enables only some kinds of fault, so that each has time to
+            // take effect.
             if kinds >> kind & 1 == 1 {
                 self.add(random, kind, replica, other, at, until);
             }
@@ -330,7 +330,7 @@ impl Plan {
         (committee, quorum)
     }
 
-    /// How many replicas may lie, or have lost what their disk had promised.
+    /// The maximum number of replicas that may lie or lose their voting state.
     pub(crate) const fn liars_max(&self) -> usize {
         match self.trust {
             Mode::Byzantine => (self.replicas - 1) / 3,
@@ -338,7 +338,8 @@ impl Plan {
         }
     }
 
-    /// Whether the machine at this address lies; beyond the members are second instances.
+    /// Returns true if the machine with this index is faulty. The second instances of twins always
+    /// are.
     #[must_use]
     pub fn lies(&self, replica: ReplicaId) -> bool {
         replica.index() >= self.replicas || self.liars.iter().any(|(liar, _)| *liar == replica)

@@ -7,11 +7,11 @@ use crate::world::World;
 use outvote_replica::Action;
 use outvote_types::{ReplicaId, ToLedger};
 
-/// What waits at a stopped process at most: what its sockets and queues would hold.
+/// The maximum number of events queued for a paused process, which models its socket buffers.
 const INBOX_MAX: usize = 4_096;
 
 impl World {
-    /// The process does nothing until it is resumed.
+    /// Pauses a process until it is resumed.
     pub(crate) fn pause(&mut self, id: ReplicaId) {
         let machine = &mut self.machines[id.index()];
         if machine.replica.is_some() {
@@ -20,14 +20,14 @@ impl World {
         }
     }
 
-    /// The process goes on, with all that waited.
+    /// Resumes a process, and delivers its queued events.
     pub(crate) fn resume(&mut self, id: ReplicaId) {
         for happening in self.machines[id.index()].inbox.take().unwrap_or_default() {
             self.schedule(self.now_us, happening);
         }
     }
 
-    /// The stopped process at which this happens, if it is one.
+    /// Returns the event's target if that process is paused.
     pub(crate) fn paused_at(&self, happening: &SimEvent) -> Option<ReplicaId> {
         let at = match happening {
             SimEvent::Frame { to, .. } | SimEvent::Submit { to, .. } | SimEvent::FromSession { to, .. } => {
@@ -39,17 +39,18 @@ impl World {
         self.machines[at.index()].inbox.is_some().then_some(at)
     }
 
-    /// Lets what happens at a stopped process wait.
+    /// Queues an event for a paused process.
     pub(crate) fn put_off(&mut self, at: ReplicaId, happening: SimEvent) {
         let Some(inbox) = &mut self.machines[at.index()].inbox else { return };
-        // What a process owes itself is never lost; of what others send, only so much is kept.
+        // A process's own events are never lost, but only a limited number of incoming messages is
+        // kept.
         if inbox.len() < INBOX_MAX || matches!(happening, SimEvent::Local { .. }) {
             inbox.push(happening);
         }
     }
 
-    /// How many of these actions are carried out before the process dies of them; `None` if it
-    /// lives.
+    /// If one of these actions triggers a trap, returns the trap and the number of actions to
+    /// perform before the crash.
     pub(crate) fn actions_before_crash(
         &mut self,
         at: ReplicaId,
@@ -69,7 +70,7 @@ impl World {
         None
     }
 
-    /// The process dies, and comes back after a while.
+    /// Crashes the process, and schedules its restart.
     pub(crate) fn trigger_trap(&mut self, at: ReplicaId, trap: Trap) {
         *self.faults.entry("killed_at_step").or_default() += 1;
         self.coverage.moment("killed_at_step", self.now_us);

@@ -22,7 +22,7 @@ impl Random {
         Self { state }
     }
 
-    /// Any number.
+    /// Returns the next pseudo-random number.
     pub fn number(&mut self) -> u64 {
         let s = &mut self.state;
         let result = s[0].wrapping_add(s[3]).rotate_left(23).wrapping_add(s[0]);
@@ -46,20 +46,20 @@ impl Random {
         low + self.below(high.saturating_sub(low) + 1)
     }
 
-    /// True in `parts` of a million cases.
+    /// Returns true with the given probability.
     pub fn chance(&mut self, parts_per_million: u64) -> bool {
         self.below(1_000_000) < parts_per_million
     }
 
-    /// Another generator that goes its own way.
+    /// Derives an independent generator.
     pub fn fork(&mut self) -> Self {
         Self::new(self.number())
     }
 
-    /// One of the items.
+    /// Returns a random item.
     ///
     /// # Panics
-    /// When there is none.
+    /// Panics if `items` is empty.
     pub fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
         assert!(!items.is_empty(), "nothing to pick from");
         &items[self.below(items.len() as u64) as usize]

@@ -11,7 +11,7 @@ use outvote_replica::{Action, Event, Note, Recipients, SharedFrame};
 use outvote_types::{Fetch, Message, ReplicaId, ToLedger};
 use std::sync::Arc;
 
-/// Room for actions that is kept for the next step.
+/// The capacity of the action buffer that is reused between steps.
 const SPARE_ACTIONS: usize = 64;
 /// How long a batch of signatures takes on another thread.
 const VERIFY_US: u64 = 60;
@@ -23,7 +23,7 @@ impl World {
         if machine.replica.is_none() {
             return;
         }
-        // Events are large, and most are handed on as they lie.
+        // A fast path for honest replicas, which avoids moving the large event.
         if machine.adversary.hears_all() {
             return self.take_step(at, event);
         }
@@ -31,7 +31,7 @@ impl World {
         if let Some(event) = machine.adversary.on_event(now, event) {
             self.take_step(at, event);
         } else {
-            // Somebody else may have heard it, and have something to say.
+            // The adversary dropped the event, but may have queued messages in response.
             let actions = machine.adversary.act(now, Vec::new());
             self.perform(at, actions);
         }
@@ -42,9 +42,8 @@ impl World {
         let (now, wall) = (machine.monotonic(self.now_us), machine.wall(self.now_us));
         let Some(replica) = &mut machine.replica else { return };
         let actions = replica.step_into(now, wall, event, std::mem::take(&mut self.spare));
-        // A third of all frames are of no use. What there is to see was judged after the step
-        // before, and the timer stands; but where a state is fetched, or a liar has a hand in it,
-        // that is not all.
+        // A third of all frames change nothing, so the checks and the timer update can be skipped.
+        // That is not safe during a state transfer or with an active adversary.
         if replica.was_idle()
             && machine.ledger.as_ref().is_none_or(|ledger| ledger.transfer().is_none())
             && machine.state != State::FetchingState
@@ -70,7 +69,7 @@ impl World {
         let count = end.map_or(actions.len(), |(count, _)| count);
         for action in actions.drain(..).take(count) {
             self.perform_one(at, action);
-            // A disk that takes nothing has stopped the process.
+            // A full disk may have stopped the process.
             if self.machines[at.index()].incarnation != incarnation {
                 return;
             }
@@ -125,7 +124,7 @@ impl World {
                 let machines = &self.machines;
                 let plan = &self.plan;
                 let holders = |id: &_| {
-                    // What rotted since was there when the vote was cast.
+                    // A block that was corrupted later was still on disk when the vote was cast.
                     let holds = |m: &&crate::machine::Machine| {
                         !plan.lies(m.id) && (m.holds(id) || m.disk.is_corrupted(id))
                     };
@@ -151,7 +150,7 @@ impl World {
             self.trace.note_text(self.now_us, &at, at.0, &what);
         }
         match &note {
-            // A flood brings thousands of these, and whoever wants them reads the text.
+            // A flood causes thousands of these, so they appear only in the text trace.
             Note::Ignored { .. } => return,
             Note::Entered { .. } => {
                 *self.faults.entry("view_changes").or_default() += 1;
@@ -168,14 +167,14 @@ impl World {
     }
 
     fn send(&mut self, from: ReplicaId, to: Recipients, frame: Arc<[u8]>) {
-        // Read once, for judges and receivers.
+        // Decode once for all checkers and receivers.
         let frame = &Arc::new(SharedFrame::new(frame));
-        // What a replica says is judged before the network can lose it.
+        // Check a replica's messages before the network can lose them.
         if !self.plan.lies(from) && frame.first().is_some_and(|tag| *tag <= 8 && *tag != 3 && *tag != 5) {
             if let Some(message) = frame.message() {
                 let machine = &self.machines[from.index()];
-                // A block that a durable state comes after may have been given up while the COMMIT
-                // for it waited for the disk.
+                // A block below the durable state may have been pruned while its COMMIT waited for
+                // the disk.
                 let flushed = machine.flushed();
                 let is_behind =
                     matches!(message, Message::Commit(vote) if Some(vote.body.sequence) <= flushed);
@@ -193,7 +192,8 @@ impl World {
             self.checkers.on_checkpoint(from, &vote.body, durable);
         }
         let mixed = mix(frame);
-        // Instances of one member have no link to each other, and both get what is sent to it.
+        // Twins are not connected to each other, and both receive the messages sent to their
+        // member.
         let me = self.machines[from.index()].id;
         for at in self.addresses() {
             let peer = self.machines[at.index()].id;
@@ -217,7 +217,7 @@ impl World {
 
     pub(crate) fn arrange_wake(&mut self, at: ReplicaId) {
         let machine = &mut self.machines[at.index()];
-        // None comes sooner than in a microsecond.
+        // No timer can fire earlier than the next microsecond.
         if machine.wake_us.is_some_and(|scheduled| scheduled <= self.now_us + 1) {
             return;
         }
@@ -233,7 +233,7 @@ impl World {
         let machine = &mut self.machines[at.index()];
         let now = machine.monotonic(self.now_us);
         if machine.wake_us.is_none_or(|scheduled| scheduled > self.now_us) {
-            // An earlier timer took its place.
+            // An earlier timer has superseded this one.
             return;
         }
         machine.wake_us = None;
@@ -241,8 +241,8 @@ impl World {
         let is_due =
             machine.replica.as_ref().and_then(outvote_replica::Replica::wake_at).is_some_and(|w| w <= now);
         let is_ledger_due = machine.ledger_wakes_at.is_some_and(|at| at <= now);
-        // Its next timer is set after all that is due was heard: set before, it would ring at once
-        // for the same.
+        // Handle everything that is due before setting the next timer, or it would fire again
+        // immediately.
         if !kept.is_empty() {
             self.perform(at, kept);
         }

@@ -10,11 +10,11 @@ use outvote_types::client::Bundle;
 use outvote_types::{Nonce, PublicKey, ReplicaId, Reply, Request, Signed, ToClient};
 use std::collections::BTreeSet;
 
-/// How long a client's message takes.
+/// The minimum and maximum delay of a client's message.
 pub(crate) const CLIENT_US: (u64, u64) = (100, 2_000);
 
 impl World {
-    /// The scripted clients follow to the next committee, and what is on its way to them is lost.
+    /// Moves the scripted clients to the next epoch's world. Replies in flight are lost.
     pub(crate) fn move_clients_to(&mut self, next: &mut Self) {
         self.agenda.retain(|it| !matches!(it, SimEvent::Answer { .. } | SimEvent::ClientWake { .. }));
         next.clients = std::mem::take(&mut self.clients);
@@ -40,8 +40,7 @@ impl World {
         }
     }
 
-    /// R1: a replica gives clients its word on a block that it has just executed, if they may be
-    /// given it.
+    /// R1: sends clients the signed results of a newly executed block, if the replica may reply.
     pub(crate) fn answer_clients(&mut self, at: ReplicaId, block: &ArchivedBlock) {
         let machine = &self.machines[at.index()];
         if !machine.replica.as_ref().is_some_and(Replica::may_reply) {
@@ -60,8 +59,8 @@ impl World {
         }
     }
 
-    /// Whoever asks what became of a request is answered from the archive, as a node does it: if
-    /// clients may be given its word (C4, D17).
+    /// Answers a repeated request from the archive as a real node does, if the replica may reply
+    /// (C4, D17).
     pub(crate) fn answer_again(
         &mut self,
         at: ReplicaId,
@@ -107,7 +106,7 @@ impl World {
         self.schedule(at_us, SimEvent::Answer { client, answer: Box::new((reply, bundle)) });
     }
 
-    /// A client's timer rings.
+    /// Handles a client's timer.
     pub(crate) fn on_client(&mut self, client: usize) {
         for (request, to_all) in self.clients[client].act(self.now_us) {
             self.submit(&request, to_all);
@@ -136,7 +135,7 @@ impl World {
         }
     }
 
-    /// Signs a request of this client, waits for its answer, and sends it to these replicas.
+    /// Signs a request of this client, adds it to the pending ones, and sends it to these replicas.
     pub fn request(&mut self, client: usize, nonce: u64, payload: &[u8], targets: &[usize]) -> Request {
         let now_us = self.now_us;
         let submitter: &mut Client = &mut self.clients[client];

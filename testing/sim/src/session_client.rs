@@ -13,27 +13,27 @@ use outvote_types::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// One operation in so many is one that the application refuses.
+/// One in this many operations is one that the application refuses.
 const REFUSED_EVERY: u64 = 9;
-/// After so many operations a question is asked; every other one is for the latest, and of each
-/// kind every other one is a read.
+/// A query follows once in this many operations. Queries cycle through the four kinds that a
+/// session offers.
 const QUESTION_EVERY: u64 = 5;
 
-/// What a session wants of its surroundings.
+/// An action or event that a session reports to the simulator.
 pub enum SessionAction {
-    /// Send this.
+    /// A message to send.
     Send(ReplicaId, Box<ToReplica>),
-    /// It took an answer for true.
+    /// The session accepted a result.
     Accepted(Accepted),
-    /// It took a refusal for true: whose request, under which nonce.
+    /// The session accepted a refusal of the request with this nonce and digest.
     Refused(Nonce, Digest),
-    /// It did what no session may do, or says so of a replica.
+    /// The session violated an invariant, with the check's name and a description.
     Fault(&'static str, String),
-    /// It holds this replica for a liar.
+    /// The session considers this replica a liar.
     Distrust(ReplicaId, &'static str),
 }
 
-/// One session with a list of things to do.
+/// A session with a workload.
 pub struct SessionClient {
     session: Session,
     next: u64,
@@ -44,12 +44,12 @@ pub struct SessionClient {
     weak: usize,
     /// Requests without a final outcome: their payloads, and their digests once they were sent.
     open: BTreeMap<Nonce, (Vec<u8>, Option<Digest>)>,
-    /// Questions, each with the number of the last operation that its answer must show, and the
-    /// block that it must be of at least.
+    /// The pending queries, each with the minimum operation number and sequence number that its
+    /// response must reflect.
     asked: BTreeMap<QueryId, (u64, Sequence)>,
-    /// The latest block of which any session was told.
+    /// The highest sequence number that any session has seen.
     pub told_to_any: Sequence,
-    /// The number of the last operation that was applied for certain.
+    /// The number of the last operation that is known to be applied.
     written: u64,
     numbers: BTreeMap<Nonce, u64>,
     /// Requests with a final outcome.
@@ -75,8 +75,7 @@ impl SessionClient {
         think_us: u64,
     ) -> Option<Self> {
         let tunables = Tunables { seed, ..Tunables::default() };
-        // Where it stands is asked, as a session does that cannot know whether its key was used
-        // before.
+        // The session asks for its next nonce, as it must when its key may have been used before.
         let session = Session::new(committee, verify, key, None, tunables).ok()?;
         Some(Self {
             session,
@@ -104,13 +103,13 @@ impl SessionClient {
         self.session.key()
     }
 
-    /// The latest block of which it was told.
+    /// Returns the highest sequence number that the session has seen.
     #[must_use]
     pub const fn seen(&self) -> Sequence {
         self.session.seen()
     }
 
-    /// Whether all that it wanted is done.
+    /// Returns true if all its requests and queries have finished.
     #[must_use]
     pub fn is_done(&self) -> bool {
         self.next > self.total && self.open.is_empty() && self.asked.is_empty()
@@ -122,12 +121,12 @@ impl SessionClient {
         self.open.len()
     }
 
-    /// The names of these.
+    /// Returns the nonces of the pending requests.
     pub fn pending_ids(&self) -> impl Iterator<Item = Nonce> + '_ {
         self.open.keys().copied()
     }
 
-    /// Wants so many more requests.
+    /// Raises the number of requests to submit.
     pub const fn add_requests(&mut self, more: u64) {
         self.total += more;
     }
@@ -142,14 +141,15 @@ impl SessionClient {
         self.session.on_message(Instant(now_us), from, message);
     }
 
-    /// Does what is due, and says what it wants.
+    /// Runs the session's timers, submits a request if one is due, and returns the resulting
+    /// actions.
     pub fn act(&mut self, now_us: u64) -> Vec<SessionAction> {
         self.session.tick(Instant(now_us));
         if self.may_submit() && self.next_at <= now_us {
             self.submit(now_us);
         }
         let mut wishes = Vec::new();
-        // What is asked again may have an outcome at once.
+        // Loop, because a retry can produce an outcome immediately.
         loop {
             let outputs = self.session.drain();
             if outputs.is_empty() {
@@ -186,7 +186,7 @@ impl SessionClient {
         self.next_at = now_us + self.think_us;
     }
 
-    /// When it wants to act again.
+    /// Returns when the session next needs to act.
     #[must_use]
     pub fn wake_at(&self) -> Option<u64> {
         let session = self.session.wake_at().map(|at| at.0);
@@ -221,7 +221,7 @@ impl SessionClient {
 
     fn on_outcome(&mut self, now_us: u64, ticket: Ticket, outcome: Outcome, wishes: &mut Vec<SessionAction>) {
         if outcome == Outcome::Pending {
-            // R3: no error, and asking again executes nothing twice.
+            // R3: a pending outcome is not an error, and a retry never executes a request twice.
             self.asked_again += 1;
             if let Err(error) = self.session.retry(Instant(now_us), ticket) {
                 wishes.push(SessionAction::Fault(

@@ -6,26 +6,26 @@ use crate::plan::{Network, Plan, START_US};
 use outvote_types::ReplicaId;
 use std::fmt::Write as _;
 
-/// What is left of a seed's plan; what is `None` is left as it is.
+/// The parts of a seed's plan to keep. A field that is `None` leaves its part unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Reduction {
-    /// The faults that strike, by their places in the plan, counted from 0.
+    /// The zero-based indexes of the faults to keep.
     pub keep: Option<Vec<usize>>,
-    /// Who still lies. Who loses promises by a fault that is kept counts among the faulty in any
-    /// case.
+    /// The liars to keep. A replica that loses its voting state to a kept fault always counts as
+    /// faulty.
     pub liars: Option<Vec<ReplicaId>>,
     /// Clients, of whichever kind the seed has.
     pub clients: Option<usize>,
     /// Requests of each client.
     pub requests: Option<u64>,
-    /// When everything is mended, microseconds after the start.
+    /// When all faults are repaired, in microseconds after the start.
     pub heal_us: Option<u64>,
     /// Whether the network is calm from the start.
     pub calm: bool,
 }
 
 impl Reduction {
-    /// The plan without what was taken away.
+    /// Applies the reduction to a plan.
     #[must_use]
     pub fn apply(&self, mut plan: Plan) -> Plan {
         if let Some(keep) = &self.keep {
@@ -50,12 +50,12 @@ impl Reduction {
         plan
     }
 
-    /// The arguments of `outvote sim` that say the same, each with a space before it.
+    /// Returns the equivalent arguments of `outvote sim`, each preceded by a space.
     #[must_use]
     pub fn arguments(&self) -> String {
         let mut words = String::new();
         let list = |words: &mut String, name: &str, items: Vec<String>| {
-            // An empty list is said, too: nothing is kept.
+            // An empty list must be stated too, because it means that nothing is kept.
             let items = if items.is_empty() { String::from("none") } else { items.join(",") };
             let _ = write!(words, " --{name} {items}");
         };
@@ -81,33 +81,33 @@ impl Reduction {
     }
 }
 
-/// Who must be allowed to be faulty because of this fault.
+/// Returns the replica that must count as faulty because of this fault.
 fn victim(plan: &Plan, fault: &Fault) -> Option<ReplicaId> {
     match fault {
-        // Of a replica that counts among the faulty anything may rot.
+        // Corruption is unlimited on a replica that counts as faulty.
         Fault::Rot(id, _) if plan.lies(*id) => Some(*id),
-        // Its copy is put back later; it is told to lie.
+        // The replica is later rolled back, or is told to lie.
         Fault::CopyDisk(id) | Fault::Behave(id, _) => Some(*id),
         other => other.victim(),
     }
 }
 
-/// What a shrinking run came to.
+/// The result of shrinking.
 #[derive(Clone, Debug)]
 pub struct ShrinkResult {
     /// The smallest run that fails in the same way.
     pub run: Run,
-    /// What comes of it.
+    /// That run's outcome.
     pub outcome: Outcome,
-    /// Faults that strike in it.
+    /// The number of faults left in it.
     pub faults: usize,
-    /// Runs that were tried.
+    /// The number of runs that were tried.
     pub tried: usize,
 }
 
-/// Takes away whatever a failing run can do without, as long as it fails in the same way: faults
-/// (by delta debugging), liars, the network's mood, clients, requests, time. `None` if the run does
-/// not fail.
+/// Removes as much as possible from a failing run while it still fails in the same way: faults (by
+/// delta debugging), liars, network conditions, clients, requests and time. Returns `None` if the
+/// run does not fail.
 #[must_use]
 pub fn shrink(run: &Run, tries_max: usize) -> Option<ShrinkResult> {
     let outcome = run.simulate(false);
@@ -153,8 +153,8 @@ impl Shrinker {
         is_same
     }
 
-    /// Names everything, so that it can be taken away one by one. What comes after the failure is
-    /// not needed.
+    /// Lists all faults and liars explicitly so that they can be removed, and tries dropping the
+    /// faults after the failure.
     fn begin(&mut self) {
         let plan = self.best.plan();
         let end_us = self.outcome.violations.first().map_or(u64::MAX, |violation| violation.at_us);

@@ -15,8 +15,8 @@ use outvote_types::ReplicaId;
 /// One year, microseconds.
 const YEAR_US: i64 = 31_557_600_000_000;
 
-/// A group: what makes its generator its own, in how many parts of a million seeds it plays, and
-/// what it adds.
+/// A group of faults: the salt of its generator, its probability in parts per million, and the
+/// function that adds it to a plan.
 type Group = (u64, u64, fn(&mut Plan, &mut Random));
 
 const GROUPS: &[Group] = &[
@@ -67,7 +67,7 @@ const GROUPS: &[Group] = &[
 ];
 
 impl Plan {
-    /// Adds what this seed draws of the groups.
+    /// Adds the groups that this seed selects.
     pub(crate) fn add_swarm(&mut self) {
         for (salt, parts_per_million, group) in GROUPS {
             let mut random = Random::new(self.seed ^ salt);
@@ -78,9 +78,9 @@ impl Plan {
         self.faults.sort_by_key(|(at, _)| *at);
     }
 
-    /// In half of the seeds, the first who was drawn to lie and keeps to the rules leaves out one
-    /// kind of message at a time instead, while somebody correct is away: then each of its words is
-    /// needed. From a generator of its own, so that all other seeds stay what they are.
+    /// In half of the seeds, turns the first liar that behaves honestly into an omitter, and takes
+    /// an honest replica offline so that all the omitter's messages are needed. A separate
+    /// generator leaves other seeds unchanged.
     pub(crate) fn add_omissions(&mut self) {
         let mut random = Random::new(self.seed ^ 0x6f6d_6974_7465_6421);
         let idle = self.liars.iter_mut().find(|(_, behaviour)| *behaviour == Behaviour::Honest);
@@ -99,7 +99,7 @@ impl Plan {
         ReplicaId(random.below(self.replicas as u64) as u16)
     }
 
-    /// Somebody who does not lie.
+    /// Returns a random honest replica.
     fn any_honest_replica(&self, random: &mut Random) -> ReplicaId {
         let honest: Vec<ReplicaId> =
             (0..self.replicas as u16).map(ReplicaId).filter(|id| !self.lies(*id)).collect();
@@ -107,7 +107,7 @@ impl Plan {
     }
 }
 
-/// The world falls in two and is whole again, ever faster or slower.
+/// Repeatedly splits and rejoins the network, at varying intervals.
 fn flapping_partition(plan: &mut Plan, random: &mut Random) {
     let cut = random.number();
     let side: Vec<ReplicaId> =
@@ -149,14 +149,14 @@ fn swizzle_clog(plan: &mut Plan, random: &mut Random) {
     }
 }
 
-/// A node keeps half a megabyte for a member that is away: who comes back hears first what was said
-/// to the process before it.
+/// Holds messages for a stopped replica, as a real node does with half a megabyte. The restarted
+/// process first receives messages meant for its predecessor.
 fn mailboxes(plan: &mut Plan, _: &mut Random) {
     plan.waits_for_absent = true;
     plan.clog_max = plan.clog_max.max(256);
 }
 
-/// Until it is healed nothing can be said of when a message comes.
+/// Makes message delays long and unpredictable until the faults are repaired.
 fn asynchrony(plan: &mut Plan, random: &mut Random) {
     plan.network = Network {
         delay_min_us: 1_000,
@@ -185,7 +185,8 @@ fn pauses(plan: &mut Plan, random: &mut Random) {
     let count = *random.pick(&[1, 1, (plan.replicas as u64 - 1) / 3 + 1, plan.replicas as u64]);
     for step in 0..count {
         let id = ReplicaId(((u64::from(first.0) + step) % plan.replicas as u64) as u16);
-        // An old copy's checker counts the moments that it may take to judge what it is shown.
+        // Liars are not paused, because the rollback checker limits how long they take to verify a
+        // reminder.
         if !plan.lies(id) {
             plan.both(
                 at + random.below(1_000),
@@ -197,7 +198,7 @@ fn pauses(plan: &mut Plan, random: &mut Random) {
     }
 }
 
-/// Somebody dies at a step of the protocol, whichever is drawn; several in turn.
+/// Kills replicas at random protocol steps.
 fn traps(plan: &mut Plan, random: &mut Random) {
     for _ in 0..random.between(1, 4) {
         let at = plan.moment(random);
@@ -211,7 +212,7 @@ fn traps(plan: &mut Plan, random: &mut Random) {
     }
 }
 
-/// Power fails again while a replica comes back from it.
+/// Cuts the power again while a replica is recovering.
 fn nested_crashes(plan: &mut Plan, random: &mut Random) {
     let id = plan.any_honest_replica(random);
     let mut at = plan.moment(random);
@@ -253,12 +254,12 @@ fn full_disks(plan: &mut Plan, random: &mut Random) {
             until + random.below(50_000),
             Fault::DiskSpace(id),
         );
-        // Whoever starts it again before that does so in vain.
+        // A restart while the disk is still full must fail again.
         plan.faults.push((random.between(at + 1, until), Fault::Restart(id)));
     }
 }
 
-/// A flush never returns; somebody ends the process after a while, or the watchdog does.
+/// Makes a flush hang. The process is killed after a while, or when the faults are repaired.
 fn stuck_disk(plan: &mut Plan, random: &mut Random) {
     let (at, id) = (plan.moment(random), plan.any_replica(random));
     plan.faults.push((at, Fault::Disk(id, STUCK_US)));
@@ -274,7 +275,7 @@ fn unreadable(plan: &mut Plan, random: &mut Random) {
     plan.both(at, Fault::Unreadable(id), at + random.between(200_000, 4_000_000), Fault::Readable(id));
 }
 
-/// Records rot on one disk, or on all of them, each another one.
+/// Corrupts different records on one or several disks.
 fn rot(plan: &mut Plan, random: &mut Random) {
     let count = if random.chance(300_000) { plan.replicas as u64 } else { 1 };
     let at = plan.moment(random);
@@ -295,14 +296,14 @@ fn lost_state(plan: &mut Plan, random: &mut Random) {
     plan.both(at, Fault::LoseState(id), at + random.between(1_000, 500_000), Fault::Restart(id));
 }
 
-/// The database of the state takes its time for each commit; a checkpoint is under way meanwhile.
-/// Where no block asks for it either, that is for 23 ms, 0.3 s or 3 s.
+/// Makes state commits slow, so that checkpoints overlap them. Without new blocks, a commit takes
+/// 23 ms, 0.3 s or 3 s.
 fn slow_state(plan: &mut Plan, random: &mut Random) {
     plan.flush_lasts_blocks = *random.pick(&[6, 40, 400]);
 }
 
-/// One disk loses what it said it had kept. Its promises may be among it, so its replica counts
-/// among the faulty.
+/// Makes one disk lose acknowledged writes. They may include the voting state, so its replica
+/// counts as faulty.
 fn lost_writes(plan: &mut Plan, random: &mut Random) {
     if plan.liars.len() >= plan.liars_max() {
         return;
@@ -314,18 +315,18 @@ fn lost_writes(plan: &mut Plan, random: &mut Random) {
         0 => plan.faults.push((at, Fault::LoseWrite(victim, None))),
         1 => plan.faults.push((at, Fault::LoseWrite(victim, Some(random.number())))),
         2 => plan.faults.push((at, Fault::LoseSuffix(victim, random.between(1, 120)))),
-        // Of one of the faulty any record may rot, the latest promise too.
+        // On a faulty replica any record may be corrupted, even the latest voting state.
         _ => plan.faults.push((at, Fault::Rot(victim, random.number()))),
     }
     let until = at + random.between(1_000, 800_000);
     plan.both(until, Fault::Crash(victim), until + random.between(1_000, 300_000), Fault::Restart(victim));
 }
 
-/// Somebody correct is away for long, and as many lie as may, so that they are needed meanwhile.
-/// They go along at first and then keep things back: soon, so that views fail, or at last, after
-/// many blocks. Perhaps all others start anew just before the absent one is back, and have lost
-/// what a start loses. Each request has a block of its own, and many may be under way: in a few
-/// seconds tables fill that hold more than other seeds have.
+/// Takes an honest replica offline for a long time, with the maximum number of liars, so that a
+/// quorum needs the liars' votes. They cooperate at first and then withhold messages, either early,
+/// so that views fail, or after many blocks. Sometimes all other replicas restart just before the
+/// absent one returns, and lose their volatile state. Each request gets its own block and many are
+/// in flight, which fills tables that other seeds never fill.
 fn long_absence(plan: &mut Plan, random: &mut Random) {
     let mut liars = Vec::new();
     while plan.liars.len() < plan.liars_max() {
@@ -362,8 +363,8 @@ fn long_absence(plan: &mut Plan, random: &mut Random) {
 }
 
 impl Plan {
-    /// A plan in which disks lose more than the protocol can make good. Nobody lies, so whatever
-    /// diverges is a mistake of ours.
+    /// Generates a plan in which disks lose more than the protocol can repair. No replica lies, so
+    /// any divergence is a bug.
     #[must_use]
     pub fn beyond_bound(seed: u64, replicas: usize) -> Self {
         let mut plan = Self::quiet(seed, replicas);
@@ -378,7 +379,7 @@ impl Plan {
         plan.requests_per_client = 40 / plan.clients as u64;
         plan.think_us = random.between(1_000, 40_000);
         plan.heal_us = START_US + random.between(1_500_000, 3_000_000);
-        // The same moment everywhere, or one disk after the other.
+        // Damage the disks either simultaneously or one after another.
         let spread = *random.pick(&[1, 1_000_000]);
         let at = plan.moment(&mut random);
         let victims = random.between(2, replicas as u64);

@@ -4,41 +4,41 @@ use crate::random::little_endian;
 use outvote_types::Digest;
 use std::fmt::Write as _;
 
-/// A run's record.
+/// The trace of a run.
 #[derive(Default)]
 pub struct Trace {
-    /// One number each for when things happened, for what and to whom, and for their bytes. Two
-    /// runs are compared by them, and nobody would make one on purpose that looks like another.
+    /// Running hashes of the events' times, their kinds and targets, and their bytes. They only
+    /// serve to compare two runs, so they need not be cryptographic.
     hash: [u64; 3],
     text: Option<String>,
     steps: u64,
 }
 
 impl Trace {
-    /// Keeps the text too.
+    /// Enables the text trace.
     pub fn keep_text(&mut self) {
         self.text = Some(String::from("step time_us from to what\n"));
     }
 
-    /// One thing that happened: who, to whom, what, with the bytes that make it what it is.
+    /// Records one event.
     pub fn note(&mut self, time_us: u64, from: &dyn std::fmt::Display, to: u16, what: &str, bytes: &[u8]) {
         self.add(time_us, mix(what.as_bytes()) ^ u64::from(to), mix(bytes));
         self.note_text(time_us, from, to, what);
     }
 
-    /// A frame arrived; `mixed` stands for its bytes.
+    /// Records a frame's arrival. `mixed` is the hash of its bytes.
     pub(crate) fn note_frame(&mut self, time_us: u64, to: u16, mixed: u64) {
         self.add(time_us, u64::from(to), mixed);
     }
 
     fn add(&mut self, time_us: u64, what: u64, mixed: u64) {
         self.steps += 1;
-        // Side by side, so that none waits for another.
+        // Three independent hashes let the CPU compute them in parallel.
         let [times, whats, bytes] = self.hash;
         self.hash = [stir(times, time_us), stir(whats, what), stir(bytes, mixed)];
     }
 
-    /// One line of the text alone.
+    /// Adds a line to the text without changing the hash.
     pub fn note_text(&mut self, time_us: u64, from: &dyn std::fmt::Display, to: u16, what: &str) {
         if let Some(text) = &mut self.text {
             let _ = writeln!(text, "{} {time_us} {from} {to} {what}", self.steps);
@@ -51,7 +51,7 @@ impl Trace {
         self.text.is_some()
     }
 
-    /// Things that happened so far.
+    /// Returns the number of recorded events.
     #[must_use]
     pub const fn steps(&self) -> u64 {
         self.steps
@@ -64,9 +64,9 @@ impl Trace {
     }
 }
 
-/// 64 bits that stand for the bytes.
+/// A fast non-cryptographic 64-bit hash.
 pub(crate) fn mix(bytes: &[u8]) -> u64 {
-    // Four chains side by side: each step of one has to wait for the step before it.
+    // Four independent chains let the CPU compute them in parallel.
     let mut chains = [bytes.len() as u64, 1, 2, 3].map(|start| 0x9e37_79b9_7f4a_7c15 ^ start);
     let (rows, rest) = bytes.as_chunks::<32>();
     for row in rows {
@@ -80,7 +80,7 @@ pub(crate) fn mix(bytes: &[u8]) -> u64 {
     chains.into_iter().fold(0, stir)
 }
 
-/// Another number for each word that is put in, and for each number that it is put into.
+/// Mixes a word into a hash. Changing either argument changes the result.
 const fn stir(hash: u64, word: u64) -> u64 {
     (hash ^ word).wrapping_mul(0xbf58_476d_1ce4_e5b9).rotate_left(31)
 }

@@ -15,15 +15,15 @@ use outvote_adversary::Behaviour;
 use outvote_types::{Mode, ReplicaId};
 use std::collections::BTreeSet;
 
-/// A majority of four is three votes, which one liar gets on one side at most.
+/// With four replicas a majority is three votes, which one liar could get on only one side.
 const REPLICAS: usize = 3;
-/// It leads first.
+/// The liar is the first leader.
 const LIAR: ReplicaId = ReplicaId(0);
-/// Whoever has not parted by then does not.
+/// The time after which no fork is expected any more.
 const TIMEOUT_US: u64 = 2_000_000;
-/// For so long the honest ones go on after they have parted, and compare.
+/// How long the run continues after the fork, so that the honest replicas can compare blocks.
 const AFTER_US: u64 = 50_000;
-/// What a game of its own means for the generator.
+/// Makes this test's random numbers independent of other uses of the same seed.
 const SALT: u64 = 0x7472_7573_7465_6421;
 
 fn plan(seed: u64) -> Plan {
@@ -34,19 +34,19 @@ fn plan(seed: u64) -> Plan {
     plan.requests_per_client = 50;
     plan.think_us = random.between(10_000, 40_000);
     plan.disk_us = *random.pick(&[50, 500]);
-    // Until then all agree.
+    // The liar behaves honestly until the fault below.
     plan.liars.push((LIAR, Behaviour::Honest));
     let at_us = START_US + random.between(20_000, 200_000);
     plan.faults.push((at_us, Fault::Behave(LIAR, Behaviour::Equivocate)));
     plan
 }
 
-/// Whether the honest members have committed different blocks in one place.
+/// Returns true if the honest replicas committed different blocks at the same sequence number.
 fn is_forked(world: &World) -> bool {
     world.checkers.found().iter().any(|found| found.name == "agreement")
 }
 
-/// Plays one seed: a fork whose maker is not named, or an honest member named, is a violation.
+/// Runs one seed. It fails if the audit names an honest replica, or misses the liar after a fork.
 pub(crate) fn simulate(seed: u64, keep_text: bool) -> Outcome {
     let mut outcome = Outcome::blank(seed, REPLICAS);
     let mut world = World::new(plan(seed));
@@ -59,7 +59,8 @@ pub(crate) fn simulate(seed: u64, keep_text: bool) -> Outcome {
     (outcome.committed_ops, outcome.blocks) =
         (world.checkers.committed_operations(), world.checkers.height());
     world.run_for(AFTER_US);
-    // One liar is more than they survive, so of all rules one is left.
+    // One liar exceeds this mode's tolerance, so only the check for false accusations still
+    // applies.
     let accused = world.checkers.found().iter().filter(|found| found.name == "honest-accused");
     outcome.violations.extend(accused.cloned());
     let mut held = SignedRecords::default();

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 
-/// How far the seeds of one thread may run ahead of the one that everybody waits for; what is done
-/// waits until then.
+/// How many seeds per thread may be started beyond the oldest unreported one. This bounds the
+/// buffered results.
 const AHEAD_MAX_PER_JOB: u64 = 64;
 
-/// Which number is to be handed out next, and how many were told of.
+/// The next number to hand out, the number of reported results, and the end of the range.
 struct WorkQueue {
     next: u64,
     told: u64,
@@ -24,7 +24,7 @@ struct WorkerPool<F> {
 
 impl<T, F: Fn(u64) -> T + Sync> WorkerPool<F> {
     fn line(&self) -> MutexGuard<'_, WorkQueue> {
-        // Two numbers have no invariant that a panic elsewhere could have broken half-way.
+        // Ignoring poisoning is safe, because a panic cannot leave these counters inconsistent.
         self.line.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -53,7 +53,7 @@ impl<T, F: Fn(u64) -> T + Sync> WorkerPool<F> {
         let mut line = self.line();
         line.told += 1;
         if !goes_on {
-            // What was handed out is finished and told of; nothing more is.
+            // Finish and report the numbers that were handed out, but start no more.
             line.end = line.next;
         }
         drop(line);
@@ -61,8 +61,8 @@ impl<T, F: Fn(u64) -> T + Sync> WorkerPool<F> {
     }
 }
 
-/// Works on the numbers from 0 to `count` on so many threads, and hands over the results in the
-/// order of the numbers. When `report` answers no, nothing new is begun.
+/// Calls `work` for `0..count` on `jobs` threads, and reports the results in order. If `report`
+/// returns false, no new work is started.
 pub(crate) fn in_order<T: Send>(
     count: u64,
     jobs: usize,

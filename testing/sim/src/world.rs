@@ -18,63 +18,63 @@ use outvote_types::{Committee, FromLedger, Nonce, PublicKey, Quorum, ReplicaId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A whole cluster, its clients and its misfortunes.
+/// A whole cluster with its clients, network and faults.
 pub struct World {
-    /// What the seed says.
+    /// The plan that the seed generated.
     pub plan: Plan,
     /// The committee.
     pub committee: Committee,
-    /// Its arithmetic.
+    /// The quorum sizes.
     pub quorum: Quorum,
-    /// The time.
+    /// The simulated time in microseconds.
     pub now_us: u64,
-    /// The members in order, then the second instances of twins. A machine's address is its place
-    /// here, as a [`ReplicaId`]; links and rules go by addresses.
+    /// The members in order, followed by the second instances of twins. Links and rules address a
+    /// machine by its index here, as a [`ReplicaId`].
     pub machines: Vec<Machine>,
-    /// The clients.
+    /// The scripted clients.
     pub clients: Vec<Client>,
-    /// Clients as shipped.
+    /// The clients that use the production session code.
     pub sessions: Vec<SessionClient>,
     /// The links.
     pub links: Links,
-    /// The judges.
+    /// The invariant checkers.
     pub checkers: Checkers,
-    /// What happened.
+    /// The trace of all events.
     pub trace: Trace,
-    /// How often each kind of fault struck.
+    /// The number of injected faults of each kind.
     pub faults: BTreeMap<&'static str, u64>,
     /// Frames that wait for a rule to be lifted.
     pub(crate) held: Vec<(ReplicaId, ReplicaId, Arc<SharedFrame>)>,
-    /// What replicas wanted people to know, but for what they ignored.
+    /// The replicas' log notes, except those about ignored messages.
     pub notes: Vec<(u64, ReplicaId, outvote_replica::Note)>,
-    /// Who accused whom, of what.
+    /// Each accusation: the accuser, the accused and the violated rule.
     pub accused: Vec<(ReplicaId, ReplicaId, outvote_types::Rule)>,
     /// How often each replica called itself busy.
     pub busy: BTreeMap<ReplicaId, u64>,
     /// Frames sent.
     pub frames: u64,
-    /// What met what.
+    /// The combinations of message, replica state and fault that have occurred.
     pub coverage: Coverage,
-    /// Steps at which whoever takes them dies.
+    /// The armed traps.
     pub(crate) traps: Vec<Trap>,
     pub(crate) random: Random,
     pub(crate) agenda: EventQueue,
-    /// Where the next step's actions are put. Empty between two steps.
+    /// A reusable buffer for a step's actions, which is empty between steps.
     pub(crate) spare: Vec<Action>,
-    /// Whether a process was ever stopped: only then does anything wait at one.
+    /// Whether any process has been paused. If not, steps skip the check for a paused target.
     pub(crate) has_paused: bool,
     pub(crate) client_wakes: Vec<Option<u64>>,
     pub(crate) session_wakes: Vec<Option<u64>>,
 }
 
 impl World {
-    /// A cluster as the plan wants it, started.
+    /// Creates and starts the cluster that the plan describes.
     #[must_use]
     pub fn new(plan: Plan) -> Self {
         Self::prepared(plan, |_| ())
     }
 
-    /// The same; `prepare` changes each machine before it starts.
+    /// Like [`Self::new`], but lets `prepare` modify each machine before it starts.
     #[must_use]
     pub fn prepared(plan: Plan, prepare: impl FnMut(&mut Machine)) -> Self {
         let (committee, quorum) = plan.committee();
@@ -83,13 +83,13 @@ impl World {
         let mut machines: Vec<Machine> =
             ids.filter_map(|id| Machine::new(&plan, &committee, id, &memo)).collect();
         assert_eq!(machines.len(), plan.replicas + plan.twins.len(), "each replica has a machine");
-        // Its clock is a little ahead, so the first blocks of two instances of a leader differ.
+        // A second instance's clock is slightly ahead, so that the twins' first proposals differ.
         machines[plan.replicas..].iter_mut().for_each(|second| second.clock_us = 1);
         machines.iter_mut().for_each(prepare);
         Self::assembled(plan, committee, machines, START_US)
     }
 
-    /// Of these machines, from this time on.
+    /// Creates and starts a world from existing machines at the given time.
     pub(crate) fn assembled(plan: Plan, committee: Committee, machines: Vec<Machine>, now_us: u64) -> Self {
         let Ok(quorum) = committee.quorum() else { unreachable!("each member has a machine") };
         let liars = plan.liars.iter().map(|(liar, _)| *liar).collect();
@@ -123,7 +123,7 @@ impl World {
         world
     }
 
-    /// Clients come, faults are scheduled, and all replicas start.
+    /// Adds the clients, schedules the faults, and starts all replicas.
     fn begin(&mut self) {
         for _ in 0..self.plan.clients {
             let requests = self.plan.requests_per_client;
@@ -136,8 +136,7 @@ impl World {
         for (at, fault) in self.plan.faults.clone() {
             self.schedule(at, SimEvent::Fault(Box::new(fault)));
         }
-        // Whoever lies from the start is a fault like one that begins later; nothing of it is in
-        // the trace.
+        // Count initial liars as faults too, without adding them to the trace.
         for (_, behaviour) in &self.plan.liars {
             *self.faults.entry(lie(*behaviour)).or_default() += 1;
             self.coverage.begin(lie(*behaviour));
@@ -158,12 +157,12 @@ impl World {
         self.connect_all();
     }
 
-    /// Those of all machines.
+    /// Iterates over the addresses of all machines.
     pub(crate) fn addresses(&self) -> impl Iterator<Item = ReplicaId> + use<> {
         (0..self.machines.len() as u16).map(ReplicaId)
     }
 
-    /// Adds a client that wants to submit so many requests.
+    /// Adds a scripted client that will submit `requests` requests.
     pub fn add_client(&mut self, requests: u64) -> usize {
         let actor = 1_000 + self.clients.len() as u64;
         let scheme = keys::scheme(self.plan.seed, actor, self.plan.real_signatures);
@@ -186,7 +185,7 @@ impl World {
         self.schedule(self.now_us + after_us, SimEvent::Local { at, incarnation, what });
     }
 
-    /// Takes the next step; false if nothing will ever happen again.
+    /// Processes the next event. Returns false if there is none.
     pub fn step(&mut self) -> bool {
         let Some((at_us, happening)) = self.agenda.pop() else { return false };
         debug_assert!(at_us >= self.now_us, "time goes on");
@@ -257,7 +256,8 @@ impl World {
         if let Some(kind) = kind {
             self.coverage.on_frame(self.now_us, kind, machine.state);
         }
-        // Nothing else is held on to: whoever hears a frame last takes what was read as it lies.
+        // Keep a reference only for reminders, so that the last receiver can take the decoded
+        // message without copying it.
         let reminder = (kind == Some(Kind::Reminder)).then(|| Arc::clone(&frame));
         let from = self.machines[from.index()].id;
         self.feed(to, Event::Shared { from, frame });
@@ -266,7 +266,7 @@ impl World {
         }
     }
 
-    /// Faults that have not struck yet never will.
+    /// Cancels all scheduled faults.
     pub(crate) fn drop_faults(&mut self) {
         self.agenda.retain(|happening| !matches!(happening, SimEvent::Fault(_)));
     }
@@ -285,7 +285,7 @@ impl World {
         }
     }
 
-    /// Lets the client's timer ring when it wants to.
+    /// Schedules the client's next timer.
     pub fn wake(&mut self, client: usize) {
         let Some(at_us) = self.clients[client].wake_at() else { return };
         let at_us = at_us.max(self.now_us);
@@ -295,7 +295,7 @@ impl World {
         }
     }
 
-    /// Runs for so long.
+    /// Runs for `us` microseconds of simulated time.
     pub fn run_for(&mut self, us: u64) {
         let end = self.now_us + us;
         while self.agenda.next_at().is_some_and(|at| at <= end) {
@@ -304,7 +304,7 @@ impl World {
         self.now_us = end;
     }
 
-    /// Runs until it is so, or for so long at most; says whether it came to be.
+    /// Runs until the condition holds or `us` microseconds have passed. Returns whether it holds.
     pub fn run_until(&mut self, us: u64, mut is_so: impl FnMut(&Self) -> bool) -> bool {
         let end = self.now_us + us;
         let mut looked = 0;
@@ -315,7 +315,7 @@ impl World {
                 return is_so(self);
             }
             self.step();
-            // Looking costs more than stepping.
+            // Check the condition only every 16 steps, because it costs more than a step.
             looked += 1;
             while looked % 16 != 0 && self.agenda.next_at().is_some_and(|at| at <= end) {
                 self.step();
@@ -349,13 +349,13 @@ impl World {
         }
     }
 
-    /// What had to wait on its way arrives soon.
+    /// Delivers a held message after a short delay.
     pub(crate) fn deliver(&mut self, from: ReplicaId, to: ReplicaId, frame: Arc<SharedFrame>) {
         let mixed = mix(&frame);
         self.schedule(self.now_us + 100, SimEvent::Frame { from, to, frame, mixed });
     }
 
-    /// Whether all clients have what they wanted.
+    /// Returns true if all clients' requests have finished.
     #[must_use]
     pub fn all_clients_done(&self) -> bool {
         self.clients.iter().all(Client::is_done) && self.sessions.iter().all(SessionClient::is_done)
@@ -368,9 +368,8 @@ impl World {
         self.clients.iter().map(Client::waiting).sum::<usize>() + of_sessions
     }
 
-    /// Requests that wait although all correct replicas have executed them, since too few of these
-    /// still hold the block: others have installed a later state. They stay pending, as R3 says; no
-    /// replica could do more for them.
+    /// Counts the requests that all honest replicas have executed, but whose block too few of them
+    /// still hold, because the others installed a later state. R3 allows these to stay pending.
     #[must_use]
     pub fn unreported_outcomes(&self) -> usize {
         let of_clients =

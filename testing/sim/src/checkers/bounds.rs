@@ -7,22 +7,21 @@ use outvote_replica::{Sizes, Tunables};
 use outvote_types::ReplicaId;
 use outvote_types::limits::MAX_MESSAGE_BYTES;
 
-/// Views whose votes are kept: the last, this and the next one.
+/// Views whose votes are kept: the previous, the current and the next.
 const VIEWS: usize = 3;
 /// Slots above the committed block whose votes and headers are kept.
 const SLOTS_AHEAD: usize = 256;
 /// Slots up to the committed block whose votes are kept.
 const SLOTS_BEHIND: usize = 64;
-/// Blocks that are obtained at the same time, and the pieces that are asked for: one at a time for
-/// each.
+/// Missing blocks that are fetched concurrently, each with one outstanding request.
 const NEEDS: usize = 64;
-/// Blocks that are gathered one by one.
+/// Blocks that are fetched individually.
 const ONE_BY_ONE: usize = 2_048;
-/// Identities of committed blocks, with that of a state that was just installed.
+/// IDs of committed blocks, plus the ID of a state that was just installed.
 const COMMITTED_IDS: usize = 8_192 + 1;
 /// Committed blocks in memory.
 const CACHED_BLOCKS: usize = 64;
-/// Their bytes.
+/// Bytes of committed blocks in memory.
 const CACHED_BYTES: usize = 4 << 20;
 /// Batches that were found invalid.
 const INVALID_BATCHES: usize = 256;
@@ -32,7 +31,7 @@ const RULES: usize = 7;
 const CHECKPOINTS: usize = 4;
 /// Relays outstanding on a link, and places reserved for a peer (S).
 const RELAYS: usize = 64;
-/// Requests of one session of our own.
+/// Requests of one directly connected session.
 const REQUESTS_OF_ONE: usize = 64;
 /// Requests that are watched for a relay.
 const WATCHED: usize = 65_536;
@@ -44,10 +43,10 @@ const WITHHELD: usize = 4_096;
 const FRAMES_OF_ONE: usize = 4_096;
 /// Jobs of one peer.
 const JOBS_OF_ONE: usize = 8;
-/// Questions of a state transfer that one peer may leave open.
+/// Outstanding state transfer requests to one peer.
 const OPEN_FETCHES: usize = 4;
 
-/// What is bounded.
+/// The names of the bounded tables.
 const ROWS: [&str; 27] = [
     "slots with votes",
     "uncommitted blocks",
@@ -116,7 +115,7 @@ impl BoundsChecker {
     }
 
     pub(super) fn on_step(&self, replica: ReplicaId, sizes: &Sizes) -> CheckResult {
-        // This is looked at after every step, so it comes down to comparing two rows of numbers.
+        // This runs after every step, so it only compares two arrays of numbers.
         let held = held(sizes);
         let Some(row) = held.iter().zip(&self.0).position(|(size, bound)| size > bound) else {
             return Ok(());
@@ -126,7 +125,7 @@ impl BoundsChecker {
     }
 }
 
-/// How much is held, in the order of [`ROWS`].
+/// Returns the current size of each table, in the order of [`ROWS`].
 const fn held(sizes: &Sizes) -> [usize; ROWS.len()] {
     let rules = &sizes.rules;
     [

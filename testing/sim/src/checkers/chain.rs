@@ -10,27 +10,27 @@ use outvote_types::{Certificate, Digest, OrderedBlock, Phase, ReplicaId, Sequenc
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::swap;
 
-/// The tolerance into the future, and a little for blocks that count by microseconds while all
-/// clocks lag.
+/// How far a block's time may be ahead of all clocks: the protocol's tolerance, plus a margin
+/// because times must increase even while all clocks lag.
 const AHEAD_MAX_US: u64 = 110_000;
 
 pub(super) struct ChainChecker {
     n: usize,
-    /// How many liars a committee like this survives.
+    /// The number of liars that this committee tolerates.
     survived: usize,
     liars: usize,
     genesis: Digest,
     blocks: BTreeMap<Sequence, Digest>,
     /// The root of each block's results.
     results: BTreeMap<Sequence, Digest>,
-    /// The state's, where there was a checkpoint.
+    /// The state root after each block, or `None` if the block has no checkpoint.
     state_roots: BTreeMap<Sequence, Option<Digest>>,
     certified: BTreeSet<(Sequence, Digest)>,
-    /// The latest that any correct replica's wall clock ever showed.
+    /// The latest time that any honest replica's wall clock has shown.
     latest_us: u64,
     /// The time of the highest block.
     time: WallTime,
-    /// How many changes of the members were committed.
+    /// The number of committed membership changes.
     borders: u64,
 }
 
@@ -51,7 +51,7 @@ impl ChainChecker {
         }
     }
 
-    /// All but the committee and its certificates.
+    /// Swaps the data that spans epochs, which excludes the committee and its certificates.
     pub(super) const fn swap_history(&mut self, other: &mut Self) {
         swap(&mut self.blocks, &mut other.blocks);
         swap(&mut self.results, &mut other.results);
@@ -61,8 +61,8 @@ impl ChainChecker {
         swap(&mut self.borders, &mut other.borders);
     }
 
-    /// The least number of votes of which any two sets share more than `f` members; not the
-    /// replicas' own formula.
+    /// Returns the smallest size at which any two sets of votes share more than `f` members. This
+    /// deliberately avoids the replicas' own formula.
     fn quorum(&self) -> usize {
         (1..=self.n).find(|q| 2 * q > self.n + self.survived).unwrap_or(self.n)
     }
@@ -79,8 +79,7 @@ impl ChainChecker {
         self.latest_us = self.latest_us.max(wall.0);
     }
 
-    /// W2: a committed time is no further ahead than the tolerance, by the clock of at least one
-    /// correct replica.
+    /// W2: a committed block's time is within the tolerance of at least one honest replica's clock.
     pub(super) fn on_time(&self, block: &OrderedBlock) -> CheckResult {
         let header = &block.block.header.body;
         if header.time.0 > self.latest_us + AHEAD_MAX_US {
@@ -118,7 +117,7 @@ impl ChainChecker {
         if parent != Some(header.parent) {
             return Err(("agreement", format!("{replica} commits {id:?} at {sequence} on another parent")));
         }
-        // H9: each change ends an epoch, and nothing else does.
+        // H9: every membership change ends an epoch, and nothing else does.
         if header.epoch.0 != self.borders {
             return Err((
                 "border",
@@ -126,12 +125,12 @@ impl ChainChecker {
             ));
         }
         self.borders += u64::from(header.control.is_some());
-        // W1: each block comes here once, right after its parent.
+        // W1: times must increase. Each block reaches this point once, right after its parent.
         let before = std::mem::replace(&mut self.time, header.time);
         if header.time <= before {
             return Err(("time", format!("{sequence} is of {}, and its parent of {before}", header.time)));
         }
-        // Every commit certificate holds q - f correct voters, and each of them had the block on
+        // Every commit certificate has at least q - f honest voters, and each had the block on
         // disk.
         let needed = self.quorum().saturating_sub(self.liars);
         if holders(&id) < needed {
@@ -192,7 +191,7 @@ impl ChainChecker {
         Ok(())
     }
 
-    /// An acknowledged operation stands where the answer says, for ever.
+    /// Checks that a result that a client accepted matches the committed block and its results.
     pub(super) fn on_accepted(&self, accepted: &Accepted) -> CheckResult {
         let place = (self.blocks.get(&accepted.sequence), self.results.get(&accepted.sequence));
         if place != (Some(&accepted.id), Some(&accepted.result_root)) {

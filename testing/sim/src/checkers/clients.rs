@@ -19,7 +19,7 @@ struct Executed {
 #[derive(Default)]
 pub(super) struct ClientChecker {
     signed: Digests,
-    /// Where each nonce was executed, which request it was, and what came of it.
+    /// The position, request and result of each executed nonce.
     applied: BTreeMap<(PublicKey, Nonce), Executed>,
     last: BTreeMap<PublicKey, Nonce>,
     executed: BTreeSet<Sequence>,
@@ -46,15 +46,15 @@ impl ClientChecker {
 
     pub(super) fn on_executed(&mut self, block: &ArchivedBlock) -> CheckResult {
         let sequence = block.sequence();
-        // All replicas' results of a block are equal (another checker sees to that), so the first
-        // ones speak for all.
+        // Another checker ensures that all replicas' results are equal, so only the first are
+        // examined.
         if !self.executed.insert(sequence) {
             return Ok(());
         }
         for operation in &block.results {
             let key = (operation.session, operation.nonce);
             let is_new = matches!(operation.leaf.kind, ResultKind::Applied | ResultKind::Refused);
-            // The requests here have one operation each.
+            // Simulated requests have one operation each.
             if !is_new {
                 continue;
             }
@@ -82,7 +82,8 @@ impl ClientChecker {
         Ok(())
     }
 
-    /// R3: what a client takes for refused was executed and refused by the application.
+    /// R3: a request that a client considers refused was really executed and refused by the
+    /// application.
     pub(super) fn on_refused(&self, session: PublicKey, nonce: Nonce, request: Digest) -> CheckResult {
         let found = self.applied.get(&(session, nonce));
         if found.is_none_or(|found| found.request != request || found.kind != ResultKind::Refused) {

@@ -5,8 +5,8 @@ use super::CheckResult;
 use crate::disk::Disk;
 use outvote_types::{Digest, Message, Phase, ReplicaId, Sequence, View, Vote};
 
-/// `found` is the counter of the promise that the process found on its disk, if it is not its
-/// home's first.
+/// `found` is the counter of the voting state that the process found at startup, unless this is the
+/// replica's first start.
 pub(super) fn on_message(
     from: ReplicaId,
     message: &Message,
@@ -28,7 +28,8 @@ pub(super) fn on_message(
             (change.head.body.view, None, "VIEWCHANGE")
         }
         Message::NewView(opened) if opened.signed.body.leader == from => {
-            // An earlier life may have signed it, for it is kept to be shown to laggards.
+            // A NEWVIEW may have been signed before a restart, because it is kept for lagging
+            // replicas.
             return promised(from, opened.signed.body.view, None, (disk, None), "NEWVIEW");
         }
         Message::Suspect(suspect) if suspect.body.replica == from => (suspect.body.view, None, "SUSPECT"),
@@ -38,7 +39,7 @@ pub(super) fn on_message(
     promised(from, view, lease, (disk, found), what)
 }
 
-/// D2: the view is durable. D3: so is a lease that covers the slot.
+/// Checks that the view is durable (D2), and so is a lease that covers the slot (D3).
 fn promised(
     from: ReplicaId,
     view: View,
@@ -50,7 +51,8 @@ fn promised(
         return Err(("send-before-durable", format!("{from} sends {what} and has promised nothing")));
     };
     if found.is_some_and(|found| promise.counter <= found) {
-        // D13: of what was found one copy may be all that is left.
+        // D13: only one copy of the recovered voting state may be left, so it must be rewritten
+        // first.
         return Err((
             "send-before-durable",
             format!("{from} sends {what} of {view}, and has promised nothing since it started"),
@@ -62,7 +64,7 @@ fn promised(
             format!("{from} sends {what} of {view}, promised {}", promise.view),
         ));
     }
-    // A message of an earlier view may be sent again; its lease is gone.
+    // A message of an earlier view may be resent, although that view's lease is no longer on disk.
     if promise.view == view && slot.is_some_and(|slot| slot > promise.lease) {
         return Err(("lease", format!("{from} sends {what} at {slot:?} beyond {}", promise.lease)));
     }

@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]
 pub(super) struct EpochChangeChecker {
-    /// The changes that a quorum's operators have said yes to.
+    /// The membership changes that a quorum of operators has approved.
     approved: BTreeSet<Digest>,
-    /// The blocks that somebody correct has prepared and that are a change or stand on one, with
-    /// their views.
+    /// The view of each block that an honest replica has prepared and that contains a change or
+    /// descends from one.
     closed: BTreeMap<Digest, View>,
 }
 

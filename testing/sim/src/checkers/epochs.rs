@@ -4,8 +4,8 @@ use super::Checkers;
 use outvote_types::{Digest, EpochChangeProof, ReplicaId};
 
 impl Checkers {
-    /// Changes places with the checkers of another epoch for all that spans epochs: the chain, the
-    /// results, and what clients signed and were told.
+    /// Swaps the data that spans epochs with another epoch's checkers: the chain, the results, and
+    /// the clients' requests and responses.
     pub(crate) fn swap_history(&mut self, other: &mut Self) {
         self.chain.swap_history(&mut other.chain);
         std::mem::swap(&mut self.clients, &mut other.clients);
@@ -16,7 +16,7 @@ impl Checkers {
         self.border.on_approved(change);
     }
 
-    /// H10: a replica ends its epoch by this proof.
+    /// H10: checks the proof with which a replica ends its epoch.
     pub(crate) fn on_ended(&mut self, replica: ReplicaId, proof: &EpochChangeProof) {
         if !self.is_correct(replica) {
             return;

@@ -13,12 +13,12 @@ use outvote_replica::Record;
 use outvote_types::{Digest, ReplicaId, Sequence, View};
 use std::collections::BTreeMap;
 
-/// The log of one process.
+/// The log writes of one process.
 #[derive(Clone, Default)]
 struct Log {
-    /// The view that its replica was in before its last step, and the one after it.
+    /// The replica's view before and after its last step.
     views: (View, View),
-    /// The blocks that nobody correct had prepared when they were written.
+    /// The blocks that no honest replica had prepared when they were written.
     unvoted: BTreeMap<(View, Sequence), Digest>,
 }
 
@@ -26,7 +26,7 @@ struct Log {
 pub(super) struct LogWriteChecker(Vec<Log>);
 
 impl LogWriteChecker {
-    /// A process has forgotten what was proposed to the one before.
+    /// Resets the record, because a restarted process has forgotten earlier proposals.
     pub(super) fn on_start(&mut self, replica: ReplicaId, view: View) {
         *place_of(&mut self.0, replica) = Log { views: (view, view), ..Log::default() };
     }
@@ -36,7 +36,8 @@ impl LogWriteChecker {
         *views = (views.1, view);
     }
 
-    /// Slots may lie ahead again that were passed, and forgotten.
+    /// Resets the record, because installing a state can reopen slots that the replica has
+    /// forgotten.
     pub(super) fn on_state(&mut self, replica: ReplicaId) {
         place_of(&mut self.0, replica).unvoted.clear();
     }

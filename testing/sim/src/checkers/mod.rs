@@ -23,14 +23,14 @@ use outvote_types::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A rule that was broken.
+/// A violation of an invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// When.
+    /// The simulated time, in microseconds.
     pub at_us: u64,
-    /// Which checker says so.
+    /// The name of the check that failed.
     pub name: &'static str,
-    /// What exactly.
+    /// A description of the violation.
     pub detail: String,
 }
 
@@ -46,24 +46,24 @@ pub struct Checkers {
     clients: clients::ClientChecker,
     standing: monotonicity::MonotonicityChecker,
     is_federated: bool,
-    /// Only where all trust each other, and nobody lies.
+    /// Present only in crash-tolerant mode without liars.
     terms: Option<raft::RaftChecker>,
     written: log_writes::LogWriteChecker,
     rollback: rollback::RollbackChecker,
-    /// The promises that processes found on their disks.
+    /// The counter of the voting state that each process found on its disk.
     promises: BTreeMap<ReplicaId, u64>,
-    /// How far each replica's state was ever durable.
+    /// The highest sequence number at which each replica's state has been durable.
     durable: BTreeMap<ReplicaId, Sequence>,
     found: Vec<Violation>,
-    /// Messages that correct replicas sent.
+    /// The number of messages that honest replicas sent.
     pub messages: u64,
 }
 
-/// Violations that are kept; a broken run breaks many rules.
+/// The maximum number of violations to keep. One bug usually causes many.
 const MAX_VIOLATIONS: usize = 32;
 
 impl Checkers {
-    /// Checkers for a committee of `n` that trust each other so far, and of whom these lie.
+    /// Creates the checkers for a committee of `n` replicas with the given mode and liars.
     #[must_use]
     pub fn new(
         trust: Mode,
@@ -95,7 +95,7 @@ impl Checkers {
         }
     }
 
-    /// What was found so far.
+    /// Returns the violations found so far.
     #[must_use]
     pub fn found(&self) -> &[Violation] {
         &self.found
@@ -107,24 +107,24 @@ impl Checkers {
         self.clients.applied_count()
     }
 
-    /// The highest block that anybody correct executed.
+    /// Returns the highest sequence number that an honest replica has executed.
     #[must_use]
     pub fn height(&self) -> u64 {
         self.chain.height()
     }
 
-    /// What was committed where, by whoever was first.
+    /// Returns the ID of the first block that was committed at each sequence number.
     #[must_use]
     pub const fn committed(&self) -> &BTreeMap<Sequence, Digest> {
         self.chain.blocks()
     }
 
-    /// Time goes on.
+    /// Sets the current simulated time.
     pub const fn at(&mut self, now_us: u64) {
         self.now_us = now_us;
     }
 
-    /// Something that no other checker names.
+    /// Records a violation.
     pub fn report(&mut self, name: &'static str, detail: String) {
         if self.found.len() < MAX_VIOLATIONS {
             self.found.push(Violation { at_us: self.now_us, name, detail });
@@ -137,7 +137,7 @@ impl Checkers {
         }
     }
 
-    /// Beyond the members are the second instances of twins.
+    /// Indexes beyond the committee are the second instances of twins, which count as liars.
     fn is_correct(&self, replica: ReplicaId) -> bool {
         replica.index() < self.members && !self.liars.contains(&replica)
     }
@@ -160,7 +160,7 @@ impl Checkers {
         }
         self.messages += 1;
         let verdict = self.standing.on_message(from, message);
-        // What an old copy of a disk has forgotten is judged by those who show it.
+        // A replica that was rolled back is expected to forget, and the rollback checker covers it.
         if !self.rollback.has(from) {
             self.take(verdict);
         }
@@ -177,12 +177,14 @@ impl Checkers {
         self.take(verdict);
     }
 
-    /// D5: a replica votes for a checkpoint while its state is durable up to here.
+    /// D5: checks that a replica votes for a checkpoint only after its state is durable up to
+    /// there.
     pub fn on_checkpoint(&mut self, from: ReplicaId, vote: &CheckpointVote, durable: Option<Sequence>) {
         if !self.is_correct(from) || vote.replica != from {
             return;
         }
-        // A vote is repeated, and a transfer may have taken the state back since.
+        // Use the maximum, because votes are resent and a state transfer may have rolled the state
+        // back.
         let max = self.durable.entry(from).or_default();
         *max = (*max).max(durable.unwrap_or_default());
         if vote.sequence > *max {
@@ -201,27 +203,27 @@ impl Checkers {
         }
     }
 
-    /// D20: a block cannot be executed, or the state's database fails. A node ends with that, and
-    /// nothing here makes it.
+    /// D20: reports a failure of execution or of the state database. The simulator injects no such
+    /// failure, so it is always a bug.
     pub fn on_failure(&mut self, replica: ReplicaId, error: &ExecutionError) {
         if self.is_correct(replica) {
             self.report("execution", format!("{replica}: {error}"));
         }
     }
 
-    /// Nothing of its state is durable any more.
+    /// Records that a replica's state database was lost.
     pub fn on_state_lost(&mut self, replica: ReplicaId) {
         self.durable.remove(&replica);
     }
 
-    /// A correct replica's wall clock shows this.
+    /// Records a reading of a replica's wall clock.
     pub fn on_clock(&mut self, replica: ReplicaId, wall: outvote_types::WallTime) {
         if self.is_correct(replica) {
             self.chain.on_clock(wall);
         }
     }
 
-    /// A replica commits a block; `holders` says how many correct replicas hold it durably.
+    /// Checks a committed block. `holders` counts the honest replicas that have it on disk.
     pub fn on_commit(
         &mut self,
         replica: ReplicaId,
@@ -269,7 +271,7 @@ impl Checkers {
         self.take(verdict);
     }
 
-    /// A replica says the state's root after a block, where it takes a checkpoint.
+    /// Checks a replica's state root after a block. It is `None` if the block has no checkpoint.
     pub fn on_state_root(&mut self, replica: ReplicaId, sequence: Sequence, state_root: Option<Digest>) {
         if self.is_correct(replica) {
             let verdict = self.chain.on_state_root(replica, sequence, state_root);
@@ -277,7 +279,7 @@ impl Checkers {
         }
     }
 
-    /// A client accepted an answer.
+    /// Checks a result that a client has accepted.
     pub fn on_accepted(&mut self, accepted: &Accepted) {
         let verdict = self.chain.on_accepted(accepted);
         self.take(verdict);
@@ -285,7 +287,7 @@ impl Checkers {
         self.take(verdict);
     }
 
-    /// A client took a refusal for true.
+    /// Checks a refusal that a client has accepted.
     pub fn on_refused(&mut self, session: PublicKey, nonce: Nonce, request: Digest) {
         let verdict = self.clients.on_refused(session, nonce, request);
         self.take(verdict);
@@ -298,7 +300,8 @@ impl Checkers {
         }
     }
 
-    /// A state is in place at a replica, fetched or put back (C11); its next step hears of it.
+    /// Records that a replica has installed or restored a state (C11), which its next step
+    /// reflects.
     pub fn on_state(&mut self, replica: ReplicaId, at: Sequence) {
         self.standing.on_state(replica, at);
         self.written.on_state(replica);
@@ -306,8 +309,7 @@ impl Checkers {
 
     /// A replica took a step.
     pub fn on_step(&mut self, replica: ReplicaId, status: &Status, sizes: &Sizes) {
-        // A liar's words are its own, but behind them stands a replica as shipped, and it keeps its
-        // bounds.
+        // Bounds apply to liars too, because each wraps an unmodified replica.
         let verdict = self.bounds.on_step(replica, sizes);
         self.take(verdict);
         if self.is_correct(replica) {
@@ -317,7 +319,7 @@ impl Checkers {
         }
     }
 
-    /// A replica starts again; its promises are what its disk says.
+    /// Checks a starting replica against the voting state on its disk.
     pub fn on_start(&mut self, replica: ReplicaId, status: &Status, disk: &Disk, is_first: bool) {
         self.rollback.on_start(replica, disk, self.now_us);
         if let Some(terms) = &mut self.terms {
@@ -334,12 +336,12 @@ impl Checkers {
         }
     }
 
-    /// A replica loses its memory.
+    /// Records that a replica has crashed.
     pub fn on_crash(&mut self, replica: ReplicaId) {
         self.rollback.on_crash(replica);
     }
 
-    /// An old copy of its disk was put in a replica's place.
+    /// Records that a replica's disk was replaced with an old copy.
     pub fn on_old_copy(&mut self, replica: ReplicaId, disk: &Disk) {
         self.rollback.on_old_copy(replica, disk);
     }
@@ -356,12 +358,12 @@ impl Checkers {
         self.take(verdict);
     }
 
-    /// A reminder has arrived; the receiver votes no more once it has judged it.
+    /// Records the arrival of a reminder, which may oblige the receiver to stop voting.
     pub fn on_reminder(&mut self, from: ReplicaId, to: ReplicaId, reminder: &Reminder, is_observer: bool) {
         self.rollback.on_reminder(from, to, reminder, is_observer, self.now_us);
     }
 
-    /// A replica stops voting for good.
+    /// Checks that a replica that stops voting permanently has really lost data.
     pub fn on_observer(&mut self, replica: ReplicaId, reason: &str) {
         self.rollback.on_rollback_detected(replica);
         if self.is_correct(replica) && !self.rollback.has(replica) {
@@ -369,12 +371,12 @@ impl Checkers {
         }
     }
 
-    /// The run is over.
+    /// Runs the final checks.
     pub fn on_end(&mut self) {
         let verdict = self.rollback.on_end(self.now_us);
         self.take(verdict);
     }
 }
 
-/// What one checker says.
+/// A checker's verdict. An error holds the check's name and a description.
 type CheckResult = Result<(), (&'static str, String)>;

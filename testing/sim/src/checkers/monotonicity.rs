@@ -10,29 +10,29 @@ use outvote_replica::{Status, Voting};
 use outvote_types::{Message, Rank, ReplicaId, Sequence, View};
 use std::collections::BTreeMap;
 
-/// View, lock and what is committed.
+/// A replica's view, lock and committed sequence number.
 type Progress = (View, (View, Sequence), Sequence);
 
 #[derive(Default)]
 pub(super) struct MonotonicityChecker {
-    /// Where each replica stood after its last step, if it has taken one since it started.
+    /// Each replica's progress after its last step, if it has taken one since it started.
     last: Vec<Option<Progress>>,
-    /// Where the state lies that was just put in place.
+    /// The sequence number of a state that was just installed.
     placed: BTreeMap<ReplicaId, Sequence>,
     /// The highest rank of each replica's COMMITs.
     committed: Vec<(View, Sequence)>,
-    /// The last view to whose leader each replica has told its lock, and that lock.
+    /// The view and lock of each replica's latest VIEWCHANGE.
     claimed: Vec<(View, (View, Sequence))>,
 }
 
 impl MonotonicityChecker {
-    /// C7: what is committed is counted from this state on.
+    /// C7: the committed sequence number may fall back to an installed state.
     pub(super) fn on_state(&mut self, replica: ReplicaId, at: Sequence) {
         self.placed.insert(replica, at);
     }
 
-    /// Whoever sends COMMIT is locked at least there (D1), and stays so (D21): a later view would
-    /// else begin below what was agreed on.
+    /// A replica that sends COMMIT must be locked at least at that rank (D1), and stay so (D21).
+    /// Otherwise a later view could start below a committed block.
     pub(super) fn on_message(&mut self, from: ReplicaId, message: &Message) -> CheckResult {
         match message {
             Message::Commit(vote) if vote.body.replica == from => {
@@ -49,7 +49,7 @@ impl MonotonicityChecker {
         }
         let (committed, (view, lock)) =
             (*place_of(&mut self.committed, from), *place_of(&mut self.claimed, from));
-        // COMMITs of the view itself came after what was claimed on entering it.
+        // COMMITs in the same view came after the VIEWCHANGE, so its lock need not cover them.
         if committed.0 < view && lock < committed {
             return Err((
                 "lock",
@@ -60,7 +60,7 @@ impl MonotonicityChecker {
     }
 
     pub(super) fn on_step(&mut self, replica: ReplicaId, status: &Status) -> CheckResult {
-        // Compared field by field: the ordering of `Rank` is part of what is judged.
+        // Compare plain tuples, because the ordering of `Rank` is itself under test.
         let now = (status.view, fields(status.high_rank), status.committed);
         let mut last = place_of(&mut self.last, replica).replace(now).unwrap_or(now);
         if let Some(placed) = self.placed.remove(&replica) {
@@ -76,8 +76,8 @@ impl MonotonicityChecker {
         Ok(())
     }
 
-    /// A replica comes back from its disk, which may be an old copy and then knows less than was
-    /// said.
+    /// Checks a restarted replica. If its disk is an old copy, it may have forgotten its own
+    /// COMMITs.
     pub(super) fn on_start(
         &mut self,
         replica: ReplicaId,
@@ -91,8 +91,8 @@ impl MonotonicityChecker {
             return Ok(());
         }
         let lock = match disk.voting() {
-            // D13: a promise behind a gap names a lock that was never acted upon, and that may be
-            // gone; the one before it was.
+            // D13: the voting state after a gap in the log was never acted on, and its lock may be
+            // lost. The one before the gap counts.
             Voting::AllowedAfterGap { before } if before.epoch == promise.epoch => before.high_rank,
             _ => promise.high_rank,
         };

@@ -8,15 +8,15 @@ use outvote_replica::Record;
 use outvote_types::{Digest, Header, OrderedBlock, ReplicaId, Sequence, View};
 use std::collections::BTreeMap;
 
-/// A block's place and name.
+/// A block's sequence number and ID.
 type BlockName = (Sequence, Digest);
 
-/// One view, as its leader has led it.
+/// The proposals of one view.
 struct Term {
-    /// The leader, and how often it had started by then: another process knows nothing of what this
-    /// one has proposed.
+    /// The leader and its number of starts. A restarted process counts as another leader, because
+    /// it has forgotten its proposals.
     leader: (ReplicaId, u64),
-    /// What it began on.
+    /// The block from which the view started.
     base: BlockName,
     last: BlockName,
 }
@@ -26,10 +26,10 @@ pub(super) struct RaftChecker {
     starts: BTreeMap<ReplicaId, u64>,
     terms: BTreeMap<View, Term>,
     parents: ByDigest<BlockName>,
-    /// The one block of each place in a view.
+    /// The only block that may be logged in each slot.
     logged: BTreeMap<(View, Sequence), Digest>,
-    /// What a quorum committed in a view. A block that only a later one took along was not
-    /// committed in its own.
+    /// The blocks with their own commit certificate, and their views. Blocks that were committed
+    /// only as ancestors are left out.
     committed: BTreeMap<Sequence, (View, Digest)>,
     /// The root of each block's results.
     states: BTreeMap<Sequence, (Digest, Digest)>,
@@ -70,7 +70,7 @@ impl RaftChecker {
             let Record::Block(block) = record else { continue };
             let header = &block.header.body;
             let (slot, id) = ((header.view, header.sequence), id_of(header));
-            // Each block names its parent, so two logs with this one agree on all before it.
+            // Each block names its parent, so two logs that contain it agree on all earlier blocks.
             if *self.logged.entry(slot).or_insert(id) != id {
                 return Err(("logs-match", format!("{replica} has {id:?} at {slot:?}, another one has not")));
             }
@@ -101,7 +101,7 @@ impl RaftChecker {
         Ok(())
     }
 
-    /// Whether the second block is on the first one's way to genesis.
+    /// Returns true if `below` is `top` or one of its ancestors.
     fn extends(&self, mut top: BlockName, below: BlockName) -> bool {
         while top.0 > below.0 {
             let Some(parent) = self.parents.get(&top.1) else { return false };

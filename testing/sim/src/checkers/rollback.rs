@@ -8,38 +8,38 @@ use crate::disk::Disk;
 use outvote_types::{Certificate, Message, Phase, Rank, Reminder, ReplicaId, Sequence, View};
 use std::collections::BTreeMap;
 
-/// Compared field by field: the ordering of `Rank` is part of what is judged.
+/// A rank as a plain tuple, because the ordering of `Rank` is itself under test.
 type RankFields = (View, Sequence);
 
-/// How long those who owe a reminder may take: some rounds of STATUS, of which the network loses a
-/// part.
+/// How long a peer may take to send a reminder. This allows for several rounds of STATUS, some of
+/// which may be lost.
 const TIMEOUT_US: u64 = 5_000_000;
 
-/// How long a replica may take to believe what it is shown: many signatures at once are judged on
-/// another thread, after those that came before on the same link.
+/// How long a replica may take to act on a reminder. Its signatures may be verified on another
+/// thread, behind earlier messages from the same peer.
 const JUDGED_US: u64 = 1_000;
 
-/// The promises of an old copy, and what was said since.
+/// The voting state in an old disk copy, and the events since it was restored.
 struct OldCopy {
-    /// Since when it has run on that disk; nobody owes anything to a process that does not.
+    /// When the process started on this disk, or `None` while it is down.
     since_us: Option<u64>,
     view: View,
     lease: Sequence,
     lock: RankFields,
-    /// Whether the process has sent a PREPARE, a COMMIT, a VIEWCHANGE of its own since its disk was
-    /// put back. What it is shown of such a kind it may then have said itself.
+    /// Whether the process has sent a PREPARE, a COMMIT and a VIEWCHANGE since the restore. A
+    /// reminder of such a message proves nothing, because it could be the new one.
     has_spoken: [bool; 3],
-    /// By whom it was shown what it forgot, and when at first. It votes no more once it has judged
-    /// that.
+    /// The first peer that showed it a forgotten message, and when.
     shown: Option<(ReplicaId, u64)>,
-    /// Whether its process has said that it votes no more.
+    /// Whether the process has announced that it has stopped voting.
     is_found_out: bool,
-    /// Who committed by a certificate with a forgotten COMMIT in it, and has run ever since.
+    /// The peers that owe a reminder: they relied on a forgotten COMMIT, and have not crashed
+    /// since.
     owing: BTreeMap<ReplicaId, RankFields>,
 }
 
 impl OldCopy {
-    /// Whether it has still time to judge what it was shown, if it was shown anything.
+    /// Fails if the replica is still voting although it has had time to verify a reminder.
     fn believes(&self, replica: ReplicaId, now_us: u64) -> CheckResult {
         match self.shown {
             Some((by, at_us)) if now_us > at_us + JUDGED_US => {
@@ -53,8 +53,8 @@ impl OldCopy {
 #[derive(Default)]
 pub(super) struct RollbackChecker {
     old: BTreeMap<ReplicaId, OldCopy>,
-    /// For each replica, the highest COMMIT of each other that it has seen in a certificate in this
-    /// life of it.
+    /// For each replica, the highest COMMIT of each peer that it has seen in a certificate since it
+    /// started.
     relied: Vec<Vec<RankFields>>,
 }
 
@@ -63,7 +63,7 @@ impl RollbackChecker {
         self.old.contains_key(&replica)
     }
 
-    /// A correct replica commits by this certificate.
+    /// Records the votes on which an honest replica relies to commit.
     pub(super) fn on_certificate(&mut self, by: ReplicaId, certificate: &Certificate) {
         let place = (certificate.view, certificate.sequence);
         let relied = place_of(&mut self.relied, by);
@@ -73,7 +73,7 @@ impl RollbackChecker {
         }
     }
 
-    /// Its memory is gone, and with it what it was shown and had not judged yet.
+    /// A crash erases the replica's unverified reminders, and its knowledge of its peers' COMMITs.
     pub(super) fn on_crash(&mut self, replica: ReplicaId) {
         if let Some(old) = self.old.get_mut(&replica) {
             (old.shown, old.since_us, old.is_found_out) = (None, None, false);
@@ -98,7 +98,7 @@ impl RollbackChecker {
         self.old.insert(replica, old);
     }
 
-    /// It starts once more; what it promised since its disk was put back is on that disk now.
+    /// Records a restart. The disk now also holds the voting state written since the restore.
     pub(super) fn on_start(&mut self, replica: ReplicaId, disk: &Disk, now_us: u64) {
         if let (Some(old), Some(promise)) = (self.old.get_mut(&replica), disk.promise()) {
             (old.view, old.lease, old.lock) = (promise.view, promise.lease, fields(promise.high_rank));
@@ -135,7 +135,7 @@ impl RollbackChecker {
         is_observer: bool,
         now_us: u64,
     ) {
-        // A liar may send on what others were reminded of.
+        // A liar may forward reminders that were meant for others.
         if reminder.signer() != Some(to) {
             return;
         }
@@ -158,7 +158,7 @@ impl RollbackChecker {
         }
     }
 
-    /// It votes no more: one reminder was enough, and the others' may have been lost.
+    /// The replica has stopped voting. One reminder was enough, so no further ones are owed.
     pub(super) fn on_rollback_detected(&mut self, replica: ReplicaId) {
         if let Some(old) = self.old.get_mut(&replica) {
             old.owing.clear();
@@ -167,7 +167,7 @@ impl RollbackChecker {
         }
     }
 
-    /// Everything is mended and all links came up again.
+    /// Checks that all reminders arrived and took effect. Runs after all faults have been repaired.
     pub(super) fn on_end(&self, now_us: u64) -> CheckResult {
         self.old.iter().try_for_each(|(replica, old)| old.believes(*replica, now_us))?;
         let is_due = |old: &OldCopy| old.since_us.is_some_and(|at| now_us.saturating_sub(at) >= TIMEOUT_US);

@@ -6,19 +6,19 @@ use crate::digest_tables::id_of;
 use outvote_types::{Certificate, Digest, Message, Phase, ReplicaId, Sequence, Signable, View, Vote};
 use std::collections::BTreeMap;
 
-/// Where who votes.
+/// Identifies a vote: its view, sequence number, phase and voter.
 pub(super) type Slot = (View, Sequence, Phase, ReplicaId);
-/// One vote in its place: who votes for what.
+/// A vote within a slot: its phase, its voter and the block's ID.
 type CastVote = (Phase, ReplicaId, Digest);
 
 #[derive(Default)]
 pub(super) struct VoteChecker {
-    /// By their places, in order. They are cast and looked up where the last ones were, so a place
-    /// is looked for from the end.
+    /// The votes, sorted by slot. Most lookups concern recent slots, so searches start from the
+    /// end.
     votes: Vec<((View, Sequence), Vec<CastVote>)>,
     headers: BTreeMap<(ReplicaId, View, Sequence), Digest>,
     openings: BTreeMap<(ReplicaId, View), Digest>,
-    /// What each VIEWCHANGE claimed; a later one of the same view never claims less.
+    /// The lock in each VIEWCHANGE. A later one for the same view must not claim a lower lock.
     claims: BTreeMap<(ReplicaId, View), (View, Sequence)>,
     /// The view and lease that each replica found on its disk when it last restarted: D7 forbids it
     /// to prepare there.
@@ -31,19 +31,19 @@ impl VoteChecker {
         if *place == (view, sequence) { find(votes, phase, voter) } else { None }
     }
 
-    /// Whether somebody correct has prepared this block.
+    /// Returns true if an honest replica has prepared this block.
     pub(super) fn is_prepared(&self, place: (View, Sequence), id: Digest) -> bool {
         let is_it = |(phase, _, of): &CastVote| (*phase, *of) == (Phase::Prepare, id);
         let held = self.votes.get(self.index_of(place)).filter(|(held, _)| *held == place);
         held.is_some_and(|(_, votes)| votes.iter().any(is_it))
     }
 
-    /// Where the votes of this place are, or belong.
+    /// Returns the index at which this slot's votes are stored, or should be inserted.
     fn index_of(&self, place: (View, Sequence)) -> usize {
         self.votes.iter().rposition(|(held, _)| *held < place).map_or(0, |before| before + 1)
     }
 
-    /// A replica starts again from these promises.
+    /// Records the view and lease with which a replica restarts.
     pub(super) fn on_restart(&mut self, replica: ReplicaId, view: View, lease: Sequence) {
         self.barred.insert(replica, (view, lease));
     }
@@ -80,7 +80,7 @@ impl VoteChecker {
             }
             Message::ViewChange(change) if change.head.body.replica == from => {
                 let head = &change.head.body;
-                // Compared field by field: the ordering of `Rank` is part of what is judged.
+                // Compare plain tuples, because the ordering of `Rank` is itself under test.
                 let rank = (head.rank.view, head.rank.sequence);
                 let claim = self.claims.entry((from, head.view)).or_insert(rank);
                 if rank < *claim {
@@ -93,8 +93,8 @@ impl VoteChecker {
         }
     }
 
-    /// N19: a leader that is believed may count its own COMMIT before it has told anybody of it,
-    /// and tells of the highest alone.
+    /// N19: in crash-tolerant mode, a leader may count its own COMMIT before sending it, and it
+    /// sends only the highest one. Such votes are recorded from the certificate.
     pub(super) fn on_certificate(&mut self, from: ReplicaId, certificate: &Certificate) -> CheckResult {
         let is_cast = |voter: ReplicaId| voter == from || self.has_proposed_and_committed(voter, certificate);
         let cast: Vec<ReplicaId> =
@@ -111,7 +111,8 @@ impl VoteChecker {
             && of_view.any(|(_, votes)| find(votes, Phase::Commit, voter).is_some())
     }
 
-    /// N6: who prepared the slot before in this view prepares only its child.
+    /// N6: a replica that prepared the previous slot in this view may prepare only that block's
+    /// child.
     fn on_parent(&self, from: ReplicaId, header: &outvote_types::Header) -> CheckResult {
         let before = (header.view, Sequence(header.sequence.0.saturating_sub(1)), Phase::Prepare, from);
         if self.cast(before).is_some_and(|id| id != header.parent) {
@@ -125,7 +126,7 @@ impl VoteChecker {
 
     fn on_vote(&mut self, from: ReplicaId, vote: &Vote) -> CheckResult {
         if vote.replica != from {
-            // A retransmission of somebody else's words.
+            // The replica is forwarding another replica's vote.
             return Ok(());
         }
         let barred =

@@ -12,20 +12,21 @@ use std::collections::BTreeSet;
 /// A file, and a sector of it.
 pub(super) type Sector = (String, usize);
 
-/// A write is reported as done and lands nowhere, or over older sectors that the number chooses.
+/// A write that is acknowledged but lost. With a number, it overwrites older sectors instead, at a
+/// position that the number selects.
 #[derive(Clone, Copy)]
 pub(super) struct MisdirectedWrite(Option<u64>);
 
-/// What a disk would be with some sectors broken.
+/// A copy of a disk with some sectors corrupted.
 pub(crate) struct CorruptedDisk {
     disk: Disk,
-    /// Which, in words.
+    /// A description of the corrupted sectors.
     pub(crate) sectors: String,
-    /// The records that cannot be read any more, promises apart.
+    /// The records that are no longer readable, apart from voting states.
     pub(crate) lost: Vec<Record>,
     /// Whether the log takes the damage for a write that was never finished (D13).
     pub(crate) looks_torn: bool,
-    /// Whether the last copy of a promise that counts is among them.
+    /// Whether the damage destroys the last copy of a voting state that is still needed.
     pub(crate) takes_promise: bool,
 }
 
@@ -38,14 +39,14 @@ fn sectors(files: &SimDisk) -> Vec<(Sector, &[u8])> {
     sound(files.list()).into_iter().flat_map(of).collect()
 }
 
-/// The sectors that hold a copy of this promise.
+/// Returns the sectors that hold a copy of this voting state.
 fn copies(files: &SimDisk, promise: &VotingState) -> Vec<Sector> {
     let wanted = encode(promise);
     let holds = |(_, bytes): &(Sector, &[u8])| bytes.windows(wanted.len()).any(|window| window == wanted);
     sectors(files).into_iter().filter(holds).map(|(sector, _)| sector).collect()
 }
 
-/// Zeros stand for a broken sector: a second flip would mend the first.
+/// Corrupts a sector by zeroing it. A bit flip would be undone by a second one.
 fn erase(files: &mut SimDisk, (file, sector): &Sector) {
     let mut bytes = files.content(file).unwrap_or_default().to_vec();
     bytes.chunks_mut(SECTOR_BYTES).nth(*sector).unwrap_or_default().fill(0);
@@ -60,8 +61,9 @@ fn last_file(files: &SimDisk) -> (String, Vec<u8>) {
 }
 
 impl Disk {
-    /// A log with the last of these promises, and each other record in a write of its own. So a
-    /// sector that breaks takes one record: the first sector of those that are hit is broken.
+    /// Builds a log with the last voting state in `records`, and every other record in a separate
+    /// write, so that one bad sector destroys exactly one record. Records that match `is_hit` are
+    /// corrupted.
     pub(super) fn laid_out(records: Vec<Record>, mut is_hit: impl FnMut(&Record) -> bool) -> Self {
         let mut log = new_log(records.iter().rev().find_map(|record| match record {
             Record::Promise(promise) => Some(promise),
@@ -78,7 +80,7 @@ impl Disk {
         sound(Self::open(log.into_disk()))
     }
 
-    /// The promises that a start rests on: the latest, and the one before a gap (D13).
+    /// Returns the voting states that a restart needs: the latest, and the one before a gap (D13).
     pub(crate) fn promises(&self) -> impl Iterator<Item = VotingState> {
         let before = match self.voting() {
             Voting::AllowedAfterGap { before } => Some(before),
@@ -87,12 +89,12 @@ impl Disk {
         self.promise.into_iter().chain(before)
     }
 
-    /// Draws so many sectors in a row, of a disk that is not running. They have a bit flipped, read
-    /// as zeros, or cannot be read. `None` if the log then refuses to open.
+    /// Returns a copy of a stopped replica's disk in which `count` consecutive sectors have a
+    /// flipped bit, are zeroed or are unreadable. Returns `None` if the log then refuses to open.
     pub(crate) fn rotten(&self, random: &mut Random, count: usize) -> Option<CorruptedDisk> {
         let before = self.log.disk();
         let all = sectors(before);
-        // Most sectors only keep two copies of a promise apart: the fuller one, the likelier.
+        // Most sectors are padding between two copies of the voting state, so prefer fuller ones.
         let weight = |bytes: &[u8]| bytes.iter().filter(|byte| **byte != 0).count() as u64;
         let drawn = (0..8).map(|_| random.below(all.len() as u64) as usize);
         let first = drawn.max_by_key(|at| all.get(*at).map_or(0, |(_, bytes)| weight(bytes)))?;
@@ -121,15 +123,15 @@ impl Disk {
         })
     }
 
-    /// Makes it so.
+    /// Replaces this disk with its corrupted copy.
     pub(crate) fn rot(&mut self, mut rotten: CorruptedDisk) {
         self.note_rotted(&rotten.lost);
         self.broken.append(&mut rotten.disk.broken);
         self.replace(rotten.disk);
     }
 
-    /// Exactly the records that are hit cannot be read any more, of a disk that is not running.
-    /// Says how many they are. Promises are kept twice, so this is for the other records.
+    /// Corrupts exactly the matching records of a stopped replica, and returns their number. Voting
+    /// states are stored twice, and have their own method.
     pub fn corrupt_records(&mut self, mut is_hit: impl FnMut(&Record) -> bool) -> usize {
         let mut lost = Vec::new();
         let rotten = Self::laid_out(self.records(), |record| {
@@ -143,7 +145,7 @@ impl Disk {
         lost.len()
     }
 
-    /// All copies of this promise break; the next start finds out.
+    /// Corrupts all copies of this voting state. The replica notices at its next start.
     pub fn corrupt_voting_state(&mut self, promise: &VotingState) {
         copies(self.log.disk(), promise).iter().for_each(|sector| erase(self.log.disk_mut(), sector));
     }
@@ -155,13 +157,13 @@ impl Disk {
         }));
     }
 
-    /// Whether this block was on the disk and rotted.
+    /// Returns true if this block was lost to corruption.
     #[must_use]
     pub fn is_corrupted(&self, id: &Digest) -> bool {
         self.rotted.contains(id)
     }
 
-    /// The next write is reported as done and lands nowhere, or over older sectors.
+    /// Makes the next write get lost, or overwrite older sectors, although it is acknowledged.
     pub const fn lose_next_write(&mut self, over: Option<u64>) {
         self.next_write = Some(MisdirectedWrite(over));
     }
@@ -178,14 +180,15 @@ impl Disk {
         self.log.disk_mut().plant(&file, &bytes);
     }
 
-    /// The last sectors are gone although they were flushed, of a disk that is not running.
+    /// Removes the last `count` sectors from a stopped replica's disk, although they were flushed.
     pub fn lose_suffix(&mut self, count: usize) {
         let mut files = self.log.disk().clone();
         for ((file, sector), _) in sectors(self.log.disk()).into_iter().rev().take(count) {
             let kept = files.content(&file).unwrap_or_default()[..sector * SECTOR_BYTES].to_vec();
             if kept.is_empty() { files.lose(&file) } else { files.plant(&file, &kept) }
         }
-        // The log refuses to open if its end cannot be read; that is no fault that a seed mends.
+        // A log with an unreadable end refuses to open. A run could not recover from that, so skip
+        // the fault.
         if let Ok(opened) = Self::open(files) {
             self.replace(opened);
         }

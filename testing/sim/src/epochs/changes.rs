@@ -14,17 +14,17 @@ use outvote_types::{
     WallTime,
 };
 
-/// Members are shown the changes once in so many turns: they may have restarted.
+/// Approved changes are resent to the members once in this many turns, in case they have restarted.
 const SHOWN_EVERY: u64 = 16;
 
 impl Epochs {
-    /// The home of a member.
+    /// Returns the index of a member's replica directory.
     fn home_of(&self, member: &Member) -> usize {
         let home = self.homes.iter().position(|home| home.member == *member);
         home.unwrap_or_else(|| unreachable!("each member has a home"))
     }
 
-    /// The home of the member in this place of that epoch.
+    /// Returns the index of the replica directory of member number `place` in an epoch.
     #[must_use]
     pub fn home_at(&self, epoch: usize, place: usize) -> usize {
         self.home_of(&self.worlds[epoch].committee.members[place])
@@ -36,8 +36,8 @@ impl Epochs {
         sign_body(&*self.homes[home].scheme, &self.worlds[epoch].committee.domain(), body)
     }
 
-    /// A change of the present committee, with new homes for so many newcomers, and with all the
-    /// signatures that it takes. Nobody is shown it, and no checker knows of it.
+    /// Builds a fully signed change of the current committee, and creates replica directories for
+    /// the new members. Neither the replicas nor the checkers learn of it.
     pub fn draft(&mut self, mode: Mode, leave: &[usize], come: usize) -> SignedChange {
         let (epoch, first) = (self.epoch(), self.homes.len());
         for number in first..first + come {
@@ -61,10 +61,10 @@ impl Epochs {
         SignedChange { change, approvals, consents }
     }
 
-    /// The operators have approved this: it may be ordered, by whoever has it.
+    /// Records a change as approved by the operators, which allows it to be ordered.
     ///
     /// # Errors
-    /// When the present committee may not make it.
+    /// Fails if the change is invalid for the current committee.
     pub fn approve(&mut self, control: SignedChange) -> Result<Verified<SignedChange>, ChangeError> {
         let (present, base) = (self.lineage.present(), self.lineage.base());
         let control = check_signed_change(&*self.homes[0].scheme, present, &base, control)?;
@@ -72,11 +72,11 @@ impl Epochs {
         Ok(control)
     }
 
-    /// Drafts a change, approves it, and has it shown to the members. Where there are several, each
-    /// member is shown one of them.
+    /// Drafts and approves a change, and queues it for the members. If there are several changes,
+    /// each member receives one of them.
     ///
     /// # Errors
-    /// When the present committee may not make it.
+    /// Fails if the change is invalid for the current committee.
     pub fn change(&mut self, mode: Mode, leave: &[usize], come: usize) -> Result<(), ChangeError> {
         let control = self.draft(mode, leave, come);
         let control = self.approve(control)?;
@@ -101,7 +101,7 @@ impl Epochs {
         }
     }
 
-    /// The lineage has one more proof.
+    /// Creates the next epoch's world, after its proof has been added to the lineage.
     pub(super) fn begin_epoch(&mut self) {
         let (committee, base) = (self.lineage.present().clone(), self.lineage.base());
         let homes: Vec<usize> = committee.members.iter().map(|member| self.home_of(member)).collect();
@@ -126,7 +126,8 @@ impl Epochs {
         self.check_committee();
     }
 
-    /// H1, H9, H11: it begins on a change, and is what that says.
+    /// H1, H9, H11: checks that the epoch starts from a membership change, and has the committee
+    /// that the change specifies.
     fn check_committee(&mut self) {
         let (epoch, base) = (self.epoch(), self.lineage.base());
         let border = self.lineage.proofs().last().and_then(|proof| proof.headers.first());
@@ -146,7 +147,7 @@ impl Epochs {
         }
     }
 
-    /// What befalls the epoch of these homes. What lies on their disks stays as it is.
+    /// Generates the fault plan of a new epoch. Settings that affect stored data stay unchanged.
     fn plan_for(&mut self, mode: Mode, homes: &[usize]) -> Plan {
         let seed = self.random.number();
         let mut plan = if self.is_stormy {

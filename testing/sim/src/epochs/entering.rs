@@ -10,11 +10,12 @@ use outvote_ledger::{Ledger, MemoryBackend};
 use outvote_replica::{Record, StartupStep, VotingState, WriteId, closing, entry};
 use outvote_types::{Epoch, EpochChangeError, EpochChangeProof, ReplicaId, Sequence};
 
-/// How long a replica is given to reach a border of which its home has the proof, microseconds.
+/// How long a replica that has an epoch change proof is given to reach the epoch's final block, in
+/// microseconds.
 const FINISH_US: u64 = 200_000;
-/// How often a home asks another for proofs in a turn, parts per million.
+/// The probability per turn that a member asks another for proofs, in parts per million.
 const ASKS_PPM: u64 = 300_000;
-/// How often a home dies after a step of entering, where there are faults.
+/// The probability that a member crashes after a step of entering an epoch, if faults are enabled.
 const DIES_PPM: u64 = 150_000;
 
 impl Epochs {
@@ -38,7 +39,7 @@ impl Epochs {
     }
 
     pub(super) fn advance_home(&mut self, home: usize) {
-        // Its state was lost, and the start has found that.
+        // The replica found at startup that its state was lost.
         if self.machine(home).is_some_and(|machine| machine.is_away) {
             self.stop_replica(home, false);
         }
@@ -52,7 +53,7 @@ impl Epochs {
         }
     }
 
-    /// H19: a liar hands out no proof of an epoch in which it lies.
+    /// H19: a liar provides no proof for an epoch in which it lies.
     fn ask_for_proofs(&mut self, home: usize) {
         let known = self.homes[home].lineage.proofs().len();
         if known == self.epoch() || !self.random.chance(ASKS_PPM) {
@@ -73,10 +74,10 @@ impl Epochs {
         }
     }
 
-    /// Anybody brings a home a proof.
+    /// Delivers an epoch change proof to a member.
     ///
     /// # Errors
-    /// When the home refuses it.
+    /// Fails if the member rejects the proof.
     pub fn bring(&mut self, home: usize, proof: EpochChangeProof) -> Result<(), EpochChangeError> {
         let now_us = self.now_us();
         let taker = &mut self.homes[home];
@@ -107,10 +108,10 @@ impl Epochs {
         let found = outvote_replica::StartupFacts { state, log: Some(Epoch(epoch as u64)), may_vote: false };
         let enters =
             matches!(entry(lineage.present(), &lineage.base(), key, found), StartupStep::Enter { .. });
-        // H13: until somebody has the state behind its border, the old replica runs on.
+        // H13: the old replica keeps running until some member has the state after the final block.
         let is_late = self.now_us() >= self.homes[home].heard_us + FINISH_US;
         if enters || state >= next.sequence || (is_late && self.source_for(home).is_some()) {
-            // As a rule the process lives on, and so does its ledger.
+            // Usually the process survives the transition, and keeps its ledger.
             let lives = enters && !self.maybe_crash(home);
             let ledger = self.stop_replica(home, lives);
             if self.is_awake(home) {
@@ -119,13 +120,13 @@ impl Epochs {
         }
     }
 
-    /// Ends a home's replica, and gives its ledger if that lives on.
+    /// Stops a member's replica, and returns its ledger if the process survives.
     fn stop_replica(&mut self, home: usize, lives: bool) -> Option<Ledger<QuerySender>> {
         let (epoch, place) = self.homes[home].seat.take()?;
         let (store, log, ledger) = self.within(epoch, |world| {
             let machine = &mut world.machines[place];
             let ledger = machine.ledger.take_if(|_| lives);
-            // No power is lost under a ledger that lives on.
+            // A surviving ledger must not be affected by the simulated crash.
             let kept = lives.then(|| std::mem::replace(&mut machine.backend, MemoryBackend::new()));
             world.crash(ReplicaId(place as u16));
             let machine = &mut world.machines[place];
@@ -141,7 +142,7 @@ impl Epochs {
         ledger
     }
 
-    /// Perhaps the process is killed here, and is down for a while.
+    /// Randomly kills the process for a while. Returns true if it did.
     fn maybe_crash(&mut self, home: usize) -> bool {
         let now_us = self.now_us();
         let dies = self.is_stormy && now_us < self.present().plan.heal_us && self.random.chance(DIES_PPM);
@@ -152,13 +153,13 @@ impl Epochs {
         dies
     }
 
-    /// Takes steps into the present epoch until there is none, or the process dies.
+    /// Takes steps into the current epoch until none is left or the process crashes.
     fn enter(&mut self, home: usize, mut ledger: Option<Ledger<QuerySender>>) {
         while self.step_in(home, &mut ledger) && (ledger.is_some() || !self.maybe_crash(home)) {}
     }
 
-    /// Takes one durable step of entering, as a start that finds the home as it is. Says whether
-    /// there was one, and another is to follow.
+    /// Takes one durable step of entering an epoch, as a restarting process would. Returns true if
+    /// it took a step and another must follow.
     pub fn take_step_in(&mut self, home: usize) -> bool {
         self.homes[home].seat.is_none() && self.step_in(home, &mut None)
     }
@@ -195,7 +196,7 @@ impl Epochs {
         true
     }
 
-    /// H13, H14, by what the world knows of this home.
+    /// H13, H14: checks the entry against the member's true history.
     fn check_entry(&mut self, home: usize, promise: Option<&VotingState>) {
         let one = &self.homes[home];
         let epoch = one.lineage.epoch();
@@ -213,7 +214,8 @@ impl Epochs {
         self.present().checkers.report("entry", format!("home {home} enters epoch {epoch} {wrong}"));
     }
 
-    /// H18: the durable state of a home that has this one's border, and serves.
+    /// H18: returns the durable state of a reachable member that has executed the previous epoch's
+    /// final block.
     fn source_for(&mut self, home: usize) -> Option<Store> {
         let (epoch, base) =
             (self.homes[home].lineage.proofs().len(), self.homes[home].lineage.base().sequence);
@@ -223,12 +225,13 @@ impl Epochs {
             if !self.reaches(home, other) || !source.was_correct_before(epoch) {
                 return None;
             }
-            // It has taken all proofs first (H20), so it copies nothing from beyond the next
-            // border.
+            // A member fetches all proofs first (H20), so it never copies a state from a later
+            // epoch.
             let is_ahead = source.lineage.proofs().len() > epoch;
             let store = match self.machine(other) {
                 Some(machine) if machine.executor()?.restarts_at() >= base => Store::of(machine).copy(),
-                // H21: who has left serves until a checkpoint of a later epoch is stable.
+                // H21: a removed member serves its state until a later epoch has a stable
+                // checkpoint.
                 None if source.store.state >= base && !self.has_left(other) => source.store.copy(),
                 _ => return None,
             };
@@ -243,7 +246,7 @@ impl Epochs {
             && stable.is_some_and(|committee| !committee.members.contains(&one.member))
     }
 
-    /// Starts a home's replica from its newest log.
+    /// Starts a member's replica from its newest log.
     fn seat(&mut self, home: usize, (epoch, place): (usize, usize), ledger: Option<Ledger<QuerySender>>) {
         let one = &mut self.homes[home];
         let machine = &mut self.worlds[epoch].machines[place];
@@ -252,7 +255,8 @@ impl Epochs {
             machine.disk = log;
         }
         if one.ran_in < Some(Epoch(epoch as u64)) {
-            // H16: a copy from before the border comes to just this when it enters once more.
+            // H16: restoring a copy from the previous epoch and entering again yields exactly this
+            // disk.
             machine.copy_disk();
         }
         (one.seat, one.ran_in) = (Some((epoch, place)), Some(Epoch(epoch as u64)));
@@ -261,13 +265,13 @@ impl Epochs {
         self.within(epoch, |world| world.restart(ReplicaId(place as u16)));
     }
 
-    /// A home is killed, and stays down for so long.
+    /// Kills a member's process, and keeps it down for `down_us` microseconds.
     pub fn kill(&mut self, home: usize, down_us: u64) {
         self.stop_replica(home, false);
         self.homes[home].down_until_us = self.now_us() + down_us;
     }
 
-    /// The same, and its newest log is gone with its folder.
+    /// Kills a member's process and deletes its newest log.
     pub fn lose_newest_log(&mut self, home: usize) {
         self.kill(home, 0);
         let one = &mut self.homes[home];
@@ -275,13 +279,13 @@ impl Epochs {
         one.faulty_from.get_or_insert(self.worlds.len() - 1);
     }
 
-    /// The same, and all but its keys and proofs is gone.
+    /// Kills a member's process and deletes everything except its keys and proofs.
     pub fn wipe(&mut self, home: usize) {
         self.kill(home, 0);
         let one = &mut self.homes[home];
         (one.logs, one.store, one.is_wiped) = (Vec::new(), Store::empty(&self.worlds[0].plan), true);
         if one.lineage.proofs().is_empty() {
-            // A start makes the log that is missing, without a promise.
+            // A starting replica recreates the missing log, without a voting state.
             one.logs.push((Epoch(0), Disk::with(Vec::new())));
         }
     }

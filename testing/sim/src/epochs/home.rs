@@ -13,14 +13,14 @@ use outvote_types::{Digest, Epoch, Member, Sequence};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// A state's database, and what judges have noted of it.
+/// A state database, and the checkers' notes about it.
 pub(super) struct Store {
     pub(super) backend: MemoryBackend,
     applied: Applied,
     installed: BTreeSet<Digest>,
-    /// The block at which it opens.
+    /// The sequence number at which the state opens.
     pub(super) state: Sequence,
-    /// Whether it is not half another state.
+    /// False if a state transfer into it was interrupted.
     pub(super) is_whole: bool,
 }
 
@@ -36,7 +36,7 @@ impl Store {
         }
     }
 
-    /// The very database of this machine.
+    /// Returns a handle that shares this machine's database.
     pub(super) fn of(machine: &Machine) -> Self {
         let opened = machine.open_ledger(machine.backend.copy());
         let executor = opened.as_ref().map(outvote_ledger::Ledger::executor);
@@ -49,7 +49,7 @@ impl Store {
         }
     }
 
-    /// What is durable of it.
+    /// Returns a copy of the durable data.
     pub(super) fn copy(&self) -> Self {
         let (applied, installed) = (self.applied.clone(), self.installed.clone());
         Self { backend: self.backend.copy(), applied, installed, ..*self }
@@ -62,32 +62,32 @@ impl Store {
     }
 }
 
-/// One member's machine, in whichever epoch.
+/// A member's replica directory, which outlives epochs.
 pub struct Home {
     pub(super) scheme: Arc<dyn Scheme>,
     pub(super) member: Member,
-    /// The proofs that it keeps, durably.
+    /// The epoch change proofs that it has stored.
     pub lineage: Lineage,
-    /// The epoch and the place where its replica runs, or is down. That machine has its newest log
-    /// and its state then.
+    /// The epoch and index of the machine that runs its replica, even if that is down. While this
+    /// is set, that machine holds the newest log and the state.
     pub seat: Option<(usize, usize)>,
-    /// Its other logs, the oldest first.
+    /// The remaining logs, oldest first.
     pub(super) logs: Vec<(Epoch, Disk)>,
     pub(super) store: Store,
-    /// Between two seats it is down until then.
+    /// While it is between epochs, the process is down until this time.
     pub down_until_us: u64,
-    /// When it took its last proof.
+    /// When it last accepted a proof.
     pub(super) heard_us: u64,
-    /// The first epoch in which it lies, or forgets.
+    /// The first epoch in which it lies or loses data.
     pub(super) faulty_from: Option<usize>,
     /// The latest epoch in which its replica has run.
     pub(super) ran_in: Option<Epoch>,
-    /// Whether its promises were lost, as the world knows.
+    /// True if its voting state has been erased.
     pub(super) is_wiped: bool,
 }
 
 impl Home {
-    /// As it is made: D16: with its first promise.
+    /// Creates a new member's directory, with its first voting state (D16).
     pub(super) fn new(plan: &Plan, number: usize, lineage: &Lineage) -> Self {
         let key = |actor: usize| keys::scheme(plan.seed, actor as u64, plan.real_signatures);
         let scheme = key(number);
@@ -106,19 +106,19 @@ impl Home {
         }
     }
 
-    /// One of the first members, which runs.
+    /// Creates the directory of a founding member, whose replica is already running.
     pub(super) fn founder(world: &World, place: usize, lineage: &Lineage) -> Self {
         let faulty_from = world.plan.lies(world.machines[place].id).then_some(0);
         let (seat, ran_in) = (Some((0, place)), Some(Epoch(0)));
         Self { seat, ran_in, faulty_from, logs: Vec::new(), ..Self::new(&world.plan, place, lineage) }
     }
 
-    /// Whether it did as the rules say in all epochs before this one.
+    /// Returns true if it was honest in all epochs before this one.
     pub(super) fn was_correct_before(&self, epoch: usize) -> bool {
         self.faulty_from.is_none_or(|from| from >= epoch)
     }
 
-    /// What a start finds between two seats.
+    /// Returns what a starting process finds on disk between two epochs.
     pub(super) fn found(&self) -> StartupFacts {
         let newest = self.logs.last();
         let may_vote = newest.is_some_and(|(epoch, log)| may_vote(log.found(), *epoch));

@@ -26,30 +26,30 @@ use crate::world::World;
 use outvote_crypto::Lineage;
 use outvote_types::{SignedChange, Verified};
 
-/// How often homes look at what there is to do, microseconds.
+/// How often members check for epoch changes, in microseconds.
 const TURN_US: u64 = 4_000;
 
-/// All epochs so far, and everybody who is, was or may become a member.
+/// A simulation of all epochs so far, with all past, present and proposed members.
 pub struct Epochs {
-    /// One for each epoch of which anybody has the proof. The last has the clients.
+    /// One world for each epoch whose proof any member has. The clients are in the last one.
     pub worlds: Vec<World>,
-    /// The first members in their order, then newcomers as they were proposed.
+    /// The founding members in order, followed by new members in the order they were proposed.
     pub homes: Vec<Home>,
-    /// Whether each epoch has the faults of a seed of its own, and homes die while they enter.
+    /// Whether each epoch has its own random faults, and members crash while entering it.
     is_stormy: bool,
-    /// By the first proof of each epoch that anybody took.
+    /// The lineage built from the first accepted proof of each epoch.
     lineage: Lineage,
-    /// The complete changes of each epoch. Its members are shown them in turn.
+    /// The approved changes of each epoch, which are distributed among its members.
     complete: Vec<Vec<Verified<SignedChange>>>,
-    /// The latest epoch in which a correct member knows of a stable checkpoint.
+    /// The latest epoch in which an honest member knows of a stable checkpoint.
     stable: usize,
     random: Random,
     turns: u64,
 }
 
 impl Epochs {
-    /// A cluster as the plan wants it, with scripted clients. Later epochs are quiet, but for the
-    /// liars who stay.
+    /// Creates a cluster from a plan, with scripted clients. Later epochs have no faults, apart
+    /// from the liars that remain.
     #[must_use]
     pub fn new(mut plan: Plan) -> Self {
         plan.clients += std::mem::take(&mut plan.sessions);
@@ -75,13 +75,13 @@ impl Epochs {
         self.worlds.len() - 1
     }
 
-    /// Its world.
+    /// Returns the latest epoch's world.
     pub fn present(&mut self) -> &mut World {
         let epoch = self.epoch();
         &mut self.worlds[epoch]
     }
 
-    /// The time.
+    /// Returns the simulated time in microseconds.
     #[must_use]
     pub fn now_us(&self) -> u64 {
         self.worlds[self.epoch()].now_us
@@ -93,7 +93,7 @@ impl Epochs {
         &self.lineage
     }
 
-    /// Does something in the world of an epoch, whose checkers know all epochs meanwhile.
+    /// Runs `act` on an epoch's world, lending its checkers the history of all epochs.
     pub fn within<T>(&mut self, epoch: usize, act: impl FnOnce(&mut World) -> T) -> T {
         let Some((latest, earlier)) = self.worlds.split_last_mut() else { unreachable!("there is a first") };
         let Some(world) = earlier.get_mut(epoch) else { return act(latest) };
@@ -119,7 +119,8 @@ impl Epochs {
         (0..self.homes.len()).for_each(|home| self.advance_home(home));
     }
 
-    /// Runs until it is so or a rule is broken, or for so long at most; says whether it came to be.
+    /// Runs until the condition holds, an invariant is violated or `us` microseconds have passed.
+    /// Returns whether the condition holds.
     pub fn run_until(&mut self, us: u64, mut is_so: impl FnMut(&Self) -> bool) -> bool {
         let end = self.now_us() + us;
         while !is_so(self) && self.now_us() < end && self.violation().is_none() {
@@ -128,25 +129,25 @@ impl Epochs {
         is_so(self)
     }
 
-    /// Runs for so long, unless a rule is broken.
+    /// Runs for `us` microseconds, or until an invariant is violated.
     pub fn run_for(&mut self, us: u64) {
         self.run_until(us, |_| false);
     }
 
-    /// The first rule that was broken in any epoch.
+    /// Returns the earliest violation in any epoch.
     #[must_use]
     pub fn violation(&self) -> Option<&Violation> {
         self.worlds.iter().filter_map(|world| world.checkers.found().first()).min_by_key(|it| it.at_us)
     }
 
-    /// Whether this epoch has begun, and all its correct members run in it.
+    /// Returns true if this epoch has started and all its honest members are running in it.
     #[must_use]
     pub fn has_entered(&self, epoch: usize) -> bool {
         self.worlds.get(epoch).is_some_and(|world| world.correct().all(|index| world.status(index).is_some()))
     }
 
-    /// Waits until this epoch is entered, mends it, and has all work done. Says what went wrong:
-    /// the name of a checker or "stall", and more.
+    /// Waits for this epoch to start, repairs all faults, and runs until all requests finish.
+    /// Returns a description of any failure, starting with the check's name or "stall".
     pub fn settle(&mut self, epoch: usize) -> Option<String> {
         let stall = if self.run_until(TIMEOUT_US, |epochs| epochs.has_entered(epoch)) {
             heal_and_check_liveness(self.present())

@@ -12,22 +12,22 @@ use outvote_types::{Mode, Quorum, ReplicaId};
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-/// Members of a drawn committee at most.
+/// The maximum size of a generated committee.
 const MEMBERS_MAX: usize = 7;
-/// What each client asks for in each epoch.
+/// The number of requests per client and epoch.
 const REQUESTS: u64 = 20;
 
-/// What came of some seeds.
+/// The results of one or more seeds.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SeedSummary {
-    /// The seeds in which a rule was broken or work stood still, and how.
+    /// The seeds that violated an invariant or stalled, each with a description.
     pub failures: Vec<(u64, String)>,
-    /// How often each kind of fault struck, and each kind of change was made.
+    /// How often each kind of fault and of membership change occurred.
     pub counts: BTreeMap<&'static str, u64>,
 }
 
 impl Plan {
-    /// These are faulty already. Of those that the seed drew, as many lie beside them as may.
+    /// Makes `liars` faulty, and adds as many of the seed's own liars as the cluster tolerates.
     pub(super) fn keep_liars(&mut self, mut liars: Vec<(ReplicaId, Behaviour)>) {
         for drawn in std::mem::take(&mut self.liars) {
             if liars.len() < self.liars_max() && liars.iter().all(|(id, _)| *id != drawn.0) {
@@ -38,14 +38,14 @@ impl Plan {
             let faulty = if let Fault::Behave(id, _) = fault { Some(*id) } else { fault.victim() };
             faulty.is_none_or(|id| liars.iter().any(|(liar, _)| *liar == id))
         });
-        // What is put back is then the disk as it was at the border.
+        // Without a newer copy, a rollback restores the disk from the start of the epoch.
         if self.seed & 1 == 1 {
             self.faults.retain(|(_, fault)| !matches!(fault, Fault::CopyDisk(_)));
         }
         self.liars = liars;
     }
 
-    /// All happens so much later.
+    /// Shifts the plan so that it starts at `now_us`.
     pub(super) fn begin_at(&mut self, now_us: u64) {
         self.faults.iter_mut().for_each(|(at, _)| *at += now_us - START_US);
         self.heal_us += now_us - START_US;
@@ -53,7 +53,7 @@ impl Plan {
 }
 
 impl Epochs {
-    /// A change that H4 allows, and after which no more are faulty than may be.
+    /// Generates a change that H4 allows, and that keeps the number of faulty members tolerable.
     fn draw_change(&mut self) -> (Mode, Vec<usize>, usize) {
         let epoch = self.epoch();
         let (quorum, present) = (self.worlds[epoch].quorum, self.worlds[epoch].committee.mode);
@@ -79,7 +79,8 @@ impl Epochs {
     fn live(&mut self) -> Option<String> {
         let changes = self.random.between(1, 3) as usize;
         for epoch in 0..changes {
-            // Now and then at once, before all have entered and a checkpoint is stable.
+            // Sometimes change again immediately, before all members have entered or a checkpoint
+            // is stable.
             let calm_in_us = self.present().plan.heal_us.saturating_sub(self.now_us());
             let wait_us = if self.random.chance(250_000) { 0 } else { self.random.below(calm_in_us) };
             self.run_for(wait_us);
@@ -124,7 +125,7 @@ impl Epochs {
     }
 }
 
-/// Plays one seed.
+/// Runs one seed.
 #[must_use]
 pub fn run_seed(seed: u64) -> SeedSummary {
     let (trust, replicas) = cluster_mode_for_seed(seed, None, None);
@@ -143,7 +144,7 @@ pub fn run_seed(seed: u64) -> SeedSummary {
     story
 }
 
-/// Plays these seeds, several at once, and stops at so many failures.
+/// Runs these seeds in parallel, and stops after `failures_max` failures.
 #[must_use]
 pub fn search(seeds: Range<u64>, jobs: usize, failures_max: usize) -> SeedSummary {
     let mut all = SeedSummary::default();

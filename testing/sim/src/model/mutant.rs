@@ -33,7 +33,7 @@ pub enum Mutant {
 }
 
 impl Mutant {
-    /// All that make two rounds fork.
+    /// The mutants that cause a fork in Byzantine mode.
     pub const ALL: [Self; 11] = [
         Self::RankBySequence,
         Self::CommitAfterPrepare,
@@ -48,7 +48,7 @@ impl Mutant {
         Self::LeaseForgotten,
     ];
 
-    /// All that make one round fork.
+    /// The mutants that cause a fork in crash-tolerant mode.
     pub const ONE_ROUND: [Self; 6] = [
         Self::TooFewVotes,
         Self::LockLostAtRestart,
@@ -58,7 +58,7 @@ impl Mutant {
         Self::CommitsToOldBlocks,
     ];
 
-    /// The smallest number of views, and of blocks in each, in which the mistake forks.
+    /// The smallest number of views, and of blocks per view, in which the bug causes a fork.
     #[must_use]
     pub const fn size(self) -> (u8, u8) {
         match self {

@@ -6,8 +6,8 @@ use super::rules::Context;
 use super::state::{ABSENT, Block, Order, State};
 
 impl Context<'_> {
-    /// The leaders propose. Of which replica a leader is a part does not matter: one that stops
-    /// only proposes less.
+    /// Generates the leaders' proposals. Leaders are not tied to replicas, because a leader that
+    /// stops only proposes less.
     pub(super) fn propose(&self, visit: &mut impl FnMut(State)) {
         let views = match self.configuration.order {
             Order::Free => 0..self.configuration.views,
@@ -17,7 +17,7 @@ impl Context<'_> {
             let Some(block) = self.blocks_of(view).find(|block| !self.state.exists(*block)) else { continue };
             let is_first = block == self.configuration.first_of(view);
             if !is_first {
-                // N3: on its own tip.
+                // N3: the leader extends its own last proposal.
                 self.put(block, block - 1, visit);
             }
             // D7: a leader that restarts in its view never opens it again.
@@ -34,7 +34,7 @@ impl Context<'_> {
         visit(next);
     }
 
-    /// V18, Q6: what a view may begin on.
+    /// V18, Q6: the blocks from which a view may start.
     fn bases_of(&self, view: u8) -> impl Iterator<Item = Block> {
         let earlier = 0..self.configuration.first_of(view);
         earlier.filter(move |base| match view {

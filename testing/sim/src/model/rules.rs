@@ -77,7 +77,7 @@ impl State {
     }
 }
 
-/// One state with what can be shown in it.
+/// A state together with the certificates that exist in it.
 pub(super) struct Context<'a> {
     pub(super) configuration: &'a Configuration,
     pub(super) state: &'a State,
@@ -186,7 +186,7 @@ impl Context<'_> {
         }
     }
 
-    /// All replicas enter the next view, and what can matter no more is forgotten.
+    /// Moves all replicas into the next view, and drops the data that no longer matters.
     fn next_view(&self) -> State {
         let mut next = *self.state;
         let view = self.state.replicas[0].view + 1;
@@ -254,7 +254,7 @@ impl Context<'_> {
     }
 
     fn restart(&self, index: usize, visit: &mut impl FnMut(State)) {
-        // What a follower has sent COMMIT for is on its disk, and it needs to know no more.
+        // A follower has every block that it voted for on disk, so a restart changes nothing.
         let is_harmless =
             self.configuration.is_one_round() && !self.configuration.is(Mutant::LockLostAtRestart);
         if !self.configuration.restarts || is_harmless {
@@ -293,7 +293,8 @@ fn entered(mut local: Local, view: u8, by_suspicions: bool) -> Local {
     local.position = Position::Changing;
     local.lease = 0;
     local.jumped = false;
-    // V14: by suspicions only, and its certificate lies below the view.
+    // V14: only a replica that enters through suspicions sends a VIEWCHANGE, with a lock from an
+    // earlier view.
     if by_suspicions {
         local.heads[usize::from(view) - 1] = local.lock;
     }

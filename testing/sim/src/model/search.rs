@@ -3,14 +3,15 @@
 use super::state::{Block, Configuration, State};
 use std::time::{Duration, Instant};
 
-/// How far to search.
+/// The limits of a search.
 #[derive(Clone, Copy, Debug)]
 pub struct SearchLimits {
-    /// What is searched.
+    /// The model to search.
     pub configuration: Configuration,
-    /// States at most (16 bytes each, with room to grow three times that).
+    /// The maximum number of states. Each takes 16 bytes, and up to three times that while the
+    /// table grows.
     pub states_max: usize,
-    /// Wall time at most.
+    /// The maximum wall time.
     pub time_max: Duration,
 }
 
@@ -19,7 +20,7 @@ pub struct SearchLimits {
 pub struct SearchResult {
     /// Canonical states seen.
     pub states: usize,
-    /// Steps from the start at most.
+    /// The greatest number of steps from the initial state.
     pub depth: usize,
     /// Whether every reachable state was seen.
     pub exhausted: bool,

@@ -5,21 +5,21 @@ use outvote_types::{Mode, Quorum, Rank, Sequence, View};
 
 /// Blocks besides genesis at most; one bit each in a replica's sets.
 pub(super) const MAX_BLOCKS: usize = 6;
-/// Correct replicas at most.
+/// The maximum number of honest replicas.
 pub(super) const MAX_CORRECT: usize = 5;
 /// The index that stands for "no such block".
 pub(super) const ABSENT: u8 = 7;
 
-/// What is searched.
+/// The size and options of a model.
 #[derive(Clone, Copy, Debug)]
 pub struct Configuration {
-    /// The committee's arithmetic.
+    /// The quorum sizes.
     pub quorum: Quorum,
     /// How many replicas lie; the others are correct.
     pub byzantine: usize,
     /// Views, from view 0.
     pub views: u8,
-    /// Blocks that the leaders of one view get prepared at most, equivocations included.
+    /// The maximum number of prepared blocks per view, including conflicting ones.
     pub blocks_per_view: u8,
     /// Whether latecomers may jump to certified blocks (N13).
     pub fast_forward: bool,
@@ -51,7 +51,7 @@ impl Configuration {
         Self::of(Mode::Byzantine, n, views, blocks_per_view)
     }
 
-    /// The same in any mode, with as many liars as it outvotes.
+    /// The unmodified protocol in any mode, with as many liars as that mode tolerates.
     ///
     /// # Errors
     /// When `n` is too small for the mode.
@@ -67,14 +67,14 @@ impl Configuration {
         Ok(Self { quorum, byzantine, views, blocks_per_view, fast_forward, restarts, order, mutant: None })
     }
 
-    /// The same with every interleaving.
+    /// Explores every interleaving.
     #[must_use]
     pub const fn free(mut self) -> Self {
         self.order = Order::Free;
         self
     }
 
-    /// The same with one rule broken.
+    /// Breaks one rule.
     #[must_use]
     pub const fn with(mut self, mutant: Mutant) -> Self {
         self.mutant = Some(mutant);
@@ -119,7 +119,7 @@ pub type Block = u8;
 pub enum Position {
     /// It entered the view and has prepared nothing in it.
     Changing,
-    /// It restarted in the view and sits out.
+    /// It restarted in this view, and abstains.
     SittingOut,
     /// It is in normal mode and this block is the last that it prepared, or its base.
     Normal(Block),
@@ -142,8 +142,7 @@ pub struct Local {
     pub committed: u8,
     /// For each view from 1 on, the lowest lock that it reported, or `ABSENT`.
     pub heads: [Block; 2],
-    /// Whether this process came to its position by a fast-forward; kept only for the mutant that
-    /// asks.
+    /// Whether the replica reached its position by a fast-forward. Only one mutant tracks this.
     pub jumped: bool,
 }
 

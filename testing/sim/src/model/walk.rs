@@ -6,7 +6,7 @@ use crate::random::Random;
 /// What the walks found.
 #[derive(Clone, Copy, Debug)]
 pub struct WalkResults {
-    /// Steps taken in all.
+    /// The total number of steps.
     pub steps: u64,
     /// Walks in which some block was committed.
     pub committed: u64,

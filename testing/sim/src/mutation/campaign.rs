@@ -7,57 +7,57 @@ use outvote_adversary::mutator::{Mutation, MutationCounts, all_mutations};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// Games between two looks at the clock.
+/// The number of scenarios between two checks of the time limit.
 const CHUNK: u64 = 2_048;
-/// Failing games that a report keeps.
+/// The maximum number of failures that a report keeps.
 const FAILURES_MAX: usize = 64;
 
-/// What to run.
+/// The options of a campaign.
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
     /// Replicas; `None` lets each seed choose between 4 and 7.
     pub replicas: Option<usize>,
     /// The first seed.
     pub first_seed: u64,
-    /// How many; `None` until the time is up.
+    /// The number of scenarios. `None` runs until the time limit.
     pub count: Option<u64>,
-    /// When to stop, whatever is left.
+    /// The time limit.
     pub time: Option<Duration>,
-    /// Threads; the outcome does not depend on how many.
+    /// The number of threads, which does not affect the results.
     pub jobs: usize,
 }
 
-/// What came of it; the shape of `outvote mutate --output json`.
+/// The results of a campaign, as printed by `outvote mutate --output json`.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     /// The first seed.
     pub first_seed: u64,
-    /// Games played.
+    /// Scenarios run.
     pub runs: u64,
-    /// Games with a broken rule.
+    /// Scenarios that violated an invariant.
     pub violations: u64,
-    /// Games that stalled after everything was mended.
+    /// Scenarios that stalled after all faults were repaired.
     pub stalls: u64,
-    /// Games in which somebody was caught lying.
+    /// Scenarios in which a liar was caught.
     pub with_accusations: u64,
     /// Blocks committed.
     pub blocks: u64,
     /// Frames sent.
     pub frames: u64,
-    /// The longest recovery, in the game, microseconds.
+    /// The longest recovery, in simulated microseconds.
     pub recovery_max_us: u64,
     /// Real time, seconds.
     pub wall_seconds: f64,
-    /// Games a second.
+    /// Scenarios per second.
     pub runs_per_s: f64,
     /// How often each mutation was made.
     pub mutations: BTreeMap<Mutation, u64>,
-    /// What was wrong: the game, the checker, and in words.
+    /// Each failure's scenario, check name and description.
     pub failures: Vec<(MutationScenario, String, String)>,
 }
 
 impl Report {
-    /// Whether nothing was wrong.
+    /// Returns true if no scenario failed.
     #[must_use]
     pub const fn passed(&self) -> bool {
         self.violations + self.stalls == 0
@@ -90,10 +90,10 @@ impl Report {
     }
 }
 
-/// Plays them, and tells of each chunk.
+/// Runs the scenarios, and calls `progress` after each chunk.
 ///
 /// # Errors
-/// With what is wrong with the options, in words.
+/// Fails with a description if the options are invalid.
 pub fn campaign(options: &Options, mut progress: impl FnMut(&Report)) -> Result<Report, String> {
     if options.count.is_none() && options.time.is_none() {
         return Err(String::from("neither a count nor a time"));

@@ -13,6 +13,6 @@ mod runner;
 pub use campaign::{Options, Report, campaign};
 pub use outvote_adversary::mutator::{Mutation, MutationCounts};
 pub use runner::{MutationScenario, ScenarioResult, fixtures, run_scenario};
-// The name that released programs know.
+// The released name of this item.
 #[doc(hidden)]
 pub use ScenarioResult as Verdict;

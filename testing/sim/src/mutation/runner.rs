@@ -8,40 +8,40 @@ use outvote_adversary::{Adversary, Behaviour};
 use outvote_types::{ReplicaId, View};
 use std::collections::BTreeSet;
 
-/// Clients, each with one request; the last one waits until everything is mended.
+/// The number of clients, each with one request. The last one waits until all faults are repaired.
 const CLIENTS: u64 = 48;
-/// Blocks between two checkpoints: few, so that short games have some.
+/// The checkpoint interval is short, so that even short scenarios have checkpoints.
 const CHECKPOINT_INTERVAL: u64 = 4;
-/// Where somebody is left far behind there are none: a stable checkpoint would take the place of
-/// the blocks.
+/// The interval for scenarios with an isolated replica. They need no checkpoints, so that the
+/// replica catches up from blocks instead of a state.
 const LONG_INTERVAL: u64 = 1_024;
-/// Requests, each in a block of its own, that an exile misses.
+/// The number of requests that an isolated replica misses, each in its own block.
 const EXILE_REQUESTS: u64 = 12;
 /// After the last round everything must be done within this time.
 const TIMEOUT_US: u64 = 120_000_000;
-/// Kinds that a round may lose altogether.
+/// The message kinds that a round may drop entirely.
 const LOSABLE: [Kind; 5] = [Kind::Commit, Kind::Prepare, Kind::NewView, Kind::Propose, Kind::Certificate];
 
-/// What a seed says of its game.
+/// The scenario that a seed generates.
 #[derive(Clone, Debug)]
 pub struct MutationScenario {
     /// The seed.
     pub seed: u64,
     /// Replicas.
     pub replicas: usize,
-    /// Who changes what it says.
+    /// The replicas that mutate their messages.
     pub liars: BTreeSet<ReplicaId>,
-    /// How.
+    /// The liars' mutation settings.
     pub habits: MutatorSettings,
     rounds: u64,
-    /// Who hears nothing for a long time, and is far behind then.
+    /// A replica that is isolated until it is far behind.
     exile: Option<usize>,
-    /// What can go wrong in this game, as bits.
+    /// A bit mask of the fault kinds that this scenario enables.
     kinds: u64,
 }
 
 impl MutationScenario {
-    /// The game of a seed; without `replicas` the seed chooses between 4 and 7.
+    /// Generates the scenario of a seed. Without `replicas`, the seed chooses 4 or 7.
     #[must_use]
     pub fn of(seed: u64, replicas: Option<usize>) -> Self {
         let mut random = Random::new(seed ^ 0x6d75_7461_7469_6f6e);
@@ -62,13 +62,13 @@ impl MutationScenario {
         Self { seed, replicas, liars, habits, rounds, exile, kinds }
     }
 
-    /// Whether blocks are few between two checkpoints.
+    /// Returns true if the scenario uses the short checkpoint interval.
     #[must_use]
     pub const fn has_checkpoints(&self) -> bool {
         self.exile.is_none()
     }
 
-    /// The one command that plays it again.
+    /// Returns the command that replays the scenario.
     #[must_use]
     pub fn command(&self) -> String {
         format!("outvote mutate --seed {} --replicas {}", self.seed, self.replicas)
@@ -79,7 +79,7 @@ impl MutationScenario {
     }
 }
 
-/// What came of a game.
+/// The result of a scenario.
 #[derive(Clone, Debug, Default)]
 pub struct ScenarioResult {
     /// How it ended.
@@ -88,22 +88,22 @@ pub struct ScenarioResult {
     pub blocks: u64,
 }
 
-/// Keys and requests for games of this size, with checkpoints or without.
+/// Creates the keys and requests for scenarios of this size.
 ///
 /// # Errors
-/// With what is wrong with the size, in words.
+/// Fails with a description if the size is invalid.
 pub fn fixtures(replicas: usize, has_checkpoints: bool) -> Result<Fixtures, String> {
     if has_checkpoints {
         return Fixtures::new(replicas, CLIENTS as usize, 1, CHECKPOINT_INTERVAL);
     }
     let mut kit = Fixtures::new(replicas, CLIENTS as usize, 1, LONG_INTERVAL)?;
-    // N2: no time passes between the requests that an exile misses, and a leader that waited for
-    // company would put them into one block.
+    // N2: the missed requests arrive at the same instant, so a leader that waited to fill its batch
+    // would put them all into one block.
     kit.plan.tunables.batch_growth = 1;
     Ok(kit)
 }
 
-/// Plays a game; what the liars change is added to the tally.
+/// Runs a scenario, and counts the liars' mutations in `tally`.
 #[must_use]
 pub fn run_scenario(
     kit: &Fixtures,
@@ -125,7 +125,8 @@ pub fn run_scenario(
         if let Some(exile) = game.exile {
             stage.isolate(exile);
         }
-        // What an exile has missed is gone, or it would not be behind for long.
+        // Keep dropped messages only from here on, or the isolated replica would catch up from
+        // them.
         stage.arena.retain_dropped();
         for _ in 0..game.rounds {
             stage.round(&mut random);
@@ -156,12 +157,12 @@ struct ScenarioRunner<'k> {
     arena: ScenarioCluster<'k>,
     game: &'k MutationScenario,
     view: View,
-    /// Clients whose request is known to somebody.
+    /// The number of clients whose request has been submitted.
     asked: u64,
 }
 
 impl ScenarioRunner<'_> {
-    /// The others go on without this one, further than single blocks are asked for.
+    /// Isolates a replica until it is too far behind to fetch blocks one by one.
     fn isolate(&mut self, exile: usize) {
         let split: Vec<u8> = (0..self.arena.instances()).map(|seat| u8::from(seat == exile)).collect();
         self.arena.partition(&split);
@@ -219,7 +220,7 @@ impl ScenarioRunner<'_> {
         }
     }
 
-    /// A new client's request becomes known to one replica or to several.
+    /// Submits a new client's request to one or more replicas.
     fn ask(&mut self, random: &mut Random) {
         if self.asked + 1 >= CLIENTS {
             return;
@@ -231,7 +232,7 @@ impl ScenarioRunner<'_> {
         self.asked += 1;
     }
 
-    /// The view is given up, for the next one of a liar or of anybody.
+    /// Ends the current view, and moves to the next view of a liar or of a random replica.
     fn enter(&mut self, random: &mut Random) {
         let quorum = self.arena.kit.quorum;
         let top = self.view.max(self.arena.top_view());
@@ -249,7 +250,8 @@ impl ScenarioRunner<'_> {
     }
 
     fn end(self, result: &mut ScenarioResult) {
-        // R4: clients without an answer ask everybody in the end; and one more has something new.
+        // R4: clients without a result eventually ask all replicas. One more client submits a new
+        // request.
         result.end = self.arena.end(TIMEOUT_US, |cluster| {
             for seat in 0..cluster.instances() {
                 (0..self.asked).chain([CLIENTS - 1]).for_each(|client| cluster.ask(seat, client as usize, 0));

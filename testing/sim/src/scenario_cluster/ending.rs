@@ -1,4 +1,4 @@
-//! The last phase of a game: all faults are repaired, and all requests must then complete.
+//! The last phase of a scenario: all faults are repaired, and all requests must then complete.
 
 use super::ScenarioCluster;
 use crate::outcome::describe;
@@ -6,10 +6,10 @@ use crate::panics;
 use outvote_replica::Replica;
 use outvote_types::Sequence;
 
-/// How a game ended.
+/// The final state of a scenario.
 #[derive(Clone, Debug, Default)]
 pub struct FinalState {
-    /// What is wrong, if anything: a checker's name, or `stall`, and in words.
+    /// The failure, if any: the check's name or `stall`, and a description.
     pub failure: Option<(String, String)>,
     /// Blocks committed.
     pub blocks: u64,
@@ -17,24 +17,25 @@ pub struct FinalState {
     pub accusations: u64,
     /// Frames sent.
     pub frames: u64,
-    /// How long it took to mend, in the game.
+    /// The simulated time that recovery took.
     pub recovery_us: u64,
-    /// What happened, in words, if wanted.
+    /// The trace as text, if it was requested.
     pub text: Option<String>,
 }
 
-/// Plays; a panic of a replica is a finding like any other.
+/// Runs the closure, and reports a panic as a failure.
 pub(crate) fn failure_of(play: impl FnOnce()) -> Option<(String, String)> {
     panics::caught(play).err().map(|words| (String::from("panic"), words))
 }
 
 impl ScenarioCluster<'_> {
-    /// Nothing was found so far.
+    /// Returns true if no checker has reported a violation.
     pub(crate) fn has_no_violation(&self) -> bool {
         self.world.checkers.found().is_empty()
     }
 
-    /// Mends everything and lets `ask` hand in requests. They must be done within this time.
+    /// Repairs all faults, lets `ask` submit requests, and requires them to finish within the
+    /// timeout.
     pub(crate) fn end(mut self, patience_us: u64, ask: impl FnOnce(&mut Self)) -> FinalState {
         self.log("REPAIRED");
         let (mended_us, height) = (self.world.now_us, self.height());
@@ -63,15 +64,15 @@ impl ScenarioCluster<'_> {
         }
     }
 
-    /// Whether all correct replicas have nothing left to do and stand at one height, which has
-    /// grown.
+    /// Returns true if all honest replicas are idle and at the same height, which is above
+    /// `before`.
     fn is_done(&self, before: Sequence) -> bool {
         let mut standing = self.correct().map(Replica::status);
         let Some(first) = standing.next() else { return false };
         let is_ahead = first.committed > before && first.pending == 0;
         is_ahead
             && standing.all(|status| status.pending == 0 && status.committed == first.committed)
-            // Nor does anything wait with the next leader that only others see to.
+            // No relayed request may still be waiting at the next leader either.
             && self.correct().all(|replica| replica.sizes().rules.relayed_of_one == 0)
     }
 }

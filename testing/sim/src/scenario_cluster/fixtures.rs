@@ -1,5 +1,5 @@
-//! Data shared by all games of one cluster size: the committee, its keys and signed requests. The
-//! data is built once and used by every thread.
+//! Data shared by all scenarios of one cluster size: the committee, its keys and signed requests.
+//! The data is built once and used by every thread.
 
 use crate::keys;
 use crate::plan::{Network, Plan};
@@ -14,16 +14,16 @@ use std::sync::Arc;
 const HOP_US: u64 = 50;
 /// The number of the first client's key.
 const FIRST_CLIENT: u64 = 1_000;
-/// All games are played with the keys of this seed: nothing in them depends on which keys they are.
+/// All scenarios use the keys of this seed, because the choice of keys does not affect them.
 const KEY_SEED: u64 = 0x7477_696e_7321;
 
 /// Keys and requests of one committee.
 pub struct Fixtures {
     /// The committee.
     pub committee: Committee,
-    /// Its arithmetic.
+    /// The quorum sizes.
     pub quorum: Quorum,
-    /// What all games begin with.
+    /// The plan from which all scenarios start.
     pub plan: Plan,
     /// Per client, in the order of their nonces.
     requests: Vec<Vec<Verified<Request>>>,
@@ -31,10 +31,10 @@ pub struct Fixtures {
 }
 
 impl Fixtures {
-    /// A committee of so many, with so many clients, each of whom has signed so many requests.
+    /// Creates a committee, and clients that have each signed `requests_each` requests.
     ///
     /// # Errors
-    /// With what is wrong with the size, in words.
+    /// Fails with a description if the size is invalid.
     pub fn new(
         replicas: usize,
         clients: usize,
@@ -61,7 +61,7 @@ impl Fixtures {
         keys::scheme(KEY_SEED, u64::from(id.0), false)
     }
 
-    /// A client's request by its place in the client's own order.
+    /// Returns a client's request by its index.
     #[must_use]
     pub fn request(&self, client: usize, place: u64) -> Option<&Verified<Request>> {
         self.requests.get(client)?.get(usize::try_from(place).ok()?)

@@ -1,10 +1,9 @@
-//! The arena: a [`World`] that advances in rounds, so that millions of short scenarios ("games")
-//! can be run.
+//! A [`World`] that advances in rounds, so that millions of short scenarios can be run.
 //!
 //! Disk operations and execution take no simulated time here, and network delivery almost none. A
-//! game chooses which replicas can reach each other, and then runs all resulting events. A "seat"
-//! is a machine's index in the world: first one for each member in order, then one for the second
-//! instance of each twin.
+//! scenario chooses which replicas can reach each other, and then runs all resulting events. An
+//! "instance" is a machine's index in the world: first one for each member in order, then a second
+//! one for each twin.
 
 mod ending;
 mod fixtures;
@@ -22,26 +21,26 @@ use outvote_replica::{Event, Replica, Voting};
 use outvote_types::{ReplicaId, Sequence, View};
 use std::collections::BTreeSet;
 
-/// Frames that may follow from one cause before it is called a storm, times the number of seats
-/// squared.
+/// The maximum number of frames that one cause may trigger, times the number of instances squared.
 const STORM_FRAMES: u64 = 400;
-/// Links on which a message may be overtaken by those of later steps.
+/// Network conditions under which later messages can overtake earlier ones.
 const SHUFFLING: Network =
     Network { delay_min_us: 1, delay_max_us: 100, straggling: 200_000, reordering: true, ..Network::calm() };
 
-/// One game under way.
+/// The cluster of a running scenario.
 pub struct ScenarioCluster<'k> {
     /// Keys and requests.
     pub kit: &'k Fixtures,
-    /// Where it is played.
+    /// The underlying simulation.
     pub world: World,
-    /// What becomes of messages that may not pass.
+    /// Whether blocked messages are dropped or held.
     barred: RuleEffect,
 }
 
 impl<'k> ScenarioCluster<'k> {
-    /// A game with a second instance of each of `twins`; fenced ones stop when they notice each
-    /// other, as an operator's mistake would, others do not, as liars would. No vote has left yet.
+    /// Creates a cluster with a second instance of each of `twins`. Fenced twins stop voting when
+    /// they detect each other, which models an operator's mistake. Unfenced ones continue, like a
+    /// liar.
     #[must_use]
     pub fn new(kit: &'k Fixtures, twins: &[ReplicaId], fenced: bool, liars: &BTreeSet<ReplicaId>) -> Self {
         let liars: BTreeSet<&ReplicaId> = liars.iter().chain(twins).collect();
@@ -55,23 +54,23 @@ impl<'k> ScenarioCluster<'k> {
         Self { kit, world, barred: RuleEffect::Drop }
     }
 
-    /// How many seats there are.
+    /// Returns the number of instances.
     #[must_use]
     pub const fn instances(&self) -> usize {
         self.world.machines.len()
     }
 
-    /// Lets messages overtake each other as this seed says.
+    /// Reorders messages randomly, using this seed.
     pub fn shuffle(&mut self, seed: u64) {
         (self.world.links.mood, self.world.random) = (SHUFFLING, Random::new(seed));
     }
 
-    /// Keeps the messages that later divisions lose, so that they can come late.
+    /// Makes later partitions hold messages instead of dropping them, so that they can arrive late.
     pub const fn retain_dropped(&mut self) {
         self.barred = RuleEffect::Hold;
     }
 
-    /// What was lost comes after all.
+    /// Delivers the held messages.
     pub fn deliver_dropped(&mut self) {
         let World { held, links, random, .. } = &mut self.world;
         if links.mood.reordering {
@@ -80,7 +79,7 @@ impl<'k> ScenarioCluster<'k> {
         self.world.deliver_held();
     }
 
-    /// Begins a round: each seat hears only those of its own set.
+    /// Starts a round in which each instance can reach only those with the same number in `split`.
     pub fn partition(&mut self, split: &[u8]) {
         self.heal_links();
         for (from, set) in split.iter().enumerate() {
@@ -88,42 +87,42 @@ impl<'k> ScenarioCluster<'k> {
         }
     }
 
-    /// For this round one seat does not hear another.
+    /// Blocks messages from one instance to another for this round.
     pub fn drop_link(&mut self, from: usize, to: usize) {
         self.world.rule(Some(from), Some(to), None, self.barred);
     }
 
-    /// For this round only the seats of `ears`, one bit each, hear messages of this kind.
+    /// For this round, delivers messages of this kind only to the instances in the bit mask.
     pub fn restrict(&mut self, kind: Kind, ears: u32) {
         for to in (0..self.instances()).filter(|to| ears >> to & 1 == 0) {
             self.world.rule(None, Some(to), Some(kind), self.barred);
         }
     }
 
-    /// Everybody hears everybody.
+    /// Removes all restrictions.
     pub fn heal_links(&mut self) {
         self.world.links.rules.clear();
     }
 
-    /// A client's request reaches a seat.
+    /// Delivers a client's request to an instance.
     pub fn ask(&mut self, seat: usize, client: usize, place: u64) {
         let Some(request) = self.kit.request(client, place) else { return };
         self.world.checkers.on_signed(request);
         self.world.feed(ReplicaId(seat as u16), Event::Requests(vec![request.clone()]));
     }
 
-    /// A quorum has given up the view before this one, and these seats hear of it.
+    /// Delivers a timeout certificate for the previous view to the instances in the bit mask.
     pub fn enter(&mut self, view: View, ears: u32) {
         let Some(before) = view.0.checked_sub(1) else { return };
         let frame = self.kit.timeout(View(before));
         for seat in (0..self.instances()).filter(|seat| ears >> seat & 1 == 1) {
-            // Whoever passes it on first; what it says does not depend on that.
+            // The sender does not matter, as long as it is another replica.
             let from = ReplicaId(u16::from(self.world.machines[seat].id.0 == 0));
             self.world.feed(ReplicaId(seat as u16), Event::Frame { from, bytes: frame.clone() });
         }
     }
 
-    /// Lets happen what is under way, and what follows from it, until only timers are left.
+    /// Processes events until only timers are left.
     pub fn settle(&mut self) {
         let max = STORM_FRAMES * (self.instances() * self.instances()) as u64;
         let end = self.world.frames + max;
@@ -135,7 +134,8 @@ impl<'k> ScenarioCluster<'k> {
         }
     }
 
-    /// Lets clocks run until it is so, for so long at most. Nothing is under way afterwards.
+    /// Advances time until the condition holds or `us` microseconds have passed. No message is in
+    /// flight afterwards.
     pub fn run_until(&mut self, us: u64, is_so: impl Fn(&Self) -> bool) {
         let end = self.world.now_us + us;
         self.settle();
@@ -170,13 +170,13 @@ impl<'k> ScenarioCluster<'k> {
         self.correct().map(|replica| replica.status().committed).max().unwrap_or_default()
     }
 
-    /// The highest view that any seat is in.
+    /// Returns the highest view of any instance.
     #[must_use]
     pub fn top_view(&self) -> View {
         self.replicas().map(|replica| replica.status().view).max().unwrap_or_default()
     }
 
-    /// Writes something into the text of the game, if one is kept.
+    /// Adds a line to the text trace, if one is kept.
     pub fn log(&mut self, what: &str) {
         self.world.trace.note_text(self.world.now_us, &"game", 0, what);
     }

@@ -9,80 +9,80 @@ use crate::worker_threads::in_order;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// Scenarios between two looks at the clock.
+/// The number of scenarios between two checks of the time limit.
 const CHUNK: u64 = 2_048;
-/// Failing scenarios that a report keeps.
+/// The maximum number of failures that a report keeps.
 const FAILURES_MAX: usize = 64;
 
-/// Which scenarios.
+/// Selects the scenarios to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ScenarioSelection {
-    /// All classes of scenarios of so many rounds.
+    /// One scenario from every class with this many rounds.
     Complete {
-        /// Over which letters.
+        /// The choices for each round.
         alphabet: Alphabet,
         /// How many rounds.
         rounds: u32,
     },
-    /// Those of seeds.
+    /// Random scenarios, generated from seeds.
     Sampled {
-        /// Identities; `None` lets each seed choose between 4 and 7.
+        /// The number of replicas. `None` lets each seed choose 4 or 7.
         replicas: Option<usize>,
         /// Rounds; `None` lets each seed choose.
         rounds: Option<u32>,
     },
 }
 
-/// What to run.
+/// The options of a campaign.
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
-    /// Which scenarios.
+    /// The scenarios to run.
     pub what: ScenarioSelection,
-    /// The number of the first one, or the first seed.
+    /// The index of the first scenario, or the first seed.
     pub from: u64,
-    /// How many; `None` for all there are, or until the time is up.
+    /// The number of scenarios. `None` runs all of them, or until the time limit.
     pub count: Option<u64>,
-    /// When to stop, whatever is left.
+    /// The time limit.
     pub time: Option<Duration>,
-    /// Threads; the outcome does not depend on how many.
+    /// The number of threads, which does not affect the results.
     pub jobs: usize,
 }
 
-/// What came of it; the shape of `outvote twins --output json`.
+/// The results of a campaign, as printed by `outvote twins --output json`.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    /// The number of the first one.
+    /// The index of the first scenario.
     pub from: u64,
-    /// Scenarios played; the next one to play is `from + scenarios`.
+    /// The number of scenarios run. A later campaign can resume at `from + scenarios`.
     pub scenarios: u64,
-    /// Scenarios of the list in all; `None` for samples.
+    /// The total number of classes, or `None` for random scenarios.
     pub total: Option<u64>,
-    /// Scenarios of the list before the reduction.
+    /// The number of scenarios before equivalent ones are merged.
     pub unreduced: Option<u64>,
-    /// Scenarios with a broken rule.
+    /// Scenarios that violated an invariant.
     pub violations: u64,
-    /// Scenarios that stalled after everything was mended.
+    /// Scenarios that stalled after all faults were repaired.
     pub stalls: u64,
-    /// Scenarios in which something was committed before everything was mended.
+    /// Scenarios that committed a block before the faults were repaired.
     pub with_commits: u64,
-    /// Scenarios in which somebody was caught lying.
+    /// Scenarios in which a liar was caught.
     pub with_accusations: u64,
-    /// Blocks committed before everything was mended.
+    /// Blocks committed before the faults were repaired.
     pub blocks: u64,
     /// Frames sent.
     pub frames: u64,
-    /// The longest recovery, in the game, microseconds.
+    /// The longest recovery, in simulated microseconds.
     pub recovery_max_us: u64,
     /// Real time, seconds.
     pub wall_seconds: f64,
-    /// Scenarios a second.
+    /// Scenarios per second.
     pub scenarios_per_s: f64,
-    /// What was wrong: the scenario, the checker, and in words.
+    /// Each failure's scenario, check name and description.
     pub failures: Vec<(Scenario, String, String)>,
 }
 
 impl Report {
-    /// Whether nothing was wrong.
+    /// Returns true if no scenario failed.
     #[must_use]
     pub const fn passed(&self) -> bool {
         self.violations + self.stalls == 0
@@ -150,10 +150,10 @@ impl Source {
     }
 }
 
-/// Plays them, and tells of each chunk.
+/// Runs the scenarios, and calls `progress` after each chunk.
 ///
 /// # Errors
-/// With what is wrong with the options, in words.
+/// Fails with a description if the options are invalid.
 pub fn campaign(options: &Options, mut progress: impl FnMut(&Report)) -> Result<Report, String> {
     let started = Instant::now();
     let mut report = Report { from: options.from, ..Report::default() };

@@ -13,33 +13,33 @@ use super::scenario::{Partition, Round, RoundLeader, Scenario};
 use outvote_types::ReplicaId;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What is to be listed completely.
+/// The choices for one round of the enumerated scenarios.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Alphabet {
-    /// Identities.
+    /// The number of replicas.
     pub replicas: usize,
-    /// How many of them have a twin: those with the lowest names.
+    /// The number of replicas with a twin, which are those with the lowest IDs.
     pub twins: usize,
-    /// Sets of a division at most.
+    /// The maximum number of sides of a partition.
     pub sets_max: u8,
-    /// Whether each division is also played with its COMMITs lost, where there can be any.
+    /// Whether each partition that can produce COMMITs is also run with them lost.
     pub losses: bool,
 }
 
-/// A letter: leader, division, whether COMMITs get lost.
+/// A letter: the leader, the partition, and whether COMMITs are lost.
 type Letter = (u8, Partition, bool);
 
 /// All classes of words over an alphabet.
 pub struct Orbits {
     alphabet: Alphabet,
     letters: Vec<Letter>,
-    /// For each renaming, what becomes of each letter. The first renaming changes nothing.
+    /// For each renaming, the image of each letter. The first renaming is the identity.
     renamings: Vec<Vec<u32>>,
-    /// How many first words of a length begin after letters that these renamings leave alone.
+    /// Caches the number of canonical suffixes, by the renamings that fix the prefix and by length.
     counts: BTreeMap<(Vec<u16>, u32), u64>,
 }
 
-/// The same division with its sets numbered in the order in which they appear.
+/// Renumbers a partition's sides in order of first appearance.
 pub(crate) fn canonical(split: &[u8]) -> Partition {
     let mut names: Vec<u8> = Vec::new();
     let number = |set: &u8| {
@@ -52,7 +52,7 @@ pub(crate) fn canonical(split: &[u8]) -> Partition {
     split.iter().map(number).collect()
 }
 
-/// All divisions of so many seats into at most so many sets.
+/// Returns all partitions of the instances into at most `sets_max` sides.
 #[must_use]
 pub fn partitions(seats: usize, sets_max: u8) -> Vec<Partition> {
     let mut all = vec![Partition::new()];
@@ -66,7 +66,7 @@ pub fn partitions(seats: usize, sets_max: u8) -> Vec<Partition> {
     all
 }
 
-/// All orders of the numbers from `low` up to `high`, that not included.
+/// Returns all permutations of `low..high`.
 fn orders(low: usize, high: usize) -> Vec<Vec<usize>> {
     (low..high).fold(vec![Vec::new()], |all, number| {
         let insert = |order: Vec<usize>| {
@@ -76,7 +76,7 @@ fn orders(low: usize, high: usize) -> Vec<Vec<usize>> {
     })
 }
 
-/// Each renaming as where each seat goes; the first leaves all in place.
+/// Returns each renaming as a permutation of the instances. The first is the identity.
 fn renamings(alphabet: Alphabet) -> Vec<Vec<usize>> {
     let Alphabet { replicas, twins, .. } = alphabet;
     let mut found = Vec::new();
@@ -97,11 +97,11 @@ fn renamings(alphabet: Alphabet) -> Vec<Vec<usize>> {
     found
 }
 
-/// Whether some set of the leader holds a quorum of identities, without which there are no COMMITs
-/// to lose.
+/// Returns true if a side with the leader holds a quorum of replicas. Otherwise there are no
+/// COMMITs to lose.
 fn may_decide(leader: u8, split: &[u8], replicas: usize) -> bool {
     let identities = |set: u8| {
-        // Seats above the identities are the second instances of those with the lowest names.
+        // The higher indexes are the second instances of the replicas with the lowest IDs.
         let seats = split.iter().enumerate().filter(|(_, other)| **other == set);
         seats.map(|(seat, _)| seat % replicas).collect::<BTreeSet<usize>>()
     };
@@ -141,7 +141,7 @@ impl Orbits {
         Self { alphabet, letters, renamings, counts: BTreeMap::new() }
     }
 
-    /// Letters.
+    /// Returns the number of letters.
     #[must_use]
     pub const fn letters(&self) -> usize {
         self.letters.len()
@@ -162,12 +162,12 @@ impl Orbits {
         self.renamings[usize::from(renaming)][letter as usize]
     }
 
-    /// Whether no renaming of these turns the letter into an earlier one.
+    /// Returns true if none of these renamings maps the letter to an earlier one.
     fn is_first(&self, free: &[u16], letter: u32) -> bool {
         free.iter().all(|renaming| self.apply(*renaming, letter) >= letter)
     }
 
-    /// The renamings of these that leave the letter alone.
+    /// Returns the renamings in `free` that leave the letter unchanged.
     fn fixing(&self, free: &[u16], letter: u32) -> Vec<u16> {
         free.iter().copied().filter(|renaming| self.apply(*renaming, letter) == letter).collect()
     }
@@ -198,10 +198,10 @@ impl Orbits {
         self.count_after(&all, rounds)
     }
 
-    /// The first word of the class with this number; call [`count`](Self::count) for the length
-    /// before.
+    /// Returns the first word of the class with this index. [`count`](Self::count) must have been
+    /// called for this length.
     ///
-    /// `None` beyond the last.
+    /// Returns `None` if the index is out of range.
     #[must_use]
     pub fn word(&self, rounds: u32, number: u64) -> Option<Vec<u32>> {
         let (mut free, mut rest, mut word) = (self.all(), number, Vec::new());
@@ -234,8 +234,8 @@ impl Orbits {
         (images.into_iter().next().unwrap_or_default(), count)
     }
 
-    /// What a word means, in names under which identity 0 leads the first round: view 0 is open
-    /// from the start, so that every scenario begins in it.
+    /// Converts a word to a scenario. Replicas are renamed so that replica 0 leads the first round,
+    /// which lets every scenario start in view 0.
     #[must_use]
     pub fn scenario(&self, word: &[u32]) -> Scenario {
         let Alphabet { replicas, twins, .. } = self.alphabet;
@@ -251,7 +251,7 @@ impl Orbits {
         named.sort_unstable();
         let round = |(leader, split, lost): &&Letter| {
             let leader = ReplicaId(name(usize::from(*leader)) as u16);
-            // The split by the new names: seat by seat, whoever sits there now.
+            // Express the partition in the new names.
             let firsts = (0..replicas).map(|identity| split[name(identity)]);
             let seconds = named.iter().map(|twin| split[replicas + name(*twin)]);
             let split = canonical(&firsts.chain(seconds).collect::<Partition>());

@@ -7,35 +7,35 @@ use crate::scenario_cluster::{FinalState, Fixtures, ScenarioCluster, failure_of}
 use outvote_types::{ReplicaId, View};
 use std::collections::BTreeSet;
 
-/// Rounds of a scenario at most.
+/// The maximum number of rounds in a scenario.
 pub const ROUNDS_MAX: usize = 64;
 /// After the last round everything must be done within this time.
 const TIMEOUT_US: u64 = 60_000_000;
-/// In this time a leader proposes what it has, also on top of slots in flight.
+/// The time within which a leader proposes its pending requests, even with slots in flight.
 const LINGER_US: u64 = 40_000;
-/// How long the first sight of each other takes after a round at least.
+/// The simulated time that passes after each round.
 const PAUSE_US: u64 = 1_000;
 
-/// What came of a scenario.
+/// The result of a scenario.
 #[derive(Clone, Debug, Default)]
 pub struct ScenarioResult {
     /// How it ended.
     pub end: FinalState,
-    /// Blocks that some correct replica committed before everything was mended.
+    /// The number of blocks that an honest replica committed before the faults were repaired.
     pub committed: u64,
-    /// Views after view 0 that were entered before everything was mended.
+    /// The number of the last view before the faults were repaired.
     pub views: u64,
 }
 
 /// Keys and requests for scenarios of this size.
 ///
 /// # Errors
-/// With what is wrong with the size, in words.
+/// Fails with a description if the size is invalid.
 pub fn fixtures(replicas: usize, seats: usize) -> Result<Fixtures, String> {
     Fixtures::new(replicas, seats + 1, ROUNDS_MAX as u64 + 1, 1_024)
 }
 
-/// Plays a scenario: the rounds, then everything is mended and work must be done.
+/// Runs a scenario's rounds, then repairs all faults and requires all requests to finish.
 #[must_use]
 pub fn run_scenario(kit: &Fixtures, scenario: &Scenario, keep_text: bool) -> ScenarioResult {
     let mut result = ScenarioResult::default();
@@ -54,7 +54,7 @@ struct ScenarioRunner<'k> {
     arena: ScenarioCluster<'k>,
     scenario: &'k Scenario,
     view: View,
-    /// Requests that each seat was asked for.
+    /// The number of requests submitted to each instance.
     asked: Vec<u64>,
     order: Option<Random>,
 }
@@ -83,8 +83,8 @@ impl<'k> ScenarioRunner<'k> {
         }
     }
 
-    /// The view in which a round is played: the next one of its leader. Views in between are passed
-    /// over, as when a quorum gives up each of them with everything else lost.
+    /// Returns a round's view, which is its leader's next one. The views in between are skipped, as
+    /// if each had timed out with all other messages lost.
     fn next_view(&self, place: usize, lead: RoundLeader) -> View {
         let RoundLeader::By(leader) = lead else { return self.view };
         let first = if place == 0 { 0 } else { self.view.0 + 1 };
@@ -121,7 +121,7 @@ impl<'k> ScenarioRunner<'k> {
         self.view = view;
         self.arena.settle();
         if round.lead == RoundLeader::Stays {
-            // N2: with slots in flight a batch lingers, and so needs time.
+            // N2: a leader with slots in flight waits before proposing, so time must pass.
             self.arena.run_until(LINGER_US, |_| false);
         }
         self.arena.pause(PAUSE_US);
@@ -138,10 +138,11 @@ impl<'k> ScenarioRunner<'k> {
         }
     }
 
-    /// Both instances go on: together they are one liar, which is not too many.
+    /// Both instances keep running. Together they are one liar, which the cluster tolerates.
     fn end(self, result: &mut ScenarioResult) {
         (result.committed, result.views) = (self.arena.height().0, self.view.0);
-        // R4: clients without an answer ask everybody in the end; and one more has something new.
+        // R4: clients without a result eventually ask all replicas. One more client submits a new
+        // request.
         result.end = self.arena.end(TIMEOUT_US, |cluster| {
             for seat in 0..cluster.instances() {
                 for (caller, count) in self.asked.iter().enumerate() {

@@ -6,10 +6,10 @@ use super::scenario::{Partition, Round, RoundLeader, Scenario};
 use crate::random::Random;
 use outvote_types::ReplicaId;
 
-/// Rounds of a drawn scenario at most.
+/// The maximum number of rounds in a random scenario.
 const ROUNDS_MAX: u64 = 12;
 
-/// Parts of a million: how often a thing happens.
+/// Probabilities, in parts per million.
 const OFTEN: u64 = 500_000;
 const SOMETIMES: u64 = 200_000;
 const SELDOM: u64 = 60_000;
@@ -30,14 +30,14 @@ pub fn sample(seed: u64, replicas: Option<usize>, rounds: Option<u32>) -> Scenar
     twins.sort_unstable();
     let seats = replicas + twins.len();
     let length = rounds.map_or_else(|| random.between(2, ROUNDS_MAX), u64::from);
-    // The swarm: each seed knows only some of what can go wrong.
+    // Swarm testing: each seed enables only some kinds of fault.
     let mood = SamplingProfile { kinds: random.number(), sets: random.between(2, 3) };
     let mut rounds: Vec<Round> = Vec::new();
     for place in 0..length {
         let fresh = round(&mut random, &mood, seats, &twins, replicas, place);
         let again =
             rounds.last().filter(|_| fresh.lead == RoundLeader::Stays && random.chance(OFTEN)).cloned();
-        // A view that goes on often does so as before: so chains grow that few know of.
+        // A continued view often keeps its partition, which grows chains that few replicas know.
         rounds.push(again.map_or(fresh, |before| Round { lead: RoundLeader::Stays, ..before }));
     }
     let order = random.chance(OFTEN).then(|| random.below(1 << 32));
@@ -64,13 +64,13 @@ fn round(
     replicas: usize,
     place: u64,
 ) -> Round {
-    // Twins lead more often than their share: they are what can lie.
+    // Twins lead more often than other replicas, because only they can lie.
     let leader = if random.chance(OFTEN) {
         *random.pick(twins)
     } else {
         ReplicaId(random.below(replicas as u64) as u16)
     };
-    // One set is often large enough to decide.
+    // Make one side large, so that it often has a quorum.
     let large = 500_000 + random.below(400_000);
     let sets: Partition =
         (0..seats).map(|_| if random.chance(large) { 0 } else { random.below(mood.sets) as u8 }).collect();
@@ -80,7 +80,7 @@ fn round(
     }
     round.no_commits = mood.knows(random, 1, OFTEN);
     if mood.knows(random, 2, SOMETIMES) {
-        // Few hear the votes: often one alone, so that one alone has a certificate.
+        // Deliver the votes to few instances, often just one, so that only it has a certificate.
         let one = 1u32 << random.below(seats as u64);
         let more = if random.chance(OFTEN) { random.below(1 << seats) as u32 } else { 0 };
         round.prepares_to = Some(one | more);

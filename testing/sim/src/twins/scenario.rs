@@ -7,10 +7,10 @@
 //! REPLICAS:TWINS:ROUND-ROUND-...[:oSEED][:f]
 //! ```
 //!
-//! A round is written as the leader, a dot, and one digit per instance ("seat") giving its
-//! partition. The replicas come in order, followed by the twins' second instances. Suffixes add
-//! losses: `c` drops all COMMITs; `pM` drops PREPAREs except for the seats in bit mask M; `dFT`
-//! drops messages from seat F to seat T; `lM` keeps the seats in bit mask M from learning that the
+//! A round is written as the leader, a dot, and one digit per instance giving its partition. The
+//! replicas come in order, followed by the twins' second instances. Suffixes add losses: `c` drops
+//! all COMMITs; `pM` drops PREPAREs except for the instances in bit mask M; `dFT` drops messages
+//! from instance F to instance T; `lM` keeps the instances in bit mask M from learning that the
 //! previous view ended. `=` in place of the leader keeps the current view. `oSEED` reorders and
 //! delays messages. `f` fences the twins, so that they stop voting when they detect each other.
 
@@ -18,15 +18,15 @@ use outvote_types::ReplicaId;
 use std::fmt;
 use std::str::FromStr;
 
-/// Which set each seat is in.
+/// The side of the network partition that each instance is on.
 pub type Partition = Vec<u8>;
 
 /// Who leads a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RoundLeader {
-    /// The next view of this identity.
+    /// The next view that this replica leads.
     By(ReplicaId),
-    /// The view goes on, whoever leads it.
+    /// The current view continues.
     Stays,
 }
 
@@ -35,15 +35,15 @@ pub enum RoundLeader {
 pub struct Round {
     /// Who leads.
     pub lead: RoundLeader,
-    /// How the seats are divided.
+    /// The network partition.
     pub split: Partition,
     /// Whether no COMMIT arrives, so that locks rise and nothing is final.
     pub no_commits: bool,
-    /// The only seats that hear PREPAREs, as bits, if not all do.
+    /// A bit mask of the only instances that receive PREPAREs, or `None` for all.
     pub prepares_to: Option<u32>,
-    /// Who does not hear whom, besides.
+    /// Further links that drop all messages, as (sender, receiver).
     pub deaf: Vec<(u8, u8)>,
-    /// Seats that do not hear of the end of the view before, as bits.
+    /// A bit mask of the instances that do not learn that the previous view has ended.
     pub lagging: u32,
 }
 
@@ -56,24 +56,23 @@ impl Round {
     }
 }
 
-/// Who has a twin, and what happens round after round.
+/// The twins and the rounds of one test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Scenario {
-    /// Identities.
+    /// The number of replicas.
     pub replicas: usize,
-    /// Those with two instances.
+    /// The replicas with two instances.
     pub twins: Vec<ReplicaId>,
     /// The rounds.
     pub rounds: Vec<Round>,
-    /// In which order messages come, and which come late; `None` for the order in which they were
-    /// sent, and never.
+    /// The seed for reordering and delaying messages. With `None`, they arrive in order or never.
     pub order: Option<u64>,
     /// Whether twins stop voting when they notice each other (D18), as after an operator's mistake.
     pub fenced: bool,
 }
 
 impl Scenario {
-    /// Instances.
+    /// Returns the number of instances.
     #[must_use]
     pub const fn instances(&self) -> usize {
         self.replicas + self.twins.len()

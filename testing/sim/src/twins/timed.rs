@@ -20,22 +20,22 @@ const TIMEOUT_US: u64 = 60_000_000;
 /// Requests in each round.
 const REQUESTS_PER_ROUND: u64 = 3;
 
-/// Which set each replica is in, by index; the last place is that of the second instance.
+/// The side that each replica is on. The last entry is for the twin's second instance.
 pub type Partition = Vec<u8>;
 
-/// Who has a twin, and how the world is divided, round after round.
+/// The twin, and the network partition of each round.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Scenario {
     /// Replicas.
     pub replicas: usize,
-    /// The identity with two instances.
+    /// The replica with two instances.
     pub twin: ReplicaId,
-    /// One split each.
+    /// The partition of each round.
     pub rounds: Vec<Partition>,
 }
 
-/// All ways to divide the replicas and the second instance of `twin` into at most so many sets; of
-/// two that only swap the instances, one.
+/// Returns all partitions of the instances into at most `sets_max` sides. Two that differ only by
+/// swapping the twin's instances count as one.
 #[must_use]
 pub fn partitions(replicas: usize, twin: ReplicaId, sets_max: u8) -> Vec<Partition> {
     let mut all = vec![Partition::new()];
@@ -58,7 +58,7 @@ pub fn partitions(replicas: usize, twin: ReplicaId, sets_max: u8) -> Vec<Partiti
     found.into_iter().collect()
 }
 
-/// The same division with its sets numbered in the order in which they appear.
+/// Renumbers a partition's sides in order of first appearance.
 fn canonical(split: &[u8]) -> Partition {
     let mut names = Vec::new();
     split
@@ -73,7 +73,7 @@ fn canonical(split: &[u8]) -> Partition {
         .collect()
 }
 
-/// All scenarios of so many rounds.
+/// Returns all scenarios with this many rounds.
 #[must_use]
 pub fn scenarios(replicas: usize, rounds: u32, sets_max: u8) -> Vec<Scenario> {
     let of = |twin: ReplicaId| {
@@ -92,11 +92,10 @@ pub fn scenarios(replicas: usize, rounds: u32, sets_max: u8) -> Vec<Scenario> {
     (0..replicas as u16).flat_map(|twin| of(ReplicaId(twin))).collect()
 }
 
-/// Plays a scenario, mends everything, and says what went wrong: a broken rule, or work that was
-/// not done in time.
+/// Runs a scenario, repairs all faults, and requires all requests to finish.
 ///
 /// # Errors
-/// With what went wrong, in words.
+/// Fails with a description of the violation or stall.
 pub fn run_scenario(scenario: &Scenario) -> Result<(), String> {
     let mut plan = Plan::quiet(1, scenario.replicas);
     plan.liars = vec![(scenario.twin, Behaviour::Honest)];
@@ -113,9 +112,9 @@ pub fn run_scenario(scenario: &Scenario) -> Result<(), String> {
         world.wake(client);
         world.run_for(ROUND_US);
     }
-    // Both instances go on: together they are one liar, which is not too many.
+    // Both instances keep running. Together they are one liar, which the cluster tolerates.
     world.links.heal_links();
-    // All that was asked for may be done.
+    // Submit one more request, because all earlier ones may have finished already.
     world.clients[client].add_requests(1);
     world.wake(client);
     let is_over = |world: &World| !world.checkers.found().is_empty() || world.all_clients_done();

@@ -3,7 +3,7 @@
 use super::mutant::Mutant;
 use super::setup::Epoch;
 
-/// Blocks, one bit each. Numbers rise with views and places, and 0 is the base.
+/// A set of blocks, one bit each. Block numbers increase with view and height, and 0 is the base.
 pub(super) type Blocks = u64;
 
 /// The numbers in a set.
@@ -15,14 +15,14 @@ pub(super) fn each(mut blocks: Blocks) -> impl Iterator<Item = usize> {
     })
 }
 
-/// What a block carries.
+/// The contents of a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Load {
     Nothing,
     Requests,
     Change,
     ForgedChange,
-    /// Requests above a change, which nobody executes.
+    /// Requests after a membership change, which are never executed.
     LateRequests,
 }
 
@@ -32,7 +32,7 @@ pub(super) struct Block {
     pub(super) place: u8,
     pub(super) parent: usize,
     pub(super) load: Load,
-    /// Itself and its ancestors.
+    /// The block and its ancestors.
     pub(super) chain: Blocks,
 }
 
@@ -40,7 +40,7 @@ pub(super) struct Tree {
     pub(super) blocks: Vec<Block>,
     pub(super) changes: Blocks,
     pub(super) late: Blocks,
-    /// By view, from 0.
+    /// The blocks of each view.
     pub(super) of_view: Vec<Blocks>,
     has_requests: bool,
     is_first: bool,
@@ -85,8 +85,8 @@ impl Tree {
         self.blocks[block].chain & self.changes != 0
     }
 
-    /// H8: what a correct member votes for on this parent. Two equal loads are two different
-    /// blocks.
+    /// H8: the contents that an honest member may vote for on this parent. A repeated entry stands
+    /// for two different blocks.
     pub(super) fn allowed(&self, parent: usize, is_first_of_view: bool) -> &'static [Load] {
         use Load::{Change, ForgedChange, LateRequests, Nothing, Requests};
         let is_over =

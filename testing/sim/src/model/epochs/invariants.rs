@@ -3,20 +3,21 @@
 use super::blocks::{Load, each};
 use super::state::{Disk, State, World};
 
-/// What a search can find.
+/// A violation that the search can find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Failure {
     /// Two decided blocks of one epoch are not on one chain.
     Fork,
-    /// Members can begin the next epoch on different blocks.
+    /// Members can start the next epoch from different blocks.
     TwoBorders,
     /// A change that was never approved takes effect.
     ForgedBorder,
-    /// Requests are decided above the border: they get a receipt, and are never executed.
+    /// Requests are decided after the epoch's final block, so they get a receipt but are never
+    /// executed.
     DecidedInVain,
-    /// The members that are left do not hold what was decided.
+    /// The remaining members do not hold every decided block.
     Lost,
-    /// The members that are left can decide nothing new.
+    /// The remaining members cannot decide anything new.
     Stuck,
 }
 
@@ -29,7 +30,8 @@ impl World {
     fn is_safe(&self, state: &State, epoch: usize) -> Result<(), Failure> {
         let tree = &self.committees[epoch].tree;
         let (borders, decided) = (self.borders(state, epoch), self.decided(state, epoch));
-        // Numbers rise with views and places, so the last block's chain holds all others.
+        // Block numbers increase with view and height, so the last block's chain must hold all
+        // others.
         let chain = each(decided).last().map_or(0, |last| tree.blocks[last].chain);
         if each(borders).any(|border| tree.blocks[border].load == Load::ForgedChange) {
             Err(Failure::ForgedBorder)
@@ -44,7 +46,8 @@ impl World {
         }
     }
 
-    /// Whether more than `n - q` lie or have forgotten, in an epoch that is not over for good.
+    /// Returns true if more than `n - q` members lie or have lost data in an epoch that still
+    /// matters.
     fn has_too_many_faults(&self, state: &State) -> bool {
         let over = state.records.iter().take_while(|record| record.is_stable).count();
         self.committees[over..].iter().any(|committee| {
@@ -54,7 +57,7 @@ impl World {
         })
     }
 
-    /// With nothing but the disks of the correct machines.
+    /// Checks that the honest members' disks alone suffice to continue.
     fn can_recover(&self, state: &State) -> Result<(), Failure> {
         let there = state.machines.iter().filter(|machine| machine.is_there());
         let now = there.map(|machine| usize::from(machine.epoch)).max().unwrap_or(0);

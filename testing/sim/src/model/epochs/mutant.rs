@@ -1,6 +1,6 @@
 //! Deliberate bugs for the model, each of which breaks one rule of membership changes.
 
-/// A mistake that the search must find.
+/// A deliberate bug that the search must find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mutant {
     /// H5: approvals are not checked.
@@ -15,21 +15,21 @@ pub enum Mutant {
     NothingAboveEmpty,
     /// H9: the next epoch begins on the certified block, not on the change.
     EnterAtCertified,
-    /// H10: PREPAREs prove a border.
+    /// H10: PREPAREs suffice for an epoch change proof.
     EnterAfterPrepares,
-    /// H10: a proof has one COMMIT less.
+    /// H10: a proof needs one COMMIT too few.
     ProofOneShort,
     /// H11: the keys of the epoch before still count.
     OldKeys,
     /// H11: the quorum of the epoch before still counts.
     OldQuorum,
-    /// H13: votes leave before the new promise is durable.
+    /// H13: votes are sent before the new voting state is durable.
     VoteBeforePromise,
-    /// H13: a member that has entered votes on in the old epoch.
+    /// H13: a member that has entered the new epoch keeps voting in the old one.
     VoteInOldEpoch,
-    /// H14: a lost disk gets its vote back at a border.
+    /// H14: a member that lost its disk votes again in the next epoch.
     WipedVotesAgain,
-    /// H15: the border is taken for a change of the next epoch.
+    /// H15: the previous epoch's final block also counts as a change of the next epoch.
     BorderCountsAgain,
     /// H16: an old copy votes without asking the others.
     CopyVotesAtOnce,

@@ -8,12 +8,12 @@ use outvote_types::QuorumError;
 use std::collections::HashSet;
 use std::hash::{BuildHasher as _, BuildHasherDefault, Hasher};
 
-/// What a search found. It ends with the first failure, or when it has seen every state.
+/// The result of a search, which stops at the first failure or after visiting every state.
 #[derive(Clone, Copy, Debug)]
 pub struct SearchResult {
     /// Canonical states seen.
     pub states: usize,
-    /// Those of them in which the last epoch has decided something.
+    /// The states in which the last epoch has decided something.
     pub states_at_the_end: usize,
     /// The first failure.
     pub failure: Option<Failure>,
@@ -22,10 +22,11 @@ pub struct SearchResult {
 /// Searches every state of this setup.
 ///
 /// # Errors
-/// When one of its committees is too small for its mode.
+/// Fails if a committee is too small for its mode.
 ///
 /// # Panics
-/// When it has more than three epochs, five correct machines, four views or 63 blocks an epoch.
+/// Panics if the setup has more than three epochs, five honest machines, four views or 63 blocks
+/// per epoch.
 pub fn search(setup: Setup, mutant: Option<Mutant>) -> Result<SearchResult, QuorumError> {
     let (world, mixer) = (World::new(setup, mutant)?, BuildHasherDefault::<FastHasher>::default());
     let mut seen = HashSet::with_hasher(mixer.clone());
@@ -45,12 +46,13 @@ pub fn search(setup: Setup, mutant: Option<Mutant>) -> Result<SearchResult, Quor
 
 impl World {
     fn make_canonical(&self, state: &mut State) {
-        // H17: the liars vote for the checkpoint behind a border too.
+        // H17: the liars also vote for the checkpoint after an epoch's final block.
         for epoch in 1..=self.last() {
             state.records[epoch - 1].is_stable |=
                 self.entered(state, epoch) >= self.committees[epoch].sizes.quorum();
         }
-        // Of an epoch that is over only locks and decisions count, and of a view only its locks.
+        // Only the locks and decisions of a finished epoch matter, and only the locks of a finished
+        // view.
         let (now, view) =
             (usize::from(state.epoch), usize::from(state.records[usize::from(state.epoch)].view));
         for record in &mut state.records[..now] {

@@ -5,42 +5,42 @@ use outvote_types::Mode;
 /// One epoch of a setup.
 #[derive(Clone, Copy, Debug)]
 pub struct Epoch {
-    /// How its members trust each other.
+    /// The fault tolerance mode.
     pub mode: Mode,
-    /// Members who lie.
+    /// The number of liars.
     pub liars: usize,
-    /// Views at most.
+    /// The maximum number of views.
     pub views: u8,
-    /// Blocks of the first view at most. Each later view has one.
+    /// The maximum number of blocks in the first view. Each later view has one.
     pub slots: u8,
     /// Whether requests may come before the change. In the last epoch they always do.
     pub has_requests: bool,
 }
 
-/// What is searched.
+/// A sequence of committees and faults to search.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
-    /// What happens.
+    /// A short description.
     pub name: &'static str,
-    /// Two or three.
+    /// The two or three epochs.
     pub epochs: &'static [Epoch],
-    /// For each correct machine, the epochs in which it is a member: `"01"`. Equal ones stand
-    /// together.
+    /// For each honest machine, the epochs in which it is a member, such as `"01"`. Equal entries
+    /// must be adjacent.
     pub correct: &'static [&'static str],
-    /// Disks that are lost at most.
+    /// The maximum number of lost disks.
     pub wipes: u8,
-    /// Copies from before the epoch that are put back at most.
+    /// The maximum number of rollbacks to a disk copy from the previous epoch.
     pub copies: u8,
     /// Whether processes restart.
     pub restarts: bool,
     /// Whether each member that has entered remembers all votes, not only those that it committed.
     pub remembers_all: bool,
-    /// Whether steps come in every order.
+    /// Whether all interleavings are explored.
     pub free: bool,
 }
 
 impl Setup {
-    /// The one of this name.
+    /// Looks up a setup by name.
     #[must_use]
     pub fn named(name: &str) -> Option<Self> {
         SETUPS.iter().find(|setup| setup.name == name).copied()
@@ -76,7 +76,7 @@ const ONE_OF_THREE: &[&str] = &["01", "01", "0", "1"];
 const WITH_REQUESTS: Epoch = Epoch { slots: 2, has_requests: true, ..byzantine(1, 2) };
 const SHORT: Epoch = Epoch { has_requests: false, ..federated(2, 1) };
 
-/// All of them are within the assumptions: none forks, loses or stops.
+/// All setups. Each is within the protocol's assumptions, so the search must find no failure.
 pub const SETUPS: &[Setup] = &[
     setup("small byzantine", &[byzantine(1, 2), byzantine(1, 2)], STAY).wiped(),
     setup("small federated", &[SHORT, SHORT], ONE_OF_THREE).wiped(),

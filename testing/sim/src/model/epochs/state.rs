@@ -17,7 +17,7 @@ pub(super) struct Part {
     pub(super) prepared: Blocks,
     pub(super) committed: Blocks,
     pub(super) view: u8,
-    /// The block that it builds on in this view; 0 before it has one.
+    /// The block that it builds on in this view, or 0 if it has none yet.
     pub(super) tip: u8,
     pub(super) lock: u8,
     /// After a restart in this view, one more than its lease; otherwise 0.
@@ -27,7 +27,7 @@ pub(super) struct Part {
 }
 
 impl Part {
-    /// As with a first promise. What was sent stays sent.
+    /// Resets to an initial voting state. Votes that were already sent remain.
     pub(super) const fn forget(&mut self) {
         (self.view, self.tip, self.lock, self.sits_out) = (0, 0, 0, 0);
     }
@@ -43,10 +43,10 @@ impl Part {
 pub(super) enum Disk {
     #[default]
     Whole,
-    /// An old copy was put back.
+    /// The disk was replaced with an old copy.
     Copy,
     Lost,
-    /// Lost, and voting again by a mistake.
+    /// The disk was lost, but a bug lets the member vote again.
     Revived,
     /// Its member has left.
     Gone,
@@ -55,13 +55,13 @@ pub(super) enum Disk {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Machine {
     pub(super) parts: [Part; EPOCHS],
-    /// The borders that it has passed. A member that leaves passes its last one too.
+    /// The number of epochs that it has finished. A leaving member finishes its last one too.
     pub(super) epoch: u8,
     pub(super) disk: Disk,
 }
 
 impl Machine {
-    /// Whether it runs, and knows its past.
+    /// Returns true if it is running and has its data.
     pub(super) const fn is_there(&self) -> bool {
         matches!(self.disk, Disk::Whole | Disk::Copy)
     }
@@ -71,17 +71,17 @@ impl Machine {
     }
 }
 
-/// What is known of one epoch. Votes of views that are over are summed up here.
+/// The global facts about one epoch, including a summary of the votes of finished views.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Record {
     /// In federated mode these are the leaders' proposals (N18).
     pub(super) certified: Blocks,
     pub(super) decided: Blocks,
-    /// Blocks with enough votes for a border proof.
+    /// The blocks with enough votes for an epoch change proof.
     pub(super) proven: Blocks,
-    /// The view that all are in, unless the setup is free.
+    /// The view that all members are in, unless the setup is free.
     pub(super) view: u8,
-    /// H17: whether the checkpoint behind its border is stable.
+    /// H17: whether the checkpoint after the epoch's final block is stable.
     pub(super) is_stable: bool,
 }
 
@@ -101,7 +101,7 @@ pub(super) struct Committee {
     pub(super) members: Vec<usize>,
     pub(super) liars: usize,
     pub(super) sizes: Quorum,
-    /// Votes of correct members that make a certificate with those of the liars.
+    /// The number of honest votes that form a certificate together with the liars' votes.
     pub(super) needed: usize,
     pub(super) tree: Tree,
 }

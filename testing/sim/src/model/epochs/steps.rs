@@ -44,7 +44,7 @@ impl World {
         }
     }
 
-    /// A member that has voted finds a disk that knows nothing of this epoch.
+    /// Rolls a member that has voted back to a disk that knows nothing of this epoch.
     fn enter_again(&self, state: &State, member: usize, epoch: usize) -> Option<State> {
         let (mut after, own) = (*state, state.machines[member].parts[epoch]);
         let is_copy = state.copies < self.setup.copies && self.is_forgotten(state, member, epoch);
@@ -69,15 +69,15 @@ impl World {
         let (committee, own) = (&self.committees[epoch], state.machines[member].parts[epoch]);
         let others =
             committee.members.iter().filter(|other| **other != member).map(|other| &state.machines[*other]);
-        // At least those remember who have sent COMMIT for the same block.
+        // At least those peers remember it that have sent COMMIT for the same block.
         let unaware = others.filter(|other| usize::from(other.epoch) == epoch && !self.setup.remembers_all);
         let unaware =
             unaware.filter(|other| other.parts[epoch].committed & (own.prepared | own.committed) == 0);
         self.has(Mutant::CopyVotesAtOnce) || committee.liars + unaware.count() + 1 >= committee.sizes.quorum()
     }
 
-    /// H13, H14: members hear the COMMITs themselves. Others hear of the border from a machine that
-    /// has passed it.
+    /// H13, H14: moves a machine into the next epoch. Members see the COMMITs themselves, and
+    /// others learn of the change from a machine that has already moved on.
     fn cross_epoch_end(&self, state: &State, number: usize) -> Option<State> {
         let machine = &state.machines[number];
         let epoch = usize::from(machine.epoch);
@@ -85,8 +85,7 @@ impl World {
         let is_member = |committee: &Committee| committee.members.contains(&number);
         let is_reported = (machine.is_there() && is_member(&self.committees[epoch]))
             || state.machines.iter().any(|other| other.is_there() && other.epoch > machine.epoch);
-        // To enter late and take no step in the views so far is like entering early and being
-        // silent.
+        // Entering late is equivalent to entering early and staying silent, so it is left out.
         let is_in_time = epoch < self.last() && state.records[epoch + 1].view == 0;
         let is_wanted = self.committees[epoch..].iter().any(is_member);
         if !((machine.is_there() || is_revived) && is_reported && is_in_time && is_wanted)

@@ -93,7 +93,8 @@ impl World {
         after
     }
 
-    /// Votes that have made no certificate by now never will. An old copy may still add to them.
+    /// Summarises the votes, because those that have not formed a certificate never will. They are
+    /// kept if a rolled-back member could still add to them.
     pub(super) fn summed_up(&self, state: &State, epoch: usize) -> State {
         let mut after = *state;
         let record = &mut after.records[epoch];
