@@ -5,34 +5,36 @@ use crate::statistics::ratio;
 use crate::workload::{CpuShare, Workload, figure};
 use serde::Serialize;
 
-/// Ours should write so many times as much as this row, on machines of one size.
+/// The system to compare with under equal CPU limits, and the throughput ratio that Outvote should
+/// reach.
 const GOAL: (&str, f64) = ("cometbft-tuned", 3.0);
 
-/// A system on one kind of machine.
+/// The results of one BFT system in one CPU configuration.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct BftRow {
-    /// What `--only` calls its row.
+    /// The system's name for `--only`.
     pub name: &'static str,
-    /// The members' machines.
+    /// The CPU limit per replica.
     pub share: CpuShare,
-    /// What it writes when saturated, a second.
+    /// Writes per second at saturation.
     pub ops_per_s: Option<f64>,
-    /// What ours writes, divided by that.
+    /// Outvote's throughput divided by this system's.
     pub writes_ratio: Option<f64>,
-    /// How long a client that is alone waits: p50, milliseconds.
+    /// The median latency of a single client, in milliseconds.
     pub wait_ms: Option<f64>,
-    /// That, divided by the wait for ours.
+    /// This system's latency divided by Outvote's.
     pub wait_ratio: Option<f64>,
-    /// What the ratio of writes should be at least.
+    /// The minimum throughput ratio that Outvote should reach.
     pub goal: Option<f64>,
 }
 
-/// Whether a system is among those that are held against each other here.
+/// Returns true if a system belongs in the BFT comparison.
 pub(crate) fn is_rival(name: &str, system: &str, tolerates: &str) -> bool {
     name == EACH || (system != "Outvote" && tolerates.ends_with("lying"))
 }
 
-/// Ours and the others, machine by machine; nothing where no other was measured.
+/// Builds the comparison for each CPU configuration. It is empty if no other BFT system was
+/// measured.
 #[must_use]
 pub fn bft_rows(rows: &[Row], machines: &[CpuShare]) -> Vec<BftRow> {
     let all: Vec<&Row> = rows.iter().filter(|row| is_rival(row.name, row.system, row.tolerates)).collect();

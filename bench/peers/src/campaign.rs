@@ -15,40 +15,40 @@ use crate::systems::{self, Bench, Kind, Programs, System, SystemInfo};
 use crate::workload::{CpuShare, Point, Workload, machine};
 use std::path::PathBuf;
 
-/// Loads that a row of the table of systems takes: three, and the kills.
+/// The measurements per system in the main table: three loads and the failover.
 const LOADS_OF_A_ROW: usize = 4;
-/// Single loads that a system may fail in one turn. After them the rest of it is left out.
+/// The number of failed loads after which a system's remaining loads in a turn are skipped.
 const FAILURES_MAX: usize = 2;
 
-/// What a run stands on.
+/// The programs and directories that a run uses.
 #[derive(Clone, Debug)]
 pub struct Environment {
     /// The `outvote` program.
     pub outvote: PathBuf,
-    /// Where others' programs come from.
+    /// Installs the other systems' programs.
     pub tools: Tools,
-    /// An empty folder for clusters, on a disk.
+    /// An empty directory for the clusters, on a real disk.
     pub folder: PathBuf,
 }
 
 /// A system that can be run here.
 struct InstalledSystem {
     system: System,
-    /// The members' program and the load's; ours brings its own.
+    /// The replica program and the load generator. `None` for Outvote, which has its own.
     programs: Option<(Programs, PathBuf)>,
     version: String,
     rounds: Vec<Round>,
-    /// What failed first.
+    /// The first error that occurred.
     trouble: Option<String>,
-    /// Whether it takes no more turns: it measured nothing with the whole machine.
+    /// True if the system is skipped from now on, because it failed even without a CPU limit.
     is_out: bool,
 }
 
-/// What a system does on one kind of machine.
+/// The measurements of one system in one CPU configuration.
 enum SystemRun {
-    /// Its row of the table of systems.
+    /// All measurements for the main table.
     Row,
-    /// Single loads.
+    /// Individual workloads.
     Works(Vec<Workload>),
 }
 
@@ -77,7 +77,7 @@ impl SystemRun {
     }
 }
 
-/// What loads a system.
+/// The load generator for a system.
 enum Driver<'a> {
     Ours(Bench<'a>),
     Foreign(SystemRunner<'a>),
@@ -99,11 +99,11 @@ impl Driver<'_> {
     }
 }
 
-/// Measures; `say` takes a line about how far it is.
+/// Runs all measurements, and passes progress messages to `say`.
 ///
 /// # Errors
-/// When nothing is called as asked, or the folder cannot be used. A system that fails is reported
-/// as skipped.
+/// Fails if a selected system does not exist or the directory is unusable. A system that fails is
+/// only reported as skipped.
 pub async fn run(
     ground: &Environment,
     plan: &Plan,
@@ -117,7 +117,7 @@ pub async fn run(
         systems::concurrency_systems()
     };
     for system in chosen {
-        // Building takes minutes: after a Ctrl-C no other one is wanted.
+        // Yield so that Ctrl-C is noticed before the next build, which takes minutes.
         tokio::task::yield_now().await;
         say(&format!("getting {}", system.about.name));
         match get(ground, &system) {
@@ -180,7 +180,7 @@ struct Campaign<'a> {
 }
 
 impl Campaign<'_> {
-    /// Whatever fails, what was measured before stays.
+    /// Measures one system in one CPU configuration. A failure keeps the earlier results.
     async fn take_turn(&self, one: &mut InstalledSystem, number: usize, share: CpuShare) {
         let (plan, about) = (self.plan, &one.system.about);
         let turn = SystemRun::of(plan.table, about, share);
@@ -223,7 +223,7 @@ impl Campaign<'_> {
             (Some(round), Some(begun)) => begun.points.extend(round.points),
             (round, _) => one.rounds.extend(round),
         }
-        // What a failure leaves behind is looked at; what went well is not.
+        // Keep the files of a failed turn for debugging.
         if failures.is_empty() {
             let _ = std::fs::remove_dir_all(&folder);
         }
@@ -231,7 +231,7 @@ impl Campaign<'_> {
     }
 }
 
-/// What a turn measured, if anything, and what failed.
+/// A turn's results, if any, and its errors.
 type Outcome = (Option<Round>, Vec<String>);
 
 async fn row(driver: &mut Driver<'_>, notify: &dyn Fn(usize, &str)) -> Outcome {

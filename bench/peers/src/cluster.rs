@@ -6,34 +6,35 @@ use crate::workload::CpuShare;
 use outvote_bench::cluster::{ControlGroup, Process};
 use std::path::{Path, PathBuf};
 
-/// How one member is started.
+/// The command that starts one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
     /// The program.
     pub program: PathBuf,
     /// Its arguments.
     pub arguments: Vec<String>,
-    /// Its environment, besides this program's own.
+    /// Additional environment variables.
     pub environment: Vec<(String, String)>,
-    /// Where clients speak to it.
+    /// The address that clients connect to.
     pub address: String,
 }
 
-/// The members' processes. They end with this value.
+/// The replicas' processes, which are killed when this value is dropped.
 #[derive(Debug)]
 pub(crate) struct Cluster {
     members: Vec<Member>,
     processes: Vec<Process>,
-    /// One for each member, or none. They are dropped after the processes.
+    /// One control group per replica, or none without a CPU limit. They are dropped after the
+    /// processes.
     groups: Vec<ControlGroup>,
     folder: PathBuf,
 }
 
 impl Cluster {
-    /// Starts all members, each on its share of a core from its first instruction.
+    /// Starts all replicas. The CPU limit applies from the moment each process starts.
     ///
     /// # Errors
-    /// When one cannot be started.
+    /// Fails if a replica cannot be started.
     pub(crate) fn start(members: Vec<Member>, share: CpuShare, folder: &Path) -> Result<Self, PeerError> {
         let group = |number| Some(ControlGroup::share(&format!("member-{number}"), share?));
         let groups = (0..members.len()).filter_map(group).collect::<Result<_, _>>()?;
@@ -59,35 +60,35 @@ impl Cluster {
         start(command, &self.folder.join(format!("member-{number}.txt")))
     }
 
-    /// The addresses, as the load program takes them.
+    /// Returns the comma-separated addresses for the load generator.
     pub(crate) fn addresses(&self) -> String {
         self.members.iter().map(|member| member.address.as_str()).collect::<Vec<_>>().join(",")
     }
 
-    /// The processes, in the same order.
+    /// Returns the comma-separated process IDs, in the same order.
     pub(crate) fn pids(&self) -> String {
         self.processes.iter().map(|process| process.id().to_string()).collect::<Vec<_>>().join(",")
     }
 
-    /// Starts a member again that was killed.
+    /// Restarts a replica that was killed.
     ///
     /// # Errors
-    /// When there is no such member, or it cannot be started.
+    /// Fails if the replica does not exist or cannot be started.
     pub(crate) fn start_again(&mut self, number: usize) -> Result<(), PeerError> {
         if number >= self.processes.len() {
             return Err(PeerError::Program { program: "load".into(), why: format!("names member {number}") });
         }
-        // The old one is waited for first: its ports are free then.
+        // Wait for the old process first, so that its ports are free.
         drop(self.processes.remove(number));
         let process = self.launch(number)?;
         self.processes.insert(number, process);
         Ok(())
     }
 
-    /// Checks that all still run.
+    /// Checks that all replicas are still running.
     ///
     /// # Errors
-    /// The last words of the first that does not.
+    /// Fails with the last log lines of the first replica that has exited.
     pub(crate) fn check(&mut self) -> Result<(), PeerError> {
         for (process, member) in self.processes.iter_mut().zip(&self.members) {
             if let Some(status) = process.ended() {

@@ -7,16 +7,16 @@ use crate::systems::SigningMode;
 use crate::workload::{CpuShare, Workload, figure};
 use serde::Serialize;
 
-/// A load of the ladder.
+/// One level of concurrency.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct ConcurrencyLevel {
-    /// What the table calls it.
+    /// The label in the table.
     pub words: &'static str,
-    /// What Outvote's clients do.
+    /// The workload for Outvote.
     pub outvote: Workload,
-    /// What etcd's do.
+    /// The workload for etcd.
     pub etcd: Workload,
-    /// The ratio that machines of one size should reach.
+    /// The throughput ratio that Outvote should reach under equal CPU limits.
     pub goal: Option<f64>,
 }
 
@@ -25,7 +25,7 @@ const fn step(words: &'static str, clients: usize, in_flight: usize, goal: f64) 
     ConcurrencyLevel { words, outvote, etcd: Workload::writers(clients * in_flight), goal: Some(goal) }
 }
 
-/// From one client to as many operations as a machine is kept busy with.
+/// The levels, from one client up to saturation.
 pub const STEPS: [ConcurrencyLevel; 6] = [
     step("1", 1, 1, 1.0),
     step("16", 16, 1, 2.5),
@@ -35,55 +35,55 @@ pub const STEPS: [ConcurrencyLevel; 6] = [
     ConcurrencyLevel {
         words: "64 with envelopes of 50",
         outvote: Workload::Writes { clients: 64, in_flight: 1, signed: SigningMode::Envelope50 },
-        // Beyond some thousand etcd does no more.
+        // More clients than this do not raise etcd's throughput.
         etcd: Workload::writers(1024),
         goal: None,
     },
 ];
 
-/// What both did on one kind of machine, a second.
+/// The operations per second of Outvote and etcd in one CPU configuration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct ThroughputPair {
-    /// The members' machines.
+    /// The CPU limit per replica.
     pub share: CpuShare,
-    /// Four byzantine replicas.
+    /// Outvote with four replicas in Byzantine mode.
     pub outvote: Option<f64>,
     /// etcd with three members.
     pub etcd: Option<f64>,
-    /// The first divided by the second.
+    /// Outvote's throughput divided by etcd's.
     pub ratio: Option<f64>,
 }
 
 impl ThroughputPair {
-    /// Medians over the rounds of what each of both did.
+    /// Computes each system's median throughput over the rounds.
     pub(crate) fn of(share: CpuShare, both: [(Option<&Row>, Workload); 2]) -> Self {
         let [outvote, etcd] = both.map(|(row, work)| figure(row, share, work, |measure| measure.ops_per_s));
         Self { share, outvote, etcd, ratio: ratio(outvote, etcd) }
     }
 
-    /// Whether either of both was measured.
+    /// Returns true if either system was measured.
     pub(crate) const fn is_known(&self) -> bool {
         self.outvote.is_some() || self.etcd.is_some()
     }
 }
 
-/// A line of the table.
+/// A row of the concurrency table.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ConcurrencyRow {
-    /// The clients.
+    /// The label of the concurrency level.
     pub clients: &'static str,
-    /// On one shared machine.
+    /// The results without CPU limits.
     #[serde(flatten)]
     pub shared: ThroughputPair,
-    /// On machines of one size, for each share.
+    /// The results for each CPU limit.
     pub held: Vec<ThroughputPair>,
-    /// What the median of their ratios should be at least.
+    /// The minimum for the median ratio across the CPU limits.
     pub goal: Option<f64>,
-    /// Whether it is.
+    /// Whether the goal was met.
     pub is_met: Option<bool>,
 }
 
-/// Medians over the rounds, one line for each step that either of both has climbed.
+/// Builds one row for each concurrency level at which either system was measured.
 #[must_use]
 pub fn concurrency_rows(ours: Option<&Row>, reference: Option<&Row>, shares: &[u16]) -> Vec<ConcurrencyRow> {
     let rung = |step: &ConcurrencyLevel| {

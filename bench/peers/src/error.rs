@@ -2,45 +2,46 @@
 
 use std::path::PathBuf;
 
-/// A measurement that cannot be made.
+/// An error that prevents a measurement.
 #[derive(Debug, thiserror::Error)]
 pub enum PeerError {
-    /// Nothing is called so.
+    /// No system has the requested name.
     #[error("there is no system {name:?}; there are {known}")]
     Unknown {
-        /// What was asked for.
+        /// The requested name.
         name: String,
-        /// What there is.
+        /// The known names.
         known: String,
     },
-    /// A program cannot be had here.
+    /// A program cannot be installed on this host.
     #[error("{program} cannot be had here: {why}")]
     Missing {
-        /// Which.
+        /// The program's name.
         program: &'static str,
-        /// Why, and what would help.
+        /// The cause and a suggested fix.
         why: String,
     },
-    /// A program failed, or said what is not understood.
+    /// A program failed, or printed unexpected output.
     #[error("{program}: {why}")]
     Program {
-        /// Which.
+        /// The program's name.
         program: String,
-        /// Its last words.
+        /// The error, or the program's last output.
         why: String,
     },
-    /// A file or folder of the measurement.
+    /// A file or directory cannot be used.
     #[error("cannot use {path}: {source}")]
     File {
-        /// Which.
+        /// The path.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: std::io::Error,
     },
-    /// No system ran to the end of a round.
+    /// No system completed a round.
     #[error("nothing could be measured; what is left of it is in {0}")]
     Nothing(PathBuf),
-    /// There are no free ports, or the page has no place for the section.
+    /// An error from the benchmark runner, such as no free ports or missing markers in the report
+    /// page.
     #[error(transparent)]
     Bench(#[from] outvote_bench::BenchError),
 }

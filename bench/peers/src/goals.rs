@@ -5,10 +5,10 @@ use crate::report::{EACH, ENVELOPE, FEDERATED, FEDERATED_ENVELOPE, REFERENCE, Ro
 use crate::statistics::ratio;
 use serde::Serialize;
 
-/// The row without signatures and TLS that ours is held against.
+/// The baseline system that has neither signatures nor TLS.
 const BARE: &str = "openraft-3";
 
-/// How much is allowed.
+/// A limit on a measured value.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Bound {
@@ -18,7 +18,7 @@ pub enum Bound {
     AtMost(f64),
 }
 
-/// What is measured, its unit (none for a ratio), and what is allowed.
+/// Each goal's description, unit (empty for a ratio) and limit.
 const GOALS: [(&str, &str, Bound); 8] = [
     ("throughput relative to etcd, each operation signed", "", Bound::AtLeast(2.0)),
     ("throughput relative to etcd, 50 under one signature", "", Bound::AtLeast(6.0)),
@@ -30,25 +30,25 @@ const GOALS: [(&str, &str, Bound); 8] = [
     ("unnecessary leader changes, including after the leader returns", " in all", Bound::AtMost(0.0)),
 ];
 
-/// A goal, and what came of it.
+/// A goal and its result.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Goal {
     /// What is measured.
     pub what: &'static str,
-    /// Behind the figures: empty for a ratio.
+    /// The unit suffix, which is empty for a ratio.
     pub unit: &'static str,
-    /// What is allowed.
+    /// The limit.
     pub bound: Bound,
-    /// What was measured of three federated replicas; nothing where a part of it was not.
+    /// The value for three replicas in crash-tolerant mode, or `None` if an input was not measured.
     pub measured: Option<f64>,
-    /// Whether the one allows the other.
+    /// Whether the value is within the limit.
     pub is_met: Option<bool>,
-    /// The same of four byzantine ones, which are held to none of this.
+    /// The same value for four replicas in Byzantine mode, to which the goal does not apply.
     pub byzantine: Option<f64>,
 }
 
 impl Goal {
-    /// What is allowed, for people.
+    /// Formats the limit.
     #[must_use]
     pub fn allowed(&self) -> String {
         match self.bound {
@@ -57,7 +57,7 @@ impl Goal {
         }
     }
 
-    /// A measured figure, for people; a ratio to two places.
+    /// Formats a measured value. Ratios get two decimals.
     #[must_use]
     pub fn to_text(&self, measured: Option<f64>) -> String {
         match measured {
@@ -67,7 +67,7 @@ impl Goal {
         }
     }
 
-    /// The verdict, for people.
+    /// Formats the verdict.
     #[must_use]
     pub const fn verdict(&self) -> &'static str {
         match self.is_met {
@@ -78,8 +78,8 @@ impl Goal {
     }
 }
 
-/// The figures of one of our clusters, in the order of the goals: with each operation signed, and
-/// with 50 under one signature.
+/// Computes the values for the goals, in order. `each` names the Outvote row that signs every
+/// operation, and `together` the one that signs 50 at once.
 pub(crate) fn figures(rows: &[Row], (each, together): (&str, &str)) -> [Option<f64>; 8] {
     let by = |ours: &str, theirs: &str, pick: fn(&Row) -> Option<f64>| {
         ratio(row(rows, ours).and_then(pick), row(rows, theirs).and_then(pick))
@@ -97,7 +97,7 @@ pub(crate) fn figures(rows: &[Row], (each, together): (&str, &str)) -> [Option<f
     ]
 }
 
-/// The goals and what came of them, without those of which nothing was measured.
+/// Evaluates the goals, leaving out those without any measurement.
 #[must_use]
 pub fn goals(rows: &[Row]) -> Vec<Goal> {
     let both =

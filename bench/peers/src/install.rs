@@ -6,23 +6,23 @@ use crate::processes::last_log_line;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// etcd's server, of a line that its makers support. Distributions ship older ones.
+/// etcd's server, in a supported release. Linux distributions ship older ones.
 const ETCD_MODULE: &str = "go.etcd.io/etcd/server/v3";
 const ETCD_VERSION: &str = "v3.7.5";
-/// CometBFT's command, of the line that its makers support.
+/// CometBFT's command, in a supported release.
 const COMETBFT: &str = "github.com/cometbft/cometbft/cmd/cometbft";
 const COMETBFT_VERSION: &str = "0.38.27";
 
-/// Where programs are kept, and where those of `bench/peer-drivers` are built from.
+/// Builds and locates the other systems' programs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tools {
-    /// Below the target folder.
+    /// The directory of the built programs, inside the target directory.
     pub folder: PathBuf,
     /// The folder `bench/peer-drivers`.
     pub sources: PathBuf,
 }
 
-/// Runs a command to its end; its last words if it fails.
+/// Runs a command to completion. If it fails, the error has its last output.
 fn done(command: &mut Command) -> Result<(), String> {
     let name = command.get_program().to_string_lossy().into_owned();
     let output = command.stdin(Stdio::null()).output().map_err(|error| format!("{name}: {error}"))?;
@@ -38,7 +38,8 @@ fn first_line(program: &Path, argument: &str) -> String {
     words.lines().next().unwrap_or_default().trim().to_owned()
 }
 
-/// `go install` refuses a module that replaces others, so an empty module requires it.
+/// Builds etcd through an empty module, because `go install` refuses modules with `replace`
+/// directives.
 fn build_etcd(folder: &Path) -> Result<(), String> {
     let module =
         std::fs::create_dir_all(folder).and_then(|()| std::fs::write(folder.join("go.mod"), "module peer\n"));
@@ -47,7 +48,7 @@ fn build_etcd(folder: &Path) -> Result<(), String> {
     done(Command::new("go").args(["build", "-o", "etcd", ETCD_MODULE]).current_dir(folder))
 }
 
-/// Builds a workspace as its lock file says; answers where its programs are.
+/// Builds a Cargo workspace with its lock file, and returns the directory of its binaries.
 fn build_workspace(sources: &Path, target: &Path) -> Result<PathBuf, String> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     done(
@@ -69,17 +70,17 @@ fn version_in(sources: &Path, package: &str) -> String {
 /// A program and its version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Program {
-    /// Where it is.
+    /// The path of the executable.
     pub path: PathBuf,
-    /// Which one it is.
+    /// The version.
     pub version: String,
 }
 
 impl Tools {
-    /// etcd, through the Go module proxy.
+    /// Builds etcd through the Go module proxy, if necessary.
     ///
     /// # Errors
-    /// When there is no Go, or it cannot build it.
+    /// Fails if Go is missing or the build fails.
     pub fn etcd(&self) -> Result<Program, PeerError> {
         let folder = self.folder.join(format!("etcd-{ETCD_VERSION}"));
         let path = folder.join("etcd");
@@ -93,10 +94,10 @@ impl Tools {
         Ok(Program { path, version })
     }
 
-    /// CometBFT, through the Go module proxy.
+    /// Builds CometBFT through the Go module proxy, if necessary.
     ///
     /// # Errors
-    /// When there is no Go, or it cannot build it.
+    /// Fails if Go is missing or the build fails.
     pub fn cometbft(&self) -> Result<Program, PeerError> {
         let bin = self.folder.join(format!("cometbft-v{COMETBFT_VERSION}"));
         let path = bin.join("cometbft");
@@ -108,14 +109,14 @@ impl Tools {
                 why: format!("{reason}; it takes Go, which `go install {command}` needs"),
             })?;
         }
-        // Its own word for it lags behind its module's.
+        // The program reports an older version than its module has, so do not ask it.
         Ok(Program { path, version: COMETBFT_VERSION.to_owned() })
     }
 
-    /// The programs of `bench/peer-drivers`, by Cargo.
+    /// Builds the programs of `bench/peer-drivers`, and returns their directory.
     ///
     /// # Errors
-    /// When they cannot be built.
+    /// Fails if the build fails.
     pub fn own(&self) -> Result<PathBuf, PeerError> {
         let built = build_workspace(&self.sources, &self.folder.join("build"));
         built.map_err(|why| PeerError::Missing { program: "the load program", why })
@@ -124,7 +125,7 @@ impl Tools {
     /// Builds the commonware store, which is a separate workspace inside `bench/peer-drivers`.
     ///
     /// # Errors
-    /// When it cannot be built.
+    /// Fails if the build fails.
     pub fn commonware(&self) -> Result<Program, PeerError> {
         let sources = self.sources.join("commonware");
         let built = build_workspace(&sources, &self.folder.join("build-commonware"));

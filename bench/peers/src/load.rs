@@ -11,33 +11,33 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-/// How long the load may take beyond its plan.
+/// How much longer than planned the load generator may run.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// How a system is loaded.
+/// The load generator's settings for a system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LoadProfile {
-    /// What the load program calls the way it speaks to it.
+    /// The name of the client protocol in the load generator.
     pub kind: &'static str,
-    /// Clients with one operation in flight each, when it does all it can.
+    /// The number of clients, each with one operation in flight.
     pub clients: usize,
-    /// Connections that they share.
+    /// The number of connections that the clients share.
     pub connections: usize,
 }
 
-/// What clients do besides a closed loop of writes.
+/// A variation on the closed loop of writes.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum ExtraLoad {
-    /// Nothing.
+    /// Only the closed loop.
     Nothing,
-    /// They begin so many a second, however the others fare.
+    /// An open loop that starts this many operations per second, without waiting for results.
     Rate(f64),
-    /// So many read, and it is these who are measured.
+    /// This many readers run too, and their reads are measured instead of the writes.
     Readers(usize, Reads),
 }
 
-/// How long a load runs before it is measured, and then. CometBFT's blocks are a second or more
-/// apart under load, and a rate takes several.
+/// Returns the warm-up and measurement times. CometBFT needs longer ones, because its blocks are a
+/// second or more apart under load.
 fn spans(shape: LoadProfile, plan: &Plan) -> (Duration, Duration) {
     let (warm_up, measured) = match (shape.kind, shape.clients) {
         ("cometbft", 1) => (0, 3),
@@ -55,10 +55,10 @@ fn command(program: &Path, cluster: &Cluster, shape: LoadProfile) -> Command {
     command
 }
 
-/// Loads a cluster with so many clients.
+/// Runs the load generator against a cluster.
 ///
 /// # Errors
-/// What the load program says.
+/// Fails if the load generator or a replica fails.
 pub(crate) async fn load(
     program: &Path,
     cluster: &mut Cluster,
@@ -85,10 +85,10 @@ pub(crate) async fn load(
     Measurement::read(&parsed(&answer?)?)
 }
 
-/// Kills who leads, starts it again, and answers the milliseconds until the next commit.
+/// Kills and restarts the leader, and returns the milliseconds until the next commit.
 ///
 /// # Errors
-/// What the load program says.
+/// Fails if the load generator fails or the leader cannot be restarted.
 pub(crate) async fn kill_leader(
     program: &Path,
     cluster: &mut Cluster,
@@ -104,10 +104,10 @@ pub(crate) async fn kill_leader(
     answer["failover_ms"].as_f64().ok_or_else(unknown)
 }
 
-/// The last line of what a program said, as JSON.
+/// Parses the last JSON line of a program's output.
 ///
 /// # Errors
-/// When it is none.
+/// Fails if there is no valid JSON line.
 pub(crate) fn parsed(answer: &str) -> Result<Value, PeerError> {
     let line = answer.lines().rev().find(|line| line.starts_with('{')).unwrap_or_default();
     serde_json::from_str(line)

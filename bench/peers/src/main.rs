@@ -9,49 +9,50 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-/// The exit code after a signal, as shells have it.
+/// The exit code after a signal, following the shell's convention for SIGINT.
 const ENDED_BY_SIGNAL: u8 = 130;
 
-/// Measures what a user would pick instead, beside Outvote and in one run.
+/// Benchmarks Outvote and alternative systems in one run.
 #[derive(Debug, Parser)]
 struct Arguments {
-    /// Only what is called so, or begins so, such as etcd-3,federated or cometbft.
+    /// Measure only the systems with these names or name prefixes, such as etcd-3,federated or
+    /// cometbft.
     #[arg(long, value_name = "SYSTEM", value_delimiter = ',')]
     only: Vec<String>,
-    /// Also what few would pick: etcd with four members.
+    /// Also measure uncommon configurations: etcd with four members.
     #[arg(long, conflicts_with_all = ["only", "ladder", "reads"])]
     all: bool,
-    /// Only the first table of the page: ours and etcd, while more and more is under way.
+    /// Only compare Outvote's writes with etcd's, at increasing concurrency.
     #[arg(long, conflicts_with = "only")]
     ladder: bool,
-    /// Only the table of reads: ours and etcd, alone and while others write.
+    /// Only compare Outvote's reads with etcd's, with and without concurrent writes.
     #[arg(long, conflicts_with_all = ["only", "ladder"])]
     reads: bool,
-    /// One short round: rough figures, and the page stays as it is.
+    /// Run one short round for rough figures, and do not update the documentation.
     #[arg(long)]
     quick: bool,
-    /// How often all take their turn.
+    /// The number of rounds. Each round measures every system.
     #[arg(long)]
     rounds: Option<usize>,
-    /// How long each load is measured.
+    /// How long each load is measured, in seconds.
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..))]
     seconds: Option<u64>,
-    /// How long each load runs before that, in seconds.
+    /// How long each load runs before it is measured, in seconds.
     #[arg(long)]
     warm_up: Option<u64>,
-    /// What is printed in the end.
+    /// The output format.
     #[arg(long, value_enum, default_value_t = Output::Text)]
     output: Output,
     /// The `outvote` program.
     #[arg(long)]
     program: PathBuf,
-    /// Where others' programs and the clusters' folders are kept.
+    /// The directory for the other systems' programs and the clusters' data.
     #[arg(long)]
     tools: PathBuf,
-    /// The sources of the load program and of the members that are built here.
+    /// The sources of the load generator and of the stores that are built here.
     #[arg(long)]
     sources: PathBuf,
-    /// The folder of the page that a whole run writes its section into.
+    /// The documentation directory, which a complete run updates.
     #[arg(long)]
     docs: Option<PathBuf>,
 }
@@ -64,12 +65,12 @@ enum Output {
 
 fn main() -> ExitCode {
     let mut arguments = Arguments::parse();
-    // Programs are started in folders of their own, from where a relative path leads nowhere.
+    // The programs run in other directories, so their paths must be absolute.
     for path in [&mut arguments.program, &mut arguments.tools, &mut arguments.sources] {
         *path = std::path::absolute(&*path).unwrap_or_else(|_| path.clone());
     }
     let folder = arguments.tools.join(format!("run-{}", std::process::id()));
-    // On this thread alone: the kernel ends a process whose parent's thread is gone.
+    // Use a single thread, because the kernel kills a child when the thread that started it exits.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let done =
         runtime.map_err(|source| PeerError::File { path: folder.clone(), source }).and_then(|runtime| {
@@ -84,7 +85,7 @@ fn main() -> ExitCode {
     match done {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => {
-            // What cannot be removed lies in the target folder.
+            // Leftovers are harmless, because they are inside the target directory.
             let _ = std::fs::remove_dir_all(&folder);
             ExitCode::from(ENDED_BY_SIGNAL)
         }
@@ -128,7 +129,7 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
         Output::Text => report.to_text(),
         Output::Json => serde_json::json!(report).to_string(),
     };
-    // The terminal may be gone; the page is written all the same.
+    // Write the documentation even if the terminal has been closed.
     let _ = writeln!(std::io::stdout(), "{words}");
     if report.rows.is_empty() {
         return Err(PeerError::Nothing(folder.into()));
@@ -138,7 +139,7 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
         print_line(&format!("wrote {}", docs.join("reference/benchmarks.md").display()));
     }
     if is_whole {
-        // What cannot be removed lies in the target folder.
+        // Leftovers are harmless, because they are inside the target directory.
         let _ = std::fs::remove_dir_all(folder);
     } else {
         print_line(&format!("what failed is kept in {}", folder.display()));
@@ -146,7 +147,7 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
     Ok(())
 }
 
-/// A part of the table, or a hasty one, does not replace what stands there.
+/// Returns true if the run may update the documentation, which partial and quick runs must not.
 fn is_for_the_page(arguments: &Arguments) -> bool {
     arguments.only.is_empty() && !arguments.quick
 }

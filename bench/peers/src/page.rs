@@ -14,17 +14,17 @@ use outvote_bench::document::{cell, group_digits, milliseconds, replace_section,
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Before the ladder.
+/// The marker before the concurrency table.
 pub const LADDER_BEGIN: &str = "<!-- ladder: written by `cargo xtask bench peers` -->";
-/// After it.
+/// The marker after the concurrency table.
 pub const LADDER_END: &str = "<!-- ladder: end -->";
-/// Before the reads.
+/// The marker before the table of reads.
 pub const READS_BEGIN: &str = "<!-- reads: written by `cargo xtask bench peers` -->";
-/// After them.
+/// The marker after the table of reads.
 pub const READS_END: &str = "<!-- reads: end -->";
-/// Before the table of systems.
+/// The marker before the table of systems.
 pub const BEGIN: &str = "<!-- peers: what stands from here is written by `cargo xtask bench peers` -->";
-/// After it.
+/// The marker after the table of systems.
 pub const END: &str = "<!-- peers: end -->";
 
 const HEAD: [&str; 9] = [
@@ -60,7 +60,7 @@ fn cells(row: &Row) -> Vec<String> {
     ]
 }
 
-/// What the federated mode is held to, and what came of it.
+/// Formats the goals of crash-tolerant mode and their results.
 fn goals(report: &PeersReport) -> String {
     if report.goals.is_empty() {
         return String::new();
@@ -73,7 +73,7 @@ fn goals(report: &PeersReport) -> String {
     "\n".to_owned() + &table(&head, report.goals.iter().map(cells))
 }
 
-/// A table, its drawing, and how both were made.
+/// Formats a table with its chart, and a note on how they were produced.
 fn beside_etcd(report: &PeersReport, table: &str) -> String {
     let provenance = format!("{}. Made on {} by `{}`.", report.host, report.date, report.command);
     format!("{table}{}\n{}\n{}", shown(report), wrap_text(&provenance, ""), not_measured(report))
@@ -83,7 +83,7 @@ fn shown(report: &PeersReport) -> String {
     drawings(report).iter().map(|(file, title, _)| format!("\n![{title}](benchmarks/{file}.svg)\n")).collect()
 }
 
-/// What was not measured, and why.
+/// Lists the measurements that were skipped, with the reasons.
 fn not_measured(report: &PeersReport) -> String {
     let mut text = String::new();
     if report.shares.is_empty() {
@@ -99,12 +99,12 @@ fn not_measured(report: &PeersReport) -> String {
     text
 }
 
-/// A list, each entry in lines of its own.
+/// Formats a Markdown list.
 fn list(entries: impl Iterator<Item = String>) -> String {
     entries.map(|entry| wrap_text(&format!("- {entry}"), "  ") + "\n").collect()
 }
 
-/// The section of what was measured, without its markers.
+/// Formats the run's section, without its markers.
 #[must_use]
 pub fn section(report: &PeersReport) -> String {
     match report.table {
@@ -146,7 +146,7 @@ fn systems(report: &PeersReport) -> String {
     text.trim_end().to_owned() + "\n"
 }
 
-/// Paths by their last part alone: the page is read on other machines.
+/// Shortens absolute paths to their file names, because the page is read on other machines.
 fn without_folders(reason: &str) -> String {
     let words = reason
         .split(' ')
@@ -156,7 +156,7 @@ fn without_folders(reason: &str) -> String {
 
 type Pick = fn(&Row) -> Option<f64>;
 
-/// The drawings: file, title, unit, decimals, figure.
+/// Each chart's file name, title, unit, decimals and value.
 fn plots() -> [(&'static str, &'static str, &'static str, usize, Pick); 4] {
     [
         ("peers-throughput", "Writes a second, saturated (more is better)", "a second", 0, |row| {
@@ -174,7 +174,7 @@ fn plots() -> [(&'static str, &'static str, &'static str, usize, Pick); 4] {
     ]
 }
 
-/// The drawings of what was measured: file, title, and the drawing.
+/// Returns each chart's file name, title and SVG source.
 fn drawings(report: &PeersReport) -> Vec<(&'static str, &'static str, String)> {
     let machines = || [None].into_iter().chain(report.shares.iter().copied().map(Some));
     match report.table {
@@ -185,7 +185,7 @@ fn drawings(report: &PeersReport) -> Vec<(&'static str, &'static str, String)> {
             .into(),
         Table::Ladder => {
             let title = "Signed writes relative to etcd, by number of clients (more is better)";
-            // Beside envelopes the other bars would be too short to compare.
+            // Leave out multi-operation requests, whose bars would dwarf the others.
             let rungs = report.ladder.iter().filter(|rung| rung.goal.is_some());
             let groups =
                 rungs.map(|rung| (rung.clients.to_owned(), [&[rung.shared], &rung.held[..]].concat()));
@@ -204,12 +204,13 @@ fn drawings(report: &PeersReport) -> Vec<(&'static str, &'static str, String)> {
     }
 }
 
-/// For each crowd both kinds of reads, machine by machine.
+/// Groups the read results by the numbers of readers and writers.
 fn crowds(report: &PeersReport) -> Vec<(String, Vec<ThroughputPair>)> {
     let mut crowds: BTreeMap<_, Vec<ThroughputPair>> = BTreeMap::new();
     for line in &report.reads {
         let pairs = crowds.entry((line.writers, line.readers)).or_default();
-        // A machine on which this crowd was not measured keeps its place in the legend.
+        // Insert placeholders for an unmeasured configuration, so that the bars still match the
+        // legend.
         if line.latest.share.is_some() && pairs.is_empty() {
             pairs.extend([ThroughputPair::default(); 2]);
         }
@@ -223,7 +224,7 @@ fn crowds(report: &PeersReport) -> Vec<(String, Vec<ThroughputPair>)> {
 /// Writes the section into `reference/benchmarks.md`, and its charts beside it.
 ///
 /// # Errors
-/// When a file cannot be read or written, or the page lacks the markers.
+/// Fails if a file cannot be read or written, or the page lacks the markers.
 pub fn write(report: &PeersReport, docs: &Path) -> Result<(), PeerError> {
     let failed = |path: &Path| {
         let path = path.to_path_buf();

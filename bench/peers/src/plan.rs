@@ -3,53 +3,54 @@
 use crate::workload::CpuShare;
 use std::time::Duration;
 
-/// Bytes of an operation, for everybody.
+/// The size of an operation in bytes, for all systems.
 pub(crate) const PAYLOAD_BYTES: usize = 256;
-/// The open loop's share of what a system does at most.
+/// The open loop's rate, as a fraction of a system's maximum throughput.
 pub(crate) const STEADY_SHARE: f64 = 0.7;
 
-/// The tables of the page; a run measures one.
+/// The tables of the report. A run measures one of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Table {
-    /// All systems at their best.
+    /// All systems, each in its best configuration.
     Systems,
-    /// Ours and etcd, while more and more writes are under way.
+    /// Writes of Outvote and etcd at increasing concurrency.
     Ladder,
-    /// Ours and etcd, read.
+    /// Reads of Outvote and etcd.
     Reads,
 }
 
 impl Table {
-    /// Its machines of one size, in percent of a core: four members and their load fit two cores.
+    /// Returns the table's CPU limits in percent of a core. Four replicas and their load must fit
+    /// on two cores.
     #[must_use]
     pub fn shares(self) -> Vec<u16> {
         if self == Self::Ladder { vec![20, 30, 40] } else { vec![40] }
     }
 }
 
-/// What is measured, and for how long.
+/// The selection and duration of the measurements.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// How often all systems take their turn.
+    /// The number of rounds. Each round measures every system.
     pub rounds: usize,
     /// How long a load runs before it is measured.
     pub warm_up: Duration,
-    /// How long is measured.
+    /// How long a load is measured.
     pub measured: Duration,
-    /// Leaders killed of each system in a round.
+    /// How often each system's leader is killed per round.
     pub kills: usize,
-    /// Only systems that are called so; the usual ones if empty.
+    /// The names of the systems to measure. If empty, the usual ones are measured.
     pub only: Vec<String>,
-    /// Which table.
+    /// The table to measure.
     pub table: Table,
-    /// The sizes of members' machines, in percent of a core; none without control groups.
+    /// The CPU limits per replica, in percent of a core. Empty if the host has no control groups.
     pub shares: Vec<u16>,
-    /// Whether it is short.
+    /// Whether this is a quick run with rough figures.
     pub is_quick: bool,
 }
 
 impl Plan {
-    /// Five rounds: half an hour.
+    /// The full plan: five rounds, which take about half an hour.
     #[must_use]
     pub fn full() -> Self {
         Self {
@@ -64,7 +65,7 @@ impl Plan {
         }
     }
 
-    /// One shared machine, and then each size.
+    /// Returns the CPU configurations: no limit, followed by each limit.
     #[must_use]
     pub fn machines(&self) -> Vec<CpuShare> {
         [None].into_iter().chain(self.shares.iter().copied().map(Some)).collect()

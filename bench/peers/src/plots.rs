@@ -6,18 +6,18 @@ use outvote_bench::svg::{Anchor, Svg};
 
 const OURS: &str = "#2a9d5c";
 const OTHERS: &str = "#1f4e79";
-/// The bars of a group of ratios, in their order.
+/// The colours of the bars within a group.
 const SHADES: [&str; 4] = ["#8a949e", "#9bd3b0", "#57b982", "#1d7543"];
-/// Pixels of a ratio's line.
+/// The height of a ratio's row, in pixels.
 const THIN: f64 = 14.0;
-/// Pixels of a bar's line.
+/// The height of a bar's row, in pixels.
 const BAR: f64 = 24.0;
-/// Where bars begin.
+/// The x position at which bars start.
 const LEFT: f64 = 330.0;
 /// How long the longest bar is.
 const LENGTH: f64 = 400.0;
 
-/// Bars of one figure, for those rows that have it.
+/// Draws one value for each system that has it.
 pub(crate) fn bars(
     report: &PeersReport,
     title: &str,
@@ -46,7 +46,7 @@ pub(crate) fn bars(
     svg.finished(title)
 }
 
-/// Ratios to etcd in named groups, each with a bar for every entry of the legend.
+/// Draws groups of ratios to etcd, with one bar per legend entry in each group.
 pub(crate) fn ratios(title: &str, legend: &[String], groups: &[(String, Vec<ThroughputPair>)]) -> String {
     let (left, length) = (190.0, LEFT + LENGTH - 130.0);
     let all = groups.iter().flat_map(|(_, pairs)| pairs).filter_map(|pair| pair.ratio);

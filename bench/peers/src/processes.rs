@@ -7,14 +7,14 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-/// Asks the kernel to kill a process when its parent is gone; of Debian's `util-linux`.
+/// A `util-linux` program that can make the kernel kill a process when its parent exits.
 const TIES: &str = "/usr/bin/setpriv";
 
-/// How long a program may take to clear up when it is not wanted any more.
+/// How long a program may take to clean up before it is killed.
 const LAST_MOMENTS: Duration = Duration::from_secs(2);
 
-/// A process that is asked to end before it is killed: `outvote bench` has control groups to
-/// remove.
+/// A process that gets SIGTERM before it is killed, so that `outvote bench` can remove its control
+/// groups.
 struct GracefulProcess(Process);
 
 impl Drop for GracefulProcess {
@@ -23,7 +23,7 @@ impl Drop for GracefulProcess {
     }
 }
 
-/// A command whose process the kernel kills when this program is gone, where the host can do that.
+/// Returns a command whose process is killed when this program exits, if the host supports that.
 pub(crate) fn tied(program: &Path) -> Command {
     if Path::new(TIES).is_file() {
         let mut command = Command::new(TIES);
@@ -34,19 +34,19 @@ pub(crate) fn tied(program: &Path) -> Command {
     }
 }
 
-/// Starts it, with its words in a file.
+/// Starts a command with its output redirected to `log`.
 ///
 /// # Errors
-/// When it cannot be started.
+/// Fails if the program cannot be started.
 pub(crate) fn start(command: Command, log: &Path) -> Result<Process, PeerError> {
     let program = command.get_program().to_string_lossy().into_owned();
     Process::start(command, log).map_err(|error| PeerError::Program { program, why: error.to_string() })
 }
 
-/// Runs a program to its end and answers what it printed.
+/// Runs a program to completion, and returns its output.
 ///
 /// # Errors
-/// When it fails or takes too long: its last words.
+/// Fails with the program's last output if it fails or times out.
 pub(crate) async fn output_of(
     program: &Path,
     command: Command,
@@ -67,7 +67,7 @@ pub(crate) async fn output_of(
     Err(PeerError::Program { program, why: format!("{how}: {}", last_log_line(&words)) })
 }
 
-/// The end of what a program said.
+/// Returns the last three lines of a log, joined into one.
 pub(crate) fn last_log_line(words: &str) -> String {
     let lines: Vec<&str> = words.lines().collect();
     lines[lines.len().saturating_sub(3)..].join(" / ")

@@ -3,28 +3,28 @@
 use std::cell::Cell;
 use std::time::Instant;
 
-/// Counts loads.
+/// Counts the finished and remaining loads.
 pub(crate) struct Progress<'a> {
     say: &'a dyn Fn(&str),
     begun: Instant,
-    /// Loads that were tried.
+    /// The number of loads that have been run.
     done: Cell<usize>,
-    /// Those that are still to come.
+    /// The number of loads that remain.
     left: Cell<usize>,
 }
 
 impl<'a> Progress<'a> {
-    /// Before the first of so many loads.
+    /// Creates a counter for `loads` loads.
     pub(crate) fn new(loads: usize, say: &'a dyn Fn(&str)) -> Self {
         Self { say, begun: Instant::now(), done: Cell::new(0), left: Cell::new(loads) }
     }
 
-    /// So many will not be tried.
+    /// Removes skipped loads from the remaining ones.
     pub(crate) fn skip(&self, loads: usize) {
         self.left.set(self.left.get().saturating_sub(loads));
     }
 
-    /// So many were tried, with this outcome.
+    /// Counts finished loads, and prints a message with the estimated remaining time.
     pub(crate) fn report(&self, loads: usize, words: &str) {
         self.skip(loads);
         self.done.set(self.done.get() + loads);

@@ -5,16 +5,17 @@ use crate::report::Row;
 use crate::workload::{CpuShare, Reads, Workload, figure};
 use serde::Serialize;
 
-/// Readers, each with one read under way.
+/// The numbers of readers, each with one read in flight.
 const READERS: [usize; 3] = [1, 64, 1024];
-/// Who writes meanwhile. Nobody comes first: one cluster of etcd serves all loads in this order.
+/// The numbers of concurrent writers. Zero comes first, because one etcd cluster serves all these
+/// loads in order.
 const WRITERS: [usize; 2] = [0, 16];
 
 fn crowds() -> impl Iterator<Item = (usize, usize)> {
     WRITERS.into_iter().flat_map(|writers| READERS.map(|readers| (readers, writers)))
 }
 
-/// All loads of one kind of machine.
+/// Returns all read workloads.
 pub(crate) fn works() -> Vec<Workload> {
     let both = |(readers, writers)| {
         [Reads::Latest, Reads::Agreed].map(|reads| Workload::Reads { readers, writers, reads })
@@ -22,22 +23,22 @@ pub(crate) fn works() -> Vec<Workload> {
     crowds().flat_map(both).collect()
 }
 
-/// A line of the table.
+/// A row of the table of reads.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ReadRow {
-    /// How many read.
+    /// The number of readers.
     pub readers: usize,
-    /// How many write meanwhile.
+    /// The number of concurrent writers.
     pub writers: usize,
-    /// `read_latest` beside linearizable reads.
+    /// `read_latest` compared with etcd's linearizable reads.
     pub latest: ThroughputPair,
-    /// `read` beside serializable reads.
+    /// `read` compared with etcd's serializable reads.
     pub agreed: ThroughputPair,
-    /// Writes a second beside the latest reads: Outvote's and etcd's.
+    /// The writes per second of Outvote and etcd during the linearizable reads.
     pub writes_per_s: [Option<f64>; 2],
 }
 
-/// Medians over the rounds, one line for each crowd that either of both has served.
+/// Builds one row for each combination of readers and writers at which either system was measured.
 #[must_use]
 pub fn read_rows(ours: Option<&Row>, reference: Option<&Row>, machines: &[CpuShare]) -> Vec<ReadRow> {
     let reading = |share: CpuShare, (readers, writers)| {

@@ -12,58 +12,59 @@ use crate::tables;
 use serde::Serialize;
 use std::ops::Add as _;
 
-/// The row that all are compared with.
+/// The system that all others are compared with.
 pub const REFERENCE: &str = "etcd-3";
-/// Four byzantine replicas of ours, with each operation signed.
+/// Outvote with four replicas in Byzantine mode, signing each operation.
 pub const EACH: &str = "outvote";
-/// The same with one signature over fifty.
+/// Like [`EACH`], with one signature per 50 operations.
 pub(crate) const ENVELOPE: &str = "outvote-envelope";
-/// Three federated ones, with each operation signed.
+/// Outvote with three replicas in crash-tolerant mode, signing each operation.
 pub(crate) const FEDERATED: &str = "federated-3";
-/// The same with one signature over fifty.
+/// Like [`FEDERATED`], with one signature per 50 operations.
 pub(crate) const FEDERATED_ENVELOPE: &str = "federated-3-envelope";
 
-/// One system.
+/// The results of one system.
 #[derive(Clone, Debug, Serialize)]
 pub struct Row {
     /// The program.
     pub system: &'static str,
-    /// What `--only` calls the row.
+    /// The row's name for `--only`.
     pub name: &'static str,
-    /// What tells it from the program's other rows.
+    /// The configuration that distinguishes this row from the program's other rows.
     pub variant: &'static str,
     /// The program's version.
     pub version: String,
-    /// Members.
+    /// The number of replicas.
     pub members: usize,
-    /// What it bears.
+    /// The faults that it tolerates.
     pub tolerates: &'static str,
-    /// What Outvote has on and it has not.
+    /// The protections that Outvote has and this system lacks.
     pub switched_off: &'static [&'static str],
-    /// What is on disk before a client is told.
+    /// The data that is on disk before a client gets its response.
     pub durable: &'static str,
-    /// How it was loaded.
+    /// A description of the client load.
     pub client: &'static str,
-    /// Saturated, a second.
+    /// Operations per second at saturation.
     pub ops_per_s: Option<f64>,
-    /// Saturated.
+    /// Latency at saturation.
     pub latency_ms: Milliseconds,
-    /// One client.
+    /// Latency of a single client.
     pub one_in_flight_ms: Milliseconds,
-    /// At 70 % of what was saturated.
+    /// Latency at 70 % of the maximum throughput.
     pub at_70_percent_ms: Milliseconds,
-    /// The rate of that.
+    /// The throughput of that measurement.
     pub at_70_percent_ops_per_s: Option<f64>,
-    /// From SIGKILL of who leads to the next commit; absent where it was not measured.
+    /// The time from SIGKILL of the leader to the next commit, if it was measured.
     pub failover_ms: Option<f64>,
-    /// Changes of leader beyond one for each of those, also when they came back, in all rounds.
+    /// Leader changes beyond one per kill, including after the leader returns, summed over all
+    /// rounds.
     pub needless_changes: Option<u64>,
-    /// What the medians are taken over.
+    /// The individual rounds behind the medians.
     pub rounds: Vec<Round>,
 }
 
 impl Row {
-    /// The medians of these rounds.
+    /// Builds a row from the medians of these rounds.
     #[must_use]
     pub fn new(system: &System, version: String, rounds: Vec<Round>) -> Self {
         let about = &system.about;
@@ -90,7 +91,7 @@ impl Row {
         }
     }
 
-    /// The program, its members, and its variant without the details.
+    /// Returns a short label with the program, the number of replicas and the variant.
     pub(crate) fn short_name(&self) -> String {
         let variant = self.variant.split(':').next().unwrap_or_default();
         let variant = if variant.is_empty() { String::new() } else { format!(", {variant}") };
@@ -98,14 +99,14 @@ impl Row {
     }
 }
 
-/// What could not be run, or not to the end.
+/// A system that could not be measured completely.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Skipped {
     /// The program.
     pub system: &'static str,
-    /// What `--only` calls the row.
+    /// The row's name for `--only`.
     pub name: &'static str,
-    /// Why.
+    /// The reason.
     pub reason: String,
 }
 
@@ -117,8 +118,8 @@ impl Skipped {
     }
 }
 
-/// Four byzantine replicas of ours, divided by etcd with three members; absent where one of both
-/// was not measured.
+/// Outvote's results with four Byzantine-mode replicas, divided by those of a three-member etcd. A
+/// ratio is `None` if either was not measured.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct Ratios {
     /// Throughput, each operation signed: more is better.
@@ -136,42 +137,42 @@ pub struct Ratios {
 /// `cargo xtask bench peers --output json`.
 #[derive(Clone, Debug, Serialize)]
 pub struct PeersReport {
-    /// The machine.
+    /// A description of the machine.
     pub host: String,
     /// Bytes of an operation.
     pub payload_bytes: usize,
-    /// How often all took their turn.
+    /// The number of rounds.
     pub rounds: usize,
     /// How long each load was measured.
     pub seconds: f64,
-    /// Whether it was a short run.
+    /// Whether it was a quick run.
     pub quick: bool,
     /// The command.
     pub command: String,
-    /// The day.
+    /// The date.
     pub date: String,
-    /// All that ran.
+    /// The systems that were measured.
     pub rows: Vec<Row>,
-    /// What did not.
+    /// The systems that were skipped or failed.
     pub skipped: Vec<Skipped>,
-    /// Four byzantine replicas by etcd.
+    /// Outvote in Byzantine mode, relative to etcd.
     pub ratios_to_etcd: Ratios,
-    /// What the federated mode is held to.
+    /// The goals of crash-tolerant mode.
     pub goals: Vec<Goal>,
-    /// Both, while more and more is under way.
+    /// Writes of Outvote and etcd at increasing concurrency.
     pub ladder: Vec<ConcurrencyRow>,
-    /// Both, read.
+    /// Reads of Outvote and etcd.
     pub reads: Vec<ReadRow>,
-    /// Who outvotes a liar.
+    /// The comparison with other BFT systems.
     pub rivals: Vec<BftRow>,
-    /// The sizes of members' machines, in percent of a core; none without control groups.
+    /// The CPU limits per replica, in percent of a core. Empty if the host has no control groups.
     pub shares: Vec<u16>,
-    /// What was measured.
+    /// The table that was measured.
     #[serde(skip)]
     pub table: Table,
 }
 
-/// A figure that there is: zero stands for none.
+/// Converts zero, which means "not measured", to `None`.
 pub(crate) fn some(value: f64) -> Option<f64> {
     (value > 0.0).then_some(value)
 }
@@ -190,7 +191,7 @@ pub fn ratios(rows: &[Row]) -> Ratios {
 }
 
 impl PeersReport {
-    /// Puts a run together.
+    /// Builds the report of a run.
     #[must_use]
     pub fn new(
         plan: &Plan,
@@ -221,7 +222,7 @@ impl PeersReport {
         }
     }
 
-    /// For people.
+    /// Formats the report for a terminal.
     #[must_use]
     pub fn to_text(&self) -> String {
         let mut words = match self.table {

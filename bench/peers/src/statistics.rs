@@ -8,28 +8,29 @@ use serde_json::Value;
 /// Latencies in milliseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct Milliseconds {
-    /// Half of the operations were at least this fast.
+    /// The median.
     pub p50: f64,
-    /// Ninety-nine of a hundred.
+    /// The 99th percentile.
     pub p99: f64,
 }
 
-/// What one load measured.
+/// The results of one load.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct Measurement {
-    /// Operations that committed, a second.
+    /// Completed operations per second.
     pub ops_per_s: f64,
     /// From the intended start to the answer.
     pub latency_ms: Milliseconds,
-    /// Where the operations are reads: what others wrote meanwhile, a second.
+    /// For a read load, the concurrent writes per second.
     pub writes_per_s: f64,
 }
 
 impl Measurement {
-    /// From what a load prints: ours and `outvote bench` agree in these fields.
+    /// Parses the JSON output of the load generator or of `outvote bench`, which share these
+    /// fields.
     ///
     /// # Errors
-    /// When a field is missing.
+    /// Fails if a field is missing.
     pub fn read(value: &Value) -> Result<Self, PeerError> {
         let number = |value: &Value| value.as_f64();
         let read = || {
@@ -42,26 +43,26 @@ impl Measurement {
     }
 }
 
-/// What one round measured of one system.
+/// The results of one system in one round.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Round {
-    /// As many clients as do it best, each waiting for its answer.
+    /// A closed loop with the number of clients that gives the highest throughput.
     pub saturated: Measurement,
-    /// One client.
+    /// A single client.
     pub one_in_flight: Measurement,
-    /// An even rate, 70 % of what was saturated.
+    /// An open loop at 70 % of the maximum throughput.
     pub steady: Measurement,
     /// From each SIGKILL of the leader to the next commit.
     pub failovers_ms: Vec<f64>,
-    /// Changes of leader beyond one for each of those, also when they came back.
+    /// Leader changes beyond one per kill, including after the leader returns.
     pub needless_changes: Option<u64>,
-    /// Single loads: the ladder, reads, and what was measured on machines of one size.
+    /// Individual workloads: concurrency levels, reads, and loads under a CPU limit.
     pub points: Vec<Point>,
-    /// What went wrong at the even rate, or when a leader was killed.
+    /// An error from the open loop or the failover measurement.
     pub remark: Option<String>,
 }
 
-/// The middle one; the mean of the middle two of an even number. `None` of nothing.
+/// Returns the median of the finite values, or `None` if there are none.
 #[must_use]
 pub fn median(values: &[f64]) -> Option<f64> {
     let mut sorted: Vec<f64> = values.iter().copied().filter(|value| value.is_finite()).collect();
@@ -74,7 +75,7 @@ pub fn median(values: &[f64]) -> Option<f64> {
     Some(f64::midpoint(lower, upper))
 }
 
-/// One by the other, where both are there and there is something to divide by.
+/// Divides two values. Returns `None` if either is missing or the divisor is not positive.
 #[must_use]
 pub fn ratio(ours: Option<f64>, theirs: Option<f64>) -> Option<f64> {
     let (ours, theirs) = (ours?, theirs?);
@@ -84,24 +85,24 @@ pub fn ratio(ours: Option<f64>, theirs: Option<f64>) -> Option<f64> {
 /// Medians over rounds.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Medians {
-    /// Operations a second when saturated.
+    /// Operations per second at saturation.
     pub ops_per_s: Option<f64>,
     /// Latency when saturated.
     pub latency_ms: Milliseconds,
     /// Latency of a single client.
     pub one_in_flight_ms: Milliseconds,
-    /// Latency at 70 %.
+    /// Latency at 70 % of the maximum throughput.
     pub steady_ms: Milliseconds,
-    /// The rate of that.
+    /// The throughput of that measurement.
     pub steady_ops_per_s: Option<f64>,
-    /// All kills of all rounds.
+    /// The median over all kills of all rounds.
     pub failover_ms: Option<f64>,
 }
 
 /// Medians over these rounds.
 #[must_use]
 pub fn medians(rounds: &[Round]) -> Medians {
-    // A round in which nothing was served has a rate, which is none, and no latency.
+    // A round that served nothing counts with a rate of zero, but has no latency.
     let over = |pick: fn(&Round) -> f64| median(&rounds.iter().map(pick).collect::<Vec<_>>());
     let known = |pick: fn(&Round) -> f64| {
         let values: Vec<f64> = rounds.iter().map(pick).filter(|value| *value > 0.0).collect();

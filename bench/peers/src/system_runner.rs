@@ -10,10 +10,10 @@ use crate::workload::{CpuShare, Workload};
 use std::path::Path;
 use std::time::Duration;
 
-/// Between a kill and the next: time to start and to catch up.
+/// The pause between kills, in which the replica restarts and catches up.
 const AFTER_KILL: Duration = Duration::from_secs(3);
 
-/// Empties a folder, or makes it.
+/// Creates an empty directory, replacing any existing one.
 pub(crate) fn fresh(folder: &Path) -> Result<(), PeerError> {
     let failed = |source| PeerError::File { path: folder.to_path_buf(), source };
     if folder.exists() {
@@ -22,7 +22,7 @@ pub(crate) fn fresh(folder: &Path) -> Result<(), PeerError> {
     std::fs::create_dir_all(folder).map_err(failed)
 }
 
-/// One system's turn on one kind of machine.
+/// Measures another system in one CPU configuration.
 pub(crate) struct SystemRunner<'a> {
     pub(crate) foreign: ExternalSystem,
     pub(crate) programs: &'a Programs,
@@ -32,7 +32,7 @@ pub(crate) struct SystemRunner<'a> {
     pub(crate) plan: &'a Plan,
     pub(crate) folder: &'a Path,
     pub(crate) say: &'a dyn Fn(&str),
-    /// A cluster that has served readers, and serves the next ones.
+    /// A cluster that is reused between read loads.
     pub(crate) read: Option<Cluster>,
 }
 
@@ -50,8 +50,8 @@ impl SystemRunner<'_> {
         Ok(measure)
     }
 
-    /// Measures; a cluster that does not serve at all gets a second start, for not every system
-    /// survives every first one.
+    /// Measures a load, and retries once on a new cluster, because some systems occasionally fail
+    /// to start.
     async fn measure(&mut self, clients: usize, besides: ExtraLoad) -> Result<Measurement, PeerError> {
         let shape = LoadProfile { clients, ..self.foreign.saturating };
         let first = self.once(shape, besides).await;
@@ -87,7 +87,7 @@ impl SystemRunner<'_> {
             }
             match kill_leader(self.load, &mut cluster, self.foreign.saturating, self.folder).await {
                 Ok(ms) => measured.failovers_ms.push(ms),
-                // What it does with all members alive stands all the same.
+                // Keep the results that were measured without failures.
                 Err(reason) => {
                     measured.remark = Some(format!("after the kill of its leader: {reason}"));
                     break;

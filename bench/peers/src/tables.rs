@@ -10,7 +10,7 @@ use outvote_bench::document::{group_digits, milliseconds, table};
 
 const ABSENT: &str = "not measured";
 
-/// A rate, if there is one.
+/// Formats a rate, which may be missing.
 pub(crate) fn number(value: Option<f64>) -> String {
     value.map_or_else(|| ABSENT.to_owned(), group_digits)
 }
@@ -33,7 +33,7 @@ fn verdict(goal: Option<f64>, is_met: Option<bool>) -> String {
     goal.map_or_else(String::new, |goal| format!("{goal}{word}"))
 }
 
-/// Writes a second, step by step.
+/// Formats the writes per second at each concurrency level.
 pub(crate) fn ladder(report: &PeersReport) -> String {
     let is_held = !report.shares.is_empty();
     let mut head = vec!["clients".to_owned(), machine(None)];
@@ -50,7 +50,7 @@ pub(crate) fn ladder(report: &PeersReport) -> String {
     table(&head.iter().map(String::as_str).collect::<Vec<_>>(), report.ladder.iter().map(cells))
 }
 
-/// Reads a second, crowd by crowd.
+/// Formats the reads per second for each number of readers and writers.
 pub(crate) fn reads(report: &PeersReport) -> String {
     let cells = |line: &ReadRow| {
         let [ours, theirs] = line.writes_per_s.map(number);
@@ -74,7 +74,7 @@ pub(crate) fn reads(report: &PeersReport) -> String {
     table(&head, report.reads.iter().map(cells))
 }
 
-/// Who outvotes a liar; nothing where no other was measured.
+/// Formats the BFT comparison. It is empty if no other BFT system was measured.
 pub(crate) fn rivals(report: &PeersReport) -> String {
     if report.rivals.is_empty() {
         return String::new();

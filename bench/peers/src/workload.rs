@@ -6,53 +6,53 @@ use crate::statistics::{Measurement, median};
 use crate::systems::SigningMode;
 use serde::Serialize;
 
-/// Each member's share in percent of a core; none where all share the whole machine.
+/// The CPU limit per replica in percent of a core, or `None` if all share the whole machine.
 pub type CpuShare = Option<u16>;
 
-/// What a reader asks for.
+/// The consistency level of reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Reads {
-    /// All that anybody was told before: `read_latest`, and etcd's linearizable reads.
+    /// Linearizable reads: `read_latest`, and etcd's default.
     Latest,
-    /// What may be a little older: `read`, and etcd's serializable reads.
+    /// Reads that may be slightly stale: `read`, and etcd's serializable reads.
     Agreed,
 }
 
-/// What clients do in a closed loop.
+/// A closed-loop workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Workload {
-    /// As many write as do that system best.
+    /// Writes from the number of clients that gives the system its highest throughput.
     Saturated,
-    /// So many write.
+    /// Writes from a given number of clients.
     Writes {
-        /// Each has a key of its own, where there are keys.
+        /// The number of clients. In Outvote, each has its own key.
         clients: usize,
-        /// Requests of each under way.
+        /// The number of requests in flight per client.
         in_flight: usize,
-        /// What one signature covers.
+        /// How the operations are signed.
         signed: SigningMode,
     },
-    /// So many read, while so many write.
+    /// Reads with concurrent writes.
     Reads {
-        /// Each has one read under way.
+        /// The number of readers, each with one read in flight.
         readers: usize,
-        /// Each has one write under way.
+        /// The number of writers, each with one write in flight.
         writers: usize,
-        /// What they ask for.
+        /// The consistency level.
         reads: Reads,
     },
 }
 
 impl Workload {
-    /// So many clients, each with one write under way.
+    /// A workload of `clients` writers, each with one write in flight.
     #[must_use]
     pub const fn writers(clients: usize) -> Self {
         Self::Writes { clients, in_flight: 1, signed: SigningMode::Each }
     }
 
-    /// For who watches a run.
+    /// Formats the workload for progress messages.
     pub(crate) fn to_text(self) -> String {
         match self {
             Self::Saturated => "saturated".to_owned(),
@@ -70,11 +70,11 @@ impl Workload {
 /// One load of one round.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Point {
-    /// The members' machines.
+    /// The CPU limit per replica.
     pub share: CpuShare,
-    /// What was done.
+    /// The workload.
     pub work: Workload,
-    /// What came of it.
+    /// The result.
     pub measure: Measurement,
 }
 
@@ -90,7 +90,7 @@ pub(crate) fn figure(
     median(&same.map(|point| pick(&point.measure)).collect::<Vec<_>>())
 }
 
-/// A kind of machine, for people.
+/// Formats a CPU configuration.
 pub(crate) fn machine(share: CpuShare) -> String {
     share.map_or_else(|| "one shared machine".to_owned(), |percent| format!("{percent} % of a core each"))
 }

@@ -4,13 +4,13 @@
 use crate::error::BenchError;
 use std::path::Path;
 
-/// Columns of a line of text.
+/// The maximum line width.
 const COLUMNS: usize = 100;
 
-/// A page with a new section between these lines.
+/// Replaces the text between two markers of a page.
 ///
 /// # Errors
-/// When it lacks them.
+/// Fails if a marker is missing.
 pub fn replace_section(
     page: &str,
     (begin, end): (&'static str, &'static str),
@@ -37,7 +37,7 @@ pub fn group_digits(value: f64) -> String {
     if value < 0.0 { format!("-{text}") } else { text }
 }
 
-/// Milliseconds with as many digits as mean something.
+/// Formats milliseconds with a suitable precision.
 #[must_use]
 pub fn milliseconds(value: f64) -> String {
     match value {
@@ -47,13 +47,13 @@ pub fn milliseconds(value: f64) -> String {
     }
 }
 
-/// Words as they may stand in a cell of a table.
+/// Escapes text for a Markdown table cell.
 #[must_use]
 pub fn cell(words: &str) -> String {
     words.replace('|', "\\|").replace('\n', " ")
 }
 
-/// A table from its head and lines.
+/// Formats a Markdown table.
 #[must_use]
 pub fn table(head: &[&str], lines: impl IntoIterator<Item = Vec<String>>) -> String {
     let line = |cells: Vec<String>| format!("| {} |\n", cells.join(" | "));
@@ -63,13 +63,13 @@ pub fn table(head: &[&str], lines: impl IntoIterator<Item = Vec<String>>) -> Str
     text
 }
 
-/// Words in lines of at most 100 columns; those after the first begin with this.
+/// Wraps text at 100 columns, and indents all lines but the first.
 #[must_use]
 pub fn wrap_text(words: &str, indent: &str) -> String {
     let mut whole: Vec<String> = Vec::new();
     for word in words.split(' ') {
         match whole.last_mut() {
-            // What stands between backticks is not torn apart.
+            // Never break a line inside backticks.
             Some(last) if last.matches('`').count() % 2 == 1 => *last += &format!(" {word}"),
             _ => whole.push(word.to_owned()),
         }
@@ -102,7 +102,7 @@ pub fn cores() -> usize {
     std::thread::available_parallelism().map_or(1, std::num::NonZero::get)
 }
 
-/// Programs that want to run, averaged over the last minute.
+/// Returns the one-minute load average.
 #[must_use]
 pub fn load_average() -> f64 {
     let text = std::fs::read_to_string("/proc/loadavg").unwrap_or_default();

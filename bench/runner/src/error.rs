@@ -2,65 +2,65 @@
 
 use std::path::PathBuf;
 
-/// A measurement that cannot be made.
+/// An error that prevents a measurement.
 #[derive(Debug, thiserror::Error)]
 pub enum BenchError {
     /// An option out of its range.
     #[error("{option}: {cure}")]
     Option {
-        /// Which.
+        /// The option's name.
         option: &'static str,
-        /// What is allowed.
+        /// The allowed values.
         cure: String,
     },
-    /// A replica's process ended by itself, or did not end when it was told to.
+    /// A replica exited unexpectedly, or did not stop when asked to.
     #[error("replica {id} {what}; its last line in {log}: {last}")]
     Replica {
-        /// Which.
+        /// The replica's ID.
         id: usize,
         /// What happened.
         what: String,
-        /// The last that it said.
+        /// Its last log line.
         last: String,
-        /// All that it said.
+        /// Its log file.
         log: PathBuf,
     },
-    /// Other programs have all ports.
+    /// There are not enough free ports.
     #[error("no free ports between 12000 and 30000; end what listens there")]
     Ports,
-    /// A file of the measurement.
+    /// A file cannot be used.
     #[error("cannot use {path}: {source}")]
     File {
-        /// Which.
+        /// The path.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: std::io::Error,
     },
-    /// The system gives no thread, no port, or no control group.
+    /// The operating system refused a thread, a port or a control group.
     #[error("the system refuses: {0}")]
     System(#[from] std::io::Error),
-    /// The cluster does not do what it should.
+    /// The cluster misbehaved.
     #[error("the cluster {0}")]
     Cluster(String),
-    /// The client.
+    /// A client error.
     #[error(transparent)]
     Client(#[from] outvote_client::ClientError),
-    /// A page has no place for a section.
+    /// A documentation page lacks the markers of a generated section.
     #[error("{path} lacks the lines {begin} and {end}, between which the section stands")]
     Markers {
-        /// Which page.
+        /// The page.
         path: PathBuf,
         /// The first marker.
         begin: &'static str,
         /// The last marker.
         end: &'static str,
     },
-    /// What an earlier measurement left cannot be read.
+    /// The saved record of an earlier measurement is invalid.
     #[error("{path} is no record of a measurement ({why}); delete it, or measure that series again")]
     Record {
-        /// Which file.
+        /// The file.
         path: PathBuf,
-        /// Why.
+        /// The parse error.
         why: String,
     },
     /// The system has no randomness for keys.

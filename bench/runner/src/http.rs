@@ -7,18 +7,18 @@ use tokio::net::TcpStream;
 
 /// How long an answer may take.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Bytes of an answer at most.
+/// The maximum size of a response, in bytes.
 const ANSWER_BYTES_MAX: u64 = 64 << 20;
 
-/// What a browser says to ask a page for this.
+/// Formats a GET request. `more` holds additional header lines.
 pub(crate) fn question(address: &str, path: &str, more: &str) -> String {
     format!("GET {path} HTTP/1.1\r\nHost: {address}\r\n{more}\r\n")
 }
 
-/// The body of what is answered.
+/// Fetches a path, and returns the response body.
 ///
 /// # Errors
-/// When no answer comes in time, or not the one that was asked for.
+/// Fails on a timeout or a status other than 200.
 pub async fn get(address: &str, path: &str) -> io::Result<String> {
     let asked = async {
         let mut stream = TcpStream::connect(address).await?;

@@ -5,17 +5,17 @@ use outvote_types::limits::{MAX_OPERATION_BYTES, MAX_OPERATIONS_PER_REQUEST, NON
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Client keys at most.
+/// The maximum number of clients.
 const CLIENTS_MAX: usize = 20_000;
-/// Clients that share one set of links.
+/// The number of clients that share one connection to each replica.
 const CLIENTS_PER_CONNECTION: usize = 128;
-/// Sets of links at most, unless told otherwise.
+/// The default maximum number of connection sets.
 const CONNECTIONS_MAX: usize = 8;
 /// The smallest operation of the key-value application that this load makes: its tags, lengths and
 /// an eight-byte key.
 pub(crate) const PAYLOAD_MIN: usize = 17;
 
-/// Who signs what.
+/// How operations are signed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Signatures {
     /// Each operation has a signature of its own.
@@ -34,7 +34,7 @@ impl Signatures {
         }
     }
 
-    /// The word for it in reports.
+    /// Returns the name used in reports.
     #[must_use]
     pub const fn to_text(self) -> &'static str {
         match self {
@@ -44,7 +44,7 @@ impl Signatures {
     }
 }
 
-/// What is measured.
+/// The settings of a load.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
     /// Bytes of an operation.
@@ -53,22 +53,22 @@ pub struct Options {
     pub clients: usize,
     /// Requests of a client in flight.
     pub in_flight: usize,
-    /// Sets of links to the replicas, which the clients share.
+    /// The number of connection sets that the clients share. A set has one connection to each
+    /// replica.
     pub connections: usize,
-    /// How long is measured.
+    /// The duration of the measurement.
     pub measured: Duration,
-    /// How long the load runs before.
+    /// The warm-up before the measurement.
     pub warm_up: Duration,
-    /// Requests in a batch at most, if the replicas were configured so; else they decide by the
-    /// load.
+    /// The maximum requests per batch. With `None`, the replicas adapt it to the load.
     pub batch_max: Option<usize>,
-    /// Who signs what.
+    /// How operations are signed.
     pub signatures: Signatures,
-    /// Operations a second for an open loop; closed without.
+    /// The operations per second of an open loop, or `None` for a closed loop.
     pub rate: Option<u64>,
     /// A file whose lines are the operations' contents.
     pub data: Option<PathBuf>,
-    /// Whether the processors' work is sampled, to tell its kinds apart.
+    /// Whether to profile the CPU time with `perf`.
     pub kinds: bool,
 }
 
@@ -91,19 +91,20 @@ impl Default for Options {
 }
 
 impl Options {
-    /// Sets of links for so many clients, unless told otherwise.
+    /// Returns the default number of connection sets for this many clients.
     #[must_use]
     pub fn connections_for(clients: usize) -> usize {
         clients.div_ceil(CLIENTS_PER_CONNECTION).min(CONNECTIONS_MAX)
     }
 
-    /// Requests of a client that may be under way: in an open loop as many as a session may have.
+    /// Returns the limit on requests in flight per client. An open loop uses the session's whole
+    /// window.
     #[must_use]
     pub fn max_in_flight(&self) -> usize {
         if self.rate.is_some() { NONCE_WINDOW as usize } else { self.in_flight }
     }
 
-    /// What the replicas' configuration has to say for this.
+    /// Returns the replica settings that these options require.
     #[must_use]
     pub fn settings(&self) -> Vec<(&'static str, String)> {
         let fixed = |count: usize| vec![("count_max", count.to_string()), ("growth", "1".to_owned())];
@@ -113,7 +114,7 @@ impl Options {
     /// Checks every value against its range.
     ///
     /// # Errors
-    /// Names the option and what it may be.
+    /// Names the invalid option and its allowed values.
     pub fn check(&self) -> Result<(), BenchError> {
         let window = NONCE_WINDOW as usize;
         let rules: [(bool, &'static str, String); 6] = [

@@ -25,21 +25,21 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-/// People who write.
+/// The number of users who write.
 const PEOPLE: usize = 20;
 pub(crate) const ROOM: &str = "lobby";
-/// As long as people's messages are.
+/// Pads messages to a typical length.
 const REST: &str = "is about as long as what people write to each other";
-/// The replica whose page is looked at.
+/// The replica that the web apps connect to.
 const REPLICA: usize = 0;
-/// How long is waited for the last messages.
+/// How long to wait for the last messages.
 const LAST_MESSAGES: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Which stream pages hold.
+/// The kind of event stream that the web apps use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StreamKind {
-    /// One replica's word, as older pages take it.
+    /// Unsigned events from one replica, as older web apps use.
     Unsigned,
     /// Signed answers.
     Signed,
@@ -48,7 +48,7 @@ pub(crate) enum StreamKind {
 impl StreamKind {
     /// The numbers of the messages in these events.
     fn numbers(self, events: &str) -> impl Iterator<Item = usize> {
-        // In hexadecimal a digit has a 3 before it, and a blank is 20.
+        // In hexadecimal, each digit is preceded by 3, and a space is 20.
         let (begin, before_digit) = match self {
             Self::Unsigned => ("\"text\":\"message ", ""),
             Self::Signed => ("6d65737361676520", "3"),
@@ -67,34 +67,34 @@ impl StreamKind {
 
 /// A session, its key, and the name that it is to have.
 pub type Guest = (Client, PublicKey, String);
-/// People on their way in.
+/// A pending registration of users.
 pub type Registrations<'a> = Pin<Box<dyn Future<Output = Result<(), String>> + Send + 'a>>;
 
-/// What people do and ask, in the chat's words.
+/// Builders for the chat's operations and queries, which this crate cannot depend on.
 #[derive(Clone, Copy, Debug)]
 pub struct ChatOperations {
-    /// Brings these sessions into the lobby under their names, by the link of the replica with this
-    /// home.
+    /// Registers these sessions and adds them to the lobby, using the invitation link of the
+    /// replica in this directory.
     pub register_users: for<'a> fn(&'a Path, &'a [Guest]) -> Registrations<'a>,
-    /// The question for the rooms of this person, who has read all of this room, as the page with
-    /// this number asks it; in hexadecimal.
+    /// Builds the hexadecimal query for a user's rooms, as the web app with this number would send
+    /// it after reading the given room.
     pub own_rooms: fn(&KeyPair, &Domain, &str, u32) -> String,
-    /// The same for the rooms that are open to all.
+    /// Builds the hexadecimal query for the public rooms.
     pub public_rooms: fn(&KeyPair, &Domain, u32) -> String,
-    /// Says something in this room.
+    /// Builds an operation that posts a text in a room.
     pub say: fn(&str, &str) -> Vec<u8>,
 }
 
-/// How much is asked.
+/// The size of the load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// Pages that look.
+    /// The number of simulated web apps.
     pub pages: usize,
-    /// Messages a second, of all people.
+    /// Messages per second, over all users.
     pub rate: u64,
-    /// How long people write before it counts.
+    /// The warm-up before the measurement.
     pub warm_up: Duration,
-    /// How long is measured.
+    /// The duration of the measurement.
     pub measured: Duration,
 }
 
@@ -103,30 +103,31 @@ pub struct Plan {
 pub struct PagesReport {
     /// Replicas.
     pub n: usize,
-    /// Pages that looked at one of them.
+    /// The number of web apps, all connected to one replica.
     pub pages: usize,
     /// Messages a second.
     pub rate: u64,
-    /// How long was measured.
+    /// The duration of the measurement.
     pub seconds: f64,
     /// Messages that were sent in that time.
     pub sent: u64,
-    /// How often one of them was not seen by a page.
+    /// How often a web app missed a message.
     pub unseen: u64,
-    /// From when a message should have been sent until a page saw it.
+    /// The latency from a message's intended send time until a web app saw it.
     pub seen_ms: Latency,
-    /// The same until its author had a checked answer.
+    /// The latency until the message's author had a verified result.
     pub answered_ms: Latency,
-    /// Resident memory of the replica that the pages look at: before, at the most, and at the end.
+    /// The resident memory of the replica that serves the web apps: before, at its peak, and at the
+    /// end.
     pub rss_mib: [f64; 3],
     /// Processor time.
     pub cpu_seconds: CpuSeconds,
-    /// Programs that wanted to run at the start and at the end.
+    /// The load average at the start and the end.
     pub load_average: (f64, f64),
 }
 
 impl PagesReport {
-    /// For people.
+    /// Formats the report for a terminal.
     #[must_use]
     pub fn to_text(&self) -> String {
         let latency = |latency: &Latency| {
@@ -165,7 +166,7 @@ type Sent = Arc<RwLock<Vec<Instant>>>;
 /// Measures on replicas that run the chat.
 ///
 /// # Errors
-/// When the cluster does not serve, or a page is turned away.
+/// Fails if the cluster does not respond or refuses a web app.
 pub fn pages<'a>(
     cluster: &'a mut Cluster,
     phrases: ChatOperations,
@@ -179,8 +180,8 @@ pub fn pages<'a>(
     })
 }
 
-/// One run, and the processor seconds of the replica that the pages look at. `meanwhile` adds
-/// what pages do besides, once their streams are open.
+/// Performs one run, and also returns the CPU seconds of the replica that serves the web apps.
+/// `meanwhile` adds further work once their streams are open.
 pub(crate) async fn measure(
     cluster: &mut Cluster,
     people: &[(Client, Arc<KeyPair>)],
@@ -192,7 +193,7 @@ pub(crate) async fn measure(
     let rss_before = rss_mib(cluster);
     let (address, load_before) = (page_address(cluster)?, load_average());
     let sent = Sent::default();
-    // Nothing was sent before they look.
+    // Open all streams before the first message is sent.
     let mut streams = Vec::with_capacity(plan.pages);
     let clients = Domain::clients(&cluster.files.committee.committee.cluster_id());
     for ((_, key), page) in people.iter().cycle().zip(0..).take(plan.pages) {
@@ -258,7 +259,7 @@ fn rss_mib(cluster: &Cluster) -> f64 {
     Usage::of(cluster.pid(REPLICA)).rss_mib
 }
 
-/// People with a name, in the lobby.
+/// Registers the users and adds them to the lobby.
 pub(crate) async fn people(
     cluster: &Cluster,
     phrases: ChatOperations,
@@ -282,7 +283,7 @@ async fn send_message(person: &Client, payload: Vec<u8>) -> Result<Outcome, Benc
     Ok(outcome(person, submission, || ()).await?)
 }
 
-/// Writes by this schedule.
+/// Posts messages according to the schedule.
 async fn write(
     person: Client,
     phrases: ChatOperations,
@@ -323,7 +324,7 @@ async fn open_page(address: &str, reading: StreamKind, own_rooms: &str) -> Resul
     Err(BenchError::Cluster(format!("turns a page away: {}", String::from_utf8_lossy(&head))))
 }
 
-/// Sees what comes, for ever.
+/// Reads an event stream forever, and records when each message first appears.
 async fn watch(
     mut stream: TcpStream,
     reading: StreamKind,

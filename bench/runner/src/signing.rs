@@ -19,9 +19,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::time::{Instant, MissedTickBehavior, interval_at};
 
-/// How often a page asks for its rooms while people write.
+/// How often a web app queries its rooms.
 const ASK_EVERY: Duration = Duration::from_secs(2);
-/// A replica notices within two signs of life that pages are gone, and has their places free.
+/// The pause between runs. A replica notices closed streams within two keep-alives, and frees their
+/// slots.
 const BETWEEN_RUNS: Duration = Duration::from_millis(2500);
 
 /// What is signed in one run of a pair, and not in the other.
@@ -31,19 +32,19 @@ pub enum SignedPart {
     /// The answers.
     #[default]
     Answers,
-    /// Each page's question for the public rooms. In the other run all pages ask in the same bytes
-    /// and share one answer, as they do without a signature in a demonstration.
+    /// Each web app's query for the public rooms. In the other run, all send identical bytes and
+    /// share one response, as unsigned queries do in the demo.
     Questions,
 }
 
 /// One run of a pair.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct SigningRun {
-    /// What the pages saw.
+    /// The results that the web apps observed.
     pub pages: PagesReport,
-    /// Processor time of the replica that they look at, in percent of one core.
+    /// The CPU use of the replica that serves them, in percent of one core.
     pub looked_at_percent: f64,
-    /// The same of each other replica, on average.
+    /// The average CPU use of each other replica.
     pub others_percent: f64,
     /// Questions that got no answer.
     pub unanswered: u64,
@@ -54,14 +55,14 @@ pub struct SigningRun {
 pub struct SigningReport {
     /// What the runs differ in.
     pub cost_of: SignedPart,
-    /// Pages that take one replica's word, or share a question.
+    /// The runs in which web apps trust one replica or share a query.
     pub unsigned: Vec<SigningRun>,
-    /// Pages that get everything signed, in the same order.
+    /// The corresponding runs in which everything is signed.
     pub signed: Vec<SigningRun>,
 }
 
 impl SigningReport {
-    /// For people: medians, and the median of what each pair differs by.
+    /// Formats the medians, and the median difference within a pair.
     #[must_use]
     pub fn to_text(&self) -> String {
         let row = |name: &str, of: fn(&SigningRun) -> f64| {
@@ -93,10 +94,10 @@ impl SigningReport {
     }
 }
 
-/// Measures so many pairs on replicas that run the chat.
+/// Measures `pairs` pairs of runs on replicas that run the chat.
 ///
 /// # Errors
-/// When the cluster does not serve, or a page is turned away.
+/// Fails if the cluster does not respond or refuses a web app.
 pub fn signing<'a>(
     cluster: &'a mut Cluster,
     (phrases, cost_of): (ChatOperations, SignedPart),
@@ -110,7 +111,7 @@ pub fn signing<'a>(
         let clients = Domain::clients(&cluster.files.committee.committee.cluster_id());
         let (address, mut report) =
             (page_address(cluster)?, SigningReport { cost_of, ..SigningReport::default() });
-        // Each kind comes first in every other pair: the state grows from run to run.
+        // Alternate which kind runs first, because the state grows from run to run.
         for (run, is_signed) in (1..=2 * pairs).zip([false, true, true, false].into_iter().cycle()) {
             let seconds = (plan.warm_up + plan.measured + BETWEEN_RUNS).as_secs_f64();
             progress(&format!("run {run} of {}, each of {seconds:.0} s at least", 2 * pairs));
@@ -147,7 +148,7 @@ pub fn signing<'a>(
     })
 }
 
-/// Asks as a page does, for ever.
+/// Sends a web app's periodic queries forever.
 async fn ask(
     address: String,
     paths: [String; 2],

@@ -10,14 +10,14 @@ pub struct Svg {
     body: String,
 }
 
-/// Where words begin or end.
+/// The horizontal alignment of text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Anchor {
-    /// The place is where they begin.
+    /// The text starts at the given position.
     Start,
-    /// The place is their middle.
+    /// The text is centred on the given position.
     Middle,
-    /// The place is where they end.
+    /// The text ends at the given position.
     End,
 }
 
@@ -31,7 +31,7 @@ impl Anchor {
     }
 }
 
-/// Text as it may stand between tags and in attributes.
+/// Escapes text for XML content and attributes.
 #[must_use]
 pub fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
@@ -42,7 +42,7 @@ pub fn escaped(text: &str) -> String {
             '>' => out.push_str("&gt;"),
             '"' => out.push_str("&quot;"),
             '\'' => out.push_str("&apos;"),
-            // What XML has no way to say.
+            // XML cannot represent control characters.
             control if control.is_control() => out.push(' '),
             other => out.push(other),
         }
@@ -50,7 +50,7 @@ pub fn escaped(text: &str) -> String {
     out
 }
 
-/// A number as drawings take it: one decimal, and 0 for what is no number.
+/// Formats a coordinate with one decimal. A non-finite value becomes 0.
 fn number(value: f64) -> String {
     let value = if value.is_finite() { value } else { 0.0 };
     format!("{value:.1}")
@@ -79,7 +79,7 @@ impl Svg {
         }
     }
 
-    /// A line from one place to another.
+    /// Draws a line between two points.
     pub fn line(&mut self, (x1, y1): (f64, f64), (x2, y2): (f64, f64), stroke: &str, width: f64) {
         let (x1, y1, x2, y2) = (number(x1), number(y1), number(x2), number(y2));
         let (stroke, width) = (escaped(stroke), number(width));
@@ -88,7 +88,7 @@ impl Svg {
         ));
     }
 
-    /// A line through all these places.
+    /// Draws a line through all these points.
     pub fn path(&mut self, places: &[(f64, f64)], stroke: &str) {
         let mut points = String::new();
         for (x, y) in places {
@@ -101,7 +101,7 @@ impl Svg {
         ));
     }
 
-    /// Words, `size` pixels high.
+    /// Draws text that is `size` pixels high.
     pub fn text(&mut self, (x, y): (f64, f64), size: f64, anchor: Anchor, words: &str) {
         let (x, y, size, anchor, words) = (number(x), number(y), number(size), anchor.name(), escaped(words));
         self.put(&format!(
@@ -109,8 +109,8 @@ impl Svg {
         ));
     }
 
-    /// The finished drawing, on white so that it can be read on dark pages; `title` says what it
-    /// shows to those who cannot see.
+    /// Returns the SVG source, with a white background for dark pages. `title` describes the
+    /// drawing for screen readers.
     #[must_use]
     pub fn finished(self, title: &str) -> String {
         let (width, height, title) = (number(self.width), number(self.height), escaped(title));

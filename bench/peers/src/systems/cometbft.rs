@@ -9,8 +9,7 @@ use crate::load::LoadProfile;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Timeouts and buffers for a fast network, which is what this host is to itself; no option that
-/// weakens a promise.
+/// Timeouts and buffers tuned for loopback. None of these options weakens a guarantee.
 const TUNED: &[(&str, &str)] = &[
     ("CMT_CONSENSUS_TIMEOUT_COMMIT", "0s"),
     ("CMT_CONSENSUS_SKIP_TIMEOUT_COMMIT", "true"),
@@ -76,8 +75,8 @@ fn prepare_tuned(programs: &Programs, folder: &Path, members: usize) -> Result<V
     prepare(programs, folder, members, TUNED)
 }
 
-/// Its own command makes the homes; each validator has a loopback address of its own, as if it were
-/// a machine.
+/// Generates the configuration with `cometbft testnet`. Each validator gets its own loopback
+/// address.
 fn prepare(
     programs: &Programs,
     folder: &Path,

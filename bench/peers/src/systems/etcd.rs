@@ -13,7 +13,7 @@ fn row(name: &'static str, members: usize) -> System {
     let foreign = ExternalSystem {
         get,
         prepare,
-        // What gave the most among 256, 512 and 1,024 clients.
+        // This gave the highest throughput among 256, 512 and 1,024 clients.
         saturating: LoadProfile { kind: "etcd", clients: 256, connections: 8 },
     };
     System {
@@ -56,7 +56,7 @@ fn prepare(programs: &Programs, folder: &Path, members: usize) -> Result<Vec<Mem
             ("--initial-advertise-peer-urls", peer),
             ("--initial-cluster", all.join(",")),
             ("--initial-cluster-state", "new".to_owned()),
-            // A run must not end by its quota: eight GiB, the most that etcd advises.
+            // Use etcd's largest recommended quota, 8 GiB, so that a run never reaches it.
             ("--quota-backend-bytes", (8u64 << 30).to_string()),
             ("--logger", "zap".to_owned()),
             ("--log-level", "error".to_owned()),

@@ -18,33 +18,33 @@ use std::path::{Path, PathBuf};
 pub(crate) use outvote::Bench;
 pub use outvote::{OutvoteSystem, SigningMode};
 
-/// What a row of the table says of a system.
+/// The description of a system in the table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SystemInfo {
-    /// What `--only` calls it.
+    /// The name for `--only`.
     pub name: &'static str,
-    /// What the report calls the program: the same for all its rows.
+    /// The program's name, which all its rows share.
     pub system: &'static str,
-    /// What tells it from the program's other rows; empty if nothing does.
+    /// The configuration that distinguishes this row from the program's other rows, if any.
     pub variant: &'static str,
-    /// How many members.
+    /// The number of replicas.
     pub members: usize,
-    /// What it bears.
+    /// The faults that it tolerates.
     pub tolerates: &'static str,
-    /// What Outvote has on and it has not.
+    /// The protections that Outvote has and this system lacks.
     pub switched_off: &'static [&'static str],
-    /// What is on disk before a client is told.
+    /// The data that is on disk before a client gets its response.
     pub durable: &'static str,
-    /// How it is loaded.
+    /// A description of the client load.
     pub client: &'static str,
 }
 
-/// Makes the commands of a cluster in a fresh folder.
+/// Prepares a cluster in an empty directory, and returns the commands of its replicas.
 type Prepare = fn(&Programs, &Path, usize) -> Result<Vec<Member>, PeerError>;
-/// Gets a program, and says its version.
+/// Installs a program, and returns its path and version.
 type Install = fn(&Tools) -> Result<(PathBuf, String), PeerError>;
 
-/// Somebody else's system.
+/// A system other than Outvote.
 #[derive(Clone, Copy, Debug)]
 pub struct ExternalSystem {
     pub(crate) get: Install,
@@ -52,22 +52,22 @@ pub struct ExternalSystem {
     pub(crate) saturating: LoadProfile,
 }
 
-/// Addresses of so many members: for clients, and for each other.
+/// Allocates the replicas' client addresses and peer addresses.
 fn addresses(members: usize) -> Result<(Vec<String>, Vec<String>), PeerError> {
     let first = free_ports(members)?;
     let from = |first: u16| (first..).take(members).map(|port| format!("127.0.0.1:{port}")).collect();
     Ok((from(first), from(first + LINKS_ABOVE)))
 }
 
-/// What a cluster is made of.
+/// The programs that a cluster needs.
 #[derive(Clone, Debug)]
 pub struct Programs {
-    /// The members' program.
+    /// The replica program.
     pub member: PathBuf,
 }
 
 impl Programs {
-    /// A member that is told everything by flags, each with a value.
+    /// Builds a replica's command from pairs of flag and value.
     fn member_with(&self, flags: impl IntoIterator<Item = (&'static str, String)>, address: &str) -> Member {
         Member {
             program: self.member.clone(),
@@ -78,7 +78,7 @@ impl Programs {
     }
 }
 
-/// Ours, or somebody else's.
+/// Whether a system is Outvote or another one.
 #[derive(Clone, Copy, Debug)]
 pub enum Kind {
     /// Measured by `outvote bench`.
@@ -87,16 +87,16 @@ pub enum Kind {
     Foreign(ExternalSystem),
 }
 
-/// A row.
+/// A system to benchmark.
 #[derive(Clone, Debug)]
 pub struct System {
-    /// What it is.
+    /// Its description.
     pub about: SystemInfo,
     /// How it is run.
     pub kind: Kind,
 }
 
-/// What few would pick: measured when it is asked for.
+/// Uncommon configurations, which are measured only on request.
 const UNUSUAL: [&str; 1] = ["etcd-4"];
 
 /// All of them, in the order of the table.
@@ -110,16 +110,16 @@ pub fn all() -> Vec<System> {
     all
 }
 
-/// Those that are held against each other on the ladder, and in reads.
+/// Returns the systems of the concurrency and read comparisons.
 #[must_use]
 pub fn concurrency_systems() -> Vec<System> {
     all().into_iter().filter(|system| [EACH, REFERENCE].contains(&system.about.name)).collect()
 }
 
-/// Those that are called so, or whose name begins so; the usual ones if nothing is asked for.
+/// Returns the systems with the given names or name prefixes, or the usual ones if `only` is empty.
 ///
 /// # Errors
-/// When nothing is called so.
+/// Fails if a name matches no system.
 pub fn select(only: &[String]) -> Result<Vec<System>, PeerError> {
     let all = all();
     let is_called = |system: &System, name: &String| {

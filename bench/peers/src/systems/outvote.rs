@@ -14,23 +14,23 @@ use serde::Serialize;
 use std::path::Path;
 use std::time::Duration;
 
-/// Client keys, when it does all it can.
+/// The number of client keys at saturation.
 const CLIENTS: usize = 256;
-/// How long `outvote bench` may take beyond its plan.
+/// How much longer than planned `outvote bench` may run.
 const PATIENCE: Duration = Duration::from_secs(180);
 
-/// Who signs what.
+/// How clients sign their operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SigningMode {
-    /// Each operation by a key of its own.
+    /// One signature per operation.
     Each,
-    /// Fifty operations of a client by one signature.
+    /// One signature per 50 operations.
     Envelope50,
 }
 
 impl SigningMode {
-    /// Requests of each client in flight when it does all it can: what gave the most.
+    /// The number of requests in flight per client that gave the highest throughput.
     const fn in_flight(self) -> usize {
         match self {
             Self::Each => 4,
@@ -46,12 +46,12 @@ impl SigningMode {
     }
 }
 
-/// How far replicas trust each other, as `--mode` has it.
+/// The fault tolerance mode, as in `--mode`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum FaultModel {
-    /// Any of them may lie.
+    /// Tolerates lying replicas.
     Byzantine,
-    /// They may crash, and each is believed.
+    /// Tolerates only crashes.
     Federated,
 }
 
@@ -64,7 +64,7 @@ impl FaultModel {
     }
 }
 
-/// One of our clusters, and who signs what there.
+/// An Outvote configuration to benchmark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OutvoteSystem {
     trust: FaultModel,
@@ -116,7 +116,7 @@ fn row(
     System { about, kind: Kind::Ours(OutvoteSystem { trust, members, signed }) }
 }
 
-/// One of our clusters on one kind of machine.
+/// Measures an Outvote configuration under one CPU limit.
 pub(crate) struct Bench<'a> {
     pub(crate) program: &'a Path,
     pub(crate) ours: OutvoteSystem,
@@ -156,8 +156,7 @@ impl Bench<'_> {
         let steady = self.run(&[("--clients", CLIENTS), ("--rate", rate)], signed.arguments()).await?;
         let mut round =
             Round { saturated, one_in_flight, steady: Measurement::read(&steady)?, ..Round::default() };
-        // A leader's death has nothing to do with who signs how much, and one that is alone has no
-        // successor.
+        // Failover does not depend on the signing mode, and a single replica has no successor.
         if signed == SigningMode::Each && self.ours.members > 1 {
             let killed = self.run(&[("--kill-leader", self.plan.kills)], &[]).await?;
             let each_ms = killed["each_ms"].as_array().into_iter().flatten();
@@ -177,7 +176,7 @@ impl Bench<'_> {
         command.args(["--port", &free_ports(ours.members)?.to_string()]);
         command.args(share.map(|percent| format!("--share={percent}")));
         command.args(numbers.iter().map(|(name, number)| format!("{name}={number}"))).args(words);
-        // Its clusters lie on the same disk as everybody's.
+        // Put its clusters on the same disk as those of the other systems.
         command.env("TMPDIR", folder);
         parsed(&output_of(program, command, folder, plan.warm_up + plan.measured + PATIENCE).await?)
     }

@@ -8,15 +8,14 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// How long a crowd may take to say what it did: it has a small share of the processors, or what
-/// others leave of them.
+/// How long the attacker process may take to report. It has only a small share of the CPU.
 const ATTACKERS_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long a slow disk takes for each sync, microseconds.
+/// The delay that a slow disk adds to each sync, in microseconds.
 const SLOW_SYNC_US: u32 = 20_000;
-/// Priority where no group can be made: the least there is.
+/// The lowest priority, which attackers get if control groups are unavailable.
 const NICENESS: &str = "19";
 
-/// The processor time that each attacker gets: that of a machine of its own, not the victims'.
+/// The CPU limit of each attacker, which models a separate machine of its own.
 #[derive(Clone, Debug)]
 pub(crate) struct CpuShare {
     cores: f64,
@@ -24,14 +23,14 @@ pub(crate) struct CpuShare {
 }
 
 impl CpuShare {
-    /// Finds out what this machine allows, by trying.
+    /// Probes whether this host supports the limit.
     pub(crate) fn of(cores: f64) -> Self {
         let probe = ControlGroup::processor("probe").ok();
         let probe = probe.filter(|group| group.limit_processor(cores).is_ok());
         Self { cores, group: probe.map(|group| group.to_text()) }
     }
 
-    /// For the report.
+    /// Describes the limit for the report.
     pub(crate) fn to_text(&self) -> String {
         match self.group {
             Some(group) => format!("each attacker is held to {:.2} cores ({group})", self.cores),
@@ -41,8 +40,8 @@ impl CpuShare {
         }
     }
 
-    /// Holds a process to it, all its threads, for as long as the answer lives. One that escapes
-    /// only makes the figures worse.
+    /// Limits a process until the returned group is dropped. A failure is ignored, because an
+    /// unlimited attacker only makes the results worse.
     fn hold(&self, pid: u32) -> Option<ControlGroup> {
         if self.group.is_none() {
             let mut renice = Command::new("renice");
@@ -55,7 +54,8 @@ impl CpuShare {
     }
 }
 
-/// A crowd's process. It is told once to go, and once to rest, and says then in a line what it did.
+/// The process of the external attackers. It receives `go` and later `rest`, and then prints a
+/// summary line.
 struct AttackerProcess {
     name: &'static str,
     process: Process,
@@ -95,21 +95,21 @@ impl AttackerProcess {
     }
 }
 
-/// All attackers of one row.
+/// All attackers of one scenario.
 pub(crate) struct Attackers {
     attacker: Attacker,
     share: CpuShare,
     crowd: Option<AttackerProcess>,
     liars: Vec<(usize, Option<ControlGroup>)>,
     slow_disk: Option<Tracer>,
-    /// What the crowd did.
+    /// The external attackers' name and activity.
     pub(crate) counts: Option<(&'static str, AttackerCounts)>,
-    /// What could not be done here.
+    /// A part of the attack that this host could not perform.
     pub(crate) remark: Option<&'static str>,
 }
 
 impl Attackers {
-    /// Starts the crowd's process; it rests.
+    /// Starts the attacker process, which stays idle until the attack begins.
     pub(crate) fn start(
         attacker: Attacker,
         program: &Path,
@@ -141,9 +141,9 @@ impl Attackers {
         self.liars.iter().map(|(id, _)| *id).collect()
     }
 
-    /// The replicas that are to lie, and how, where `leader` leads.
+    /// Chooses the replicas that lie, and their behaviour, given the current leader.
     fn chosen(&self, cluster: &Cluster, leader: usize) -> (Vec<usize>, &'static str) {
-        // Those that would lead last, so that what they do is not hidden behind their own turn.
+        // Choose the replicas that would lead last, so that they stay followers during the attack.
         let (n, f) = (cluster.n(), cluster.quorum().f());
         let last = (1..=f).map(|back| (leader + n - back) % n).collect();
         match self.attacker {
@@ -156,7 +156,7 @@ impl Attackers {
         }
     }
 
-    /// The attack begins; the moment when it does.
+    /// Starts the attack, and returns its start time.
     pub(crate) async fn begin(&mut self, cluster: &mut Cluster) -> Result<Instant, BenchError> {
         let leader = cluster.settled_leader().await?;
         let (liars, behaviour) = self.chosen(cluster, leader);
@@ -178,7 +178,7 @@ impl Attackers {
         Ok(begun)
     }
 
-    /// The attack ends; the moment when it does.
+    /// Stops the attack, and returns its end time.
     pub(crate) async fn end(&mut self, cluster: &Cluster) -> Result<Instant, BenchError> {
         for (id, share) in std::mem::take(&mut self.liars) {
             cluster.behave(id, "honest").await?;
@@ -200,7 +200,7 @@ impl Attackers {
         let Some(pid) = pid else { return };
         match Tracer::attach(pid, "fsync,fdatasync", &format!("delay_exit={SLOW_SYNC_US}")) {
             Ok(mut tracer) => {
-                // One that may not trace ends at once.
+                // strace exits immediately if it lacks permission to trace.
                 tokio::time::sleep(Duration::from_millis(300)).await;
                 if tracer.has_ended() {
                     self.remark = Some("no slow disk: strace may not trace here");

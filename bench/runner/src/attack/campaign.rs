@@ -16,53 +16,53 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Load before anything is measured, so that caches and batches have settled.
+/// The warm-up before measuring saturation, which lets caches and batch sizes settle.
 const SATURATION_WARM_UP: Duration = Duration::from_secs(2);
-/// How long the most that there is is measured.
+/// How long the maximum throughput is measured.
 const SATURATION_MEASURED: Duration = Duration::from_secs(5);
 
-/// What is run, and how long.
+/// The selection and duration of the attacks.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Plan {
     /// The attacks.
     pub rows: Vec<AttackScenario>,
-    /// Baseline and attack so many times in turn; long rows once.
+    /// The number of rounds of baseline and attack. Long scenarios run only once.
     pub rounds: usize,
     /// How long each baseline is.
     pub baseline: Duration,
     /// How long each attack is.
     pub attack: Duration,
-    /// How long the attack of a long row is.
+    /// The duration of the attack in a long scenario.
     pub long_attack: Duration,
-    /// How long an attack's hangover is looked at.
+    /// How long to wait for latency to recover after an attack.
     pub after: Duration,
-    /// Whether the saturated share is measured, too.
+    /// Whether to also measure the retained throughput at saturation.
     pub saturated: bool,
-    /// Operations a second; half of the measured saturation unless given.
+    /// The honest operations per second. The default is half of the maximum throughput.
     pub rate: Option<f64>,
-    /// Whether it is the quick form.
+    /// Whether this is a quick run.
     pub quick: bool,
-    /// How it was asked for.
+    /// The command line, for the report.
     pub command: String,
 }
 
-/// What every row needs.
+/// The settings that all scenarios share.
 pub(crate) struct Environment<'a> {
     pub(crate) plan: &'a Plan,
     pub(crate) program: &'a Path,
     pub(crate) share: CpuShare,
-    /// The most that there is, operations a second.
+    /// The maximum throughput, in operations per second.
     pub(crate) saturation: f64,
     pub(crate) rate: f64,
     pub(crate) progress: Progress<'a>,
 }
 
-/// Runs all attacks of the plan with this program, each on a cluster that `fresh` makes. Its
-/// genesis must say demo, so that replicas can be told to lie.
+/// Runs all attacks of the plan, each on a cluster that `fresh` creates. The cluster's genesis must
+/// enable demo mode, so that replicas can be told to lie.
 ///
 /// # Errors
-/// When no cluster can be made, or it does not serve even without an attack. What goes wrong in a
-/// row is that row's result.
+/// Fails if a cluster cannot be created or does not work even without an attack. An error within a
+/// scenario becomes that scenario's result.
 pub fn run<'a>(
     plan: &'a Plan,
     program: &'a Path,
@@ -130,7 +130,7 @@ async fn one(
     report
 }
 
-/// Operations a second that a cluster commits at most.
+/// Measures a cluster's maximum throughput, in operations per second.
 pub(crate) async fn saturation(program: &Path, files: ClusterFiles) -> Result<f64, BenchError> {
     let cluster = Cluster::start(program, "kv", files)?;
     let recorder = Arc::new(Recorder::with_samples());

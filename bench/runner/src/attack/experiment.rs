@@ -18,23 +18,23 @@ use outvote_client::CommitteeFile;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Load before the first baseline.
+/// The warm-up before the first baseline.
 const WARM_UP: Duration = Duration::from_secs(2);
-/// How often replicas are looked at.
+/// How often the replicas are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// The longest saturated attack.
+/// The maximum duration of an attack at saturation.
 const SATURATED_MAX: Duration = Duration::from_secs(6);
-/// How finely throughput is drawn.
+/// The time resolution of the throughput plot.
 const SERIES_STEP_US: u64 = 250_000;
-/// A proxy cannot lose packets of a TCP connection, but what a lost packet does to it: what was in
-/// it, and all after it, comes later. One piece in twenty is late by 10 ms and more, as after a
-/// retransmission, and one in four hundred by 200 ms, the system's shortest timeout for one.
+/// Imitates packet loss with delays, because a proxy cannot drop TCP packets. One chunk in twenty
+/// is at least 10 ms late, as after a retransmission, and one in 400 is 200 ms late, which is the
+/// kernel's minimum retransmission timeout.
 const PACKETS_LOST: Delay =
     Delay::HeavyTail { least: Duration::from_micros(500), shape: 1.0, most: Duration::from_millis(200) };
-/// So that each run is as lossy as the other.
+/// A fixed seed gives every run the same losses.
 const LOSS_SEED: u64 = 23;
 
-/// One round's times.
+/// The periods of one round.
 #[derive(Clone, Copy, Debug, Default)]
 struct Round {
     baseline: Span,
@@ -42,26 +42,26 @@ struct Round {
     after: Span,
 }
 
-/// Everything around one row.
+/// The cluster and the attackers of one round.
 struct Experiment<'a> {
     setting: &'a Environment<'a>,
     cluster: Cluster,
-    /// As honest users see it.
+    /// The committee file that honest clients use.
     committee: CommitteeFile,
     attackers: Attackers,
-    /// Between all honest machines, where the network is attacked as well.
+    /// The proxies on all connections, if the network is attacked too.
     proxies: Option<Proxies>,
-    /// The most resident memory of each honest replica while an attack went on, MiB.
+    /// The peak resident memory of each honest replica during the attack, in MiB.
     rss_mib: Vec<Option<f64>>,
-    /// How long a hangover is looked at.
+    /// How long to wait for latency to recover.
     patience: Duration,
 }
 
 /// Makes a fresh cluster's files.
 pub(crate) type ClusterFactory<'a> = &'a mut dyn FnMut() -> Result<ClusterFiles, BenchError>;
 
-/// Runs one row; what is found goes to the report. Each round has replicas of its own: one that
-/// lied once is not trusted again, and a second liar would be more than the rules allow.
+/// Runs one scenario and fills in its report. Each round uses a new cluster, because a replica that
+/// has lied is not trusted again, and a second liar would exceed the fault tolerance.
 pub(crate) async fn run(
     row: &AttackScenario,
     fresh: ClusterFactory<'_>,
@@ -99,7 +99,7 @@ pub(crate) async fn run(
 }
 
 impl<'a> Experiment<'a> {
-    /// Starts replicas and attackers; the attackers rest.
+    /// Starts the replicas and the idle attackers.
     async fn begin(
         row: &AttackScenario,
         files: ClusterFiles,
@@ -124,7 +124,7 @@ impl<'a> Experiment<'a> {
         Ok(Self { setting, cluster, committee, attackers, proxies, rss_mib, patience })
     }
 
-    /// Stops everything, and puts what was seen into the report.
+    /// Stops everything, and adds the observations to the report.
     async fn end(self, report: &mut RowReport) {
         report.deeds.extend(self.attackers.counts.map(|(name, counts)| {
             format!(
@@ -143,7 +143,7 @@ impl<'a> Experiment<'a> {
         self.cluster.stop().await;
     }
 
-    /// Users at an even rate: what they lose.
+    /// Measures a round with an open-loop honest load.
     async fn open(
         &mut self,
         attack: Duration,
@@ -174,7 +174,7 @@ impl<'a> Experiment<'a> {
         report.liars.sort_unstable();
         report.liars.dedup();
         let ended = recorder.at(self.end_attack().await?);
-        // Only now: replicas under attack take their time to answer.
+        // Ask only after the attack, because attacked replicas respond slowly.
         report.view_changes += self.cluster.view(&liars).await?.saturating_sub(views_before);
         let accused = self.cluster.accused(&liars).await?;
         report.unproven.extend(liars.iter().copied().filter(|liar| !accused.contains(&(*liar as u64))));
@@ -186,21 +186,20 @@ impl<'a> Experiment<'a> {
         Ok(round)
     }
 
-    /// The moment when the attack begins.
+    /// Starts the attack, and returns its start time.
     async fn begin_attack(&mut self) -> Result<Instant, BenchError> {
         let begun = self.attackers.begin(&mut self.cluster).await?;
         self.proxies.iter().for_each(|proxies| proxies.set_everywhere(Conditions::with_delay(PACKETS_LOST)));
         Ok(begun)
     }
 
-    /// The moment when it has ended.
+    /// Stops the attack, and returns its end time.
     async fn end_attack(&mut self) -> Result<Instant, BenchError> {
         self.proxies.iter().for_each(|proxies| proxies.set_everywhere(Conditions::default()));
         self.attackers.end(&self.cluster).await
     }
 
-    /// Goes on under attack until then, and looks at the memory of honest replicas: those that lie
-    /// may use what they want.
+    /// Runs the load until the given time, and tracks the memory of the honest replicas.
     async fn run_for(&mut self, users: &mut HonestLoad, until: Instant) -> Result<(), BenchError> {
         let liars = self.attackers.liars();
         while Instant::now() < until {
@@ -214,7 +213,7 @@ impl<'a> Experiment<'a> {
         Ok(())
     }
 
-    /// Waits until users are served as before, or for as long as the plan says.
+    /// Waits until latency has recovered or the time limit has passed.
     async fn await_recovery(
         &mut self,
         users: &mut HonestLoad,
@@ -235,7 +234,7 @@ impl<'a> Experiment<'a> {
         }
     }
 
-    /// Users who take all that there is.
+    /// Measures the retained share of throughput under a saturating load.
     async fn saturated(&mut self) -> Result<f64, BenchError> {
         let plan = self.setting.plan;
         let recorder = Arc::new(Recorder::with_samples());
@@ -250,8 +249,8 @@ impl<'a> Experiment<'a> {
         Ok(retained_share(goodput(&samples, baseline), goodput(&samples, attack)))
     }
 
-    /// Ten times the load: goodput against the most that there is for the same crowd, and how long
-    /// latency takes to come back.
+    /// Offers ten times the maximum throughput. Compares the goodput with the maximum for the same
+    /// clients, and measures how long latency takes to recover.
     async fn overload(&mut self, report: &mut RowReport) -> Result<(), BenchError> {
         let (plan, committee) = (self.setting.plan, self.committee.clone());
         report.attack_s = plan.attack.as_secs_f64();
@@ -269,7 +268,7 @@ impl<'a> Experiment<'a> {
         drop(users);
         let views_before = self.cluster.view(&[]).await?;
         let mut users = HonestLoad::overload(&committee, self.setting.saturation, &recorder).await?;
-        // The crowd is new, as the one of the baseline was.
+        // Warm up these new clients, as those of the baseline were.
         users.run_for(WARM_UP).await?;
         let begun = Instant::now();
         self.run_for(&mut users, begun + plan.attack).await?;
@@ -291,7 +290,7 @@ impl<'a> Experiment<'a> {
     }
 }
 
-/// Goes on for a while; from when until when that was.
+/// Runs the load for a while, and returns that period.
 async fn span(users: &mut HonestLoad, recorder: &Recorder, pause: Duration) -> Result<Span, BenchError> {
     let from = recorder.now();
     users.run_for(pause).await?;
@@ -330,7 +329,7 @@ fn fill(report: &mut RowReport, measure: Metric, rate: f64, rounds: &[(Round, Ve
     let of_attack = |quantile| mean(&|round, samples| at(samples, round.attack, quantile));
     report.baseline_ms = (of_baseline(0.5), of_baseline(0.99));
     report.attack_ms = (of_attack(0.5), of_attack(0.99));
-    // The worst of all rounds; one that never came is worse than any.
+    // Take the worst round. A round that never recovered is worse than any other.
     let worst = |figures: Vec<Option<f64>>| -> Option<f64> {
         figures.into_iter().collect::<Option<Vec<f64>>>()?.into_iter().max_by(f64::total_cmp)
     };

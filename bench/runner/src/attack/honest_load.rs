@@ -12,17 +12,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// Honest users at an even rate.
+/// The number of honest clients.
 const USERS: usize = 64;
-/// Honest users who ask for all that there is, and requests of each under way.
+/// The requests in flight per client at saturation.
 const IN_FLIGHT: usize = 4;
-/// Honest users who ask for ten times what there is: each has at most a window of requests under
-/// way.
+/// The number of clients for the overload. It is large because each has a limited window of
+/// requests.
 const MANY_USERS: usize = 1024;
-/// Longer than any row.
+/// Longer than any scenario.
 const HOUR: Duration = Duration::from_secs(3600);
 
-/// Users at work. They stop when this is dropped.
+/// A running honest load, which stops when this value is dropped.
 pub(crate) struct HonestLoad {
     crowd: LoadGenerator,
     is_over: Arc<AtomicBool>,
@@ -35,7 +35,7 @@ impl Drop for HonestLoad {
 }
 
 impl HonestLoad {
-    /// So many operations a second, whatever the cluster does.
+    /// Starts an open loop with `rate` operations per second.
     pub(crate) async fn at_rate(
         committee: &CommitteeFile,
         rate: f64,
@@ -44,7 +44,7 @@ impl HonestLoad {
         Self::open(committee, USERS, rate, recorder).await
     }
 
-    /// Ten times what the cluster can do.
+    /// Starts an open loop at ten times the maximum throughput.
     pub(crate) async fn overload(
         committee: &CommitteeFile,
         saturation: f64,
@@ -65,7 +65,7 @@ impl HonestLoad {
         Ok(Self::begin(workers, schedules, NONCE_WINDOW as usize, recorder, is_over))
     }
 
-    /// As much as there is.
+    /// Starts a closed loop that saturates the cluster.
     pub(crate) async fn saturating(
         committee: &CommitteeFile,
         recorder: &Arc<Recorder>,
@@ -73,8 +73,8 @@ impl HonestLoad {
         Self::closed(committee, (USERS, IN_FLIGHT), recorder).await
     }
 
-    /// As much as there is for as many users as [`Self::overload`] has: each key of its own costs
-    /// those who check its signatures.
+    /// Saturates the cluster with as many clients as [`Self::overload`] uses. That is the fair
+    /// baseline, because verification costs more with more keys.
     pub(crate) async fn many_saturating(
         committee: &CommitteeFile,
         recorder: &Arc<Recorder>,
@@ -107,7 +107,7 @@ impl HonestLoad {
         Self { crowd, is_over }
     }
 
-    /// Goes on for a while, and ends early when a user fails.
+    /// Runs the load for a while, and fails early if a client fails.
     pub(crate) async fn run_for(&mut self, pause: Duration) -> Result<(), BenchError> {
         self.crowd.run_for(pause).await
     }

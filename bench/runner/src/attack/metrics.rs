@@ -4,33 +4,33 @@
 use crate::load::recorder::Sample;
 use std::collections::BTreeMap;
 
-/// Throughput is looked at over so long, microseconds.
+/// The window over which throughput is measured, in microseconds.
 const WINDOW_US: u64 = 1_000_000;
-/// Recovery must last so long.
+/// How long throughput must stay high to count as recovered.
 const SUSTAINED_US: u64 = 2_000_000;
-/// How finely recovery and hangover are told.
+/// The time resolution of recovery and hangover.
 const STEP_US: u64 = 100_000;
 /// The part of the rate that counts as recovered.
 const RECOVERED: f64 = 0.9;
-/// Latency is looked at over so long after an attack: long enough that one hiccup of the machine
-/// does not decide.
+/// The window over which latency is measured after an attack. It is long enough to smooth over a
+/// single pause.
 const CALM_WINDOW_US: u64 = 500_000;
-/// Latency counts as calm up to so many times the baseline's ...
+/// Latency has recovered when it is at most this multiple of the baseline, plus the slack below.
 const CALM_FACTOR: f64 = 1.1;
-/// ... and this much more, milliseconds: below it lies what the machine's own scheduler does.
+/// An allowance for the operating system's scheduling noise, in milliseconds.
 const CALM_SLACK_MS: f64 = 0.5;
 
 /// A span of time, microseconds since the recorder was made.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Span {
-    /// Its first moment.
+    /// The start, inclusive.
     pub from_us: u64,
-    /// The first moment after it.
+    /// The end, exclusive.
     pub until_us: u64,
 }
 
 impl Span {
-    /// A span.
+    /// Creates a span.
     #[must_use]
     pub const fn new(from_us: u64, until_us: u64) -> Self {
         Self { from_us, until_us }
@@ -57,14 +57,14 @@ pub fn goodput(samples: &[Sample], span: Span) -> f64 {
     if span.seconds() > 0.0 { operations as f64 / span.seconds() } else { 0.0 }
 }
 
-/// The share of the baseline's goodput that the attack left.
+/// Returns the fraction of the baseline's goodput that remained under attack.
 #[must_use]
 pub fn retained_share(baseline: f64, attack: f64) -> f64 {
     if baseline > 0.0 { attack / baseline } else { 0.0 }
 }
 
-/// A quantile of the latency of what should have started in the span, milliseconds; `None` if
-/// nothing did.
+/// Returns a latency quantile in milliseconds of the requests scheduled within the span, or `None`
+/// if there were none.
 #[must_use]
 pub fn latency_ms(samples: &[Sample], span: Span, quantile: f64) -> Option<f64> {
     let started = samples.iter().filter(|sample| span.holds(sample.intended_us));
@@ -74,15 +74,15 @@ pub fn latency_ms(samples: &[Sample], span: Span, quantile: f64) -> Option<f64> 
     us.get(place.min(us.len().saturating_sub(1))).map(|us| *us as f64 / 1000.0)
 }
 
-/// Seconds from the attack's start until goodput is at least nine tenths of the rate for two
-/// seconds (or until the attack ends); `None` if that never comes.
+/// Returns the seconds from the attack's start until goodput stays at 90 % of the rate for two
+/// seconds, or until the attack ends. Returns `None` if that never happens.
 #[must_use]
 pub fn recovery_s(samples: &[Sample], attack: Span, rate: f64) -> Option<f64> {
     // An attack shorter than a window is one window.
     let window_us = WINDOW_US.min(attack.until_us.saturating_sub(attack.from_us));
     let last = attack.until_us.saturating_sub(window_us);
     let starts: Vec<u64> = (attack.from_us..=last).step_by(STEP_US as usize).collect();
-    // One hundredth below is what counting whole operations in a window costs.
+    // The threshold also absorbs the rounding from counting whole operations per window.
     let is_good =
         |from: u64| goodput(samples, Span::new(from, from.saturating_add(window_us))) >= rate * RECOVERED;
     let good: Vec<bool> = starts.iter().map(|from| is_good(*from)).collect();
@@ -91,8 +91,8 @@ pub fn recovery_s(samples: &[Sample], attack: Span, rate: f64) -> Option<f64> {
     Some(found as f64 * STEP_US as f64 / 1e6)
 }
 
-/// Seconds from the attack's end until half of what starts within half a second is again as fast as
-/// 1.1 times the baseline's half; `None` if that does not come in the span that was looked at.
+/// Returns the seconds from the attack's end until the median latency over half a second is back
+/// within 1.1 times the baseline's. Returns `None` if that does not happen within `after`.
 #[must_use]
 pub fn recovery_after_attack_s(samples: &[Sample], after: Span, baseline_p50_ms: f64) -> Option<f64> {
     let last = after.until_us.checked_sub(CALM_WINDOW_US)?;
@@ -123,7 +123,7 @@ pub fn worst_client_share(samples: &[Sample], baseline: Span, attack: Span) -> O
     before.iter().map(share).min_by(f64::total_cmp)
 }
 
-/// Operations a second in each step of the span.
+/// Returns the operations per second in each step of the span.
 #[must_use]
 pub fn series(samples: &[Sample], span: Span, step_us: u64) -> Vec<f64> {
     let step_us = step_us.max(1);

@@ -26,6 +26,6 @@ pub(crate) use honest_load::HonestLoad;
 
 pub use campaign::{Plan, run};
 pub use report::{AttackReport, GoalResult, RowReport};
-// The name that released programs know.
+// The released name of this item.
 #[doc(hidden)]
 pub use GoalResult as Verdict;

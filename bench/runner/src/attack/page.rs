@@ -8,9 +8,9 @@ use crate::document::{cell, replace_section, table, wrap_text};
 use crate::error::BenchError;
 use std::path::Path;
 
-/// Before the figures.
+/// The marker before the results.
 pub const BEGIN: &str = "<!-- attacks: what stands from here is written by `outvote attack --write docs` -->";
-/// After them.
+/// The marker after the results.
 pub const END: &str = "<!-- attacks: end -->";
 /// Attacks whose throughput over time is shown.
 const SHOWN: [&str; 9] = [
@@ -31,7 +31,7 @@ fn percent(share: f64) -> String {
     format!("{:.1} %", share * 100.0)
 }
 
-/// The rules that a defence names at its end, or all of it where it names none.
+/// Extracts the rule numbers at the end of a defence, or returns the whole text if it cites none.
 fn rules(defence: &str) -> &str {
     defence.strip_suffix(')').and_then(|words| words.rsplit_once('(')).map_or(defence, |(_, rules)| rules)
 }
@@ -65,7 +65,7 @@ fn shown(report: &AttackReport) -> impl Iterator<Item = &RowReport> {
     report.rows.iter().filter(|row| SHOWN.contains(&row.name) && !row.series.is_empty())
 }
 
-/// What stands between the markers.
+/// Formats the text between the markers.
 fn section(report: &AttackReport) -> String {
     let about = format!(
         "**This run.** {} replicas on {} cores, with the users' processes on the same machine. At most {:.0} operations a second; {}. \
@@ -94,7 +94,7 @@ fn section(report: &AttackReport) -> String {
     text.trim_end().to_owned() + "\n"
 }
 
-/// What was missed, and what could not be done here.
+/// Lists the missed goals, and the parts of attacks that this host could not perform.
 fn notes(report: &AttackReport) -> String {
     let noted: Vec<&RowReport> = report.rows.iter().filter(|row| !row.remarks.is_empty()).collect();
     if noted.is_empty() {
@@ -114,7 +114,7 @@ fn notes(report: &AttackReport) -> String {
 /// The page is created if it does not exist.
 ///
 /// # Errors
-/// When a file cannot be read or written, or the page lacks the markers.
+/// Fails if a file cannot be read or written, or the page lacks the markers.
 pub fn write(report: &AttackReport, docs: &Path) -> Result<(), BenchError> {
     let (path, drawings) = (docs.join("reference/attacks.md"), docs.join("reference/attacks"));
     let failed = |path: &Path| {

@@ -11,16 +11,16 @@ const ATTACK: &str = "#fdebd0";
 const CURVE: &str = "#1f4e79";
 const GRID: &str = "#dddddd";
 
-/// Bars end here, in percent of the baseline.
+/// The maximum of the axis, in percent of the baseline.
 const PERCENT_MAX: f64 = 110.0;
-/// Pixels of a bar's line.
+/// The height of a bar's row, in pixels.
 const BAR: f64 = 22.0;
-/// Where bars begin.
+/// The x position at which bars start.
 const LEFT: f64 = 190.0;
 /// How long a full bar is.
 const LENGTH: f64 = 520.0;
 
-/// Kept shares of all rows, with a mark at each goal.
+/// Draws the retained throughput of every attack, with a mark at its goal.
 pub(super) fn kept(report: &AttackReport) -> String {
     let height = 60.0 + BAR * report.rows.len() as f64;
     let mut svg = Svg::new(LEFT + LENGTH + 90.0, height);
@@ -55,7 +55,7 @@ pub(super) fn kept(report: &AttackReport) -> String {
     svg.finished("Kept share of each attack, with goals")
 }
 
-/// Throughput of one row over its last round.
+/// Draws an attack's throughput over time in its last round.
 pub(super) fn throughput(row: &RowReport) -> String {
     const WIDTH: f64 = 640.0;
     const HEIGHT: f64 = 180.0;

@@ -8,21 +8,21 @@ use std::collections::BTreeMap;
 /// Resident memory that a replica may use under any attack, MiB.
 pub const RSS_MAX_MIB: f64 = 256.0;
 
-/// Whether a row met its goal.
+/// Whether a scenario met its goals.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum GoalResult {
-    /// It did.
+    /// All goals were met.
     Passed,
-    /// It did not, or could not be measured.
+    /// A goal was missed, or the measurement failed.
     #[default]
     Failed,
-    /// This machine cannot do it.
+    /// This host cannot run the scenario.
     Skipped,
 }
 
 impl GoalResult {
-    /// The word for it.
+    /// Returns the name used in reports.
     #[must_use]
     pub const fn to_text(self) -> &'static str {
         match self {
@@ -36,62 +36,62 @@ impl GoalResult {
 /// Figures of one attack, over all its rounds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct RowReport {
-    /// Rows of the catalogue.
+    /// The covered rows of the fault catalogue.
     pub ids: Vec<&'static str>,
     /// The attack.
     pub name: &'static str,
     /// What the attacker does.
     pub does: &'static str,
-    /// What holds against it.
+    /// The defence against the attack.
     pub defence: &'static str,
     /// Whether the goals were met.
     pub verdict: GoalResult,
-    /// What was missed, or what could not be done.
+    /// Missed goals, and parts of the attack that could not be performed.
     pub remarks: Vec<String>,
-    /// The open loop's operations a second.
+    /// The honest load, in operations per second.
     pub rate: f64,
     /// How long each attack went on, seconds.
     pub attack_s: f64,
-    /// Operations a second before the attacks.
+    /// Operations per second before the attack.
     pub baseline_ops_per_s: f64,
-    /// Operations a second during the attacks.
+    /// Operations per second during the attack.
     pub attack_ops_per_s: f64,
-    /// The share that was kept, as the goal measures it: the mean of the rounds.
+    /// The retained fraction of the baseline, in the goal's metric, averaged over the rounds.
     pub kept: f64,
-    /// The share of each round.
+    /// The retained fraction in each round.
     pub kept_each: Vec<f64>,
-    /// The share that was kept in the second half of the attack.
+    /// The retained fraction in the second half of the attack.
     pub steady: f64,
-    /// The goal for the kept share.
+    /// The goal for the retained fraction.
     pub goal: f64,
     /// The goal for the second half.
     pub goal_steady: Option<f64>,
-    /// Latency before, milliseconds: half of the operations, and the slowest hundredth.
+    /// The median and 99th percentile latency before the attack, in milliseconds.
     pub baseline_ms: (f64, f64),
-    /// Latency during, milliseconds.
+    /// The median and 99th percentile latency during the attack, in milliseconds.
     pub attack_ms: (f64, f64),
-    /// From the start of the attack to nine tenths of the rate, seconds; the worst round; absent if
-    /// that never came.
+    /// Seconds from the start of the attack until throughput is back at 90 %, in the worst round.
+    /// `None` if it never was.
     pub recovery_s: Option<f64>,
-    /// From the end of the attack to normal latency, seconds; the worst round; absent if that did
-    /// not come.
+    /// Seconds from the end of the attack until latency is normal, in the worst round. `None` if it
+    /// never was.
     pub hangover_s: Option<f64>,
-    /// The saturated kept share: a closed loop that takes all that there is.
+    /// The retained fraction under a saturating closed loop.
     pub saturated_kept: Option<f64>,
-    /// The most resident memory of an honest replica under attack, MiB.
+    /// The peak resident memory of any honest replica under attack, in MiB.
     pub rss_mib: f64,
-    /// The most of each replica; absent for one that lied all the time.
+    /// The peak of each replica, or `None` for one that always lied.
     pub rss_mib_each: Vec<Option<f64>>,
     /// Changes of the leader during the attacks.
     pub view_changes: u64,
-    /// Replicas that are proven guilty at the end.
+    /// The replicas against which there is evidence at the end.
     pub accused: Vec<u64>,
     /// Replicas that lied.
     pub liars: Vec<usize>,
-    /// Those that were not proven guilty, for each round: another round's proof is of another
-    /// cluster.
+    /// The liars against which there was no evidence, collected per round because each round has
+    /// its own cluster.
     pub unproven: Vec<usize>,
-    /// What crowds did.
+    /// Summaries of the external attackers' activity.
     pub deeds: Vec<String>,
     /// Operations a second in steps of a quarter of a second over the last round, for the plot.
     pub series: Vec<f64>,
@@ -100,7 +100,7 @@ pub struct RowReport {
 }
 
 impl RowReport {
-    /// A report with nothing but what is known before.
+    /// Creates a report without any measurements.
     #[must_use]
     pub fn of(row: &AttackScenario, rate: f64) -> Self {
         Self {
@@ -115,21 +115,21 @@ impl RowReport {
         }
     }
 
-    /// How much slower the slowest hundredth was.
+    /// Returns the 99th percentile latency under attack, divided by the baseline's.
     #[must_use]
     pub fn p99_ratio(&self) -> f64 {
         if self.baseline_ms.1 > 0.0 { self.attack_ms.1 / self.baseline_ms.1 } else { 0.0 }
     }
 
-    /// The latency of the slowest hundredth before and under attack. Where users ask for more than
-    /// there is, each waits for its turn, and nothing of it is measured.
+    /// Formats the 99th percentile latency before and during the attack. It is not measured under
+    /// overload, where it would reflect only queueing.
     #[must_use]
     pub fn p99_text(&self) -> String {
         let (before, under) = (self.baseline_ms.1, self.attack_ms.1);
         if under > 0.0 { format!("{before:.1} → {under:.1} ms") } else { "not measured".to_owned() }
     }
 
-    /// Compares the figures with the goals, and says what was missed.
+    /// Compares the results with the goals, sets the verdict, and records each missed goal.
     pub fn judge(&mut self, goal: &Goal) {
         let percent = |share: f64| format!("{:.1} %", share * 100.0);
         let mut missed = Vec::new();
@@ -160,7 +160,7 @@ impl RowReport {
         self.remarks.extend(missed);
     }
 
-    /// One line for people.
+    /// Formats a one-line summary.
     #[must_use]
     pub fn to_text(&self) -> String {
         let seconds = |value: Option<f64>| value.map_or("never".to_owned(), |value| format!("{value:.1} s"));
@@ -191,25 +191,25 @@ pub struct AttackReport {
     pub n: usize,
     /// Cores of this machine.
     pub cores: usize,
-    /// How attackers were held to their share.
+    /// A description of the attackers' CPU limit.
     pub cap: String,
     /// Operations a second that a closed loop reached at the start.
     pub saturation_ops_per_s: f64,
-    /// Programs that wanted to run at the start and at the end: anything well above the cores means
-    /// a busy machine.
+    /// The load average at the start and the end. A value well above the number of cores means that
+    /// the machine was busy.
     pub load_average: (f64, f64),
     /// The command.
     pub command: String,
-    /// The day, if the clock is right.
+    /// The date.
     pub date: String,
-    /// Whether it was the quick form.
+    /// Whether it was a quick run.
     pub quick: bool,
-    /// All rows.
+    /// The results of all scenarios.
     pub rows: Vec<RowReport>,
 }
 
 impl AttackReport {
-    /// For people.
+    /// Formats the report for a terminal.
     #[must_use]
     pub fn to_text(&self) -> String {
         let mut lines = vec![format!(
@@ -220,8 +220,8 @@ impl AttackReport {
         lines.join("\n")
     }
 
-    /// The results by row of the catalogue, as the table of faults reads them. A row that several
-    /// attacks play has the worst of their results.
+    /// Returns the results per fault for `cargo xtask faults`. A fault that several attacks cover
+    /// gets their worst result.
     #[must_use]
     pub fn record(&self) -> serde_json::Value {
         let mut rows: BTreeMap<&str, Vec<&RowReport>> = BTreeMap::new();

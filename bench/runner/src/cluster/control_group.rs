@@ -6,17 +6,17 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 const ROOT: &str = "/sys/fs/cgroup";
-/// The period over which the kernel counts processor time, microseconds: short, so that a process
-/// at its bound is slow and not absent.
+/// The kernel's CPU accounting period, in microseconds. It is short, so that a throttled process
+/// appears slow instead of frozen.
 const PERIOD_US: u64 = 10_000;
-/// The least that the kernel takes.
+/// The smallest quota that the kernel accepts.
 const QUOTA_MIN_US: u64 = 1_000;
 
-/// A group of processes. With this value they are in none any more.
+/// A control group. Dropping it moves its processes out and removes it.
 #[derive(Debug)]
 pub struct ControlGroup {
     folder: PathBuf,
-    /// Whether the machine has the second version of control groups.
+    /// Whether the host uses cgroup v2.
     is_second: bool,
 }
 
@@ -28,31 +28,31 @@ impl ControlGroup {
         let folder = parent.join(format!("outvote-{}-{name}", std::process::id()));
         fs::create_dir_all(&folder)?;
         let group = Self { folder, is_second };
-        // A plain folder limits nothing.
+        // Make sure that this is a control group, and not an ordinary directory.
         let file = if is_second { format!("{controller}.max") } else { "tasks".to_owned() };
         if group.folder.join(file).exists() { Ok(group) } else { Err(io::ErrorKind::Unsupported.into()) }
     }
 
-    /// For memory.
+    /// Creates a group that can limit memory.
     ///
     /// # Errors
-    /// When this machine does not let us.
+    /// Fails if this host does not permit it.
     pub fn memory(name: &str) -> io::Result<Self> {
         Self::make("memory", name)
     }
 
-    /// For processor time.
+    /// Creates a group that can limit CPU time.
     ///
     /// # Errors
-    /// When this machine does not let us.
+    /// Fails if this host does not permit it.
     pub fn processor(name: &str) -> io::Result<Self> {
         Self::make("cpu", name)
     }
 
-    /// A machine of its own for one member: so many percent of a core.
+    /// Creates a group that is limited to `percent` of one core.
     ///
     /// # Errors
-    /// When this machine does not let us.
+    /// Fails if this host does not permit it.
     pub fn share(name: &str, percent: u16) -> Result<Self, BenchError> {
         let held = |group: Self| group.limit_processor(f64::from(percent) / 100.0).map(|()| group);
         Self::processor(name).and_then(held).map_err(|error| {
@@ -63,33 +63,34 @@ impl ControlGroup {
         })
     }
 
-    /// What to put before a command so that it is in this group from its first instruction, and
-    /// keeps its process. Runtimes size their pools of threads by the bound that they find then.
+    /// Returns a command prefix that joins this group and then executes the command in the same
+    /// process. Joining first matters, because runtimes size their thread pools from the limit at
+    /// startup.
     #[must_use]
     pub fn command_prefix(&self) -> [String; 4] {
         let processes = self.folder.join("cgroup.procs").display().to_string();
         ["/bin/sh".into(), "-c".into(), r#"echo $$ > "$0" && exec "$@""#.into(), processes]
     }
 
-    /// The kernel's file that bounds processor time, and the version of control groups.
+    /// Names the cgroup version and the file that limits CPU time.
     #[must_use]
     pub const fn to_text(&self) -> &'static str {
         if self.is_second { "cgroup v2, cpu.max" } else { "cgroup v1, cpu.cfs_quota_us" }
     }
 
-    /// So many bytes at most.
+    /// Sets the memory limit.
     ///
     /// # Errors
-    /// When the kernel refuses, as it may when more is in use.
+    /// Fails if the kernel refuses, for example because more memory is already in use.
     pub fn limit_memory(&self, bytes: u64) -> io::Result<()> {
         let file = if self.is_second { "memory.max" } else { "memory.limit_in_bytes" };
         fs::write(self.folder.join(file), bytes.to_string())
     }
 
-    /// So many cores at most.
+    /// Sets the CPU limit, in cores.
     ///
     /// # Errors
-    /// When the kernel refuses.
+    /// Fails if the kernel refuses.
     pub fn limit_processor(&self, cores: f64) -> io::Result<()> {
         let quota_us = ((PERIOD_US as f64 * cores).round() as u64).max(QUOTA_MIN_US);
         if self.is_second {
@@ -99,10 +100,10 @@ impl ControlGroup {
         fs::write(self.folder.join("cpu.cfs_quota_us"), quota_us.to_string())
     }
 
-    /// Moves a process in.
+    /// Moves a process into the group.
     ///
     /// # Errors
-    /// When the kernel refuses.
+    /// Fails if the kernel refuses.
     pub fn take(&self, process: u32) -> io::Result<()> {
         fs::write(self.folder.join("cgroup.procs"), process.to_string())
     }

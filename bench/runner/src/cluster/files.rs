@@ -5,29 +5,29 @@ use outvote_client::CommitteeFile;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// A folder with a home for each replica.
+/// A directory that holds a replica directory for each member.
 #[derive(Clone, Debug)]
 pub struct ClusterFiles {
-    /// Where it is.
+    /// The path.
     pub folder: PathBuf,
     /// Members and addresses.
     pub committee: CommitteeFile,
 }
 
 impl ClusterFiles {
-    /// Replicas.
+    /// Returns the number of replicas.
     #[must_use]
     pub fn n(&self) -> usize {
         self.committee.committee.members.len()
     }
 
-    /// A replica's home.
+    /// Returns a replica's directory.
     #[must_use]
     pub fn home(&self, id: usize) -> PathBuf {
         self.folder.join(format!("replica-{id}"))
     }
 
-    /// What a replica says: beside its home, which may be wiped.
+    /// Returns a replica's log file. It is outside the replica directory, which may be wiped.
     #[must_use]
     pub fn log(&self, id: usize) -> PathBuf {
         self.folder.join(format!("replica-{id}.log"))
@@ -39,10 +39,10 @@ impl ClusterFiles {
         self.folder.join("committee.toml")
     }
 
-    /// Shows a replica other addresses than all others see.
+    /// Gives one replica its own committee file, for example with the addresses of proxies.
     ///
     /// # Errors
-    /// When the file cannot be written.
+    /// Fails if the file cannot be written.
     pub fn show(&self, id: usize, seen: &CommitteeFile) -> Result<(), BenchError> {
         let path = self.home(id).join("config/committee.toml");
         fs::write(&path, seen.to_toml()).map_err(|source| BenchError::File { path, source })
@@ -51,7 +51,7 @@ impl ClusterFiles {
     /// Changes a setting in a replica's `config.toml`.
     ///
     /// # Errors
-    /// When the file cannot be changed, or has no such key.
+    /// Fails if the file cannot be rewritten or lacks the key.
     pub fn set(&self, id: usize, key: &str, value: &str) -> Result<(), BenchError> {
         let path = self.home(id).join("config/config.toml");
         let changed = || {
@@ -71,10 +71,10 @@ impl ClusterFiles {
         (0..self.n()).try_for_each(one)
     }
 
-    /// Takes all that a replica wrote; its keys stay.
+    /// Deletes a replica's data, but keeps its keys.
     ///
     /// # Errors
-    /// When it cannot be removed.
+    /// Fails if the data cannot be removed.
     pub fn wipe(&self, id: usize) -> Result<(), BenchError> {
         let path = self.home(id).join("data");
         fs::remove_dir_all(&path).map_err(|source| BenchError::File { path, source })
@@ -90,7 +90,7 @@ impl ClusterFiles {
     }
 }
 
-/// The text of a `config.toml` with another value for this key; nothing where it has no such key.
+/// Replaces a key's value in the text of a `config.toml`. Returns `None` if the key is missing.
 #[must_use]
 pub fn with_setting(text: &str, key: &str, value: &str) -> Option<String> {
     let is_key = |line: &str| line.split('=').next().map(str::trim) == Some(key);
@@ -99,7 +99,7 @@ pub fn with_setting(text: &str, key: &str, value: &str) -> Option<String> {
     Some(lines.join("\n") + "\n")
 }
 
-/// All bytes below a file or folder, as far as they can be seen.
+/// Returns the total size of a file or directory, skipping unreadable entries.
 fn bytes(path: &Path) -> u64 {
     let Ok(about) = path.symlink_metadata() else { return 0 };
     if !about.is_dir() {

@@ -8,15 +8,15 @@ use std::process::{Child, Command, Stdio};
 /// How a replica's process is started.
 #[derive(Clone, Debug, Default)]
 pub struct Launch {
-    /// Programs that each run the next one in their own place, with their arguments.
+    /// Wrapper programs and their arguments. Each one executes the next in the same process.
     pub through: Vec<String>,
-    /// Variables of its environment.
+    /// Additional environment variables.
     pub environment: Vec<(String, String)>,
 }
 
 impl Launch {
-    /// System calls fail or come late, as `strace -e inject=...` says. The tracer detaches itself,
-    /// so that the process that is started is the replica.
+    /// Fails or delays system calls with `strace -e inject=...`. strace runs detached, so that the
+    /// started process is the replica itself.
     #[must_use]
     pub fn traced(calls: &str, inject: &str) -> Self {
         let words = ["strace", "-D", "-f", "--seccomp-bpf", "-qq", "-o", "/dev/null", "-e"];
@@ -25,7 +25,7 @@ impl Launch {
         Self { through, environment: Vec::new() }
     }
 
-    /// The wall clock is off by so many seconds, as `+3600`; the monotonic one is true.
+    /// Shifts the wall clock by `seconds`, such as `+3600`. The monotonic clock is unaffected.
     #[must_use]
     pub fn clock_offset(library: &Path, seconds: &str) -> Self {
         let environment = [
@@ -37,7 +37,7 @@ impl Launch {
         Self { through: Vec::new(), environment }
     }
 
-    /// No more than so many open files.
+    /// Limits the number of open files.
     #[must_use]
     pub fn open_files(max: u64) -> Self {
         Self { through: vec!["prlimit".into(), format!("--nofile={max}:{max}")], environment: Vec::new() }
@@ -54,15 +54,15 @@ impl Launch {
     }
 }
 
-/// A tracer that was attached to a running process, and lets go of it with this value.
+/// An strace that is attached to a running process, and detaches when dropped.
 #[derive(Debug)]
 pub struct Tracer(Child);
 
 impl Tracer {
-    /// System calls of this process come late from now on, as `strace -e inject=...` says.
+    /// Starts delaying a process's system calls with `strace -e inject=...`.
     ///
     /// # Errors
-    /// When the tracer cannot be started.
+    /// Fails if strace cannot be started.
     pub fn attach(process: u32, calls: &str, inject: &str) -> io::Result<Self> {
         let tracer = Command::new("strace")
             .args(["-f", "-qq", "-o", "/dev/null", "-e", &format!("trace={calls}")])
@@ -74,7 +74,7 @@ impl Tracer {
         Ok(Self(tracer))
     }
 
-    /// Whether it has ended by itself, as one does at once that may not trace.
+    /// Returns true if strace has exited, as it does immediately without permission to trace.
     pub fn has_ended(&mut self) -> bool {
         !matches!(self.0.try_wait(), Ok(None))
     }
@@ -82,7 +82,7 @@ impl Tracer {
 
 impl Drop for Tracer {
     fn drop(&mut self) {
-        // The kernel lets go of what it traces.
+        // The kernel detaches the traced process when the tracer dies.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }

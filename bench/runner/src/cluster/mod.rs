@@ -39,38 +39,38 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 struct Replica {
     process: Option<Process>,
     launch: Launch,
-    /// Its share of a core. It is dropped after the process.
+    /// The replica's CPU limit. It is dropped after the process.
     group: Option<ControlGroup>,
 }
 
-/// A process for each replica. They end with this value, and with this program.
+/// One process per replica. They are stopped when this value is dropped or this program exits.
 #[derive(Debug)]
 pub struct Cluster {
     program: PathBuf,
     app: &'static str,
-    /// Homes, members and addresses.
+    /// The replica directories and the committee.
     pub files: ClusterFiles,
     replicas: Vec<Replica>,
-    /// The most memory that a process held which is gone, MiB.
+    /// The peak memory of the processes that have already been stopped, in MiB.
     gone_mib: f64,
-    /// Asks the replicas for what they say of themselves.
+    /// The client that queries the replicas' status.
     watcher: Option<Client>,
 }
 
 impl Cluster {
-    /// Starts `PROGRAM start --app APP` in each home.
+    /// Starts `PROGRAM start --app APP` in each replica directory.
     ///
     /// # Errors
-    /// When a process cannot be started.
+    /// Fails if a process cannot be started.
     pub fn start(program: &Path, app: &'static str, files: ClusterFiles) -> Result<Self, BenchError> {
         Self::start_with_cpu_limit(program, app, files, None)
     }
 
-    /// The same with each replica held to a share, in percent of a core, by a control group of its
-    /// own. This program is not held.
+    /// Like [`Self::start`], but limits each replica to `share` percent of a core with its own
+    /// control group. This program is not limited.
     ///
     /// # Errors
-    /// When a process cannot be started, or this machine gives no control groups.
+    /// Fails if a process cannot be started or control groups are unavailable.
     pub fn start_with_cpu_limit(
         program: &Path,
         app: &'static str,
@@ -88,13 +88,13 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Replicas.
+    /// Returns the number of replicas.
     #[must_use]
     pub fn n(&self) -> usize {
         self.replicas.len()
     }
 
-    /// How many of them decide, may lie and may be away.
+    /// Returns the committee's quorum sizes.
     #[must_use]
     pub fn quorum(&self) -> Quorum {
         let Ok(quorum) = self.files.committee.committee.quorum() else {
@@ -109,15 +109,15 @@ impl Cluster {
         &self.program
     }
 
-    /// How a replica is started from now on.
+    /// Sets how a replica is started from now on.
     pub fn set_launch(&mut self, id: usize, launch: Launch) {
         self.replicas[id].launch = launch;
     }
 
-    /// Starts one, again or for the first time.
+    /// Starts or restarts one replica.
     ///
     /// # Errors
-    /// When the process cannot be started.
+    /// Fails if the process cannot be started.
     pub fn start_one(&mut self, id: usize) -> Result<(), BenchError> {
         let Replica { launch, group, .. } = &self.replicas[id];
         let mut launch = launch.clone();
@@ -139,39 +139,39 @@ impl Cluster {
         self.replicas.iter().filter_map(|replica| replica.process.as_ref())
     }
 
-    /// Their numbers.
+    /// Iterates over the process IDs.
     pub fn pids(&self) -> impl Iterator<Item = u32> {
         self.processes().map(Process::id)
     }
 
-    /// The number of a replica's process, if it runs.
+    /// Returns a replica's process ID, if it is running.
     #[must_use]
     pub fn pid(&self, id: usize) -> Option<u32> {
         self.replicas.get(id)?.process.as_ref().map(Process::id)
     }
 
-    /// What the kernel counted for them.
+    /// Returns the replicas' resource usage.
     #[must_use]
     pub fn usage(&self) -> Usage {
         Usage::of(self.pids())
     }
 
-    /// The most resident memory that a replica's process has held so far, MiB.
+    /// Returns the peak resident memory of any replica so far, in MiB.
     #[must_use]
     pub fn peak_mib(&self) -> f64 {
         self.usage().rss_peak_mib.max(self.gone_mib)
     }
 
-    /// Takes a process out; what it held counts all the same.
+    /// Removes a replica's process, and remembers its peak memory.
     fn take(&mut self, id: usize) -> Option<Process> {
         self.gone_mib = self.peak_mib();
         self.replicas[id].process.take()
     }
 
-    /// Kills a replica, and waits until it is gone; when it was told to go.
+    /// Kills a replica and waits for it to exit. Returns the time of the kill.
     ///
     /// # Errors
-    /// When it cannot be waited for.
+    /// Fails if waiting for the process fails.
     pub fn kill(&mut self, id: usize) -> Result<Instant, BenchError> {
         let process = self.take(id);
         let killed = Instant::now();
@@ -187,10 +187,10 @@ impl Cluster {
         }
     }
 
-    /// Stops a replica cleanly; how long that took.
+    /// Stops a replica cleanly, and returns how long that took.
     ///
     /// # Errors
-    /// When it does not end in time or not in peace.
+    /// Fails if it does not exit in time, or exits with an error.
     pub async fn stop_one(&mut self, id: usize, patience: Duration) -> Result<Duration, BenchError> {
         let Some(mut process) = self.take(id) else { return Ok(Duration::ZERO) };
         let begun = Instant::now();
@@ -209,13 +209,13 @@ impl Cluster {
         for process in self.replicas.iter_mut().filter_map(|replica| replica.process.as_mut()) {
             process.end(until.saturating_duration_since(Instant::now())).await;
         }
-        // What still runs is killed by the drop.
+        // Dropping the cluster kills any process that is still running.
     }
 
-    /// Checks that all that were started still run.
+    /// Checks that all started replicas are still running.
     ///
     /// # Errors
-    /// Names the first that ended by itself.
+    /// Names the first replica that has exited.
     pub fn check(&mut self) -> Result<(), BenchError> {
         let ended = |replica: &mut Replica| replica.process.as_mut().and_then(Process::ended);
         let found = self.replicas.iter_mut().enumerate().find_map(|(id, one)| Some((id, ended(one)?)));
@@ -223,7 +223,7 @@ impl Cluster {
             .map_or(Ok(()), |(id, status)| Err(self.replica_error(id, format!("ended by itself ({status})"))))
     }
 
-    /// Something about a replica, with the last that it said.
+    /// Builds an error about a replica, including its last log line.
     fn replica_error(&self, id: usize, what: String) -> BenchError {
         BenchError::Replica { id, what, last: self.last_log_line(id), log: self.files.log(id) }
     }

@@ -7,23 +7,24 @@ use std::net::{Ipv4Addr, UdpSocket};
 use std::sync::{Mutex, PoisonError};
 use tokio::net::TcpSocket;
 
-/// The replicas' ports lie this far above those of their pages.
+/// The offset of a replica's protocol port from its HTTP port.
 pub const LINKS_ABOVE: u16 = 100;
 const FIRST: u16 = 12_000;
 const END: u16 = 30_000;
-/// Ports are given out in groups of so many.
+/// Ports are reserved in groups of this size.
 const GROUP: u16 = 10;
-/// A process keeps so many groups at most, and gives up the oldest first.
+/// The maximum number of groups that a process reserves. The oldest are released first.
 const KEPT_MAX: usize = 200;
 
-/// The groups of this process: whoever holds the UDP port of a group's first number has the group.
+/// This process's reservations. A group belongs to whichever process has bound the UDP port with
+/// its first number.
 static KEPT: Mutex<VecDeque<UdpSocket>> = Mutex::new(VecDeque::new());
 
-/// The first of so many free ports in a row with as many free ones [`LINKS_ABOVE`]. Nobody else who
-/// asks here gets them while this process runs, in whatever process that is.
+/// Reserves `count` consecutive free ports, and as many at an offset of [`LINKS_ABOVE`], and
+/// returns the first. The reservation also holds against other processes that use this function.
 ///
 /// # Errors
-/// When there are none.
+/// Fails if there are not enough free ports.
 pub fn free_ports(count: usize) -> Result<u16, BenchError> {
     let count = u16::try_from(count).unwrap_or(u16::MAX).min(LINKS_ABOVE);
     let pages = (FIRST..END).step_by(usize::from(2 * LINKS_ABOVE));
@@ -45,8 +46,8 @@ fn claim(first: u16, count: u16) -> Option<Vec<UdpSocket>> {
     groups.ok().filter(|_| ports.all(is_free))
 }
 
-/// Whether nobody listens there. It is found out without listening: a program that another thread
-/// starts just then has copies of all open sockets until it runs.
+/// Checks that a port is free by binding it without listening. A child that another thread is
+/// spawning briefly inherits all open sockets, and would keep a listener alive.
 fn is_free(port: u16) -> bool {
     let bound = || {
         let socket = TcpSocket::new_v4()?;

@@ -8,10 +8,10 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 use tokio::signal::unix::{SignalKind, signal};
 
-/// How often is looked whether a process has ended.
+/// How often to check whether a process has exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// A process that ends with this value.
+/// A child process that is killed when this value is dropped.
 #[derive(Debug)]
 pub struct Process {
     child: Child,
@@ -19,40 +19,40 @@ pub struct Process {
 }
 
 impl Process {
-    /// Starts it; what it says is added to this file.
+    /// Starts the command, and appends its output to `log`.
     ///
     /// # Errors
-    /// When it cannot be started, or the file not be written.
+    /// Fails if the command cannot be started or the log cannot be opened.
     pub fn start(mut command: Command, log: &Path) -> io::Result<Self> {
         let out = File::options().create(true).append(true).open(log)?;
         let errors = out.try_clone()?;
-        // The end of its input tells a replica that this program is gone.
+        // A replica exits when its standard input closes, so it cannot outlive this program.
         let child = command.stdin(Stdio::piped()).stdout(out).stderr(errors).spawn()?;
         Ok(Self { child, log: log.into() })
     }
 
-    /// Its number.
+    /// Returns the process ID.
     #[must_use]
     pub fn id(&self) -> u32 {
         self.child.id()
     }
 
-    /// Says a line to it.
+    /// Writes a line to the process's standard input.
     ///
     /// # Errors
-    /// When it does not listen any more.
+    /// Fails if that input is closed.
     pub fn send_line(&mut self, line: &str) -> io::Result<()> {
         let ended = || io::Error::from(io::ErrorKind::BrokenPipe);
         self.child.stdin.as_mut().ok_or_else(ended)?.write_all(format!("{line}\n").as_bytes())
     }
 
-    /// What it has said.
+    /// Returns the process's output so far.
     #[must_use]
     pub fn log_text(&self) -> String {
         fs::read(&self.log).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default()
     }
 
-    /// Sends it a signal; one that is gone is not told.
+    /// Sends a signal, and ignores any failure.
     pub fn signal(&self, signal: Signal) {
         if let Some(pid) = i32::try_from(self.child.id()).ok().and_then(Pid::from_raw) {
             let _ = kill_process(pid, signal);
@@ -62,19 +62,19 @@ impl Process {
     /// Kills it, and waits until it is gone.
     ///
     /// # Errors
-    /// When it cannot be waited for.
+    /// Fails if waiting for the process fails.
     pub fn kill(mut self) -> io::Result<()> {
-        // One that has ended by itself is as good.
+        // It may have exited already.
         let _ = self.child.kill();
         self.child.wait().map(drop)
     }
 
-    /// How it ended, if it has.
+    /// Returns the exit status if the process has exited.
     pub fn ended(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().ok().flatten()
     }
 
-    /// Waits for its end, for so long at most.
+    /// Waits for the process to exit, up to the timeout.
     pub async fn end(&mut self, patience: Duration) -> Option<ExitStatus> {
         let until = Instant::now() + patience;
         loop {
@@ -86,9 +86,9 @@ impl Process {
         }
     }
 
-    /// Tells it to end, and blocks for so long at most while it lets go of what it holds.
+    /// Sends SIGTERM, and blocks until the process exits or the timeout passes.
     pub fn terminate(&mut self, patience: Duration) {
-        // The number of one that has been waited for may be another's by now.
+        // The ID of a process that has been reaped may have been reused.
         if self.ended().is_some() {
             return;
         }
@@ -99,7 +99,7 @@ impl Process {
         }
     }
 
-    /// Open files.
+    /// Returns the number of open files.
     #[must_use]
     pub fn open_files(&self) -> usize {
         fs::read_dir(format!("/proc/{}/fd", self.id())).map_or(0, Iterator::count)
@@ -108,17 +108,17 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // One that ended already cannot be killed, which is as good.
+        // It may have exited already.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
-/// Waits until somebody ends this program by a signal, which then does not end it by itself: what
-/// it holds, such as processes and folders, can be let go of first.
+/// Waits for SIGINT, SIGTERM or SIGHUP. Handling the signal lets the program clean up its processes
+/// and directories before it exits.
 ///
 /// # Errors
-/// When the system does not tell.
+/// Fails if the signal handlers cannot be installed.
 pub async fn shutdown_signal() -> io::Result<()> {
     let mut interrupted = signal(SignalKind::interrupt())?;
     let mut terminated = signal(SignalKind::terminate())?;

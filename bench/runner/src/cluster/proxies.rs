@@ -11,11 +11,12 @@ fn loopback() -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], 0))
 }
 
-/// All links of a cluster.
+/// The proxies on all connections of a cluster.
 #[derive(Debug)]
 pub struct Proxies {
     n: usize,
-    /// For `(i, j)` with `i < j`: `i` dials `j`. Both of their connections go through it.
+    /// The proxy for each pair `(i, j)` with `i < j`, where `i` dials `j`. Both of their
+    /// connections go through it.
     links: BTreeMap<(usize, usize), Proxy>,
     clients: Vec<Proxy>,
 }
@@ -24,7 +25,7 @@ impl Proxies {
     /// Starts the proxies in front of these addresses.
     ///
     /// # Errors
-    /// When an address is none, or the system has no more ports.
+    /// Fails if an address is invalid or no port is free.
     pub async fn start(file: &CommitteeFile, seed: u64) -> io::Result<Self> {
         let parsed = |address: &String| address.parse().map_err(io::Error::other);
         let targets = file.addresses.iter().map(parsed).collect::<io::Result<Vec<SocketAddr>>>()?;
@@ -40,8 +41,8 @@ impl Proxies {
         Ok(Self { n, links, clients })
     }
 
-    /// The committee as replica `id` is to see it: whom it dials is behind a proxy of the pair's
-    /// own.
+    /// Returns the committee file for replica `id`, in which each peer that it dials has that
+    /// pair's proxy as its address.
     #[must_use]
     pub fn seen_by(&self, id: usize, file: &CommitteeFile) -> CommitteeFile {
         let mut file = file.clone();
@@ -53,14 +54,14 @@ impl Proxies {
         file
     }
 
-    /// The committee as clients are to see it.
+    /// Returns the committee file for clients, with the proxies' addresses.
     #[must_use]
     pub fn seen_by_clients(&self, file: &CommitteeFile) -> CommitteeFile {
         let addresses = self.clients.iter().map(|proxy| proxy.address().to_string()).collect();
         CommitteeFile { addresses, ..file.clone() }
     }
 
-    /// What replica `from` sends to replica `to` travels like this.
+    /// Sets the conditions for the traffic from replica `from` to replica `to`.
     pub fn set(&self, from: usize, to: usize, conditions: Conditions) {
         let direction = if from < to { Direction::Forward } else { Direction::Back };
         if let Some(control) = self.between(from, to) {
@@ -92,17 +93,17 @@ impl Proxies {
         self.clients.get(id).map(Proxy::control)
     }
 
-    /// Every link between replicas travels like this, both ways.
+    /// Sets the conditions of every link between replicas, in both directions.
     pub fn set_all(&self, conditions: Conditions) {
         self.all().iter().for_each(|control| control.set_both(conditions));
     }
 
-    /// The same, and every link of clients, too.
+    /// Like [`Self::set_all`], but includes the clients' links.
     pub fn set_everywhere(&self, conditions: Conditions) {
         self.links.values().chain(&self.clients).for_each(|proxy| proxy.control().set_both(conditions));
     }
 
-    /// Only replicas that this joins hear each other.
+    /// Stalls every link except those between the pairs for which `joins` returns true.
     pub fn join(&self, joins: impl Fn(usize, usize) -> bool) {
         for (one, other) in self.links.keys() {
             let flow = if joins(*one, *other) { Flow::Open } else { Flow::Stalled };
@@ -112,12 +113,12 @@ impl Proxies {
         }
     }
 
-    /// Makes all links fair again.
+    /// Removes all faults from all links.
     pub fn heal(&self) {
         self.links.values().chain(&self.clients).for_each(|proxy| proxy.control().heal());
     }
 
-    /// What all proxies between replicas have seen, together.
+    /// Sums the counters of all proxies between replicas.
     #[must_use]
     pub fn counts(&self) -> Counts {
         self.all().iter().map(Control::counts).fold(Counts::default(), |sum, one| Counts {

@@ -10,30 +10,30 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-/// How long a cluster may take for any one thing, on a busy machine.
+/// The timeout for any expected change in the cluster. It allows for a busy machine.
 pub const HEALTHY_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long one replica's report is waited for.
+/// The timeout for one status report.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long one is waited for that must be had: who was under attack takes its time.
+/// The timeout for a required report. An attacked replica may be slow.
 const NEEDED_REPORT_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// What one replica says of itself.
+/// A replica's report about itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReplicaStatus {
-    /// The view that it is in.
+    /// The current view.
     pub view: u64,
     /// Whether it leads that view.
     pub leads: bool,
-    /// Executed up to here.
+    /// The last executed sequence number.
     pub executed: u64,
-    /// Whether it may never vote with its key.
+    /// Whether it has permanently stopped voting.
     pub observer: bool,
     /// Whether its disk hangs.
     pub disk_stuck: bool,
     /// How often it met a second process with another replica's keys.
     pub duplicates_met: u64,
-    /// The digest of its state, and where it was taken.
+    /// The state digest and its sequence number.
     pub digest: (String, u64),
 }
 
@@ -57,7 +57,7 @@ impl Cluster {
     /// Connects to the replicas at the addresses that they have now, to ask them for their status.
     ///
     /// # Errors
-    /// When none can be reached.
+    /// Fails if the replicas cannot be reached.
     pub async fn watch(&mut self) -> Result<(), BenchError> {
         self.watcher = Some(connect(&self.files.committee, Tunables::default()).await?);
         Ok(())
@@ -69,12 +69,13 @@ impl Cluster {
         serde_json::from_str(&response).ok()
     }
 
-    /// What a replica says of itself; nothing where it does not answer, or nobody watches.
+    /// Returns a replica's status, or `None` if it does not respond or [`Self::watch`] was not
+    /// called.
     pub async fn status(&self, id: usize) -> Option<ReplicaStatus> {
         ReplicaStatus::of(&self.report(id, "status", REPORT_TIMEOUT).await?, id)
     }
 
-    /// What all replicas say.
+    /// Returns the status of every replica.
     pub async fn statuses(&self) -> Vec<Option<ReplicaStatus>> {
         let mut all = Vec::with_capacity(self.n());
         for id in 0..self.n() {
@@ -83,7 +84,7 @@ impl Cluster {
         all
     }
 
-    /// Looks again and again until `pick` finds something in what all replicas say.
+    /// Polls all replicas' statuses until `pick` returns a value.
     async fn until<T>(
         &self,
         what: &str,
@@ -102,10 +103,10 @@ impl Cluster {
         }
     }
 
-    /// Who leads the highest view that a replica leads.
+    /// Returns the replica that leads the highest view.
     ///
     /// # Errors
-    /// When no replica does for a long time.
+    /// Fails if no replica is leading before the timeout.
     pub async fn leader(&self) -> Result<usize, BenchError> {
         let leader = |all: &[Option<ReplicaStatus>]| {
             let known = all.iter().enumerate().filter_map(|(id, own)| Some((id, own.as_ref()?)));
@@ -114,11 +115,11 @@ impl Cluster {
         self.until("has no leader", leader).await
     }
 
-    /// Who leads once all replicas answer and are in one view. One that sits that view out after
-    /// its restart (D rules) votes in the next: it counts as whole.
+    /// Waits until all replicas respond and are in the same view, and returns its leader. A replica
+    /// that abstains after a restart counts as healthy, because it votes in the next view.
     ///
     /// # Errors
-    /// When that does not come.
+    /// Fails if that does not happen before the timeout.
     pub async fn settled_leader(&self) -> Result<usize, BenchError> {
         let leader = |all: &[Option<ReplicaStatus>]| {
             let all: Vec<&ReplicaStatus> = all.iter().map(Option::as_ref).collect::<Option<_>>()?;
@@ -128,11 +129,11 @@ impl Cluster {
         self.until("is not whole", leader).await
     }
 
-    /// The highest view that a replica is in, once all have said theirs: one that says nothing may
-    /// be in a later one. Liars could name any.
+    /// Returns the highest view of any honest replica. It waits for all of them, because a silent
+    /// one could be in a later view.
     ///
     /// # Errors
-    /// When an honest one does not say it.
+    /// Fails if an honest replica does not respond.
     pub async fn view(&self, liars: &[usize]) -> Result<u64, BenchError> {
         let mut highest = 0;
         for id in (0..self.n()).filter(|id| !liars.contains(id)) {
@@ -142,10 +143,10 @@ impl Cluster {
         Ok(highest)
     }
 
-    /// Whom honest replicas can prove guilty, all together.
+    /// Returns the replicas against which any honest replica has evidence.
     ///
     /// # Errors
-    /// When one of them does not say.
+    /// Fails if an honest replica does not respond.
     pub async fn accused(&self, liars: &[usize]) -> Result<BTreeSet<u64>, BenchError> {
         let mut accused = BTreeSet::new();
         for id in (0..self.n()).filter(|id| !liars.contains(id)) {
@@ -156,8 +157,8 @@ impl Cluster {
         Ok(accused)
     }
 
-    /// What an honest replica says. It is asked again for a while: a missing answer must not
-    /// pass for a thing that did not happen.
+    /// Fetches a report, retrying until the timeout, so that a missing response is not mistaken for
+    /// an empty one.
     async fn needed_report(&self, id: usize, what: &str) -> Result<Value, BenchError> {
         let until = Instant::now() + HEALTHY_TIMEOUT;
         loop {
@@ -173,11 +174,11 @@ impl Cluster {
         }
     }
 
-    /// Has a replica lie in this way, or be `honest` again. Under attack the word may take a second
-    /// try.
+    /// Sets a replica's behaviour, such as `honest`. It retries, because an attack can make a
+    /// request fail.
     ///
     /// # Errors
-    /// When the replica refuses.
+    /// Fails if the replica keeps refusing.
     pub async fn behave(&self, id: usize, behaviour: &str) -> Result<(), BenchError> {
         let Some(watcher) = &self.watcher else {
             return Err(BenchError::Cluster("is not watched".into()));
@@ -193,17 +194,17 @@ impl Cluster {
         }
     }
 
-    /// Blocks that a replica says on its page to have executed. It is asked over a connection of
-    /// its own, so that no client's patience with a replica that was gone counts.
+    /// Reads a replica's executed sequence number from its metrics. A new HTTP connection is used,
+    /// so a client's reconnection backoff does not affect the result.
     pub async fn executed(&self, id: usize) -> Option<u64> {
         let metrics = get(self.files.committee.http.get(id)?, "/metrics").await.ok()?;
         metrics.lines().find_map(|line| line.strip_prefix("outvote_executed "))?.parse().ok()
     }
 
-    /// The same of a replica that runs: on a busy machine its answer may take a second try.
+    /// Like [`Self::executed`], but retries until the replica responds.
     ///
     /// # Errors
-    /// When it does not say it.
+    /// Fails if it does not respond before the timeout.
     pub async fn wait_for_executed(&self, id: usize) -> Result<u64, BenchError> {
         let until = Instant::now() + HEALTHY_TIMEOUT;
         loop {
@@ -224,10 +225,10 @@ impl Cluster {
         self.statuses().await.into_iter().flatten().map(|own| own.executed).max().unwrap_or_default()
     }
 
-    /// Waits until every replica has executed this much; how long that took.
+    /// Waits until every replica has executed up to `height`, and returns how long that took.
     ///
     /// # Errors
-    /// When one has not in time, or has ended.
+    /// Fails on a timeout, or if a replica has exited.
     pub async fn wait_for_height(&mut self, height: u64) -> Result<Duration, BenchError> {
         let begun = Instant::now();
         loop {
@@ -247,10 +248,10 @@ impl Cluster {
         }
     }
 
-    /// Waits until all answer, have executed the same and say the same of their state.
+    /// Waits until all replicas respond with the same sequence number and state digest.
     ///
     /// # Errors
-    /// When they do not in time, or two digests of the same place differ.
+    /// Fails on a timeout, or if two digests for the same sequence number differ.
     pub async fn wait_until_healthy(&mut self) -> Result<ReplicaStatus, BenchError> {
         let until = Instant::now() + HEALTHY_TIMEOUT;
         loop {

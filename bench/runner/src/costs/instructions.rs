@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-/// Samples a second and processor: a prime, so that nothing periodic keeps step with it.
+/// The sampling frequency. It is prime, so that it does not align with periodic work.
 const SAMPLES_PER_SECOND: &str = "499";
-/// Separates the fields of a line of the sampler's report; no function has it in its name.
+/// The field separator in the `perf` report. No function name contains it.
 const FIELD: &str = "~";
 
 const VERIFY: &str = "verify signatures";
@@ -36,8 +36,7 @@ const FILES: &str = "kernel: files and disk";
 const KERNEL: &str = "kernel: other";
 const OTHER: &str = "everything else";
 
-/// Parts of functions' names in the program and its libraries, and what such a function does. The
-/// first that fits decides.
+/// Maps substrings of user-space function names to kinds of work. The first match wins.
 const FUNCTIONS: &[(&str, &str)] = &[
     ("Ledwards25519", SIGN),
     ("sha512_block_data_order", SIGN),
@@ -90,7 +89,7 @@ const FUNCTIONS: &[(&str, &str)] = &[
     ("poll", RUNTIME),
 ];
 
-/// The same for the kernel's.
+/// Maps substrings of kernel function names to kinds of work.
 const KERNEL_FUNCTIONS: &[(&str, &str)] = &[
     ("tcp", NETWORK),
     ("skb", NETWORK),
@@ -135,13 +134,13 @@ const WRITERS: [&str; 2] = ["log", "state"];
 /// One kind of work.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Kind {
-    /// Which, in words.
+    /// A description of the work.
     pub work: &'static str,
-    /// Processor microseconds for an operation, of all processes.
+    /// CPU microseconds per operation, over all processes.
     pub us: f64,
 }
 
-/// What a function in this object, of a thread with this name, does.
+/// Classifies a sample by its thread, object file and function.
 #[must_use]
 pub fn kind_of(thread: &str, object: &str, function: &str) -> &'static str {
     let among = |table: &[(&str, &'static str)]| {
@@ -151,14 +150,13 @@ pub fn kind_of(thread: &str, object: &str, function: &str) -> &'static str {
         return among(FUNCTIONS).unwrap_or(OTHER);
     }
     match among(KERNEL_FUNCTIONS) {
-        // All that such a thread waits for or copies there is for its file.
+        // All kernel time of these threads is spent on their files.
         _ if WRITERS.contains(&thread) => FILES,
         found => found.unwrap_or(KERNEL),
     }
 }
 
-/// The table from the sampler's report, where all of it took so many microseconds an operation. The
-/// lines sum up to that.
+/// Splits `us_per_operation` into kinds of work, in proportion to the samples in a `perf` report.
 #[must_use]
 pub fn kinds_of(report: &str, us_per_operation: f64) -> Vec<Kind> {
     let mut shares: BTreeMap<&'static str, f64> = BTreeMap::new();
@@ -168,7 +166,7 @@ pub fn kinds_of(report: &str, us_per_operation: f64) -> Vec<Kind> {
         let Ok(share) = share.trim_end_matches('%').parse::<f64>() else { continue };
         *shares.entry(kind_of(thread, object, function)).or_default() += share;
     }
-    // Rounded shares need not come to a hundred.
+    // The rounded percentages may not add up to 100.
     let whole: f64 = shares.values().sum();
     let mut kinds: Vec<Kind> =
         shares.into_iter().map(|(work, share)| Kind { work, us: share / whole * us_per_operation }).collect();
@@ -176,7 +174,7 @@ pub fn kinds_of(report: &str, us_per_operation: f64) -> Vec<Kind> {
     kinds
 }
 
-/// Samples that are being taken.
+/// A running `perf record`.
 #[derive(Debug)]
 pub(crate) struct Sampler {
     child: Child,
@@ -184,10 +182,10 @@ pub(crate) struct Sampler {
 }
 
 impl Sampler {
-    /// Begins to sample these processes and this one, for so long.
+    /// Starts sampling these processes and this one for the given duration.
     ///
     /// # Errors
-    /// Says why there will be no samples.
+    /// Fails with the reason if `perf` cannot be started.
     pub(crate) fn start(
         replicas: impl IntoIterator<Item = u32>,
         lasts: Duration,
@@ -209,10 +207,10 @@ impl Sampler {
         Ok(Self { child, file })
     }
 
-    /// The sampler's report, once it is done.
+    /// Waits for sampling to finish, and returns the report.
     ///
     /// # Errors
-    /// Says why there are no samples.
+    /// Fails with the reason if there are no samples.
     pub(crate) fn finish(mut self) -> Result<String, String> {
         let ended = self.child.wait().map_err(|error| format!("perf was lost: {error}"))?;
         if !ended.success() {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-/// What `strace` is to show of processes, so that [`parse_syscalls`] can read it.
+/// The `strace` arguments that produce the format that [`parse_syscalls`] reads.
 pub(crate) const SHOWN: [&str; 9] =
     ["-f", "-qq", "-ttt", "-T", "-y", "-s", "0", "-e", "trace=recvfrom,sendto,write,writev,futex,fdatasync"];
 
@@ -20,10 +20,10 @@ pub enum SyscallEffect {
     Syncs,
 }
 
-/// A call that did something. Times are seconds since 1970.
+/// A system call that had an effect. Times are in seconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Syscall {
-    /// The thread's number.
+    /// The thread ID.
     pub thread: u32,
     /// What it did.
     pub deed: SyscallEffect,
@@ -33,7 +33,7 @@ pub struct Syscall {
     pub ended: f64,
 }
 
-/// The calls of a trace, in the order of their ends.
+/// Parses the calls of a trace, in order of completion.
 #[must_use]
 pub fn parse_syscalls(trace: &str) -> Vec<Syscall> {
     let mut unfinished: BTreeMap<u32, (f64, &str)> = BTreeMap::new();
@@ -56,7 +56,7 @@ pub fn parse_syscalls(trace: &str) -> Vec<Syscall> {
     calls
 }
 
-/// What a call gave back, and how long it took: `... = 360 <0.000049>`.
+/// Parses a call's return value and duration from `... = 360 <0.000049>`.
 fn outcome(output: &str) -> Option<(i64, f64)> {
     let (_, end) = output.rsplit_once(" = ")?;
     let (result, lasted) = (end.split(' ').next()?, end.rsplit_once('<')?.1);

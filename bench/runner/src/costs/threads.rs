@@ -7,8 +7,7 @@ use std::fs;
 
 const MICROSECONDS_PER_TICK: f64 = 1e6 / TICKS_PER_SECOND;
 
-/// Threads of a replica by the beginning of their names, and what they do. Whatever is not in here
-/// carries links.
+/// Maps the prefixes of a replica's thread names to their work. All other threads do networking.
 const ROLES: [(&str, &str); 8] = [
     ("verify", "check clients' signatures, hash their requests"),
     ("core", "protocol: votes, their signatures, batches"),
@@ -19,36 +18,36 @@ const ROLES: [(&str, &str); 8] = [
     ("lookups", "look up answers again"),
     ("http", "page and metrics"),
 ];
-/// The others: tokio's workers.
+/// The work of all other threads, which are tokio's workers.
 const LINKS: &str = "links, answers: TLS, encoding, sockets";
 /// The load generator, which is all clients at once.
 const CLIENTS: &str = "clients: sign, check answers, links";
-/// What the kernel counted for the processes and no thread that lives shows.
+/// CPU time of the processes that no living thread accounts for.
 const ENDED: &str = "threads that ended meanwhile";
 
 /// Ticks in user mode and in the kernel.
 type Ticks = (u64, u64);
 
-/// Processor time by kind of work, up to a moment.
+/// A snapshot of the CPU time used, by kind of work.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Breakdown {
     by_work: BTreeMap<&'static str, Ticks>,
     whole: Ticks,
 }
 
-/// One line of it.
+/// The CPU cost of one kind of work.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Cost {
-    /// Which work, in words.
+    /// A description of the work.
     pub work: &'static str,
-    /// Processor microseconds for an operation, of all processes: the program's own instructions.
+    /// User-mode CPU microseconds per operation, over all processes.
     pub user_us: f64,
-    /// The same in the kernel: sockets, files, switching between threads.
+    /// Kernel-mode CPU microseconds per operation, for sockets, files and context switches.
     pub system_us: f64,
 }
 
 impl Cost {
-    /// Both together.
+    /// Returns the total CPU microseconds per operation.
     #[must_use]
     pub fn us(&self) -> f64 {
         self.user_us + self.system_us
@@ -66,7 +65,7 @@ fn named(stat: &str) -> Option<(&str, Ticks)> {
 }
 
 impl Breakdown {
-    /// Of these replicas and of this process, which is the clients.
+    /// Takes a snapshot of these replicas and of this process, which runs the clients.
     #[must_use]
     pub fn of(replicas: impl IntoIterator<Item = u32>) -> Self {
         let mut all = Self::default();
@@ -74,7 +73,7 @@ impl Breakdown {
             all.whole_of(pid);
             let threads = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
             for thread in threads {
-                // A thread that ended in between shows in the remainder.
+                // A thread that has just exited is counted in the remainder.
                 let stat = fs::read_to_string(thread.path().join("stat")).unwrap_or_default();
                 if let Some((name, ticks)) = named(&stat) {
                     all.add(role(name), ticks);
@@ -98,8 +97,8 @@ impl Breakdown {
         *sum = (sum.0 + user, sum.1 + system);
     }
 
-    /// What an operation cost since an earlier moment, the dearest work first. The lines sum up to
-    /// all that was used.
+    /// Returns the cost per operation since an earlier snapshot, most expensive first. The entries
+    /// add up to the total.
     #[must_use]
     pub fn costs_since(&self, earlier: &Self, operations: u64) -> Vec<Cost> {
         let us = |ticks: u64| ticks as f64 * MICROSECONDS_PER_TICK / operations.max(1) as f64;

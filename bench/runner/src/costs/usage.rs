@@ -7,7 +7,7 @@ use std::ops::Sub;
 /// machine.
 pub(crate) const TICKS_PER_SECOND: f64 = 100.0;
 
-/// Processor seconds of some processes up to a moment.
+/// A snapshot of the resource usage of some processes.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Usage {
     /// User and system time of all threads, the ended ones too.
@@ -16,12 +16,12 @@ pub struct Usage {
     pub rss_peak_mib: f64,
     /// The highest resident memory among them now, MiB.
     pub rss_mib: f64,
-    /// Bytes that they had the disk write.
+    /// Bytes written to disk.
     pub written_bytes: u64,
 }
 
 impl Usage {
-    /// Of these processes together; one that is gone counts nothing.
+    /// Reads the combined usage of these processes. One that has exited counts as zero.
     pub fn of(pids: impl IntoIterator<Item = u32>) -> Self {
         let mut total = Self::default();
         for pid in pids {
@@ -37,7 +37,7 @@ impl Usage {
         total
     }
 
-    /// Of this process.
+    /// Reads the usage of this process.
     #[must_use]
     pub fn of_this_process() -> Self {
         Self::of([std::process::id()])
@@ -61,7 +61,7 @@ pub fn cpu_seconds_of_stat(stat: &str) -> Option<f64> {
     Some((user + system) as f64 / TICKS_PER_SECOND)
 }
 
-/// The same as the kernel counts it, apart.
+/// Returns the user and system time in kernel ticks.
 pub(crate) fn ticks_of_stat(stat: &str) -> Option<(u64, u64)> {
     // The name in parentheses may hold blanks and parentheses itself: the fields are counted from
     // its end.

@@ -8,13 +8,13 @@ use crate::error::BenchError;
 use crate::measurements::{MeasurementFuture, Progress};
 use std::path::Path;
 
-/// What a series came to.
+/// The results of a series, and its skipped points.
 pub type Measured = (Rows, Vec<Skipped>);
 
-/// Makes a fresh cluster of so many replicas.
+/// Creates the files of a new cluster with the given number of replicas.
 pub(super) type ClusterFactory<'a> = &'a mut dyn FnMut(usize) -> Result<ClusterFiles, BenchError>;
 
-/// What every series needs.
+/// The settings that all series share.
 pub(super) struct Environment<'a> {
     pub(super) plan: &'a Plan,
     pub(super) program: &'a Path,
@@ -29,11 +29,12 @@ impl Environment<'_> {
     }
 }
 
-/// Measures the series of the plan on real processes of this program, each on clusters that `fresh`
-/// makes. Each is kept in `folder`; the answer is all of them.
+/// Measures the plan's series, each on clusters that `fresh` creates. Saves each in `folder`, and
+/// returns all of them.
 ///
 /// # Errors
-/// When something cannot be kept. What this machine cannot do is named in the record.
+/// Fails if a record cannot be saved. A point that cannot be measured is listed in its record
+/// instead.
 pub fn run<'a>(
     plan: &'a Plan,
     program: &'a Path,

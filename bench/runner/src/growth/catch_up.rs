@@ -12,24 +12,23 @@ use std::time::{Duration, Instant};
 
 /// Replicas.
 const MEMBERS: usize = 4;
-/// Who loses its disk: never the first leader.
+/// The replica that loses its disk. It is not the first leader.
 const WIPED: usize = 3;
-/// The load's share of the most that there is: five times as much and the load itself must fit onto
-/// this one machine.
+/// The load as a fraction of the maximum throughput. The machine must fit both the load and a
+/// catch-up that is five times as fast.
 const SHARE: f64 = 0.125;
 /// How long the load runs before the replica is killed.
 const BEFORE_KILL: Duration = Duration::from_secs(2);
-/// Between two looks.
+/// The polling interval.
 const STEP: Duration = Duration::from_millis(100);
-/// How many times as long as it was gone it may take to come back.
+/// The time allowed for catching up, as a multiple of the time that the replica missed.
 const PATIENCE: u32 = 4;
-/// So long it may take in any case: a process and its files take their time on a slow disk, however
-/// short it was gone.
+/// The minimum timeout, which allows for starting a process on a slow disk.
 const TIMEOUT_MIN: Duration = Duration::from_secs(60);
 /// Bytes of an operation of that load.
 const PAYLOAD_BYTES: usize = 256;
 
-/// Measures.
+/// Measures the series.
 pub(super) async fn run(field: &mut Environment<'_>) -> Measured {
     match measure(field).await {
         Ok(row) => {
@@ -66,7 +65,7 @@ async fn measure(field: &mut Environment<'_>) -> Result<CatchUpRow, BenchError> 
     Ok(CatchUpRow { rate, payload_bytes: PAYLOAD_BYTES, missed_s: missed.as_secs_f64(), ..row })
 }
 
-/// Starts the wiped replica and looks at it until it is where the others are.
+/// Starts the wiped replica, and polls it until it has caught up.
 async fn rejoin(
     cluster: &mut Cluster,
     users: &mut HonestLoad,
@@ -79,12 +78,12 @@ async fn rejoin(
     loop {
         users.run_for(STEP).await?;
         cluster.check()?;
-        // The others are asked first: who has what they had then has caught up.
+        // Ask the other replica first, so that reaching its height means having caught up.
         let theirs = cluster.executed(0).await.unwrap_or_default();
         let own = cluster.executed(WIPED).await.unwrap_or_default();
         let seconds = begun.elapsed().as_secs_f64();
         samples.push((seconds, own, theirs));
-        // Without a block of the load there is nothing to compare with.
+        // Wait for at least one new block, or the load's rate would be zero.
         if own >= theirs && theirs > missed_blocks {
             let load_blocks_per_s = theirs.saturating_sub(missed_blocks) as f64 / seconds;
             let blocks_per_s = own as f64 / seconds;

@@ -14,15 +14,16 @@ use std::time::{Duration, Instant};
 
 /// Replicas.
 const MEMBERS: usize = 4;
-/// Client keys, each with one envelope under way: what commits the most operations a second.
+/// The number of clients, each with one multi-operation request in flight. This gives the highest
+/// throughput.
 const CLIENTS: usize = 256;
 /// Operations under one signature.
 const ENVELOPE_OPS: usize = 50;
-/// Blocks that replicas keep: what peers may need in any case (C2), and no more.
+/// The number of blocks that replicas retain, which is the minimum that peers may need (C2).
 const RETAIN_BLOCKS: u64 = 2_048;
-/// Looks at the cluster over the whole history.
+/// The number of samples over the whole history.
 const SAMPLES: u64 = 50;
-/// Between two looks at how many operations there are.
+/// How often the operation count is checked.
 const STEP: Duration = Duration::from_millis(500);
 /// Longer than any history takes.
 const FOR_EVER: Duration = Duration::from_secs(30 * 24 * 3600);
@@ -30,10 +31,10 @@ const FOR_EVER: Duration = Duration::from_secs(30 * 24 * 3600);
 const RESTART_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long a replica is gone before it is started again.
 const GONE: Duration = Duration::from_millis(200);
-/// How long the others settle before that.
+/// How long the cluster settles before the restarts.
 const SETTLED: Duration = Duration::from_secs(2);
 
-/// Measures; what there is when something fails is kept.
+/// Measures the series. A failure keeps the samples taken so far.
 pub(super) async fn run(field: &mut Environment<'_>) -> Measured {
     let mut row = HistoryRow::default();
     let done = measure(field, &mut row).await;
@@ -114,7 +115,7 @@ async fn grow(
     }
 }
 
-/// Kills the last replica, and starts it: the time until it has executed what the others had.
+/// Kills and restarts the last replica, and returns the seconds until it has caught up.
 async fn restart(cluster: &mut Cluster) -> Result<f64, BenchError> {
     let last = MEMBERS - 1;
     cluster.kill(last)?;

@@ -8,17 +8,17 @@ use crate::error::BenchError;
 use crate::measurements::{ThroughputReport, throughput};
 use crate::options::{Options, PAYLOAD_MIN};
 
-/// Client keys of a load that takes all there is, and requests of each under way.
+/// The number of clients in a saturating load, and their requests in flight.
 const CROWD: (usize, usize) = (256, 4);
-/// Requests of each under way at most where batches are as large as can be.
+/// The maximum requests in flight per client, used for the largest batches.
 const BATCH_IN_FLIGHT: usize = 32;
-/// Batches under way that there are requests for: a pipeline of eight, and as many that wait.
+/// The number of batches to keep filled: a pipeline of eight, and eight more waiting.
 const BATCHES_IN_FLIGHT: usize = 16;
-/// Bytes of an operation there: 4,096 of them must fit into a batch.
+/// The operation size for the batch series, small enough that 4,096 fit into a batch.
 const BATCH_PAYLOAD: usize = 64;
-/// Bytes of operations under way at most, so that latency is not that of a queue of large ones.
+/// The maximum bytes in flight, so that queueing does not dominate the latency of large operations.
 const IN_FLIGHT_BYTES: usize = 4 << 20;
-/// Members at which loads begin to take longer to settle on one machine.
+/// The cluster size above which a load needs longer to settle on one machine.
 const SETTLE_MEMBERS: usize = 4;
 
 /// A point of a series.
@@ -41,15 +41,13 @@ fn options(field: &Environment<'_>, (clients, in_flight): (usize, usize)) -> Opt
     }
 }
 
-/// A load on many members of one machine: it takes as much longer to settle as there are more of
-/// them.
+/// Lengthens the warm-up and the measurement for larger clusters.
 fn settled(options: Options, n: usize) -> Options {
     let times = u32::try_from(n.div_ceil(SETTLE_MEMBERS)).unwrap_or(1);
     Options { warm_up: options.warm_up * times, measured: options.measured * times.div_ceil(2), ..options }
 }
 
-/// Requests of each client under way where a batch holds so many at most; 0 for as many as there
-/// are.
+/// Returns the requests in flight per client for a maximum batch size, where 0 means the default.
 fn in_flight_of(batch: usize) -> usize {
     match batch {
         0 => BATCH_IN_FLIGHT,
@@ -126,7 +124,7 @@ async fn measure(field: &mut Environment<'_>, point: &Point) -> Result<LoadRow, 
     Ok(row)
 }
 
-/// Measures all points of a series; one that this machine cannot do is named.
+/// Measures all points of a series, and lists those that failed.
 pub(super) async fn run(field: &mut Environment<'_>, series: ScalingSeries) -> (Rows, Vec<Skipped>) {
     let (mut rows, mut skipped) = (Vec::new(), Vec::new());
     for point in points(field, series) {

@@ -10,12 +10,12 @@ use crate::error::BenchError;
 use crate::measurements::median;
 use std::path::Path;
 
-/// Before the section.
+/// The marker before the section.
 pub const BEGIN: &str = "<!-- growth: what stands from here is written by `cargo xtask bench growth` -->";
-/// After it.
+/// The marker after the section.
 pub const END: &str = "<!-- growth: end -->";
 
-/// What stands above a series.
+/// Returns the heading of a series.
 const fn title(series: ScalingSeries) -> &'static str {
     match series {
         ScalingSeries::Members => "With members",
@@ -89,7 +89,7 @@ fn pictures(series: ScalingSeries, record: &Record) -> String {
     drawn.map(|(file, title, _)| format!("\n![{title}](benchmarks/{file}.svg)\n")).collect()
 }
 
-/// Words above a table, if there are any.
+/// Formats a paragraph, or nothing if the text is empty.
 fn paragraph(words: &str) -> String {
     if words.is_empty() { String::new() } else { wrap_text(words, "") + "\n\n" }
 }
@@ -131,15 +131,15 @@ fn part(series: ScalingSeries, record: &Record) -> String {
     format!("### {title}\n\n{}{body}{}{}\n", method(record), skipped(record), pictures(series, record))
 }
 
-/// What a page says of a series already: one of them can be measured without the records of the
-/// others.
+/// Extracts a series' existing text from the page, so that it survives when other series are
+/// measured.
 fn standing(page: &str, series: ScalingSeries) -> String {
     let until_end = page.split(END).next().unwrap_or_default();
     let part = until_end.split("\n### ").find(|part| part.lines().next() == Some(title(series)));
     part.map_or_else(String::new, |part| format!("### {}\n\n", part.trim_end()))
 }
 
-/// The section, without its markers. A series without a record keeps what this page says of it.
+/// Formats the section, without its markers. A series without a record keeps its text from `page`.
 #[must_use]
 pub fn section(records: &Records, page: &str) -> String {
     let mut text = String::new();
@@ -150,7 +150,7 @@ pub fn section(records: &Records, page: &str) -> String {
     text.trim_end().to_owned() + "\n"
 }
 
-/// A drawing: its file, its title, its text.
+/// A chart's file name, title and SVG source.
 type Drawing = (String, String, String);
 
 const LINEAR: Axis = Axis { name: "", is_logarithmic: false };
@@ -161,8 +161,8 @@ fn curve<T>(name: &str, rows: &[T], place: impl Fn(&T) -> Option<(f64, f64)>) ->
 
 fn load_drawings(series: ScalingSeries, rows: &[LoadRow]) -> Vec<Drawing> {
     let (title, (_, x)) = (title(series), varied(series));
-    // Logarithms know no zero: a value of no bytes stands at the smallest operation, the growing
-    // batch at its first size.
+    // A logarithmic axis has no zero, so an empty value is drawn at one byte and the default batch
+    // size is left out.
     let at = |row: &LoadRow| match (series, row.point) {
         (ScalingSeries::Payload, 0) => 1.0,
         (ScalingSeries::Batch, 0) => 0.0,
@@ -223,7 +223,7 @@ fn catch_up_drawing(row: &super::CatchUpRow) -> Drawing {
 /// Writes the section into `reference/benchmarks.md`, and its charts beside it.
 ///
 /// # Errors
-/// When a file cannot be read or written, or the page lacks the markers.
+/// Fails if a file cannot be read or written, or the page lacks the markers.
 pub fn write(records: &Records, docs: &Path) -> Result<(), BenchError> {
     let failed = |path: &Path| {
         let path = path.to_path_buf();

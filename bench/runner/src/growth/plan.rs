@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-/// The series.
+/// A series of measurements that varies one parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ScalingSeries {
-    /// Members, as processes.
+    /// The number of replicas.
     Members,
     /// Bytes of an operation.
     Payload,
@@ -13,7 +13,7 @@ pub enum ScalingSeries {
     Batch,
     /// Clients.
     Clients,
-    /// Operations that were ever executed.
+    /// The length of the history.
     History,
     /// A replica that lost its disk.
     CatchUp,
@@ -24,7 +24,7 @@ impl ScalingSeries {
     pub const ALL: [Self; 6] =
         [Self::Members, Self::Payload, Self::Batch, Self::Clients, Self::History, Self::CatchUp];
 
-    /// What `--only` calls it, and its file.
+    /// Returns the name for `--only` and for the series' file.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -37,7 +37,7 @@ impl ScalingSeries {
         }
     }
 
-    /// The one that is called so.
+    /// Looks up a series by name.
     #[must_use]
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|series| series.name() == name)
@@ -47,7 +47,7 @@ impl ScalingSeries {
 /// What is measured, and for how long.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// Which series.
+    /// The series to measure.
     pub series: Vec<ScalingSeries>,
     /// Whether points are few and short.
     pub is_quick: bool,
@@ -55,15 +55,15 @@ pub struct Plan {
     pub warm_up: Duration,
     /// How long each point is measured.
     pub measured: Duration,
-    /// Operations of the history.
+    /// The number of operations in the history series.
     pub operations: u64,
-    /// How often a replica is restarted at its end.
+    /// How often a replica is restarted at the end of that history.
     pub restarts: usize,
-    /// How long the load of the catch-up ran when the replica is wiped.
+    /// How much of the load the wiped replica misses in the catch-up series.
     pub missed: Duration,
-    /// Operations a second of that load; an eighth of the most that there is unless given.
+    /// That load's operations per second. The default is an eighth of the maximum throughput.
     pub rate: Option<u32>,
-    /// How it was asked for.
+    /// The command line, for the report.
     pub command: String,
 }
 
@@ -102,7 +102,7 @@ impl Plan {
         if self.is_quick { quick.to_vec() } else { all.to_vec() }
     }
 
-    /// Members of the series of that name.
+    /// Returns the cluster sizes to measure.
     #[must_use]
     pub fn members(&self) -> Vec<usize> {
         self.chosen([4, 7, 10, 16, 31], [4, 7, 16, 31])
@@ -114,7 +114,8 @@ impl Plan {
         self.chosen([0, 64, 256, 1_024, 4_096, 16_384, 65_536], [0, 256, 4_096, 65_536])
     }
 
-    /// Requests in a batch at most; 0 for the default, which grows under load.
+    /// Returns the maximum batch sizes to measure. 0 stands for the default, which grows under
+    /// load.
     #[must_use]
     pub fn batches(&self) -> Vec<usize> {
         self.chosen([0, 1, 8, 50, 256, 1_024, 4_096], [0, 1, 50, 1_024, 4_096])

@@ -14,9 +14,9 @@ const BOTTOM: f64 = 44.0;
 
 /// One curve.
 pub(super) struct Curve {
-    /// What it is called.
+    /// The name in the legend.
     pub(super) name: String,
-    /// Its places.
+    /// The points.
     pub(super) places: Vec<(f64, f64)>,
 }
 
@@ -25,11 +25,11 @@ pub(super) struct Curve {
 pub(super) struct Axis {
     /// What it shows.
     pub(super) name: &'static str,
-    /// Whether each step is a multiple of the one before.
+    /// Whether the scale is logarithmic.
     pub(super) is_logarithmic: bool,
 }
 
-/// A scale from values to shares of an axis.
+/// Maps values to positions along an axis, from 0 to 1.
 struct Scale {
     axis: Axis,
     low: f64,
@@ -72,8 +72,7 @@ fn label(value: f64) -> String {
     }
 }
 
-/// A drawing of these curves; marks on the horizontal axis stand where the first curve has places,
-/// if that axis is logarithmic.
+/// Draws the curves. A logarithmic x axis is labelled at the first curve's points.
 pub(super) fn curves(title: &str, x: Axis, y: Axis, curves: &[Curve]) -> String {
     let places = || curves.iter().flat_map(|curve| curve.places.iter().copied());
     let (xs, ys) =

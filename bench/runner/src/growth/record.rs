@@ -12,44 +12,44 @@ use std::path::{Path, PathBuf};
 /// One load on a fresh cluster.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct LoadRow {
-    /// What the series varies.
+    /// The value of the varied parameter.
     pub point: usize,
     /// Replicas.
     pub n: usize,
     /// Bytes of an operation.
     pub payload_bytes: usize,
-    /// Requests in a batch at most; absent for the default.
+    /// The maximum requests per batch, or `None` for the default.
     pub batch_max: Option<usize>,
     /// Requests in a block, on average.
     pub batch_mean: usize,
     /// Client keys.
     pub clients: usize,
-    /// Requests of each under way.
+    /// Requests in flight per client.
     pub in_flight: usize,
-    /// How long was measured.
+    /// The duration of the measurement.
     pub seconds: f64,
     /// Operations committed a second.
     pub ops_per_s: f64,
-    /// Latency, half of them.
+    /// The median latency.
     pub p50_ms: f64,
-    /// Latency of the slowest hundredth.
+    /// The 99th percentile latency.
     pub p99_ms: f64,
-    /// Latency of a single client on the same cluster size, if it was measured: half of them.
+    /// The median latency of a single client at the same cluster size, if it was measured.
     pub alone_p50_ms: Option<f64>,
-    /// Processor microseconds of all processes for an operation.
+    /// CPU microseconds per operation, over all processes.
     pub cpu_us_per_op: f64,
     /// Resident memory of the largest replica.
     pub rss_mib_max: f64,
-    /// Deadlines that passed.
+    /// The number of requests that timed out and were retried.
     pub deadlines_passed: u64,
-    /// Programs that wanted to run, before and after.
+    /// The load average before and after.
     pub load_average: (f64, f64),
     /// The command that measures this point alone.
     pub command: String,
 }
 
 impl LoadRow {
-    /// Of what a load reported.
+    /// Builds a row from a throughput report.
     #[must_use]
     pub fn new(point: usize, report: &ThroughputReport, command: String) -> Self {
         Self {
@@ -74,14 +74,14 @@ impl LoadRow {
     }
 }
 
-/// A look at a cluster in the middle of its history.
+/// A sample of a cluster's size during its history.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct HistorySample {
     /// Operations that committed so far.
     pub operations: u64,
     /// Blocks that the first replica has executed.
     pub blocks: u64,
-    /// Seconds since the begin.
+    /// Seconds since the start.
     pub seconds: f64,
     /// Resident memory of the largest replica now, MiB.
     pub rss_mib: f64,
@@ -104,10 +104,9 @@ pub struct HistoryRow {
     pub envelope_ops: usize,
     /// Blocks that replicas keep.
     pub retain_blocks: u64,
-    /// Looks in between, in order.
+    /// The samples, in order.
     pub samples: Vec<HistorySample>,
-    /// From the start of a process that was killed until it has executed what the others had:
-    /// seconds, each.
+    /// For each restart, the seconds until the replica had caught up.
     pub restarts_s: Vec<f64>,
 }
 
@@ -124,24 +123,24 @@ pub struct CatchUpRow {
     pub missed_blocks: u64,
     /// From its start until it had executed what the others had, seconds.
     pub caught_up_s: f64,
-    /// Blocks that it got through meanwhile.
+    /// Blocks that it executed in that time.
     pub blocks: u64,
-    /// Blocks a second that the load makes.
+    /// Blocks per second that the load produced.
     pub load_blocks_per_s: f64,
-    /// Blocks a second that it got through.
+    /// Blocks per second that the replica executed.
     pub blocks_per_s: f64,
-    /// The second by the first: the goal is five.
+    /// The catch-up rate divided by the load's rate. The goal is five.
     pub times_the_load: f64,
-    /// How far it was, each tenth of a second: seconds since its start, its blocks, theirs.
+    /// Samples at every tenth of a second: the time, the replica's height and the others' height.
     pub samples: Vec<(f64, u64, u64)>,
 }
 
-/// A point that this machine could not do.
+/// A point that could not be measured.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Skipped {
-    /// Which.
+    /// The point's name.
     pub point: String,
-    /// Why.
+    /// The reason.
     pub reason: String,
 }
 
@@ -162,7 +161,7 @@ pub enum Rows {
 pub struct Record {
     /// The command.
     pub command: String,
-    /// The day.
+    /// The date.
     pub date: String,
     /// The machine.
     pub host: String,
@@ -170,14 +169,14 @@ pub struct Record {
     pub quick: bool,
     /// How long each point was measured, seconds.
     pub seconds: f64,
-    /// What came of it.
+    /// The results.
     pub rows: Rows,
     /// What could not be measured here.
     pub skipped: Vec<Skipped>,
 }
 
 impl Record {
-    /// Of what was measured just now.
+    /// Creates the record of a series that was just measured.
     #[must_use]
     pub fn new(plan: &Plan, series: ScalingSeries, rows: Rows, skipped: Vec<Skipped>) -> Self {
         Self {
@@ -195,16 +194,16 @@ impl Record {
 /// All series that were ever measured here.
 pub type Records = BTreeMap<ScalingSeries, Record>;
 
-/// A short run has a file of its own: it never takes the place of a whole one.
+/// A quick run has its own file, so that it never replaces a full run.
 fn path(folder: &Path, series: ScalingSeries, is_quick: bool) -> PathBuf {
     folder.join(format!("{}{}.json", series.name(), if is_quick { "-quick" } else { "" }))
 }
 
 impl Record {
-    /// Keeps it in this folder.
+    /// Saves the record in this directory.
     ///
     /// # Errors
-    /// When the file cannot be written.
+    /// Fails if the file cannot be written.
     pub fn keep(&self, folder: &Path, series: ScalingSeries) -> Result<(), BenchError> {
         let path = path(folder, series, self.quick);
         let failed = |source| BenchError::File { path: path.clone(), source };
@@ -214,10 +213,10 @@ impl Record {
         std::fs::write(&path, text + "\n").map_err(failed)
     }
 
-    /// All that is kept in this folder: of each series the whole run, or else the short one.
+    /// Loads each series' full run from this directory, or else its quick run.
     ///
     /// # Errors
-    /// When a file is there and cannot be read.
+    /// Fails if a file cannot be parsed.
     pub fn all(folder: &Path) -> Result<Records, BenchError> {
         let mut records = Records::new();
         for (series, is_quick) in

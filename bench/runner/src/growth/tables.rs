@@ -8,7 +8,8 @@ fn short(value: f64) -> String {
     if value < 100.0 { format!("{value:.1}") } else { group_digits(value) }
 }
 
-/// A series of loads; `point` says what it varies. The command of its last point stands below.
+/// Formats a series of loads, followed by the command for its last point. `point` names the varied
+/// parameter.
 pub(super) fn loads(point: &str, rows: &[LoadRow]) -> String {
     let is_alone = rows.iter().any(|row| row.alone_p50_ms.is_some());
     let mut head = vec![point, "operations a second", "p50 / p99"];
@@ -36,7 +37,7 @@ pub(super) fn loads(point: &str, rows: &[LoadRow]) -> String {
     table(&head, rows.iter().map(cells)) + &command.unwrap_or_default()
 }
 
-/// Looks at a long history: at its begin, at each fifth of it, and at its end.
+/// Formats the samples at the start of a history, at each fifth, and at the end.
 pub(super) fn history(row: &HistoryRow) -> String {
     let head = ["operations", "blocks", "after", "memory of the largest replica", "its log", "its database"];
     let every = (row.samples.len() / 5).max(1);
@@ -55,7 +56,7 @@ pub(super) fn history(row: &HistoryRow) -> String {
     table(&head, shown.map(cells))
 }
 
-/// Catch-ups.
+/// Formats the catch-up results.
 pub(super) fn catch_up(rows: &[CatchUpRow]) -> String {
     let head = [
         "load",

@@ -10,7 +10,7 @@ pub use rates::HostRates;
 pub struct Workload {
     /// Replicas, all on this machine.
     pub n: usize,
-    /// Liars outvoted. Where there are none, members believe each other.
+    /// The number of tolerated liars, which is zero in crash-tolerant mode.
     pub f: usize,
     /// Cores that replicas and clients share.
     pub cores: usize,
@@ -22,12 +22,12 @@ pub struct Workload {
     pub batch: usize,
 }
 
-/// The result.
+/// The estimated maximum throughput.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Limit {
     /// Operations a second.
     pub ops_per_s: f64,
-    /// The sum in words.
+    /// A description of the calculation.
     pub model: String,
 }
 
@@ -37,14 +37,15 @@ const REQUEST_OVERHEAD_BYTES: usize = 128;
 const HASHES_PER_BYTE: f64 = 2.0;
 
 impl Workload {
-    /// The limit at these rates.
+    /// Computes the limit for a host with these speeds.
     #[must_use]
     pub fn limit(&self, rates: &HostRates) -> Limit {
         let (n, per_signature) = (self.n as f64, self.operations_per_signature as f64);
         let per_batch = per_signature * self.batch as f64;
         let bytes = self.payload_bytes as f64 + REQUEST_OVERHEAD_BYTES as f64 / per_signature;
         let client_s = rates.sign_s / per_signature;
-        // Of a block: who checks the requests, what is signed, and what is checked of that.
+        // Per block: the replicas that verify the requests, the signatures made, and the signatures
+        // verified.
         let (checkers, signed, checked) = if self.f == 0 {
             // The leader's header, PREPARE and REPLY, and everybody's COMMIT; a client checks the
             // REPLY.

@@ -7,7 +7,7 @@ use std::io::Write as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// How long each rate is measured at least, of this thread's own processor time.
+/// The minimum thread CPU time for which each rate is measured.
 const MEASURED: Duration = Duration::from_millis(150);
 /// Bytes written at once when the log's cost is measured.
 const WRITE_BYTES: usize = 1 << 20;
@@ -28,7 +28,8 @@ pub struct HostRates {
 }
 
 impl HostRates {
-    /// Measures for batches of `batch` distinct signers; `folder` takes a file for a moment.
+    /// Measures the rates for batches of `batch` distinct signers. A temporary file is written to
+    /// `folder`.
     #[must_use]
     pub fn measure(batch: usize, folder: &Path) -> Self {
         let keys: Vec<KeyPair> = (0..batch.max(1)).map(|index| KeyPair::from_seed(seed(index))).collect();
@@ -67,7 +68,7 @@ fn check(key: &KeyPair, index: usize) -> Check {
     Check { key: key.public_key(), bytes, signature: key.sign_bytes(&bytes) }
 }
 
-/// Processor seconds of one round, so that other programs on the machine do not count.
+/// Returns the CPU seconds of one call, so that other programs on the machine do not count.
 fn per_round(mut round: impl FnMut()) -> f64 {
     round();
     let (begun, mut rounds) = (thread_seconds(), 0u64);
@@ -83,7 +84,7 @@ fn per_round(mut round: impl FnMut()) -> f64 {
     }
 }
 
-/// Processor time of this thread; the clock on the wall where the kernel does not tell.
+/// Returns this thread's CPU time, or wall time if the kernel does not report it.
 fn thread_seconds() -> f64 {
     let schedstat = fs::read_to_string("/proc/thread-self/schedstat").ok();
     let nanoseconds = schedstat.and_then(|text| text.split_ascii_whitespace().next()?.parse::<u64>().ok());

@@ -21,7 +21,7 @@ const LAST_REQUESTS: Duration = Duration::from_secs(60);
 /// Connects, as soon as enough replicas can be reached.
 ///
 /// # Errors
-/// When they cannot.
+/// Fails if too few replicas are reachable before the timeout.
 pub async fn connect(committee: &CommitteeFile, tunables: Tunables) -> Result<Client, BenchError> {
     Ok(Client::builder(committee.clone()).tunables(tunables).patience(CONNECT_TIMEOUT).connect().await?)
 }
@@ -38,10 +38,10 @@ pub(crate) async fn reach_all(client: &Client) -> Result<(), BenchError> {
     Ok(())
 }
 
-/// Opens so many sessions with fresh keys on the links of one client.
+/// Opens `count` sessions with new keys, which share one client's connections.
 ///
 /// # Errors
-/// When the system has no randomness, or the cluster does not serve.
+/// Fails if keys cannot be generated or the cluster does not respond.
 pub async fn open_sessions(client: &Client, count: usize) -> Result<Vec<(Client, Arc<KeyPair>)>, BenchError> {
     let keys = (0..count).map(|_| KeyPair::generate().map(Arc::new)).collect::<Result<Vec<_>, _>>();
     let keys = keys.map_err(|error| BenchError::Randomness(error.to_string()))?;
@@ -50,8 +50,8 @@ pub async fn open_sessions(client: &Client, count: usize) -> Result<Vec<(Client,
     Ok(sessions.into_iter().zip(keys).collect())
 }
 
-/// Waits for the outcome. A deadline that passes is no end: `passed` is told, and the request is
-/// asked for again. So nothing that this gives is pending.
+/// Waits for a request's final outcome. After each timeout it calls `passed` and asks again, so the
+/// result is never `Pending`.
 ///
 /// # Errors
 /// See [`Submission::finished`].
@@ -80,7 +80,7 @@ pub(crate) struct Worker {
     payloads: Payloads,
 }
 
-/// Makes the workers, once every replica can be reached if the cluster is to be `whole`.
+/// Creates the workers. If `whole` is set, it first waits until every replica is reachable.
 pub(crate) async fn workers(
     committee: &CommitteeFile,
     options: &Options,
@@ -113,7 +113,8 @@ pub(crate) async fn workers(
 }
 
 impl Worker {
-    /// Signs the next request here, on whichever thread runs this task, and sees it to its end.
+    /// Signs the next request on the current thread, and returns a future that awaits and records
+    /// its outcome.
     fn request(
         &mut self,
         intended: Instant,
@@ -155,7 +156,7 @@ impl Worker {
         recorder.refusals().1.map_or(Ok(()), |reason| Err(refused(reason)))
     }
 
-    /// Submits by this schedule, with so many requests under way at most.
+    /// Submits requests according to the schedule, with a limit on the number in flight.
     pub(crate) async fn run(
         mut self,
         schedule: Schedule,
@@ -166,12 +167,12 @@ impl Worker {
     }
 }
 
-/// Clients at work. They end with this value.
+/// A set of running clients, which stop when it is dropped.
 #[derive(Debug, Default)]
 pub(crate) struct LoadGenerator(JoinSet<Result<(), BenchError>>);
 
 impl LoadGenerator {
-    /// One more.
+    /// Spawns a client.
     pub(crate) fn add(&mut self, client: impl Future<Output = Result<(), BenchError>> + Send + 'static) {
         self.0.spawn(client);
     }
@@ -182,7 +183,7 @@ impl LoadGenerator {
         self.0.join_next().await.map(|ended| ended.unwrap_or_else(lost))
     }
 
-    /// Lets them work for a while, and ends early when one fails.
+    /// Runs the clients for a while, and fails early if one of them does.
     pub(crate) async fn run_for(&mut self, pause: Duration) -> Result<(), BenchError> {
         let failed = async {
             while let Some(ended) = self.next().await {

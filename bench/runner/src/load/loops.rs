@@ -7,21 +7,20 @@ use std::io;
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
 
-/// Intended starts that wait for one client at most; beyond it the rate is hopeless.
+/// The maximum number of queued starts per client. More would mean that the rate is far too high.
 const WAITING_STARTS_MAX: usize = 65_536;
-/// Starts that follow one another more quickly are handed out together: to sleep before each would
-/// cost as much as a few hundredths of what this machine's replicas can do, and that is not what is
-/// measured.
+/// Starts that are closer together than this are released in groups. Sleeping before each one would
+/// cost several percent of the machine's throughput.
 const ONE_BY_ONE: Duration = Duration::from_micros(25);
-/// How long is slept at least then.
+/// The minimum sleep between such groups.
 const TOGETHER: Duration = Duration::from_millis(1);
 
-/// When a client's requests begin.
+/// Determines when a client's requests start.
 #[derive(Debug)]
 pub enum Schedule {
-    /// As soon as another one has ended, until then.
+    /// A closed loop: a request starts as soon as another finishes, until the given time.
     Closed(Instant),
-    /// When they should, however the others fare.
+    /// An open loop: requests start at scheduled times, regardless of earlier ones.
     Open(mpsc::Receiver<Instant>),
 }
 
@@ -34,11 +33,11 @@ impl Schedule {
     }
 }
 
-/// Begins a request for each start as soon as fewer than `under_way` are, and sees all of them to
-/// their end. `begin` is told when its request should have started.
+/// Starts a request for each scheduled time, keeping the number in flight within the limit, and
+/// waits for all of them. `begin` receives the intended start time.
 ///
 /// # Errors
-/// The first of a request.
+/// Returns the first error of any request.
 pub async fn run<Request, Error>(
     mut schedule: Schedule,
     under_way: usize,
@@ -62,11 +61,11 @@ where
     Ok(())
 }
 
-/// Hands out intended starts to so many clients in turn, at an even rate, until one of them is
-/// over: from a thread of its own, whose clock does not wait for the clients.
+/// Distributes evenly spaced start times among the clients until `is_over` returns true. A separate
+/// thread generates them, so that slow clients do not delay the schedule.
 ///
 /// # Errors
-/// When the system gives no thread.
+/// Fails if the thread cannot be spawned.
 pub fn open(
     clients: usize,
     starts_per_second: f64,
@@ -93,8 +92,8 @@ pub fn open(
     Ok(receivers.into_iter().map(Schedule::Open).collect())
 }
 
-/// How long to sleep before a start that is so far ahead, where one follows the other after
-/// `apart`.
+/// Returns how long to sleep before a start that is `ahead` in the future, if starts are `apart`
+/// from each other.
 #[must_use]
 pub fn pause(ahead: Duration, apart: Duration) -> Duration {
     if ahead.is_zero() || apart >= ONE_BY_ONE { ahead } else { ahead.max(TOGETHER) }

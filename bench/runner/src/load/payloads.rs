@@ -7,13 +7,12 @@ use outvote_types::{Blob, Operation};
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::sync::Arc;
 
-/// Keys that the load writes to: enough that operations rarely meet, and few enough that the state
-/// stays small.
+/// The number of keys that the load writes. It makes collisions rare and keeps the state small.
 const KEYS: u64 = 16_384;
-/// Bytes of a file that are read at most.
+/// The maximum number of bytes read from a data file.
 const DATA_BYTES_MAX: u64 = 256 << 20;
 
-/// Makes operations, the same ones for the same numbers.
+/// Generates operations deterministically.
 #[derive(Clone, Debug)]
 pub struct Payloads {
     bytes: usize,
@@ -24,7 +23,7 @@ impl Payloads {
     /// The source that these options ask for.
     ///
     /// # Errors
-    /// When the file cannot be read or has no line.
+    /// Fails if the data file cannot be read or is empty.
     pub fn new(options: &Options) -> Result<Self, BenchError> {
         let mut lines = Vec::new();
         if let Some(path) = &options.data {
@@ -54,7 +53,7 @@ impl Payloads {
         let key = (mixed % KEYS).to_be_bytes().to_vec();
         let value = match self.lines.len() as u64 {
             0 => filler(mixed, self.bytes.saturating_sub(PAYLOAD_MIN)),
-            // Each client starts at a place of its own and goes through the file in order.
+            // Each client starts at its own line, and continues through the file in order.
             lines => self.lines[((mix(client) % lines + number) % lines) as usize].clone(),
         };
         let Some(payload) = Blob::new(KvOperation::Put { key, value }.encode()) else {
@@ -73,7 +72,7 @@ impl Payloads {
     }
 }
 
-/// Bytes that do not compress and cost nothing to make.
+/// Generates incompressible bytes cheaply.
 pub(super) fn filler(mut state: u64, count: usize) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(count + 8);
     while bytes.len() < count {

@@ -12,18 +12,18 @@ use outvote_types::{Blob, Operation, Sequence};
 use std::sync::Arc;
 use std::time::Instant;
 
-/// Keys at most, and their bytes.
+/// The maximum number of keys. The next constant limits their total size.
 const KEYS_MAX: usize = 4096;
 const BYTES_MAX: usize = 16 << 20;
-/// They are written in so many envelopes, none of which is too large then.
+/// The keys are written in this many requests, so that none is too large.
 const ENVELOPES: usize = 32;
 
 /// The client's function that readers call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReadCall {
-    /// Whether the answer shows all that anybody was told before.
+    /// Whether the read is linearizable.
     pub is_latest: bool,
-    /// Whether it comes with signatures of its own, to be handed on.
+    /// Whether the response has its own signatures, so that it can be shown to a third party.
     pub has_proof: bool,
 }
 
@@ -38,7 +38,7 @@ impl ReadCall {
     }
 }
 
-/// Keys that stand in the state, each with a value that its number gives.
+/// Keys in the state, each with a value that is derived from its number.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct WrittenKeys {
     keys: usize,
@@ -47,7 +47,7 @@ pub(crate) struct WrittenKeys {
     written_at: Sequence,
 }
 
-/// No writer has such a key.
+/// Returns a key that no writer uses.
 fn key(number: u64) -> Vec<u8> {
     (!number).to_be_bytes().to_vec()
 }
@@ -56,7 +56,7 @@ fn question(number: u64) -> Vec<u8> {
     KvQuestion::Get { key: key(number) }.encode()
 }
 
-/// A client of its own links, with an identity.
+/// Creates a client with its own connections and session.
 async fn client(committee: &CommitteeFile, seed: u64) -> Result<Client, BenchError> {
     let links = connect(committee, Tunables { seed, ..Tunables::default() }).await?;
     reach_all(&links).await?;
@@ -64,7 +64,7 @@ async fn client(committee: &CommitteeFile, seed: u64) -> Result<Client, BenchErr
 }
 
 impl WrittenKeys {
-    /// Writes the keys, by operations of so many bytes.
+    /// Writes the keys, with operations of `payload_bytes` bytes.
     pub(crate) async fn fill(committee: &CommitteeFile, payload_bytes: usize) -> Result<Self, BenchError> {
         let (keys, value_bytes) = (KEYS_MAX.min(BYTES_MAX / payload_bytes), payload_bytes - PAYLOAD_MIN);
         let put = |number: &u64| {
@@ -85,7 +85,7 @@ impl WrittenKeys {
         self.keys
     }
 
-    /// So many clients that have seen the last key written.
+    /// Creates `count` clients that have each seen the last key's write.
     pub(crate) async fn clients(
         self,
         committee: &CommitteeFile,
@@ -100,7 +100,8 @@ impl WrittenKeys {
         Ok(clients)
     }
 
-    /// Reads one key after the other until then. The second recorder gets what had to be ordered.
+    /// Reads random keys until the given time. The second recorder counts the reads that had to be
+    /// ordered.
     pub(crate) async fn read(
         self,
         client: Client,

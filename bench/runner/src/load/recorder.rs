@@ -6,9 +6,9 @@ use serde::Serialize;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// The longest latency that is told apart, microseconds: ten minutes.
+/// The highest latency that the histogram can distinguish: ten minutes, in microseconds.
 const LATENCY_MAX_US: u64 = 600_000_000;
-/// Samples that are kept at most; later ones are only counted.
+/// The maximum number of stored samples. Later ones are only counted.
 const SAMPLES_MAX: usize = 20_000_000;
 /// Longer than any load goes on.
 const FOR_EVER: Duration = Duration::from_secs(10 * 365 * 24 * 3600);
@@ -16,11 +16,11 @@ const FOR_EVER: Duration = Duration::from_secs(10 * 365 * 24 * 3600);
 /// Latencies in milliseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub struct Latency {
-    /// Half of the operations were at least this fast.
+    /// The median.
     pub p50: f64,
-    /// Nine of ten.
+    /// The 90th percentile.
     pub p90: f64,
-    /// Ninety-nine of a hundred.
+    /// The 99th percentile.
     pub p99: f64,
     /// The slowest.
     pub max: f64,
@@ -31,15 +31,15 @@ pub struct Latency {
 pub struct Sample {
     /// When it should have started.
     pub intended_us: u64,
-    /// When its checked answer was there.
+    /// When its verified result arrived.
     pub ended_us: u64,
-    /// Whose it was.
+    /// The client's index.
     pub client: u32,
     /// How many operations it held.
     pub operations: u32,
 }
 
-/// What all clients record into.
+/// Collects the results of all clients.
 #[derive(Debug)]
 pub struct Recorder {
     begun: Instant,
@@ -60,7 +60,7 @@ struct Inner {
 }
 
 impl Recorder {
-    /// Counts in this span of time.
+    /// Creates a recorder that counts requests in the given period.
     #[must_use]
     pub fn new(from: Instant, until: Instant) -> Self {
         let Ok(histogram) = Histogram::new_with_bounds(1, LATENCY_MAX_US, 3) else {
@@ -77,7 +77,7 @@ impl Recorder {
         Self { begun: Instant::now(), from, until, keeps_samples: false, inner: Mutex::new(inner) }
     }
 
-    /// Counts from now on, and keeps each request.
+    /// Creates a recorder that counts from now on, and stores a sample for each request.
     #[must_use]
     pub fn with_samples() -> Self {
         let now = Instant::now();
@@ -89,21 +89,21 @@ impl Recorder {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Microseconds from the begin to a moment.
+    /// Converts an instant to microseconds since the recorder was created.
     #[must_use]
     pub fn at(&self, moment: Instant) -> u64 {
         micros(moment.saturating_duration_since(self.begun))
     }
 
-    /// The same for now.
+    /// Returns the microseconds since the recorder was created.
     #[must_use]
     pub fn now(&self) -> u64 {
         self.at(Instant::now())
     }
 
-    /// `operations` of a client that should have started at `intended` committed at `now`.
-    /// Throughput counts what ends in the span, latency what should start in it, so that a stall is
-    /// charged with everything that waited for it.
+    /// Records a committed request. Throughput counts the requests that end in the period, and
+    /// latency those that were scheduled in it, so that a stall is charged to every request that it
+    /// delayed.
     pub fn committed(&self, client: usize, intended: Instant, now: Instant, operations: usize) {
         let mut inner = self.inner();
         if now >= self.from && now < self.until {
@@ -125,7 +125,7 @@ impl Recorder {
         }
     }
 
-    /// The cluster refused a request. What it refuses while it warms up is no matter.
+    /// Records a refused request. Refusals during the warm-up are ignored.
     pub fn refused(&self, reason: &str) {
         if Instant::now() >= self.from {
             let mut inner = self.inner();
@@ -134,7 +134,7 @@ impl Recorder {
         }
     }
 
-    /// A deadline passed, and the request was asked for again.
+    /// Records that a request timed out and was retried.
     pub fn deadline_passed(&self) {
         self.inner().deadlines_passed += 1;
     }
@@ -176,8 +176,8 @@ impl Recorder {
     #[must_use]
     pub fn samples_since(&self, us: u64) -> Vec<Sample> {
         let inner = self.inner();
-        // They are recorded in the order in which they end, but for the moments between a clock's
-        // look and the lock.
+        // Samples are almost sorted by end time. The margin covers the delay between reading the
+        // clock and taking the lock.
         let first = inner.samples.partition_point(|sample| sample.ended_us.saturating_add(10_000) < us);
         inner.samples[first..].iter().filter(|sample| sample.ended_us >= us).copied().collect()
     }

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 /// Steady load before each kill, so that views and clocks have settled.
 const BEFORE_KILL: Duration = Duration::from_millis(1500);
-/// How long before the load's end the leader is looked for, so that the kill comes under load.
+/// How long before the load ends the leader is looked up, so that the kill happens under load.
 const LEADER_ASKED: Duration = Duration::from_millis(300);
 
 /// How a leader is lost.
@@ -23,7 +23,7 @@ const LEADER_ASKED: Duration = Duration::from_millis(300);
 pub enum LeaderFault {
     /// SIGKILL: its connections close.
     Killed,
-    /// SIGSTOP: its connections stay, and it says nothing more.
+    /// SIGSTOP: its connections stay open but silent.
     Frozen,
 }
 
@@ -34,21 +34,21 @@ pub struct FailoverReport {
     pub n: usize,
     /// How the leader was lost: `killed` or `frozen`.
     pub fall: &'static str,
-    /// How often it was.
+    /// How often the leader was lost.
     pub kills: usize,
     /// From SIGKILL, or SIGSTOP, to the commit of the first operation submitted after it: the
     /// median.
     pub failover_ms: f64,
-    /// Each of them, in order.
+    /// The failover time of each loss, in order.
     pub each_ms: Vec<f64>,
-    /// Changes of leader beyond one for each that was lost, also when those came back.
+    /// Leader changes beyond one per loss, including after the leader returns.
     pub needless_changes: u64,
-    /// Programs that wanted to run.
+    /// The load average.
     pub load_average: f64,
 }
 
 impl FailoverReport {
-    /// For people.
+    /// Formats the report for a terminal.
     #[must_use]
     pub fn to_text(&self) -> String {
         let each: Vec<String> = self.each_ms.iter().map(|ms| format!("{ms:.0}")).collect();
@@ -66,10 +66,10 @@ impl FailoverReport {
     }
 }
 
-/// Loses the leader in this way, again and again, under a light load.
+/// Repeatedly kills or freezes the leader under a light load.
 ///
 /// # Errors
-/// When the cluster does not recover.
+/// Fails if the cluster does not recover.
 pub fn failover<'a>(
     cluster: &'a mut Cluster,
     kills: usize,
@@ -111,7 +111,7 @@ pub fn failover<'a>(
     })
 }
 
-/// A whole cluster under a light load that goes on for [`LEADER_ASKED`].
+/// A healthy cluster under a light load that continues for [`LEADER_ASKED`].
 struct SteadyLoad {
     leader: usize,
     /// Takes no part in the load.
@@ -134,7 +134,7 @@ impl SteadyLoad {
             crowd.add(worker.run(Schedule::Closed(until), 1, Arc::clone(&recorder)));
         }
         tokio::time::sleep_until((until - LEADER_ASKED).into()).await;
-        // Asked at the end: the view may have changed since the replicas were whole.
+        // Ask again at the end, because the view may have changed meanwhile.
         Ok(Self { leader: cluster.settled_leader().await?, probe, crowd })
     }
 }
@@ -159,7 +159,7 @@ async fn lose_leader(
     Ok(took_ms)
 }
 
-/// The middle one of these, or the higher one of the middle two.
+/// Returns the median, or the higher of the two middle values.
 pub(crate) fn median(values: &[f64]) -> f64 {
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);

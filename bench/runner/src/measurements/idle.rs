@@ -19,12 +19,12 @@ pub struct FirstCommitReport {
     pub n: usize,
     /// From an empty folder to the first checked answer, keys included.
     pub first_commit_s: f64,
-    /// Programs that wanted to run.
+    /// The load average.
     pub load_average: f64,
 }
 
 impl FirstCommitReport {
-    /// For people.
+    /// Formats the report for a terminal.
     #[must_use]
     pub fn to_text(&self) -> String {
         format!(
@@ -37,7 +37,7 @@ impl FirstCommitReport {
 /// The time from `begun` to the first commit. The replicas were started in between.
 ///
 /// # Errors
-/// When the cluster does not serve.
+/// Fails if the cluster does not respond.
 pub fn first_commit(cluster: &Cluster, begun: Instant) -> MeasurementFuture<'_, FirstCommitReport> {
     Box::pin(measure_first_commit(cluster, begun))
 }
@@ -56,18 +56,18 @@ async fn measure_first_commit(cluster: &Cluster, begun: Instant) -> Result<First
 pub struct IdleReport {
     /// Replicas.
     pub n: usize,
-    /// How long was measured.
+    /// The duration of the measurement.
     pub seconds: f64,
     /// Processor time of all replicas together, in percent of one core.
     pub cpu_percent_of_one_core: f64,
     /// The highest resident memory of a replica.
     pub rss_mib_max: f64,
-    /// Programs that wanted to run.
+    /// The load average.
     pub load_average: f64,
 }
 
 impl IdleReport {
-    /// For people.
+    /// Formats the report for a terminal.
     #[must_use]
     pub fn to_text(&self) -> String {
         format!(
@@ -80,7 +80,7 @@ impl IdleReport {
 /// The processor time of replicas that have nothing to do.
 ///
 /// # Errors
-/// When the cluster does not serve.
+/// Fails if the cluster does not respond.
 pub fn idle<'a>(
     cluster: &'a mut Cluster,
     measured: Duration,

@@ -18,9 +18,9 @@ pub use timeline::{Step, SyscallCounts, TimelineReport, timeline};
 use crate::error::BenchError;
 use futures_util::future::LocalBoxFuture;
 
-/// A measurement under way. It is boxed, so that its code is built once, with this crate, and not
-/// again with each program that awaits it.
+/// A running measurement. It is boxed so that its code is compiled once in this crate, and not
+/// again in each program that awaits it.
 pub type MeasurementFuture<'a, T> = LocalBoxFuture<'a, Result<T, BenchError>>;
 
-/// Takes a line about how far a long measurement is.
+/// A callback for progress messages.
 pub type Progress<'a> = &'a (dyn Fn(&str) + Sync);

@@ -15,14 +15,14 @@ use serde::Serialize;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// Who reads, and how.
+/// The settings of a read benchmark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReadsPlan {
-    /// Each has one question under way.
+    /// The number of readers, each with one query in flight.
     pub readers: usize,
-    /// Sets of links that they share.
+    /// The number of connection sets that the readers share.
     pub connections: usize,
-    /// How they ask.
+    /// The client method to call.
     pub call: ReadCall,
     /// Whether the clients of the options write meanwhile, to other keys.
     pub has_writers: bool,
@@ -39,19 +39,19 @@ pub struct ReadsReport {
     pub payload_bytes: usize,
     /// Keys that are read.
     pub keys: usize,
-    /// Readers, each with one question under way.
+    /// Readers, each with one query in flight.
     pub readers: usize,
-    /// Sets of links that they share.
+    /// The number of connection sets that the readers share.
     pub connections: usize,
     /// The client's function that they call.
     pub call: &'static str,
     /// Clients that wrote meanwhile.
     pub writers: usize,
-    /// How long was measured.
+    /// The duration of the measurement.
     pub seconds: f64,
     /// Answers in that time, each checked against `f + 1` signatures and what was written.
     pub reads: u64,
-    /// Those for which the question had to be ordered.
+    /// The reads that had to be ordered through consensus.
     pub ordered_reads: u64,
     /// Reads a second.
     pub ops_per_s: f64,
@@ -61,18 +61,18 @@ pub struct ReadsReport {
     pub writes_per_s: f64,
     /// Processor time, the writers' included.
     pub cpu_seconds: CpuSeconds,
-    /// The same in microseconds for a read.
+    /// CPU microseconds per read.
     pub cpu_us_per_op: f64,
-    /// The same by kind of work, the dearest first.
+    /// That time by kind of work, most expensive first.
     pub costs: Vec<Cost>,
     /// Cores of this machine.
     pub cores: usize,
-    /// Programs that wanted to run at the start and at the end.
+    /// The load average at the start and the end.
     pub load_average: (f64, f64),
 }
 
 impl ReadsReport {
-    /// For people.
+    /// Formats the report for a terminal.
     #[must_use]
     pub fn to_text(&self) -> String {
         let Self { n, mode, readers, call, keys, reads, seconds, ops_per_s, writers, cores, .. } = self;
@@ -98,7 +98,7 @@ impl ReadsReport {
 /// Writes keys, and measures how they are read.
 ///
 /// # Errors
-/// When the cluster does not serve, a replica ends, or an answer is not what was written.
+/// Fails if the cluster does not respond, a replica exits, or a read returns a wrong value.
 pub fn reads<'a>(
     cluster: &'a mut Cluster,
     options: &'a Options,

@@ -1,4 +1,4 @@
-//! Throughput and latency.
+//! Measures write throughput and latency.
 
 use super::throughput_report::{CpuSeconds, ThroughputReport};
 use super::{MeasurementFuture, Progress};
@@ -16,9 +16,9 @@ use std::time::{Duration, Instant};
 
 /// The requests that make a batch in the replicas' default configuration.
 const DEFAULT_BATCH: usize = 50;
-/// Refusals after which a measurement makes no sense.
+/// The number of refused requests at which a measurement is aborted.
 const REFUSALS_MAX: u64 = 1000;
-/// How often is said how far it is.
+/// How often progress is reported.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// What was counted while the load ran.
@@ -33,7 +33,7 @@ struct Counted {
 /// Measures throughput and latency.
 ///
 /// # Errors
-/// When the cluster does not serve, or a replica ends.
+/// Fails if the cluster does not respond or a replica exits.
 pub fn throughput<'a>(
     cluster: &'a mut Cluster,
     options: &'a Options,
@@ -52,7 +52,8 @@ async fn measure(
     let payloads = Payloads::new(options)?;
     progress("connecting the clients");
     let workers = workers(&cluster.files.committee, options, &payloads, true).await?;
-    // Before the load, under which it takes a while: what is counted from then on would lack it.
+    // Connect before the load starts. Connecting under load is slow, and would shorten the measured
+    // period.
     cluster.watch().await?;
     let from = Instant::now() + options.warm_up;
     let until = from + options.measured;
@@ -99,8 +100,8 @@ async fn measure(
     Ok(ThroughputReport { costs, kinds: kinds.unwrap_or_default(), ..report })
 }
 
-/// Works until then, and says each second how much was done. It ends early when a client or a
-/// replica fails, or the load is refused.
+/// Runs the load until the given time, and reports progress every second. Fails early if a client
+/// or replica fails, or too many requests are refused.
 pub(super) async fn work_until(
     until: Instant,
     crowd: &mut LoadGenerator,

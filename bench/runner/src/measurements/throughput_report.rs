@@ -25,7 +25,7 @@ pub struct ThroughputReport {
     pub payload_bytes: usize,
     /// Requests that make a batch.
     pub batch_max: usize,
-    /// Whether no batch held more, or more under load.
+    /// Whether `batch_max` is a hard limit. Otherwise batches grow under load.
     pub batch_is_fixed: bool,
     /// Requests in a block, on average over what was measured.
     pub batch_mean: usize,
@@ -41,27 +41,27 @@ pub struct ThroughputReport {
     pub clients: usize,
     /// Requests of a client in flight.
     pub in_flight: usize,
-    /// Sets of links that the clients share.
+    /// The number of connection sets that the clients share.
     pub connections: usize,
     /// The open loop's operations a second; absent for a closed loop.
     pub rate: Option<u64>,
-    /// How long was measured.
+    /// The duration of the measurement.
     pub seconds: f64,
     /// Operations that committed in that time, each answer checked against `f + 1` signed replies.
     pub committed_ops: u64,
-    /// The same a second.
+    /// Committed operations per second.
     pub ops_per_s: f64,
     /// From the intended start to the checked answer.
     pub latency_ms: Latency,
     /// Processor time.
     pub cpu_seconds: CpuSeconds,
-    /// Processor microseconds of all processes for an operation.
+    /// CPU microseconds per operation, over all processes.
     pub cpu_us_per_op: f64,
-    /// Bytes that all replicas together had their disks write for an operation.
+    /// Bytes written to disk per operation, over all replicas.
     pub written_bytes_per_op: f64,
-    /// Processor time by kind of work, the dearest first.
+    /// CPU time by kind of thread, most expensive first.
     pub costs: Vec<Cost>,
-    /// The same by kind of instructions, from samples; empty unless asked for.
+    /// CPU time by kind of function, from `perf` samples. Empty unless requested.
     pub kinds: Vec<Kind>,
     /// The highest resident memory of a replica.
     pub rss_mib_max: f64,
@@ -69,16 +69,16 @@ pub struct ThroughputReport {
     pub limit_ops_per_s: f64,
     /// How much of it was reached.
     pub fraction_of_limit: f64,
-    /// How the limit is reckoned.
+    /// How the limit is calculated.
     pub limit_model: String,
     /// Cores of this machine.
     pub cores: usize,
-    /// Programs that wanted to run at the start and at the end: anything well above the cores means
-    /// a busy machine.
+    /// The load average at the start and the end. A value well above the number of cores means that
+    /// the machine was busy.
     pub load_average: (f64, f64),
-    /// Deadlines that passed; such requests were asked for again.
+    /// The number of timeouts, after each of which the request was retried.
     pub deadlines_passed: u64,
-    /// Requests that the cluster refused: they count nowhere else, nor among the slowest.
+    /// Requests that the cluster refused. They count towards neither throughput nor latency.
     pub refused: u64,
 }
 
@@ -92,7 +92,7 @@ pub(super) fn describe_costs(costs: &[Cost]) -> String {
 }
 
 impl ThroughputReport {
-    /// For people.
+    /// Formats the report for a terminal.
     #[must_use]
     pub fn to_text(&self) -> String {
         let kind = match self.rate {

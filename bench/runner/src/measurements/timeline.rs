@@ -14,17 +14,18 @@ use std::fs;
 use std::process::Command;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-/// Operations before the first that counts.
+/// The number of warm-up operations.
 const WARM_UP: usize = 300;
 /// Operations that are traced.
 const TRACED: usize = 100;
-/// What comes so long after the answer still belongs to the operation: votes that were not needed.
+/// Calls within this time after the response still count, because they handle the remaining votes.
 const AFTER: Duration = Duration::from_millis(8);
-/// How long nothing is asked between two: longer than records that nobody waits for stay in memory.
+/// The pause between operations. It is longer than the time for which the log delays non-urgent
+/// records.
 const PAUSE: Duration = Duration::from_millis(40);
 /// How long the tracer may take to begin, and to end.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// Threads that are told apart, by the beginnings of their names. All others carry links.
+/// The name prefixes of the threads that are reported separately. All others do networking.
 const THREADS: [&str; 6] = ["core", "log", "execution", "state", "verify", "lookups"];
 const LINKS: &str = "links";
 
@@ -37,7 +38,7 @@ pub struct TimelineReport {
     pub operations: usize,
     /// What happens, in order.
     pub steps: Vec<Step>,
-    /// What threads ask of the kernel for an operation, in all replicas.
+    /// The system calls per operation of each kind of thread, over all replicas.
     pub threads: Vec<SyscallCounts>,
 }
 
@@ -46,11 +47,11 @@ pub struct TimelineReport {
 pub struct Step {
     /// What happens.
     pub what: &'static str,
-    /// How long after the client's call, in the middle of all operations.
+    /// The median time since the client's call.
     pub after_ms: f64,
 }
 
-/// What one kind of thread asks of the kernel for an operation.
+/// The system calls per operation of one kind of thread.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct SyscallCounts {
     /// The threads' name.
@@ -76,8 +77,8 @@ const STEPS: [&str; 6] = [
 ];
 
 impl TimelineReport {
-    /// From what these threads asked for during operations with these beginnings and ends, where so
-    /// many logs have to be synced.
+    /// Builds the report from the traced calls and each operation's start and end time. `quorum`
+    /// logs must be synced.
     #[must_use]
     pub fn of(
         n: usize,
@@ -110,7 +111,7 @@ impl TimelineReport {
         Self { n, operations: operations.len(), steps, threads: asked.into_values().collect() }
     }
 
-    /// For people.
+    /// Formats the report for a terminal.
     #[must_use]
     pub fn to_text(&self) -> String {
         let steps = self.steps.iter().map(|step| format!("{:7.2} ms  {}\n", step.after_ms, step.what));
@@ -161,10 +162,10 @@ fn moments(calls: &[(&'static str, Syscall)], quorum: usize) -> [Option<f64>; 5]
     ]
 }
 
-/// Traces operations of a client that is alone.
+/// Traces the operations of a single client.
 ///
 /// # Errors
-/// When the cluster does not serve, or its processes cannot be traced.
+/// Fails if the cluster does not respond or cannot be traced.
 pub fn timeline<'a>(cluster: &'a Cluster, progress: Progress<'a>) -> MeasurementFuture<'a, TimelineReport> {
     Box::pin(measure(cluster, progress))
 }
@@ -207,7 +208,7 @@ async fn trace(cluster: &Cluster, file: &std::path::Path) -> Result<Process, Ben
     let log = cluster.files.folder.join("tracer.log");
     let mut tracer = Process::start(command, &log).map_err(|error| refused(error.to_string()))?;
     let until = Instant::now() + PATIENCE;
-    // Idle replicas say something, too.
+    // Even idle replicas make system calls, so output shows that tracing has started.
     while fs::metadata(file).map_or(0, |about| about.len()) == 0 {
         if tracer.ended().is_some() || Instant::now() > until {
             return Err(refused(tracer.log_text().lines().last().unwrap_or("it shows nothing").to_owned()));
@@ -217,7 +218,7 @@ async fn trace(cluster: &Cluster, file: &std::path::Path) -> Result<Process, Ben
     Ok(tracer)
 }
 
-/// Which thread of these processes is which.
+/// Maps these processes' thread IDs to thread names.
 fn threads_of(pids: impl IntoIterator<Item = u32>) -> BTreeMap<u32, &'static str> {
     let folders = pids.into_iter().map(|pid| fs::read_dir(format!("/proc/{pid}/task")));
     let named = folders.flatten().flatten().flatten().filter_map(|task| {

@@ -10,13 +10,13 @@ use std::slice;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Where nothing was executed for so long, some of it was refused, and all that is left is sent
-/// again.
+/// If nothing is executed for this long, some requests were refused, so all outstanding ones are
+/// resent.
 const PATIENCE: Duration = Duration::from_millis(500);
-/// A pause between two looks at what was executed.
+/// The pause between two checks of the session's progress.
 const LOOK_EVERY_MS: u64 = 2;
 
-/// The number of the request that is executed next, as the replica says when it is asked.
+/// Reads the session's next nonce from the replica's response.
 async fn next_number(reader: &mut FrameReader) -> Option<u64> {
     loop {
         let bytes = reader.next().await.ok()??;
@@ -31,7 +31,7 @@ pub(super) async fn greedy_user(targets: &Arc<Targets>) {
     let Some(key) = key() else { return };
     let question: Arc<[u8]> = encode(&ToReplica::Session(key.public_key())).into();
     let mut links: Vec<Option<Link>> = (0..targets.n()).map(|_| None).collect();
-    // The next one to be executed, since when, and the next one to be sent.
+    // The next nonce to be executed, when it last changed, and the next nonce to send.
     let (mut next, mut since, mut unsent) = (1, Instant::now(), 1);
     loop {
         let Some((mut reader, mut writer)) = targets.connect(0, 0).await else {
@@ -45,7 +45,7 @@ pub(super) async fn greedy_user(targets: &Arc<Targets>) {
             } else if since.elapsed() > PATIENCE {
                 (unsent, since) = (next, Instant::now());
             }
-            // As many as a session may have under way.
+            // Keep the maximum number of requests in flight.
             let end = next + NONCE_WINDOW;
             if unsent < end {
                 let bytes = frame((unsent..end).map(|nonce| request(targets, &key, nonce, 5)).collect());

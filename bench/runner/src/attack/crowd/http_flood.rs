@@ -5,11 +5,11 @@ use super::{Targets, pause};
 use std::sync::Arc;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
-/// Connections at once.
+/// The number of concurrent connections.
 const ASKERS: usize = 64;
-/// What is asked for, in turn; the last wants to become a WebSocket.
+/// The requested paths. The last request asks for a WebSocket upgrade.
 const PATHS: [&str; 4] = ["/v1/status", "/metrics", "/not/there", "/v1/stream"];
-/// Questions that are sent without waiting for the answers.
+/// The number of requests that are sent without waiting for responses.
 const PIPELINED: usize = 16;
 
 fn question(path: &str, host: &str) -> String {
@@ -33,7 +33,7 @@ pub(super) async fn http_flood(targets: &Arc<Targets>) {
             if let Some(mut stream) = targets.tcp(number, address).await {
                 while stream.write_all(questions.as_bytes()).await.is_ok() {
                     (0..PIPELINED).for_each(|_| targets.sent());
-                    // Something came back: ask again before the rest is there.
+                    // Send more as soon as any response data arrives.
                     if !stream.read(&mut answers).await.is_ok_and(|count| count > 0) {
                         break;
                     }

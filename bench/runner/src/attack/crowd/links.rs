@@ -7,8 +7,7 @@ use std::sync::Arc;
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::task::{AbortHandle, JoinSet};
 
-/// A connection that may be written to. What comes back is read and thrown away, until this is
-/// dropped.
+/// A writable connection. Incoming data is read and discarded until this value is dropped.
 pub(super) struct Link {
     pub(super) writer: FrameWriter,
     reading: AbortHandle,
@@ -21,11 +20,11 @@ impl Drop for Link {
 }
 
 impl Targets {
-    /// A bare connection of attacker `number`.
+    /// Opens a plain TCP connection for attacker `number`.
     pub(super) async fn tcp(&self, number: usize, address: SocketAddr) -> Option<TcpStream> {
         let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }.ok()?;
         if let Some(own) = self.own_address(number) {
-            // Where the address cannot be had, another is as good.
+            // If the address is unavailable, the default one will do.
             let _ = socket.bind(SocketAddr::new(own, 0));
         }
         let stream = socket.connect(address).await.ok();
@@ -33,7 +32,7 @@ impl Targets {
         stream
     }
 
-    /// A connection through the whole greeting to a replica.
+    /// Connects to a replica and completes the handshake.
     pub(super) async fn connect(&self, number: usize, replica: usize) -> Option<(FrameReader, FrameWriter)> {
         let address = *self.links.get(replica)?;
         let key = self.file.committee.members.get(replica)?.link_key;
@@ -45,15 +44,14 @@ impl Targets {
         connected.ok()
     }
 
-    /// The same with a task that reads.
+    /// Connects to a replica, and spawns a task that discards its messages.
     pub(super) async fn link(&self, number: usize, replica: usize) -> Option<Link> {
         let (mut reader, writer) = self.connect(number, replica).await?;
         let reading = tokio::spawn(async move { while let Ok(Some(_)) = reader.next().await {} });
         Some(Link { writer, reading: reading.abort_handle() })
     }
 
-    /// Sends over the link, and opens it first or again where it is not there; false where that
-    /// failed.
+    /// Sends frames, connecting first if necessary. Returns false on failure.
     pub(super) async fn send(
         &self,
         link: &mut Option<Link>,

@@ -29,7 +29,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// Every crowd's name.
+/// The names of all external attacks.
 pub const CROWDS: &[&str] = &[
     "bad-signatures",
     "half-valid",
@@ -46,10 +46,10 @@ pub const CROWDS: &[&str] = &[
     "burn",
 ];
 
-/// What a crowd did in one go.
+/// The activity of the external attackers during one attack.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AttackerCounts {
-    /// Connections that stood.
+    /// Connections that were established.
     pub connections: u64,
     /// Connections that were refused, or cut off by the replica.
     pub cut_off: u64,
@@ -58,8 +58,7 @@ pub struct AttackerCounts {
 }
 
 impl AttackerCounts {
-    /// Whether a crowd of this name that did this has attacked anybody. One that burns processors
-    /// needs no connection.
+    /// Returns true if the attackers reached their target. The CPU attack needs no connection.
     #[must_use]
     pub fn is_effective(&self, crowd: &str) -> bool {
         crowd == "burn" || self.connections > 0
@@ -84,7 +83,7 @@ impl Counts {
     }
 }
 
-/// Whom the crowd attacks, and what it did.
+/// The attacked cluster, and the attackers' counters.
 pub(crate) struct Targets {
     links: Vec<SocketAddr>,
     pages: Vec<SocketAddr>,
@@ -116,7 +115,7 @@ impl Targets {
         self.links.len()
     }
 
-    /// The replica that attacker `number` goes for.
+    /// Returns the replica that attacker `number` targets.
     fn target(&self, number: usize) -> usize {
         number % self.n().max(1)
     }
@@ -133,7 +132,7 @@ impl Targets {
         self.links.iter().all(|address| address.ip().is_loopback())
     }
 
-    /// Where attacker `number` comes from: an address of its own where that costs nothing.
+    /// Returns the source address of attacker `number`. On loopback, each gets its own.
     fn own_address(&self, number: usize) -> Option<IpAddr> {
         let part = |value: usize| u8::try_from(value % 250 + 1).unwrap_or(1);
         self.is_loopback().then(|| IpAddr::from([127, 77, part(number / 250), part(number)]))
@@ -144,10 +143,10 @@ impl Targets {
     }
 }
 
-/// Lets the named crowd loose each time that standard input says so, until it ends.
+/// Runs the named attack whenever standard input says `go`, until that input closes.
 ///
 /// # Errors
-/// When there is no such crowd, or the committee cannot be attacked.
+/// Fails if the attack does not exist or the committee file is unusable.
 pub fn serve(name: &str, file: CommitteeFile) -> MeasurementFuture<'_, ()> {
     Box::pin(run_attackers(name, file))
 }
@@ -158,7 +157,7 @@ async fn run_attackers(name: &str, file: CommitteeFile) -> Result<(), BenchError
     }
     let targets = Arc::new(Targets::new(file)?);
     let mut words = stdin_lines();
-    // A user whose replica cannot be told anything ends.
+    // Stop when standard input closes or the summary cannot be printed.
     while let Some(word) = words.recv().await {
         if word != "go" {
             continue;
@@ -176,7 +175,7 @@ async fn run_attackers(name: &str, file: CommitteeFile) -> Result<(), BenchError
     Ok(())
 }
 
-/// The lines of standard input, read on a thread of its own that is left behind at the end.
+/// Reads the lines of standard input on a detached thread.
 fn stdin_lines() -> mpsc::Receiver<String> {
     let (words, message) = mpsc::channel(16);
     std::thread::spawn(move || {
@@ -206,7 +205,7 @@ async fn attack(name: &str, targets: &Arc<Targets>) {
         "http-flood" => http_flood::http_flood(targets).await,
         _ => burners::burn().await,
     }
-    // They go on until they are told to rest.
+    // The attack lasts until `rest` cancels it.
     std::future::pending().await
 }
 

@@ -5,19 +5,19 @@ use super::{Targets, pause};
 use outvote_types::{Sequence, ToReplica, encode};
 use std::sync::Arc;
 
-/// Users that do not read.
+/// The number of clients that never read.
 const DEAF: usize = 250;
 
 // Faults: F-K12
 pub(super) async fn deaf(targets: &Arc<Targets>) {
     let follow: Arc<[u8]> = encode(&ToReplica::Follow { from: Sequence(1) }).into();
-    // Says that it took what it never read, so that more is sent.
+    // Acknowledge blocks that were never read, so that the replica sends more.
     let more: Arc<[u8]> = encode(&ToReplica::More { upto: Sequence(u64::MAX / 2) }).into();
     crowd(targets, DEAF, |targets, number| {
         let frames = [Arc::clone(&follow), Arc::clone(&more)];
         async move {
             loop {
-                // The reader is kept and never asked.
+                // The reader is kept open but never read.
                 if let Some((_reader, mut writer)) = targets.connect(number, targets.target(number)).await {
                     while writer.send(&frames).await.is_ok() {
                         targets.sent();

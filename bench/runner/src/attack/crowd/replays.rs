@@ -5,17 +5,17 @@ use super::links::{Link, crowd};
 use super::requests::{frame, key, request};
 use std::sync::Arc;
 
-/// Users that send what was executed long ago.
+/// The number of clients that resend executed requests.
 const REPEATERS: usize = 250;
-/// Users that never wait for an answer.
+/// The number of clients that never wait for a response.
 const IMPATIENT: usize = 1000;
-/// Requests of each.
+/// The number of requests per client.
 const REQUESTS: u64 = 16;
 
-/// Sends the same requests to these replicas for ever.
+/// Sends the same requests to these replicas forever.
 async fn repeat(targets: Arc<Targets>, number: usize, replicas: Vec<usize>) {
     let Some(key) = key() else { return };
-    // One message each, so that each is looked at by itself.
+    // Use one message per request, so that the replica handles each separately.
     let frames: Vec<_> = (1..=REQUESTS).map(|nonce| frame(vec![request(&targets, &key, nonce, 4)])).collect();
     let mut links: Vec<Option<Link>> = replicas.iter().map(|_| None).collect();
     loop {
@@ -36,7 +36,7 @@ pub(super) async fn old_requests(targets: &Arc<Targets>) {
 // Faults: F-K11
 pub(super) async fn retry_storm(targets: &Arc<Targets>) {
     let n = targets.n();
-    // Two replicas each, so that all of them find a place.
+    // Each client uses only two replicas, so that all of them get a connection slot.
     crowd(targets, IMPATIENT, |targets, number| repeat(targets, number, vec![number % n, (number + 1) % n]))
         .await;
 }

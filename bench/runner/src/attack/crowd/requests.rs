@@ -6,15 +6,15 @@ use outvote_kv::KvOperation;
 use outvote_types::{Blob, BoundedVec, Hashed, Nonce, Operation, Request, RequestBody, ToReplica, encode};
 use std::sync::Arc;
 
-/// Bytes of an attacker's value: as much as honest users write.
+/// The size of an attacker's values, which is similar to that of honest users.
 const VALUE_BYTES: usize = 200;
 
-/// An attacker's key; `None` where the system has no randomness.
+/// Generates an attacker's key. Returns `None` if the system provides no randomness.
 pub(super) fn key() -> Option<KeyPair> {
     KeyPair::generate().ok()
 }
 
-/// A well signed request that stores something.
+/// Builds a validly signed write request.
 pub(super) fn request(targets: &Targets, key: &KeyPair, nonce: u64, story: u8) -> Request {
     let value = vec![story; VALUE_BYTES];
     let bytes = KvOperation::Put { key: format!("attacker {story}").into_bytes(), value }.encode();
@@ -27,7 +27,7 @@ pub(super) fn request(targets: &Targets, key: &KeyPair, nonce: u64, story: u8) -
     )
 }
 
-/// The same request with another number, which its signature does not cover.
+/// Copies a request with another nonce, which invalidates its signature.
 pub(super) fn badly_signed(good: &Request, nonce: u64) -> Request {
     let body = RequestBody { nonce: Nonce(nonce), ..RequestBody::clone(&good.body) };
     Request { body: Hashed::new(body), signature: good.signature }

@@ -7,13 +7,13 @@ use outvote_types::client::MAX_REQUESTS_PER_MESSAGE;
 use outvote_types::{ReplicaId, ToClient, decode};
 use std::sync::Arc;
 
-/// Users with broken signatures.
+/// The number of clients that send invalid signatures.
 const BAD_SIGNERS: usize = 1000;
-/// Users that tell replicas different things: each has a connection to every replica.
+/// The number of clients that send conflicting requests. Each connects to every replica.
 const TWO_FACED: usize = 250;
-/// How often each of them does so.
+/// The pause between their requests.
 const TWO_FACED_PAUSE_MS: u64 = 1000;
-/// Users that avoid the leader, and how often each sends something.
+/// The number of clients that avoid the leader. The next constant is their pause between requests.
 const AVOIDERS: usize = 100;
 const AVOIDERS_PAUSE_MS: u64 = 500;
 
@@ -21,8 +21,7 @@ const AVOIDERS_PAUSE_MS: u64 = 500;
 pub(super) async fn bad_signatures(targets: &Arc<Targets>) {
     let Some(key) = key() else { return };
     let good = request(targets, &key, 1, 0);
-    // Costs the attacker no signature: a good one under other bytes takes the replica as long to
-    // refuse as any.
+    // Reusing one signature costs the attacker nothing, but the replica must still verify it.
     let many = u64::try_from(MAX_REQUESTS_PER_MESSAGE).unwrap_or(1);
     let bad = frame((0..many).map(|number| badly_signed(&good, 2 + number)).collect());
     crowd(targets, BAD_SIGNERS, |targets, number| {
@@ -39,8 +38,8 @@ pub(super) async fn bad_signatures(targets: &Arc<Targets>) {
     .await;
 }
 
-/// A user that tells the first half of the replicas one thing and the others another, again and
-/// again.
+/// A client that keeps sending one request to half of the replicas and a conflicting one to the
+/// rest.
 async fn two_faced(targets: Arc<Targets>, number: usize, has_second_signature: bool) {
     let Some(key) = key() else { return };
     let mut links: Vec<Option<Link>> = (0..targets.n()).map(|_| None).collect();
@@ -58,7 +57,7 @@ async fn two_faced(targets: Arc<Targets>, number: usize, has_second_signature: b
             let bytes = if turned < half { &good } else { &other };
             targets.send(link, number, replica, std::slice::from_ref(bytes)).await;
         }
-        // Few, so that the trick is measured and not its honest half.
+        // Send slowly, to measure the cost of the conflict and not that of the valid requests.
         pause(TWO_FACED_PAUSE_MS).await;
     }
 }
@@ -73,7 +72,7 @@ pub(super) async fn two_stories(targets: &Arc<Targets>) {
     crowd(targets, TWO_FACED, |targets, number| two_faced(targets, number, true)).await;
 }
 
-/// The leader, by what the first replica tells a new connection.
+/// Finds the leader from the first replica's welcome message.
 async fn leader(targets: &Targets) -> Option<ReplicaId> {
     let (mut reader, _writer) = targets.connect(0, 0).await?;
     let bytes = reader.next().await.ok()??;

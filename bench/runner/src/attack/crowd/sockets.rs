@@ -6,19 +6,19 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::sync::Arc;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
-/// Connections that say nothing.
+/// The number of idle connections.
 const IDLE: usize = 10_000;
-/// Connections that say one byte at a time.
+/// The number of connections that send one byte at a time.
 const LORIS: usize = 1000;
-/// Greetings under way at once.
+/// The number of concurrent handshakes.
 const GREETERS: usize = 64;
-/// How a TLS greeting begins: a handshake record of 512 bytes with a hello in it.
+/// The start of a TLS ClientHello in a 512-byte handshake record.
 const HELLO: [u8; 9] = [0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xfc];
 
-/// As many open files as this user may have.
+/// Raises the open file limit to its maximum.
 fn raise_open_files() {
     let maximum = getrlimit(Resource::Nofile).maximum;
-    // Where it may not be raised, fewer connections stand.
+    // If this fails, the attack only has fewer connections.
     let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
 }
 
@@ -26,11 +26,11 @@ fn raise_open_files() {
 pub(super) async fn idle(targets: &Arc<Targets>) {
     raise_open_files();
     crowd(targets, IDLE, |targets, number| async move {
-        // They come within a second or so, as they would from many machines.
+        // Spread the connections over about a second, as if they came from many machines.
         pause(u64::try_from(number / 10).unwrap_or_default()).await;
         loop {
             if let Some(mut stream) = targets.tcp(number, targets.links[targets.target(number)]).await {
-                // Until the replica hangs up.
+                // Wait until the replica disconnects.
                 let _ = stream.read(&mut [0; 16]).await;
                 Targets::count(&targets.counts.cut_off);
             }

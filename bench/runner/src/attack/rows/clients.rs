@@ -2,10 +2,10 @@
 
 use super::{AttackScenario, Attacker, Goal};
 
-/// What lying users must leave to the others.
+/// The goal under attacks by clients.
 const CLIENTS: Goal = Goal { view_changes: Some(0), ..Goal::keep(0.98) };
 
-/// The rows of the catalogue's section on clients.
+/// The scenarios for the fault catalogue's section on clients.
 pub(super) const ROWS: &[AttackScenario] = &[
     // Faults: F-K01
     AttackScenario {

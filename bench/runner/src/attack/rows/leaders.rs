@@ -2,11 +2,11 @@
 
 use super::{AttackScenario, Attacker, Goal, Metric};
 
-/// A leader that is slow on purpose: what must be kept in a minute with its detection, and after
-/// that.
+/// The goal under a deliberately slow leader, both over the minute that includes its detection and
+/// afterwards.
 const SLOW: Goal = Goal { steady: Some(0.95), ..Goal::keep(0.90) };
 
-/// The rows of the catalogue's section on leaders.
+/// The scenarios for the fault catalogue's section on leaders.
 pub(super) const ROWS: &[AttackScenario] = &[
     // Faults: F-L01
     AttackScenario {

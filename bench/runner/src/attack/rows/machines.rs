@@ -2,7 +2,7 @@
 
 use super::{AttackScenario, Attacker, Goal, Metric};
 
-/// The rows of the catalogue's section on resources.
+/// The scenarios for the fault catalogue's section on resources.
 pub(super) const ROWS: &[AttackScenario] = &[
     // Faults: F-X01
     AttackScenario {

@@ -6,54 +6,52 @@ mod leaders;
 mod machines;
 mod replicas;
 
-/// Who attacks.
+/// The kind of attacker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Attacker {
-    /// The present leader, with this behaviour of `outvote traitor`.
+    /// The current leader, with this behaviour of `outvote traitor`.
     Leader(&'static str),
     /// The `f` replicas that would lead last, with this behaviour.
     Followers(&'static str),
-    /// A process of its own with this crowd in it.
+    /// The named external attack, in a separate process with a CPU limit.
     Crowd(&'static str),
-    /// A process of its own with this crowd in it that takes all cores, as it is no machine of its
-    /// own.
+    /// The named external attack without a CPU limit, as if it ran on the replicas' own machine.
     Inside(&'static str),
-    /// The honest users themselves, with ten times what can be done.
+    /// Honest clients that offer ten times the maximum throughput.
     Overload,
-    /// A process of its own with this crowd in it, while the leader is killed and started again
-    /// with all its caches cold.
+    /// The named external attack, while the leader is killed and restarted with cold caches.
     ColdStart(&'static str),
-    /// Everything at once.
+    /// Several attacks at once.
     Everything,
 }
 
-/// What is compared with the baseline.
+/// The metric that is compared with the baseline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Metric {
     /// All honest users' goodput.
     Goodput,
-    /// The goodput of the one who is served worst.
+    /// The goodput of the worst-served client.
     WorstClient,
-    /// Goodput at ten times the load, compared with the most that there is.
+    /// Goodput at ten times the load, compared with the maximum throughput.
     PeakGoodput,
 }
 
-/// What must hold.
+/// The performance goals under an attack.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Goal {
-    /// What is compared.
+    /// The metric.
     pub measure: Metric,
-    /// The share that must be kept over the whole attack.
+    /// The fraction of the baseline that must be retained over the whole attack.
     pub kept: f64,
-    /// The share that must be kept in the second half of the attack, once the attacker is known.
+    /// The fraction that must be retained in the second half, after the attacker has been detected.
     pub steady: Option<f64>,
-    /// How much slower the slowest hundredth may be, if that is bounded.
+    /// The maximum ratio of the 99th percentile latency to the baseline's.
     pub p99_ratio: Option<f64>,
-    /// Changes of the leader at most, if that is bounded.
+    /// The maximum number of view changes.
     pub view_changes: Option<u64>,
-    /// How long users may notice anything once it is over, seconds, if that is bounded.
+    /// The maximum time for latency to recover after the attack, in seconds.
     pub hangover_s: Option<f64>,
-    /// Whether a replica must be proven guilty.
+    /// Whether there must be evidence against each liar.
     pub evidence: bool,
 }
 
@@ -74,19 +72,19 @@ impl Goal {
 /// One attack.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct AttackScenario {
-    /// Its rows of the catalogue of faults.
+    /// The covered rows of the fault catalogue.
     pub ids: &'static [&'static str],
     /// Its name on the command line.
     pub name: &'static str,
-    /// Who attacks.
+    /// The attacker.
     pub attacker: Attacker,
-    /// What must hold.
+    /// The performance goals.
     pub goal: Goal,
     /// What the attacker does, in plain words.
     pub does: &'static str,
-    /// What holds against it, with the rules of the protocol.
+    /// The defence, with the protocol rules behind it.
     pub defence: &'static str,
-    /// Whether it is measured over a minute, because finding the attacker is part of the figure.
+    /// Whether the attack lasts a minute, because the result includes detecting the attacker.
     pub is_long: bool,
 }
 
@@ -96,19 +94,19 @@ pub fn all() -> Vec<AttackScenario> {
     [replicas::ROWS, leaders::ROWS, clients::ROWS, machines::ROWS].concat()
 }
 
-/// What the fault book puts before a row's number. JSON has the numbers without it.
+/// The prefix of IDs in the fault catalogue. The JSON output omits it.
 const FAULT_PREFIX: &str = "F-";
 
-/// These rows as the fault book writes them: `F-X08 F-K11`.
+/// Formats IDs as the fault catalogue does: `F-X08 F-K11`.
 #[must_use]
 pub fn fault_numbers(ids: &[&str]) -> String {
     ids.iter().map(|id| format!("{FAULT_PREFIX}{id}")).collect::<Vec<_>>().join(" ")
 }
 
-/// Those of these names or rows of the catalogue; the first that is none is the error.
+/// Returns the attacks with these names or fault IDs, or all if `names` is empty.
 ///
 /// # Errors
-/// The name that is none.
+/// Fails with the first name that matches no attack.
 pub fn select(names: &[String]) -> Result<Vec<AttackScenario>, String> {
     let all = all();
     let is_named = |row: &AttackScenario, name: &str| {

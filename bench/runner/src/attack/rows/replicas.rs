@@ -2,7 +2,7 @@
 
 use super::{AttackScenario, Attacker, Goal};
 
-/// The rows of the catalogue's section on replicas.
+/// The scenarios for the fault catalogue's section on replicas.
 pub(super) const ROWS: &[AttackScenario] = &[
     // Faults: F-R01
     AttackScenario {
