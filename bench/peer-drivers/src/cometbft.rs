@@ -53,7 +53,7 @@ impl Pool {
         let transactions = Arc::new(tokio::sync::Mutex::new(transactions));
         for number in 0..addresses.len() * SUBMITTERS {
             let client = HttpClient::new(&addresses[number % addresses.len()]);
-            tokio::spawn(hand_in(client, transactions.clone()));
+            tokio::spawn(submit_batches(client, transactions.clone()));
         }
         let Some(first) = addresses.first() else { return Err("no validator".to_owned()) };
         let mut reader = HttpClient::new(first);
@@ -138,7 +138,10 @@ fn call(method: &str, parameters: Value) -> Value {
     json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters})
 }
 
-async fn hand_in(mut client: HttpClient, transactions: Arc<tokio::sync::Mutex<mpsc::Receiver<String>>>) {
+async fn submit_batches(
+    mut client: HttpClient,
+    transactions: Arc<tokio::sync::Mutex<mpsc::Receiver<String>>>,
+) {
     let mut batch: Vec<String> = Vec::with_capacity(BATCH_MAX);
     loop {
         if batch.is_empty() && transactions.lock().await.recv_many(&mut batch, BATCH_MAX).await == 0 {

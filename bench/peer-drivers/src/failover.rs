@@ -21,7 +21,7 @@ const ATTEMPT: Duration = Duration::from_millis(100);
 /// Between two attempts at a member.
 const PAUSE: Duration = Duration::from_millis(2);
 /// After which a cluster counts as dead.
-const PATIENCE: Duration = Duration::from_secs(60);
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What came of it.
 #[derive(Clone, Debug, Serialize)]
@@ -73,7 +73,7 @@ pub async fn failover(
         let (address, operation) = (address.clone(), payload.operation(CLIENTS + number, 0));
         probes.spawn(async move { probe(kind, &address, operation, before).await });
     }
-    let first = tokio::time::timeout(PATIENCE, probes.join_next()).await;
+    let first = tokio::time::timeout(RECOVERY_TIMEOUT, probes.join_next()).await;
     let failover_ms = killed.elapsed().as_secs_f64() * 1000.0;
     match first {
         Ok(Some(Ok(Ok(())))) => Ok(Failover { leader, failover_ms }),

@@ -12,9 +12,9 @@ use tokio::task::JoinSet;
 /// Failures after which a measurement makes no sense.
 const FAILURES_MAX: u64 = 1000;
 /// How long the last operations may take.
-const LAST_OPERATIONS: Duration = Duration::from_secs(20);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(20);
 /// Operations that the open loop has under way at most; beyond it the rate is hopeless.
-const UNDER_WAY_MAX: usize = 100_000;
+const IN_FLIGHT_MAX: usize = 100_000;
 /// A client whose operation failed waits so long before the next.
 const FAILED_PAUSE: Duration = Duration::from_millis(10);
 
@@ -100,11 +100,11 @@ where
     let from = Instant::now() + load.warm_up;
     let until = from + load.measured;
     let recorder = Arc::new(Recorder::new(from, until));
-    let (schedules, under_way) = match load.rate {
+    let (schedules, in_flight) = match load.rate {
         None => ((0..load.clients).map(|_| Schedule::Closed(until)).collect(), 1),
         Some(rate) => {
             let schedules = loops::open(load.clients, rate, move |intended| intended >= until);
-            (schedules.map_err(|error| error.to_string())?, UNDER_WAY_MAX.div_ceil(load.clients))
+            (schedules.map_err(|error| error.to_string())?, IN_FLIGHT_MAX.div_ceil(load.clients))
         }
     };
     let mut tasks = JoinSet::new();
@@ -116,12 +116,12 @@ where
                 let done = operation(client, numbers.next().unwrap_or_default());
                 record(done, client, intended, recorder.clone())
             };
-            loops::run(schedule, under_way, begin).await
+            loops::run(schedule, in_flight, begin).await
         });
     }
     tokio::time::sleep_until(until.into()).await;
     let all = async { while tasks.join_next().await.is_some() {} };
-    if tokio::time::timeout(LAST_OPERATIONS, all).await.is_err() {
+    if tokio::time::timeout(DRAIN_TIMEOUT, all).await.is_err() {
         recorder.refused("the last operations did not end");
     }
     let (committed_ops, (failed_ops, first_failure)) = (recorder.count(), recorder.refusals());

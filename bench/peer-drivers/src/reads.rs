@@ -9,7 +9,7 @@ use std::sync::Arc;
 /// Keys that are read: as many as in `outvote bench --readers`.
 const KEYS: u64 = 4096;
 /// What an operation of Outvote's store has besides its value, so that values are of one size.
-const BESIDES_VALUE: usize = 17;
+const OPERATION_OVERHEAD_BYTES: usize = 17;
 /// Puts that etcd takes in one transaction.
 const PUTS_MAX: u64 = 128;
 
@@ -56,7 +56,7 @@ async fn fill(leader: &Member, value: &[u8]) -> Result<(), String> {
 /// When the cluster fails it, or does not find what was written.
 pub async fn read(addresses: &[String], readers: Readers, load: &Load) -> Result<Read, String> {
     let leader = Member::new(&addresses[leader(Kind::Etcd, addresses).await?])?;
-    let value: Arc<[u8]> = vec![b'v'; load.payload.bytes().saturating_sub(BESIDES_VALUE)].into();
+    let value: Arc<[u8]> = vec![b'v'; load.payload.bytes().saturating_sub(OPERATION_OVERHEAD_BYTES)].into();
     fill(&leader, &value).await?;
     let connections = readers.connections.min(readers.count).max(1).next_multiple_of(addresses.len());
     let members = addresses.iter().cycle().take(connections).map(|address| Member::new(address));

@@ -7,11 +7,11 @@ use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
 
 /// How long a cluster may take until somebody leads.
-const LEADER_PATIENCE: Duration = Duration::from_secs(30);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 /// Between two questions for the leader.
 const LEADER_PAUSE: Duration = Duration::from_millis(50);
 /// How long one member may take to say whether it leads.
-const ANSWER_PATIENCE: Duration = Duration::from_secs(1);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Characters of a key; a multiple of three, so that base64 does not mix it with what follows.
 pub(crate) const KEY_BYTES: usize = 24;
 
@@ -117,9 +117,9 @@ pub(crate) fn transaction(key: &[u8], value: &[u8]) -> Vec<u8> {
 /// # Errors
 /// When no member does within half a minute.
 pub async fn leader(kind: Kind, addresses: &[String]) -> Result<usize, String> {
-    let until = Instant::now() + LEADER_PATIENCE;
+    let until = Instant::now() + LEADER_TIMEOUT;
     loop {
-        let asked = tokio::time::timeout(ANSWER_PATIENCE, ask_leader(kind, addresses)).await;
+        let asked = tokio::time::timeout(RESPONSE_TIMEOUT, ask_leader(kind, addresses)).await;
         match asked {
             Ok(Ok(Some(leader))) => return Ok(leader),
             Ok(Err(error)) if Instant::now() > until => return Err(format!("nobody leads: {error}")),

@@ -105,7 +105,7 @@ impl Driver<'_> {
 /// Fails if a selected system does not exist or the directory is unusable. A system that fails is
 /// only reported as skipped.
 pub async fn run(
-    ground: &Environment,
+    environment: &Environment,
     plan: &Plan,
     say: &dyn Fn(&str),
 ) -> Result<(Vec<Row>, Vec<Skipped>), PeerError> {
@@ -120,7 +120,7 @@ pub async fn run(
         // Yield so that Ctrl-C is noticed before the next build, which takes minutes.
         tokio::task::yield_now().await;
         say(&format!("getting {}", system.about.name));
-        match get(ground, &system) {
+        match get(environment, &system) {
             Ok((programs, version)) => {
                 ready.push(InstalledSystem {
                     system,
@@ -142,7 +142,7 @@ pub async fn run(
         machines.iter().map(|share| SystemRun::of(plan.table, &one.system.about, *share).loads()).sum()
     };
     let progress = Progress::new(plan.rounds * ready.iter().map(loads).sum::<usize>(), say);
-    let campaign = Campaign { ground, plan, progress };
+    let campaign = Campaign { environment, plan, progress };
     for number in 1..=plan.rounds {
         for share in &machines {
             for one in &mut ready {
@@ -162,19 +162,22 @@ pub async fn run(
     Ok((rows, skipped))
 }
 
-fn get(ground: &Environment, system: &System) -> Result<(Option<(Programs, PathBuf)>, String), PeerError> {
+fn get(
+    environment: &Environment,
+    system: &System,
+) -> Result<(Option<(Programs, PathBuf)>, String), PeerError> {
     match system.kind {
         Kind::Ours(_) => Ok((None, env!("CARGO_PKG_VERSION").to_owned())),
         Kind::Foreign(foreign) => {
-            let (member, version) = (foreign.get)(&ground.tools)?;
-            let load = ground.tools.own()?.join("outvote-peer-load");
+            let (member, version) = (foreign.get)(&environment.tools)?;
+            let load = environment.tools.own()?.join("outvote-peer-load");
             Ok((Some((Programs { member }, load)), version))
         }
     }
 }
 
 struct Campaign<'a> {
-    ground: &'a Environment,
+    environment: &'a Environment,
     plan: &'a Plan,
     progress: Progress<'a>,
 }
@@ -191,10 +194,10 @@ impl Campaign<'_> {
         let notify = |loads: usize, words: &str| self.progress.report(loads, &format!("{place}: {words}"));
         let say = |words: &str| notify(0, words);
         let folder =
-            self.ground.folder.join(format!("{}-{number}-{}", about.name, share.unwrap_or_default()));
+            self.environment.folder.join(format!("{}-{number}-{}", about.name, share.unwrap_or_default()));
         let mut driver = match (one.system.kind, &one.programs) {
             (Kind::Ours(ours), _) => {
-                Driver::Ours(Bench { program: &self.ground.outvote, ours, share, plan, folder: &folder })
+                Driver::Ours(Bench { program: &self.environment.outvote, ours, share, plan, folder: &folder })
             }
             (Kind::Foreign(foreign), Some((programs, load))) => {
                 let (members, folder) = (about.members, &folder);

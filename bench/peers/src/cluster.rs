@@ -1,7 +1,7 @@
 //! Runs a cluster of another system's processes in a fresh directory.
 
 use crate::error::PeerError;
-use crate::processes::{last_log_line, start, tied};
+use crate::processes::{last_log_line, start, supervised_command};
 use crate::workload::CpuShare;
 use outvote_bench::cluster::{ControlGroup, Process};
 use std::path::{Path, PathBuf};
@@ -50,11 +50,11 @@ impl Cluster {
         let member = &self.members[number];
         let mut command = match self.groups.get(number).map(ControlGroup::command_prefix) {
             Some([shell, words @ ..]) => {
-                let mut command = tied(Path::new(&shell));
+                let mut command = supervised_command(Path::new(&shell));
                 command.args(words).arg(&member.program);
                 command
             }
-            None => tied(&member.program),
+            None => supervised_command(&member.program),
         };
         command.args(&member.arguments).envs(member.environment.iter().cloned()).current_dir(&self.folder);
         start(command, &self.folder.join(format!("member-{number}.txt")))

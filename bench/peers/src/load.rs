@@ -3,7 +3,7 @@
 use crate::cluster::Cluster;
 use crate::error::PeerError;
 use crate::plan::{PAYLOAD_BYTES, Plan};
-use crate::processes::{output_of, tied};
+use crate::processes::{output_of, supervised_command};
 use crate::statistics::Measurement;
 use crate::workload::Reads;
 use serde_json::Value;
@@ -12,7 +12,7 @@ use std::process::Command;
 use std::time::Duration;
 
 /// How much longer than planned the load generator may run.
-const PATIENCE: Duration = Duration::from_secs(120);
+const OVERRUN_MAX: Duration = Duration::from_secs(120);
 
 /// The load generator's settings for a system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,7 +48,7 @@ fn spans(shape: LoadProfile, plan: &Plan) -> (Duration, Duration) {
 }
 
 fn command(program: &Path, cluster: &Cluster, shape: LoadProfile) -> Command {
-    let mut command = tied(program);
+    let mut command = supervised_command(program);
     command.args([shape.kind, "--addresses", &cluster.addresses()]);
     command.args(["--payload", &PAYLOAD_BYTES.to_string()]);
     command.args(["--connections", &shape.connections.to_string()]);
@@ -80,7 +80,7 @@ pub(crate) async fn load(
             command.args((reads == Reads::Agreed).then_some("--serializable"));
         }
     }
-    let answer = output_of(program, command, folder, warm_up + measured + PATIENCE).await;
+    let answer = output_of(program, command, folder, warm_up + measured + OVERRUN_MAX).await;
     cluster.check()?;
     Measurement::read(&parsed(&answer?)?)
 }
@@ -97,7 +97,7 @@ pub(crate) async fn kill_leader(
 ) -> Result<f64, PeerError> {
     let mut command = command(program, cluster, shape);
     command.args(["--kill", &cluster.pids()]);
-    let answer = parsed(&output_of(program, command, folder, PATIENCE).await?)?;
+    let answer = parsed(&output_of(program, command, folder, OVERRUN_MAX).await?)?;
     let unknown = || PeerError::Program { program: "load".into(), why: format!("says {answer}") };
     let leader = answer["leader"].as_u64().and_then(|leader| usize::try_from(leader).ok());
     cluster.start_again(leader.ok_or_else(unknown)?)?;

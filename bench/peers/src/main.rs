@@ -117,12 +117,12 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
     plan.measured = arguments.seconds.map_or(plan.measured, Duration::from_secs);
     plan.warm_up = arguments.warm_up.map_or(plan.warm_up, Duration::from_secs);
     std::fs::create_dir_all(folder).map_err(|source| PeerError::File { path: folder.into(), source })?;
-    let ground = Environment {
+    let environment = Environment {
         outvote: arguments.program.clone(),
         tools: Tools { folder: arguments.tools.clone(), sources: arguments.sources.clone() },
         folder: folder.into(),
     };
-    let found = run(&ground, &plan, &print_line).await?;
+    let found = run(&environment, &plan, &print_line).await?;
     let is_whole = found.1.is_empty();
     let report = PeersReport::new(&plan, found, host(), command(arguments), today());
     let words = match arguments.output {

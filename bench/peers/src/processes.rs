@@ -8,10 +8,10 @@ use std::process::Command;
 use std::time::Duration;
 
 /// A `util-linux` program that can make the kernel kill a process when its parent exits.
-const TIES: &str = "/usr/bin/setpriv";
+const SETPRIV: &str = "/usr/bin/setpriv";
 
 /// How long a program may take to clean up before it is killed.
-const LAST_MOMENTS: Duration = Duration::from_secs(2);
+const GRACE_PERIOD: Duration = Duration::from_secs(2);
 
 /// A process that gets SIGTERM before it is killed, so that `outvote bench` can remove its control
 /// groups.
@@ -19,14 +19,14 @@ struct GracefulProcess(Process);
 
 impl Drop for GracefulProcess {
     fn drop(&mut self) {
-        self.0.terminate(LAST_MOMENTS);
+        self.0.terminate(GRACE_PERIOD);
     }
 }
 
 /// Returns a command whose process is killed when this program exits, if the host supports that.
-pub(crate) fn tied(program: &Path) -> Command {
-    if Path::new(TIES).is_file() {
-        let mut command = Command::new(TIES);
+pub(crate) fn supervised_command(program: &Path) -> Command {
+    if Path::new(SETPRIV).is_file() {
+        let mut command = Command::new(SETPRIV);
         command.args(["--pdeathsig", "KILL", "--"]).arg(program);
         command
     } else {

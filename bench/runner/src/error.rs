@@ -6,12 +6,12 @@ use std::path::PathBuf;
 #[derive(Debug, thiserror::Error)]
 pub enum BenchError {
     /// An option out of its range.
-    #[error("{option}: {cure}")]
+    #[error("{option}: {hint}")]
     Option {
         /// The option's name.
         option: &'static str,
         /// The allowed values.
-        cure: String,
+        hint: String,
     },
     /// A replica exited unexpectedly, or did not stop when asked to.
     #[error("replica {id} {what}; its last line in {log}: {last}")]

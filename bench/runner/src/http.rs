@@ -6,7 +6,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 /// How long an answer may take.
-const PATIENCE: Duration = Duration::from_secs(10);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a response, in bytes.
 const ANSWER_BYTES_MAX: u64 = 64 << 20;
 
@@ -29,5 +29,7 @@ pub async fn get(address: &str, path: &str) -> io::Result<String> {
         let refused = || io::Error::other(format!("{address}{path}: {head}"));
         if head.starts_with("HTTP/1.1 200") { Ok(body.to_owned()) } else { Err(refused()) }
     };
-    tokio::time::timeout(PATIENCE, asked).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
+    tokio::time::timeout(RESPONSE_TIMEOUT, asked)
+        .await
+        .unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
 }

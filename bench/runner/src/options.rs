@@ -141,13 +141,13 @@ impl Options {
                 "between 1 and 10000000 operations a second".into(),
             ),
         ];
-        for (holds, option, cure) in rules {
+        for (holds, option, hint) in rules {
             if !holds {
-                return Err(BenchError::Option { option, cure });
+                return Err(BenchError::Option { option, hint });
             }
         }
         if self.measured.is_zero() {
-            return Err(BenchError::Option { option: "--seconds", cure: "at least 1".into() });
+            return Err(BenchError::Option { option: "--seconds", hint: "at least 1".into() });
         }
         Ok(())
     }

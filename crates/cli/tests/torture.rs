@@ -20,7 +20,7 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_outvote");
 /// Without the bound on how long nothing is served: that is for nights in which nothing else runs.
 fn named(name: &str) -> Nemesis {
     let found = all_nemeses().into_iter().find(|nemesis| nemesis.name == name).unwrap();
-    Nemesis { gap_most: None, ..found }
+    Nemesis { max_gap: None, ..found }
 }
 
 fn kill_all() -> Nemesis {
@@ -44,7 +44,7 @@ async fn replicas_that_trust_each_other_lose_nothing_either_whoever_is_killed_or
     for (name, n) in [("kill-all", 3), ("freeze-leader", 3), ("kill-all", 1)] {
         let folder = tempfile::tempdir().unwrap();
         let mut nemesis = named(name);
-        nemesis.setting.mode = Mode::Federated;
+        nemesis.setup.mode = Mode::Federated;
         let outcome = run_round(&nemesis, n, 1, Path::new(PROGRAM), folder.path().join("net")).await;
         assert!(matches!(outcome.verdict, RoundResult::Passed), "{}", outcome.to_text());
         assert!(outcome.operations > 100, "{}", outcome.to_text());
@@ -74,7 +74,7 @@ fn hears_a_lie(round: &mut Round) -> NemesisResult<'_> {
 async fn a_round_that_ends_early_is_judged_by_what_was_heard_until_then() {
     let _turn = TURN.lock().await;
     let folder = tempfile::tempdir().unwrap();
-    let nemesis = Nemesis { name: "hears-a-lie", play: hears_a_lie, ..kill_all() };
+    let nemesis = Nemesis { name: "hears-a-lie", inject: hears_a_lie, ..kill_all() };
     let outcome = run_round(&nemesis, 4, 2, Path::new(PROGRAM), folder.path().join("net")).await;
     let RoundResult::Failed(problems) = &outcome.verdict else { panic!("{}", outcome.to_text()) };
     let has = |words: &str| problems[0].contains(words);

@@ -71,7 +71,7 @@ async fn frames_in_single_bytes_and_in_lumps_arrive_whole() {
     let frames: Vec<Vec<u8>> = (1..60usize).map(|index| vec![index as u8; index * 7]).collect();
     for conditions in [
         Conditions { slice: Some(1), ..Conditions::default() },
-        Conditions { lump: Some(Duration::from_millis(20)), ..Conditions::default() },
+        Conditions { burst_period: Some(Duration::from_millis(20)), ..Conditions::default() },
     ] {
         stage.control().set_both(conditions);
         for frame in &frames {

@@ -33,7 +33,7 @@ use std::sync::Arc;
 pub struct Adversary {
     behaviour: Behaviour,
     liar: Option<Box<dyn Liar>>,
-    toolkit: LiarContext,
+    context: LiarContext,
 }
 
 impl Adversary {
@@ -48,8 +48,8 @@ impl Adversary {
         me: ReplicaId,
         seed: u64,
     ) -> Result<Self, QuorumError> {
-        let toolkit = LiarContext::new(scheme, committee, committee.quorum()?, me, seed);
-        let mut adversary = Self { behaviour: Behaviour::Honest, liar: None, toolkit };
+        let context = LiarContext::new(scheme, committee, committee.quorum()?, me, seed);
+        let mut adversary = Self { behaviour: Behaviour::Honest, liar: None, context };
         adversary.behave(behaviour);
         Ok(adversary)
     }
@@ -58,7 +58,7 @@ impl Adversary {
     /// Processing them takes no simulated time, but slows down the simulator.
     #[must_use]
     pub const fn sparing(mut self, every: u64) -> Self {
-        self.toolkit.burdens_every = every;
+        self.context.extra_messages_every = every;
         self
     }
 
@@ -117,7 +117,7 @@ impl Adversary {
     #[must_use]
     pub fn on_event(&mut self, now: Instant, event: Event) -> Option<Event> {
         match &mut self.liar {
-            Some(liar) => liar.on_event(&mut self.toolkit, now, event),
+            Some(liar) => liar.on_event(&mut self.context, now, event),
             None => Some(event),
         }
     }
@@ -126,10 +126,10 @@ impl Adversary {
     /// due.
     #[must_use]
     pub fn act(&mut self, now: Instant, actions: Vec<Action>) -> Vec<Action> {
-        let mut out = self.toolkit.due(now);
+        let mut out = self.context.due(now);
         match &mut self.liar {
             Some(liar) => {
-                actions.into_iter().for_each(|action| liar.act(&mut self.toolkit, now, action, &mut out))
+                actions.into_iter().for_each(|action| liar.act(&mut self.context, now, action, &mut out))
             }
             None if out.is_empty() => return actions,
             None => out.extend(actions),
@@ -141,7 +141,7 @@ impl Adversary {
     #[must_use]
     pub fn answer(&mut self, answer: ToClient) -> Option<ToClient> {
         match &mut self.liar {
-            Some(liar) => liar.answer(&mut self.toolkit, answer),
+            Some(liar) => liar.answer(&mut self.context, answer),
             None => Some(answer),
         }
     }
@@ -149,6 +149,6 @@ impl Adversary {
     /// Returns when the next delayed action is due.
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
-        self.toolkit.wake_at()
+        self.context.wake_at()
     }
 }

@@ -25,11 +25,11 @@ pub struct LiarContext {
     /// The lying replica's ID.
     pub me: ReplicaId,
     /// The seeded random number generator.
-    pub dice: SeededRng,
+    pub rng: SeededRng,
     kept: BTreeMap<(Instant, u64), Action>,
     counter: u64,
     /// Flooding behaviours add extra messages to one in this many real messages.
-    pub(crate) burdens_every: u64,
+    pub(crate) extra_messages_every: u64,
     own: u64,
 }
 
@@ -42,8 +42,8 @@ impl LiarContext {
         seed: u64,
     ) -> Self {
         let domain = committee.domain();
-        let (dice, kept) = (SeededRng::new(seed), BTreeMap::new());
-        Self { scheme, domain, quorum, me, dice, kept, counter: 0, burdens_every: 1, own: 0 }
+        let (rng, kept) = (SeededRng::new(seed), BTreeMap::new());
+        Self { scheme, domain, quorum, me, rng, kept, counter: 0, extra_messages_every: 1, own: 0 }
     }
 
     /// Signs a body with this replica's key, even if the body names another signer.
@@ -60,7 +60,7 @@ impl LiarContext {
     /// Returns a random other replica, or `None` if there is none.
     pub fn random_peer(&mut self) -> Option<ReplicaId> {
         let others: Vec<ReplicaId> = self.others().collect();
-        others.get(self.dice.below(others.len() as u64) as usize).copied()
+        others.get(self.rng.below(others.len() as u64) as usize).copied()
     }
 
     /// Returns true if `peer` is in the half that receives the second of two conflicting messages
@@ -82,10 +82,10 @@ impl LiarContext {
     }
 
     /// Returns how many extra messages to add to the next real message: `usual` for one in
-    /// `burdens_every`, and otherwise 0.
-    pub(crate) const fn burden(&mut self, usual: usize) -> usize {
+    /// `extra_messages_every`, and otherwise 0.
+    pub(crate) const fn extra_messages(&mut self, usual: usize) -> usize {
         self.own = self.own.wrapping_add(1);
-        if self.own.is_multiple_of(self.burdens_every) { usual } else { 0 }
+        if self.own.is_multiple_of(self.extra_messages_every) { usual } else { 0 }
     }
 
     /// Delays an action until the given time.

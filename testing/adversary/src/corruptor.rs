@@ -19,7 +19,7 @@ pub struct Corruptor;
 /// Builds a false but self-consistent result, with a valid Merkle proof and signature. Only a
 /// comparison with other replicas' replies exposes it.
 fn falsified(
-    toolkit: &LiarContext,
+    context: &LiarContext,
     reply: &Signed<Reply>,
     mut result: ProvenResult,
 ) -> (Signed<Reply>, Bundle) {
@@ -31,7 +31,7 @@ fn falsified(
     let paths = MultiProof::of_all(result.operations.len()).unwrap_or_default();
     let bundle = Bundle { results: BoundedVec::truncated(vec![result]), paths };
     let result_root = bundle.result_root().unwrap_or_default();
-    (toolkit.sign(Reply { result_root, ..reply.body }), bundle)
+    (context.sign(Reply { result_root, ..reply.body }), bundle)
 }
 
 fn other_blob<const MAX: usize>(blob: &Blob<MAX>) -> Blob<MAX> {
@@ -87,17 +87,17 @@ impl Liar for Corruptor {
         }
     }
 
-    fn answer(&mut self, toolkit: &mut LiarContext, answer: ToClient) -> Option<ToClient> {
+    fn answer(&mut self, context: &mut LiarContext, answer: ToClient) -> Option<ToClient> {
         match &answer {
             ToClient::Results { reply, hint, bundle } => {
                 let Some(first) = bundle.results.first() else { return Some(answer) };
-                let (reply, bundle) = falsified(toolkit, reply, first.clone());
+                let (reply, bundle) = falsified(context, reply, first.clone());
                 let hint = Hint { window_ms: u32::MAX, is_crowded: true, ..*hint };
                 Some(ToClient::Results { reply, hint, bundle })
             }
             ToClient::Answer { id, outcome, .. } => {
                 let answer = Answer::done(b"all is well".to_vec());
-                let outcome = toolkit.sign(QueryResponse { answer: answer.digest(), ..outcome.body });
+                let outcome = context.sign(QueryResponse { answer: answer.digest(), ..outcome.body });
                 Some(ToClient::Answer { id: *id, outcome, answer })
             }
             ToClient::Answers { outcomes, answers } => {
@@ -106,7 +106,7 @@ impl Liar for Corruptor {
                     (*id, QueryResponse { answer: lie.digest(), ..*truth })
                 };
                 let each = BoundedVec::truncated(outcomes.body.each.iter().map(word).collect());
-                let outcomes = toolkit.sign(QueryResponses { each, replica: outcomes.body.replica });
+                let outcomes = context.sign(QueryResponses { each, replica: outcomes.body.replica });
                 Some(ToClient::Answers { outcomes, answers: BoundedVec::truncated(vec![lie; answers.len()]) })
             }
             _ => Some(answer),

@@ -62,14 +62,14 @@ impl Delayer {
 }
 
 impl Liar for Delayer {
-    fn act(&mut self, toolkit: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         if !self.should_delay(&action) {
             out.push(action);
             return;
         }
         self.seen = self.seen.wrapping_add(1);
         if self.seen.is_multiple_of(self.one_in) {
-            toolkit.keep(now.plus(self.late_by_us), action, out);
+            context.keep(now.plus(self.late_by_us), action, out);
         } else {
             out.push(action);
         }

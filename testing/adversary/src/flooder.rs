@@ -36,32 +36,32 @@ impl Flooder {
         }
     }
 
-    fn useless(&self, toolkit: &mut LiarContext) -> Message {
-        let number = toolkit.dice.number();
+    fn useless(&self, context: &mut LiarContext) -> Message {
+        let number = context.rng.number();
         match (number % 3, self.votes.is_empty()) {
             (0, false) => Message::Commit(self.votes[(number as usize / 3) % self.votes.len()].clone()),
             (1, _) => {
                 let digests = BoundedVec::truncated(vec![Digest::of(&number.to_le_bytes())]);
-                Message::Fetch(toolkit.sign(Fetch::Batches { digests, replica: toolkit.me }))
+                Message::Fetch(context.sign(Fetch::Batches { digests, replica: context.me }))
             }
             _ => {
                 let (view, committed) = self.position;
                 // Vary each message, so that a cache of seen messages does not help.
                 let stable = Sequence(number % committed.0.max(1));
                 let (rank, sitting_out) = (Rank { view, sequence: committed }, false);
-                let status = Status { view, rank, committed, stable, sitting_out, replica: toolkit.me };
-                Message::Status(toolkit.sign(status))
+                let status = Status { view, rank, committed, stable, sitting_out, replica: context.me };
+                Message::Status(context.sign(status))
             }
         }
     }
 }
 
 impl Liar for Flooder {
-    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if let Action::Send { frame, .. } = &action {
             self.learn(frame);
-            for _ in 0..toolkit.burden(PER_ACTION) {
-                let message = self.useless(toolkit);
+            for _ in 0..context.extra_messages(PER_ACTION) {
+                let message = self.useless(context);
                 out.push(send(Recipients::Others, &message));
             }
         }

@@ -13,8 +13,8 @@ const WRONG_BY_US: u64 = 3_600_000_000;
 pub struct Forger;
 
 impl Forger {
-    fn mistimed(toolkit: &mut LiarContext, mut propose: Box<Propose>) -> Message {
-        let late = toolkit.dice.chance(50);
+    fn mistimed(context: &mut LiarContext, mut propose: Box<Propose>) -> Message {
+        let late = context.rng.chance(50);
         let body = &mut propose.header.body;
         body.time = if late {
             body.time.plus(WRONG_BY_US)
@@ -22,46 +22,46 @@ impl Forger {
             WallTime(body.time.0.saturating_sub(WRONG_BY_US))
         };
         let vote = Vote { id: body.id(), ..propose.prepare.body };
-        propose.header = toolkit.sign(propose.header.body);
-        propose.prepare = toolkit.sign(vote);
+        propose.header = context.sign(propose.header.body);
+        propose.prepare = context.sign(vote);
         Message::Propose(propose)
     }
 
-    fn forge(toolkit: &mut LiarContext, message: Message, out: &mut Vec<Action>) -> Message {
+    fn forge(context: &mut LiarContext, message: Message, out: &mut Vec<Action>) -> Message {
         match message {
-            Message::Propose(propose) if toolkit.dice.chance(30) => Self::mistimed(toolkit, propose),
-            Message::Propose(mut propose) if toolkit.dice.chance(20) => {
+            Message::Propose(propose) if context.rng.chance(30) => Self::mistimed(context, propose),
+            Message::Propose(mut propose) if context.rng.chance(20) => {
                 propose.header.signature = broken(propose.header.signature);
                 Message::Propose(propose)
             }
             Message::Commit(vote) => {
                 // Sign a vote and a SUSPECT in another replica's name with this replica's key.
-                let Some(other) = toolkit.random_peer() else { return Message::Commit(vote) };
+                let Some(other) = context.random_peer() else { return Message::Commit(vote) };
                 let stolen = Vote { replica: other, ..vote.body };
-                out.push(send(Recipients::Others, &Message::Commit(toolkit.sign(stolen))));
+                out.push(send(Recipients::Others, &Message::Commit(context.sign(stolen))));
                 let suspect = Suspect { view: vote.body.view, replica: other };
-                out.push(send(Recipients::Others, &Message::Suspect(toolkit.sign(suspect))));
+                out.push(send(Recipients::Others, &Message::Suspect(context.sign(suspect))));
                 let dreamt = Vote { phase: Phase::Prepare, id: Digest::of(&vote.body.id.0), ..vote.body };
                 // Attach the signature of a PREPARE for a nonexistent block to a COMMIT.
-                let mixed = Signed::new(vote.body, toolkit.sign(dreamt).signature);
+                let mixed = Signed::new(vote.body, context.sign(dreamt).signature);
                 out.push(send(Recipients::Others, &Message::Commit(mixed)));
                 Message::Commit(vote)
             }
-            Message::Prepare(mut prepare) if toolkit.dice.chance(30) => {
+            Message::Prepare(mut prepare) if context.rng.chance(30) => {
                 prepare.vote.signature = broken(prepare.vote.signature);
                 Message::Prepare(prepare)
             }
-            Message::ViewChange(mut change) if toolkit.dice.chance(50) => {
+            Message::ViewChange(mut change) if context.rng.chance(50) => {
                 // Claim a lock that no certificate supports.
                 change.head.body.rank.sequence = change.head.body.rank.sequence.plus(5);
-                change.head = toolkit.sign(change.head.body);
+                change.head = context.sign(change.head.body);
                 Message::ViewChange(change)
             }
-            Message::Status(mut status) if toolkit.dice.chance(50) => {
+            Message::Status(mut status) if context.rng.chance(50) => {
                 status.body.committed = status.body.committed.plus(1_000);
                 status.body.rank.sequence = status.body.rank.sequence.plus(1_000);
                 status.body.stable = status.body.committed;
-                Message::Status(toolkit.sign(status.body))
+                Message::Status(context.sign(status.body))
             }
             other => other,
         }
@@ -75,14 +75,14 @@ fn broken(signature: Signature) -> Signature {
 }
 
 impl Liar for Forger {
-    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { to, frame, .. } = &action else {
             out.push(action);
             return;
         };
         match read(frame) {
             Some(message) => {
-                let forged = Self::forge(toolkit, message, out);
+                let forged = Self::forge(context, message, out);
                 out.push(send(*to, &forged));
             }
             None => out.push(action),

@@ -19,7 +19,7 @@ pub struct HalfBatch {
 }
 
 impl Liar for HalfBatch {
-    fn act(&mut self, toolkit: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { to, frame, .. } = &action else {
             out.push(action);
             return;
@@ -34,8 +34,8 @@ impl Liar for HalfBatch {
                 let view = propose.header.body.view;
                 let mut bare = propose.clone();
                 bare.batches = BoundedVec::default();
-                send_each(toolkit.others(), out, |peer| {
-                    let chosen = if toolkit.is_in_second_half(peer, view) { &bare } else { &propose };
+                send_each(context.others(), out, |peer| {
+                    let chosen = if context.is_in_second_half(peer, view) { &bare } else { &propose };
                     Some(Message::Propose(chosen.clone()))
                 });
                 self.sent += 1;

@@ -15,7 +15,7 @@ pub trait Liar: Send {
     }
 
     /// Intercepts an action, and pushes the actions to perform instead onto `out`.
-    fn act(&mut self, toolkit: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>);
+    fn act(&mut self, context: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>);
 
     /// Intercepts a message to a client, and may change or drop it.
     fn answer(&mut self, _toolkit: &mut LiarContext, answer: ToClient) -> Option<ToClient> {

@@ -33,11 +33,11 @@ impl Liar for Replayer {
         Some(event)
     }
 
-    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if let Action::Send { frame, .. } = &action {
             self.remember(Arc::clone(frame));
-            if let Some(peer) = toolkit.random_peer() {
-                let old = &self.frames[toolkit.dice.below(self.frames.len() as u64) as usize];
+            if let Some(peer) = context.random_peer() {
+                let old = &self.frames[context.rng.below(self.frames.len() as u64) as usize];
                 let frame = Arc::clone(old);
                 out.push(Action::Send { to: Recipients::One(peer), urgent: true, frame });
             }

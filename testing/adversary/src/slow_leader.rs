@@ -15,7 +15,7 @@ pub struct SlowLeader {
 }
 
 impl Liar for SlowLeader {
-    fn act(&mut self, toolkit: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         let is_proposal = match &action {
             Action::Send { frame, .. } => {
                 frame.first() == Some(&0) && matches!(read(frame), Some(Message::Propose(_)))
@@ -31,6 +31,6 @@ impl Liar for SlowLeader {
         if self.last > now.plus(2 * LATE_BY_US) {
             self.last = now.plus(2 * LATE_BY_US);
         }
-        toolkit.keep(self.last, action, out);
+        context.keep(self.last, action, out);
     }
 }

@@ -33,8 +33,8 @@ pub struct StateRequester {
 }
 
 impl StateRequester {
-    fn question(&mut self, toolkit: &LiarContext) -> Fetch {
-        let replica = toolkit.me;
+    fn question(&mut self, context: &LiarContext) -> Fetch {
+        let replica = context.me;
         self.asked = self.asked.wrapping_add(1);
         match self.asked % 4 {
             0 => Fetch::Manifest { replica },
@@ -70,7 +70,7 @@ impl Liar for StateRequester {
         Some(event)
     }
 
-    fn act(&mut self, toolkit: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         if let Action::ToLedger(ToLedger::Ordered(block)) = &action {
             self.tip = block.block.header.body.sequence;
         }
@@ -78,9 +78,9 @@ impl Liar for StateRequester {
             if frame.first() == Some(&FETCH) {
                 self.reads_until = now.plus(READS_US);
             }
-            for _ in 0..toolkit.burden(PER_ACTION) {
-                let fetch = self.question(toolkit);
-                let message = Message::Fetch(toolkit.sign(fetch));
+            for _ in 0..context.extra_messages(PER_ACTION) {
+                let fetch = self.question(context);
+                let message = Message::Fetch(context.sign(fetch));
                 out.push(send(Recipients::Others, &message));
             }
         }

@@ -6,7 +6,7 @@ use outvote_replica::{Action, Event};
 use outvote_types::{Instant, Message};
 
 /// How long to wait for a request to be proposed before admitting another.
-const PATIENCE_US: u64 = 20_000;
+const PROPOSAL_TIMEOUT_US: u64 = 20_000;
 
 /// Passes one request to its replica and drops all others until that one is proposed, so that each
 /// batch has a single request.
@@ -18,7 +18,7 @@ pub struct TinyBatcher {
 
 impl TinyBatcher {
     fn has_room(&mut self, now: Instant) -> bool {
-        if self.heard.is_some_and(|heard| now.since(heard) < PATIENCE_US) {
+        if self.heard.is_some_and(|heard| now.since(heard) < PROPOSAL_TIMEOUT_US) {
             return false;
         }
         self.heard = Some(now);

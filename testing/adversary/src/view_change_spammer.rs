@@ -18,16 +18,16 @@ pub struct ViewChangeSpammer {
 }
 
 impl Liar for ViewChangeSpammer {
-    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if let Action::Send { frame, .. } = &action {
             self.view = self.view.max(view_of(frame).unwrap_or_default());
             let everybody = Recipients::Others;
             let views = [self.view, View(self.view.0.saturating_add(1))];
-            for view in views.into_iter().take(toolkit.burden(views.len())) {
-                let suspect = toolkit.sign(Suspect { view, replica: toolkit.me });
+            for view in views.into_iter().take(context.extra_messages(views.len())) {
+                let suspect = context.sign(Suspect { view, replica: context.me });
                 out.push(send(everybody, &Message::Suspect(suspect.clone())));
                 // Also send an invalid timeout certificate that has only this replica's signature.
-                let votes = BoundedVec::truncated(vec![(toolkit.me, suspect.signature)]);
+                let votes = BoundedVec::truncated(vec![(context.me, suspect.signature)]);
                 out.push(send(everybody, &Message::Timeout(TimeoutCertificate { view, votes })));
             }
         }
@@ -40,24 +40,24 @@ impl Liar for ViewChangeSpammer {
 pub struct ViewJumper;
 
 impl Liar for ViewJumper {
-    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
-        if matches!(action, Action::Send { .. }) && toolkit.burden(1) > 0 {
-            let (replica, everybody) = (toolkit.me, Recipients::Others);
-            let view = View(FAR.saturating_add(toolkit.dice.below(FAR)));
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+        if matches!(action, Action::Send { .. }) && context.extra_messages(1) > 0 {
+            let (replica, everybody) = (context.me, Recipients::Others);
+            let view = View(FAR.saturating_add(context.rng.below(FAR)));
             let sequence = Sequence(view.0);
             let rank = Rank { view: View(view.0 - 1), sequence };
             let head =
-                toolkit.sign(ViewChangeHead { view, rank, id: Digest::of(&view.0.to_le_bytes()), replica });
+                context.sign(ViewChangeHead { view, rank, id: Digest::of(&view.0.to_le_bytes()), replica });
             let votes = BoundedVec::truncated(vec![(replica, head.signature)]);
             let timeout = TimeoutCertificate { view: View(view.0 - 1), votes };
             let change = ViewChange { head, certificate: None, timeout };
             let heartbeat = Heartbeat { view, proposed: sequence, committed: sequence, replica };
             let status =
                 Status { view, rank, committed: sequence, stable: sequence, sitting_out: false, replica };
-            out.push(send(everybody, &Message::Suspect(toolkit.sign(Suspect { view, replica }))));
+            out.push(send(everybody, &Message::Suspect(context.sign(Suspect { view, replica }))));
             out.push(send(everybody, &Message::ViewChange(Box::new(change))));
-            out.push(send(everybody, &Message::Heartbeat(toolkit.sign(heartbeat))));
-            out.push(send(everybody, &Message::Status(toolkit.sign(status))));
+            out.push(send(everybody, &Message::Heartbeat(context.sign(heartbeat))));
+            out.push(send(everybody, &Message::Status(context.sign(status))));
         }
         out.push(action);
     }

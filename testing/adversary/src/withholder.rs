@@ -40,18 +40,18 @@ pub struct Withholder {
     votes: BTreeMap<(Rank, Digest), BTreeMap<ReplicaId, Signature>>,
     certificates: Vec<Certificate>,
     /// The only slot of the latest view for which it sends its vote.
-    aloud: Option<Rank>,
+    announced: Option<Rank>,
     shows_at: Instant,
     /// Whether it has sent its state manifest to any peer.
     has_shown: bool,
 }
 
 impl Withholder {
-    fn count(&mut self, toolkit: &LiarContext, vote: &Signed<Vote>) {
+    fn count(&mut self, context: &LiarContext, vote: &Signed<Vote>) {
         let Vote { view, sequence, id, replica, .. } = vote.body;
         let votes = self.votes.entry((vote.body.rank(), id)).or_default();
         let is_new = votes.insert(replica, vote.signature).is_none();
-        if is_new && votes.len() == toolkit.quorum.quorum() && self.certificates.len() < CERTIFICATES_MAX {
+        if is_new && votes.len() == context.quorum.quorum() && self.certificates.len() < CERTIFICATES_MAX {
             let votes = votes.iter().map(|(replica, signature)| (*replica, *signature)).collect();
             let votes = BoundedVec::truncated(votes);
             self.certificates.push(Certificate { phase: Phase::Prepare, view, sequence, id, votes });
@@ -63,10 +63,10 @@ impl Withholder {
 
     /// Sends a lagging replica certificates for blocks that the others have discarded, which
     /// happens once the view after a block's own view has ended.
-    fn show(&mut self, toolkit: &mut LiarContext, now: Instant, status: &Status) {
-        let Some(aloud) = self.aloud.filter(|_| self.shows_at <= now) else { return };
+    fn show(&mut self, context: &mut LiarContext, now: Instant, status: &Status) {
+        let Some(announced) = self.announced.filter(|_| self.shows_at <= now) else { return };
         let is_selected = |certificate: &&Certificate| {
-            certificate.rank() > status.rank && certificate.view.next() < aloud.view
+            certificate.rank() > status.rank && certificate.view.next() < announced.view
         };
         let shown = self.certificates.iter().filter(is_selected).cloned();
         let shown: Vec<Message> = shown.map(Message::Certificate).collect();
@@ -77,24 +77,24 @@ impl Withholder {
         for message in shown {
             // Queue these ahead of the replica's real response. Any that do not fit are sent next
             // time.
-            toolkit.keep(now, send(Recipients::One(status.replica), &message), &mut Vec::new());
+            context.keep(now, send(Recipients::One(status.replica), &message), &mut Vec::new());
         }
     }
 
     /// Returns true if this outgoing message should really be sent.
-    fn should_send(&mut self, toolkit: &LiarContext, message: &Message) -> bool {
+    fn should_send(&mut self, context: &LiarContext, message: &Message) -> bool {
         let vote = match message {
             Message::Propose(propose) => &propose.prepare,
             Message::Prepare(prepare) => &prepare.vote,
             // As leader, do not ask to be replaced, although nothing is being committed.
-            Message::Suspect(suspect) => return !toolkit.leads(suspect.body.view),
+            Message::Suspect(suspect) => return !context.leads(suspect.body.view),
             _ => return true,
         };
-        self.count(toolkit, vote);
+        self.count(context, vote);
         let rank = vote.body.rank();
-        let aloud = self.aloud.filter(|aloud| aloud.view >= rank.view).unwrap_or(rank);
-        self.aloud = Some(aloud);
-        aloud == rank
+        let announced = self.announced.filter(|announced| announced.view >= rank.view).unwrap_or(rank);
+        self.announced = Some(announced);
+        announced == rank
     }
 
     /// Returns true if a DATA response is sent unchanged. Most are dropped, and are replaced with
@@ -113,7 +113,7 @@ impl Withholder {
 }
 
 impl Liar for Withholder {
-    fn on_event(&mut self, toolkit: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, context: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
         // Check the tag first, to avoid decoding other messages.
         match event.bytes().and_then(<[u8]>::first) {
             // Hide votes from the replica, or it would make progress or raise its lock while the
@@ -124,15 +124,15 @@ impl Liar for Withholder {
         }
         let is_prepare = match event.message().as_deref() {
             Some(Message::Prepare(prepare)) => {
-                self.count(toolkit, &prepare.vote);
+                self.count(context, &prepare.vote);
                 true
             }
             Some(Message::Propose(propose)) => {
-                self.count(toolkit, &propose.prepare);
+                self.count(context, &propose.prepare);
                 false
             }
             Some(Message::Status(status)) => {
-                self.show(toolkit, now, &status.body);
+                self.show(context, now, &status.body);
                 false
             }
             _ => false,
@@ -140,7 +140,7 @@ impl Liar for Withholder {
         (!is_prepare).then_some(event)
     }
 
-    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if let Action::ToLedger(ToLedger::Ordered(block)) = &action {
             // Certificates for committed sequence numbers can no longer mislead anybody.
             let agreed = block.block.header.body.sequence;
@@ -149,7 +149,7 @@ impl Liar for Withholder {
         let Action::Send { to, frame, .. } = &action else { return out.push(action) };
         let is_said = match frame.first() {
             Some(&(PROPOSE | PREPARE | SUSPECT)) => {
-                read(frame).is_some_and(|message| self.should_send(toolkit, &message))
+                read(frame).is_some_and(|message| self.should_send(context, &message))
             }
             Some(&(COMMIT | CHECKPOINT)) => false,
             Some(&DATA) => self.passes_unchanged(*to, frame, out),

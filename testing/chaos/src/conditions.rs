@@ -62,7 +62,7 @@ pub struct Conditions {
     /// Bytes of a segment at most; 1 for single bytes.
     pub slice: Option<usize>,
     /// Bytes are held back and sent in lumps, so much time apart.
-    pub lump: Option<Duration>,
+    pub burst_period: Option<Duration>,
     /// Bytes a second at most, of all connections together.
     pub bytes_per_second: Option<u64>,
     /// One bit is flipped every so many bytes on average.
@@ -93,7 +93,7 @@ pub struct Link {
     /// No connection lives longer before it is reset.
     pub reset_after: Option<Duration>,
     /// Bytes on their way there.
-    pub there: Conditions,
+    pub forward: Conditions,
     /// Bytes on their way back.
     pub back: Conditions,
 }
@@ -103,21 +103,21 @@ impl Link {
     #[must_use]
     pub fn to(target: SocketAddr) -> Self {
         let fair = Conditions::default();
-        Self { target, is_down: false, reset_after: None, there: fair, back: fair }
+        Self { target, is_down: false, reset_after: None, forward: fair, back: fair }
     }
 
     /// A direction's conditions.
     #[must_use]
     pub const fn conditions(&self, direction: Direction) -> &Conditions {
         match direction {
-            Direction::Forward => &self.there,
+            Direction::Forward => &self.forward,
             Direction::Back => &self.back,
         }
     }
 
     pub(crate) const fn conditions_mut(&mut self, direction: Direction) -> &mut Conditions {
         match direction {
-            Direction::Forward => &mut self.there,
+            Direction::Forward => &mut self.forward,
             Direction::Back => &mut self.back,
         }
     }

@@ -17,11 +17,11 @@ pub struct Counts {
     /// Connections reset by the proxy.
     pub resets: u64,
     /// Bytes passed on to the target.
-    pub bytes_there: u64,
+    pub bytes_forward: u64,
     /// Bytes passed on to the end that connected.
     pub bytes_back: u64,
     /// Bytes thrown away.
-    pub swallowed: u64,
+    pub discarded: u64,
     /// Bits flipped.
     pub flipped: u64,
     /// Writes that these bytes took.
@@ -35,7 +35,7 @@ pub(crate) struct Counters {
     pub(crate) open: AtomicU64,
     pub(crate) resets: AtomicU64,
     pub(crate) bytes: [AtomicU64; 2],
-    pub(crate) swallowed: AtomicU64,
+    pub(crate) discarded: AtomicU64,
     pub(crate) flipped: AtomicU64,
     pub(crate) segments: AtomicU64,
 }
@@ -98,7 +98,7 @@ impl Control {
     /// Sets both directions' conditions.
     pub fn set_both(&self, conditions: Conditions) {
         self.change(|link| {
-            link.there = conditions;
+            link.forward = conditions;
             link.back = conditions;
         });
     }
@@ -127,9 +127,9 @@ impl Control {
             accepted: of(&counters.accepted),
             open: of(&counters.open),
             resets: of(&counters.resets),
-            bytes_there: of(&counters.bytes[Direction::Forward as usize]),
+            bytes_forward: of(&counters.bytes[Direction::Forward as usize]),
             bytes_back: of(&counters.bytes[Direction::Back as usize]),
-            swallowed: of(&counters.swallowed),
+            discarded: of(&counters.discarded),
             flipped: of(&counters.flipped),
             segments: of(&counters.segments),
         }

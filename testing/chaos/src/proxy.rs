@@ -110,10 +110,10 @@ async fn join(
         socket.set_nodelay(true)?;
     }
     let ((near_reader, near_writer), (far_reader, far_writer)) = (near.split(), far.split());
-    let there = Relay::new(shared, Direction::Forward, seed).run(near_reader, far_writer);
+    let forward = Relay::new(shared, Direction::Forward, seed).run(near_reader, far_writer);
     let back = Relay::new(shared, Direction::Back, !seed).run(far_reader, near_writer);
     tokio::select! {
-        done = async { tokio::try_join!(there, back) } => done.map(drop)?,
+        done = async { tokio::try_join!(forward, back) } => done.map(drop)?,
         () = ends => return Err(RelayError),
     }
     // Both ends have said goodbye: what is still in the kernel's buffers is to arrive.

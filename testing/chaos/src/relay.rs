@@ -45,7 +45,7 @@ pub(crate) struct Relay<'a> {
     queued: usize,
     /// Bytes up to the next flipped bit.
     until_flip: Option<u64>,
-    has_swallowed: bool,
+    has_discarded: bool,
     begun: Instant,
 }
 
@@ -59,7 +59,7 @@ impl<'a> Relay<'a> {
             queue: VecDeque::new(),
             queued: 0,
             until_flip: None,
-            has_swallowed: false,
+            has_discarded: false,
             begun: Instant::now(),
         }
     }
@@ -74,7 +74,7 @@ impl<'a> Relay<'a> {
         let mut is_over = false;
         loop {
             let conditions = *self.settings.borrow_and_update().link.conditions(self.direction);
-            if self.has_swallowed && conditions.flow != Flow::Discarded {
+            if self.has_discarded && conditions.flow != Flow::Discarded {
                 return Err(RelayError);
             }
             // A swallowed stream keeps its connection, whatever its ends do: a hole says nothing.
@@ -102,7 +102,7 @@ impl<'a> Relay<'a> {
                 read = reader.read(&mut buffer), if reads => match read {
                     // That one end is gone is lost like all that it said.
                     Ok(0) | Err(_) if conditions.flow == Flow::Discarded => {
-                        (is_over, self.has_swallowed) = (true, true);
+                        (is_over, self.has_discarded) = (true, true);
                     }
                     Ok(0) => is_over = true,
                     Ok(count) => self.take(&buffer[..count], &conditions),
@@ -116,8 +116,8 @@ impl<'a> Relay<'a> {
     /// Bytes came in.
     fn take(&mut self, bytes: &[u8], conditions: &Conditions) {
         if conditions.flow == Flow::Discarded {
-            self.has_swallowed = true;
-            self.shared.counters.swallowed.fetch_add(bytes.len() as u64, Ordering::Relaxed);
+            self.has_discarded = true;
+            self.shared.counters.discarded.fetch_add(bytes.len() as u64, Ordering::Relaxed);
             return;
         }
         let mut bytes = bytes.to_vec();
@@ -125,7 +125,7 @@ impl<'a> Relay<'a> {
             self.flip(&mut bytes, mean);
         }
         let mut due = Instant::now() + self.random.delay(conditions.delay);
-        if let Some(period) = conditions.lump {
+        if let Some(period) = conditions.burst_period {
             due = self.next_burst(due, period);
         }
         self.queued += bytes.len();

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 fn loopback() -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], 0))
@@ -39,7 +39,7 @@ impl Stage {
     }
 
     async fn until(&self, what: &str, holds: impl Fn(Counts) -> bool) {
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + TIMEOUT;
         while !holds(self.control.counts()) {
             assert!(Instant::now() < end, "not in time: {what}: {:?}", self.control.counts());
             tokio::time::sleep(Duration::from_millis(2)).await;
@@ -53,14 +53,14 @@ fn content(length: usize) -> Vec<u8> {
 
 async fn received(stream: &mut TcpStream, length: usize) -> Vec<u8> {
     let mut bytes = vec![0; length];
-    tokio::time::timeout(PATIENCE, stream.read_exact(&mut bytes)).await.unwrap().unwrap();
+    tokio::time::timeout(TIMEOUT, stream.read_exact(&mut bytes)).await.unwrap().unwrap();
     bytes
 }
 
 async fn is_reset(stream: &mut TcpStream) {
     let mut buffer = [0; 1024];
     loop {
-        match tokio::time::timeout(PATIENCE, stream.read(&mut buffer)).await.unwrap() {
+        match tokio::time::timeout(TIMEOUT, stream.read(&mut buffer)).await.unwrap() {
             Ok(0) => panic!("it ended in peace"),
             Ok(_) => {}
             Err(error) => return assert_eq!(error.kind(), ErrorKind::ConnectionReset),
@@ -85,7 +85,7 @@ async fn a_fair_line_changes_nothing_and_passes_the_end_of_the_stream_on() {
     assert_eq!(near.read(&mut [0; 8]).await.unwrap(), 0);
     stage.until("it is closed", |counts| counts.open == 0).await;
     let counts = stage.control.counts();
-    assert_eq!((counts.resets, counts.bytes_there, counts.bytes_back), (0, 300_000, 8));
+    assert_eq!((counts.resets, counts.bytes_forward, counts.bytes_back), (0, 300_000, 8));
 }
 
 // Faults: F-N03
@@ -127,7 +127,7 @@ async fn one_stalled_direction_leaves_the_other_open_and_loses_nothing() {
     near.write_all(b"heard later").await.unwrap();
     far.write_all(b"heard at once").await.unwrap();
     assert_eq!(received(&mut near, 13).await, b"heard at once");
-    assert_eq!(stage.control.counts().bytes_there, 0);
+    assert_eq!(stage.control.counts().bytes_forward, 0);
     stage.control.heal();
     assert_eq!(received(&mut far, 11).await, b"heard later");
 }
@@ -139,8 +139,8 @@ async fn a_hole_takes_everything_says_nothing_and_ends_in_a_reset() {
     let (mut near, mut far) = stage.connect().await;
     stage.control.set_both(Conditions::default().with_flow(Flow::Discarded));
     near.write_all(b"into nowhere").await.unwrap();
-    stage.until("it is swallowed", |counts| counts.swallowed == 12).await;
-    assert_eq!(stage.control.counts().bytes_there, 0);
+    stage.until("it is swallowed", |counts| counts.discarded == 12).await;
+    assert_eq!(stage.control.counts().bytes_forward, 0);
     stage.control.heal();
     is_reset(&mut near).await;
     is_reset(&mut far).await;
@@ -153,7 +153,7 @@ async fn a_hole_does_not_say_that_the_other_end_hung_up() {
     let (mut near, mut far) = stage.connect().await;
     stage.control.set_both(Conditions::default().with_flow(Flow::Discarded));
     near.write_all(b"into nowhere").await.unwrap();
-    stage.until("it is swallowed", |counts| counts.swallowed == 12).await;
+    stage.until("it is swallowed", |counts| counts.discarded == 12).await;
     drop(near);
     let told = tokio::time::timeout(Duration::from_millis(300), far.read(&mut [0; 8])).await;
     assert!(told.is_err(), "{told:?}");
@@ -215,8 +215,8 @@ async fn slices_are_single_bytes_and_lumps_are_whole() {
     near.write_all(&bytes).await.unwrap();
     assert!(received(&mut far, 500).await == bytes);
     assert_eq!(stage.control.counts().segments, 500);
-    let lump = Some(Duration::from_millis(200));
-    stage.control.set(Direction::Back, Conditions { lump, ..Conditions::default() });
+    let burst_period = Some(Duration::from_millis(200));
+    stage.control.set(Direction::Back, Conditions { burst_period, ..Conditions::default() });
     for piece in bytes.chunks(50) {
         far.write_all(piece).await.unwrap();
     }
@@ -280,7 +280,7 @@ async fn a_dropped_proxy_closes_its_port_and_its_connections() {
     drop(proxy);
     is_reset(&mut near).await;
     is_reset(&mut far).await;
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + TIMEOUT;
     while TcpListener::bind(address).await.is_err() {
         assert!(Instant::now() < end, "its port is still taken");
         tokio::time::sleep(Duration::from_millis(5)).await;

@@ -7,7 +7,7 @@ pub use tokio::sync::oneshot;
 
 /// A moment at which another thread may be let go on: reading what others could have written is
 /// one.
-fn moment() {
+fn yield_point() {
     AtomicBool::new(false).load(Ordering::SeqCst);
 }
 
@@ -24,13 +24,13 @@ impl Notify {
 
     /// As tokio's.
     pub fn notify_one(&self) {
-        moment();
+        yield_point();
         self.0.notify_one();
     }
 
     /// As tokio's.
     pub async fn notified(&self) {
-        moment();
+        yield_point();
         self.0.notified().await;
     }
 }
@@ -38,7 +38,7 @@ impl Notify {
 pub use semaphore::{OwnedSemaphorePermit, Semaphore};
 
 mod semaphore {
-    use super::moment;
+    use super::yield_point;
     use std::sync::Arc;
     use tokio::sync::{AcquireError, TryAcquireError};
 
@@ -55,7 +55,7 @@ mod semaphore {
 
         /// As tokio's.
         pub fn add_permits(&self, count: usize) {
-            moment();
+            yield_point();
             self.0.add_permits(count);
         }
 
@@ -67,7 +67,7 @@ mod semaphore {
             self: Arc<Self>,
             count: u32,
         ) -> Result<OwnedSemaphorePermit, AcquireError> {
-            moment();
+            yield_point();
             let permit = Arc::clone(&self.0).acquire_many_owned(count).await?;
             Ok(OwnedSemaphorePermit(Some(permit)))
         }
@@ -77,7 +77,7 @@ mod semaphore {
         /// # Errors
         /// As tokio's.
         pub fn try_acquire_owned(self: Arc<Self>) -> Result<OwnedSemaphorePermit, TryAcquireError> {
-            moment();
+            yield_point();
             let permit = Arc::clone(&self.0).try_acquire_owned()?;
             Ok(OwnedSemaphorePermit(Some(permit)))
         }
@@ -89,7 +89,7 @@ mod semaphore {
 
     impl Drop for OwnedSemaphorePermit {
         fn drop(&mut self) {
-            moment();
+            yield_point();
             self.0 = None;
         }
     }
@@ -97,7 +97,7 @@ mod semaphore {
 
 /// As tokio's.
 pub mod mpsc {
-    use super::moment;
+    use super::yield_point;
     use tokio::sync::mpsc::{self, error::SendError};
 
     /// As tokio's.
@@ -123,7 +123,7 @@ pub mod mpsc {
         /// # Errors
         /// As tokio's.
         pub fn send(&self, message: T) -> Result<(), SendError<T>> {
-            moment();
+            yield_point();
             self.0.send(message)
         }
     }
@@ -135,7 +135,7 @@ pub mod mpsc {
     impl<T> UnboundedReceiver<T> {
         /// As tokio's.
         pub async fn recv_many(&mut self, messages: &mut Vec<T>, limit: usize) -> usize {
-            moment();
+            yield_point();
             self.0.recv_many(messages, limit).await
         }
     }

@@ -49,7 +49,7 @@ impl World {
             }
             Fault::Disk(id, takes) => self.set_disk_latency(*id, *takes),
             Fault::Behave(id, behaviour) => self.machines[id.index()].adversary.behave(*behaviour),
-            Fault::Mood(mood) => self.links.mood = *mood,
+            Fault::Mood(conditions) => self.links.conditions = *conditions,
             Fault::CopyDisk(id) => self.machines[id.index()].copy_disk(),
             Fault::OldCopy(id) => self.put_old_copy_back(*id),
             Fault::FlushFails(..)
@@ -184,7 +184,7 @@ impl World {
     pub fn heal(&mut self) {
         self.show_clocks();
         self.links.heal_links();
-        self.links.mood = Network::calm();
+        self.links.conditions = Network::calm();
         self.links.is_silent = false;
         self.links.zones.clear();
         self.links.held_links().into_iter().for_each(|(from, to)| self.release_link(from, to));

@@ -26,25 +26,26 @@ impl World {
         let (machine, mut random) = (&self.machines[id.index()], Random::new(number));
         let is_unbounded = self.plan.beyond_bound || self.plan.lies(id);
         let count = if is_unbounded { *random.pick(&BURSTS) } else { 1 };
-        let mut drawn = (0..DRAWS).filter_map(|_| machine.disk.rotten(&mut random, count));
-        let Some(rotten) = drawn.find(|rotten| is_unbounded || self.is_bounded(machine, rotten)) else {
+        let mut drawn = (0..DRAWS).filter_map(|_| machine.disk.corrupted(&mut random, count));
+        let Some(corrupted) = drawn.find(|corrupted| is_unbounded || self.is_bounded(machine, corrupted))
+        else {
             return false;
         };
-        let lost: Vec<String> = rotten.lost.iter().map(describe).collect();
-        let what = format!("{id}: {}, with {lost:?}", rotten.sectors);
+        let lost: Vec<String> = corrupted.lost.iter().map(describe).collect();
+        let what = format!("{id}: {}, with {lost:?}", corrupted.sectors);
         self.trace.note(self.now_us, &"rot", id.0, &what, what.as_bytes());
         let promised = machine.disk.promise().copied();
-        self.machines[id.index()].disk.rot(rotten);
+        self.machines[id.index()].disk.rot(corrupted);
         self.check_promise(id, promised);
         true
     }
 
-    fn is_bounded(&self, machine: &Machine, rotten: &CorruptedDisk) -> bool {
+    fn is_bounded(&self, machine: &Machine, corrupted: &CorruptedDisk) -> bool {
         // Corruption in the last write looks like a torn write, so the replica would forget
         // messages that it has already sent.
-        !rotten.looks_torn
-            && !rotten.takes_promise
-            && rotten.lost.iter().all(|record| self.is_elsewhere(machine, record))
+        !corrupted.looks_torn
+            && !corrupted.takes_promise
+            && corrupted.lost.iter().all(|record| self.is_elsewhere(machine, record))
     }
 
     fn is_elsewhere(&self, machine: &Machine, record: &Record) -> bool {

@@ -13,7 +13,7 @@ use std::sync::Arc;
 /// After this long without a result, the request is sent to all replicas.
 const TIMEOUT_US: u64 = 1_500_000;
 /// The maximum interval between retries.
-const PATIENCE_MAX_US: u64 = 4_000_000;
+const RETRY_INTERVAL_MAX_US: u64 = 4_000_000;
 
 /// One replica's report of a result: sequence number, block ID, result root and result leaf.
 type ReportedOutcome = (Sequence, Digest, Digest, (Digest, u8, Digest));
@@ -140,7 +140,7 @@ impl Client {
         let mut out = Vec::new();
         for pending in self.pending.values_mut().filter(|pending| pending.again_at <= now_us) {
             pending.tries += 1;
-            pending.again_at = now_us + (TIMEOUT_US << pending.tries.min(3)).min(PATIENCE_MAX_US);
+            pending.again_at = now_us + (TIMEOUT_US << pending.tries.min(3)).min(RETRY_INTERVAL_MAX_US);
             out.push((pending.request.clone(), true));
         }
         if self.next <= self.total && self.pending.len() < self.window && self.next_at <= now_us {

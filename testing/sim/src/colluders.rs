@@ -107,7 +107,7 @@ pub(crate) fn simulate(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
     for (world, honest) in [(&first, &sides.first), (&second, &sides.second)] {
         honest.iter().for_each(|id| held.add(&world.machines[id.index()].disk.records()));
     }
-    judge(&mut outcome, &first, &held, &sides.liars, is_forked);
+    check_outcome(&mut outcome, &first, &held, &sides.liars, is_forked);
     let (a, text) = first.trace.finish();
     let (b, more) = second.trace.finish();
     outcome.trace_hash = Digest::of_parts(&[&a.0, &b.0]);
@@ -117,7 +117,7 @@ pub(crate) fn simulate(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
 
 /// Audits the honest replicas' records. After a fork they must identify more than `f` liars, and
 /// they must never implicate an honest replica.
-pub(crate) fn judge(
+pub(crate) fn check_outcome(
     outcome: &mut Outcome,
     world: &World,
     held: &SignedRecords,

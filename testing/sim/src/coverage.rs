@@ -188,13 +188,13 @@ impl Coverage {
     }
 
     /// Updates the active faults to match the network conditions.
-    pub(crate) fn mood(&mut self, mood: &Network) {
+    pub(crate) fn conditions(&mut self, conditions: &Network) {
         let features = [
-            ("loss", mood.loss > 0),
-            ("duplication", mood.duplication > 0),
-            ("straggling", mood.straggling > 0),
-            ("reordering", mood.reordering),
-            ("asynchrony", mood.delay_max_us >= 500_000),
+            ("loss", conditions.loss > 0),
+            ("duplication", conditions.duplication > 0),
+            ("straggling", conditions.straggling > 0),
+            ("reordering", conditions.reordering),
+            ("asynchrony", conditions.delay_max_us >= 500_000),
         ];
         for (word, is_on) in features {
             if is_on { self.begin(word) } else { self.end(word) }
@@ -226,7 +226,7 @@ impl Coverage {
                 self.end(before.map_or("", lie));
                 self.begin(lie(*behaviour));
             }
-            Fault::Mood(mood) => self.mood(mood),
+            Fault::Mood(conditions) => self.conditions(conditions),
             Fault::Restart(_) => {
                 self.end("crash");
                 self.moment("restart", now_us);

@@ -50,17 +50,17 @@ pub struct Disk {
 }
 
 /// Unwraps a storage result. No injected fault can cause this error, so it indicates a bug.
-fn sound<T>(result: Result<T, impl std::fmt::Display>) -> T {
+fn expect_ok<T>(result: Result<T, impl std::fmt::Display>) -> T {
     result.unwrap_or_else(|error| panic!("the log fails on a disk that works: {error}"))
 }
 
 /// Creates a log that holds only this voting state (D16).
 fn new_log(promise: Option<&VotingState>) -> ReplicaLog<SimDisk> {
-    let (mut log, _) = sound(Log::open(SimDisk::new(), IDENTITY, LogOptions::default()));
+    let (mut log, _) = expect_ok(Log::open(SimDisk::new(), IDENTITY, LogOptions::default()));
     if let Some(promise) = promise {
-        sound(log.init_voting_state(&encode(promise)));
+        expect_ok(log.init_voting_state(&encode(promise)));
     }
-    sound(ReplicaLog::recover(log, NOTHING_EXECUTED)).0
+    expect_ok(ReplicaLog::recover(log, NOTHING_EXECUTED)).0
 }
 
 fn write<'a>(
@@ -119,7 +119,7 @@ impl Disk {
     /// Returns a copy of the flushed data.
     #[must_use]
     pub(crate) fn copy(&self) -> Self {
-        sound(Self::open(self.log.disk().clone()))
+        expect_ok(Self::open(self.log.disk().clone()))
     }
 
     /// Queues records for writing. Returns true if this starts a flush.
@@ -145,7 +145,7 @@ impl Disk {
         if let Some(astray) = self.next_write.take() {
             self.write_misdirected(&records, astray);
         } else {
-            sound(write(&mut self.log, &records));
+            expect_ok(write(&mut self.log, &records));
             records.into_iter().for_each(|record| self.note(record));
         }
         Some(ticket)
@@ -189,7 +189,7 @@ impl Disk {
             has_gap |= !is_present && matches!(piece.kind, PieceKind::Sector(_));
             is_present && (scattered || !has_gap)
         });
-        self.replace(sound(Self::open(files)));
+        self.replace(expect_ok(Self::open(files)));
     }
 
     /// Replaces the log with a reopened one, keeping the record of injected faults.
@@ -200,7 +200,7 @@ impl Disk {
 
     /// Lets the log drop the blocks below this sequence.
     pub fn retain_from(&mut self, from: Sequence) {
-        sound(self.log.release(from));
+        expect_ok(self.log.release(from));
         self.blocks.retain(|(_, block)| block.header.body.sequence >= from);
     }
 

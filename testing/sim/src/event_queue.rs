@@ -79,13 +79,13 @@ const fn place(key: u128) -> usize {
 }
 
 impl EventQueue {
-    pub(crate) fn add(&mut self, at_us: u64, happening: SimEvent) {
+    pub(crate) fn add(&mut self, at_us: u64, sim_event: SimEvent) {
         let place = self.free.pop().unwrap_or_else(|| {
             self.waiting.push(None);
             self.waiting.len() - 1
         });
         assert!(place >> PLACE_BITS == 0, "too much will happen");
-        self.waiting[place] = Some(happening);
+        self.waiting[place] = Some(sim_event);
         self.entered += 1;
         let order = self.entered << PLACE_BITS | place as u64;
         let key = u128::from(at_us) << 64 | u128::from(order);
@@ -112,7 +112,7 @@ impl EventQueue {
     /// Returns true if any event other than a replica's timer is pending.
     pub(crate) fn has_work(&self) -> bool {
         let is_timer =
-            |happening: &SimEvent| matches!(happening, SimEvent::Local { what: LocalEvent::Wake, .. });
+            |sim_event: &SimEvent| matches!(sim_event, SimEvent::Local { what: LocalEvent::Wake, .. });
         !self.waiting.iter().flatten().all(is_timer)
     }
 
@@ -126,17 +126,17 @@ impl EventQueue {
         let key = self.soon.pop()?;
         self.look_ahead();
         self.free.push(place(key));
-        self.waiting[place(key)].take().map(|happening| (at_us(key), happening))
+        self.waiting[place(key)].take().map(|sim_event| (at_us(key), sim_event))
     }
 
     /// Removes the events for which `keep` returns false.
     pub(crate) fn retain(&mut self, keep: impl Fn(&SimEvent) -> bool) {
         let (waiting, free) = (&mut self.waiting, &mut self.free);
         let mut stays = |key: u128| {
-            let happening = &mut waiting[place(key)];
-            let stays = happening.as_ref().is_some_and(&keep);
+            let sim_event = &mut waiting[place(key)];
+            let stays = sim_event.as_ref().is_some_and(&keep);
             if !stays {
-                *happening = None;
+                *sim_event = None;
                 free.push(place(key));
             }
             stays

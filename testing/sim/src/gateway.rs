@@ -117,7 +117,7 @@ impl World {
         let far_us = self.links.session_delay_us(client, peer);
         let mut at_us = self.now_us + far_us.unwrap_or_else(|| self.random.between(CLIENT_US.0, CLIENT_US.1));
         for _ in 0..RETRANSMISSIONS_MAX {
-            if !self.random.chance(self.links.mood.loss) {
+            if !self.random.chance(self.links.conditions.loss) {
                 break;
             }
             at_us += RETRANSMISSION_US;

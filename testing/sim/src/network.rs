@@ -151,7 +151,7 @@ impl Rule {
 /// The network's state.
 pub struct Links {
     /// The current network conditions.
-    pub mood: Network,
+    pub conditions: Network,
     cuts: BTreeSet<(ReplicaId, ReplicaId)>,
     /// The last arrival time for each sender and receiver, used to keep a link in order.
     last: Vec<Vec<u64>>,
@@ -187,9 +187,9 @@ pub enum Delivery {
 impl Links {
     /// Creates links with the given network conditions.
     #[must_use]
-    pub const fn new(mood: Network, zones: Vec<usize>, clog_max: usize) -> Self {
+    pub const fn new(conditions: Network, zones: Vec<usize>, clog_max: usize) -> Self {
         Self {
-            mood,
+            conditions,
             is_silent: false,
             without_clients: BTreeSet::new(),
             zones,
@@ -300,7 +300,7 @@ impl Links {
                 RuleEffect::DropFirst => {}
             }
         }
-        if self.is_cut(from, to) || random.chance(self.mood.loss) {
+        if self.is_cut(from, to) || random.chance(self.conditions.loss) {
             self.lost += 1;
             return Delivery::Arrives([None, None]);
         }
@@ -315,21 +315,22 @@ impl Links {
             return Delivery::Arrives([None, None]);
         }
         let first = self.arrival(random, now_us, from, to);
-        let second = random.chance(self.mood.duplication).then(|| self.arrival(random, now_us, from, to));
+        let second =
+            random.chance(self.conditions.duplication).then(|| self.arrival(random, now_us, from, to));
         self.doubled += u64::from(second.is_some());
         Delivery::Arrives([Some(first), second])
     }
 
     fn arrival(&mut self, random: &mut Random, now_us: u64, from: ReplicaId, to: ReplicaId) -> u64 {
-        let mut delay = random.between(self.mood.delay_min_us, self.mood.delay_max_us);
+        let mut delay = random.between(self.conditions.delay_min_us, self.conditions.delay_max_us);
         if let (Some(a), Some(b)) = (self.zones.get(from.index()), self.zones.get(to.index())) {
             delay += ZONES_US[*a][*b];
         }
-        if random.chance(self.mood.straggling) {
+        if random.chance(self.conditions.straggling) {
             delay *= random.between(2, 10);
         }
         let mut at = now_us + delay;
-        if !self.mood.reordering {
+        if !self.conditions.reordering {
             let last = place_of(place_of(&mut self.last, from), to);
             at = at.max(*last);
             *last = at;

@@ -187,7 +187,7 @@ impl Plan {
         plan.requests_per_client = 200 / plan.clients as u64;
         plan.window = *random.pick(&[1, 2, 8]);
         plan.think_us = random.between(1_000, 60_000);
-        plan.network = mood(&mut random);
+        plan.network = conditions(&mut random);
         let mut everybody: Vec<u16> = (0..replicas as u16).collect();
         let lying = random.below(f as u64 + 1);
         for _ in 0..lying {
@@ -295,7 +295,7 @@ impl Plan {
                 self.both(at, Fault::Disk(replica, slow), until, Fault::Disk(replica, self.disk_us));
             }
             7 => {
-                self.faults.push((at, Fault::Mood(mood(random))));
+                self.faults.push((at, Fault::Mood(conditions(random))));
                 if let Some((liar, _)) = self.liars.first() {
                     self.faults.push((until, Fault::Behave(*liar, behaviour(random))));
                 }
@@ -350,7 +350,7 @@ fn behaviour(random: &mut Random) -> Behaviour {
     *random.pick(&Behaviour::ALL[..DRAWN])
 }
 
-fn mood(random: &mut Random) -> Network {
+fn conditions(random: &mut Random) -> Network {
     let delay_min_us = *random.pick(&[20, 200, 2_000, 20_000]);
     Network {
         delay_min_us,

@@ -22,14 +22,14 @@ impl World {
 
     /// Resumes a process, and delivers its queued events.
     pub(crate) fn resume(&mut self, id: ReplicaId) {
-        for happening in self.machines[id.index()].inbox.take().unwrap_or_default() {
-            self.schedule(self.now_us, happening);
+        for sim_event in self.machines[id.index()].inbox.take().unwrap_or_default() {
+            self.schedule(self.now_us, sim_event);
         }
     }
 
     /// Returns the event's target if that process is paused.
-    pub(crate) fn paused_at(&self, happening: &SimEvent) -> Option<ReplicaId> {
-        let at = match happening {
+    pub(crate) fn paused_at(&self, sim_event: &SimEvent) -> Option<ReplicaId> {
+        let at = match sim_event {
             SimEvent::Frame { to, .. } | SimEvent::Submit { to, .. } | SimEvent::FromSession { to, .. } => {
                 *to
             }
@@ -40,12 +40,12 @@ impl World {
     }
 
     /// Queues an event for a paused process.
-    pub(crate) fn put_off(&mut self, at: ReplicaId, happening: SimEvent) {
+    pub(crate) fn defer(&mut self, at: ReplicaId, sim_event: SimEvent) {
         let Some(inbox) = &mut self.machines[at.index()].inbox else { return };
         // A process's own events are never lost, but only a limited number of incoming messages is
         // kept.
-        if inbox.len() < INBOX_MAX || matches!(happening, SimEvent::Local { .. }) {
-            inbox.push(happening);
+        if inbox.len() < INBOX_MAX || matches!(sim_event, SimEvent::Local { .. }) {
+            inbox.push(sim_event);
         }
     }
 

@@ -16,7 +16,7 @@ pub(crate) const CLIENT_US: (u64, u64) = (100, 2_000);
 impl World {
     /// Moves the scripted clients to the next epoch's world. Replies in flight are lost.
     pub(crate) fn move_clients_to(&mut self, next: &mut Self) {
-        self.agenda.retain(|it| !matches!(it, SimEvent::Answer { .. } | SimEvent::ClientWake { .. }));
+        self.event_queue.retain(|it| !matches!(it, SimEvent::Answer { .. } | SimEvent::ClientWake { .. }));
         next.clients = std::mem::take(&mut self.clients);
         next.client_wakes = vec![None; next.clients.len()];
         for client in 0..next.clients.len() {
@@ -99,7 +99,7 @@ impl World {
         let Some(ToClient::Results { reply, bundle, .. }) = machine.adversary.answer(message) else {
             return;
         };
-        if self.links.without_clients.contains(&at) || self.random.chance(self.links.mood.loss) {
+        if self.links.without_clients.contains(&at) || self.random.chance(self.links.conditions.loss) {
             return;
         }
         let at_us = self.now_us + self.random.between(CLIENT_US.0, CLIENT_US.1);
@@ -128,7 +128,7 @@ impl World {
         self.checkers.on_signed(request);
         for target in targets {
             let at_us = self.now_us + self.random.between(CLIENT_US.0, CLIENT_US.1);
-            if !self.random.chance(self.links.mood.loss) {
+            if !self.random.chance(self.links.conditions.loss) {
                 let to = ReplicaId(*target as u16);
                 self.schedule(at_us, SimEvent::Submit { to, request: Box::new(request.clone()) });
             }

@@ -35,7 +35,7 @@ impl Trace {
         self.steps += 1;
         // Three independent hashes let the CPU compute them in parallel.
         let [times, whats, bytes] = self.hash;
-        self.hash = [stir(times, time_us), stir(whats, what), stir(bytes, mixed)];
+        self.hash = [mix_word(times, time_us), mix_word(whats, what), mix_word(bytes, mixed)];
     }
 
     /// Adds a line to the text without changing the hash.
@@ -71,16 +71,16 @@ pub(crate) fn mix(bytes: &[u8]) -> u64 {
     let (rows, rest) = bytes.as_chunks::<32>();
     for row in rows {
         for (chain, word) in chains.iter_mut().zip(row.as_chunks().0) {
-            *chain = stir(*chain, u64::from_le_bytes(*word));
+            *chain = mix_word(*chain, u64::from_le_bytes(*word));
         }
     }
     for (chain, word) in chains.iter_mut().zip(little_endian(rest)) {
-        *chain = stir(*chain, word);
+        *chain = mix_word(*chain, word);
     }
-    chains.into_iter().fold(0, stir)
+    chains.into_iter().fold(0, mix_word)
 }
 
 /// Mixes a word into a hash. Changing either argument changes the result.
-const fn stir(hash: u64, word: u64) -> u64 {
+const fn mix_word(hash: u64, word: u64) -> u64 {
     (hash ^ word).wrapping_mul(0xbf58_476d_1ce4_e5b9).rotate_left(31)
 }

@@ -65,7 +65,7 @@ pub(crate) fn simulate(seed: u64, keep_text: bool) -> Outcome {
     outcome.violations.extend(accused.cloned());
     let mut held = SignedRecords::default();
     world.correct().for_each(|index| held.add(&world.machines[index].disk.records()));
-    colluders::judge(&mut outcome, &world, &held, &BTreeSet::from([LIAR]), is_forked);
+    colluders::check_outcome(&mut outcome, &world, &held, &BTreeSet::from([LIAR]), is_forked);
     outcome.simulated_us = world.now_us - START_US;
     outcome.coverage = std::mem::take(&mut world.coverage);
     (outcome.trace_hash, outcome.trace) = world.trace.finish();

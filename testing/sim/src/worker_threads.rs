@@ -70,7 +70,7 @@ pub(crate) fn in_order<T: Send>(
     mut report: impl FnMut(u64, T) -> bool,
 ) {
     let jobs = jobs.max(1);
-    let crew = WorkerPool {
+    let pool = WorkerPool {
         line: Mutex::new(WorkQueue { next: 0, told: 0, end: count }),
         moved: Condvar::new(),
         ahead_max: AHEAD_MAX_PER_JOB * jobs as u64,
@@ -79,8 +79,8 @@ pub(crate) fn in_order<T: Send>(
     std::thread::scope(|scope| {
         let (sender, receiver) = channel();
         for _ in 0..jobs {
-            let (sender, crew) = (sender.clone(), &crew);
-            scope.spawn(move || crew.run(&sender));
+            let (sender, pool) = (sender.clone(), &pool);
+            scope.spawn(move || pool.run(&sender));
         }
         drop(sender);
         // Bounded by how far the threads may run ahead.
@@ -90,7 +90,7 @@ pub(crate) fn in_order<T: Send>(
             early.insert(number, result);
             while let Some(result) = early.remove(&next) {
                 let goes_on = report(next, result);
-                crew.notify(goes_on);
+                pool.notify(goes_on);
                 next += 1;
             }
         }

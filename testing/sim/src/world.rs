@@ -58,7 +58,7 @@ pub struct World {
     /// The armed traps.
     pub(crate) traps: Vec<Trap>,
     pub(crate) random: Random,
-    pub(crate) agenda: EventQueue,
+    pub(crate) event_queue: EventQueue,
     /// A reusable buffer for a step's actions, which is empty between steps.
     pub(crate) spare: Vec<Action>,
     /// Whether any process has been paused. If not, steps skip the check for a paused target.
@@ -110,7 +110,7 @@ impl World {
             frames: 0,
             coverage: Coverage::default(),
             traps: Vec::new(),
-            agenda: EventQueue::default(),
+            event_queue: EventQueue::default(),
             spare: Vec::new(),
             has_paused: false,
             client_wakes: Vec::new(),
@@ -141,7 +141,7 @@ impl World {
             *self.faults.entry(lie(*behaviour)).or_default() += 1;
             self.coverage.begin(lie(*behaviour));
         }
-        self.coverage.mood(&self.plan.network);
+        self.coverage.conditions(&self.plan.network);
         let lasting = [
             ("zones", !self.plan.zones.is_empty()),
             ("timers_drift", !self.plan.timer_rates.is_empty()),
@@ -176,8 +176,8 @@ impl World {
         index
     }
 
-    pub(crate) fn schedule(&mut self, at_us: u64, happening: SimEvent) {
-        self.agenda.add(at_us.max(self.now_us), happening);
+    pub(crate) fn schedule(&mut self, at_us: u64, sim_event: SimEvent) {
+        self.event_queue.add(at_us.max(self.now_us), sim_event);
     }
 
     pub(crate) fn schedule_local(&mut self, at: ReplicaId, after_us: u64, what: LocalEvent) {
@@ -187,17 +187,17 @@ impl World {
 
     /// Processes the next event. Returns false if there is none.
     pub fn step(&mut self) -> bool {
-        let Some((at_us, happening)) = self.agenda.pop() else { return false };
+        let Some((at_us, sim_event)) = self.event_queue.pop() else { return false };
         debug_assert!(at_us >= self.now_us, "time goes on");
         self.now_us = at_us;
         self.checkers.at(at_us);
         if self.has_paused
-            && let Some(at) = self.paused_at(&happening)
+            && let Some(at) = self.paused_at(&sim_event)
         {
-            self.put_off(at, happening);
+            self.defer(at, sim_event);
             return true;
         }
-        match happening {
+        match sim_event {
             SimEvent::Frame { from, to, frame, mixed } => {
                 self.note(from, to, &frame, mixed);
                 self.on_frame(from, to, frame);
@@ -268,7 +268,7 @@ impl World {
 
     /// Cancels all scheduled faults.
     pub(crate) fn drop_faults(&mut self) {
-        self.agenda.retain(|happening| !matches!(happening, SimEvent::Fault(_)));
+        self.event_queue.retain(|sim_event| !matches!(sim_event, SimEvent::Fault(_)));
     }
 
     fn local(&mut self, at: ReplicaId, what: LocalEvent) {
@@ -298,26 +298,26 @@ impl World {
     /// Runs for `us` microseconds of simulated time.
     pub fn run_for(&mut self, us: u64) {
         let end = self.now_us + us;
-        while self.agenda.next_at().is_some_and(|at| at <= end) {
+        while self.event_queue.next_at().is_some_and(|at| at <= end) {
             self.step();
         }
         self.now_us = end;
     }
 
     /// Runs until the condition holds or `us` microseconds have passed. Returns whether it holds.
-    pub fn run_until(&mut self, us: u64, mut is_so: impl FnMut(&Self) -> bool) -> bool {
+    pub fn run_until(&mut self, us: u64, mut condition: impl FnMut(&Self) -> bool) -> bool {
         let end = self.now_us + us;
         let mut looked = 0;
-        while !is_so(self) {
-            let Some(at) = self.agenda.next_at() else { return false };
+        while !condition(self) {
+            let Some(at) = self.event_queue.next_at() else { return false };
             if at > end {
                 self.now_us = end;
-                return is_so(self);
+                return condition(self);
             }
             self.step();
             // Check the condition only every 16 steps, because it costs more than a step.
             looked += 1;
-            while looked % 16 != 0 && self.agenda.next_at().is_some_and(|at| at <= end) {
+            while looked % 16 != 0 && self.event_queue.next_at().is_some_and(|at| at <= end) {
                 self.step();
                 looked += 1;
             }

@@ -6,9 +6,10 @@
 
 #[path = "changes/planted.rs"]
 mod changes;
-#[path = "world/stage/mod.rs"]
-mod stage;
+#[path = "world/common/mod.rs"]
+mod common;
 
+use common::*;
 use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Recipients};
 use outvote_sim::twins::timed::{run_scenario, scenarios};
@@ -16,7 +17,6 @@ use outvote_sim::{Fault, Kind, Mode, Plan, RuleEffect, Run, World};
 use outvote_types::Mode as Trust;
 use outvote_types::planted::{Bug, plant};
 use outvote_types::{Blob, BoundedVec, Data, Digest, Instant, Message, Vote, decode, encode};
-use stage::*;
 use std::sync::{Mutex, PoisonError};
 
 /// The switch belongs to the whole process, so one bug at a time.

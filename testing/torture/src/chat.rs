@@ -37,7 +37,7 @@ struct ChatHistory {
 #[derive(Debug)]
 pub(crate) struct ChatLoad {
     record: Arc<HistoryRecorder>,
-    book: Arc<Mutex<ChatHistory>>,
+    chat_history: Arc<Mutex<ChatHistory>>,
     clients: Clients,
     owner: Arc<KeyPair>,
 }
@@ -83,18 +83,19 @@ impl ChatLoad {
             must(first, ChatOperation::Invite { room: CLUB.into(), member: member.public_key() }).await?;
         }
         let (owner, last) = (Arc::clone(owner), last.public_key());
-        let (record, book) = (Arc::new(HistoryRecorder::begin()), Arc::<Mutex<ChatHistory>>::default());
+        let (record, chat_history) =
+            (Arc::new(HistoryRecorder::begin()), Arc::<Mutex<ChatHistory>>::default());
         let mut clients = Clients::default();
         let schedules = clients.schedules(people.len(), plan.rate)?;
         for (number, ((client, _), schedule)) in (0..PEOPLE).zip(people.into_iter().zip(schedules)) {
-            let (record, book) = (Arc::clone(&record), Arc::clone(&book));
-            let (person, mut turn) = (Arc::new(ChatUser { client, number, record, book, last }), 0);
+            let (record, chat_history) = (Arc::clone(&record), Arc::clone(&chat_history));
+            let (person, mut turn) = (Arc::new(ChatUser { client, number, record, chat_history, last }), 0);
             clients.add(schedule, 1, move |intended| {
                 turn += 1;
                 Arc::clone(&person).send_message(turn - 1, intended)
             });
         }
-        Ok(Self { record, book, clients, owner })
+        Ok(Self { record, chat_history, clients, owner })
     }
 
     pub(crate) fn record(&self) -> Arc<HistoryRecorder> {
@@ -116,20 +117,21 @@ impl ChatLoad {
             for http in &cluster.files.committee.http {
                 shown.push(history(http, room, (&*self.owner, &clients)).await?);
             }
-            let book = self.book.lock().unwrap_or_else(PoisonError::into_inner);
-            wrong.extend(check_room(room, &book.posted, &shown, book.removal.as_ref()));
+            let chat_history = self.chat_history.lock().unwrap_or_else(PoisonError::into_inner);
+            wrong.extend(check_room(room, &chat_history.posted, &shown, chat_history.removal.as_ref()));
         }
         let kept = self.record.keep();
         wrong.extend(kept.problems.iter().take(5).cloned());
-        let book = self.book.lock().unwrap_or_else(PoisonError::into_inner);
-        let unknown = book.posted.iter().filter(|one| one.heard == PostOutcome::Nothing).count();
+        let chat_history = self.chat_history.lock().unwrap_or_else(PoisonError::into_inner);
+        let unknown =
+            chat_history.posted.iter().filter(|one| one.post_outcome == PostOutcome::Nothing).count();
         if unknown > 0 {
             wrong.push(format!("{unknown} messages have no outcome, long after all was well again"));
         }
-        if book.removal.is_none() {
+        if chat_history.removal.is_none() {
             wrong.push("the round was too short for somebody to be removed".into());
         }
-        drop(book);
+        drop(chat_history);
         Ok((kept, wrong))
     }
 }
@@ -138,7 +140,7 @@ struct ChatUser {
     client: Client,
     number: u32,
     record: Arc<HistoryRecorder>,
-    book: Arc<Mutex<ChatHistory>>,
+    chat_history: Arc<Mutex<ChatHistory>>,
     /// Whom the owner removes.
     last: PublicKey,
 }
@@ -155,7 +157,7 @@ impl ChatUser {
     }
 
     fn lock_history(&self) -> std::sync::MutexGuard<'_, ChatHistory> {
-        self.book.lock().unwrap_or_else(PoisonError::into_inner)
+        self.chat_history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn post(&self, number: u64, intended: Instant) -> Result<(), RoundError> {
@@ -171,32 +173,32 @@ impl ChatUser {
         let recorded = self.record.invoked(entry);
         let invoked = self.record.now();
         let at = {
-            let mut book = self.lock_history();
-            let heard = PostOutcome::Nothing;
-            book.posted.push(PostedMessage {
+            let mut chat_history = self.lock_history();
+            let post_outcome = PostOutcome::Nothing;
+            chat_history.posted.push(PostedMessage {
                 person: self.number,
                 room: room.into(),
                 number,
                 invoked,
-                heard,
+                post_outcome,
             });
-            book.posted.len() - 1
+            chat_history.posted.len() - 1
         };
         let text = message_text(self.number, number);
-        let heard = match done(&self.client, &ChatOperation::Post { room: room.into(), text }).await? {
+        let post_outcome = match done(&self.client, &ChatOperation::Post { room: room.into(), text }).await? {
             Ok(ChatAnswer::Posted { index, .. }) => PostOutcome::Committed(index),
             Ok(other) => return Err(RoundError::failed(format!("a strange answer: {other:?}"))),
             Err(code) => PostOutcome::Refused(code),
         };
         self.record.returned(recorded, intended, Response::Stored);
         let may_be_refused = self.number == PEOPLE - 1 && room == CLUB;
-        if let PostOutcome::Refused(code) = &heard
+        if let PostOutcome::Refused(code) = &post_outcome
             && !(may_be_refused && code == "not-a-member")
         {
             self.record.problem(format!("message {number} of person {} was refused: {code}", self.number));
         }
         if let Some(posted) = self.lock_history().posted.get_mut(at) {
-            posted.heard = heard;
+            posted.post_outcome = post_outcome;
         }
         Ok(())
     }

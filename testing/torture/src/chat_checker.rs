@@ -26,7 +26,7 @@ pub struct PostedMessage {
     /// When it was asked: nanoseconds since the load's start.
     pub invoked: u64,
     /// What came of it.
-    pub heard: PostOutcome,
+    pub post_outcome: PostOutcome,
 }
 
 /// The text that a person's message has.
@@ -72,7 +72,7 @@ pub fn check_room(
     }
     let own: Vec<&PostedMessage> = posted.iter().filter(|one| one.room == room).collect();
     let removal = removal.filter(|removal| removal.room == room);
-    let stands = |one: &&PostedMessage| matches!(one.heard, PostOutcome::Committed(_));
+    let stands = |one: &&PostedMessage| matches!(one.post_outcome, PostOutcome::Committed(_));
     // Silence after a removal shows nothing of somebody who was never let in.
     if removal.is_some_and(|removal| !own.iter().any(|one| one.person == removal.person && stands(one))) {
         wrong.push(format!("{room}: whoever was removed had never been heard there"));
@@ -82,7 +82,7 @@ pub fn check_room(
     for one in own {
         let text = message_text(one.person, one.number);
         let place = places.get(text.as_str()).copied();
-        match (&one.heard, place) {
+        match (&one.post_outcome, place) {
             (PostOutcome::Committed(at), Some(place)) if *at != place => {
                 wrong.push(format!("{room}: {text} was said to stand at {at} and stands at {place}"));
             }

@@ -14,16 +14,16 @@ use std::process::Command;
 /// # Errors
 /// When something cannot be made or started, or the cluster is not whole in time.
 pub(crate) async fn start(
-    setting: ClusterSetup,
+    setup: ClusterSetup,
     (n, seed): (usize, u64),
     program: &Path,
     folder: &Path,
 ) -> Result<(Cluster, Option<Proxies>), RoundError> {
     let result = Command::new(program)
-        .args(["testnet", "-n", &n.to_string(), "--mode", setting.mode.name()])
-        .args(["--app", setting.app, "--starting-port"])
+        .args(["testnet", "-n", &n.to_string(), "--mode", setup.mode.name()])
+        .args(["--app", setup.app, "--starting-port"])
         .arg(free_ports(n)?.to_string())
-        .args(setting.more)
+        .args(setup.more)
         .arg("-o")
         .arg(folder)
         .output()?;
@@ -33,18 +33,18 @@ pub(crate) async fn start(
     let committee = CommitteeFile::parse(&fs::read_to_string(folder.join("committee.toml"))?)
         .map_err(|error| RoundError::failed(error.to_string()))?;
     let files = ClusterFiles { folder: folder.into(), committee };
-    for (key, value) in setting.settings {
+    for (key, value) in setup.settings {
         files.set_all(&[(*key, value.to_string())])?;
     }
     let mut proxies = None;
-    if setting.is_meshed {
+    if setup.uses_proxies {
         let between = Proxies::start(&files.committee, seed).await?;
         for id in 0..n {
             files.show(id, &between.seen_by(id, &files.committee))?;
         }
         proxies = Some(between);
     }
-    let mut cluster = Cluster::start(program, setting.app, files)?;
+    let mut cluster = Cluster::start(program, setup.app, files)?;
     cluster.watch().await?;
     cluster.wait_until_healthy().await?;
     Ok((cluster, proxies))

@@ -31,7 +31,7 @@ const COUNTS_EVERY: u64 = 8;
 /// How long a client waits for an answer before it asks again.
 const DEADLINE_MS: u64 = 4_000;
 /// How long the last outcomes are waited for.
-const LAST_OUTCOMES: Duration = Duration::from_secs(90);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// How much is asked.
 #[derive(Clone, Copy, Debug)]
@@ -67,13 +67,13 @@ impl Clients {
     pub(crate) fn add<Request>(
         &mut self,
         schedule: loops::Schedule,
-        under_way: usize,
+        in_flight: usize,
         begin: impl FnMut(Instant) -> Request + Send + 'static,
     ) where
         Request: Future<Output = Result<(), Infallible>> + Send + 'static,
     {
         self.tasks.spawn(async move {
-            let Ok(()) = loops::run(schedule, under_way, begin).await;
+            let Ok(()) = loops::run(schedule, in_flight, begin).await;
         });
     }
 
@@ -82,7 +82,7 @@ impl Clients {
     pub(crate) async fn end(&mut self) {
         self.is_over.store(true, Ordering::Relaxed);
         let all = async { while self.tasks.join_next().await.is_some() {} };
-        let _ = tokio::time::timeout(LAST_OUTCOMES, all).await;
+        let _ = tokio::time::timeout(DRAIN_TIMEOUT, all).await;
     }
 }
 

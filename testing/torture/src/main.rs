@@ -109,7 +109,7 @@ fn enter_namespaces() {
 async fn run(arguments: &Arguments) -> Result<bool, RoundError> {
     let replicas = arguments.replicas();
     let mut chosen = chosen(&arguments.only, replicas)?;
-    chosen.iter_mut().for_each(|nemesis| nemesis.setting.mode = arguments.mode);
+    chosen.iter_mut().for_each(|nemesis| nemesis.setup.mode = arguments.mode);
     if arguments.list {
         for nemesis in chosen {
             print_line(&format!("{:<18} {:<28} {}", nemesis.rows.join(" "), nemesis.name, nemesis.about));
@@ -158,8 +158,8 @@ fn chosen(only: &[String], replicas: usize) -> Result<Vec<Nemesis>, RoundError> 
     }
     let is_chosen = |nemesis: &Nemesis| only.is_empty() || only.iter().any(|word| is_called(nemesis, word));
     let (fitting, others): (Vec<_>, Vec<_>) =
-        all.into_iter().filter(is_chosen).partition(|nemesis| nemesis.setting.replicas_least <= replicas);
-    match others.iter().map(|nemesis| nemesis.setting.replicas_least).min() {
+        all.into_iter().filter(is_chosen).partition(|nemesis| nemesis.setup.min_replicas <= replicas);
+    match others.iter().map(|nemesis| nemesis.setup.min_replicas).min() {
         Some(least) if fitting.is_empty() => {
             Err(RoundError::failed(format!("{only:?} takes {least} replicas at least, not {replicas}")))
         }

@@ -39,12 +39,12 @@ pub struct Nemesis {
     /// What it takes.
     pub needs: &'static [HostRequirement],
     /// What the cluster is like.
-    pub setting: ClusterSetup,
+    pub setup: ClusterSetup,
     /// How long nothing may be served, with a view timeout of half a second on a busy machine;
     /// `None` where a halt is expected.
-    pub gap_most: Option<Duration>,
+    pub max_gap: Option<Duration>,
     /// Does it, and undoes it.
-    pub play: for<'a> fn(&'a mut Round) -> NemesisResult<'a>,
+    pub inject: for<'a> fn(&'a mut Round) -> NemesisResult<'a>,
 }
 
 /// The cluster that a nemesis meets.
@@ -55,9 +55,9 @@ pub struct ClusterSetup {
     /// How far its replicas trust each other.
     pub mode: Mode,
     /// In a cluster of fewer replicas it would say nothing.
-    pub replicas_least: usize,
+    pub min_replicas: usize,
     /// Whether all links go through proxies.
-    pub is_meshed: bool,
+    pub uses_proxies: bool,
     /// Operations a second.
     pub rate: f64,
     /// More arguments for `outvote testnet`.
@@ -72,16 +72,16 @@ impl ClusterSetup {
         app: "kv",
         mode: Mode::Byzantine,
         // One that something happens to, and a quorum without it.
-        replicas_least: 3,
-        is_meshed: false,
+        min_replicas: 3,
+        uses_proxies: false,
         rate: 120.0,
         more: &[],
         settings: &[],
     };
     /// The same, also where a single replica is all there is.
-    pub const ANY_SIZE: Self = Self { replicas_least: 1, ..Self::DIRECT };
+    pub const ANY_SIZE: Self = Self { min_replicas: 1, ..Self::DIRECT };
     /// The key-value application behind proxies.
-    pub const MESHED: Self = Self { is_meshed: true, ..Self::DIRECT };
+    pub const PROXIED: Self = Self { uses_proxies: true, ..Self::DIRECT };
 }
 
 impl Round {
@@ -110,11 +110,11 @@ impl Round {
     ///
     /// # Errors
     /// When none ends in time.
-    pub async fn wait_until_serving(&self, patience: Duration) -> Result<Duration, RoundError> {
+    pub async fn wait_until_serving(&self, timeout: Duration) -> Result<Duration, RoundError> {
         let (from, begun) = (self.record.now(), Instant::now());
         while !self.record.serves_since(from) {
-            if begun.elapsed() > patience {
-                return Err(RoundError::failed(format!("no operation ends within {patience:?}")));
+            if begun.elapsed() > timeout {
+                return Err(RoundError::failed(format!("no operation ends within {timeout:?}")));
             }
             tokio::time::sleep(Duration::from_millis(2)).await;
         }
@@ -147,14 +147,14 @@ impl Round {
         &mut self,
         id: usize,
         words: &[&str],
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<String, RoundError> {
         let Some(process) = self.cluster.process(id) else {
             return Err(RoundError::failed("it was not started"));
         };
         let begun = Instant::now();
-        let Some(status) = process.end(patience).await else {
-            return Err(RoundError::failed(format!("replica {id} runs on for {patience:?}")));
+        let Some(status) = process.end(timeout).await else {
+            return Err(RoundError::failed(format!("replica {id} runs on for {timeout:?}")));
         };
         let last = self.cluster.last_log_line(id);
         if status.success() || !words.iter().any(|word| last.contains(word)) {

@@ -19,7 +19,7 @@ const BASELINE: Duration = Duration::from_secs(2);
 /// Resident memory of one replica at most, MiB.
 const MEMORY_MAX_MIB: f64 = 256.0;
 /// Open files may have become so many more: connections that are being made, files of the log.
-const FILES_MORE: usize = 24;
+const EXTRA_FILES_MAX: usize = 24;
 /// Clients, each with a key of its own.
 const CLIENTS: usize = 12;
 
@@ -64,7 +64,7 @@ struct Measurements {
     level: Duration,
     views: u64,
     memory_mib: f64,
-    files_more: usize,
+    extra_files: usize,
     note: String,
 }
 
@@ -90,7 +90,7 @@ pub async fn run_round(nemesis: &Nemesis, n: usize, seed: u64, program: &Path, f
     let mut outcome = Outcome {
         name: nemesis.name,
         rows: nemesis.rows,
-        mode: nemesis.setting.mode,
+        mode: nemesis.setup.mode,
         n,
         seed,
         verdict: RoundResult::Passed,
@@ -152,12 +152,12 @@ async fn run(
     folder: PathBuf,
     outcome: &mut Outcome,
 ) -> Result<Vec<String>, RoundError> {
-    let setting = nemesis.setting;
-    let (cluster, proxies) = cluster::start(setting, (n, seed), program, &folder).await?;
+    let setup = nemesis.setup;
+    let (cluster, proxies) = cluster::start(setup, (n, seed), program, &folder).await?;
     let committee = &cluster.files.committee;
     let committee = proxies.as_ref().map_or_else(|| committee.clone(), |own| own.seen_by_clients(committee));
-    let plan = LoadPlan { rate: setting.rate, clients: CLIENTS, seed };
-    let load = match setting.app {
+    let plan = LoadPlan { rate: setup.rate, clients: CLIENTS, seed };
+    let load = match setup.app {
         "chat" => Running::Chat(ChatLoad::begin(&committee, &cluster.files.home(0), plan).await?),
         _ => Running::Kv(Load::begin(&committee, plan).await?),
     };
@@ -207,8 +207,8 @@ async fn run_phases(
     round.wait_until_serving(HEALTHY_TIMEOUT).await?;
     tokio::time::sleep(BASELINE).await;
     let view = round.view().await?;
-    let files = most_files(round);
-    figures.note = (nemesis.play)(round).await?;
+    let files = max_open_files(round);
+    figures.note = (nemesis.inject)(round).await?;
     if let Some(proxies) = &round.proxies {
         proxies.heal();
     }
@@ -216,11 +216,11 @@ async fn run_phases(
     figures.level = round.wait_until_caught_up().await?;
     tokio::time::sleep(BASELINE).await;
     figures.views = round.view().await?.saturating_sub(view);
-    figures.files_more = most_files(round).saturating_sub(files);
+    figures.extra_files = max_open_files(round).saturating_sub(files);
     Ok(())
 }
 
-fn most_files(round: &Round) -> usize {
+fn max_open_files(round: &Round) -> usize {
     round.cluster.processes().map(|own| own.open_files()).max().unwrap_or_default()
 }
 
@@ -258,11 +258,11 @@ fn limits(nemesis: &Nemesis, kept: &RecordedHistory, figures: &Measurements) -> 
     if figures.memory_mib > MEMORY_MAX_MIB {
         problems.push(format!("a replica took {:.0} MiB", figures.memory_mib));
     }
-    if figures.files_more > FILES_MORE {
-        problems.push(format!("a replica has {} more open files than before", figures.files_more));
+    if figures.extra_files > EXTRA_FILES_MAX {
+        problems.push(format!("a replica has {} more open files than before", figures.extra_files));
     }
     let gap = kept.worst_gap();
-    if let Some(max) = nemesis.gap_most.filter(|max| gap > *max) {
+    if let Some(max) = nemesis.max_gap.filter(|max| gap > *max) {
         problems.push(format!("nothing was served for {gap:.2?}, {max:?} at most"));
     }
     if kept.samples.is_empty() {
@@ -283,7 +283,7 @@ fn to_text(kept: &RecordedHistory, figures: &Measurements, height: u64) -> Strin
         kept.latency(0.99, 0, u64::MAX),
         figures.views,
         figures.memory_mib,
-        figures.files_more,
+        figures.extra_files,
         figures.note
     )
 }

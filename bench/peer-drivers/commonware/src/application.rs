@@ -1,7 +1,7 @@
 //! Implements the engine's application interface: building, verifying and executing blocks.
 
 use crate::block::Block;
-use crate::desk::Desk;
+use crate::mempool::Mempool;
 use commonware_actor::Feedback;
 use commonware_consensus::marshal::Update;
 use commonware_consensus::marshal::ancestry::Ancestry;
@@ -24,12 +24,12 @@ const KEY_BYTES: usize = 24;
 const IDLE: Duration = Duration::from_millis(100);
 /// Blocks that are acknowledged together. The engine syncs a note of each acknowledgement, which a
 /// state that is replayed after a start has no use for.
-pub(crate) const ACKNOWLEDGED_TOGETHER: usize = 64;
+pub(crate) const ACK_BATCH_SIZE: usize = 64;
 
 /// Builds blocks of what waits at the desk.
 #[derive(Clone, Debug)]
 pub(crate) struct Builder {
-    pub(crate) desk: Arc<Desk>,
+    pub(crate) mempool: Arc<Mempool>,
     /// In the order of the validators' numbers.
     pub(crate) keys: Arc<[PublicKey]>,
 }
@@ -37,7 +37,7 @@ pub(crate) struct Builder {
 impl Builder {
     fn note_leader(&self, context: &Context<Digest, PublicKey>) {
         if let Some((leader, _)) = (0..=u8::MAX).zip(&*self.keys).find(|(_, key)| **key == context.leader) {
-            self.desk.led_by(leader, context.round.view().get());
+            self.mempool.record_leader(leader, context.round.view().get());
         }
     }
 }
@@ -56,8 +56,8 @@ impl Application<Runtime> for Builder {
     ) -> Option<Digested<Block>> {
         self.note_leader(&context);
         // Either way a block is due.
-        let _ = tokio::time::timeout(IDLE, self.desk.wanted()).await;
-        Some(self.desk.propose(ancestry.peek()?, context.round.view().get()))
+        let _ = tokio::time::timeout(IDLE, self.mempool.wait_for_operation()).await;
+        Some(self.mempool.propose(ancestry.peek()?, context.round.view().get()))
     }
 
     /// The engine has checked parent and height.
@@ -101,17 +101,17 @@ impl State {
 pub(crate) struct Executor(mpsc::UnboundedSender<Update<Block>>);
 
 impl Executor {
-    pub(crate) fn start(mut state: State, desk: Arc<Desk>) -> Self {
+    pub(crate) fn start(mut state: State, mempool: Arc<Mempool>) -> Self {
         let (sender, mut updates) = mpsc::unbounded_channel::<Update<Block>>();
         tokio::spawn(async move {
-            let mut owed = Vec::new();
+            let mut unacknowledged = Vec::new();
             while let Some(update) = updates.recv().await {
                 let Update::Block(block, acknowledgement) = update else { continue };
                 state.execute(block.inner());
-                desk.executed(&block);
-                owed.push(acknowledgement);
-                if owed.len() == ACKNOWLEDGED_TOGETHER {
-                    for acknowledgement in owed.drain(..) {
+                mempool.executed(&block);
+                unacknowledged.push(acknowledgement);
+                if unacknowledged.len() == ACK_BATCH_SIZE {
+                    for acknowledgement in unacknowledged.drain(..) {
                         acknowledgement.acknowledge();
                     }
                 }

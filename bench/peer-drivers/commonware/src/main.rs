@@ -5,7 +5,7 @@
 
 mod application;
 mod block;
-mod desk;
+mod mempool;
 mod validator;
 
 use clap::Parser;
@@ -49,13 +49,13 @@ fn main() -> Result<(), Box<dyn Error>> {
     let config = Config::new().with_storage_directory(&arguments.folder).with_worker_threads(threads);
     Runner::new(config).start(async |runtime| {
         let listener = TcpListener::bind(arguments.clients).await?;
-        let desk = Validator::new(runtime, arguments.id, &arguments.links)?.start(arguments.ahead).await?;
+        let mempool = Validator::new(runtime, arguments.id, &arguments.links)?.start(arguments.ahead).await?;
         let answer = move |frame: Frame| {
-            let desk = desk.clone();
+            let mempool = mempool.clone();
             async move {
                 let answer = match frame.kind {
-                    PUT => desk.put(frame.body).await.map(|()| Vec::new()),
-                    WHO_LEADS => desk.leader().map(|leader| vec![leader]).ok_or("nobody leads"),
+                    PUT => mempool.put(frame.body).await.map(|()| Vec::new()),
+                    WHO_LEADS => mempool.leader().map(|leader| vec![leader]).ok_or("nobody leads"),
                     _ => Err("a frame of an unknown kind"),
                 };
                 answer.map_or_else(|why| (NOT_DONE, why.into()), |body| (DONE, body))

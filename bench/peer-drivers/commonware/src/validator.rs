@@ -1,9 +1,9 @@
 //! Assembles the engine and tunes it for a fast network: peer connections, block dissemination and
 //! storage (commonware's `marshal`), and Simplex consensus.
 
-use crate::application::{ACKNOWLEDGED_TOGETHER, Builder, Executor, State};
+use crate::application::{ACK_BATCH_SIZE, Builder, Executor, State};
 use crate::block::Block;
-use crate::desk::Desk;
+use crate::mempool::Mempool;
 use commonware_broadcast::buffered;
 use commonware_consensus::marshal::standard::{Inline, Standard};
 use commonware_consensus::marshal::{self, resolver};
@@ -67,7 +67,7 @@ pub(crate) struct Validator {
     links: Links,
     peers: Oracle<PublicKey>,
     pages: CacheRef,
-    desk: Arc<Desk>,
+    mempool: Arc<Mempool>,
 }
 
 impl Validator {
@@ -95,18 +95,18 @@ impl Validator {
         let config =
             lookup::Config::local(cipher, b"links", listen, keys.len().try_into()?, largest, MAILBOX);
         let (links, mut peers) = Links::new(runtime.child("links"), config);
-        let book: Map<PublicKey, Address> =
+        let address_book: Map<PublicKey, Address> =
             keys.iter().cloned().zip(addresses.iter().map(|address| (*address).into())).try_collect()?;
-        peers.track(0, book);
+        peers.track(0, address_book);
         let pages = CacheRef::new(page_size(4096), NZUsize!(4096));
-        Ok(Self { runtime, own, keys, scheme, links, peers, pages, desk: Arc::new(Desk::new(id)) })
+        Ok(Self { runtime, own, keys, scheme, links, peers, pages, mempool: Arc::new(Mempool::new(id)) })
     }
 
     /// Runs it, with so many views proposed ahead of the last that a quorum voted for.
-    pub(crate) async fn start(mut self, ahead: u64) -> Result<Arc<Desk>, Failure> {
+    pub(crate) async fn start(mut self, ahead: u64) -> Result<Arc<Mempool>, Failure> {
         let [votes, certificates, missing] = [0, 1, 2].map(|channel| self.links.register(channel, RATE));
         let marshal = self.start_marshal().await?;
-        let builder = Builder { desk: self.desk.clone(), keys: self.keys };
+        let builder = Builder { mempool: self.mempool.clone(), keys: self.keys };
         let application = Inline::new(self.runtime.child("application"), builder, marshal, EPOCHS);
         let config = simplex::Config {
             scheme: self.scheme,
@@ -135,7 +135,7 @@ impl Validator {
         };
         self.links.start();
         simplex::Engine::new(self.runtime.child("simplex"), config).start(votes, certificates, missing);
-        Ok(self.desk)
+        Ok(self.mempool)
     }
 
     fn archive<Codec>(&self, name: &str, codec_config: Codec) -> prunable::Config<EightCap, Codec> {
@@ -177,7 +177,7 @@ impl Validator {
             value_write_buffer: BUFFER,
             block_codec_config: (),
             max_repair: NZUsize!(64),
-            max_pending_acks: NZUsize!(2 * ACKNOWLEDGED_TOGETHER),
+            max_pending_acks: NZUsize!(2 * ACK_BATCH_SIZE),
             strategy: Sequential,
         };
         let (actor, mailbox, _): (_, Marshal, _) =
@@ -206,7 +206,7 @@ impl Validator {
         };
         let backfill =
             resolver::p2p::init(self.runtime.child("backfill"), config, self.links.register(4, RATE));
-        actor.start(Executor::start(state, self.desk.clone()), buffer, backfill);
+        actor.start(Executor::start(state, self.mempool.clone()), buffer, backfill);
         Ok(mailbox)
     }
 }

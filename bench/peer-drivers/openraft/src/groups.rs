@@ -9,7 +9,7 @@ use tokio::sync::{mpsc, oneshot};
 /// Operations in a proposal at most.
 const GROUP_MAX: usize = 512;
 /// Proposals under way at most.
-const UNDER_WAY_MAX: usize = 4;
+const IN_FLIGHT_MAX: usize = 4;
 /// Operations that wait at most.
 const WAITING_MAX: usize = 65_536;
 
@@ -27,7 +27,7 @@ impl Groups {
     pub fn start(raft: Raft<TypeConfig>) -> Self {
         let (sender, mut receiver) = mpsc::channel::<Waiting>(WAITING_MAX);
         tokio::spawn(async move {
-            let places = std::sync::Arc::new(tokio::sync::Semaphore::new(UNDER_WAY_MAX));
+            let places = std::sync::Arc::new(tokio::sync::Semaphore::new(IN_FLIGHT_MAX));
             loop {
                 let mut group = Vec::with_capacity(GROUP_MAX);
                 let Ok(place) = places.clone().acquire_owned().await else { return };
@@ -36,14 +36,16 @@ impl Groups {
                 }
                 let raft = raft.clone();
                 tokio::spawn(async move {
-                    let (operations, askers): (Vec<ByteBuf>, Vec<_>) =
-                        group.into_iter().map(|(operation, asker)| (ByteBuf::from(operation), asker)).unzip();
+                    let (operations, callers): (Vec<ByteBuf>, Vec<_>) = group
+                        .into_iter()
+                        .map(|(operation, caller)| (ByteBuf::from(operation), caller))
+                        .unzip();
                     let written = raft.client_write(Group(operations)).await;
                     drop(place);
                     let outcome = written.map(|_| ()).map_err(|error| error.to_string());
-                    for asker in askers {
+                    for caller in callers {
                         // A client that has gone does not wait.
-                        let _ = asker.send(outcome.clone());
+                        let _ = caller.send(outcome.clone());
                     }
                 });
             }

@@ -11,14 +11,14 @@ pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
 /// Hands records to the thread that writes.
 #[derive(Clone, Debug)]
 pub struct LogFile {
-    sender: mpsc::Sender<(Vec<u8>, Option<Shown>)>,
+    sender: mpsc::Sender<(Vec<u8>, Option<Callback>)>,
     folder: PathBuf,
 }
 
 /// A callback that can stand in a value with `Debug`.
-struct Shown(Done);
+struct Callback(Done);
 
-impl std::fmt::Debug for Shown {
+impl std::fmt::Debug for Callback {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         formatter.write_str("Done")
     }
@@ -48,7 +48,7 @@ impl LogFile {
         bytes.extend_from_slice(&u32::try_from(record.len()).unwrap_or(u32::MAX).to_le_bytes());
         bytes.extend_from_slice(record);
         // The thread ends with the process only.
-        let _ = self.sender.send((bytes, done.map(Shown)));
+        let _ = self.sender.send((bytes, done.map(Callback)));
     }
 
     /// Replaces a small file beside the log, durably.
@@ -83,15 +83,15 @@ fn records(bytes: &[u8]) -> (Vec<Vec<u8>>, usize) {
     (found, at)
 }
 
-fn write_all(mut file: File, receiver: &mpsc::Receiver<(Vec<u8>, Option<Shown>)>) {
+fn write_all(mut file: File, receiver: &mpsc::Receiver<(Vec<u8>, Option<Callback>)>) {
     while let Ok((mut bytes, first)) = receiver.recv() {
-        let mut told: Vec<Shown> = first.into_iter().collect();
+        let mut callbacks: Vec<Callback> = first.into_iter().collect();
         while let Ok((more, done)) = receiver.try_recv() {
             bytes.extend_from_slice(&more);
-            told.extend(done);
+            callbacks.extend(done);
         }
         let written = file.write_all(&bytes).and_then(|()| file.sync_data());
-        for Shown(done) in told {
+        for Callback(done) in callbacks {
             done(written.as_ref().copied().map_err(|error| io::Error::from(error.kind())));
         }
     }

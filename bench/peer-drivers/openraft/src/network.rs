@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 const APPEND: u8 = OWN;
 const VOTE: u8 = OWN + 1;
 
-type Trouble<Inner = openraft::error::Infallible> = RPCError<u64, BasicNode, RaftError<u64, Inner>>;
+type RpcFailure<Inner = openraft::error::Infallible> = RPCError<u64, BasicNode, RaftError<u64, Inner>>;
 
 /// Makes the links to other members.
 #[derive(Clone, Copy, Debug, Default)]
@@ -42,7 +42,7 @@ impl Link {
         &mut self,
         kind: u8,
         question: &Question,
-    ) -> Result<Answer, Trouble> {
+    ) -> Result<Answer, RpcFailure> {
         let broken = |error: &std::io::Error| RPCError::Unreachable(Unreachable::new(error));
         let garbled = |error: postcard::Error| RPCError::Network(NetworkError::new(&error));
         let connection = match self.connection.take() {
@@ -62,7 +62,7 @@ impl RaftNetwork<TypeConfig> for Link {
         &mut self,
         question: AppendEntriesRequest<TypeConfig>,
         _: RPCOption,
-    ) -> Result<AppendEntriesResponse<u64>, Trouble> {
+    ) -> Result<AppendEntriesResponse<u64>, RpcFailure> {
         self.ask(APPEND, &question).await
     }
 
@@ -70,11 +70,15 @@ impl RaftNetwork<TypeConfig> for Link {
         &mut self,
         _: InstallSnapshotRequest<TypeConfig>,
         _: RPCOption,
-    ) -> Result<InstallSnapshotResponse<u64>, Trouble<InstallSnapshotError>> {
+    ) -> Result<InstallSnapshotResponse<u64>, RpcFailure<InstallSnapshotError>> {
         Err(RPCError::Network(NetworkError::new(&AnyError::error("this store takes no snapshots"))))
     }
 
-    async fn vote(&mut self, question: VoteRequest<u64>, _: RPCOption) -> Result<VoteResponse<u64>, Trouble> {
+    async fn vote(
+        &mut self,
+        question: VoteRequest<u64>,
+        _: RPCOption,
+    ) -> Result<VoteResponse<u64>, RpcFailure> {
         self.ask(VOTE, &question).await
     }
 }

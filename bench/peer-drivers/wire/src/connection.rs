@@ -40,9 +40,9 @@ impl Connection {
         tokio::spawn(async move {
             let mut read = BufReader::with_capacity(READ_BYTES, read);
             while let Ok(frame) = Frame::read(&mut read).await {
-                if let Some(asker) = locked(&answered).remove(&frame.id) {
+                if let Some(caller) = locked(&answered).remove(&frame.id) {
                     // An asker that lost patience is no trouble.
-                    let _ = asker.send(frame);
+                    let _ = caller.send(frame);
                 }
             }
             // The dropped senders tell the callers that no answer comes.

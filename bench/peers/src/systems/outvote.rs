@@ -5,7 +5,7 @@ use super::{Kind, System, SystemInfo};
 use crate::error::PeerError;
 use crate::load::parsed;
 use crate::plan::{PAYLOAD_BYTES, Plan, STEADY_SHARE};
-use crate::processes::{output_of, tied};
+use crate::processes::{output_of, supervised_command};
 use crate::report::{EACH, ENVELOPE, FEDERATED, FEDERATED_ENVELOPE};
 use crate::statistics::{Measurement, Round};
 use crate::workload::{CpuShare, Reads, Workload};
@@ -17,7 +17,7 @@ use std::time::Duration;
 /// The number of client keys at saturation.
 const CLIENTS: usize = 256;
 /// How much longer than planned `outvote bench` may run.
-const PATIENCE: Duration = Duration::from_secs(180);
+const OVERRUN_MAX: Duration = Duration::from_secs(180);
 
 /// How clients sign their operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -168,7 +168,7 @@ impl Bench<'_> {
 
     async fn run(&self, numbers: &[(&str, usize)], words: &[&str]) -> Result<serde_json::Value, PeerError> {
         let Self { program, ours, share, plan, folder } = *self;
-        let mut command = tied(program);
+        let mut command = supervised_command(program);
         command.args(["--output", "json", "bench", "--payload", &PAYLOAD_BYTES.to_string()]);
         command.args(["--mode", ours.trust.name(), "--replicas", &ours.members.to_string()]);
         command.args(["--seconds", &plan.measured.as_secs().to_string()]);
@@ -178,6 +178,6 @@ impl Bench<'_> {
         command.args(numbers.iter().map(|(name, number)| format!("{name}={number}"))).args(words);
         // Put its clusters on the same disk as those of the other systems.
         command.env("TMPDIR", folder);
-        parsed(&output_of(program, command, folder, plan.warm_up + plan.measured + PATIENCE).await?)
+        parsed(&output_of(program, command, folder, plan.warm_up + plan.measured + OVERRUN_MAX).await?)
     }
 }

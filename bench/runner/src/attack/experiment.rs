@@ -54,7 +54,7 @@ struct Experiment<'a> {
     /// The peak resident memory of each honest replica during the attack, in MiB.
     rss_mib: Vec<Option<f64>>,
     /// How long to wait for latency to recover.
-    patience: Duration,
+    recovery_timeout: Duration,
 }
 
 /// Makes a fresh cluster's files.
@@ -119,9 +119,9 @@ impl<'a> Experiment<'a> {
         let mut cluster = Cluster::start(setting.program, "kv", files)?;
         cluster.watch().await?;
         let bound = row.goal.hangover_s.map(Duration::from_secs_f64).unwrap_or_default();
-        let patience = setting.plan.after.max(bound);
+        let recovery_timeout = setting.plan.after.max(bound);
         let rss_mib = vec![None; cluster.n()];
-        Ok(Self { setting, cluster, committee, attackers, proxies, rss_mib, patience })
+        Ok(Self { setting, cluster, committee, attackers, proxies, rss_mib, recovery_timeout })
     }
 
     /// Stops everything, and adds the observations to the report.
@@ -222,7 +222,7 @@ impl<'a> Experiment<'a> {
     ) -> Result<(), BenchError> {
         let before = recorder.samples_since(round.baseline.from_us);
         let p50 = latency_ms(&before, round.baseline, 0.5).unwrap_or_default();
-        let until = Instant::now() + self.patience;
+        let until = Instant::now() + self.recovery_timeout;
         loop {
             users.run_for(POLL_INTERVAL).await?;
             self.cluster.check()?;

@@ -191,14 +191,14 @@ impl Cluster {
     ///
     /// # Errors
     /// Fails if it does not exit in time, or exits with an error.
-    pub async fn stop_one(&mut self, id: usize, patience: Duration) -> Result<Duration, BenchError> {
+    pub async fn stop_one(&mut self, id: usize, timeout: Duration) -> Result<Duration, BenchError> {
         let Some(mut process) = self.take(id) else { return Ok(Duration::ZERO) };
         let begun = Instant::now();
         process.signal(Signal::TERM);
-        match process.end(patience).await {
+        match process.end(timeout).await {
             Some(status) if status.success() => Ok(begun.elapsed()),
             Some(status) => Err(self.replica_error(id, format!("was told to stop and ended with {status}"))),
-            None => Err(self.replica_error(id, format!("did not stop within {patience:?}"))),
+            None => Err(self.replica_error(id, format!("did not stop within {timeout:?}"))),
         }
     }
 

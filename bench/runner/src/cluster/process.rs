@@ -75,8 +75,8 @@ impl Process {
     }
 
     /// Waits for the process to exit, up to the timeout.
-    pub async fn end(&mut self, patience: Duration) -> Option<ExitStatus> {
-        let until = Instant::now() + patience;
+    pub async fn end(&mut self, timeout: Duration) -> Option<ExitStatus> {
+        let until = Instant::now() + timeout;
         loop {
             let ended = self.ended();
             if ended.is_some() || Instant::now() > until {
@@ -87,13 +87,13 @@ impl Process {
     }
 
     /// Sends SIGTERM, and blocks until the process exits or the timeout passes.
-    pub fn terminate(&mut self, patience: Duration) {
+    pub fn terminate(&mut self, timeout: Duration) {
         // The ID of a process that has been reaped may have been reused.
         if self.ended().is_some() {
             return;
         }
         self.signal(Signal::TERM);
-        let until = Instant::now() + patience;
+        let until = Instant::now() + timeout;
         while self.ended().is_none() && Instant::now() < until {
             std::thread::sleep(POLL_INTERVAL);
         }

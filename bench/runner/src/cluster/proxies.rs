@@ -125,9 +125,9 @@ impl Proxies {
             accepted: sum.accepted + one.accepted,
             open: sum.open + one.open,
             resets: sum.resets + one.resets,
-            bytes_there: sum.bytes_there + one.bytes_there,
+            bytes_forward: sum.bytes_forward + one.bytes_forward,
             bytes_back: sum.bytes_back + one.bytes_back,
-            swallowed: sum.swallowed + one.swallowed,
+            discarded: sum.discarded + one.discarded,
             flipped: sum.flipped + one.flipped,
             segments: sum.segments + one.segments,
         })

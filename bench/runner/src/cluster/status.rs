@@ -63,9 +63,9 @@ impl Cluster {
         Ok(())
     }
 
-    async fn report(&self, id: usize, what: &str, patience: Duration) -> Option<Value> {
+    async fn report(&self, id: usize, what: &str, timeout: Duration) -> Option<Value> {
         let asked = self.watcher.as_ref()?.inspect(ReplicaId(u16::try_from(id).ok()?), what);
-        let response = tokio::time::timeout(patience, asked).await.ok()?.ok()?;
+        let response = tokio::time::timeout(timeout, asked).await.ok()?.ok()?;
         serde_json::from_str(&response).ok()
     }
 

@@ -26,7 +26,7 @@ pub struct Syscall {
     /// The thread ID.
     pub thread: u32,
     /// What it did.
-    pub deed: SyscallEffect,
+    pub effect: SyscallEffect,
     /// When it began.
     pub begun: f64,
     /// When it was over.
@@ -49,8 +49,8 @@ pub fn parse_syscalls(trace: &str) -> Vec<Syscall> {
         let begun =
             if output.starts_with("<... ") { unfinished.remove(&thread) } else { Some((time, output)) };
         let Some(((begun, asked), (result, lasted))) = begun.zip(outcome(output)) else { continue };
-        if let Some(deed) = effect_of(asked, result) {
-            calls.push(Syscall { thread, deed, begun, ended: begun + lasted });
+        if let Some(effect) = effect_of(asked, result) {
+            calls.push(Syscall { thread, effect, begun, ended: begun + lasted });
         }
     }
     calls

@@ -22,7 +22,7 @@ const BEFORE_KILL: Duration = Duration::from_secs(2);
 /// The polling interval.
 const STEP: Duration = Duration::from_millis(100);
 /// The time allowed for catching up, as a multiple of the time that the replica missed.
-const PATIENCE: u32 = 4;
+const TIMEOUT_FACTOR: u32 = 4;
 /// The minimum timeout, which allows for starting a process on a slow disk.
 const TIMEOUT_MIN: Duration = Duration::from_secs(60);
 /// Bytes of an operation of that load.
@@ -72,7 +72,7 @@ async fn rejoin(
     missed: Duration,
 ) -> Result<CatchUpRow, BenchError> {
     let missed_blocks = cluster.wait_for_executed(0).await?;
-    let (begun, patience) = (Instant::now(), (missed * PATIENCE).max(TIMEOUT_MIN));
+    let (begun, timeout) = (Instant::now(), (missed * TIMEOUT_FACTOR).max(TIMEOUT_MIN));
     cluster.start_one(WIPED)?;
     let mut samples: Vec<(f64, u64, u64)> = Vec::new();
     loop {
@@ -98,7 +98,7 @@ async fn rejoin(
                 ..CatchUpRow::default()
             });
         }
-        if begun.elapsed() > patience {
+        if begun.elapsed() > timeout {
             return Err(BenchError::Cluster(format!(
                 "has a wiped replica that is at block {own} of {theirs} after {seconds:.0} s"
             )));

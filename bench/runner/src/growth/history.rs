@@ -26,7 +26,7 @@ const SAMPLES: u64 = 50;
 /// How often the operation count is checked.
 const STEP: Duration = Duration::from_millis(500);
 /// Longer than any history takes.
-const FOR_EVER: Duration = Duration::from_secs(30 * 24 * 3600);
+const FOREVER: Duration = Duration::from_secs(30 * 24 * 3600);
 /// How long a replica may take to restart.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long a replica is gone before it is started again.
@@ -78,7 +78,7 @@ async fn grow(
 ) -> Result<(), BenchError> {
     let workers = workers(&cluster.files.committee, options, &Payloads::new(options)?, true).await?;
     let begun = Instant::now();
-    let until = begun + FOR_EVER;
+    let until = begun + FOREVER;
     let recorder = Arc::new(Recorder::new(begun, until));
     let mut crowd = LoadGenerator::default();
     for worker in workers {

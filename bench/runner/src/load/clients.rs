@@ -160,10 +160,10 @@ impl Worker {
     pub(crate) async fn run(
         mut self,
         schedule: Schedule,
-        under_way: usize,
+        in_flight: usize,
         recorder: Arc<Recorder>,
     ) -> Result<(), BenchError> {
-        loops::run(schedule, under_way, |intended| self.request(intended, Arc::clone(&recorder))).await
+        loops::run(schedule, in_flight, |intended| self.request(intended, Arc::clone(&recorder))).await
     }
 }
 

@@ -40,7 +40,7 @@ impl Schedule {
 /// Returns the first error of any request.
 pub async fn run<Request, Error>(
     mut schedule: Schedule,
-    under_way: usize,
+    in_flight: usize,
     mut begin: impl FnMut(Instant) -> Request,
 ) -> Result<(), Error>
 where
@@ -49,7 +49,7 @@ where
     let mut requests = FuturesUnordered::new();
     let mut is_over = false;
     while !(is_over && requests.is_empty()) {
-        let has_room = requests.len() < under_way && !is_over;
+        let has_room = requests.len() < in_flight && !is_over;
         tokio::select! {
             start = schedule.next(), if has_room => match start {
                 Some(intended) => requests.push(begin(intended)),

@@ -11,7 +11,7 @@ const LATENCY_MAX_US: u64 = 600_000_000;
 /// The maximum number of stored samples. Later ones are only counted.
 const SAMPLES_MAX: usize = 20_000_000;
 /// Longer than any load goes on.
-const FOR_EVER: Duration = Duration::from_secs(10 * 365 * 24 * 3600);
+const FOREVER: Duration = Duration::from_secs(10 * 365 * 24 * 3600);
 
 /// Latencies in milliseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
@@ -81,7 +81,7 @@ impl Recorder {
     #[must_use]
     pub fn with_samples() -> Self {
         let now = Instant::now();
-        Self { keeps_samples: true, begun: now, ..Self::new(now, now + FOR_EVER) }
+        Self { keeps_samples: true, begun: now, ..Self::new(now, now + FOREVER) }
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {

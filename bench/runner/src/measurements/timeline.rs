@@ -24,7 +24,7 @@ const AFTER: Duration = Duration::from_millis(8);
 /// records.
 const PAUSE: Duration = Duration::from_millis(40);
 /// How long the tracer may take to begin, and to end.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TRACER_TIMEOUT: Duration = Duration::from_secs(20);
 /// The name prefixes of the threads that are reported separately. All others do networking.
 const THREADS: [&str; 6] = ["core", "log", "execution", "state", "verify", "lookups"];
 const LINKS: &str = "links";
@@ -99,7 +99,7 @@ impl TimelineReport {
                 asked
                     .entry(thread)
                     .or_insert_with(|| SyscallCounts { thread, ..SyscallCounts::default() })
-                    .add(call.deed, each);
+                    .add(call.effect, each);
             }
             let moments = moments(&named, quorum).into_iter().chain([Some(*ended)]);
             for (times, moment) in times.iter_mut().zip(moments) {
@@ -148,7 +148,7 @@ impl SyscallCounts {
 /// When each step but the last was done, from the calls of one operation.
 fn moments(calls: &[(&'static str, Syscall)], quorum: usize) -> [Option<f64>; 5] {
     let nth = |thread: &str, action: SyscallEffect, index: usize| {
-        let of = calls.iter().filter(|(name, call)| *name == thread && call.deed == action);
+        let of = calls.iter().filter(|(name, call)| *name == thread && call.effect == action);
         let mut ends: Vec<f64> = of.map(|(_, call)| call.ended).collect();
         ends.sort_by(f64::total_cmp);
         ends.get(index).copied()
@@ -191,7 +191,7 @@ async fn measure(cluster: &Cluster, progress: Progress<'_>) -> Result<TimelineRe
     }
     tokio::time::sleep(PAUSE).await;
     tracer.signal(Signal::TERM);
-    tracer.end(PATIENCE).await;
+    tracer.end(TRACER_TIMEOUT).await;
     let shown = fs::read_to_string(&file).map_err(|source| BenchError::File { path: file, source })?;
     let quorum = cluster.quorum().quorum();
     Ok(TimelineReport::of(cluster.n(), quorum, &operations, &parse_syscalls(&shown), &threads))
@@ -207,7 +207,7 @@ async fn trace(cluster: &Cluster, file: &std::path::Path) -> Result<Process, Ben
     }
     let log = cluster.files.folder.join("tracer.log");
     let mut tracer = Process::start(command, &log).map_err(|error| refused(error.to_string()))?;
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + TRACER_TIMEOUT;
     // Even idle replicas make system calls, so output shows that tracing has started.
     while fs::metadata(file).map_or(0, |about| about.len()) == 0 {
         if tracer.ended().is_some() || Instant::now() > until {

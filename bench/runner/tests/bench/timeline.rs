@@ -19,7 +19,7 @@ strace: Process 14 attached
 #[test]
 fn calls_that_did_something_are_read_whole_or_in_two_pieces() {
     let calls = parse_syscalls(TRACE);
-    let deeds: Vec<(u32, SyscallEffect)> = calls.iter().map(|call| (call.thread, call.deed)).collect();
+    let deeds: Vec<(u32, SyscallEffect)> = calls.iter().map(|call| (call.thread, call.effect)).collect();
     let expected = [
         (11, SyscallEffect::Reads),
         (11, SyscallEffect::Wakes),

@@ -85,34 +85,34 @@ impl FieldKind {
 /// Boundary values that are likely to expose arithmetic bugs.
 const EXTREMES: [u64; 6] = [0, 1, u64::MAX, u64::MAX - 1, 1 << 63, 1 << 60];
 
-fn number(value: &mut u64, edit: Edit, dice: &mut SeededRng, older: Option<u64>) {
+fn number(value: &mut u64, edit: Edit, rng: &mut SeededRng, older: Option<u64>) {
     *value = match edit {
         Edit::PlusOne => value.saturating_add(1),
         Edit::MinusOne => value.saturating_sub(1),
-        Edit::Any if dice.chance(50) => EXTREMES[dice.below(EXTREMES.len() as u64) as usize],
-        Edit::Any => value.wrapping_add(dice.below(64)).wrapping_sub(32),
+        Edit::Any if rng.chance(50) => EXTREMES[rng.below(EXTREMES.len() as u64) as usize],
+        Edit::Any => value.wrapping_add(rng.below(64)).wrapping_sub(32),
         _ => older.unwrap_or(*value),
     };
 }
 
-fn broken(signature: &mut Signature, dice: &mut SeededRng) {
-    signature.0[dice.below(64) as usize] ^= 1 << dice.below(8);
+fn broken(signature: &mut Signature, rng: &mut SeededRng) {
+    signature.0[rng.below(64) as usize] ^= 1 << rng.below(8);
 }
 
 fn list<T: Clone, const MAX: usize>(
     items: &mut BoundedVec<T, MAX>,
     edit: Edit,
-    dice: &mut SeededRng,
+    rng: &mut SeededRng,
     older: Option<BoundedVec<T, MAX>>,
     forge: impl Fn(&mut T, &mut SeededRng),
 ) {
     let mut all = std::mem::take(items).into_inner();
-    let place = dice.below(all.len() as u64) as usize;
+    let place = rng.below(all.len() as u64) as usize;
     match edit {
         Edit::Emptied => all.clear(),
         Edit::Shortened if place < all.len() => drop(all.remove(place)),
         Edit::Doubled if place < all.len() => all.insert(place, all[place].clone()),
-        Edit::Forged => all.iter_mut().skip(place).take(1).for_each(|item| forge(item, dice)),
+        Edit::Forged => all.iter_mut().skip(place).take(1).for_each(|item| forge(item, rng)),
         Edit::Older => all = older.map_or(all, BoundedVec::into_inner),
         _ => {}
     }
@@ -136,19 +136,19 @@ fn forge_once<T>(forge: impl FnOnce(&mut T)) -> impl FnMut(&mut T) {
     }
 }
 
-fn break_certificate(certificate: &mut Certificate, dice: &mut SeededRng) {
-    list(&mut certificate.votes, Edit::Forged, dice, None, |vote, dice| broken(&mut vote.1, dice));
+fn break_certificate(certificate: &mut Certificate, rng: &mut SeededRng) {
+    list(&mut certificate.votes, Edit::Forged, rng, None, |vote, rng| broken(&mut vote.1, rng));
 }
 
-fn evidence(value: &mut Evidence, edit: Edit, dice: &mut SeededRng) {
+fn evidence(value: &mut Evidence, edit: Edit, rng: &mut SeededRng) {
     match (value, edit) {
         (Evidence::Headers(a, b), Edit::Doubled) => b.clone_from(a),
         (Evidence::Votes(a, b), Edit::Doubled) => b.clone_from(a),
         (Evidence::NewViews(a, b), Edit::Doubled) => b.clone_from(a),
-        (Evidence::Headers(a, _) | Evidence::Header(a), _) => broken(&mut a.signature, dice),
-        (Evidence::Votes(a, _), _) => broken(&mut a.signature, dice),
-        (Evidence::NewViews(a, _) | Evidence::NewView(a), _) => broken(&mut a.signature, dice),
-        (Evidence::ViewChange(a), _) => broken(&mut a.signature, dice),
+        (Evidence::Headers(a, _) | Evidence::Header(a), _) => broken(&mut a.signature, rng),
+        (Evidence::Votes(a, _), _) => broken(&mut a.signature, rng),
+        (Evidence::NewViews(a, _) | Evidence::NewView(a), _) => broken(&mut a.signature, rng),
+        (Evidence::ViewChange(a), _) => broken(&mut a.signature, rng),
     }
 }
 
@@ -188,20 +188,20 @@ impl FieldMut<'_> {
 
     /// Applies an edit. `members` is the committee size, and `older` is the same field of an
     /// earlier message.
-    pub(super) fn change(self, edit: Edit, dice: &mut SeededRng, members: u64, older: Option<FieldMut<'_>>) {
+    pub(super) fn change(self, edit: Edit, rng: &mut SeededRng, members: u64, older: Option<FieldMut<'_>>) {
         match self {
             Self::Number(value) => {
                 let older = earlier!(older, Number);
-                number(value, edit, dice, older);
+                number(value, edit, rng, older);
             }
-            Self::Epoch(value) => number(value, edit, dice, None),
+            Self::Epoch(value) => number(value, edit, rng, None),
             Self::Digest(value) => match edit {
                 Edit::Any => *value = Digest::of(&value.0),
                 _ => *value = earlier!(older, Digest).unwrap_or(*value),
             },
-            Self::Mark(value) => *value = Some(Digest::of(&dice.number().to_le_bytes())),
+            Self::Mark(value) => *value = Some(Digest::of(&rng.number().to_le_bytes())),
             Self::Member(value) => {
-                let step = 1 + dice.below(members.saturating_sub(1).max(1));
+                let step = 1 + rng.below(members.saturating_sub(1).max(1));
                 value.0 = ((u64::from(value.0) + step) % members.max(1)) as u16;
             }
             Self::Phase(value) => {
@@ -209,35 +209,35 @@ impl FieldMut<'_> {
             }
             Self::Flag(value) => *value = !*value,
             Self::Votes(value) => {
-                list(value, edit, dice, earlier!(older, Votes), |vote, dice| broken(&mut vote.1, dice));
+                list(value, edit, rng, earlier!(older, Votes), |vote, rng| broken(&mut vote.1, rng));
             }
             Self::Proof(value) => {
-                option(value, edit, earlier!(older, Proof), |proof| break_certificate(proof, dice));
+                option(value, edit, earlier!(older, Proof), |proof| break_certificate(proof, rng));
             }
-            Self::Heads(value) => list(value, edit, dice, earlier!(older, Heads), |_, _| ()),
+            Self::Heads(value) => list(value, edit, rng, earlier!(older, Heads), |_, _| ()),
             Self::Echo(value) => match edit {
-                Edit::Forged => broken(&mut value.signature, dice),
+                Edit::Forged => broken(&mut value.signature, rng),
                 _ => *value = earlier!(older, Echo).unwrap_or_else(|| value.clone()),
             },
-            Self::Batches(value) => list(value, edit, dice, earlier!(older, Batches), |_, _| ()),
-            Self::Digests(value) => list(value, edit, dice, earlier!(older, Digests), |_, _| ()),
-            Self::Blocks(value) => list(value, edit, dice, None, |_, _| ()),
-            Self::Seals(value) => list(value, edit, dice, None, |vote, dice| broken(&mut vote.1, dice)),
+            Self::Batches(value) => list(value, edit, rng, earlier!(older, Batches), |_, _| ()),
+            Self::Digests(value) => list(value, edit, rng, earlier!(older, Digests), |_, _| ()),
+            Self::Blocks(value) => list(value, edit, rng, None, |_, _| ()),
+            Self::Seals(value) => list(value, edit, rng, None, |vote, rng| broken(&mut vote.1, rng)),
             Self::Requests(value) => {
-                let forge = |request: &mut outvote_types::Request, dice: &mut SeededRng| {
-                    broken(&mut request.signature, dice);
+                let forge = |request: &mut outvote_types::Request, rng: &mut SeededRng| {
+                    broken(&mut request.signature, rng);
                 };
-                list(value, edit, dice, earlier!(older, Requests), forge);
+                list(value, edit, rng, earlier!(older, Requests), forge);
             }
             Self::OldVote(value) => {
-                option(value, edit, earlier!(older, OldVote), |vote| broken(&mut vote.signature, dice));
+                option(value, edit, earlier!(older, OldVote), |vote| broken(&mut vote.signature, rng));
             }
             Self::OldHead(value) => {
-                option(value, edit, earlier!(older, OldHead), |head| broken(&mut head.signature, dice));
+                option(value, edit, earlier!(older, OldHead), |head| broken(&mut head.signature, rng));
             }
             Self::Evidence(value) => match edit {
                 Edit::Older => *value = earlier!(older, Evidence).unwrap_or_else(|| value.clone()),
-                _ => evidence(value, edit, dice),
+                _ => evidence(value, edit, rng),
             },
         }
     }

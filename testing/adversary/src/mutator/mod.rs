@@ -67,16 +67,16 @@ impl MutationCounts {
 
 /// Applies random mutations to a replica's outgoing messages.
 pub struct Mutator {
-    habits: MutatorSettings,
-    tally: MutationCounts,
+    settings: MutatorSettings,
+    counters: MutationCounts,
     older: BTreeMap<MessageType, VecDeque<Message>>,
 }
 
 impl Mutator {
-    /// Creates a mutator that records its mutations in `tally`.
+    /// Creates a mutator that records its mutations in `counters`.
     #[must_use]
-    pub const fn new(habits: MutatorSettings, tally: MutationCounts) -> Self {
-        Self { habits, tally, older: BTreeMap::new() }
+    pub const fn new(settings: MutatorSettings, counters: MutationCounts) -> Self {
+        Self { settings, counters, older: BTreeMap::new() }
     }
 
     fn remember(&mut self, message: &Message) {
@@ -87,18 +87,18 @@ impl Mutator {
         older.push_back(message.clone());
     }
 
-    fn older(&self, toolkit: &mut LiarContext, kind: MessageType) -> Option<Message> {
+    fn older(&self, context: &mut LiarContext, kind: MessageType) -> Option<Message> {
         let older = self.older.get(&kind)?;
-        older.get(toolkit.dice.below(older.len() as u64) as usize).cloned()
+        older.get(context.rng.below(older.len() as u64) as usize).cloned()
     }
 
     /// Mutates one field, or replaces the whole message with an earlier one. Returns `None` to drop
     /// the message.
-    fn mutated(&self, toolkit: &mut LiarContext, message: &Message) -> Option<Message> {
+    fn mutated(&self, context: &mut LiarContext, message: &Message) -> Option<Message> {
         let kind = MessageType::of(message);
         let mut places = Vec::new();
         visit(&mut message.clone(), &mut |field, slot: FieldMut<'_>| places.push((field, slot.kind())));
-        let small = |edit: &Edit| self.habits.scope == Scope::Any || *edit != Edit::Any;
+        let small = |edit: &Edit| self.settings.scope == Scope::Any || *edit != Edit::Any;
         let mut edits: Vec<(&'static str, Edit)> = Vec::new();
         for (field, value) in places {
             // A `Mark` has no small edit, so always allow the arbitrary one.
@@ -106,30 +106,30 @@ impl Mutator {
             edits.extend(value.edits().iter().filter(|one| edit(one)).map(|one| (field, *one)));
         }
         edits.extend([("", Edit::Unsaid), ("", Edit::Replayed)]);
-        let (field, edit) = edits[toolkit.dice.below(edits.len() as u64) as usize];
-        let older = self.older(toolkit, kind);
+        let (field, edit) = edits[context.rng.below(edits.len() as u64) as usize];
+        let older = self.older(context, kind);
         let changed = match (edit, older) {
             (Edit::Unsaid, _) => None,
             (Edit::Replayed, older) => Some(older.unwrap_or_else(|| message.clone())),
-            (_, older) => Some(changed(toolkit, message, field, edit, older)),
+            (_, older) => Some(changed(context, message, field, edit, older)),
         };
         if changed.as_ref() != Some(message) {
-            *self.tally.table().entry((kind, field, edit)).or_default() += 1;
+            *self.counters.table().entry((kind, field, edit)).or_default() += 1;
         }
         changed
     }
 }
 
 fn changed(
-    toolkit: &mut LiarContext,
+    context: &mut LiarContext,
     message: &Message,
     field: &str,
     edit: Edit,
     older: Option<Message>,
 ) -> Message {
     let (mut message, mut older) = (message.clone(), older);
-    let members = toolkit.others().count() as u64 + 1;
-    let dice = &mut toolkit.dice;
+    let members = context.others().count() as u64 + 1;
+    let rng = &mut context.rng;
     visit(&mut message, &mut |name, slot| {
         if name != field {
             return;
@@ -140,19 +140,19 @@ fn changed(
                 if other == field
                     && let Some(slot) = slot.take()
                 {
-                    slot.change(edit, dice, members, Some(source));
+                    slot.change(edit, rng, members, Some(source));
                 }
             });
         }
         if let Some(slot) = slot {
-            slot.change(edit, dice, members, None);
+            slot.change(edit, rng, members, None);
         }
     });
-    signed_again(toolkit, message, field)
+    signed_again(context, message, field)
 }
 
 /// Signs a mutated message again with this replica's key, even if it names another signer.
-fn signed_again(toolkit: &LiarContext, message: Message, field: &str) -> Message {
+fn signed_again(context: &LiarContext, message: Message, field: &str) -> Message {
     match message {
         Message::Propose(mut m) => {
             let body = &m.header.body;
@@ -162,31 +162,31 @@ fn signed_again(toolkit: &LiarContext, message: Message, field: &str) -> Message
                 let (view, sequence, id) = (body.view, body.sequence, body.id());
                 m.prepare.body = Vote { view, sequence, id, ..m.prepare.body };
             }
-            m.header = toolkit.sign(m.header.body);
-            m.prepare = toolkit.sign(m.prepare.body);
+            m.header = context.sign(m.header.body);
+            m.prepare = context.sign(m.prepare.body);
             Message::Propose(m)
         }
         Message::Prepare(mut m) => {
-            m.vote = toolkit.sign(m.vote.body);
+            m.vote = context.sign(m.vote.body);
             if field == "echo" {
-                m.vote = toolkit.sign(Vote { id: m.header.body.id(), ..m.vote.body });
+                m.vote = context.sign(Vote { id: m.header.body.id(), ..m.vote.body });
             }
             Message::Prepare(m)
         }
-        Message::Commit(m) => Message::Commit(toolkit.sign(m.body)),
-        Message::Suspect(m) => Message::Suspect(toolkit.sign(m.body)),
+        Message::Commit(m) => Message::Commit(context.sign(m.body)),
+        Message::Suspect(m) => Message::Suspect(context.sign(m.body)),
         Message::ViewChange(mut m) => {
-            m.head = toolkit.sign(m.head.body);
+            m.head = context.sign(m.head.body);
             Message::ViewChange(m)
         }
         Message::NewView(mut m) => {
-            m.signed = toolkit.sign(m.signed.body);
+            m.signed = context.sign(m.signed.body);
             Message::NewView(m)
         }
-        Message::Heartbeat(m) => Message::Heartbeat(toolkit.sign(m.body)),
-        Message::Status(m) => Message::Status(toolkit.sign(m.body)),
-        Message::Checkpoint(m) => Message::Checkpoint(toolkit.sign(m.body).into()),
-        Message::Fetch(m) => Message::Fetch(toolkit.sign(m.body)),
+        Message::Heartbeat(m) => Message::Heartbeat(context.sign(m.body)),
+        Message::Status(m) => Message::Status(context.sign(m.body)),
+        Message::Checkpoint(m) => Message::Checkpoint(context.sign(m.body).into()),
+        Message::Fetch(m) => Message::Fetch(context.sign(m.body)),
         others @ (Message::Certificate(_)
         | Message::Timeout(_)
         | Message::Stable(_)
@@ -218,19 +218,19 @@ impl Liar for Mutator {
         Some(event)
     }
 
-    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { to, frame, .. } = &action else { return out.push(action) };
         let Some(message) = read(frame) else { return out.push(action) };
-        let percent = self.habits.percent.max(if is_rare(&message) { RARE_PERCENT } else { 0 });
-        let is_selected = toolkit.dice.chance(percent);
-        let changed = is_selected.then(|| self.mutated(toolkit, &message));
+        let percent = self.settings.percent.max(if is_rare(&message) { RARE_PERCENT } else { 0 });
+        let is_selected = context.rng.chance(percent);
+        let changed = is_selected.then(|| self.mutated(context, &message));
         self.remember(&message);
         match changed {
             None => out.push(action),
-            Some(changed) if self.habits.to_some && *to == Recipients::Others => {
-                let ears = toolkit.dice.number();
-                send_each(toolkit.others(), out, |peer| {
-                    if ears >> (peer.0 % 64) & 1 == 1 { changed.clone() } else { Some(message.clone()) }
+            Some(changed) if self.settings.to_some && *to == Recipients::Others => {
+                let recipients = context.rng.number();
+                send_each(context.others(), out, |peer| {
+                    if recipients >> (peer.0 % 64) & 1 == 1 { changed.clone() } else { Some(message.clone()) }
                 });
             }
             Some(Some(changed)) => out.push(send(*to, &changed)),

@@ -17,7 +17,7 @@ const TIMEOUT_US: u64 = 5_000_000;
 
 /// How long a replica may take to act on a reminder. Its signatures may be verified on another
 /// thread, behind earlier messages from the same peer.
-const JUDGED_US: u64 = 1_000;
+const REMINDER_GRACE_US: u64 = 1_000;
 
 /// The voting state in an old disk copy, and the events since it was restored.
 struct OldCopy {
@@ -42,7 +42,7 @@ impl OldCopy {
     /// Fails if the replica is still voting although it has had time to verify a reminder.
     fn believes(&self, replica: ReplicaId, now_us: u64) -> CheckResult {
         match self.shown {
-            Some((by, at_us)) if now_us > at_us + JUDGED_US => {
+            Some((by, at_us)) if now_us > at_us + REMINDER_GRACE_US => {
                 Err(("rollback", format!("{replica} was shown by {by} what it forgot, and votes on")))
             }
             _ => Ok(()),

@@ -1,7 +1,7 @@
 //! Disk faults other than crashes: corrupt sectors, lost writes and misdirected writes. This module
 //! only changes bytes. The production log reader then determines which records survived.
 
-use super::{Disk, new_log, sound, write};
+use super::{Disk, expect_ok, new_log, write};
 use crate::digest_tables::id_of;
 use crate::random::Random;
 use outvote_replica::{Record, Voting, VotingState};
@@ -36,7 +36,7 @@ fn sectors(files: &SimDisk) -> Vec<(Sector, &[u8])> {
         let sectors = files.content(&file).unwrap_or_default().chunks(SECTOR_BYTES).enumerate();
         sectors.map(move |(sector, bytes)| ((file.clone(), sector), bytes))
     };
-    sound(files.list()).into_iter().flat_map(of).collect()
+    expect_ok(files.list()).into_iter().flat_map(of).collect()
 }
 
 /// Returns the sectors that hold a copy of this voting state.
@@ -55,7 +55,7 @@ fn erase(files: &mut SimDisk, (file, sector): &Sector) {
 
 /// The segment that is being written, and its bytes.
 fn last_file(files: &SimDisk) -> (String, Vec<u8>) {
-    let file = sound(files.list()).pop().unwrap_or_default();
+    let file = expect_ok(files.list()).pop().unwrap_or_default();
     let bytes = files.content(&file).unwrap_or_default().to_vec();
     (file, bytes)
 }
@@ -71,13 +71,13 @@ impl Disk {
         }));
         for record in records.iter().filter(|record| !matches!(record, Record::Promise(_))) {
             let (file, before) = last_file(log.disk());
-            sound(write(&mut log, [record]));
+            expect_ok(write(&mut log, [record]));
             if is_hit(record) {
                 erase(log.disk_mut(), &(file, before.len() / SECTOR_BYTES));
             }
         }
-        sound(log.seal());
-        sound(Self::open(log.into_disk()))
+        expect_ok(log.seal());
+        expect_ok(Self::open(log.into_disk()))
     }
 
     /// Returns the voting states that a restart needs: the latest, and the one before a gap (D13).
@@ -91,7 +91,7 @@ impl Disk {
 
     /// Returns a copy of a stopped replica's disk in which `count` consecutive sectors have a
     /// flipped bit, are zeroed or are unreadable. Returns `None` if the log then refuses to open.
-    pub(crate) fn rotten(&self, random: &mut Random, count: usize) -> Option<CorruptedDisk> {
+    pub(crate) fn corrupted(&self, random: &mut Random, count: usize) -> Option<CorruptedDisk> {
         let before = self.log.disk();
         let all = sectors(before);
         // Most sectors are padding between two copies of the voting state, so prefer fuller ones.
@@ -124,24 +124,24 @@ impl Disk {
     }
 
     /// Replaces this disk with its corrupted copy.
-    pub(crate) fn rot(&mut self, mut rotten: CorruptedDisk) {
-        self.note_rotted(&rotten.lost);
-        self.broken.append(&mut rotten.disk.broken);
-        self.replace(rotten.disk);
+    pub(crate) fn rot(&mut self, mut corrupted: CorruptedDisk) {
+        self.note_rotted(&corrupted.lost);
+        self.broken.append(&mut corrupted.disk.broken);
+        self.replace(corrupted.disk);
     }
 
     /// Corrupts exactly the matching records of a stopped replica, and returns their number. Voting
     /// states are stored twice, and have their own method.
     pub fn corrupt_records(&mut self, mut is_hit: impl FnMut(&Record) -> bool) -> usize {
         let mut lost = Vec::new();
-        let rotten = Self::laid_out(self.records(), |record| {
+        let corrupted = Self::laid_out(self.records(), |record| {
             let is_hit = is_hit(record);
             lost.extend(is_hit.then(|| record.clone()));
             is_hit
         });
         self.note_rotted(&lost);
         self.broken.clear();
-        self.replace(rotten);
+        self.replace(corrupted);
         lost.len()
     }
 
@@ -170,7 +170,7 @@ impl Disk {
 
     pub(super) fn write_misdirected(&mut self, records: &[Record], MisdirectedWrite(over): MisdirectedWrite) {
         let (file_before, before) = last_file(self.log.disk());
-        sound(write(&mut self.log, records));
+        expect_ok(write(&mut self.log, records));
         let (file, mut bytes) = last_file(self.log.disk());
         let written = bytes.split_off(if file == file_before { before.len() } else { 0 });
         if let Some(number) = over.filter(|_| !bytes.is_empty()) {
@@ -196,6 +196,6 @@ impl Disk {
 
     /// Loses everything, as a wiped disk does.
     pub fn wipe(&mut self) {
-        *self = sound(Self::open(SimDisk::new()));
+        *self = expect_ok(Self::open(SimDisk::new()));
     }
 }

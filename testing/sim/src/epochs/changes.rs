@@ -150,7 +150,7 @@ impl Epochs {
     /// Generates the fault plan of a new epoch. Settings that affect stored data stay unchanged.
     fn plan_for(&mut self, mode: Mode, homes: &[usize]) -> Plan {
         let seed = self.random.number();
-        let mut plan = if self.is_stormy {
+        let mut plan = if self.injects_faults {
             Plan::among(mode, seed, homes.len())
         } else {
             Plan { trust: mode, ..Plan::quiet(seed, homes.len()) }

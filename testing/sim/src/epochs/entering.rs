@@ -20,7 +20,7 @@ const DIES_PPM: u64 = 150_000;
 
 impl Epochs {
     fn machine(&self, home: usize) -> Option<&Machine> {
-        self.homes[home].seat.map(|(epoch, place)| &self.worlds[epoch].machines[place])
+        self.homes[home].placement.map(|(epoch, place)| &self.worlds[epoch].machines[place])
     }
 
     fn is_awake(&self, home: usize) -> bool {
@@ -29,7 +29,7 @@ impl Epochs {
     }
 
     fn reaches(&self, home: usize, other: usize) -> bool {
-        let is_cut = match (self.homes[other].seat, self.homes[home].seat) {
+        let is_cut = match (self.homes[other].placement, self.homes[home].placement) {
             (Some((epoch, from)), Some((same, to))) if epoch == same => {
                 self.worlds[epoch].links.is_cut(ReplicaId(from as u16), ReplicaId(to as u16))
             }
@@ -47,8 +47,8 @@ impl Epochs {
             return;
         }
         self.ask_for_proofs(home);
-        match self.homes[home].seat {
-            Some(seat) => self.advance_replica(home, seat),
+        match self.homes[home].placement {
+            Some(placement) => self.advance_replica(home, placement),
             None => self.enter(home, None),
         }
     }
@@ -122,7 +122,7 @@ impl Epochs {
 
     /// Stops a member's replica, and returns its ledger if the process survives.
     fn stop_replica(&mut self, home: usize, lives: bool) -> Option<Ledger<QuerySender>> {
-        let (epoch, place) = self.homes[home].seat.take()?;
+        let (epoch, place) = self.homes[home].placement.take()?;
         let (store, log, ledger) = self.within(epoch, |world| {
             let machine = &mut world.machines[place];
             let ledger = machine.ledger.take_if(|_| lives);
@@ -145,7 +145,8 @@ impl Epochs {
     /// Randomly kills the process for a while. Returns true if it did.
     fn maybe_crash(&mut self, home: usize) -> bool {
         let now_us = self.now_us();
-        let dies = self.is_stormy && now_us < self.present().plan.heal_us && self.random.chance(DIES_PPM);
+        let dies =
+            self.injects_faults && now_us < self.present().plan.heal_us && self.random.chance(DIES_PPM);
         if dies {
             self.homes[home].down_until_us = now_us + self.random.between(1_000, 1_500_000);
             *self.present().faults.entry("killed_entering").or_default() += 1;
@@ -161,7 +162,7 @@ impl Epochs {
     /// Takes one durable step of entering an epoch, as a restarting process would. Returns true if
     /// it took a step and another must follow.
     pub fn take_step_in(&mut self, home: usize) -> bool {
-        self.homes[home].seat.is_none() && self.step_in(home, &mut None)
+        self.homes[home].placement.is_none() && self.step_in(home, &mut None)
     }
 
     fn step_in(&mut self, home: usize, ledger: &mut Option<Ledger<QuerySender>>) -> bool {
@@ -185,7 +186,7 @@ impl Epochs {
             StartupStep::Run { me } => {
                 let mut older = self.homes[home].logs.iter_mut().rev().skip(1);
                 let Some((_, log)) = older.find(|(_, log)| !closing(log.found()).is_empty()) else {
-                    self.seat(home, (epoch.0 as usize, me.index()), ledger.take());
+                    self.place_replica(home, (epoch.0 as usize, me.index()), ledger.take());
                     return false;
                 };
                 log.append(WriteId(0), closing(log.found()));
@@ -247,7 +248,12 @@ impl Epochs {
     }
 
     /// Starts a member's replica from its newest log.
-    fn seat(&mut self, home: usize, (epoch, place): (usize, usize), ledger: Option<Ledger<QuerySender>>) {
+    fn place_replica(
+        &mut self,
+        home: usize,
+        (epoch, place): (usize, usize),
+        ledger: Option<Ledger<QuerySender>>,
+    ) {
         let one = &mut self.homes[home];
         let machine = &mut self.worlds[epoch].machines[place];
         one.store.give_to(machine);
@@ -259,7 +265,7 @@ impl Epochs {
             // disk.
             machine.copy_disk();
         }
-        (one.seat, one.ran_in) = (Some((epoch, place)), Some(Epoch(epoch as u64)));
+        (one.placement, one.ran_in) = (Some((epoch, place)), Some(Epoch(epoch as u64)));
         (machine.is_away, machine.is_entering) = (false, ledger.is_some());
         machine.ledger = ledger;
         self.within(epoch, |world| world.restart(ReplicaId(place as u16)));

@@ -70,7 +70,7 @@ pub struct Home {
     pub lineage: Lineage,
     /// The epoch and index of the machine that runs its replica, even if that is down. While this
     /// is set, that machine holds the newest log and the state.
-    pub seat: Option<(usize, usize)>,
+    pub placement: Option<(usize, usize)>,
     /// The remaining logs, oldest first.
     pub(super) logs: Vec<(Epoch, Disk)>,
     pub(super) store: Store,
@@ -95,7 +95,7 @@ impl Home {
             member: Member { consensus_key: scheme.public_key(), link_key: key(number + 500).public_key() },
             scheme,
             lineage: lineage.clone(),
-            seat: None,
+            placement: None,
             logs: vec![(Epoch(0), Disk::first(lineage.first()))],
             store: Store::empty(plan),
             down_until_us: 0,
@@ -109,8 +109,8 @@ impl Home {
     /// Creates the directory of a founding member, whose replica is already running.
     pub(super) fn founder(world: &World, place: usize, lineage: &Lineage) -> Self {
         let faulty_from = world.plan.lies(world.machines[place].id).then_some(0);
-        let (seat, ran_in) = (Some((0, place)), Some(Epoch(0)));
-        Self { seat, ran_in, faulty_from, logs: Vec::new(), ..Self::new(&world.plan, place, lineage) }
+        let (placement, ran_in) = (Some((0, place)), Some(Epoch(0)));
+        Self { placement, ran_in, faulty_from, logs: Vec::new(), ..Self::new(&world.plan, place, lineage) }
     }
 
     /// Returns true if it was honest in all epochs before this one.
@@ -126,7 +126,11 @@ impl Home {
     }
 
     pub(super) fn describe(&self) -> String {
-        let Self { seat, faulty_from, lineage, .. } = self;
-        format!("home: seat {seat:?}, faulty {faulty_from:?}, knows {}, {:?}", lineage.epoch(), self.found())
+        let Self { placement, faulty_from, lineage, .. } = self;
+        format!(
+            "home: seat {placement:?}, faulty {faulty_from:?}, knows {}, {:?}",
+            lineage.epoch(),
+            self.found()
+        )
     }
 }

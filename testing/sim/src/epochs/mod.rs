@@ -36,7 +36,7 @@ pub struct Epochs {
     /// The founding members in order, followed by new members in the order they were proposed.
     pub homes: Vec<Home>,
     /// Whether each epoch has its own random faults, and members crash while entering it.
-    is_stormy: bool,
+    injects_faults: bool,
     /// The lineage built from the first accepted proof of each epoch.
     lineage: Lineage,
     /// The approved changes of each epoch, which are distributed among its members.
@@ -60,7 +60,7 @@ impl Epochs {
         Self {
             worlds: vec![world],
             homes,
-            is_stormy: false,
+            injects_faults: false,
             lineage,
             complete: vec![Vec::new()],
             stable: 0,
@@ -106,9 +106,10 @@ impl Epochs {
     fn take_turn(&mut self) {
         self.turns += 1;
         for epoch in 0..self.worlds.len() {
-            let is_stormy = self.is_stormy;
+            let injects_faults = self.injects_faults;
             self.within(epoch, |world| {
-                let heals = is_stormy && (world.now_us..world.now_us + TURN_US).contains(&world.plan.heal_us);
+                let heals =
+                    injects_faults && (world.now_us..world.now_us + TURN_US).contains(&world.plan.heal_us);
                 world.run_for(TURN_US);
                 if heals {
                     world.heal();
@@ -121,12 +122,12 @@ impl Epochs {
 
     /// Runs until the condition holds, an invariant is violated or `us` microseconds have passed.
     /// Returns whether the condition holds.
-    pub fn run_until(&mut self, us: u64, mut is_so: impl FnMut(&Self) -> bool) -> bool {
+    pub fn run_until(&mut self, us: u64, mut condition: impl FnMut(&Self) -> bool) -> bool {
         let end = self.now_us() + us;
-        while !is_so(self) && self.now_us() < end && self.violation().is_none() {
+        while !condition(self) && self.now_us() < end && self.violation().is_none() {
             self.take_turn();
         }
-        is_so(self)
+        condition(self)
     }
 
     /// Runs for `us` microseconds, or until an invariant is violated.

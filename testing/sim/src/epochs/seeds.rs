@@ -133,7 +133,7 @@ pub fn run_seed(seed: u64) -> SeedSummary {
     plan.requests_per_client = plan.requests_per_client.min(REQUESTS);
     let mut story = SeedSummary::default();
     let failure = caught(|| {
-        let mut epochs = Epochs { is_stormy: true, ..Epochs::new(plan) };
+        let mut epochs = Epochs { injects_faults: true, ..Epochs::new(plan) };
         let failure = epochs.live();
         epochs.count(&mut story.counts);
         failure

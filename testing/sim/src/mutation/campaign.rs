@@ -75,7 +75,7 @@ impl Report {
         all_mutations().into_iter().filter(|mutation| !self.mutations.contains_key(mutation)).collect()
     }
 
-    fn count(&mut self, game: MutationScenario, result: ScenarioResult) {
+    fn count(&mut self, scenario: MutationScenario, result: ScenarioResult) {
         self.runs += 1;
         self.with_accusations += u64::from(result.end.accusations > 0);
         self.blocks += result.blocks;
@@ -84,7 +84,7 @@ impl Report {
         if let Some((name, words)) = result.end.failure {
             *(if name == "stall" { &mut self.stalls } else { &mut self.violations }) += 1;
             if self.failures.len() < FAILURES_MAX {
-                self.failures.push((game, name, words));
+                self.failures.push((scenario, name, words));
             }
         }
     }
@@ -100,17 +100,18 @@ pub fn campaign(options: &Options, mut progress: impl FnMut(&Report)) -> Result<
     }
     let sizes = options.replicas.map_or_else(|| vec![4, 7], |one| vec![one]);
     let kinds = sizes.into_iter().flat_map(|size| [(size, true), (size, false)]);
-    let kits = kinds.map(|kind| Ok((kind, fixtures(kind.0, kind.1)?)));
-    let kits: BTreeMap<(usize, bool), Fixtures> = kits.collect::<Result<_, String>>()?;
+    let fixtures_by_size = kinds.map(|kind| Ok((kind, fixtures(kind.0, kind.1)?)));
+    let fixtures_by_size: BTreeMap<(usize, bool), Fixtures> =
+        fixtures_by_size.collect::<Result<_, String>>()?;
     let started = Instant::now();
-    let tally = MutationCounts::default();
+    let mutation_counts = MutationCounts::default();
     let mut report = Report { first_seed: options.first_seed, ..Report::default() };
     let one = |seed: u64| {
-        let game = MutationScenario::of(seed, options.replicas);
-        let result = kits
-            .get(&(game.replicas, game.has_checkpoints()))
-            .map(|kit| run_scenario(kit, &game, &tally, false));
-        result.map(|result| (game, result))
+        let scenario = MutationScenario::of(seed, options.replicas);
+        let result = fixtures_by_size
+            .get(&(scenario.replicas, scenario.has_checkpoints()))
+            .map(|fixtures| run_scenario(fixtures, &scenario, &mutation_counts, false));
+        result.map(|result| (scenario, result))
     };
     let wanted = options.count.unwrap_or(u64::MAX);
     while report.runs < wanted && options.time.is_none_or(|time| started.elapsed() < time) {
@@ -121,8 +122,8 @@ pub fn campaign(options: &Options, mut progress: impl FnMut(&Report)) -> Result<
             options.jobs,
             |number| one(first.saturating_add(number)),
             |_, played| {
-                if let Some((game, result)) = played {
-                    report.count(game, result);
+                if let Some((scenario, result)) = played {
+                    report.count(scenario, result);
                 }
                 true
             },
@@ -131,6 +132,6 @@ pub fn campaign(options: &Options, mut progress: impl FnMut(&Report)) -> Result<
         report.runs_per_s = report.runs as f64 / report.wall_seconds.max(1e-9);
         progress(&report);
     }
-    report.mutations = tally.counts();
+    report.mutations = mutation_counts.counts();
     Ok(report)
 }

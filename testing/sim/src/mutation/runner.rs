@@ -16,7 +16,7 @@ const CHECKPOINT_INTERVAL: u64 = 4;
 /// replica catches up from blocks instead of a state.
 const LONG_INTERVAL: u64 = 1_024;
 /// The number of requests that an isolated replica misses, each in its own block.
-const EXILE_REQUESTS: u64 = 12;
+const ISOLATED_REQUESTS: u64 = 12;
 /// After the last round everything must be done within this time.
 const TIMEOUT_US: u64 = 120_000_000;
 /// The message kinds that a round may drop entirely.
@@ -32,10 +32,10 @@ pub struct MutationScenario {
     /// The replicas that mutate their messages.
     pub liars: BTreeSet<ReplicaId>,
     /// The liars' mutation settings.
-    pub habits: MutatorSettings,
+    pub mutator_settings: MutatorSettings,
     rounds: u64,
     /// A replica that is isolated until it is far behind.
-    exile: Option<usize>,
+    isolated: Option<usize>,
     /// A bit mask of the fault kinds that this scenario enables.
     kinds: u64,
 }
@@ -52,20 +52,20 @@ impl MutationScenario {
             liars.insert(ReplicaId(random.below(replicas as u64) as u16));
         }
         let scope = if random.chance(600_000) { Scope::Small } else { Scope::Any };
-        let habits = MutatorSettings {
+        let mutator_settings = MutatorSettings {
             scope,
             percent: *random.pick(&[3, 10, 30, 60]),
             to_some: random.chance(500_000),
         };
         let (rounds, kinds) = (random.between(2, 8), random.number());
-        let exile = random.chance(300_000).then(|| random.below(replicas as u64) as usize);
-        Self { seed, replicas, liars, habits, rounds, exile, kinds }
+        let isolated = random.chance(300_000).then(|| random.below(replicas as u64) as usize);
+        Self { seed, replicas, liars, mutator_settings, rounds, isolated, kinds }
     }
 
     /// Returns true if the scenario uses the short checkpoint interval.
     #[must_use]
     pub const fn has_checkpoints(&self) -> bool {
-        self.exile.is_none()
+        self.isolated.is_none()
     }
 
     /// Returns the command that replays the scenario.
@@ -96,42 +96,42 @@ pub fn fixtures(replicas: usize, has_checkpoints: bool) -> Result<Fixtures, Stri
     if has_checkpoints {
         return Fixtures::new(replicas, CLIENTS as usize, 1, CHECKPOINT_INTERVAL);
     }
-    let mut kit = Fixtures::new(replicas, CLIENTS as usize, 1, LONG_INTERVAL)?;
+    let mut fixtures = Fixtures::new(replicas, CLIENTS as usize, 1, LONG_INTERVAL)?;
     // N2: the missed requests arrive at the same instant, so a leader that waited to fill its batch
     // would put them all into one block.
-    kit.plan.tunables.batch_growth = 1;
-    Ok(kit)
+    fixtures.plan.tunables.batch_growth = 1;
+    Ok(fixtures)
 }
 
-/// Runs a scenario, and counts the liars' mutations in `tally`.
+/// Runs a scenario, and counts the liars' mutations in `mutation_counts`.
 #[must_use]
 pub fn run_scenario(
-    kit: &Fixtures,
-    game: &MutationScenario,
-    tally: &MutationCounts,
+    fixtures: &Fixtures,
+    scenario: &MutationScenario,
+    mutation_counts: &MutationCounts,
     keep_text: bool,
 ) -> ScenarioResult {
     let mut result = ScenarioResult::default();
     let failure = failure_of(|| {
-        let mut arena = arena(kit, game, tally);
+        let mut cluster = new_cluster(fixtures, scenario, mutation_counts);
         if keep_text {
-            arena.world.trace.keep_text();
+            cluster.world.trace.keep_text();
         }
-        let mut stage = ScenarioRunner { arena, game, view: View(0), asked: 0 };
-        let mut random = Random::new(game.seed ^ 0x726f_756e_6473);
+        let mut runner = ScenarioRunner { cluster, scenario, view: View(0), asked: 0 };
+        let mut random = Random::new(scenario.seed ^ 0x726f_756e_6473);
         if random.chance(500_000) {
-            stage.arena.shuffle(random.number());
+            runner.cluster.shuffle(random.number());
         }
-        if let Some(exile) = game.exile {
-            stage.isolate(exile);
+        if let Some(isolated) = scenario.isolated {
+            runner.isolate(isolated);
         }
         // Keep dropped messages only from here on, or the isolated replica would catch up from
         // them.
-        stage.arena.retain_dropped();
-        for _ in 0..game.rounds {
-            stage.round(&mut random);
+        runner.cluster.retain_dropped();
+        for _ in 0..scenario.rounds {
+            runner.round(&mut random);
         }
-        stage.end(&mut result);
+        runner.end(&mut result);
     });
     if failure.is_some() {
         result.end.failure = failure;
@@ -139,14 +139,18 @@ pub fn run_scenario(
     result
 }
 
-fn arena<'k>(kit: &'k Fixtures, game: &MutationScenario, tally: &MutationCounts) -> ScenarioCluster<'k> {
-    let mut cluster = ScenarioCluster::new(kit, &[], false, &game.liars);
-    for id in &game.liars {
-        let seed = game.seed ^ u64::from(id.0) << 48;
+fn new_cluster<'k>(
+    fixtures: &'k Fixtures,
+    scenario: &MutationScenario,
+    mutation_counts: &MutationCounts,
+) -> ScenarioCluster<'k> {
+    let mut cluster = ScenarioCluster::new(fixtures, &[], false, &scenario.liars);
+    for id in &scenario.liars {
+        let seed = scenario.seed ^ u64::from(id.0) << 48;
         if let Ok(mut adversary) =
-            Adversary::new(Behaviour::Honest, kit.scheme(*id), &kit.committee, *id, seed)
+            Adversary::new(Behaviour::Honest, fixtures.scheme(*id), &fixtures.committee, *id, seed)
         {
-            adversary.lie(Box::new(Mutator::new(game.habits, tally.clone())));
+            adversary.lie(Box::new(Mutator::new(scenario.mutator_settings, mutation_counts.clone())));
             cluster.world.machines[id.index()].adversary = adversary;
         }
     }
@@ -154,8 +158,8 @@ fn arena<'k>(kit: &'k Fixtures, game: &MutationScenario, tally: &MutationCounts)
 }
 
 struct ScenarioRunner<'k> {
-    arena: ScenarioCluster<'k>,
-    game: &'k MutationScenario,
+    cluster: ScenarioCluster<'k>,
+    scenario: &'k MutationScenario,
     view: View,
     /// The number of clients whose request has been submitted.
     asked: u64,
@@ -163,60 +167,65 @@ struct ScenarioRunner<'k> {
 
 impl ScenarioRunner<'_> {
     /// Isolates a replica until it is too far behind to fetch blocks one by one.
-    fn isolate(&mut self, exile: usize) {
-        let split: Vec<u8> = (0..self.arena.instances()).map(|seat| u8::from(seat == exile)).collect();
-        self.arena.partition(&split);
-        for _ in 0..EXILE_REQUESTS {
-            for seat in (0..split.len()).filter(|seat| *seat != exile) {
-                self.arena.ask(seat, self.asked as usize, 0);
+    fn isolate(&mut self, isolated: usize) {
+        let split: Vec<u8> =
+            (0..self.cluster.instances()).map(|instance| u8::from(instance == isolated)).collect();
+        self.cluster.partition(&split);
+        for _ in 0..ISOLATED_REQUESTS {
+            for instance in (0..split.len()).filter(|instance| *instance != isolated) {
+                self.cluster.ask(instance, self.asked as usize, 0);
             }
             self.asked += 1;
-            self.arena.settle();
+            self.cluster.settle();
         }
-        self.arena.pause(0);
+        self.cluster.pause(0);
     }
 
     fn round(&mut self, random: &mut Random) {
-        if !self.arena.has_no_violation() {
+        if !self.cluster.has_no_violation() {
             return;
         }
         self.partition(random);
-        if self.game.knows(random, 5, 200_000) {
-            self.arena.deliver_dropped();
+        if self.scenario.knows(random, 5, 200_000) {
+            self.cluster.deliver_dropped();
         }
-        if self.game.knows(random, 6, 300_000) {
-            self.arena.world.connect_all();
+        if self.scenario.knows(random, 6, 300_000) {
+            self.cluster.world.connect_all();
         }
         let moves = random.chance(500_000);
         let requests = random.between(1, 4);
         for _ in 0..requests {
             self.ask(random);
-            self.arena.settle();
+            self.cluster.settle();
         }
         if moves {
             self.enter(random);
-            self.arena.settle();
+            self.cluster.settle();
         }
-        if self.game.knows(random, 7, 500_000) {
+        if self.scenario.knows(random, 7, 500_000) {
             let us = *random.pick(&[20_000, 300_000, 1_200_000]);
-            self.arena.run_until(us, |_| false);
+            self.cluster.run_until(us, |_| false);
         }
-        self.arena.pause(500);
+        self.cluster.pause(500);
     }
 
     fn partition(&mut self, random: &mut Random) {
-        let seats = self.arena.instances();
-        let is_whole = !self.game.knows(random, 0, 600_000);
-        let split: Vec<u8> = (0..seats).map(|_| u8::from(!is_whole && random.chance(250_000))).collect();
-        self.arena.partition(&split);
-        while self.game.knows(random, 1, 400_000) {
-            self.arena.drop_link(random.below(seats as u64) as usize, random.below(seats as u64) as usize);
+        let instance_count = self.cluster.instances();
+        let is_whole = !self.scenario.knows(random, 0, 600_000);
+        let split: Vec<u8> =
+            (0..instance_count).map(|_| u8::from(!is_whole && random.chance(250_000))).collect();
+        self.cluster.partition(&split);
+        while self.scenario.knows(random, 1, 400_000) {
+            self.cluster.drop_link(
+                random.below(instance_count as u64) as usize,
+                random.below(instance_count as u64) as usize,
+            );
         }
-        if self.game.knows(random, 2, 300_000) {
-            self.arena.restrict(*random.pick(&LOSABLE), 0);
+        if self.scenario.knows(random, 2, 300_000) {
+            self.cluster.restrict(*random.pick(&LOSABLE), 0);
         }
-        if self.game.knows(random, 3, 300_000) {
-            self.arena.restrict(*random.pick(&LOSABLE), random.below(1 << seats) as u32);
+        if self.scenario.knows(random, 3, 300_000) {
+            self.cluster.restrict(*random.pick(&LOSABLE), random.below(1 << instance_count) as u32);
         }
     }
 
@@ -225,18 +234,18 @@ impl ScenarioRunner<'_> {
         if self.asked + 1 >= CLIENTS {
             return;
         }
-        let ears = random.number() | 1 << random.below(self.arena.instances() as u64);
-        for seat in (0..self.arena.instances()).filter(|seat| ears >> seat & 1 == 1) {
-            self.arena.ask(seat, self.asked as usize, 0);
+        let recipients = random.number() | 1 << random.below(self.cluster.instances() as u64);
+        for instance in (0..self.cluster.instances()).filter(|instance| recipients >> instance & 1 == 1) {
+            self.cluster.ask(instance, self.asked as usize, 0);
         }
         self.asked += 1;
     }
 
     /// Ends the current view, and moves to the next view of a liar or of a random replica.
     fn enter(&mut self, random: &mut Random) {
-        let quorum = self.arena.kit.quorum;
-        let top = self.view.max(self.arena.top_view());
-        let liars: Vec<ReplicaId> = self.game.liars.iter().copied().collect();
+        let quorum = self.cluster.fixtures.quorum;
+        let top = self.view.max(self.cluster.top_view());
+        let liars: Vec<ReplicaId> = self.scenario.liars.iter().copied().collect();
         let leader = if random.chance(400_000) {
             *random.pick(&liars)
         } else {
@@ -244,17 +253,19 @@ impl ScenarioRunner<'_> {
         };
         let next = (top.0 + 1..).map(View).find(|view| quorum.leader(*view) == leader);
         self.view = next.unwrap_or(top);
-        let all_hear = !self.game.knows(random, 4, 300_000);
-        let ears = if all_hear { u32::MAX } else { random.number() as u32 };
-        self.arena.enter(self.view, ears);
+        let all_hear = !self.scenario.knows(random, 4, 300_000);
+        let recipients = if all_hear { u32::MAX } else { random.number() as u32 };
+        self.cluster.enter(self.view, recipients);
     }
 
     fn end(self, result: &mut ScenarioResult) {
         // R4: clients without a result eventually ask all replicas. One more client submits a new
         // request.
-        result.end = self.arena.end(TIMEOUT_US, |cluster| {
-            for seat in 0..cluster.instances() {
-                (0..self.asked).chain([CLIENTS - 1]).for_each(|client| cluster.ask(seat, client as usize, 0));
+        result.end = self.cluster.end(TIMEOUT_US, |cluster| {
+            for instance in 0..cluster.instances() {
+                (0..self.asked)
+                    .chain([CLIENTS - 1])
+                    .for_each(|client| cluster.ask(instance, client as usize, 0));
             }
         });
         result.blocks = result.end.blocks;

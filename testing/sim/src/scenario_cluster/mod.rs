@@ -30,7 +30,7 @@ const SHUFFLING: Network =
 /// The cluster of a running scenario.
 pub struct ScenarioCluster<'k> {
     /// Keys and requests.
-    pub kit: &'k Fixtures,
+    pub fixtures: &'k Fixtures,
     /// The underlying simulation.
     pub world: World,
     /// Whether blocked messages are dropped or held.
@@ -42,16 +42,21 @@ impl<'k> ScenarioCluster<'k> {
     /// they detect each other, which models an operator's mistake. Unfenced ones continue, like a
     /// liar.
     #[must_use]
-    pub fn new(kit: &'k Fixtures, twins: &[ReplicaId], fenced: bool, liars: &BTreeSet<ReplicaId>) -> Self {
+    pub fn new(
+        fixtures: &'k Fixtures,
+        twins: &[ReplicaId],
+        fenced: bool,
+        liars: &BTreeSet<ReplicaId>,
+    ) -> Self {
         let liars: BTreeSet<&ReplicaId> = liars.iter().chain(twins).collect();
         let liars = liars.into_iter().map(|liar| (*liar, Behaviour::Honest)).collect();
-        let plan = Plan { liars, twins: twins.to_vec(), ..kit.plan.clone() };
+        let plan = Plan { liars, twins: twins.to_vec(), ..fixtures.plan.clone() };
         let world = World::prepared(plan, |machine| {
             if twins.contains(&machine.id) && !fenced {
                 machine.voting = Voting::Twin;
             }
         });
-        Self { kit, world, barred: RuleEffect::Drop }
+        Self { fixtures, world, barred: RuleEffect::Drop }
     }
 
     /// Returns the number of instances.
@@ -62,7 +67,7 @@ impl<'k> ScenarioCluster<'k> {
 
     /// Reorders messages randomly, using this seed.
     pub fn shuffle(&mut self, seed: u64) {
-        (self.world.links.mood, self.world.random) = (SHUFFLING, Random::new(seed));
+        (self.world.links.conditions, self.world.random) = (SHUFFLING, Random::new(seed));
     }
 
     /// Makes later partitions hold messages instead of dropping them, so that they can arrive late.
@@ -73,7 +78,7 @@ impl<'k> ScenarioCluster<'k> {
     /// Delivers the held messages.
     pub fn deliver_dropped(&mut self) {
         let World { held, links, random, .. } = &mut self.world;
-        if links.mood.reordering {
+        if links.conditions.reordering {
             (1..held.len()).for_each(|at| held.swap(at, random.below(at as u64 + 1) as usize));
         }
         self.world.deliver_held();
@@ -93,8 +98,8 @@ impl<'k> ScenarioCluster<'k> {
     }
 
     /// For this round, delivers messages of this kind only to the instances in the bit mask.
-    pub fn restrict(&mut self, kind: Kind, ears: u32) {
-        for to in (0..self.instances()).filter(|to| ears >> to & 1 == 0) {
+    pub fn restrict(&mut self, kind: Kind, recipients: u32) {
+        for to in (0..self.instances()).filter(|to| recipients >> to & 1 == 0) {
             self.world.rule(None, Some(to), Some(kind), self.barred);
         }
     }
@@ -105,20 +110,20 @@ impl<'k> ScenarioCluster<'k> {
     }
 
     /// Delivers a client's request to an instance.
-    pub fn ask(&mut self, seat: usize, client: usize, place: u64) {
-        let Some(request) = self.kit.request(client, place) else { return };
+    pub fn ask(&mut self, instance: usize, client: usize, place: u64) {
+        let Some(request) = self.fixtures.request(client, place) else { return };
         self.world.checkers.on_signed(request);
-        self.world.feed(ReplicaId(seat as u16), Event::Requests(vec![request.clone()]));
+        self.world.feed(ReplicaId(instance as u16), Event::Requests(vec![request.clone()]));
     }
 
     /// Delivers a timeout certificate for the previous view to the instances in the bit mask.
-    pub fn enter(&mut self, view: View, ears: u32) {
+    pub fn enter(&mut self, view: View, recipients: u32) {
         let Some(before) = view.0.checked_sub(1) else { return };
-        let frame = self.kit.timeout(View(before));
-        for seat in (0..self.instances()).filter(|seat| ears >> seat & 1 == 1) {
+        let frame = self.fixtures.timeout(View(before));
+        for instance in (0..self.instances()).filter(|instance| recipients >> instance & 1 == 1) {
             // The sender does not matter, as long as it is another replica.
-            let from = ReplicaId(u16::from(self.world.machines[seat].id.0 == 0));
-            self.world.feed(ReplicaId(seat as u16), Event::Frame { from, bytes: frame.clone() });
+            let from = ReplicaId(u16::from(self.world.machines[instance].id.0 == 0));
+            self.world.feed(ReplicaId(instance as u16), Event::Frame { from, bytes: frame.clone() });
         }
     }
 
@@ -126,7 +131,7 @@ impl<'k> ScenarioCluster<'k> {
     pub fn settle(&mut self) {
         let max = STORM_FRAMES * (self.instances() * self.instances()) as u64;
         let end = self.world.frames + max;
-        while self.world.agenda.has_work() && self.has_no_violation() {
+        while self.world.event_queue.has_work() && self.has_no_violation() {
             self.world.step();
             if self.world.frames > end {
                 self.world.checkers.report("message-budget", format!("{max} frames, and no end"));
@@ -136,11 +141,11 @@ impl<'k> ScenarioCluster<'k> {
 
     /// Advances time until the condition holds or `us` microseconds have passed. No message is in
     /// flight afterwards.
-    pub fn run_until(&mut self, us: u64, is_so: impl Fn(&Self) -> bool) {
+    pub fn run_until(&mut self, us: u64, condition: impl Fn(&Self) -> bool) {
         let end = self.world.now_us + us;
         self.settle();
-        while self.has_no_violation() && !is_so(self) {
-            if self.world.agenda.next_at().is_none_or(|at| at > end) {
+        while self.has_no_violation() && !condition(self) {
+            if self.world.event_queue.next_at().is_none_or(|at| at > end) {
                 self.world.now_us = self.world.now_us.max(end);
                 return;
             }
@@ -161,7 +166,7 @@ impl<'k> ScenarioCluster<'k> {
 
     /// The replicas that do not lie.
     fn correct(&self) -> impl Iterator<Item = &Replica> {
-        self.world.correct().filter_map(|seat| self.world.machines[seat].replica.as_ref())
+        self.world.correct().filter_map(|instance| self.world.machines[instance].replica.as_ref())
     }
 
     /// The highest committed block of anybody correct.

@@ -108,7 +108,7 @@ impl Report {
 struct Source {
     what: ScenarioSelection,
     orbits: Option<Orbits>,
-    kits: BTreeMap<(usize, usize), Fixtures>,
+    fixtures_by_size: BTreeMap<(usize, usize), Fixtures>,
 }
 
 impl Source {
@@ -119,17 +119,17 @@ impl Source {
                 replicas.map_or_else(|| vec![4, 7], |one| vec![one])
             }
         };
-        let mut kits = BTreeMap::new();
+        let mut fixtures_by_size = BTreeMap::new();
         for replicas in sizes {
             for twins in 1..=(replicas.saturating_sub(1)) / 3 {
-                kits.insert((replicas, replicas + twins), fixtures(replicas, replicas + twins)?);
+                fixtures_by_size.insert((replicas, replicas + twins), fixtures(replicas, replicas + twins)?);
             }
         }
         let orbits = match what {
             ScenarioSelection::Complete { alphabet, .. } => Some(Orbits::new(alphabet)),
             ScenarioSelection::Sampled { .. } => None,
         };
-        Ok(Self { what, orbits, kits })
+        Ok(Self { what, orbits, fixtures_by_size })
     }
 
     fn scenario(&self, number: u64) -> Option<Scenario> {
@@ -144,8 +144,8 @@ impl Source {
 
     fn simulate(&self, number: u64) -> Option<(Scenario, ScenarioResult)> {
         let scenario = self.scenario(number)?;
-        let kit = self.kits.get(&(scenario.replicas, scenario.instances()))?;
-        let result = run_scenario(kit, &scenario, false);
+        let fixtures = self.fixtures_by_size.get(&(scenario.replicas, scenario.instances()))?;
+        let result = run_scenario(fixtures, &scenario, false);
         Some((scenario, result))
     }
 }

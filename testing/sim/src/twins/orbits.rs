@@ -54,9 +54,9 @@ pub(crate) fn canonical(split: &[u8]) -> Partition {
 
 /// Returns all partitions of the instances into at most `sets_max` sides.
 #[must_use]
-pub fn partitions(seats: usize, sets_max: u8) -> Vec<Partition> {
+pub fn partitions(instances: usize, sets_max: u8) -> Vec<Partition> {
     let mut all = vec![Partition::new()];
-    for _ in 0..seats {
+    for _ in 0..instances {
         let longer = |split: Partition| {
             let fresh = split.iter().max().map_or(0, |highest| highest + 1);
             (0..=fresh.min(sets_max.saturating_sub(1))).map(move |set| [&split[..], &[set]].concat())
@@ -85,11 +85,11 @@ fn renamings(alphabet: Alphabet) -> Vec<Vec<usize>> {
             for swaps in 0..1usize << twins {
                 let names: Vec<usize> = of_twins.iter().chain(&of_others).copied().collect();
                 let seconds = of_twins.iter().map(|name| name + replicas);
-                let mut seats: Vec<usize> = names.iter().copied().chain(seconds).collect();
+                let mut instances: Vec<usize> = names.iter().copied().chain(seconds).collect();
                 for twin in (0..twins).filter(|twin| swaps >> twin & 1 == 1) {
-                    seats.swap(twin, replicas + twin);
+                    instances.swap(twin, replicas + twin);
                 }
-                found.push(seats);
+                found.push(instances);
             }
         }
     }
@@ -102,19 +102,19 @@ fn renamings(alphabet: Alphabet) -> Vec<Vec<usize>> {
 fn may_decide(leader: u8, split: &[u8], replicas: usize) -> bool {
     let identities = |set: u8| {
         // The higher indexes are the second instances of the replicas with the lowest IDs.
-        let seats = split.iter().enumerate().filter(|(_, other)| **other == set);
-        seats.map(|(seat, _)| seat % replicas).collect::<BTreeSet<usize>>()
+        let instances = split.iter().enumerate().filter(|(_, other)| **other == set);
+        instances.map(|(instance, _)| instance % replicas).collect::<BTreeSet<usize>>()
     };
     let sets: BTreeSet<u8> = split.iter().copied().collect();
     let quorum = (2 * replicas).div_ceil(3);
     sets.into_iter().map(identities).any(|set| set.len() >= quorum && set.contains(&usize::from(leader)))
 }
 
-fn renamed(letter: &Letter, seats: &[usize], replicas: usize) -> Letter {
+fn renamed(letter: &Letter, instances: &[usize], replicas: usize) -> Letter {
     let (leader, split, lost) = letter;
     let mut moved = split.clone();
-    split.iter().zip(seats).for_each(|(set, seat)| moved[*seat] = *set);
-    ((seats[usize::from(*leader)] % replicas) as u8, canonical(&moved), *lost)
+    split.iter().zip(instances).for_each(|(set, instance)| moved[*instance] = *set);
+    ((instances[usize::from(*leader)] % replicas) as u8, canonical(&moved), *lost)
 }
 
 impl Orbits {
@@ -134,8 +134,8 @@ impl Orbits {
         }
         letters.sort_unstable();
         let place = |letter: Letter| letters.binary_search(&letter).unwrap_or_default() as u32;
-        let table = |seats: &Vec<usize>| {
-            letters.iter().map(|letter| place(renamed(letter, seats, replicas))).collect()
+        let table = |instances: &Vec<usize>| {
+            letters.iter().map(|letter| place(renamed(letter, instances, replicas))).collect()
         };
         let renamings = renamings(alphabet).iter().map(table).collect();
         Self { alphabet, letters, renamings, counts: BTreeMap::new() }

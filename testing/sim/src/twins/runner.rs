@@ -31,18 +31,18 @@ pub struct ScenarioResult {
 ///
 /// # Errors
 /// Fails with a description if the size is invalid.
-pub fn fixtures(replicas: usize, seats: usize) -> Result<Fixtures, String> {
-    Fixtures::new(replicas, seats + 1, ROUNDS_MAX as u64 + 1, 1_024)
+pub fn fixtures(replicas: usize, instance_count: usize) -> Result<Fixtures, String> {
+    Fixtures::new(replicas, instance_count + 1, ROUNDS_MAX as u64 + 1, 1_024)
 }
 
 /// Runs a scenario's rounds, then repairs all faults and requires all requests to finish.
 #[must_use]
-pub fn run_scenario(kit: &Fixtures, scenario: &Scenario, keep_text: bool) -> ScenarioResult {
+pub fn run_scenario(fixtures: &Fixtures, scenario: &Scenario, keep_text: bool) -> ScenarioResult {
     let mut result = ScenarioResult::default();
     let failure = failure_of(|| {
-        let mut game = ScenarioRunner::new(kit, scenario, keep_text);
-        game.simulate();
-        game.end(&mut result);
+        let mut runner = ScenarioRunner::new(fixtures, scenario, keep_text);
+        runner.simulate();
+        runner.end(&mut result);
     });
     if failure.is_some() {
         result.end.failure = failure;
@@ -51,7 +51,7 @@ pub fn run_scenario(kit: &Fixtures, scenario: &Scenario, keep_text: bool) -> Sce
 }
 
 struct ScenarioRunner<'k> {
-    arena: ScenarioCluster<'k>,
+    cluster: ScenarioCluster<'k>,
     scenario: &'k Scenario,
     view: View,
     /// The number of requests submitted to each instance.
@@ -60,24 +60,24 @@ struct ScenarioRunner<'k> {
 }
 
 impl<'k> ScenarioRunner<'k> {
-    fn new(kit: &'k Fixtures, scenario: &'k Scenario, keep_text: bool) -> Self {
-        let mut arena = ScenarioCluster::new(kit, &scenario.twins, scenario.fenced, &BTreeSet::new());
+    fn new(fixtures: &'k Fixtures, scenario: &'k Scenario, keep_text: bool) -> Self {
+        let mut cluster = ScenarioCluster::new(fixtures, &scenario.twins, scenario.fenced, &BTreeSet::new());
         if keep_text {
-            arena.world.trace.keep_text();
+            cluster.world.trace.keep_text();
         }
         let mut order = scenario.order.map(Random::new);
         if let Some(order) = &mut order {
-            arena.shuffle(order.number());
-            arena.retain_dropped();
+            cluster.shuffle(order.number());
+            cluster.retain_dropped();
         }
         let asked = vec![0; scenario.instances()];
-        Self { arena, scenario, view: View(0), asked, order }
+        Self { cluster, scenario, view: View(0), asked, order }
     }
 
     fn simulate(&mut self) {
         for (place, round) in self.scenario.rounds.iter().take(ROUNDS_MAX).enumerate() {
             self.round(place, round);
-            if !self.arena.has_no_violation() {
+            if !self.cluster.has_no_violation() {
                 return;
             }
         }
@@ -88,12 +88,12 @@ impl<'k> ScenarioRunner<'k> {
     fn next_view(&self, place: usize, lead: RoundLeader) -> View {
         let RoundLeader::By(leader) = lead else { return self.view };
         let first = if place == 0 { 0 } else { self.view.0 + 1 };
-        let quorum = self.arena.kit.quorum;
+        let quorum = self.cluster.fixtures.quorum;
         (first..).map(View).find(|view| quorum.leader(*view) == leader).unwrap_or(self.view)
     }
 
     fn round(&mut self, place: usize, round: &Round) {
-        let cluster = &mut self.arena;
+        let cluster = &mut self.cluster;
         cluster.log(&format!("ROUND {round}"));
         cluster.partition(&round.split);
         for (from, to) in &round.deaf {
@@ -105,50 +105,50 @@ impl<'k> ScenarioRunner<'k> {
         if round.no_commits {
             cluster.restrict(Kind::Commit, 0);
         }
-        if let Some(ears) = round.prepares_to {
-            cluster.restrict(Kind::Prepare, ears);
+        if let Some(recipients) = round.prepares_to {
+            cluster.restrict(Kind::Prepare, recipients);
         }
         if self.order.as_mut().is_some_and(|order| order.chance(300_000)) {
             cluster.deliver_dropped();
         }
         let view = self.next_view(place, round.lead);
-        let leader = self.arena.kit.quorum.leader(view);
+        let leader = self.cluster.fixtures.quorum.leader(view);
         self.ask_leaders(leader);
         if view > self.view {
             let everybody = u32::MAX;
-            self.arena.enter(view, everybody & !round.lagging);
+            self.cluster.enter(view, everybody & !round.lagging);
         }
         self.view = view;
-        self.arena.settle();
+        self.cluster.settle();
         if round.lead == RoundLeader::Stays {
             // N2: a leader with slots in flight waits before proposing, so time must pass.
-            self.arena.run_until(LINGER_US, |_| false);
+            self.cluster.run_until(LINGER_US, |_| false);
         }
-        self.arena.pause(PAUSE_US);
+        self.cluster.pause(PAUSE_US);
     }
 
     /// Each instance of the leader gets work of its own, so that two of them propose two different
     /// blocks.
     fn ask_leaders(&mut self, leader: ReplicaId) {
-        for seat in 0..self.arena.instances() {
-            if self.arena.world.machines[seat].id == leader {
-                self.arena.ask(seat, seat, self.asked[seat]);
-                self.asked[seat] += 1;
+        for instance in 0..self.cluster.instances() {
+            if self.cluster.world.machines[instance].id == leader {
+                self.cluster.ask(instance, instance, self.asked[instance]);
+                self.asked[instance] += 1;
             }
         }
     }
 
     /// Both instances keep running. Together they are one liar, which the cluster tolerates.
     fn end(self, result: &mut ScenarioResult) {
-        (result.committed, result.views) = (self.arena.height().0, self.view.0);
+        (result.committed, result.views) = (self.cluster.height().0, self.view.0);
         // R4: clients without a result eventually ask all replicas. One more client submits a new
         // request.
-        result.end = self.arena.end(TIMEOUT_US, |cluster| {
-            for seat in 0..cluster.instances() {
+        result.end = self.cluster.end(TIMEOUT_US, |cluster| {
+            for instance in 0..cluster.instances() {
                 for (caller, count) in self.asked.iter().enumerate() {
-                    (0..*count).for_each(|place| cluster.ask(seat, caller, place));
+                    (0..*count).for_each(|place| cluster.ask(instance, caller, place));
                 }
-                cluster.ask(seat, cluster.instances(), 0);
+                cluster.ask(instance, cluster.instances(), 0);
             }
         });
     }

@@ -28,13 +28,13 @@ pub fn sample(seed: u64, replicas: Option<usize>, rounds: Option<u32>) -> Scenar
         }
     }
     twins.sort_unstable();
-    let seats = replicas + twins.len();
+    let instance_count = replicas + twins.len();
     let length = rounds.map_or_else(|| random.between(2, ROUNDS_MAX), u64::from);
     // Swarm testing: each seed enables only some kinds of fault.
-    let mood = SamplingProfile { kinds: random.number(), sets: random.between(2, 3) };
+    let profile = SamplingProfile { kinds: random.number(), sets: random.between(2, 3) };
     let mut rounds: Vec<Round> = Vec::new();
     for place in 0..length {
-        let fresh = round(&mut random, &mood, seats, &twins, replicas, place);
+        let fresh = round(&mut random, &profile, instance_count, &twins, replicas, place);
         let again =
             rounds.last().filter(|_| fresh.lead == RoundLeader::Stays && random.chance(OFTEN)).cloned();
         // A continued view often keeps its partition, which grows chains that few replicas know.
@@ -58,8 +58,8 @@ impl SamplingProfile {
 
 fn round(
     random: &mut Random,
-    mood: &SamplingProfile,
-    seats: usize,
+    profile: &SamplingProfile,
+    instance_count: usize,
     twins: &[ReplicaId],
     replicas: usize,
     place: u64,
@@ -72,27 +72,29 @@ fn round(
     };
     // Make one side large, so that it often has a quorum.
     let large = 500_000 + random.below(400_000);
-    let sets: Partition =
-        (0..seats).map(|_| if random.chance(large) { 0 } else { random.below(mood.sets) as u8 }).collect();
+    let sets: Partition = (0..instance_count)
+        .map(|_| if random.chance(large) { 0 } else { random.below(profile.sets) as u8 })
+        .collect();
     let mut round = Round::new(leader, canonical(&sets));
-    if place > 0 && mood.knows(random, 0, SOMETIMES) {
+    if place > 0 && profile.knows(random, 0, SOMETIMES) {
         round.lead = RoundLeader::Stays;
     }
-    round.no_commits = mood.knows(random, 1, OFTEN);
-    if mood.knows(random, 2, SOMETIMES) {
+    round.no_commits = profile.knows(random, 1, OFTEN);
+    if profile.knows(random, 2, SOMETIMES) {
         // Deliver the votes to few instances, often just one, so that only it has a certificate.
-        let one = 1u32 << random.below(seats as u64);
-        let more = if random.chance(OFTEN) { random.below(1 << seats) as u32 } else { 0 };
+        let one = 1u32 << random.below(instance_count as u64);
+        let more = if random.chance(OFTEN) { random.below(1 << instance_count) as u32 } else { 0 };
         round.prepares_to = Some(one | more);
     }
-    while round.deaf.len() < 6 && mood.knows(random, 3, OFTEN) {
-        let (from, to) = (random.below(seats as u64) as u8, random.below(seats as u64) as u8);
+    while round.deaf.len() < 6 && profile.knows(random, 3, OFTEN) {
+        let (from, to) =
+            (random.below(instance_count as u64) as u8, random.below(instance_count as u64) as u8);
         if from != to {
             round.deaf.push((from, to));
         }
     }
-    if place > 0 && mood.knows(random, 4, SOMETIMES) {
-        round.lagging = random.below(1 << seats) as u32;
+    if place > 0 && profile.knows(random, 4, SOMETIMES) {
+        round.lagging = random.below(1 << instance_count) as u32;
     }
     round
 }

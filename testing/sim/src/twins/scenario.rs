@@ -89,8 +89,8 @@ impl fmt::Display for Round {
         if self.no_commits {
             write!(f, "c")?;
         }
-        if let Some(ears) = self.prepares_to {
-            write!(f, "p{ears}")?;
+        if let Some(recipients) = self.prepares_to {
+            write!(f, "p{recipients}")?;
         }
         self.deaf.iter().try_for_each(|(from, to)| write!(f, "d{from}{to}"))?;
         if self.lagging > 0 {
@@ -118,7 +118,7 @@ fn digit(letter: char) -> Option<u8> {
     letter.to_digit(10).and_then(|digit| u8::try_from(digit).ok())
 }
 
-fn read_round(text: &str, seats: usize, replicas: usize) -> Option<Round> {
+fn read_round(text: &str, instances: usize, replicas: usize) -> Option<Round> {
     let (lead, rest) = text.split_once('.')?;
     let lead = match lead {
         "=" => RoundLeader::Stays,
@@ -139,16 +139,16 @@ fn read_round(text: &str, seats: usize, replicas: usize) -> Option<Round> {
             'p' => round.prepares_to = Some(number.parse().ok()?),
             'l' => round.lagging = number.parse().ok()?,
             'd' => {
-                let seats: Vec<u8> = number.chars().filter_map(digit).collect();
-                let [from, to] = seats.as_slice() else { return None };
+                let instances: Vec<u8> = number.chars().filter_map(digit).collect();
+                let [from, to] = instances.as_slice() else { return None };
                 round.deaf.push((*from, *to));
             }
             _ => return None,
         }
         losses = rest;
     }
-    let is_whole = round.split.len() == seats;
-    let is_inside = round.deaf.iter().all(|(a, b)| usize::from(*a.max(b)) < seats);
+    let is_whole = round.split.len() == instances;
+    let is_inside = round.deaf.iter().all(|(a, b)| usize::from(*a.max(b)) < instances);
     (is_whole && is_inside).then_some(round)
 }
 
@@ -167,9 +167,9 @@ impl FromStr for Scenario {
         if twins.len() != names.len() || !is_known || !twins.is_sorted_by(|a, b| a < b) {
             return Err(wrong("no rising names of twins"));
         }
-        let seats = replicas + twins.len();
+        let instances = replicas + twins.len();
         let rounds = parts.next().unwrap_or_default().split('-');
-        let rounds: Option<Vec<Round>> = rounds.map(|round| read_round(round, seats, replicas)).collect();
+        let rounds: Option<Vec<Round>> = rounds.map(|round| read_round(round, instances, replicas)).collect();
         let rounds = rounds.ok_or_else(|| wrong("a round that cannot be read"))?;
         let mut scenario = Self { replicas, twins, rounds, order: None, fenced: false };
         for part in parts {

@@ -2,7 +2,7 @@
 //! `OUTVOTE_CHANGE_SEEDS=FIRST..END` for a longer campaign.
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a test stops at the first surprise")]
 
-mod stages;
+mod scenarios;
 
 use outvote_sim::campaign::cores;
 use outvote_sim::epochs::{run_seed, search};
@@ -31,19 +31,19 @@ fn a_seed_of_changes_is_the_same_each_time() {
 // H8, H9, Scenario 52, Scenario 60
 #[test]
 fn of_two_changes_that_a_liar_proposes_one_is_the_border() {
-    stages::a_liar_proposes_two_changes().unwrap();
+    scenarios::a_liar_proposes_two_changes().unwrap();
 }
 
 // Scenario 53
 #[test]
 fn the_one_who_leaves_serves_on_where_it_alone_has_the_proof() {
-    stages::only_the_one_who_leaves_has_the_proof().unwrap();
+    scenarios::only_the_one_who_leaves_has_the_proof().unwrap();
 }
 
 // H8, H10, Scenario 54
 #[test]
 fn a_border_that_is_committed_three_views_later_is_the_same_for_all() {
-    stages::three_views_end_above_the_border().unwrap();
+    scenarios::three_views_end_above_the_border().unwrap();
 }
 
 // H13, H14, Scenario 55
@@ -52,70 +52,70 @@ fn one_half_or_all_are_killed_at_each_step_into_an_epoch() {
     for (mode, killed) in
         [Mode::Byzantine, Mode::Federated].into_iter().flat_map(|it| [(it, 1), (it, 2), (it, 4)])
     {
-        assert_eq!(stages::killed_on_the_way(mode, killed), Ok(()), "{mode:?}, {killed}");
+        assert_eq!(scenarios::killed_on_the_way(mode, killed), Ok(()), "{mode:?}, {killed}");
     }
-    stages::the_new_log_is_lost().unwrap();
+    scenarios::the_new_log_is_lost().unwrap();
 }
 
 // H11, Scenario 56
 #[test]
 fn nothing_counts_that_former_keys_sign() {
-    stages::a_removed_liar_votes_on().unwrap();
+    scenarios::a_removed_liar_votes_on().unwrap();
 }
 
 // H20, Scenario 57
 #[test]
 fn a_member_that_slept_through_three_changes_follows_and_votes() {
-    stages::away_for_three_changes().unwrap();
+    scenarios::away_for_three_changes().unwrap();
 }
 
 // H14, H16, Scenario 58
 #[test]
 fn neither_a_wiped_member_nor_an_old_copy_votes_after_a_border() {
-    stages::a_wiped_member_meets_a_border().unwrap();
-    stages::a_copy_from_before_the_border_is_put_back().unwrap();
+    scenarios::a_wiped_member_meets_a_border().unwrap();
+    scenarios::a_copy_from_before_the_border_is_put_back().unwrap();
 }
 
 // H2, H5, Scenario 59, Scenario 63
 #[test]
 fn a_leader_that_proposes_stale_or_forged_approvals_is_replaced() {
-    stages::approvals_end_with_their_epoch().unwrap();
-    stages::a_trusted_leader_forges_approvals().unwrap();
+    scenarios::approvals_end_with_their_epoch().unwrap();
+    scenarios::a_trusted_leader_forges_approvals().unwrap();
 }
 
 // H7, Scenario 61
 #[test]
 fn a_liar_that_holds_back_its_removal_is_removed() {
-    stages::a_liar_holds_back_its_removal().unwrap();
+    scenarios::a_liar_holds_back_its_removal().unwrap();
 }
 
 // H10, Scenario 62
 #[test]
 fn false_proofs_end_no_epoch() {
-    stages::false_proofs_are_brought().unwrap();
-    stages::a_trusted_commit_is_not_signed().unwrap();
+    scenarios::false_proofs_are_brought().unwrap();
+    scenarios::a_trusted_commit_is_not_signed().unwrap();
 }
 
 // Scenario 64
 #[test]
 fn no_block_is_lost_with_the_disk_of_the_first_who_entered() {
-    stages::the_first_to_enter_loses_its_disk().unwrap();
+    scenarios::the_first_to_enter_loses_its_disk().unwrap();
 }
 
 // H4, Scenario 33, Scenario 65
 #[test]
 fn one_grows_to_ten_and_back_and_is_split_after_each_step() {
-    stages::from_one_to_ten_and_back().unwrap();
+    scenarios::from_one_to_ten_and_back().unwrap();
 }
 
 // E3, Scenario 67
 #[test]
 fn a_request_that_is_held_before_the_border_runs_once_after_it() {
-    stages::a_request_is_held_over_the_border().unwrap();
+    scenarios::a_request_is_held_over_the_border().unwrap();
 }
 
 // H15
 #[test]
 fn a_view_begins_on_the_border_where_the_first_leader_never_comes() {
-    stages::the_first_leader_of_an_epoch_is_away().unwrap();
+    scenarios::the_first_leader_of_an_epoch_is_away().unwrap();
 }

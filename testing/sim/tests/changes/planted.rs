@@ -1,14 +1,14 @@
 //! Tests that injected bugs in membership changes are detected. Each has a scenario that passes
 //! without the bug and fails with it. `cargo xtask bugs` runs these tests.
 
-#[allow(dead_code, reason = "not each stage is needed here")]
-#[path = "stages.rs"]
-mod stages;
+#[allow(dead_code, reason = "only some scenarios are used here")]
+#[path = "scenarios.rs"]
+mod scenarios;
 
 use super::SWITCH;
 use outvote_types::Mode;
 use outvote_types::planted::{Bug, plant};
-use stages::*;
+use scenarios::*;
 use std::sync::PoisonError;
 
 /// Plays a stage without the bug and with it: only with it something goes wrong, and that is what

@@ -1,7 +1,7 @@
 //! Scenarios of `docs/reference/protocol-rules.md` about checkpoints, state transfer and block
 //! retention.
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_replica::Suspicion;
 use outvote_sim::{Fault, Kind, Plan, RuleEffect, World};
 use outvote_types::{Data, Fetch, Sequence};

@@ -2,7 +2,7 @@
 //! `docs/reference/benchmarks.md` states.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_crypto::{Check, Scheme};
 use outvote_replica::Event;
 use outvote_sim::{Network, Plan, World};

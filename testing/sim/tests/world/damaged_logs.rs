@@ -2,7 +2,7 @@
 //! repaired from peers, and a record that no replica still has is reported and never skipped.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_replica::{Note, Record};
 use outvote_sim::{Kind, RuleEffect, World};
 use outvote_types::{Phase, Sequence};

@@ -2,7 +2,7 @@
 //! everything is repaired. Beyond it, replicas stop and report what is missing.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_replica::{Note, Record, Voting, VotingState, WriteId};
 use outvote_sim::disk::Disk;
 use outvote_sim::plan::START_US;

@@ -1,6 +1,6 @@
 //! Tests crash-tolerant ("federated") mode with one to seven replicas.
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_sim::{Kind, Mode, Plan, RuleEffect, Run, World};
 use outvote_types::Mode as Trust;
 

@@ -1,7 +1,7 @@
 //! Scenarios of `docs/reference/protocol-rules.md` about liars, clients, clocks and load.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_adversary::omitter::TURN_US;
 use outvote_adversary::{Adversary, Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Recipients};

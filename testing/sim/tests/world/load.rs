@@ -2,7 +2,7 @@
 //! are wrongly suspected and slow leaders that use the load as an excuse.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Event, Suspicion};
 use outvote_sim::{Plan, World};
@@ -202,7 +202,7 @@ fn links_that_become_slow_at_once_depose_nobody() {
         }
         world.run_for(3 * SECOND + offset_ms * 1_000);
         let before = world.checkers.committed_operations();
-        (world.links.mood.delay_min_us, world.links.mood.delay_max_us) = (60_000, 80_000);
+        (world.links.conditions.delay_min_us, world.links.conditions.delay_max_us) = (60_000, 80_000);
         world.run_for(4 * SECOND);
         assert!(world.checkers.committed_operations() > before + 100, "work went on");
         has_no_violation(&world);

@@ -1,7 +1,7 @@
 //! Scenarios of `docs/reference/protocol-rules.md` about hidden locks and equivocating leaders.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_adversary::context::send_each;
 use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Event, Note};

@@ -2,7 +2,7 @@
 //! old copy.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_adversary::Behaviour;
 use outvote_replica::Voting;
 use outvote_sim::disk::Disk;

@@ -1,28 +1,28 @@
 //! Simulator tests: scripted scenarios, and campaigns that are short enough for CI.
 
 mod accountability;
-mod at_odds;
 mod checkpoints;
-mod claims;
+mod common;
 mod costs;
 mod damaged_logs;
 mod disks;
-mod far_apart;
 mod federated;
-mod homecomings;
-mod judges;
+mod invariant_checkers;
 mod liars_and_clients;
 mod load;
 mod locks;
+mod long_absences;
 mod lost_disks;
 mod model;
 mod model_epochs;
 mod mutation;
 mod mutations;
 mod past_seeds;
+mod regions;
 mod restarts;
 mod sessions;
-mod stage;
 mod swarm;
 mod twins;
+mod uncertified_claims;
+mod uncooperative_replicas;
 mod votes_and_views;

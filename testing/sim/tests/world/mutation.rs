@@ -12,8 +12,10 @@ use std::collections::BTreeSet;
 fn mutated_messages_neither_fork_nor_stop_four_or_seven_replicas() {
     let options = Options { replicas: None, first_seed: 0, count: Some(2_500), time: None, jobs: cores() };
     let report = campaign(&options, |_| ()).unwrap();
-    let first =
-        report.failures.first().map(|(game, name, words)| format!("{}: {name}: {words}", game.command()));
+    let first = report
+        .failures
+        .first()
+        .map(|(scenario, name, words)| format!("{}: {name}: {words}", scenario.command()));
     assert_eq!(first, None, "{} violations, {} stalls", report.violations, report.stalls);
     assert!(report.with_accusations > 0);
     // In each single way only from some ten thousand runs on: `outvote mutate` sees to that.
@@ -30,14 +32,14 @@ fn mutated_messages_neither_fork_nor_stop_four_or_seven_replicas() {
 #[test]
 fn a_seed_plays_the_same_game_again() {
     for seed in 0..20 {
-        let game = MutationScenario::of(seed, None);
-        let keys = fixtures(game.replicas, game.has_checkpoints()).unwrap();
+        let scenario = MutationScenario::of(seed, None);
+        let keys = fixtures(scenario.replicas, scenario.has_checkpoints()).unwrap();
         let [first, second] = [(); 2].map(|()| {
-            let tally = MutationCounts::default();
-            let verdict = run_scenario(&keys, &game, &tally, true);
-            (verdict.end.text, tally.counts())
+            let mutation_counts = MutationCounts::default();
+            let verdict = run_scenario(&keys, &scenario, &mutation_counts, true);
+            (verdict.end.text, mutation_counts.counts())
         });
-        assert_eq!(first, second, "{}", game.command());
+        assert_eq!(first, second, "{}", scenario.command());
         assert!(first.0.unwrap().contains("REPAIRED"));
     }
 }

@@ -2,7 +2,7 @@
 //! field or one swapped attachment.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_adversary::context::send_each;
 use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Event, Note};
@@ -50,36 +50,36 @@ impl Fuzzer {
         }
     }
 
-    fn mutated(&self, hand: &LiarContext, message: Message) -> Message {
+    fn mutated(&self, context: &LiarContext, message: Message) -> Message {
         match message {
             Message::Prepare(mut prepare) => {
                 let mut vote = prepare.vote.body;
                 self.shift(&mut vote.view, &mut vote.sequence);
-                prepare.vote = hand.sign(vote);
+                prepare.vote = context.sign(vote);
                 Message::Prepare(prepare)
             }
             Message::Commit(vote) => {
                 let mut vote = vote.body;
                 self.shift(&mut vote.view, &mut vote.sequence);
-                Message::Commit(hand.sign(vote))
+                Message::Commit(context.sign(vote))
             }
             Message::ViewChange(mut change) => {
                 let mut head = change.head.body;
                 self.shift(&mut head.view, &mut head.rank.sequence);
-                change.head = hand.sign(head);
+                change.head = context.sign(head);
                 Message::ViewChange(change)
             }
             Message::NewView(mut opened) => {
                 let mut body = opened.signed.body.clone();
                 let mut heads = body.heads.to_vec();
-                for head in heads.iter_mut().filter(|head| head.body.replica == hand.me) {
+                for head in heads.iter_mut().filter(|head| head.body.replica == context.me) {
                     self.shift(&mut head.body.rank.view, &mut head.body.rank.sequence);
-                    *head = hand.sign(head.body);
+                    *head = context.sign(head.body);
                 }
                 body.heads = BoundedVec::truncated(heads);
                 let mut unused = Sequence(0);
                 self.shift(&mut body.view, &mut unused);
-                opened.signed = hand.sign(body);
+                opened.signed = context.sign(body);
                 Message::NewView(opened)
             }
             other => other,
@@ -87,21 +87,21 @@ impl Fuzzer {
     }
 }
 impl Liar for Fuzzer {
-    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let is_kind = matches!(&action, Action::Send { frame, .. } if Kind::of(frame) == Some(self.kind));
         let Some(message) = read(&action).filter(|_| is_kind) else { return out.push(action) };
         let older = self.older.get_or_insert_with(|| message.clone()).clone();
-        if hand.dice.chance(50) {
+        if context.rng.chance(50) {
             return out.push(action);
         }
         self.count.fetch_add(1, Ordering::Relaxed);
         match self.mutation {
             Mutation::Older => out.push(to_all(&older)),
             Mutation::Unheard => {
-                let heard = |peer: ReplicaId| !hand.is_in_second_half(peer, View(0));
-                send_each(hand.others(), out, |peer| heard(peer).then(|| message.clone()));
+                let heard = |peer: ReplicaId| !context.is_in_second_half(peer, View(0));
+                send_each(context.others(), out, |peer| heard(peer).then(|| message.clone()));
             }
-            Mutation::View(_) | Mutation::Sequence(_) => out.push(to_all(&self.mutated(hand, message))),
+            Mutation::View(_) | Mutation::Sequence(_) => out.push(to_all(&self.mutated(context, message))),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Regression tests: seeds on which a campaign once failed. A change to the generators may alter
 //! what a seed does, but they are cheap to keep.
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_adversary::Behaviour;
 use outvote_sim::outcome::heal_and_check_liveness;
 use outvote_sim::{Fault, Mode, Plan, Run};

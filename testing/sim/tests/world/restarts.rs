@@ -1,7 +1,7 @@
 //! Scenarios of `docs/reference/protocol-rules.md` about disks, power and restarts.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_replica::{Event, Suspicion};
 use outvote_sim::plan::{START_US, STUCK_US};
 use outvote_sim::{Fault, Kind, Plan, RuleEffect, World};

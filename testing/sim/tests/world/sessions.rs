@@ -1,7 +1,7 @@
 //! Tests the production client protocol under liars, crashes and partitions: it never accepts a
 //! false response, and no request is lost or executed twice.
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_adversary::Behaviour;
 use outvote_sim::{Fault, Kind, Plan, RuleEffect, World};
 

@@ -2,7 +2,7 @@
 //! crashes at each protocol step.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_sim::plan::START_US;
 use outvote_sim::{Fault, Kind, Plan, RuleEffect, Step, Trap};
 
@@ -86,7 +86,7 @@ fn a_leader_that_was_stopped_is_replaced_and_its_old_words_do_no_harm() {
     world.inject_fault(&Fault::Resume(leader));
     commits(&mut world, 5);
     converges(&mut world);
-    assert!(top_view(&world) <= views + 1, "{:?}", crate::stage::views(&world));
+    assert!(top_view(&world) <= views + 1, "{:?}", crate::common::views(&world));
 }
 
 // Faults: F-P06, F-C04

@@ -1,7 +1,7 @@
 //! Scenarios of `docs/reference/protocol-rules.md` about votes, locks and view changes.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::Action;
 use outvote_sim::{Fault, Kind, Plan, RuleEffect, World};
@@ -128,12 +128,12 @@ fn views_converge_while_timers_drift(rates: [u64; 4]) {
     let mut world = with(Plan { timer_rates: rates.to_vec(), ..Plan::quiet(1, 4) });
     crash(&mut world, 3);
     world.machines[1].disk_us = 40_000;
-    world.links.mood.delay_max_us = 80_000;
-    world.links.mood.reordering = true;
+    world.links.conditions.delay_max_us = 80_000;
+    world.links.conditions.reordering = true;
     world.clients[0].add_requests(20);
     world.wake(0);
     world.run_for(10 * SECOND);
-    world.links.mood = outvote_sim::Network::calm();
+    world.links.conditions = outvote_sim::Network::calm();
     commits(&mut world, 3);
     world.run_for(3 * SECOND);
     let views = views(&world);
@@ -145,11 +145,11 @@ fn views_converge_while_timers_drift(rates: [u64; 4]) {
 #[test]
 fn windows_shrink_back_when_the_network_returns() {
     let mut world = cluster(4);
-    world.links.mood.loss = 700_000;
+    world.links.conditions.loss = 700_000;
     world.clients[0].add_requests(5);
     world.wake(0);
     world.run_for(30 * SECOND);
-    world.links.mood = outvote_sim::Network::calm();
+    world.links.conditions = outvote_sim::Network::calm();
     commits(&mut world, 50);
     world.run_for(SECOND);
     commits(&mut world, 1);

@@ -5,8 +5,8 @@ use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use rustix::process::Signal;
 use std::time::Duration;
 
-const PATIENCE: Duration = Duration::from_secs(30);
-const CHAT: ClusterSetup = ClusterSetup { app: "chat", rate: 60.0, ..ClusterSetup::MESHED };
+const TIMEOUT: Duration = Duration::from_secs(30);
+const CHAT: ClusterSetup = ClusterSetup { app: "chat", rate: 60.0, ..ClusterSetup::PROXIED };
 
 pub(super) const ALL: &[Nemesis] = &[
     // Faults: F-P01, F-N04, F-K14
@@ -15,9 +15,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P01", "F-N04", "F-K14"],
         about: "people chat and one is removed while the leader is killed and others are cut off",
         needs: &[],
-        setting: CHAT,
-        gap_most: None,
-        play: kills_and_cuts,
+        setup: CHAT,
+        max_gap: None,
+        inject: kills_and_cuts,
     },
     // Faults: F-P02, F-K14
     Nemesis {
@@ -25,9 +25,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P02", "F-K14"],
         about: "people chat, and every replica is killed at once",
         needs: &[],
-        setting: ClusterSetup { replicas_least: 1, ..CHAT },
-        gap_most: None,
-        play: power_cut,
+        setup: ClusterSetup { min_replicas: 1, ..CHAT },
+        max_gap: None,
+        inject: power_cut,
     },
 ];
 
@@ -36,7 +36,7 @@ fn kills_and_cuts(round: &mut Round) -> NemesisResult<'_> {
         for _ in 0..2 {
             let leader = round.cluster.leader().await?;
             round.cluster.kill(leader)?;
-            round.wait_until_serving(PATIENCE).await?;
+            round.wait_until_serving(TIMEOUT).await?;
             round.cluster.start_one(leader)?;
             round.wait_until_caught_up().await?;
             let minority = round.some(round.cluster.quorum().away());
@@ -60,7 +60,7 @@ fn power_cut(round: &mut Round) -> NemesisResult<'_> {
                 round.cluster.kill(id)?;
                 round.cluster.start_one(id)?;
             }
-            round.wait_until_serving(PATIENCE).await?;
+            round.wait_until_serving(TIMEOUT).await?;
             round.wait_until_caught_up().await?;
         }
         Ok("all killed twice".into())

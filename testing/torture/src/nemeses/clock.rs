@@ -6,8 +6,8 @@ use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use outvote_bench::cluster::Launch;
 use std::time::Duration;
 
-const PATIENCE: Duration = Duration::from_secs(30);
-const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
+const TIMEOUT: Duration = Duration::from_secs(30);
+const VIEW_CHANGE_GAP: Option<Duration> = Some(Duration::from_secs(6));
 
 pub(super) const ALL: &[Nemesis] = &[
     // Faults: F-C01
@@ -16,9 +16,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-C01"],
         about: "the wall clock of a replica that does not lead is an hour, then a year off",
         needs: &[HostRequirement::Clock],
-        setting: ClusterSetup::DIRECT,
-        gap_most: SOME_VIEWS,
-        play: clock_of_follower,
+        setup: ClusterSetup::DIRECT,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: clock_of_follower,
     },
     // Faults: F-C01
     Nemesis {
@@ -26,15 +26,15 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-C01"],
         about: "leaders take turns, and the wall clock of one of them is an hour off",
         needs: &[HostRequirement::Clock],
-        setting: ClusterSetup { more: &["--tenure-ms", "1500"], ..ClusterSetup::DIRECT },
-        gap_most: Some(Duration::from_secs(10)),
-        play: clock_of_leader,
+        setup: ClusterSetup { more: &["--tenure-ms", "1500"], ..ClusterSetup::DIRECT },
+        max_gap: Some(Duration::from_secs(10)),
+        inject: clock_of_leader,
     },
 ];
 
 async fn with_clock(round: &mut Round, id: usize, offset: &str) -> Result<(), RoundError> {
     let Some(library) = clock_library() else { return Err(RoundError::Skipped("libfaketime".into())) };
-    round.cluster.stop_one(id, PATIENCE).await?;
+    round.cluster.stop_one(id, TIMEOUT).await?;
     round.cluster.set_launch(id, Launch::clock_offset(&library, offset));
     round.cluster.start_one(id)?;
     round.wait_until_caught_up().await?;

@@ -9,14 +9,14 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-const PATIENCE: Duration = Duration::from_secs(30);
-const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
+const TIMEOUT: Duration = Duration::from_secs(30);
+const VIEW_CHANGE_GAP: Option<Duration> = Some(Duration::from_secs(6));
 /// How soon the copy of a running replica has ended at most (F-O02).
 const TWIN_EXIT_MAX: Duration = Duration::from_secs(5);
 
 pub(super) const ALL: &[Nemesis] = &[
     // Faults: F-S12
-    nemesis("wiped", &["F-S12"], "one replica's data is gone, its keys are not", &[], SOME_VIEWS, wiped),
+    nemesis("wiped", &["F-S12"], "one replica's data is gone, its keys are not", &[], VIEW_CHANGE_GAP, wiped),
     // Faults: F-S13
     nemesis("swapped", &["F-S13"], "two replicas have each other's data", &[], None, swapped),
     // Faults: F-S14, F-O06
@@ -25,30 +25,30 @@ pub(super) const ALL: &[Nemesis] = &[
         &["F-S14", "F-O06"],
         "an old copy of one replica's data is put back",
         &[],
-        SOME_VIEWS,
+        VIEW_CHANGE_GAP,
         rolled_back,
     ),
     // Faults: F-O02
-    nemesis("twin", &["F-O02"], "a copy of one replica runs with the same keys", &[], SOME_VIEWS, twin),
+    nemesis("twin", &["F-O02"], "a copy of one replica runs with the same keys", &[], VIEW_CHANGE_GAP, twin),
     // Faults: F-O13
     nemesis(
         "second-process",
         &["F-O13"],
         "a second process is started on a home in use",
         &[],
-        SOME_VIEWS,
+        VIEW_CHANGE_GAP,
         second_process,
     ),
 ];
 
 /// Waits until a replica says that it may only observe.
-async fn observes(round: &mut Round, id: usize) -> Result<Duration, RoundError> {
+async fn wait_until_observer(round: &mut Round, id: usize) -> Result<Duration, RoundError> {
     let begun = Instant::now();
     loop {
         if round.cluster.status(id).await.is_some_and(|own| own.observer) {
             return Ok(begun.elapsed());
         }
-        if begun.elapsed() > PATIENCE {
+        if begun.elapsed() > TIMEOUT {
             return Err(RoundError::failed(format!("replica {id} does not say that it may only observe")));
         }
         round.pause(20).await;
@@ -61,7 +61,7 @@ fn wiped(round: &mut Round) -> NemesisResult<'_> {
         round.cluster.kill(victim)?;
         fs::remove_dir_all(round.cluster.files.home(victim).join("data"))?;
         round.cluster.start_one(victim)?;
-        let output = observes(round, victim).await?;
+        let output = wait_until_observer(round, victim).await?;
         let took = round.wait_until_caught_up().await?;
         Ok(format!("observes after {output:.2?}, level after {took:.2?} more"))
     })
@@ -72,7 +72,7 @@ fn swapped(round: &mut Round) -> NemesisResult<'_> {
         let two = round.some(2);
         let data = |round: &Round, id: usize| round.cluster.files.home(id).join("data");
         for id in &two {
-            round.cluster.stop_one(*id, PATIENCE).await?;
+            round.cluster.stop_one(*id, TIMEOUT).await?;
         }
         let swap = |round: &Round| {
             let aside = data(round, two[0]).with_extension("aside");
@@ -84,7 +84,7 @@ fn swapped(round: &mut Round) -> NemesisResult<'_> {
         let mut notes = Vec::new();
         for id in &two {
             round.cluster.start_one(*id)?;
-            notes.push(round.expect_exit_with(*id, &["belongs to another replica"], PATIENCE).await?);
+            notes.push(round.expect_exit_with(*id, &["belongs to another replica"], TIMEOUT).await?);
         }
         swap(round)?;
         for id in &two {
@@ -103,7 +103,7 @@ fn rolled_back(round: &mut Round) -> NemesisResult<'_> {
             round.cluster.files.home(victim).join("data"),
             round.cluster.files.home(victim).join("data.old"),
         );
-        round.cluster.stop_one(victim, PATIENCE).await?;
+        round.cluster.stop_one(victim, TIMEOUT).await?;
         run("cp", &["-a", &text(&data), &text(&old)])?;
         round.cluster.start_one(victim)?;
         round.wait_until_caught_up().await?;
@@ -112,7 +112,7 @@ fn rolled_back(round: &mut Round) -> NemesisResult<'_> {
         fs::remove_dir_all(&data)?;
         fs::rename(&old, &data)?;
         round.cluster.start_one(victim)?;
-        let output = observes(round, victim).await?;
+        let output = wait_until_observer(round, victim).await?;
         let took = round.wait_until_caught_up().await?;
         Ok(format!("observes after {output:.2?}, level after {took:.2?} more"))
     })
@@ -136,7 +136,7 @@ fn twin(round: &mut Round) -> NemesisResult<'_> {
 async fn copied(round: &mut Round, victim: usize) -> Result<String, RoundError> {
     let (home, copy) =
         (round.cluster.files.home(victim), round.cluster.files.home(victim).with_extension("twin"));
-    round.cluster.stop_one(victim, PATIENCE).await?;
+    round.cluster.stop_one(victim, TIMEOUT).await?;
     run("cp", &["-a", &text(&home), &text(&copy)])?;
     round.cluster.start_one(victim)?;
     round.wait_until_caught_up().await?;
@@ -191,7 +191,7 @@ fn second_process(round: &mut Round) -> NemesisResult<'_> {
         let home = round.cluster.files.home(victim);
         // What keeps it out is the lock, not the port.
         let mut second = start_elsewhere(round, &home)?;
-        let ended = second.end(PATIENCE).await;
+        let ended = second.end(TIMEOUT).await;
         let output = second.log_text();
         let refusal = output.lines().find(|line| line.contains(" is in use by "));
         let is_present = round.cluster.process(victim).is_some_and(|process| process.ended().is_none());

@@ -5,7 +5,7 @@ use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use rustix::process::Signal;
 use std::time::Duration;
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) const ALL: &[Nemesis] = &[
     // Faults: F-P05, F-T04
@@ -14,9 +14,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P05", "F-T04"],
         about: "SIGSTOP of the leader, and SIGCONT 10 s later",
         needs: &[],
-        setting: ClusterSetup::DIRECT,
-        gap_most: Some(Duration::from_secs(6)),
-        play: freeze_leader,
+        setup: ClusterSetup::DIRECT,
+        max_gap: Some(Duration::from_secs(6)),
+        inject: freeze_leader,
     },
     // Faults: F-P06
     Nemesis {
@@ -24,9 +24,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P06"],
         about: "SIGSTOP of one more than may be away: nothing can be agreed until they go on",
         needs: &[],
-        setting: ClusterSetup::ANY_SIZE,
-        gap_most: None,
-        play: freeze_too_many,
+        setup: ClusterSetup::ANY_SIZE,
+        max_gap: None,
+        inject: freeze_too_many,
     },
     // Faults: F-C04
     Nemesis {
@@ -34,14 +34,14 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-C04"],
         about: "SIGSTOP of all replicas, as when a laptop is closed",
         needs: &[],
-        setting: ClusterSetup::ANY_SIZE,
-        gap_most: None,
-        play: freeze_all,
+        setup: ClusterSetup::ANY_SIZE,
+        max_gap: None,
+        inject: freeze_all,
     },
 ];
 
 /// Lets some seconds pass in which nothing may be agreed.
-pub(super) async fn halted(round: &Round, ms: u64) -> Result<(), RoundError> {
+pub(super) async fn expect_no_progress(round: &Round, ms: u64) -> Result<(), RoundError> {
     // What was agreed before is still on its way.
     round.pause(1000).await;
     let early = round.record.ended();
@@ -56,7 +56,7 @@ fn freeze_leader(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let (view, leader) = (round.view().await?, round.cluster.leader().await?);
         round.cluster.signal(leader, Signal::STOP);
-        let took = round.wait_until_serving(PATIENCE).await;
+        let took = round.wait_until_serving(TIMEOUT).await;
         round.pause(10_000).await;
         round.cluster.signal(leader, Signal::CONT);
         let took = took?;
@@ -80,7 +80,7 @@ async fn freeze(round: &mut Round, victims: &[usize], ms: u64) -> Result<Duratio
     for id in victims {
         round.cluster.signal(*id, Signal::CONT);
     }
-    round.wait_until_serving(PATIENCE).await
+    round.wait_until_serving(TIMEOUT).await
 }
 
 fn freeze_too_many(round: &mut Round) -> NemesisResult<'_> {
@@ -90,7 +90,7 @@ fn freeze_too_many(round: &mut Round) -> NemesisResult<'_> {
         for id in &victims {
             round.cluster.signal(*id, Signal::STOP);
         }
-        halted(round, 14_000).await?;
+        expect_no_progress(round, 14_000).await?;
         let took = freeze(round, &victims, 0).await?;
         let after = round.cluster.height().await;
         Ok(format!("halted for 15 s at {before}..{after}, resumed by itself after {took:.2?} (goal 1 s)"))

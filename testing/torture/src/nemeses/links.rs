@@ -9,8 +9,8 @@ use outvote_chaos::{Conditions, Flow};
 use std::fs;
 use std::time::{Duration, Instant};
 
-const PATIENCE: Duration = Duration::from_secs(30);
-const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
+const TIMEOUT: Duration = Duration::from_secs(30);
+const VIEW_CHANGE_GAP: Option<Duration> = Some(Duration::from_secs(6));
 
 pub(super) const ALL: &[Nemesis] = &[
     // Faults: F-N12
@@ -19,9 +19,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N12"],
         about: "every connection of one replica is reset after 10 ms",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: SOME_VIEWS,
-        play: reset_storm,
+        setup: ClusterSetup::PROXIED,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: reset_storm,
     },
     // Faults: F-N13
     Nemesis {
@@ -29,9 +29,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N13"],
         about: "one replica reads a byte a second",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: SOME_VIEWS,
-        play: trickle,
+        setup: ClusterSetup::PROXIED,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: trickle,
     },
     // Faults: F-N14
     Nemesis {
@@ -39,9 +39,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N14"],
         about: "all links carry single bytes, then lumps",
         needs: &[],
-        setting: ClusterSetup { rate: 40.0, ..ClusterSetup::MESHED },
-        gap_most: SOME_VIEWS,
-        play: slices,
+        setup: ClusterSetup { rate: 40.0, ..ClusterSetup::PROXIED },
+        max_gap: VIEW_CHANGE_GAP,
+        inject: slices,
     },
     // Faults: F-N15
     Nemesis {
@@ -49,9 +49,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N15"],
         about: "a bit is flipped every 20,000 bytes of one replica's links",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: SOME_VIEWS,
-        play: bit_flips,
+        setup: ClusterSetup::PROXIED,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: bit_flips,
     },
     // Faults: F-N11
     Nemesis {
@@ -59,9 +59,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N11"],
         about: "the leader's links swallow everything and stay open",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: SOME_VIEWS,
-        play: hole,
+        setup: ClusterSetup::PROXIED,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: hole,
     },
     // Faults: F-N17
     Nemesis {
@@ -69,9 +69,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N17"],
         about: "a replica comes back with a link key that nobody knows",
         needs: &[],
-        setting: ClusterSetup::DIRECT,
-        gap_most: SOME_VIEWS,
-        play: wrong_key,
+        setup: ClusterSetup::DIRECT,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: wrong_key,
     },
     // Faults: F-N21
     Nemesis {
@@ -79,9 +79,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N21"],
         about: "a replica comes back at another address",
         needs: &[],
-        setting: ClusterSetup::DIRECT,
-        gap_most: SOME_VIEWS,
-        play: moved,
+        setup: ClusterSetup::DIRECT,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: moved,
     },
 ];
 
@@ -147,7 +147,7 @@ async fn all_connected(round: &Round) -> Result<(), RoundError> {
         if open >= all {
             return Ok(());
         }
-        if begun.elapsed() > PATIENCE {
+        if begun.elapsed() > TIMEOUT {
             return Err(RoundError::failed(format!("{open} of {all} connections are there")));
         }
         round.pause(50).await;
@@ -159,12 +159,12 @@ fn slices(round: &mut Round) -> NemesisResult<'_> {
         all_connected(round).await?;
         let before = proxies(round)?.counts();
         proxies(round)?.set_all(Conditions { slice: Some(1), ..Conditions::default() });
-        round.wait_until_serving(PATIENCE).await?;
+        round.wait_until_serving(TIMEOUT).await?;
         round.pause(6000).await;
         let single = proxies(round)?.counts();
         proxies(round)?
-            .set_all(Conditions { lump: Some(Duration::from_millis(30)), ..Conditions::default() });
-        round.wait_until_serving(PATIENCE).await?;
+            .set_all(Conditions { burst_period: Some(Duration::from_millis(30)), ..Conditions::default() });
+        round.wait_until_serving(TIMEOUT).await?;
         round.pause(5000).await;
         let lumps = proxies(round)?.counts();
         let connections = lumps.accepted - before.accepted;
@@ -197,9 +197,9 @@ fn bit_flips(round: &mut Round) -> NemesisResult<'_> {
 fn hole(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
-        let swallowed = Conditions::default().with_flow(Flow::Discarded);
-        links_of(round, leader)?.iter().for_each(|control| control.set_both(swallowed));
-        let took = round.wait_until_serving(PATIENCE).await?;
+        let discarded = Conditions::default().with_flow(Flow::Discarded);
+        links_of(round, leader)?.iter().for_each(|control| control.set_both(discarded));
+        let took = round.wait_until_serving(TIMEOUT).await?;
         round.pause(10_000).await;
         proxies(round)?.heal();
         let level = round.wait_until_caught_up().await?;
@@ -211,7 +211,7 @@ fn wrong_key(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
         let victim = round.random_replica_except(&[leader]);
-        round.cluster.stop_one(victim, PATIENCE).await?;
+        round.cluster.stop_one(victim, TIMEOUT).await?;
         let path = round.cluster.files.home(victim).join("keys/link.key");
         let own = fs::read(&path)?;
         // The key of another home: one more network is made for it.
@@ -233,7 +233,7 @@ fn wrong_key(round: &mut Round) -> NemesisResult<'_> {
         let output = round.cluster.last_log_line(victim);
         round.cluster.kill(victim)?;
         fs::write(&path, own)?;
-        round.wait_until_serving(PATIENCE).await?;
+        round.wait_until_serving(TIMEOUT).await?;
         round.cluster.start_one(victim)?;
         let took = round.wait_until_caught_up().await?;
         match ended {
@@ -251,7 +251,7 @@ fn moved(round: &mut Round) -> NemesisResult<'_> {
         let leader = round.cluster.leader().await?;
         // It must be dialled: the lowest index dials all others, and none of them dials it.
         let victim = round.random_replica_except(&[leader, 0]);
-        round.cluster.stop_one(victim, PATIENCE).await?;
+        round.cluster.stop_one(victim, TIMEOUT).await?;
         let address = format!("127.0.0.1:{}", free_ports(1)?);
         round.cluster.files.set(victim, "listen", &format!("\"{address}\""))?;
         round.cluster.files.committee.addresses[victim] = address;
@@ -261,9 +261,9 @@ fn moved(round: &mut Round) -> NemesisResult<'_> {
         round.cluster.start_one(victim)?;
         // Those who dial it read the file at their start.
         for id in 0..victim {
-            round.cluster.stop_one(id, PATIENCE).await?;
+            round.cluster.stop_one(id, TIMEOUT).await?;
             round.cluster.start_one(id)?;
-            round.wait_until_serving(PATIENCE).await?;
+            round.wait_until_serving(TIMEOUT).await?;
         }
         round.cluster.watch().await?;
         let took = round.wait_until_caught_up().await?;

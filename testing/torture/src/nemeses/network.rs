@@ -6,15 +6,15 @@ use outvote_bench::cluster::Proxies;
 use outvote_chaos::{Conditions, Control, Delay, Flow};
 use std::time::Duration;
 
-const PATIENCE: Duration = Duration::from_secs(30);
-const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
+const TIMEOUT: Duration = Duration::from_secs(30);
+const VIEW_CHANGE_GAP: Option<Duration> = Some(Duration::from_secs(6));
 /// From the end of a partition until all have executed the same, on a machine that does much else.
 const CATCH_UP_MAX: Duration = Duration::from_secs(20);
 const CUT: Conditions = Conditions {
     delay: Delay::None,
     flow: Flow::Stalled,
     slice: None,
-    lump: None,
+    burst_period: None,
     bytes_per_second: None,
     flip_every: None,
 };
@@ -26,9 +26,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N03"],
         about: "each link late by 1 to 100 ms, with a heavy tail",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: SOME_VIEWS,
-        play: heavy_tail,
+        setup: ClusterSetup::PROXIED,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: heavy_tail,
     },
     // Faults: F-N04
     Nemesis {
@@ -36,9 +36,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N04"],
         about: "f replicas are cut off and joined again every 0.1 to 3 s",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: SOME_VIEWS,
-        play: flapping_partition,
+        setup: ClusterSetup::PROXIED,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: flapping_partition,
     },
     // Faults: F-N05
     Nemesis {
@@ -46,9 +46,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N05"],
         about: "the leader hears the others and is not heard",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: SOME_VIEWS,
-        play: leader_not_heard,
+        setup: ClusterSetup::PROXIED,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: leader_not_heard,
     },
     // Faults: F-N05
     Nemesis {
@@ -56,9 +56,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N05"],
         about: "the leader is heard and hears nobody",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: SOME_VIEWS,
-        play: leader_deaf,
+        setup: ClusterSetup::PROXIED,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: leader_deaf,
     },
     // Faults: F-N06
     Nemesis {
@@ -66,9 +66,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N06"],
         about: "each replica hears its two neighbours alone: no quorum hears each other",
         needs: &[],
-        setting: ClusterSetup { replicas_least: 4, ..ClusterSetup::MESHED },
-        gap_most: None,
-        play: ring,
+        setup: ClusterSetup { min_replicas: 4, ..ClusterSetup::PROXIED },
+        max_gap: None,
+        inject: ring,
     },
     // Faults: F-N06
     Nemesis {
@@ -76,9 +76,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N06"],
         about: "links missing at random, but a quorum hears each other",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: Some(Duration::from_secs(12)),
-        play: clique,
+        setup: ClusterSetup::PROXIED,
+        max_gap: Some(Duration::from_secs(12)),
+        inject: clique,
     },
     // Faults: F-N07
     Nemesis {
@@ -86,9 +86,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N07"],
         about: "clients reach everybody but the leader",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: SOME_VIEWS,
-        play: clients_cut_from_leader,
+        setup: ClusterSetup::PROXIED,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: clients_cut_from_leader,
     },
     // Faults: F-N10
     Nemesis {
@@ -96,9 +96,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N10"],
         about: "the leader's links carry 8 Mbit a second",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: SOME_VIEWS,
-        play: narrow_leader,
+        setup: ClusterSetup::PROXIED,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: narrow_leader,
     },
     // Faults: F-N19
     Nemesis {
@@ -106,9 +106,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N19"],
         about: "every link stalls for a second",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: None,
-        play: blip,
+        setup: ClusterSetup::PROXIED,
+        max_gap: None,
+        inject: blip,
     },
     // Faults: F-N20
     Nemesis {
@@ -116,9 +116,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N20"],
         about: "replicas as far from each other as five zones of the world",
         needs: &[],
-        setting: ClusterSetup::MESHED,
-        gap_most: SOME_VIEWS,
-        play: five_zones,
+        setup: ClusterSetup::PROXIED,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: five_zones,
     },
 ];
 
@@ -132,7 +132,7 @@ fn with_delay(least_ms: u64, most_ms: u64) -> Conditions {
 }
 
 /// Some seconds of conditions that must not cost the leader its place; how many views it cost.
-async fn no_views(round: &mut Round, ms: u64) -> Result<String, RoundError> {
+async fn expect_stable_leader(round: &mut Round, ms: u64) -> Result<String, RoundError> {
     let (view, from, ended) = (round.view().await?, round.record.now(), round.record.ended());
     round.pause(ms).await;
     let (until, changes) = (round.record.now(), round.view().await?.saturating_sub(view));
@@ -151,7 +151,7 @@ async fn no_views(round: &mut Round, ms: u64) -> Result<String, RoundError> {
 fn heavy_tail(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         proxies(round)?.set_all(with_delay(1, 100));
-        no_views(round, 20_000).await
+        expect_stable_leader(round, 20_000).await
     })
 }
 
@@ -185,7 +185,7 @@ async fn one_way(round: &mut Round, cut: impl Fn(&Proxies, usize, usize)) -> Res
     for other in (0..round.cluster.n()).filter(|other| *other != leader) {
         cut(proxies(round)?, leader, other);
     }
-    let took = round.wait_until_serving(PATIENCE).await?;
+    let took = round.wait_until_serving(TIMEOUT).await?;
     round.pause(10_000).await;
     proxies(round)?.heal();
     let level = round.wait_until_caught_up().await?;
@@ -213,7 +213,7 @@ fn ring(round: &mut Round) -> NemesisResult<'_> {
         round.pause(8000).await;
         let served = round.record.ended() - before;
         proxies(round)?.heal();
-        let took = round.wait_until_serving(PATIENCE).await?;
+        let took = round.wait_until_serving(TIMEOUT).await?;
         Ok(format!("{served} operations ended meanwhile; served {took:.2?} after it was healed"))
     })
 }
@@ -230,9 +230,9 @@ fn clique(round: &mut Round) -> NemesisResult<'_> {
                 proxies(round)?.set(one, other, CUT);
             }
         }
-        let took = round.wait_until_serving(PATIENCE).await?;
+        let took = round.wait_until_serving(TIMEOUT).await?;
         round.pause(8000).await;
-        let again = round.wait_until_serving(PATIENCE).await?;
+        let again = round.wait_until_serving(TIMEOUT).await?;
         Ok(format!("next operation after {took:.2?}, and 8 s later within {again:.2?}"))
     })
 }
@@ -256,7 +256,7 @@ fn narrow_leader(round: &mut Round) -> NemesisResult<'_> {
         let leader = round.cluster.leader().await?;
         let narrow = Conditions { bytes_per_second: Some(1_000_000), ..Conditions::default() };
         proxies(round)?.of(leader).iter().for_each(|control| control.set_both(narrow));
-        no_views(round, 10_000).await
+        expect_stable_leader(round, 10_000).await
     })
 }
 
@@ -268,7 +268,7 @@ fn blip(round: &mut Round) -> NemesisResult<'_> {
         proxies(round)?.set_all(CUT);
         round.pause(1000).await;
         proxies(round)?.heal();
-        let took = round.wait_until_serving(PATIENCE).await?;
+        let took = round.wait_until_serving(TIMEOUT).await?;
         let after = round.record.now();
         round.pause(3000).await;
         let kept = round.record.keep();
@@ -298,7 +298,7 @@ fn five_zones(round: &mut Round) -> NemesisResult<'_> {
                 proxies(round)?.set(one, other, Conditions::with_delay(Delay::Uniform(least, max)));
             }
         }
-        no_views(round, 20_000).await
+        expect_stable_leader(round, 20_000).await
     })
 }
 

@@ -6,7 +6,7 @@ use crate::host::{HostRequirement, filter};
 use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use std::time::Duration;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) const ALL: &[Nemesis] = &[
     // Faults: F-N01
@@ -15,9 +15,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N01"],
         about: "5 % of all packets are lost, then 30 %",
         needs: &[HostRequirement::PacketFilter],
-        setting: ClusterSetup::ANY_SIZE,
-        gap_most: None,
-        play: loss,
+        setup: ClusterSetup::ANY_SIZE,
+        max_gap: None,
+        inject: loss,
     },
     // Faults: F-N11
     Nemesis {
@@ -25,9 +25,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N11"],
         about: "every packet to and from one replica is lost, without a word",
         needs: &[HostRequirement::PacketFilter],
-        setting: ClusterSetup::DIRECT,
-        gap_most: Some(Duration::from_secs(8)),
-        play: dropped_packets,
+        setup: ClusterSetup::DIRECT,
+        max_gap: Some(Duration::from_secs(8)),
+        inject: dropped_packets,
     },
     // Faults: F-N05
     Nemesis {
@@ -35,9 +35,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N05"],
         about: "packets to one replica are lost, those from it are not",
         needs: &[HostRequirement::PacketFilter],
-        setting: ClusterSetup::DIRECT,
-        gap_most: Some(Duration::from_secs(8)),
-        play: one_way_packets,
+        setup: ClusterSetup::DIRECT,
+        max_gap: Some(Duration::from_secs(8)),
+        inject: one_way_packets,
     },
 ];
 
@@ -58,7 +58,7 @@ async fn lossy(round: &Round, percent: u32, ms: u64) -> Result<u64, RoundError> 
 fn loss(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let (some, much) = (lossy(round, 5, 10_000).await?, lossy(round, 30, 20_000).await?);
-        let took = round.wait_until_serving(PATIENCE).await?;
+        let took = round.wait_until_serving(TIMEOUT).await?;
         let level = round.wait_until_caught_up().await?;
         if much == 0 {
             return Err(RoundError::failed("nothing is agreed at a loss of 30 %"));
@@ -73,7 +73,7 @@ fn loss(round: &mut Round) -> NemesisResult<'_> {
 /// The packets that the filter picks are lost for a while.
 async fn away(round: &mut Round, rules: &str) -> Result<String, RoundError> {
     filter(rules)?;
-    let took = round.wait_until_serving(PATIENCE).await;
+    let took = round.wait_until_serving(TIMEOUT).await;
     round.pause(10_000).await;
     filter("")?;
     let (took, level) = (took?, round.wait_until_caught_up().await?);

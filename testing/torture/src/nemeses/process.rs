@@ -1,17 +1,17 @@
 //! Fault scenarios that kill processes or ask them to shut down.
 
-use super::frozen::halted;
+use super::frozen::expect_no_progress;
 use crate::error::RoundError;
 use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use outvote_bench::cluster::HEALTHY_TIMEOUT;
 use rustix::process::Signal;
 use std::time::Duration;
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 /// A file of the log more than others have, and what is only half written.
-const GROWTH_MORE_MIB: f64 = 24.0;
+const EXTRA_GROWTH_MAX_MIB: f64 = 24.0;
 /// Nothing but a change of leader or two may stand in the way of clients.
-const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
+const VIEW_CHANGE_GAP: Option<Duration> = Some(Duration::from_secs(6));
 
 pub(super) const ALL: &[Nemesis] = &[
     // Faults: F-P01
@@ -20,9 +20,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P01"],
         about: "SIGKILL of as many replicas as may be away, again and again",
         needs: &[],
-        setting: ClusterSetup::ANY_SIZE,
-        gap_most: SOME_VIEWS,
-        play: kill_some,
+        setup: ClusterSetup::ANY_SIZE,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: kill_some,
     },
     // Faults: F-P02
     Nemesis {
@@ -30,9 +30,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P02"],
         about: "SIGKILL of all replicas at once, and a start of all",
         needs: &[],
-        setting: ClusterSetup::ANY_SIZE,
-        gap_most: None,
-        play: kill_all,
+        setup: ClusterSetup::ANY_SIZE,
+        max_gap: None,
+        inject: kill_all,
     },
     // Faults: F-P06
     Nemesis {
@@ -40,9 +40,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P06"],
         about: "SIGKILL of one more than may be away: nothing can be agreed until they are back",
         needs: &[],
-        setting: ClusterSetup::ANY_SIZE,
-        gap_most: None,
-        play: kill_too_many,
+        setup: ClusterSetup::ANY_SIZE,
+        max_gap: None,
+        inject: kill_too_many,
     },
     // Faults: F-P01, F-T01
     Nemesis {
@@ -50,9 +50,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P01", "F-T01"],
         about: "SIGKILL of whoever leads, again and again",
         needs: &[],
-        setting: ClusterSetup::DIRECT,
-        gap_most: SOME_VIEWS,
-        play: kill_leader,
+        setup: ClusterSetup::DIRECT,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: kill_leader,
     },
     // Faults: F-P04
     Nemesis {
@@ -60,9 +60,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P04"],
         about: "one replica is killed every two seconds",
         needs: &[],
-        setting: ClusterSetup::DIRECT,
-        gap_most: SOME_VIEWS,
-        play: crash_loop,
+        setup: ClusterSetup::DIRECT,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: crash_loop,
     },
     // Faults: F-P10
     Nemesis {
@@ -70,9 +70,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P10"],
         about: "SIGTERM at any moment, checkpoints included",
         needs: &[],
-        setting: ClusterSetup { more: &["--checkpoint-interval", "16"], ..ClusterSetup::ANY_SIZE },
-        gap_most: SOME_VIEWS,
-        play: terminate,
+        setup: ClusterSetup { more: &["--checkpoint-interval", "16"], ..ClusterSetup::ANY_SIZE },
+        max_gap: VIEW_CHANGE_GAP,
+        inject: terminate,
     },
     // Faults: F-P16
     Nemesis {
@@ -80,9 +80,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P16"],
         about: "every replica is stopped and started in turn",
         needs: &[],
-        setting: ClusterSetup::ANY_SIZE,
-        gap_most: SOME_VIEWS,
-        play: rolling_restart,
+        setup: ClusterSetup::ANY_SIZE,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: rolling_restart,
     },
 ];
 
@@ -136,7 +136,7 @@ fn kill_too_many(round: &mut Round) -> NemesisResult<'_> {
         for id in &victims {
             round.cluster.kill(*id)?;
         }
-        halted(round, 6_000).await?;
+        expect_no_progress(round, 6_000).await?;
         for id in &victims {
             round.cluster.start_one(*id)?;
         }
@@ -151,7 +151,7 @@ fn kill_leader(round: &mut Round) -> NemesisResult<'_> {
         for _ in 0..4 {
             let leader = round.cluster.leader().await?;
             round.cluster.kill(leader)?;
-            took.push(round.wait_until_serving(PATIENCE).await?);
+            took.push(round.wait_until_serving(TIMEOUT).await?);
             round.cluster.start_one(leader)?;
             round.wait_until_caught_up().await?;
             round.pause(500).await;
@@ -176,7 +176,7 @@ fn crash_loop(round: &mut Round) -> NemesisResult<'_> {
             round.pause(2000).await;
         }
         let (its, others) = (data_mib(round, victim) - before.0, data_mib(round, other) - before.1);
-        if its > others + GROWTH_MORE_MIB {
+        if its > others + EXTRA_GROWTH_MAX_MIB {
             return Err(RoundError::failed(format!(
                 "its data grew by {its:.1} MiB, another's by {others:.1}"
             )));
@@ -197,7 +197,7 @@ fn terminate(round: &mut Round) -> NemesisResult<'_> {
             let victim = round.some(1)[0];
             let moment = round.random.below(400);
             round.pause(moment).await;
-            slowest = slowest.max(round.cluster.stop_one(victim, PATIENCE).await?);
+            slowest = slowest.max(round.cluster.stop_one(victim, TIMEOUT).await?);
             round.cluster.start_one(victim)?;
             round.wait_until_caught_up().await?;
         }
@@ -209,7 +209,7 @@ fn rolling_restart(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let (begun, ended) = (round.record.now(), round.record.ended());
         for id in 0..round.cluster.n() {
-            round.cluster.stop_one(id, PATIENCE).await?;
+            round.cluster.stop_one(id, TIMEOUT).await?;
             round.cluster.start_one(id)?;
             round.wait_until_caught_up().await?;
             round.pause(500).await;

@@ -6,8 +6,8 @@ use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use outvote_bench::cluster::{ControlGroup, Launch};
 use std::time::Duration;
 
-const PATIENCE: Duration = Duration::from_secs(30);
-const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
+const TIMEOUT: Duration = Duration::from_secs(30);
+const VIEW_CHANGE_GAP: Option<Duration> = Some(Duration::from_secs(6));
 
 pub(super) const ALL: &[Nemesis] = &[
     // Faults: F-P09
@@ -16,9 +16,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P09"],
         about: "the kernel kills a replica that has used up its memory",
         needs: &[HostRequirement::MemoryGroup],
-        setting: ClusterSetup::DIRECT,
-        gap_most: SOME_VIEWS,
-        play: out_of_memory,
+        setup: ClusterSetup::DIRECT,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: out_of_memory,
     },
     // Faults: F-P11
     Nemesis {
@@ -26,9 +26,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P11"],
         about: "one replica that does not lead gets a tenth of a core",
         needs: &[HostRequirement::ProcessorGroup],
-        setting: ClusterSetup::DIRECT,
-        gap_most: SOME_VIEWS,
-        play: little_processor,
+        setup: ClusterSetup::DIRECT,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: little_processor,
     },
     // Faults: F-P18, F-X07
     Nemesis {
@@ -36,9 +36,9 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P18", "F-X07"],
         about: "one replica may open 40 files, and clients want more",
         needs: &[HostRequirement::Limits],
-        setting: ClusterSetup::DIRECT,
-        gap_most: SOME_VIEWS,
-        play: few_files,
+        setup: ClusterSetup::DIRECT,
+        max_gap: VIEW_CHANGE_GAP,
+        inject: few_files,
     },
 ];
 
@@ -55,13 +55,13 @@ fn out_of_memory(round: &mut Round) -> NemesisResult<'_> {
             return Err(RoundError::failed("not started"));
         };
         group.take(process.id())?;
-        let ended = process.end(PATIENCE).await;
+        let ended = process.end(TIMEOUT).await;
         let how = ended.map_or("it lives within 12 MiB".to_owned(), |status| format!("it ended ({status})"));
         round.cluster.kill(victim)?;
         if ended.is_none() {
             return Err(RoundError::Skipped("way to use up 12 MiB in this replica".into()));
         }
-        round.wait_until_serving(PATIENCE).await?;
+        round.wait_until_serving(TIMEOUT).await?;
         round.cluster.start_one(victim)?;
         let took = round.wait_until_caught_up().await?;
         Ok(format!("{how}; after a start it caught up in {took:.2?}"))

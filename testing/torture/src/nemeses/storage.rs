@@ -9,8 +9,8 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-const PATIENCE: Duration = Duration::from_secs(30);
-const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
+const TIMEOUT: Duration = Duration::from_secs(30);
+const VIEW_CHANGE_GAP: Option<Duration> = Some(Duration::from_secs(6));
 /// How soon a hanging disk is said at most (F-S16).
 const REPORT_DELAY_MAX: Duration = Duration::from_secs(10);
 const FLUSHES: &str = "fsync,fdatasync";
@@ -20,10 +20,10 @@ pub(super) const fn nemesis(
     rows: &'static [&'static str],
     about: &'static str,
     needs: &'static [HostRequirement],
-    gap_most: Option<Duration>,
-    play: for<'a> fn(&'a mut Round) -> NemesisResult<'a>,
+    max_gap: Option<Duration>,
+    inject: for<'a> fn(&'a mut Round) -> NemesisResult<'a>,
 ) -> Nemesis {
-    Nemesis { name, rows, about, needs, setting: ClusterSetup::DIRECT, gap_most, play }
+    Nemesis { name, rows, about, needs, setup: ClusterSetup::DIRECT, max_gap, inject }
 }
 
 pub(super) const ALL: &[Nemesis] = &[
@@ -33,7 +33,7 @@ pub(super) const ALL: &[Nemesis] = &[
         &["F-S01"],
         "a flush of one replica fails",
         &[HostRequirement::Trace],
-        SOME_VIEWS,
+        VIEW_CHANGE_GAP,
         failing_flush,
     ),
     // Faults: F-S02
@@ -42,12 +42,12 @@ pub(super) const ALL: &[Nemesis] = &[
         &["F-S02"],
         "the disk of one replica is full",
         &[HostRequirement::Mounts],
-        SOME_VIEWS,
+        VIEW_CHANGE_GAP,
         full_disk,
     ),
     // Faults: F-S26
     Nemesis {
-        setting: ClusterSetup::ANY_SIZE,
+        setup: ClusterSetup::ANY_SIZE,
         ..nemesis(
             "full-disks",
             &["F-S26"],
@@ -63,7 +63,7 @@ pub(super) const ALL: &[Nemesis] = &[
         &["F-S03"],
         "calls of one replica are interrupted",
         &[HostRequirement::Trace],
-        SOME_VIEWS,
+        VIEW_CHANGE_GAP,
         interrupted,
     ),
     // Faults: F-S15
@@ -72,7 +72,7 @@ pub(super) const ALL: &[Nemesis] = &[
         &["F-S15"],
         "f replicas flush for 200 ms and more",
         &[HostRequirement::Trace],
-        SOME_VIEWS,
+        VIEW_CHANGE_GAP,
         slow_disk,
     ),
     // Faults: F-S16
@@ -102,11 +102,11 @@ async fn restart_healthy(round: &mut Round, id: usize) -> Result<Duration, Round
 fn failing_flush(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = follower(round).await?;
-        round.cluster.stop_one(victim, PATIENCE).await?;
+        round.cluster.stop_one(victim, TIMEOUT).await?;
         round.cluster.set_launch(victim, Launch::traced(FLUSHES, "error=EIO:when=40"));
         round.cluster.start_one(victim)?;
-        let message = round.expect_exit_with(victim, &["Input/output error"], PATIENCE).await?;
-        round.wait_until_serving(PATIENCE).await?;
+        let message = round.expect_exit_with(victim, &["Input/output error"], TIMEOUT).await?;
+        round.wait_until_serving(TIMEOUT).await?;
         let took = restart_healthy(round, victim).await?;
         Ok(format!("{message}; level {took:.2?} after its start"))
     })
@@ -114,7 +114,7 @@ fn failing_flush(round: &mut Round) -> NemesisResult<'_> {
 
 /// Moves a replica's data to a small file system of its own.
 async fn to_small_disk(round: &mut Round, id: usize) -> Result<(), RoundError> {
-    round.cluster.stop_one(id, PATIENCE).await?;
+    round.cluster.stop_one(id, TIMEOUT).await?;
     let (data, kept) =
         (round.cluster.files.home(id).join("data"), round.cluster.files.home(id).join("data.kept"));
     fs::rename(&data, &kept)?;
@@ -140,7 +140,7 @@ fn full_disk(round: &mut Round) -> NemesisResult<'_> {
         to_small_disk(round, victim).await?;
         fill(round, victim)?;
         let message = round.expect_exit_with(victim, &["disk is full"], Duration::from_secs(90)).await?;
-        round.wait_until_serving(PATIENCE).await?;
+        round.wait_until_serving(TIMEOUT).await?;
         fs::remove_file(round.cluster.files.home(victim).join("data/ballast"))?;
         let took = restart_healthy(round, victim).await?;
         Ok(format!("{message}; level {took:.2?} after space was freed and it was started (goal 10 s)"))
@@ -182,7 +182,7 @@ fn full_disks(round: &mut Round) -> NemesisResult<'_> {
 fn interrupted(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = follower(round).await?;
-        round.cluster.stop_one(victim, PATIENCE).await?;
+        round.cluster.stop_one(victim, TIMEOUT).await?;
         // Of files only: the kernel interrupts no call of a socket or event that does not wait.
         let calls = "pwrite64,pread64,fsync,fdatasync";
         round.cluster.set_launch(victim, Launch::traced(calls, "error=EINTR:when=20+7"));
@@ -209,7 +209,7 @@ fn slow_disk(round: &mut Round) -> NemesisResult<'_> {
         round.pause(6000).await;
         let between = round.record.now();
         for id in &victims[1..] {
-            round.cluster.stop_one(*id, PATIENCE).await?;
+            round.cluster.stop_one(*id, TIMEOUT).await?;
             round.cluster.set_launch(*id, Launch::traced(FLUSHES, "delay_enter=200000"));
             round.cluster.start_one(*id)?;
         }
@@ -233,20 +233,20 @@ fn stuck_disk(round: &mut Round) -> NemesisResult<'_> {
         let process = process.ok_or_else(|| RoundError::failed("the leader has no process"))?;
         let begun = Instant::now();
         let mut tracer = Tracer::attach(process, FLUSHES, "delay_enter=60000000")?;
-        let noticed = disk_is(round, victim, true, REPORT_DELAY_MAX).await;
+        let noticed = wait_for_disk_status(round, victim, true, REPORT_DELAY_MAX).await;
         let runs = round.cluster.process(victim).is_some_and(|own| own.ended().is_none());
         if noticed.is_err() && runs && tracer.has_ended() {
             return Err(RoundError::Skipped("right to trace a process that runs already".into()));
         }
         let noticed = noticed?;
-        let took = round.wait_until_serving(PATIENCE).await?;
+        let took = round.wait_until_serving(TIMEOUT).await?;
         let leader = round.cluster.leader().await?;
         if leader == victim {
             return Err(RoundError::failed(format!("replica {victim} leads with a disk that hangs")));
         }
         let handed_over = begun.elapsed();
         drop(tracer);
-        let well = disk_is(round, victim, false, PATIENCE).await?;
+        let well = wait_for_disk_status(round, victim, false, TIMEOUT).await?;
         let level = round.wait_until_caught_up().await?;
         Ok(format!(
             "it says so after {noticed:.2?} (goal 10 s), another leads after {handed_over:.2?} at most, the others serve \
@@ -256,21 +256,21 @@ fn stuck_disk(round: &mut Round) -> NemesisResult<'_> {
 }
 
 /// Waits until a replica says that its disk hangs, or that it does not.
-async fn disk_is(
+async fn wait_for_disk_status(
     round: &mut Round,
     id: usize,
     is_stuck: bool,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<Duration, RoundError> {
     let begun = Instant::now();
     loop {
         if round.cluster.status(id).await.is_some_and(|own| own.disk_stuck == is_stuck) {
             return Ok(begun.elapsed());
         }
-        if begun.elapsed() > patience {
+        if begun.elapsed() > timeout {
             let what = if is_stuck { "hangs" } else { "is well" };
             return Err(RoundError::failed(format!(
-                "replica {id} does not say within {patience:?} that its disk {what}"
+                "replica {id} does not say within {timeout:?} that its disk {what}"
             )));
         }
         round.pause(50).await;

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 /// If nothing is executed for this long, some requests were refused, so all outstanding ones are
 /// resent.
-const PATIENCE: Duration = Duration::from_millis(500);
+const RESEND_TIMEOUT: Duration = Duration::from_millis(500);
 /// The pause between two checks of the session's progress.
 const LOOK_EVERY_MS: u64 = 2;
 
@@ -42,7 +42,7 @@ pub(super) async fn greedy_user(targets: &Arc<Targets>) {
             let Some(message) = next_number(&mut reader).await else { break };
             if message > next {
                 (next, since) = (message, Instant::now());
-            } else if since.elapsed() > PATIENCE {
+            } else if since.elapsed() > RESEND_TIMEOUT {
                 (unsent, since) = (next, Instant::now());
             }
             // Keep the maximum number of requests in flight.

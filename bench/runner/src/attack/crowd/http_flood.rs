@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 /// The number of concurrent connections.
-const ASKERS: usize = 64;
+const HTTP_CLIENTS: usize = 64;
 /// The requested paths. The last request asks for a WebSocket upgrade.
 const PATHS: [&str; 4] = ["/v1/status", "/metrics", "/not/there", "/v1/stream"];
 /// The number of requests that are sent without waiting for responses.
@@ -24,7 +24,7 @@ fn question(path: &str, host: &str) -> String {
 
 // Faults: F-X13
 pub(super) async fn http_flood(targets: &Arc<Targets>) {
-    crowd(targets, ASKERS, |targets, number| async move {
+    crowd(targets, HTTP_CLIENTS, |targets, number| async move {
         let Some(address) = targets.pages.get(targets.target(number)).copied() else { return };
         let question = question(PATHS[(number / targets.n().max(1)) % PATHS.len()], &address.to_string());
         let questions = question.repeat(PIPELINED);

@@ -153,7 +153,7 @@ pub fn serve(name: &str, file: CommitteeFile) -> MeasurementFuture<'_, ()> {
 
 async fn run_attackers(name: &str, file: CommitteeFile) -> Result<(), BenchError> {
     if !CROWDS.contains(&name) {
-        return Err(BenchError::Option { option: "--crowd", cure: format!("one of {}", CROWDS.join(", ")) });
+        return Err(BenchError::Option { option: "--crowd", hint: format!("one of {}", CROWDS.join(", ")) });
     }
     let targets = Arc::new(Targets::new(file)?);
     let mut words = stdin_lines();

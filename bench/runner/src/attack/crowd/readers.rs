@@ -6,14 +6,14 @@ use outvote_types::{Sequence, ToReplica, encode};
 use std::sync::Arc;
 
 /// The number of clients that never read.
-const DEAF: usize = 250;
+const NON_READING_CLIENTS: usize = 250;
 
 // Faults: F-K12
 pub(super) async fn deaf(targets: &Arc<Targets>) {
     let follow: Arc<[u8]> = encode(&ToReplica::Follow { from: Sequence(1) }).into();
     // Acknowledge blocks that were never read, so that the replica sends more.
     let more: Arc<[u8]> = encode(&ToReplica::More { upto: Sequence(u64::MAX / 2) }).into();
-    crowd(targets, DEAF, |targets, number| {
+    crowd(targets, NON_READING_CLIENTS, |targets, number| {
         let frames = [Arc::clone(&follow), Arc::clone(&more)];
         async move {
             loop {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 /// The number of clients that resend executed requests.
 const REPEATERS: usize = 250;
 /// The number of clients that never wait for a response.
-const IMPATIENT: usize = 1000;
+const RETRYING_CLIENTS: usize = 1000;
 /// The number of requests per client.
 const REQUESTS: u64 = 16;
 
@@ -37,6 +37,8 @@ pub(super) async fn old_requests(targets: &Arc<Targets>) {
 pub(super) async fn retry_storm(targets: &Arc<Targets>) {
     let n = targets.n();
     // Each client uses only two replicas, so that all of them get a connection slot.
-    crowd(targets, IMPATIENT, |targets, number| repeat(targets, number, vec![number % n, (number + 1) % n]))
-        .await;
+    crowd(targets, RETRYING_CLIENTS, |targets, number| {
+        repeat(targets, number, vec![number % n, (number + 1) % n])
+    })
+    .await;
 }

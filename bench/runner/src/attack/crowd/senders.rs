@@ -10,12 +10,12 @@ use std::sync::Arc;
 /// The number of clients that send invalid signatures.
 const BAD_SIGNERS: usize = 1000;
 /// The number of clients that send conflicting requests. Each connects to every replica.
-const TWO_FACED: usize = 250;
+const EQUIVOCATING_CLIENTS: usize = 250;
 /// The pause between their requests.
-const TWO_FACED_PAUSE_MS: u64 = 1000;
+const EQUIVOCATION_PAUSE_MS: u64 = 1000;
 /// The number of clients that avoid the leader. The next constant is their pause between requests.
-const AVOIDERS: usize = 100;
-const AVOIDERS_PAUSE_MS: u64 = 500;
+const BACKUP_ONLY_CLIENTS: usize = 100;
+const BACKUP_ONLY_PAUSE_MS: u64 = 500;
 
 // Faults: F-K01
 pub(super) async fn bad_signatures(targets: &Arc<Targets>) {
@@ -58,18 +58,18 @@ async fn two_faced(targets: Arc<Targets>, number: usize, has_second_signature: b
             targets.send(link, number, replica, std::slice::from_ref(bytes)).await;
         }
         // Send slowly, to measure the cost of the conflict and not that of the valid requests.
-        pause(TWO_FACED_PAUSE_MS).await;
+        pause(EQUIVOCATION_PAUSE_MS).await;
     }
 }
 
 // Faults: F-K02
 pub(super) async fn half_valid(targets: &Arc<Targets>) {
-    crowd(targets, TWO_FACED, |targets, number| two_faced(targets, number, false)).await;
+    crowd(targets, EQUIVOCATING_CLIENTS, |targets, number| two_faced(targets, number, false)).await;
 }
 
 // Faults: F-K03
 pub(super) async fn two_stories(targets: &Arc<Targets>) {
-    crowd(targets, TWO_FACED, |targets, number| two_faced(targets, number, true)).await;
+    crowd(targets, EQUIVOCATING_CLIENTS, |targets, number| two_faced(targets, number, true)).await;
 }
 
 /// Finds the leader from the first replica's welcome message.
@@ -85,7 +85,7 @@ async fn leader(targets: &Targets) -> Option<ReplicaId> {
 // Faults: F-K07
 pub(super) async fn backups_only(targets: &Arc<Targets>) {
     let leader = leader(targets).await.map_or(0, |leader| usize::from(leader.0));
-    crowd(targets, AVOIDERS, |targets, number| async move {
+    crowd(targets, BACKUP_ONLY_CLIENTS, |targets, number| async move {
         let Some(key) = key() else { return };
         let mut links: Vec<Option<Link>> = (0..targets.n()).map(|_| None).collect();
         for nonce in 1.. {
@@ -93,7 +93,7 @@ pub(super) async fn backups_only(targets: &Arc<Targets>) {
             for (replica, link) in links.iter_mut().enumerate().filter(|(replica, _)| *replica != leader) {
                 targets.send(link, number, replica, std::slice::from_ref(&good)).await;
             }
-            pause(AVOIDERS_PAUSE_MS).await;
+            pause(BACKUP_ONLY_PAUSE_MS).await;
         }
     })
     .await;

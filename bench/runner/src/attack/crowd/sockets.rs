@@ -11,7 +11,7 @@ const IDLE: usize = 10_000;
 /// The number of connections that send one byte at a time.
 const LORIS: usize = 1000;
 /// The number of concurrent handshakes.
-const GREETERS: usize = 64;
+const HANDSHAKE_CLIENTS: usize = 64;
 /// The start of a TLS ClientHello in a 512-byte handshake record.
 const HELLO: [u8; 9] = [0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xfc];
 
@@ -63,9 +63,9 @@ pub(super) async fn slow_loris(targets: &Arc<Targets>) {
 
 // Faults: F-X02
 pub(super) async fn handshakes(targets: &Arc<Targets>) {
-    crowd(targets, GREETERS, |targets, number| async move {
+    crowd(targets, HANDSHAKE_CLIENTS, |targets, number| async move {
         for round in 0.. {
-            let from = number + round * GREETERS;
+            let from = number + round * HANDSHAKE_CLIENTS;
             match targets.connect(from, targets.target(from)).await {
                 Some(_) => targets.sent(),
                 None => pause(5).await,

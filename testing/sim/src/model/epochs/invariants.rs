@@ -22,7 +22,7 @@ pub enum Failure {
 }
 
 impl World {
-    pub(super) fn judge(&self, state: &State) -> Result<(), Failure> {
+    pub(super) fn check_invariants(&self, state: &State) -> Result<(), Failure> {
         (0..=self.last()).try_for_each(|epoch| self.is_safe(state, epoch))?;
         if self.has_too_many_faults(state) { Ok(()) } else { self.can_recover(state) }
     }

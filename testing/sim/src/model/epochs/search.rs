@@ -32,7 +32,7 @@ pub fn search(setup: Setup, mutant: Option<Mutant>) -> Result<SearchResult, Quor
     let mut seen = HashSet::with_hasher(mixer.clone());
     let (mut open, mut states_at_the_end, mut failure) = (vec![State::default()], 0, None);
     while let Some(state) = open.pop().filter(|_| failure.is_none()) {
-        failure = world.judge(&state).err();
+        failure = world.check_invariants(&state).err();
         states_at_the_end += usize::from(world.decided(&state, world.last()) != 0);
         world.successors(&state, &mut |mut next| {
             world.make_canonical(&mut next);

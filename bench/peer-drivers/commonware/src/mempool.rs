@@ -19,7 +19,7 @@ struct Proposed {
 }
 
 #[derive(Debug, Default)]
-struct Lists {
+struct Queues {
     /// Who proposed last, and the first view in which it was seen to.
     leader: Option<(u8, u64)>,
     /// The view of the last block that was executed.
@@ -30,20 +30,20 @@ struct Lists {
 
 /// The clients of one validator.
 #[derive(Debug)]
-pub(crate) struct Desk {
+pub(crate) struct Mempool {
     own: u8,
-    lists: Mutex<Lists>,
+    queues: Mutex<Queues>,
     arrived: Notify,
 }
 
-impl Desk {
+impl Mempool {
     pub(crate) fn new(own: u8) -> Self {
-        Self { own, lists: Mutex::default(), arrived: Notify::new() }
+        Self { own, queues: Mutex::default(), arrived: Notify::new() }
     }
 
-    fn lists(&self) -> MutexGuard<'_, Lists> {
+    fn queues(&self) -> MutexGuard<'_, Queues> {
         // A panic ends the process.
-        self.lists.lock().unwrap_or_else(PoisonError::into_inner)
+        self.queues.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Hands in an operation; it is final and executed when this returns.
@@ -53,11 +53,11 @@ impl Desk {
         }
         let (client, done) = oneshot::channel();
         {
-            let mut lists = self.lists();
-            if lists.leader.is_none_or(|(leader, _)| leader != self.own) {
+            let mut queues = self.queues();
+            if queues.leader.is_none_or(|(leader, _)| leader != self.own) {
                 return Err("this validator does not lead");
             }
-            lists.waiting.push_back((operation, client));
+            queues.waiting.push_back((operation, client));
         }
         self.arrived.notify_waiters();
         done.await.map_err(|_| "the leader changed before the operation was final")
@@ -65,24 +65,24 @@ impl Desk {
 
     /// Who leads, once a block of its term is final.
     pub(crate) fn leader(&self) -> Option<u8> {
-        let lists = self.lists();
-        lists.leader.filter(|(_, since)| lists.executed >= *since).map(|(leader, _)| leader)
+        let queues = self.queues();
+        queues.leader.filter(|(_, since)| queues.executed >= *since).map(|(leader, _)| leader)
     }
 
     /// Notes who proposes in a view.
-    pub(crate) fn led_by(&self, leader: u8, view: u64) {
-        let mut lists = self.lists();
-        if lists.leader.is_none_or(|(known, since)| known != leader && view > since) {
-            lists.leader = Some((leader, view));
-            lists.waiting.clear();
+    pub(crate) fn record_leader(&self, leader: u8, view: u64) {
+        let mut queues = self.queues();
+        if queues.leader.is_none_or(|(known, since)| known != leader && view > since) {
+            queues.leader = Some((leader, view));
+            queues.waiting.clear();
         }
     }
 
     /// Returns when an operation waits.
-    pub(crate) async fn wanted(&self) {
+    pub(crate) async fn wait_for_operation(&self) {
         // Made before the look, so that it hears what arrives in between.
         let arrived = self.arrived.notified();
-        if self.lists().waiting.is_empty() {
+        if self.queues().waiting.is_empty() {
             arrived.await;
         }
     }
@@ -91,7 +91,7 @@ impl Desk {
     pub(crate) fn propose(&self, parent: &Digested<Block>, view: u64) -> Digested<Block> {
         let mut bytes = 0;
         let taken: Vec<_> = {
-            let waiting = &mut self.lists().waiting;
+            let waiting = &mut self.queues().waiting;
             let fits = |(operation, _): &&(Vec<u8>, Client)| {
                 bytes += LENGTH_BYTES + operation.len();
                 bytes <= BODY_MAX
@@ -106,7 +106,7 @@ impl Desk {
         }
         let height = parent.inner().height + 1;
         let block = Block { parent: parent.digest(), height, view, body: body.into() }.sealed();
-        self.lists().proposed.push(Proposed { height, digest: block.digest(), clients });
+        self.queues().proposed.push(Proposed { height, digest: block.digest(), clients });
         block
     }
 
@@ -114,9 +114,9 @@ impl Desk {
     pub(crate) fn executed(&self, block: &Digested<Block>) {
         let Block { height, view, .. } = *block.inner();
         let decided: Vec<Proposed> = {
-            let mut lists = self.lists();
-            lists.executed = view;
-            lists.proposed.extract_if(.., |proposed| proposed.height <= height).collect()
+            let mut queues = self.queues();
+            queues.executed = view;
+            queues.proposed.extract_if(.., |proposed| proposed.height <= height).collect()
         };
         let won = decided.into_iter().filter(|proposed| proposed.digest == block.digest());
         for client in won.flat_map(|proposed| proposed.clients) {

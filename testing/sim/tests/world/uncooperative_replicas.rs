@@ -2,7 +2,7 @@
 //! simultaneous timeouts, and a lying observer.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_adversary::omitter::Omitter;
 use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Event, Record, Voting};

@@ -25,8 +25,8 @@ fn require(epochs: &Epochs, holds: bool, what: &str) -> Verdict {
     }
 }
 
-fn reach(epochs: &mut Epochs, what: &str, is_so: impl FnMut(&Epochs) -> bool) -> Verdict {
-    let holds = epochs.run_until(30 * SECOND, is_so);
+fn reach(epochs: &mut Epochs, what: &str, condition: impl FnMut(&Epochs) -> bool) -> Verdict {
+    let holds = epochs.run_until(30 * SECOND, condition);
     require(epochs, holds, what)
 }
 
@@ -91,7 +91,7 @@ pub(crate) fn a_liar_proposes_two_changes() -> Verdict {
     epochs.within(0, |world| world.clear_rules());
     ask(&mut epochs, 5);
     settle(&mut epochs, 1)?;
-    let seated = epochs.homes[4..].iter().filter(|home| home.seat.is_some()).count();
+    let seated = epochs.homes[4..].iter().filter(|home| home.placement.is_some()).count();
     require(&epochs, seated == 1, "one of the two newcomers is a member")
 }
 
@@ -346,7 +346,7 @@ pub(crate) fn a_trusted_commit_is_not_signed() -> Verdict {
     let has_committed = epochs.worlds[0].status(0).is_some_and(|status| status.committed == before.next());
     require(&epochs, has_committed && epochs.homes[0].lineage.epoch().0 == 0, "it waits for a good proof")?;
     epochs.within(0, |world| world.clear_rules());
-    reach(&mut epochs, "the other's certificate is one", |it| it.homes[0].seat == Some((1, 0)))
+    reach(&mut epochs, "the other's certificate is one", |it| it.homes[0].placement == Some((1, 0)))
 }
 
 /// Scenario 64. Member 1 is away while the last blocks and the border are agreed on by 0, which
@@ -357,7 +357,7 @@ pub(crate) fn the_first_to_enter_loses_its_disk() -> Verdict {
     epochs.run_for(SECOND);
     epochs.change(Federated, &[2], 1).unwrap();
     epochs.homes[3].down_until_us = epochs.now_us() + 3 * SECOND;
-    reach(&mut epochs, "one enters", |it| it.homes[0].seat == Some((1, 0)))?;
+    reach(&mut epochs, "one enters", |it| it.homes[0].placement == Some((1, 0)))?;
     epochs.wipe(0);
     epochs.homes[0].down_until_us = epochs.now_us() + 10 * SECOND;
     ask(&mut epochs, 5);

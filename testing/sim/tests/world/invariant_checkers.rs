@@ -1,7 +1,7 @@
 //! Tests the simulator's invariant checkers: each must report the violation that it exists to
 //! detect.
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_adversary::Behaviour;
 use outvote_ledger::ArchivedBlock;
 use outvote_replica::{Record, Tunables, VotingState};

@@ -1,7 +1,7 @@
 //! Tests a replica that returns after a long absence and is needed for a quorum, while a liar
 //! withholds data from it.
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_adversary::Behaviour;
 use outvote_sim::{Fault, Plan, RuleEffect, World};
 

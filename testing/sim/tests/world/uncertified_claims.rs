@@ -2,7 +2,7 @@
 //! certificates and NEWVIEW messages built from the wrong signatures.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Event};
 use outvote_types::{

@@ -4,7 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 #![allow(clippy::print_stdout, reason = "the figures are what is wanted")]
 
-use crate::stage::*;
+use crate::common::*;
 use outvote_replica::Tunables;
 use outvote_sim::network::ZONES_US;
 use outvote_sim::random::Random;

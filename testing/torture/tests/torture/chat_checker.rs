@@ -2,8 +2,8 @@
 
 use outvote_torture::{PostOutcome, PostedMessage, Removal, check_room};
 
-fn posted(person: u32, number: u64, heard: PostOutcome) -> PostedMessage {
-    PostedMessage { person, room: "lobby".into(), number, invoked: number * 10, heard }
+fn posted(person: u32, number: u64, post_outcome: PostOutcome) -> PostedMessage {
+    PostedMessage { person, room: "lobby".into(), number, invoked: number * 10, post_outcome }
 }
 
 fn shown(texts: &[&str]) -> Vec<String> {
