@@ -11,15 +11,15 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot};
 
-/// Transactions in one post: what the server allows by default.
+/// The number of transactions per HTTP request, which is the server's default limit.
 const BATCH_MAX: usize = 10;
-/// Connections that hand in transactions, per validator.
+/// The number of submitting connections per validator.
 const SUBMITTERS: usize = 4;
-/// How often is asked for the next block.
+/// The polling interval for the next block.
 const BLOCK_PAUSE: Duration = Duration::from_millis(2);
-/// How long a transaction waits before it is handed in again when the pool was full.
+/// The delay before a transaction is resubmitted after the mempool was full.
 const FULL_PAUSE: Duration = Duration::from_millis(20);
-/// Characters of a transaction's base64 that name it: its key, a multiple of four long.
+/// The length of the base64 prefix that identifies a transaction. It covers exactly the key.
 const NAME_CHARACTERS: usize = 32;
 
 type Waiting = Arc<Mutex<HashMap<String, oneshot::Sender<()>>>>;
@@ -34,7 +34,7 @@ fn name_of(encoded: &str) -> String {
     encoded.get(..NAME_CHARACTERS).unwrap_or(encoded).to_owned()
 }
 
-/// Hands in transactions and waits for their blocks.
+/// Submits transactions, and waits for the blocks that contain them.
 #[derive(Clone, Debug)]
 pub struct Pool {
     submit: mpsc::Sender<String>,
@@ -43,10 +43,10 @@ pub struct Pool {
 }
 
 impl Pool {
-    /// Starts the tasks that hand in and that read blocks.
+    /// Starts the tasks that submit transactions and read blocks.
     ///
     /// # Errors
-    /// When the first validator does not answer.
+    /// Fails if the first validator does not respond.
     pub async fn start(addresses: &[String]) -> Result<Self, String> {
         let waiting = Waiting::default();
         let (submit, transactions) = mpsc::channel(65_536);
@@ -63,16 +63,17 @@ impl Pool {
         Ok(Self { submit, waiting, blocks })
     }
 
-    /// When each block so far was read, and how many waited for it; without those that nobody did.
+    /// Returns the time at which each block was read and the number of pending transactions in it.
+    /// Blocks without any are omitted.
     #[must_use]
     pub fn blocks(&self) -> Vec<(Instant, usize)> {
         locked(&self.blocks).clone()
     }
 
-    /// Hands in a transaction; it is in a block when this returns.
+    /// Submits a transaction, and waits until it is in a block.
     ///
     /// # Errors
-    /// When the tasks have ended.
+    /// Fails if the background tasks have stopped.
     pub async fn put(&self, transaction: &[u8]) -> Result<(), String> {
         let encoded = STANDARD.encode(transaction);
         let (sender, receiver) = oneshot::channel();
@@ -85,17 +86,17 @@ impl Pool {
 /// The height of the last block.
 ///
 /// # Errors
-/// When the validator does not answer.
+/// Fails if the validator does not respond.
 pub async fn height(client: &mut HttpClient) -> Result<u64, String> {
     let status = client.post(&call("status", json!({}))).await?;
     let height = &status["result"]["sync_info"]["latest_block_height"];
     height.as_str().and_then(|height| height.parse().ok()).ok_or_else(|| format!("no height: {status}"))
 }
 
-/// The index of the validator whose turn it is to propose.
+/// Returns the address of the current proposer.
 ///
 /// # Errors
-/// When the validator does not answer.
+/// Fails if the validator does not respond.
 pub async fn proposer(client: &mut HttpClient) -> Result<String, String> {
     let state = client.post(&call("consensus_state", json!({}))).await?;
     let address = &state["result"]["round_state"]["proposer"]["address"];
@@ -105,17 +106,17 @@ pub async fn proposer(client: &mut HttpClient) -> Result<String, String> {
 /// The address of the validator's own key.
 ///
 /// # Errors
-/// When the validator does not answer.
+/// Fails if the validator does not respond.
 pub async fn own_address(client: &mut HttpClient) -> Result<String, String> {
     let status = client.post(&call("status", json!({}))).await?;
     let address = &status["result"]["validator_info"]["address"];
     address.as_str().map(str::to_owned).ok_or_else(|| format!("no address: {status}"))
 }
 
-/// Hands in one transaction and waits for its block.
+/// Submits one transaction, and waits for its block.
 ///
 /// # Errors
-/// When it is refused or the validator does not answer.
+/// Fails if the transaction is rejected or the validator does not respond.
 pub async fn put_and_wait(client: &mut HttpClient, transaction: &[u8]) -> Result<(), String> {
     let answer =
         client.post(&call("broadcast_tx_commit", json!({"tx": STANDARD.encode(transaction)}))).await?;
@@ -126,7 +127,8 @@ pub async fn put_and_wait(client: &mut HttpClient, transaction: &[u8]) -> Result
     }
 }
 
-/// The transactions of a block, if there is one: an empty block has none, not even an empty list.
+/// Returns a block's transactions, or `None` if the response has no block. For an empty block, the
+/// response has no list at all.
 #[must_use]
 pub fn transactions(answer: &Value) -> Option<Vec<&str>> {
     let data = answer["result"]["block"]["data"].as_object()?;
@@ -154,8 +156,8 @@ async fn submit_batches(
             Ok(answers) => {
                 batch = refused(&batch, &answers);
             }
-            // It is handed in again; a transaction that is in the pool already is refused as such,
-            // and in a block all the same.
+            // Resubmit the batch. A transaction that is already in the mempool is rejected as a
+            // duplicate, but still ends up in a block.
             Err(_) => tokio::time::sleep(FULL_PAUSE).await,
         }
         if !batch.is_empty() {
@@ -164,10 +166,11 @@ async fn submit_batches(
     }
 }
 
-/// What must be handed in again: what was not taken, unless it was in the pool before.
+/// Returns the transactions to resubmit: those rejected for any reason other than being a
+/// duplicate.
 #[must_use]
 pub fn refused(batch: &[String], answers: &Value) -> Vec<String> {
-    // One question is answered by one object, also if it was asked as a list.
+    // A batch of one request gets a single object as its response, instead of an array.
     let answers = answers.as_array().map_or(std::slice::from_ref(answers), Vec::as_slice);
     let mut again = Vec::new();
     for answer in answers {
@@ -194,7 +197,7 @@ async fn read_blocks(mut client: HttpClient, mut next: u64, waiting: Waiting, bl
         let before = waiting.len();
         for transaction in transactions {
             if let Some(sender) = waiting.remove(&name_of(transaction)) {
-                // A client that has gone does not wait.
+                // The client may have gone.
                 let _ = sender.send(());
             }
         }

@@ -7,7 +7,7 @@ use tonic::client::Grpc;
 use tonic::transport::{Channel, Endpoint};
 use tonic_prost::ProstCodec;
 
-/// `etcdserverpb.PutRequest`, without what is left at its default.
+/// `etcdserverpb.PutRequest`, without the fields that keep their defaults.
 #[derive(Clone, PartialEq, prost::Message)]
 struct PutRequest {
     #[prost(bytes = "vec", tag = "1")]
@@ -53,7 +53,7 @@ struct RangeResponse {
     found: Vec<KeyValue>,
 }
 
-/// An answer whose fields are not looked at, and a question without any.
+/// An empty request, or a response whose fields are ignored.
 #[derive(Clone, PartialEq, prost::Message)]
 struct Empty {}
 
@@ -80,10 +80,10 @@ pub struct Member {
 }
 
 impl Member {
-    /// Connects when first asked something, and again when the connection breaks.
+    /// Creates a client that connects on first use, and reconnects if the connection breaks.
     ///
     /// # Errors
-    /// When the address is none.
+    /// Fails if the address is invalid.
     pub fn new(address: &str) -> Result<Self, String> {
         let endpoint = Endpoint::from_shared(format!("http://{address}"))
             .map_err(|error| error.to_string())?
@@ -107,10 +107,10 @@ impl Member {
         answered.map(tonic::Response::into_inner).map_err(|status| status.to_string())
     }
 
-    /// Writes a value; it is committed when this returns.
+    /// Writes a value, and waits until it is committed.
     ///
     /// # Errors
-    /// What etcd says.
+    /// Returns etcd's error.
     pub async fn put(&self, key: Vec<u8>, value: Vec<u8>) -> Result<(), String> {
         self.unary::<_, Empty>("/etcdserverpb.KV/Put", PutRequest { key, value }).await.map(|_| ())
     }
@@ -118,7 +118,7 @@ impl Member {
     /// Writes up to 128 values in one transaction.
     ///
     /// # Errors
-    /// What etcd says.
+    /// Returns etcd's error.
     pub async fn put_all(&self, pairs: Vec<(Vec<u8>, Vec<u8>)>) -> Result<(), String> {
         let puts = pairs.into_iter().map(|(key, value)| RequestOp { put: Some(PutRequest { key, value }) });
         self.unary::<_, Empty>("/etcdserverpb.KV/Txn", TxnRequest { success: puts.collect() })
@@ -126,20 +126,20 @@ impl Member {
             .map(|_| ())
     }
 
-    /// Reads a value: the latest, or what this member has if `serializable`.
+    /// Reads a value. The read is linearizable, or local to this member if `serializable` is set.
     ///
     /// # Errors
-    /// What etcd says.
+    /// Returns etcd's error.
     pub async fn get(&self, key: Vec<u8>, serializable: bool) -> Result<Option<Vec<u8>>, String> {
         let mut answer: RangeResponse =
             self.unary("/etcdserverpb.KV/Range", RangeRequest { key, serializable }).await?;
         Ok(answer.found.pop().map(|found| found.value))
     }
 
-    /// Whether this member leads.
+    /// Returns whether this member is the leader.
     ///
     /// # Errors
-    /// What etcd says.
+    /// Returns etcd's error.
     pub async fn leads(&self) -> Result<bool, String> {
         let status: Status = self.unary("/etcdserverpb.Maintenance/Status", Empty {}).await?;
         Ok(status.leader != 0 && status.header.is_some_and(|header| header.member_id == status.leader))

@@ -12,30 +12,30 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-/// Clients of the light load.
+/// The number of clients in the background load.
 const CLIENTS: usize = 8;
-/// Light load before the kill.
+/// How long the load runs before the kill.
 const BEFORE_KILL: Duration = Duration::from_millis(1500);
-/// How long an attempt may take at a member that does not answer.
+/// The timeout of one write attempt.
 const ATTEMPT: Duration = Duration::from_millis(100);
-/// Between two attempts at a member.
+/// The delay between two attempts on the same member.
 const PAUSE: Duration = Duration::from_millis(2);
-/// After which a cluster counts as dead.
+/// The cluster counts as dead if nothing commits for this long.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What came of it.
+/// The result of a failover measurement.
 #[derive(Clone, Debug, Serialize)]
 pub struct Failover {
-    /// Who was killed.
+    /// The index of the killed leader.
     pub leader: usize,
-    /// From SIGKILL to the next commit that a client saw.
+    /// The time from SIGKILL to the next commit that a client saw.
     pub failover_ms: f64,
 }
 
-/// Kills who leads under a light load.
+/// Kills the leader under a light load, and measures the failover.
 ///
 /// # Errors
-/// When there is no leader, or nothing commits for a minute.
+/// Fails if there is no leader, or nothing commits for a minute.
 pub async fn failover(
     kind: Kind,
     addresses: &[String],
@@ -47,7 +47,7 @@ pub async fn failover(
     for client in 0..CLIENTS {
         let (target, payload) = (target.clone(), payload.clone());
         tasks.spawn(async move {
-            // It ends when the member that it speaks to is gone.
+            // The task ends when its member is killed.
             for number in 0.. {
                 if target.put(client, payload.operation(client, number)).await.is_err() {
                     return;
@@ -82,7 +82,7 @@ pub async fn failover(
     }
 }
 
-/// Tries at one member until it succeeds.
+/// Retries a write on one member until it succeeds.
 async fn probe(
     kind: Kind,
     address: &str,
@@ -107,7 +107,7 @@ async fn probe(
     }
 }
 
-/// Hands the transaction in once, for a pool keeps it, and reads blocks until it is in one.
+/// Submits the transaction once (the mempool retains it), and reads blocks until one contains it.
 async fn probe_chain(address: &str, transaction: &[u8], before: u64) -> Result<(), String> {
     let encoded = base64::engine::general_purpose::STANDARD.encode(transaction);
     let mut client = HttpClient::new(address);

@@ -4,10 +4,10 @@ use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
 
-/// Bytes of an answer at most.
+/// The maximum size of a response.
 const ANSWER_MAX: usize = 256 << 20;
 
-/// One connection, for one question at a time.
+/// One connection, which carries one request at a time.
 #[derive(Debug)]
 pub struct HttpClient {
     address: String,
@@ -15,20 +15,18 @@ pub struct HttpClient {
 }
 
 impl HttpClient {
-    /// Connects when first asked something.
+    /// Creates a client that connects on first use.
     #[must_use]
     pub fn new(address: &str) -> Self {
         Self { address: address.to_owned(), stream: None }
     }
 
-    /// Posts a question and reads its answer. After an error the next question takes a new
-    /// connection.
+    /// Posts a request, and reads the response. After an error, the next request reconnects.
     ///
     /// # Errors
-    /// When the connection breaks or the answer is no JSON.
+    /// Fails if the connection breaks or the response is not JSON.
     pub async fn post(&mut self, question: &Value) -> Result<Value, String> {
-        // Taken out, so that a question that is given up in the middle does not leave its answer to
-        // the next.
+        // Take the stream, so that the next request cannot receive the response to a cancelled one.
         let open = match self.stream.take() {
             Some(open) => open,
             None => {
@@ -86,7 +84,7 @@ fn bounded(length: usize) -> std::io::Result<usize> {
     if length <= ANSWER_MAX { Ok(length) } else { Err(std::io::ErrorKind::InvalidData.into()) }
 }
 
-/// Reads one chunk to the end of `answer`, and says how long it was.
+/// Appends one chunk to `answer`, and returns its length.
 async fn chunk(
     open: &mut BufReader<TcpStream>,
     answer: &mut Vec<u8>,

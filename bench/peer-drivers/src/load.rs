@@ -9,47 +9,48 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-/// Failures after which a measurement makes no sense.
+/// With more failures than this, the measurement is rejected.
 const FAILURES_MAX: u64 = 1000;
-/// How long the last operations may take.
+/// How long to wait for the operations that are still in flight at the end.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(20);
-/// Operations that the open loop has under way at most; beyond it the rate is hopeless.
+/// The maximum number of operations in flight in the open loop. A rate that needs more is
+/// unsustainable.
 const IN_FLIGHT_MAX: usize = 100_000;
-/// A client whose operation failed waits so long before the next.
+/// How long a client waits after a failed operation.
 const FAILED_PAUSE: Duration = Duration::from_millis(10);
 
-/// How much of what is sent.
+/// The parameters of a load.
 #[derive(Clone, Debug)]
 pub struct Load {
-    /// Clients with one operation in flight each.
+    /// The number of clients, each with one operation in flight.
     pub clients: usize,
     /// What they write.
     pub payload: Payload,
-    /// How long the load runs before.
+    /// The duration of the warm-up.
     pub warm_up: Duration,
-    /// How long is measured.
+    /// The duration of the measurement.
     pub measured: Duration,
-    /// Operations a second for an open loop; closed without.
+    /// Operations per second for an open loop, or `None` for a closed loop.
     pub rate: Option<f64>,
 }
 
-/// What was measured.
+/// The results of a load.
 #[derive(Clone, Debug, Serialize)]
 pub struct Measured {
-    /// Operations that committed in that time, a second.
+    /// Committed operations per second.
     pub ops_per_s: f64,
-    /// From the intended start to the answer.
+    /// The latency from the intended start to the response.
     pub latency_ms: Latency,
-    /// Operations that committed.
+    /// The number of committed operations.
     pub committed_ops: u64,
-    /// Operations that failed, with the first reason.
+    /// The number of failed operations.
     pub failed_ops: u64,
     /// The first failure.
     pub first_failure: Option<String>,
 }
 
 impl Measured {
-    /// Itself, if anything was done.
+    /// Returns `self`, or an error if no operation completed.
     pub(crate) fn served(self) -> Result<Self, String> {
         match &self.first_failure {
             _ if self.ops_per_s > 0.0 => Ok(self),
@@ -62,7 +63,7 @@ impl Measured {
 /// Runs a load of writes.
 ///
 /// # Errors
-/// When the cluster fails it.
+/// Fails if too many operations fail, or none completes.
 pub async fn measure(target: Arc<Target>, load: &Load) -> Result<Measured, String> {
     let (begun, payload, written) = (Instant::now(), load.payload.clone(), target.clone());
     let put = move |client, number| {
@@ -78,9 +79,10 @@ pub async fn measure(target: Arc<Target>, load: &Load) -> Result<Measured, Strin
     measured.served()
 }
 
-/// Operations a second from the last block before a span to the first after it. Where blocks are
-/// seconds apart, what ends within the span depends much on where it begins. That last block is as
-/// full as any: in a closed loop all clients wait for it when the span ends.
+/// Computes operations per second between the last block before the interval and the first block
+/// after it. When blocks are seconds apart, counting only those inside the interval depends heavily
+/// on where it starts. The final block is as full as the others, because in a closed loop all
+/// clients are waiting for it when the interval ends.
 #[must_use]
 pub fn rate_of_blocks(blocks: &[(Instant, usize)], from: Instant, until: Instant) -> Option<f64> {
     let first = blocks.iter().rposition(|(seen, _)| *seen <= from)?;
@@ -89,7 +91,7 @@ pub fn rate_of_blocks(blocks: &[(Instant, usize)], from: Instant, until: Instant
     Some(operations as f64 / (blocks[last].0 - blocks[first].0).as_secs_f64())
 }
 
-/// Runs a load of whatever `operation` does for a client and a number.
+/// Runs a load that calls `operation` with a client index and a sequence number.
 pub(crate) async fn drive<Done>(
     load: &Load,
     operation: impl Fn(usize, u64) -> Done + Clone + Send + 'static,
@@ -138,7 +140,7 @@ where
     })
 }
 
-/// Records what comes of an operation.
+/// Records the result of an operation.
 async fn record(
     done: impl Future<Output = Result<(), String>>,
     client: usize,

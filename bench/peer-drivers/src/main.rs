@@ -9,40 +9,41 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Loads a running cluster and measures.
+/// Generates load on a running cluster, and measures it.
 #[derive(Debug, Parser)]
 struct Arguments {
-    /// How it is spoken to.
+    /// The client protocol.
     #[arg(value_enum)]
     kind: Kind,
-    /// The members' addresses, with commas between them.
+    /// The members' addresses, separated by commas.
     #[arg(long, value_delimiter = ',', required = true)]
     addresses: Vec<String>,
-    /// Clients, each with one operation in flight.
+    /// The number of clients, each with one operation in flight.
     #[arg(long, default_value_t = 256)]
     clients: usize,
-    /// Connections that they share.
+    /// The number of connections that the clients share.
     #[arg(long, default_value_t = 8)]
     connections: usize,
-    /// Bytes of an operation.
+    /// The size of an operation in bytes.
     #[arg(long, default_value_t = 256)]
     payload: usize,
-    /// How long the load runs before, milliseconds.
+    /// The duration of the warm-up in milliseconds.
     #[arg(long, default_value_t = 2000)]
     warm_up_ms: u64,
-    /// How long is measured, milliseconds.
+    /// The duration of the measurement in milliseconds.
     #[arg(long, default_value_t = 5000)]
     measured_ms: u64,
-    /// An open loop of so many operations a second.
+    /// Runs an open loop at this many operations per second.
     #[arg(long)]
     rate: Option<f64>,
-    /// Measures so many readers of etcd instead, while the clients write; these may be 0.
+    /// Measures this many etcd readers instead, while the clients (which may be 0) write.
     #[arg(long, conflicts_with_all = ["rate", "kill"])]
     readers: Option<usize>,
-    /// Readers take what a member has, and not the latest.
+    /// Makes reads local to a member instead of linearizable.
     #[arg(long, requires = "readers")]
     serializable: bool,
-    /// Kills who leads instead: the members' processes, in the order of the addresses.
+    /// Measures failover instead, by killing the leader. Takes the members' process IDs, in the
+    /// order of the addresses.
     #[arg(long, value_delimiter = ',')]
     kill: Option<Vec<i32>>,
 }
@@ -55,7 +56,7 @@ fn main() -> ExitCode {
     match done.and_then(|line| writeln!(std::io::stdout(), "{line}").map_err(|error| error.to_string())) {
         Ok(()) => ExitCode::SUCCESS,
         Err(why) => {
-            // The terminal may be gone; the exit code says enough.
+            // The terminal may be closed. The exit code still reports the failure.
             let _ = writeln!(std::io::stderr(), "{why}");
             ExitCode::FAILURE
         }
@@ -63,7 +64,7 @@ fn main() -> ExitCode {
 }
 
 async fn run(arguments: &Arguments) -> Result<String, String> {
-    // Keys of another run are never met again.
+    // The process ID keeps this run's keys distinct from those of other runs.
     let payload = Payload::new(std::process::id(), arguments.payload);
     if let Some(pids) = &arguments.kill {
         return line(&failover(arguments.kind, &arguments.addresses, pids, &payload).await?);

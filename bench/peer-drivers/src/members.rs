@@ -4,7 +4,7 @@ use outvote_peer_wire::{Connection, DONE, PUT, WHO_LEADS};
 use std::sync::Arc;
 use tokio::sync::Mutex;
 
-/// One member, connected to when first asked something, and again when the connection broke.
+/// A client for one member. It connects on first use, and reconnects if the connection breaks.
 #[derive(Clone, Debug)]
 pub struct Member {
     address: String,
@@ -12,7 +12,7 @@ pub struct Member {
 }
 
 impl Member {
-    /// A member at an address.
+    /// Creates a client for the member at `address`.
     #[must_use]
     pub fn new(address: &str) -> Self {
         Self { address: address.to_owned(), connection: Arc::default() }
@@ -39,18 +39,18 @@ impl Member {
         }
     }
 
-    /// Hands in an operation; it is committed when this returns.
+    /// Submits an operation, and waits until it is committed.
     ///
     /// # Errors
-    /// What the member says.
+    /// Returns the member's error.
     pub async fn put(&self, operation: Vec<u8>) -> Result<(), String> {
         self.ask(PUT, operation).await.map(|_| ())
     }
 
-    /// Who leads, as this member sees it.
+    /// Returns the leader according to this member.
     ///
     /// # Errors
-    /// When it knows of no leader.
+    /// Fails if the member knows of no leader.
     pub async fn leader(&self) -> Result<usize, String> {
         let answer = self.ask(WHO_LEADS, Vec::new()).await?;
         answer

@@ -6,31 +6,32 @@ use crate::target::{Kind, leader};
 use serde::Serialize;
 use std::sync::Arc;
 
-/// Keys that are read: as many as in `outvote bench --readers`.
+/// The number of keys to read, which is the same as in `outvote bench --readers`.
 const KEYS: u64 = 4096;
-/// What an operation of Outvote's store has besides its value, so that values are of one size.
+/// The size of an Outvote key-value operation without its value. It is subtracted so that both
+/// systems store values of the same size.
 const OPERATION_OVERHEAD_BYTES: usize = 17;
-/// Puts that etcd takes in one transaction.
+/// The maximum number of puts that etcd accepts in one transaction.
 const PUTS_MAX: u64 = 128;
 
-/// Who reads, and how.
+/// The parameters of the readers.
 #[derive(Clone, Copy, Debug)]
 pub struct Readers {
-    /// Each has one read in flight.
+    /// The number of readers, each with one read in flight.
     pub count: usize,
-    /// Connections that they share; each member gets as many as the others.
+    /// The number of shared connections, spread evenly across the members.
     pub connections: usize,
-    /// Whether they take what a member has, and not the latest.
+    /// Whether reads are local to a member instead of linearizable.
     pub serializable: bool,
 }
 
-/// What was measured.
+/// The results of a read load.
 #[derive(Clone, Debug, Serialize)]
 pub struct Read {
-    /// Of the reads.
+    /// The results for the reads.
     #[serde(flatten)]
     pub reads: Measured,
-    /// What the writers committed meanwhile, a second.
+    /// The writes committed per second during the measurement.
     pub writes_per_s: f64,
 }
 
@@ -49,11 +50,11 @@ async fn fill(leader: &Member, value: &[u8]) -> Result<(), String> {
     Ok(())
 }
 
-/// Writes the keys, and reads them while the clients of `load` write. Each read goes to the next
-/// member, as etcd's own client does it; writes go to the leader.
+/// Writes the keys, then reads them while the clients of `load` write. Reads go to the members in
+/// turn, as in etcd's own client. Writes go to the leader.
 ///
 /// # Errors
-/// When the cluster fails it, or does not find what was written.
+/// Fails if the cluster cannot serve the load.
 pub async fn read(addresses: &[String], readers: Readers, load: &Load) -> Result<Read, String> {
     let leader = Member::new(&addresses[leader(Kind::Etcd, addresses).await?])?;
     let value: Arc<[u8]> = vec![b'v'; load.payload.bytes().saturating_sub(OPERATION_OVERHEAD_BYTES)].into();
@@ -67,7 +68,7 @@ pub async fn read(addresses: &[String], readers: Readers, load: &Load) -> Result
     }
     let get = move |client: usize, number: u64| {
         let (members, value) = (members.clone(), value.clone());
-        // Each client goes through all keys, from a place of its own.
+        // Each client cycles through all keys from its own offset.
         let key = key(client as u64 * 7919 + number * 613);
         async move {
             let member = &members[(client + number as usize) % members.len()];

@@ -6,27 +6,28 @@ use crate::{etcd, members};
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
 
-/// How long a cluster may take until somebody leads.
+/// How long to wait for the cluster to elect a leader.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
-/// Between two questions for the leader.
+/// The polling interval while waiting for a leader.
 const LEADER_PAUSE: Duration = Duration::from_millis(50);
-/// How long one member may take to say whether it leads.
+/// The timeout of one attempt to find the leader.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
-/// Characters of a key; a multiple of three, so that base64 does not mix it with what follows.
+/// The length of a key. It is a multiple of three, so base64 encodes the key independently of what
+/// follows.
 pub(crate) const KEY_BYTES: usize = 24;
 
-/// How a system is spoken to.
+/// The client protocol of a system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Kind {
     /// etcd's gRPC, to the leader.
     Etcd,
     /// CometBFT's JSON-RPC, to all validators.
     Cometbft,
-    /// Frames, to the leader.
+    /// This workspace's frame protocol, to the leader.
     Leader,
 }
 
-/// What is written: a fresh key each time, and a value that fills the operation up.
+/// Generates writes: a new key each time, and a value that pads the operation to its size.
 #[derive(Clone, Debug)]
 pub struct Payload {
     run: u32,
@@ -34,13 +35,13 @@ pub struct Payload {
 }
 
 impl Payload {
-    /// Operations of this many bytes, keys included.
+    /// Creates a generator for operations of `bytes` bytes, including the key.
     #[must_use]
     pub const fn new(run: u32, bytes: usize) -> Self {
         Self { run, bytes }
     }
 
-    /// Bytes of an operation.
+    /// Returns the size of an operation.
     #[must_use]
     pub const fn bytes(&self) -> usize {
         self.bytes
@@ -55,31 +56,32 @@ impl Payload {
     }
 }
 
-/// A running cluster, connected to.
+/// The connections to a running cluster.
 #[derive(Debug)]
 pub enum Target {
     /// Connections to etcd's leader.
     Etcd(Vec<etcd::Member>),
-    /// Many transactions in flight.
+    /// CometBFT with many transactions in flight.
     Pool(Pool),
-    /// One transaction in flight.
+    /// CometBFT with one transaction in flight.
     One(Mutex<HttpClient>),
-    /// Connections to members that are built here.
+    /// Connections to the leader of the openraft or commonware store.
     Members(Vec<members::Member>),
 }
 
 impl Target {
-    /// Connects for a load of so many clients over so many connections.
+    /// Opens `connections` connections for `clients` clients.
     ///
     /// # Errors
-    /// When the cluster does not serve.
+    /// Fails if the cluster is not available.
     pub async fn connect(
         kind: Kind,
         addresses: &[String],
         clients: usize,
         connections: usize,
     ) -> Result<Self, String> {
-        // Also where there is no leader for long: then all answer.
+        // This also applies to CometBFT, whose leader rotates: it shows that all validators
+        // respond.
         let leader = addresses[leader(kind, addresses).await?].as_str();
         let number = connections.clamp(1, clients.max(1));
         Ok(match kind {
@@ -96,7 +98,7 @@ impl Target {
     /// Writes, and waits until it is committed.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns the system's error.
     pub async fn put(&self, client: usize, (key, value): (Vec<u8>, Vec<u8>)) -> Result<(), String> {
         match self {
             Self::Etcd(members) => members[client % members.len()].put(key, value).await,
@@ -107,15 +109,16 @@ impl Target {
     }
 }
 
-/// The operation as CometBFT's key-value application reads it; as long as elsewhere.
+/// Encodes an operation for CometBFT's key-value application, at the same size as for other
+/// systems.
 pub(crate) fn transaction(key: &[u8], value: &[u8]) -> Vec<u8> {
     [key, b"=", value.get(1..).unwrap_or_default()].concat()
 }
 
-/// Who leads, or whose turn it is; waited for.
+/// Waits for a leader or current proposer, and returns its index.
 ///
 /// # Errors
-/// When no member does within half a minute.
+/// Fails if there is none within 30 seconds.
 pub async fn leader(kind: Kind, addresses: &[String]) -> Result<usize, String> {
     let until = Instant::now() + LEADER_TIMEOUT;
     loop {

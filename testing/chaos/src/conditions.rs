@@ -3,110 +3,111 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// Seen from the end that connects.
+/// The direction of traffic on a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Direction {
-    /// From the end that connects to the target.
+    /// From the client to the target.
     Forward,
-    /// From the target to the end that connects.
+    /// From the target to the client.
     Back,
 }
 
 impl Direction {
-    /// Both.
+    /// Both directions.
     pub const BOTH: [Self; 2] = [Self::Forward, Self::Back];
 }
 
-/// How late bytes are. Their order stays: what comes after a late piece is as late.
+/// The delay applied to each chunk of bytes. Order is preserved, so a delayed chunk also holds up
+/// those behind it.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub enum Delay {
-    /// Not at all.
+    /// No delay.
     #[default]
     None,
-    /// Each piece by as much.
+    /// A constant delay.
     Fixed(Duration),
-    /// Each piece by something between these, all alike likely.
+    /// A delay distributed uniformly between the two bounds.
     Uniform(Duration, Duration),
-    /// Mostly by little more than `least`, sometimes by much (Pareto).
+    /// A Pareto-distributed delay: usually close to `least`, and occasionally much longer.
     HeavyTail {
-        /// No piece is earlier.
+        /// The minimum delay.
         least: Duration,
         /// The smaller, the longer the tail: 1.2 is heavy, 3 is light.
         shape: f64,
-        /// No piece is later.
+        /// The maximum delay.
         most: Duration,
     },
 }
 
-/// Whether bytes travel.
+/// Whether bytes are forwarded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Flow {
-    /// They do.
+    /// Bytes are forwarded.
     #[default]
     Open,
-    /// They wait, and so does the sender soon: one side of a partition. Nothing is lost when it
-    /// opens again.
+    /// Bytes are held, which soon blocks the sender, as in a partition. Nothing is lost when the
+    /// flow reopens.
     Stalled,
-    /// They are taken and thrown away. A connection that lost some is reset when this ends, since
-    /// its bytes are none any more.
+    /// Bytes are read and dropped. A connection that lost bytes is reset when this ends, because
+    /// its stream is no longer intact.
     Discarded,
 }
 
-/// How bytes travel in one direction.
+/// The conditions in one direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Conditions {
-    /// How late they are.
+    /// The delay.
     pub delay: Delay,
-    /// Whether they travel at all.
+    /// Whether bytes are forwarded.
     pub flow: Flow,
-    /// Bytes of a segment at most; 1 for single bytes.
+    /// The maximum size of a write. Use 1 to send single bytes.
     pub slice: Option<usize>,
-    /// Bytes are held back and sent in lumps, so much time apart.
+    /// If set, bytes are held back and sent in bursts at this interval.
     pub burst_period: Option<Duration>,
-    /// Bytes a second at most, of all connections together.
+    /// The rate limit, shared by all connections.
     pub bytes_per_second: Option<u64>,
-    /// One bit is flipped every so many bytes on average.
+    /// The average number of bytes between two flipped bits.
     pub flip_every: Option<u64>,
 }
 
 impl Conditions {
-    /// The same with another flow.
+    /// Returns these conditions with a different flow.
     #[must_use]
     pub const fn with_flow(self, flow: Flow) -> Self {
         Self { flow, ..self }
     }
 
-    /// Fair but for a delay.
+    /// Returns conditions whose only fault is `delay`.
     #[must_use]
     pub fn with_delay(delay: Delay) -> Self {
         Self { delay, ..Self::default() }
     }
 }
 
-/// The whole link.
+/// The settings of a proxy, for both directions.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Link {
-    /// Where connections are passed on to. A change resets those that are there.
+    /// The address to which connections are forwarded. Changing it resets existing connections.
     pub target: SocketAddr,
-    /// New connections are reset at once. Those that are there are reset when this begins.
+    /// If set, new connections are reset immediately. Setting it also resets existing connections.
     pub is_down: bool,
-    /// No connection lives longer before it is reset.
+    /// Connections are reset when they reach this age.
     pub reset_after: Option<Duration>,
-    /// Bytes on their way there.
+    /// The conditions towards the target.
     pub forward: Conditions,
-    /// Bytes on their way back.
+    /// The conditions towards the client.
     pub back: Conditions,
 }
 
 impl Link {
-    /// A fair link to this target.
+    /// Creates a fault-free link to `target`.
     #[must_use]
     pub fn to(target: SocketAddr) -> Self {
         let fair = Conditions::default();
         Self { target, is_down: false, reset_after: None, forward: fair, back: fair }
     }
 
-    /// A direction's conditions.
+    /// Returns the conditions in one direction.
     #[must_use]
     pub const fn conditions(&self, direction: Direction) -> &Conditions {
         match direction {

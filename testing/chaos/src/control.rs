@@ -7,24 +7,24 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// What a proxy has seen since its start.
+/// A proxy's traffic counts since it started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Connections taken.
+    /// Connections accepted.
     pub accepted: u64,
-    /// Connections there now.
+    /// Connections currently open.
     pub open: u64,
     /// Connections reset by the proxy.
     pub resets: u64,
-    /// Bytes passed on to the target.
+    /// Bytes forwarded to the target.
     pub bytes_forward: u64,
-    /// Bytes passed on to the end that connected.
+    /// Bytes forwarded to the client.
     pub bytes_back: u64,
-    /// Bytes thrown away.
+    /// Bytes discarded.
     pub discarded: u64,
     /// Bits flipped.
     pub flipped: u64,
-    /// Writes that these bytes took.
+    /// The number of writes used to forward the bytes.
     pub segments: u64,
 }
 
@@ -40,24 +40,25 @@ pub(crate) struct Counters {
     pub(crate) segments: AtomicU64,
 }
 
-/// What each connection looks at: the link, and how often it was told to reset.
+/// The settings that each connection watches.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Settings {
     pub(crate) link: Link,
-    /// Connections begun under an older number are reset.
+    /// Connections opened in an earlier generation are reset.
     pub(crate) generation: u64,
 }
 
-/// What the connections of a proxy share.
+/// The state shared by a proxy's connections.
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) settings: watch::Receiver<Settings>,
     pub(crate) counters: Arc<Counters>,
-    /// From when on each direction may carry more.
+    /// For each direction, the time at which the rate limit allows the next write.
     pub(crate) free_at: [Mutex<Option<Instant>>; 2],
 }
 
-/// Changes a proxy's link live. Cheap to clone; outlives the proxy, and does nothing then.
+/// Changes a running proxy's settings. It is cheap to clone, and has no effect once the proxy is
+/// dropped.
 #[derive(Clone, Debug)]
 pub struct Control {
     settings: Arc<watch::Sender<Settings>>,
@@ -72,13 +73,13 @@ impl Control {
         (Self { settings: Arc::new(sender), counters }, shared)
     }
 
-    /// The link as it is set now.
+    /// Returns the current settings.
     #[must_use]
     pub fn link(&self) -> Link {
         self.settings.borrow().link
     }
 
-    /// Changes the link. If it goes down or elsewhere, the connections that are there are reset.
+    /// Changes the link. Existing connections are reset if it goes down or its target changes.
     pub fn change(&self, change: impl FnOnce(&mut Link)) {
         self.settings.send_modify(|settings| {
             let before = settings.link;
@@ -103,22 +104,22 @@ impl Control {
         });
     }
 
-    /// Makes the link fair again, to the target that it has.
+    /// Removes all faults, and keeps the target.
     pub fn heal(&self) {
         self.change(|link| *link = Link::to(link.target));
     }
 
-    /// Resets the connections that are there.
+    /// Resets all open connections.
     pub fn reset(&self) {
         self.settings.send_modify(|settings| settings.generation += 1);
     }
 
-    /// Passes new connections on to this target, and resets the others.
+    /// Forwards new connections to `target`. Existing connections are reset if the target changes.
     pub fn retarget(&self, target: SocketAddr) {
         self.change(|link| link.target = target);
     }
 
-    /// What was seen so far.
+    /// Returns the traffic counts so far.
     #[must_use]
     pub fn counts(&self) -> Counts {
         let of = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
@@ -137,12 +138,13 @@ impl Control {
 }
 
 impl Shared {
-    /// From when on this direction may carry more; now, if it may at once.
+    /// Returns the time at which the rate limit allows the next write, or `None` if nothing has
+    /// been charged to it yet.
     pub(crate) fn free_at(&self, direction: Direction) -> Option<Instant> {
         *self.free_at[direction as usize].lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// So many bytes were sent at a bounded rate.
+    /// Charges `bytes` to the rate limit.
     pub(crate) fn occupy(&self, direction: Direction, bytes: usize, bytes_per_second: u64) {
         let mut free_at = self.free_at[direction as usize].lock().unwrap_or_else(PoisonError::into_inner);
         let now = Instant::now();

@@ -13,11 +13,11 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
-/// The pause after the system refused to accept, most often because file descriptors ran out.
+/// The delay after `accept` fails, usually because file descriptors ran out.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(10);
 
-/// A link between its target and all that connect to it. Dropping it resets its connections and
-/// closes its port.
+/// A proxy between a target and its clients. Dropping it resets its connections and closes its
+/// port.
 #[derive(Debug)]
 pub struct Proxy {
     address: SocketAddr,
@@ -27,11 +27,11 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    /// Listens at an address (port 0 for any that is free), on the current tokio runtime. What is
-    /// decided at random follows from the seed and the order of connections and reads.
+    /// Listens on `listen` (port 0 picks a free port), using the current tokio runtime. Random
+    /// decisions depend only on the seed and the order of connections and reads.
     ///
     /// # Errors
-    /// When the address cannot be listened at.
+    /// Fails if the address cannot be bound.
     pub async fn start(listen: SocketAddr, link: Link, seed: u64) -> io::Result<Self> {
         let listener = TcpListener::bind(listen).await?;
         let address = listener.local_addr()?;
@@ -41,13 +41,13 @@ impl Proxy {
         Ok(Self { address, control, accepting, _stop: ends })
     }
 
-    /// Where it listens.
+    /// Returns the listening address.
     #[must_use]
     pub const fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Changes the link live.
+    /// Returns a handle for changing the settings.
     #[must_use]
     pub fn control(&self) -> Control {
         self.control.clone()
@@ -56,7 +56,7 @@ impl Proxy {
 
 impl Drop for Proxy {
     fn drop(&mut self) {
-        // The connections see the end of `_stop`.
+        // The connections stop when `_stop` is dropped.
         self.accepting.abort();
     }
 }
@@ -73,7 +73,8 @@ async fn accept(listener: TcpListener, shared: Arc<Shared>, stop: watch::Receive
         counters.accepted.fetch_add(1, Ordering::Relaxed);
         counters.open.fetch_add(1, Ordering::Relaxed);
         let (shared, stop) = (Arc::clone(&shared), stop.clone());
-        // Neighbouring seeds and numbers must not share their draws.
+        // Mix the values, so that adjacent seeds and connection numbers give unrelated random
+        // streams.
         let seed =
             seed.wrapping_mul(0x9e37_79b9_7f4a_7c15).wrapping_add(number.wrapping_mul(0x2545_f491_4f6c_dd1d));
         tokio::spawn(async move {
@@ -94,7 +95,7 @@ async fn join(
 ) -> Result<(), RelayError> {
     let settings = shared.settings.clone();
     let Settings { link, generation } = *settings.borrow();
-    // Closing with nothing lingering is what sends a reset; undone if both sides end in peace.
+    // With zero linger, closing sends a reset. This is undone if both sides shut down cleanly.
     near.set_zero_linger()?;
     if link.is_down {
         return Err(RelayError);
@@ -106,7 +107,7 @@ async fn join(
         () = &mut ends => return Err(RelayError),
     };
     for socket in [&near, &far] {
-        // A slice must not wait for the next one.
+        // Send small writes immediately.
         socket.set_nodelay(true)?;
     }
     let ((near_reader, near_writer), (far_reader, far_writer)) = (near.split(), far.split());
@@ -116,27 +117,27 @@ async fn join(
         done = async { tokio::try_join!(forward, back) } => done.map(drop)?,
         () = ends => return Err(RelayError),
     }
-    // Both ends have said goodbye: what is still in the kernel's buffers is to arrive.
+    // Both sides shut down cleanly, so let the kernel deliver what is still buffered.
     for socket in [near, far] {
         linger(&socket)?;
     }
     Ok(())
 }
 
-/// A connection that is reset when it is dropped, also half made.
+/// Opens a connection that is reset when dropped, even while it is still connecting.
 async fn dial(target: SocketAddr) -> io::Result<TcpStream> {
     let socket = if target.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
     socket.set_zero_linger()?;
     socket.connect(target).await
 }
 
-/// Closes as untouched sockets do.
+/// Restores the default closing behaviour.
 fn linger(socket: &TcpStream) -> io::Result<()> {
     #[allow(deprecated, reason = "it is warned of for what it does with a time; with none it blocks nobody")]
     socket.set_linger(None)
 }
 
-/// Ends when this connection is to be reset.
+/// Completes when this connection should be reset.
 async fn reset_wanted(
     mut settings: watch::Receiver<Settings>,
     mut stop: watch::Receiver<()>,

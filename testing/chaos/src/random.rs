@@ -3,18 +3,18 @@
 use crate::conditions::Delay;
 use std::time::Duration;
 
-/// SplitMix64: for decisions of tests, not for secrets.
+/// SplitMix64. It is not cryptographically secure.
 #[derive(Clone, Debug)]
 pub struct Random(u64);
 
 impl Random {
-    /// From a seed.
+    /// Creates a generator from a seed.
     #[must_use]
     pub const fn new(seed: u64) -> Self {
         Self(seed)
     }
 
-    /// 64 bits.
+    /// Returns 64 random bits.
     #[allow(clippy::should_implement_trait, reason = "it never ends, and nobody loops over it")]
     pub const fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
@@ -24,12 +24,12 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    /// Above 0 and up to 1.
+    /// Returns a number in (0, 1].
     pub fn unit(&mut self) -> f64 {
         ((self.next() >> 11) + 1) as f64 / (1u64 << 53) as f64
     }
 
-    /// How late one piece is.
+    /// Samples the delay of one chunk.
     pub fn delay(&mut self, delay: Delay) -> Duration {
         match delay {
             Delay::None => Duration::ZERO,
@@ -42,12 +42,12 @@ impl Random {
         }
     }
 
-    /// Something below `end`, which must not be 0.
+    /// Returns a number below `end`, which must not be 0.
     pub fn below(&mut self, end: u64) -> u64 {
         self.next() % end.max(1)
     }
 
-    /// Bytes up to the next flipped bit, 1 at least: on average as many as asked for.
+    /// Returns the distance in bytes to the next flipped bit: at least 1, and `mean` on average.
     pub fn gap(&mut self, mean: u64) -> u64 {
         1 + self.next() % mean.max(1).saturating_mul(2).saturating_sub(1)
     }

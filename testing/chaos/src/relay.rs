@@ -12,14 +12,15 @@ use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
-/// Bytes read at once at most.
+/// The maximum size of one read.
 const READ_BYTES: usize = 16 * 1024;
-/// Bytes on their way in one direction of one connection at most; beyond it reading waits.
+/// The maximum number of bytes queued in one direction of a connection. Reading pauses at this
+/// limit.
 const QUEUED_BYTES_MAX: usize = 4 << 20;
-/// A bounded rate is kept to within this part of a second.
+/// A rate-limited stream is split into about this many writes per second.
 const PACES_PER_SECOND: u64 = 50;
 
-/// Why a direction ended early: the connection is to be reset.
+/// A direction ended abnormally, so the connection must be reset.
 pub(crate) struct RelayError;
 
 impl From<io::Error> for RelayError {
@@ -28,7 +29,7 @@ impl From<io::Error> for RelayError {
     }
 }
 
-/// Bytes read together, and when they may leave.
+/// The bytes of one read, and the time at which they may be sent.
 struct Chunk {
     due: Instant,
     bytes: Vec<u8>,
@@ -43,7 +44,7 @@ pub(crate) struct Relay<'a> {
     random: Random,
     queue: VecDeque<Chunk>,
     queued: usize,
-    /// Bytes up to the next flipped bit.
+    /// The distance in bytes to the next flipped bit.
     until_flip: Option<u64>,
     has_discarded: bool,
     begun: Instant,
@@ -64,7 +65,7 @@ impl<'a> Relay<'a> {
         }
     }
 
-    /// Runs until all bytes and the end of the stream were passed on.
+    /// Runs until all bytes and the end of the stream have been forwarded.
     pub(crate) async fn run(
         mut self,
         mut reader: ReadHalf<'_>,
@@ -77,7 +78,8 @@ impl<'a> Relay<'a> {
             if self.has_discarded && conditions.flow != Flow::Discarded {
                 return Err(RelayError);
             }
-            // A swallowed stream keeps its connection, whatever its ends do: a hole says nothing.
+            // While discarding, keep the connection open whatever its ends do, as a black hole
+            // would.
             if is_over && self.queue.is_empty() && conditions.flow != Flow::Discarded {
                 return Ok(writer.shutdown().await?);
             }
@@ -97,10 +99,10 @@ impl<'a> Relay<'a> {
                 writer.write(&rest[..rest.len().min(segment(&conditions))]).await
             };
             tokio::select! {
-                // A dropped control changes nothing any more.
+                // The control was dropped, so reset the connection.
                 changed = self.settings.changed() => if changed.is_err() { return Err(RelayError) },
                 read = reader.read(&mut buffer), if reads => match read {
-                    // That one end is gone is lost like all that it said.
+                    // The peer's close is discarded, like its data.
                     Ok(0) | Err(_) if conditions.flow == Flow::Discarded => {
                         (is_over, self.has_discarded) = (true, true);
                     }
@@ -113,7 +115,7 @@ impl<'a> Relay<'a> {
         }
     }
 
-    /// Bytes came in.
+    /// Queues received bytes, applying the faults.
     fn take(&mut self, bytes: &[u8], conditions: &Conditions) {
         if conditions.flow == Flow::Discarded {
             self.has_discarded = true;
@@ -142,7 +144,7 @@ impl<'a> Relay<'a> {
         self.until_flip = Some(at - bytes.len() as u64);
     }
 
-    /// The first moment of a lump from `due` on.
+    /// Returns the time of the first burst at or after `due`.
     fn next_burst(&self, due: Instant, period: Duration) -> Instant {
         let period_ns = period.as_nanos().max(1);
         let passed = due.saturating_duration_since(self.begun).as_nanos();
@@ -155,7 +157,7 @@ impl<'a> Relay<'a> {
         free_at.map_or(piece.due, |free_at| free_at.max(piece.due))
     }
 
-    /// So many bytes of the first piece went out.
+    /// Records that `count` bytes of the first chunk were sent.
     fn passed(&mut self, count: usize, conditions: &Conditions) {
         let counters = &self.shared.counters;
         counters.bytes[self.direction as usize].fetch_add(count as u64, Ordering::Relaxed);
@@ -173,7 +175,7 @@ impl<'a> Relay<'a> {
     }
 }
 
-/// Bytes of one write at most.
+/// Returns the maximum size of one write.
 fn segment(conditions: &Conditions) -> usize {
     let paced = conditions
         .bytes_per_second

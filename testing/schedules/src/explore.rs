@@ -8,28 +8,28 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Says how many schedules each test tries.
+/// Sets the number of schedules that each test tries.
 const COUNT_VARIABLE: &str = "OUTVOTE_SCHEDULES";
-/// How many in the gate.
+/// The default number of schedules, used in CI.
 const COUNT: usize = 8_000;
-/// Says with which number the draws begin.
+/// Sets the random seed.
 const SEED_VARIABLE: &str = "OUTVOTE_SCHEDULES_SEED";
-/// Holds the one schedule that is to be tried.
+/// Holds a single schedule to replay.
 const REPLAY_VARIABLE: &str = "OUTVOTE_SCHEDULE";
-/// Half of the schedules are drawn step by step. In the other half one thread runs on until it must
-/// wait, but for so many moments less one at which another one is preferred: what few turns at the
-/// wrong moment bring about is found sooner so.
+/// The depth of the PCT scheduler. Half of the schedules pick a random thread at each step. In the
+/// other half, a thread runs until it blocks, except at `DEPTH - 1` preemption points. That finds
+/// bugs that need only a few badly timed switches sooner.
 const DEPTH: usize = 3;
-/// A model that takes more steps never ends.
+/// A test that takes more steps than this is assumed not to terminate.
 const STEPS_MAX: usize = 20_000;
-/// Bytes of each thread's stack.
+/// The stack size of each thread.
 const STACK_BYTES: usize = 256 << 10;
 
-/// Runs `model`, a closure in a test's own function, under many schedules, and says how many. A
-/// failure is said with its schedule, and with the command that plays it again.
+/// Runs `model` under many schedules, and prints how many. `model` must be a closure defined in the
+/// test function. On failure, this prints the schedule and the command to replay it.
 ///
 /// # Panics
-/// When the model does in one of them, or when all of its threads wait for each other.
+/// Panics if the model panics or deadlocks under any schedule.
 pub fn explore<M: Fn() + Send + Sync + 'static>(model: M) {
     let (program, test) = names::<M>();
     if let Ok(schedule) = env::var(REPLAY_VARIABLE) {
@@ -74,7 +74,7 @@ fn config() -> Config {
     let mut config = Config::new();
     config.stack_size = STACK_BYTES;
     config.max_steps = MaxSteps::FailAfter(STEPS_MAX);
-    // The crate's own words say what is left out.
+    // The crate documentation already describes the limitations that shuttle warns about.
     config.silence_warnings = true;
     config
 }
@@ -83,7 +83,8 @@ fn number(variable: &str) -> Option<usize> {
     env::var(variable).ok()?.parse().ok()
 }
 
-/// The test's program and name, from the name of the closure in it: `program::test::{{closure}}`.
+/// Extracts the names of the test binary and the test from the closure's type name,
+/// `program::test::{{closure}}`.
 fn names<M>() -> (&'static str, &'static str) {
     let path = type_name::<M>().trim_end_matches("::{{closure}}");
     path.split_once("::").unwrap_or(("", path))

@@ -3,36 +3,36 @@
 pub use crate::tasks;
 pub use shuttle::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, atomic, mpsc};
 
-/// Threads. One that panics is alone in that, as in a real process; here a panic would otherwise
-/// end the whole model.
+/// Threads whose panics stay contained, as in a real process. Under shuttle, a panic would
+/// otherwise abort the whole test.
 pub mod thread {
     use std::io;
     use std::panic::{AssertUnwindSafe, catch_unwind};
 
-    /// As the standard one's.
+    /// Like `std::thread::Result`.
     pub type Result<T> = std::thread::Result<T>;
 
-    /// Starts a thread.
+    /// Like `std::thread::Builder`.
     #[derive(Debug, Default)]
     pub struct Builder(Option<String>);
 
     impl Builder {
-        /// One without a name.
+        /// Creates a builder for an unnamed thread.
         #[must_use]
         pub const fn new() -> Self {
             Self(None)
         }
 
-        /// One with this name.
+        /// Sets the thread's name.
         #[must_use]
         pub fn name(self, name: String) -> Self {
             Self(Some(name))
         }
 
-        /// Starts it.
+        /// Starts the thread.
         ///
         /// # Errors
-        /// Never.
+        /// Never fails.
         pub fn spawn<T: Send + 'static>(
             self,
             body: impl FnOnce() -> T + Send + 'static,
@@ -50,15 +50,15 @@ pub mod thread {
         JoinHandle(shuttle::thread::spawn(move || catch_unwind(AssertUnwindSafe(body))))
     }
 
-    /// A thread that was started.
+    /// A handle to a running thread.
     #[derive(Debug)]
     pub struct JoinHandle<T>(shuttle::thread::JoinHandle<Result<T>>);
 
     impl<T> JoinHandle<T> {
-        /// Waits until it ends.
+        /// Waits for the thread to finish.
         ///
         /// # Errors
-        /// When it panicked.
+        /// Fails if the thread panicked.
         pub fn join(self) -> Result<T> {
             self.0.join().and_then(|ended| ended)
         }

@@ -5,30 +5,29 @@ use shuttle::sync::atomic::{AtomicBool, Ordering};
 
 pub use tokio::sync::oneshot;
 
-/// A moment at which another thread may be let go on: reading what others could have written is
-/// one.
+/// Lets the scheduler switch threads. Shuttle treats every atomic load as a scheduling point.
 fn yield_point() {
     AtomicBool::new(false).load(Ordering::SeqCst);
 }
 
-/// As tokio's.
+/// Wraps tokio's `Notify`.
 #[derive(Debug, Default)]
 pub struct Notify(tokio::sync::Notify);
 
 impl Notify {
-    /// As tokio's.
+    /// Same as in tokio.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// As tokio's.
+    /// Same as in tokio.
     pub fn notify_one(&self) {
         yield_point();
         self.0.notify_one();
     }
 
-    /// As tokio's.
+    /// Same as in tokio.
     pub async fn notified(&self) {
         yield_point();
         self.0.notified().await;
@@ -42,27 +41,27 @@ mod semaphore {
     use std::sync::Arc;
     use tokio::sync::{AcquireError, TryAcquireError};
 
-    /// As tokio's.
+    /// Wraps tokio's `Semaphore`.
     #[derive(Debug)]
     pub struct Semaphore(Arc<tokio::sync::Semaphore>);
 
     impl Semaphore {
-        /// As tokio's.
+        /// Same as in tokio.
         #[must_use]
         pub fn new(permits: usize) -> Self {
             Self(Arc::new(tokio::sync::Semaphore::new(permits)))
         }
 
-        /// As tokio's.
+        /// Same as in tokio.
         pub fn add_permits(&self, count: usize) {
             yield_point();
             self.0.add_permits(count);
         }
 
-        /// As tokio's.
+        /// Same as in tokio.
         ///
         /// # Errors
-        /// As tokio's.
+        /// Fails if the semaphore is closed.
         pub async fn acquire_many_owned(
             self: Arc<Self>,
             count: u32,
@@ -72,10 +71,10 @@ mod semaphore {
             Ok(OwnedSemaphorePermit(Some(permit)))
         }
 
-        /// As tokio's.
+        /// Same as in tokio.
         ///
         /// # Errors
-        /// As tokio's.
+        /// Fails if no permit is available or the semaphore is closed.
         pub fn try_acquire_owned(self: Arc<Self>) -> Result<OwnedSemaphorePermit, TryAcquireError> {
             yield_point();
             let permit = Arc::clone(&self.0).try_acquire_owned()?;
@@ -83,7 +82,7 @@ mod semaphore {
         }
     }
 
-    /// As tokio's.
+    /// Wraps tokio's `OwnedSemaphorePermit`.
     #[derive(Debug)]
     pub struct OwnedSemaphorePermit(Option<tokio::sync::OwnedSemaphorePermit>);
 
@@ -95,19 +94,19 @@ mod semaphore {
     }
 }
 
-/// As tokio's.
+/// Wraps tokio's unbounded channel.
 pub mod mpsc {
     use super::yield_point;
     use tokio::sync::mpsc::{self, error::SendError};
 
-    /// As tokio's.
+    /// Same as in tokio.
     #[must_use]
     pub fn unbounded_channel<T>() -> (UnboundedSender<T>, UnboundedReceiver<T>) {
         let (sender, receiver) = mpsc::unbounded_channel();
         (UnboundedSender(sender), UnboundedReceiver(receiver))
     }
 
-    /// As tokio's.
+    /// Wraps tokio's `UnboundedSender`.
     #[derive(Debug)]
     pub struct UnboundedSender<T>(mpsc::UnboundedSender<T>);
 
@@ -118,22 +117,22 @@ pub mod mpsc {
     }
 
     impl<T> UnboundedSender<T> {
-        /// As tokio's.
+        /// Same as in tokio.
         ///
         /// # Errors
-        /// As tokio's.
+        /// Fails if the receiver was dropped.
         pub fn send(&self, message: T) -> Result<(), SendError<T>> {
             yield_point();
             self.0.send(message)
         }
     }
 
-    /// As tokio's.
+    /// Wraps tokio's `UnboundedReceiver`.
     #[derive(Debug)]
     pub struct UnboundedReceiver<T>(mpsc::UnboundedReceiver<T>);
 
     impl<T> UnboundedReceiver<T> {
-        /// As tokio's.
+        /// Same as in tokio.
         pub async fn recv_many(&mut self, messages: &mut Vec<T>, limit: usize) -> usize {
             yield_point();
             self.0.recv_many(messages, limit).await

@@ -18,13 +18,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 const PEOPLE: u32 = 4;
-/// Everybody may post here.
+/// A public room.
 const LOBBY: &str = "lobby";
-/// Members only.
+/// An invite-only room.
 const CLUB: &str = "club";
-/// The owner removes the last person after so many messages of its own.
+/// The owner removes the last user after sending this many messages.
 const REMOVES_AFTER: u64 = 30;
-/// Messages that a page of the API holds.
+/// The page size for history requests.
 const PAGE: u32 = 500;
 
 #[derive(Debug, Default)]
@@ -33,7 +33,7 @@ struct ChatHistory {
     removal: Option<Removal>,
 }
 
-/// People who chat.
+/// A running load of chat users.
 #[derive(Debug)]
 pub(crate) struct ChatLoad {
     record: Arc<HistoryRecorder>,
@@ -62,7 +62,8 @@ async fn must(client: &Client, operation: ChatOperation) -> Result<(), RoundErro
 }
 
 impl ChatLoad {
-    /// Makes the people and their rooms, and lets them talk. The first comes by this home's link.
+    /// Creates the users and rooms, and starts posting. Users are registered through the replica
+    /// directory `home`.
     pub(crate) async fn begin(
         committee: &CommitteeFile,
         home: &Path,
@@ -102,13 +103,14 @@ impl ChatLoad {
         Arc::clone(&self.record)
     }
 
-    /// Lets everybody finish, and says what is wrong with what the replicas show.
+    /// Waits for the users to finish, and returns the history and any problems in the replicas'
+    /// views.
     pub(crate) async fn end(
         mut self,
         cluster: &mut Cluster,
     ) -> Result<(RecordedHistory, Vec<String>), RoundError> {
         self.clients.end().await;
-        // Only then do all show what was said.
+        // Wait until all replicas have executed every message.
         cluster.wait_until_healthy().await?;
         let mut wrong = Vec::new();
         let clients = Domain::clients(&cluster.files.committee.committee.cluster_id());
@@ -141,12 +143,12 @@ struct ChatUser {
     number: u32,
     record: Arc<HistoryRecorder>,
     chat_history: Arc<Mutex<ChatHistory>>,
-    /// Whom the owner removes.
+    /// The user whom the owner removes.
     last: PublicKey,
 }
 
 impl ChatUser {
-    /// Says the next thing.
+    /// Posts the next message.
     async fn send_message(self: Arc<Self>, turn: u64, intended: Instant) -> Result<(), Infallible> {
         let done = self.post(turn, intended).await;
         let removed = if turn == REMOVES_AFTER && self.number == 0 { self.remove().await } else { Ok(()) };
@@ -211,7 +213,7 @@ impl ChatUser {
     }
 }
 
-/// A room as one replica shows it to this member.
+/// Fetches a room's history from one replica, as seen by `reader`.
 async fn history(
     http: &str,
     room: &str,
@@ -219,7 +221,7 @@ async fn history(
 ) -> Result<RoomView, RoundError> {
     let mut shown = RoomView::new();
     loop {
-        // The place before the first message is the largest number, which the chat lets wrap to 0.
+        // To start before the first message, pass `u64::MAX`, which the chat wraps to 0.
         let after = Some((shown.len() as u64).wrapping_sub(1));
         let (room, limit) = (room.to_string(), PAGE);
         let question = ChatQuestion::History { room, before: None, after, limit, reader: None };

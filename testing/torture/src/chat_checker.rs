@@ -3,33 +3,33 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How the cluster answered a message.
+/// The cluster's response to a post.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PostOutcome {
-    /// It stands at this place of the room.
+    /// The message was committed at this index in the room.
     Committed(u64),
     /// Refused, with this code.
     Refused(String),
-    /// Not known.
+    /// The outcome is unknown.
     Nothing,
 }
 
-/// A message that somebody asked to be posted.
+/// A message that a user submitted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PostedMessage {
-    /// By whom.
+    /// The author.
     pub person: u32,
-    /// Where.
+    /// The room.
     pub room: String,
-    /// Counts up for each person.
+    /// The author's message counter.
     pub number: u64,
-    /// When it was asked: nanoseconds since the load's start.
+    /// The submission time, in nanoseconds since the load started.
     pub invoked: u64,
-    /// What came of it.
+    /// The outcome.
     pub post_outcome: PostOutcome,
 }
 
-/// The text that a person's message has.
+/// Returns the text of a user's message.
 #[must_use]
 pub fn message_text(person: u32, number: u64) -> String {
     format!("{person}-{number}")
@@ -38,18 +38,18 @@ pub fn message_text(person: u32, number: u64) -> String {
 /// A room's messages in their order, as one replica shows them.
 pub type RoomView = Vec<String>;
 
-/// Somebody was put out of a room, as acknowledged at this time.
+/// The removal of a user from a room.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Removal {
-    /// Who.
+    /// The removed user.
     pub person: u32,
-    /// From where.
+    /// The room.
     pub room: String,
-    /// When it was acknowledged: nanoseconds since the load's start.
+    /// The acknowledgement time, in nanoseconds since the load started.
     pub at: u64,
 }
 
-/// Everything that is wrong with a room, given what each replica shows of it.
+/// Checks a room against each replica's view of it, and returns all problems.
 #[must_use]
 pub fn check_room(
     room: &str,
@@ -73,7 +73,7 @@ pub fn check_room(
     let own: Vec<&PostedMessage> = posted.iter().filter(|one| one.room == room).collect();
     let removal = removal.filter(|removal| removal.room == room);
     let stands = |one: &&PostedMessage| matches!(one.post_outcome, PostOutcome::Committed(_));
-    // Silence after a removal shows nothing of somebody who was never let in.
+    // The removal check is vacuous if the user never managed to post.
     if removal.is_some_and(|removal| !own.iter().any(|one| one.person == removal.person && stands(one))) {
         wrong.push(format!("{room}: whoever was removed had never been heard there"));
     }
@@ -108,7 +108,7 @@ pub fn check_room(
         }
         known.insert(text);
     }
-    // What replicas note themselves, such as who was removed, stands in brackets.
+    // System messages, such as removal notices, are in parentheses.
     let foreign = first.iter().filter(|text| !known.contains(*text) && !text.starts_with('('));
     wrong.extend(foreign.map(|text| format!("{room}: nobody said {text}")));
     wrong

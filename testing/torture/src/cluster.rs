@@ -8,11 +8,11 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-/// Has `outvote testnet` make homes in this folder, at ports that are free, and starts their
-/// replicas behind proxies if the setting says so. It is whole when this returns.
+/// Creates replica directories in `folder` with `outvote testnet`, on free ports, and starts the
+/// replicas, behind proxies if `setup` asks for them. Returns once the cluster is healthy.
 ///
 /// # Errors
-/// When something cannot be made or started, or the cluster is not whole in time.
+/// Fails if the cluster cannot be created or started, or does not become healthy in time.
 pub(crate) async fn start(
     setup: ClusterSetup,
     (n, seed): (usize, u64),

@@ -7,16 +7,16 @@ use std::io;
 /// A round that did not pass.
 #[derive(Debug, thiserror::Error)]
 pub enum RoundError {
-    /// This host cannot do it.
+    /// The host lacks something that the scenario needs.
     #[error("host has no {0}")]
     Skipped(String),
-    /// What was expected did not happen, or what must not happen did.
+    /// An expectation was not met.
     #[error("{0}")]
     Failed(String),
 }
 
 impl RoundError {
-    /// Something was not as expected.
+    /// Creates a failure with this description.
     pub fn failed(what: impl Into<String>) -> Self {
         Self::Failed(what.into())
     }

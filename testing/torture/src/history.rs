@@ -2,50 +2,50 @@
 
 use std::fmt;
 
-/// What a client asked of one key.
+/// A client's call on one key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Call {
     /// Stores a value.
     Put(u64),
     /// Compare and set; `None` stands for no value.
     Cas {
-        /// What must be there.
+        /// The expected current value.
         expected: Option<u64>,
-        /// What shall be there.
+        /// The new value.
         value: Option<u64>,
     },
     /// Removes the key.
     Delete,
-    /// Reads, in the agreed order.
+    /// Reads the key through consensus.
     Get,
 }
 
-/// What it heard.
+/// The response to a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Response {
-    /// The value stands.
+    /// The value was stored.
     Stored,
-    /// Something else was there.
+    /// The comparison failed, and this was the current value.
     Mismatch(Option<u64>),
-    /// The key is gone; whether it was there.
+    /// The key was deleted. The flag tells whether it existed.
     Deleted(bool),
-    /// What was there.
+    /// The value that was read.
     Value(Option<u64>),
 }
 
 /// One operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HistoryOperation {
-    /// Of which client.
+    /// The client's index.
     pub client: u32,
-    /// On which key.
+    /// The key.
     pub key: u64,
-    /// What was asked.
+    /// The call.
     pub call: Call,
-    /// When it was asked: nanoseconds since the load's start.
+    /// The time of the call, in nanoseconds since the load started.
     pub invoked: u64,
-    /// When what came back; `None` if it is not known whether it was ever done. It may then still
-    /// happen at any later time.
+    /// The time and content of the response, or `None` if the outcome is unknown. In that case the
+    /// operation may still take effect at any later time.
     pub returned: Option<(u64, Response)>,
 }
 

@@ -7,7 +7,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-/// Set in a program that runs in namespaces of its own.
+/// Set when the program runs in private namespaces.
 pub const NAMESPACE_VARIABLE: &str = "OUTVOTE_TORTURE_NAMESPACE";
 const FAKETIME: &[&str] = &[
     "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1",
@@ -16,42 +16,42 @@ const FAKETIME: &[&str] = &[
     "/usr/lib64/faketime/libfaketimeMT.so.1",
 ];
 
-/// Something that not every host has.
+/// A capability that not every host has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum HostRequirement {
-    /// A packet filter in a network namespace of our own.
+    /// A packet filter in a private network namespace.
     PacketFilter,
-    /// A mount namespace of our own, and the right to mount.
+    /// A private mount namespace, and permission to mount.
     Mounts,
-    /// strace, and the right to trace.
+    /// strace, and permission to trace.
     Trace,
     /// A library that shifts the wall clock of a process.
     Clock,
-    /// Control groups for memory that we may write.
+    /// Writable memory cgroups.
     MemoryGroup,
-    /// Control groups for processor time that we may write.
+    /// Writable CPU cgroups.
     ProcessorGroup,
     /// The program `prlimit`.
     Limits,
 }
 
-/// Whether a program can be run with success.
+/// Returns whether a program runs successfully.
 fn works(program: &str, arguments: &[&str]) -> bool {
     let command = Command::new(program).args(arguments).stdout(Stdio::null()).stderr(Stdio::null()).status();
     command.is_ok_and(|status| status.success())
 }
 
-/// Whether this program runs in namespaces of its own.
+/// Returns whether this program runs in private namespaces.
 #[must_use]
 pub fn is_in_private_namespace() -> bool {
     std::env::var_os(NAMESPACE_VARIABLE).is_some()
 }
 
 impl HostRequirement {
-    /// Whether it is there.
+    /// Checks that the host meets this requirement.
     ///
     /// # Errors
-    /// Says what the host lacks.
+    /// Returns [`RoundError::Skipped`] with what the host lacks.
     pub fn check(self) -> Result<(), RoundError> {
         let (is_present, what) = match self {
             Self::PacketFilter => (
@@ -75,16 +75,16 @@ impl HostRequirement {
     }
 }
 
-/// The library that shifts clocks.
+/// Finds libfaketime.
 #[must_use]
 pub fn clock_library() -> Option<PathBuf> {
     FAKETIME.iter().map(PathBuf::from).find(|path| path.is_file())
 }
 
-/// Replaces the packet filter's rules by these; an empty text for none.
+/// Replaces the packet filter's rules. An empty string removes all rules.
 ///
 /// # Errors
-/// When the filter refuses them.
+/// Fails if `nft` rejects the rules.
 pub(crate) fn filter(rules: &str) -> Result<(), RoundError> {
     let table = format!(
         "table inet torture {{}}\ndelete table inet torture\ntable inet torture {{\n chain harm {{ type filter hook input \

@@ -9,25 +9,24 @@ use crate::history::{Call, HistoryOperation, Response};
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 
-/// Steps of the search of one key at most. A search that is not done by then decides nothing, and
-/// that is no pass.
+/// The maximum number of search steps per key. Reaching it counts as a failure.
 const STEPS_MAX: u64 = 20_000_000;
 
 /// Why a history is not accepted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Anomaly {
-    /// No order explains this key's answers.
+    /// The operations on this key are not linearizable.
     NotLinearizable {
-        /// Which key.
+        /// The key.
         key: u64,
-        /// What happened to it around the first answer that no order explains.
+        /// The operations around the first response that no order explains.
         around: Vec<HistoryOperation>,
     },
-    /// The search was given up.
+    /// The search reached its step limit.
     Undecided {
-        /// Which key.
+        /// The key.
         key: u64,
-        /// Its operations.
+        /// The number of operations on it.
         operations: usize,
     },
 }
@@ -46,12 +45,12 @@ impl fmt::Display for Anomaly {
     }
 }
 
-/// Every key whose answers no order explains.
+/// Returns an anomaly for each key that could not be shown to be linearizable.
 #[must_use]
 pub fn anomalies(history: &[HistoryOperation]) -> Vec<Anomaly> {
     let mut keys: BTreeMap<u64, Vec<HistoryOperation>> = BTreeMap::new();
     for entry in history {
-        // What a read of unknown outcome would have said proves nothing.
+        // A read with an unknown outcome constrains nothing.
         if !(entry.call == Call::Get && entry.returned.is_none()) {
             keys.entry(entry.key).or_default().push(*entry);
         }
@@ -59,7 +58,7 @@ pub fn anomalies(history: &[HistoryOperation]) -> Vec<Anomaly> {
     keys.into_iter().filter_map(|(key, entries)| Search::new(key, entries).run().err()).collect()
 }
 
-/// What the call does to this state, if it answers that.
+/// Returns the state after `call`, or `None` if the call cannot give the response `back`.
 fn step(state: Option<u64>, call: Call, back: Option<Response>) -> Option<Option<u64>> {
     let (after, answer) = match call {
         Call::Put(value) => (Some(value), Response::Stored),
@@ -71,7 +70,7 @@ fn step(state: Option<u64>, call: Call, back: Option<Response>) -> Option<Option
     back.is_none_or(|back| back == answer).then_some(after)
 }
 
-/// A call or a return in the list of what is not in the order yet.
+/// A call or return event in the linked list of operations that are not linearized yet.
 #[derive(Clone, Copy)]
 struct Node {
     operation: usize,
@@ -82,23 +81,24 @@ struct Node {
     after: usize,
 }
 
-/// Stands before the first and behind the last node.
+/// The sentinel node at both ends of the list.
 const EDGE: usize = 0;
 
 struct Search {
     key: u64,
     entries: Vec<HistoryOperation>,
     nodes: Vec<Node>,
-    /// Which operations have their place, a bit each.
+    /// A bit set of the linearized operations.
     placed: Vec<u64>,
-    /// Operations of known outcome without a place.
+    /// The number of completed operations that are not linearized yet.
     open: usize,
     seen: HashSet<(Vec<u64>, Option<u64>)>,
 }
 
 impl Search {
     fn new(key: u64, entries: Vec<HistoryOperation>) -> Self {
-        // At the same instant calls come first: what may have overlapped is taken as overlapping.
+        // At equal times, calls sort first, so operations that may have overlapped count as
+        // overlapping.
         let mut events: Vec<(u64, bool, usize)> = Vec::new();
         for (operation, entry) in entries.iter().enumerate() {
             events.push((entry.invoked, false, operation));
@@ -132,7 +132,7 @@ impl Search {
         let (mut state, mut at) = (None, self.nodes[EDGE].after);
         let (mut deepest, mut stuck_at) = (0, EDGE);
         for _ in 0..STEPS_MAX {
-            // What is left may have happened later or never.
+            // The remaining operations may have taken effect later or never.
             if self.open == 0 {
                 return Ok(());
             }
@@ -149,7 +149,7 @@ impl Search {
                 }
                 continue;
             }
-            // Something returned that has no place yet: one before it was placed wrongly.
+            // This is the return of an operation that is not linearized yet, so backtrack.
             if stack.len() >= deepest {
                 (deepest, stuck_at) = (stack.len(), at);
             }
@@ -163,7 +163,8 @@ impl Search {
         Err(Anomaly::Undecided { key: self.key, operations: self.entries.len() })
     }
 
-    /// The state with this operation next, if its answer allows that and this was not tried before.
+    /// Returns the state after linearizing this operation next, if its response allows that and the
+    /// configuration is new.
     fn placing(&mut self, operation: usize, state: Option<u64>) -> Option<Option<u64>> {
         let entry = &self.entries[operation];
         let after = step(state, entry.call, entry.returned.map(|(_, back)| back))?;
@@ -201,14 +202,15 @@ impl Search {
         self.nodes[after].before = before;
     }
 
-    /// Puts it back where it was; what was taken out last must come back first.
+    /// Reinserts a node. Nodes must be reinserted in the reverse order of their removal.
     fn link(&mut self, node: usize) {
         let Node { before, after, .. } = self.nodes[node];
         self.nodes[before].after = node;
         self.nodes[after].before = node;
     }
 
-    /// What overlaps with the operation at which the search got stuck, and the last ones before.
+    /// Builds the report: the operations that overlap the one at which the search got stuck, and a
+    /// few earlier ones.
     fn not_linearizable(&self, stuck_at: usize) -> Anomaly {
         const SHOWN: usize = 24;
         let culprit = self.entries[self.nodes[stuck_at].operation];

@@ -19,37 +19,37 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-/// Operations of one client in flight at most; with few, few can overlap, and the search for an
-/// order stays short.
+/// The maximum number of operations in flight per client. A low limit keeps the linearizability
+/// search short.
 const IN_FLIGHT: usize = 4;
-/// Operations of all clients on this many keys.
+/// The number of keys shared by all clients.
 const KEYS: u64 = 64;
-/// Each client's own counter is above these.
+/// The first of the keys that hold the clients' private counters.
 const FIRST_OWN_KEY: u64 = 1 << 32;
-/// One operation in so many counts up the client's own key and asks for it.
+/// One in this many operations increments the client's private counter and reads it back.
 const COUNTS_EVERY: u64 = 8;
-/// How long a client waits for an answer before it asks again.
+/// How long a client waits for a response before retrying.
 const DEADLINE_MS: u64 = 4_000;
-/// How long the last outcomes are waited for.
+/// How long to wait for outstanding operations at the end.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(90);
 
-/// How much is asked.
+/// The parameters of a load.
 #[derive(Clone, Copy, Debug)]
 pub struct LoadPlan {
-    /// Operations a second of all clients.
+    /// The total number of operations per second.
     pub rate: f64,
-    /// Clients, each with a key of its own.
+    /// The number of clients, each with its own signing key.
     pub clients: usize,
-    /// Feeds what they ask.
+    /// The seed for choosing operations.
     pub seed: u64,
 }
 
-/// How clients of a round are connected.
+/// Connects a client with the settings that all rounds use.
 pub(crate) async fn connected(committee: &CommitteeFile, seed: u64) -> Result<Client, RoundError> {
     Ok(connect(committee, Tunables { seed, deadline_ms: DEADLINE_MS, ..Tunables::default() }).await?)
 }
 
-/// Clients at work, until they are told to stop.
+/// The running client tasks.
 #[derive(Debug, Default)]
 pub(crate) struct Clients {
     is_over: Arc<AtomicBool>,
@@ -57,13 +57,13 @@ pub(crate) struct Clients {
 }
 
 impl Clients {
-    /// When so many clients are to start something, at this rate of all.
+    /// Creates open-loop schedules for `count` clients with a total rate of `rate`.
     pub(crate) fn schedules(&self, count: usize, rate: f64) -> Result<Vec<loops::Schedule>, RoundError> {
         let is_over = Arc::clone(&self.is_over);
         Ok(loops::open(count, rate, move |_| is_over.load(Ordering::Relaxed))?)
     }
 
-    /// One more. What goes wrong with its requests is in the record.
+    /// Starts a client task. Its requests must report errors through the recorder.
     pub(crate) fn add<Request>(
         &mut self,
         schedule: loops::Schedule,
@@ -77,8 +77,8 @@ impl Clients {
         });
     }
 
-    /// Has nothing more started, and waits for the outcome of what is on its way. What has none by
-    /// then has none.
+    /// Stops starting operations, and waits for outstanding ones. Any that outlast the timeout keep
+    /// an unknown outcome.
     pub(crate) async fn end(&mut self) {
         self.is_over.store(true, Ordering::Relaxed);
         let all = async { while self.tasks.join_next().await.is_some() {} };
@@ -86,7 +86,7 @@ impl Clients {
     }
 }
 
-/// A load that runs.
+/// A running load.
 #[derive(Debug)]
 pub struct Load {
     /// What was recorded so far.
@@ -95,10 +95,10 @@ pub struct Load {
 }
 
 impl Load {
-    /// Connects the clients and begins.
+    /// Connects the clients, and starts the load.
     ///
     /// # Errors
-    /// When the cluster cannot be reached.
+    /// Fails if the cluster cannot be reached.
     pub async fn begin(committee: &CommitteeFile, plan: LoadPlan) -> Result<Self, RoundError> {
         let client = connected(committee, plan.seed).await?;
         let sessions = open_sessions(&client, plan.clients).await?;
@@ -120,14 +120,14 @@ impl Load {
         Ok(Self { record, clients })
     }
 
-    /// Starts no more operations, and waits for the outcome of those that are on their way.
+    /// Stops starting operations, and waits for outstanding ones.
     pub async fn end(mut self) -> Arc<HistoryRecorder> {
         self.clients.end().await;
         self.record
     }
 }
 
-/// The count that a client last asked to be stored under its own key, and the one known to be.
+/// The last counter value that a client submitted, and the last one known to be stored.
 #[derive(Debug, Default)]
 struct Counts {
     asked: AtomicU64,
@@ -145,7 +145,7 @@ struct Worker {
 }
 
 impl Worker {
-    /// Asks for the next operation, and sees it to its end.
+    /// Submits the next operation, and returns a future that records its outcome.
     fn begin(&mut self, intended: Instant) -> impl Future<Output = Result<(), Infallible>> + Send + use<> {
         let is_count = self.turns.is_multiple_of(COUNTS_EVERY);
         self.turns += 1;
@@ -179,7 +179,7 @@ impl Worker {
     fn next(&mut self) -> (u64, Call) {
         let key = self.random.below(KEYS);
         self.unique += 1;
-        // No value is ever written twice: a read says which write it saw.
+        // Values are unique, so each read identifies the write that it saw.
         let value = (u64::from(self.number) + 1) << 40 | self.unique;
         let call = match self.random.below(20) {
             0..9 => Call::Get,
@@ -192,7 +192,7 @@ impl Worker {
     }
 }
 
-/// An operation on its way.
+/// An operation in flight.
 struct PendingOperation {
     client: Client,
     record: Arc<HistoryRecorder>,
@@ -203,7 +203,8 @@ struct PendingOperation {
 }
 
 impl PendingOperation {
-    /// Waits for the outcome, asking again whenever a deadline passes; whether it was done.
+    /// Waits for the outcome, retrying after each deadline. Returns whether the operation was
+    /// executed.
     async fn await_outcome(&self, submission: Submission) -> bool {
         match outcome(&self.client, submission, || ()).await {
             Ok(Outcome::Committed(committed)) => {
@@ -225,13 +226,13 @@ impl PendingOperation {
         false
     }
 
-    /// Asks for the client's own count outside of the agreed order: `f + 1` replicas answer alike,
-    /// none older than what this client has seen.
+    /// Reads the client's counter with a query that bypasses consensus. It needs `f + 1` matching
+    /// responses, none older than what this client has seen.
     async fn read_count(&self, counts: &Counts) {
         let least = counts.stored.load(Ordering::SeqCst);
         let key = FIRST_OWN_KEY + u64::from(self.owner);
         let question = KvQuestion::Get { key: bytes(key) }.encode();
-        // A question whose deadline passed says nothing.
+        // Ignore a query that timed out.
         let Ok(answered) = self.client.query(question).await else { return };
         let most = counts.asked.load(Ordering::SeqCst);
         match KvAnswer::parse(&answered.answer) {
@@ -266,7 +267,7 @@ fn operation(key: u64, call: Call) -> Operation {
     Operation { author: None, query, payload: Blob::new(payload).unwrap_or_default() }
 }
 
-/// What an answer says, if it answers this call.
+/// Converts an application answer to a `Response`, or returns `None` if it does not match the call.
 fn back(call: Call, answer: KvAnswer) -> Option<Response> {
     let parsed = |value: Option<Vec<u8>>| match value {
         None => Some(None),

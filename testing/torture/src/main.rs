@@ -13,35 +13,34 @@ use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 use std::time::{Duration, Instant};
 
-/// Tortures clusters of real processes, and checks what their clients saw.
+/// Injects faults into clusters of real processes, and checks what their clients saw.
 #[derive(Debug, Parser)]
 struct Arguments {
-    /// Plays again and again, with another seed each time, for so long; once through all unless
-    /// told otherwise.
+    /// Repeats with new seeds for this many minutes. By default, each scenario runs once.
     #[arg(long)]
     minutes: Option<u64>,
-    /// Replicas of each cluster; 4 unless told otherwise, and 3 with `--mode federated`.
+    /// The number of replicas. The default is 4, or 3 with `--mode federated`.
     #[arg(long)]
     replicas: Option<usize>,
-    /// The kind of trust among them: byzantine or federated.
+    /// The cluster mode: byzantine or federated.
     #[arg(long, default_value = "byzantine", value_parser = mode)]
     mode: Mode,
-    /// Only what plays this row of the catalogue, or is called so.
+    /// Runs only the scenario with this name, or those that cover this row of the fault catalogue.
     #[arg(long)]
     only: Vec<String>,
-    /// Feeds every decision; what the host's scheduler decides it does not.
+    /// The seed for all random decisions. It does not control the host's scheduling.
     #[arg(long, default_value_t = 1)]
     seed: u64,
     /// The `outvote` program.
     #[arg(long)]
     program: PathBuf,
-    /// Where the results are written, as JSON.
+    /// The file to which the results are written, as JSON.
     #[arg(long)]
     results: Option<PathBuf>,
-    /// What the results say of their origin.
+    /// The commit to record in the results.
     #[arg(long, default_value = "unknown")]
     commit: String,
-    /// Lists what there is, and does nothing.
+    /// Lists the scenarios without running them.
     #[arg(long)]
     list: bool,
 }
@@ -70,7 +69,7 @@ fn main() -> ExitCode {
         runtime.block_on(async {
             tokio::select! {
                 biased;
-                // What a round has begun goes with it: its processes, its groups, its folder.
+                // Cancelling the round cleans up its processes, cgroups and directory.
                 _ = shutdown_signal() => Err(RoundError::failed("it was told to end; nothing is left of the round that it played")),
                 done = run(&arguments) => done,
             }
@@ -86,9 +85,9 @@ fn main() -> ExitCode {
     }
 }
 
-/// Goes on in network and mount namespaces of its own, where that is allowed: nothing of the host
-/// can be harmed then, and no port is taken. Where it is not, this returns, and what needs them is
-/// skipped.
+/// Re-executes this program in private network and mount namespaces, which protects the host and
+/// leaves all ports free. If that is not permitted, this returns, and scenarios that need
+/// namespaces are skipped.
 fn enter_namespaces() {
     if is_in_private_namespace() {
         return;
@@ -96,7 +95,7 @@ fn enter_namespaces() {
     let probe = Command::new("unshare").args(["--net", "--mount", "ip", "link", "set", "lo", "up"]).output();
     let Ok(own) = std::env::current_exe() else { return };
     if probe.is_ok_and(|done| done.status.success()) {
-        // An error comes back; then it goes on here.
+        // `exec` returns only on failure. In that case, continue without namespaces.
         let _ = Command::new("unshare")
             .args(["--net", "--mount", "sh", "-c", "ip link set lo up && exec \"$0\" \"$@\""])
             .arg(own)
@@ -142,11 +141,11 @@ async fn run(arguments: &Arguments) -> Result<bool, RoundError> {
         "{passed} passed, {failed} failed, {} skipped; {operations} operations judged",
         count(|verdict| matches!(verdict, RoundResult::Skipped(_)))
     ));
-    // Where nothing could be played nothing was shown.
+    // A run in which every scenario was skipped is not a success.
     Ok(failed == 0 && passed > 0)
 }
 
-/// Whatever is called so and says something about a cluster of this size.
+/// Returns the scenarios that match `only` and apply to a cluster of this size.
 fn chosen(only: &[String], replicas: usize) -> Result<Vec<Nemesis>, RoundError> {
     let all = all_nemeses();
     let is_called = |nemesis: &Nemesis, word: &String| {
@@ -175,6 +174,6 @@ fn keep(arguments: &Arguments, outcomes: &[Outcome]) -> Result<(), RoundError> {
 }
 
 fn print_line(line: &str) {
-    // The terminal may be gone; the results are in the file.
+    // The terminal may be closed. The results are also in the file.
     let _ = writeln!(std::io::stdout(), "{line}");
 }

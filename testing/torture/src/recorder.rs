@@ -6,33 +6,33 @@ use outvote_bench::load::recorder::{Recorder, Sample};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// A question outside of the agreed order about a key that one client alone writes, counting up.
+/// A query that bypasses consensus, on a counter that only one client increments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CertifiedRead {
-    /// Who asked.
+    /// The client's index.
     pub client: u32,
-    /// The count that it knew to be stored when it asked.
+    /// The highest value known to be stored when the query was sent.
     pub least: u64,
-    /// The count that it had asked to store when the answer came.
+    /// The highest value submitted when the response arrived.
     pub most: u64,
-    /// The answer.
+    /// The value that was read.
     pub found: u64,
 }
 
-/// What a load left behind.
+/// Everything that a load recorded.
 #[derive(Clone, Debug, Default)]
 pub struct RecordedHistory {
-    /// Every operation, those of unknown outcome too.
+    /// All operations, including those with an unknown outcome.
     pub history: Vec<HistoryOperation>,
-    /// When those that ended should have started, and when they ended.
+    /// The intended start time and the end time of each completed operation.
     pub samples: Vec<Sample>,
     /// The certified reads.
     pub reads: Vec<CertifiedRead>,
-    /// What clients met that they must not meet.
+    /// Unexpected errors that clients encountered.
     pub problems: Vec<String>,
 }
 
-/// Shared by all clients.
+/// Records the history. It is shared by all clients.
 #[derive(Debug)]
 pub struct HistoryRecorder {
     begun: Instant,
@@ -41,7 +41,7 @@ pub struct HistoryRecorder {
 }
 
 impl HistoryRecorder {
-    /// Begins now.
+    /// Starts recording.
     #[must_use]
     pub fn begin() -> Self {
         Self { begun: Instant::now(), latencies: Recorder::with_samples(), kept: Mutex::default() }
@@ -51,14 +51,14 @@ impl HistoryRecorder {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Nanoseconds since it began.
+    /// Returns the nanoseconds since recording started.
     #[must_use]
     pub fn now(&self) -> u64 {
         // Saturating: five hundred years are enough.
         u64::try_from(self.begun.elapsed().as_nanos()).unwrap_or(u64::MAX)
     }
 
-    /// An operation is asked for; its number.
+    /// Records a call, and returns its index.
     pub fn invoked(&self, mut entry: HistoryOperation) -> usize {
         let mut kept = self.kept();
         entry.invoked = self.now();
@@ -66,7 +66,7 @@ impl HistoryRecorder {
         kept.history.len() - 1
     }
 
-    /// It came back. It should have started at `intended`, whatever waited for what.
+    /// Records a response. Latency is measured from the `intended` start time.
     pub fn returned(&self, number: usize, intended: Instant, back: Response) {
         let mut kept = self.kept();
         let ended = self.now();
@@ -75,23 +75,23 @@ impl HistoryRecorder {
         self.latencies.committed(entry.client as usize, intended, Instant::now(), 1);
     }
 
-    /// A certified read was answered.
+    /// Records a certified read.
     pub fn read(&self, read: CertifiedRead) {
         self.kept().reads.push(read);
     }
 
-    /// Something that must not be.
+    /// Records an unexpected error.
     pub fn problem(&self, what: String) {
         self.kept().problems.push(what);
     }
 
-    /// Operations that ended so far.
+    /// Returns the number of completed operations.
     #[must_use]
     pub fn ended(&self) -> u64 {
         self.latencies.count()
     }
 
-    /// Whether an operation that was asked for after this moment has ended.
+    /// Returns whether any operation invoked at or after `moment` has completed.
     #[must_use]
     pub fn serves_since(&self, moment: u64) -> bool {
         let kept = self.kept();
@@ -99,7 +99,7 @@ impl HistoryRecorder {
         later.any(|entry| entry.returned.is_some())
     }
 
-    /// Everything.
+    /// Returns a copy of everything recorded so far.
     #[must_use]
     pub fn keep(&self) -> RecordedHistory {
         RecordedHistory { samples: self.latencies.samples_since(0), ..self.kept().clone() }
@@ -107,13 +107,13 @@ impl HistoryRecorder {
 }
 
 impl RecordedHistory {
-    /// Operations of unknown outcome.
+    /// Returns the number of operations with an unknown outcome.
     #[must_use]
     pub fn unknown(&self) -> usize {
         self.history.iter().filter(|entry| entry.returned.is_none()).count()
     }
 
-    /// The longest time in which nothing ended, between the first and the last end.
+    /// Returns the longest interval between two consecutive completions.
     #[must_use]
     pub fn worst_gap(&self) -> Duration {
         let mut ends: Vec<u64> = self.samples.iter().map(|sample| sample.ended_us).collect();
@@ -122,15 +122,15 @@ impl RecordedHistory {
         Duration::from_micros(gaps.max().unwrap_or_default())
     }
 
-    /// A quantile of the latencies of what should have started between these moments, so that
-    /// waiting for one's turn counts.
+    /// Returns a latency quantile of the operations whose intended start is between `from` and
+    /// `until`. It includes queueing time.
     #[must_use]
     pub fn latency(&self, quantile: f64, from: u64, until: u64) -> Duration {
         let span = Span::new(from / 1000, until / 1000);
         Duration::from_secs_f64(latency_ms(&self.samples, span, quantile).unwrap_or_default() / 1000.0)
     }
 
-    /// Certified reads that are older than what the client knew, or newer than what it asked for.
+    /// Returns the certified reads that are stale, or newer than anything the client submitted.
     #[must_use]
     pub fn invalid_reads(&self) -> Vec<CertifiedRead> {
         let is_wrong = |read: &&CertifiedRead| !(read.least..=read.most).contains(&read.found);

@@ -11,7 +11,7 @@ use std::fs;
 use std::path::Path;
 
 impl Outcome {
-    /// One line, and for a failure its reasons and the command that plays it again.
+    /// Formats the outcome as one line. A failure adds its reasons and the replay command.
     #[must_use]
     pub fn to_text(&self) -> String {
         let rows = self.rows.join(" ");
@@ -39,7 +39,7 @@ impl Outcome {
         }
     }
 
-    /// The command that plays it again.
+    /// Returns the command that repeats this round.
     #[must_use]
     pub fn replay_command(&self) -> String {
         let Self { mode, n, name, seed, .. } = self;
@@ -64,7 +64,7 @@ impl Outcome {
     }
 }
 
-/// What became of one nemesis on clusters of one kind and size in the last run that played it.
+/// The latest result of one scenario for one cluster mode and size.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct LatestResult {
     name: String,
@@ -78,25 +78,24 @@ struct LatestResult {
     commit: String,
 }
 
-/// What files of an earlier version mean, in which no mode is named.
+/// The default for older result files, which have no mode.
 fn byzantine() -> String {
     Mode::Byzantine.name().to_owned()
 }
 
 impl LatestResult {
-    /// Whether both tell of the same nemesis and the same kind of cluster.
+    /// Returns whether both results are for the same scenario, mode and size.
     fn is_of(&self, other: &Self) -> bool {
         (&self.name, &self.mode, self.n) == (&other.name, &other.mode, other.n)
     }
 }
 
-/// The worst counts; that a host could not play something says the least.
+/// Orders results so that the highest one wins: skipped, then passed, then failed.
 fn rank(word: &str) -> Option<usize> {
     ["skipped", "passed", "failed"].iter().position(|known| *known == word)
 }
 
-/// The rounds of one run, together for each nemesis and size, in the order in which they were
-/// played.
+/// Merges the rounds of one run by scenario, mode and size, in the order in which they ran.
 fn latest_results(outcomes: &[Outcome], date: &str, commit: &str) -> Vec<LatestResult> {
     let mut all: Vec<LatestResult> = Vec::new();
     for outcome in outcomes {
@@ -123,12 +122,12 @@ fn latest_results(outcomes: &[Outcome], date: &str, commit: &str) -> Vec<LatestR
     all
 }
 
-/// What all that plays a row came to, and the day since when all of it has been played.
+/// Combines the results of all scenarios that cover a row. The date is that of the oldest result.
 fn row_of(played: &[&LatestResult]) -> Value {
     let result = played.iter().map(|last| last.result.as_str()).max_by_key(|word| rank(word));
     let details: Vec<&str> = played.iter().map(|last| last.detail.as_str()).collect();
     let mut tests: Vec<String> = played.iter().map(|last| format!("torture {}", last.name)).collect();
-    // One that was played on clusters of two kinds or sizes.
+    // A scenario may have run in several modes or sizes.
     tests.dedup();
     let oldest = played.iter().min_by(|one, other| one.date.cmp(&other.date));
     json!({
@@ -148,18 +147,18 @@ fn rows_from(all: &[LatestResult]) -> Map<String, Value> {
     rows.into_iter().map(|(row, played)| (row.to_owned(), row_of(&played))).collect()
 }
 
-/// What the rows of these rounds came to: a row fails with any of its rounds, and passes with one
-/// that does.
+/// Returns the result for each row of the fault catalogue. A row fails if any of its rounds failed,
+/// and otherwise passes if any passed.
 #[must_use]
 pub fn rows_of(outcomes: &[Outcome], date: &str, commit: &str) -> Map<String, Value> {
     rows_from(&latest_results(outcomes, date, commit))
 }
 
-/// Writes the rows of these rounds into a file of results. What is known of rounds that were not
-/// played now stays and counts: a row that failed under one nemesis does not pass with another one.
+/// Merges these rounds into a results file. Earlier results of scenarios that did not run are kept
+/// and still count, so one passing scenario cannot hide another's failure.
 ///
 /// # Errors
-/// When the file cannot be written.
+/// Fails if the file cannot be written.
 pub fn write(
     path: &Path,
     outcomes: &[Outcome],

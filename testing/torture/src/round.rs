@@ -11,58 +11,58 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// The cluster under load, and a source of decisions.
+/// The context of a scenario: a cluster under load, and a random number generator.
 #[derive(Debug)]
 pub struct Round {
     /// The cluster.
     pub cluster: Cluster,
-    /// Its links, if they go through proxies.
+    /// The proxies, if the links go through them.
     pub proxies: Option<Proxies>,
-    /// What clients hear.
+    /// The clients' history.
     pub record: Arc<HistoryRecorder>,
-    /// Decides.
+    /// The source of random decisions.
     pub random: Random,
 }
 
-/// What a nemesis has to say of a good end: figures, for people.
+/// The future of a running scenario. On success, it yields a readable summary of its measurements.
 pub type NemesisResult<'a> = Pin<Box<dyn Future<Output = Result<String, RoundError>> + Send + 'a>>;
 
-/// Something bad that happens to a cluster under load.
+/// A fault scenario that runs against a cluster under load.
 #[derive(Clone, Copy, Debug)]
 pub struct Nemesis {
     /// Its name, for `--only`.
     pub name: &'static str,
-    /// The rows of the catalogue of faults that it plays.
+    /// The rows of the fault catalogue that it covers.
     pub rows: &'static [&'static str],
-    /// What happens, in a few words.
+    /// A short description.
     pub about: &'static str,
-    /// What it takes.
+    /// The host capabilities that it needs.
     pub needs: &'static [HostRequirement],
-    /// What the cluster is like.
+    /// The cluster that it runs against.
     pub setup: ClusterSetup,
-    /// How long nothing may be served, with a view timeout of half a second on a busy machine;
-    /// `None` where a halt is expected.
+    /// The longest acceptable outage, assuming a 500 ms view timeout and a busy host. `None` if a
+    /// halt is expected.
     pub max_gap: Option<Duration>,
-    /// Does it, and undoes it.
+    /// Injects the fault, and removes it again.
     pub inject: for<'a> fn(&'a mut Round) -> NemesisResult<'a>,
 }
 
-/// The cluster that a nemesis meets.
+/// The configuration of the cluster for a scenario.
 #[derive(Clone, Copy, Debug)]
 pub struct ClusterSetup {
     /// `kv` or `chat`.
     pub app: &'static str,
-    /// How far its replicas trust each other.
+    /// The cluster mode.
     pub mode: Mode,
-    /// In a cluster of fewer replicas it would say nothing.
+    /// The smallest cluster for which the scenario is meaningful.
     pub min_replicas: usize,
     /// Whether all links go through proxies.
     pub uses_proxies: bool,
-    /// Operations a second.
+    /// Operations per second.
     pub rate: f64,
     /// More arguments for `outvote testnet`.
     pub more: &'static [&'static str],
-    /// Changes of every `config.toml`.
+    /// Settings to change in every `config.toml`.
     pub settings: &'static [(&'static str, &'static str)],
 }
 
@@ -71,32 +71,32 @@ impl ClusterSetup {
     pub const DIRECT: Self = Self {
         app: "kv",
         mode: Mode::Byzantine,
-        // One that something happens to, and a quorum without it.
+        // One replica for the fault, and a quorum without it.
         min_replicas: 3,
         uses_proxies: false,
         rate: 120.0,
         more: &[],
         settings: &[],
     };
-    /// The same, also where a single replica is all there is.
+    /// Like `DIRECT`, but also runs on a single replica.
     pub const ANY_SIZE: Self = Self { min_replicas: 1, ..Self::DIRECT };
     /// The key-value application behind proxies.
     pub const PROXIED: Self = Self { uses_proxies: true, ..Self::DIRECT };
 }
 
 impl Round {
-    /// Waits.
+    /// Sleeps for `ms` milliseconds.
     pub async fn pause(&self, ms: u64) {
         tokio::time::sleep(Duration::from_millis(ms)).await;
     }
 
-    /// One of the replicas, but for these.
+    /// Picks a random replica that is not in `others`.
     pub fn random_replica_except(&mut self, others: &[usize]) -> usize {
         let all: Vec<usize> = (0..self.cluster.n()).filter(|id| !others.contains(id)).collect();
         all[self.random.below(all.len() as u64) as usize % all.len().max(1)]
     }
 
-    /// So many different replicas.
+    /// Picks `count` distinct random replicas.
     pub fn some(&mut self, count: usize) -> Vec<usize> {
         let mut chosen = Vec::new();
         while chosen.len() < count.min(self.cluster.n()) {
@@ -106,10 +106,10 @@ impl Round {
         chosen
     }
 
-    /// Waits until an operation that is asked for from now on has ended; how long that took.
+    /// Waits until an operation invoked from now on completes, and returns the time taken.
     ///
     /// # Errors
-    /// When none ends in time.
+    /// Fails if none completes within `timeout`.
     pub async fn wait_until_serving(&self, timeout: Duration) -> Result<Duration, RoundError> {
         let (from, begun) = (self.record.now(), Instant::now());
         while !self.record.serves_since(from) {
@@ -121,28 +121,28 @@ impl Round {
         Ok(begun.elapsed())
     }
 
-    /// Waits until every replica has executed what any has by now; how long that took.
+    /// Waits until all replicas reach the current maximum height, and returns the time taken.
     ///
     /// # Errors
-    /// When one does not in time.
+    /// Fails if a replica does not catch up in time.
     pub async fn wait_until_caught_up(&mut self) -> Result<Duration, RoundError> {
         let height = self.cluster.height().await;
         Ok(self.cluster.wait_for_height(height).await?)
     }
 
-    /// The highest view that a replica is in, once all have said theirs: who says nothing may be in
-    /// a later one.
+    /// Returns the highest view of any replica. It waits for all of them, because a silent one may
+    /// be in a later view.
     ///
     /// # Errors
-    /// When one does not say it in time.
+    /// Fails if a replica does not respond in time.
     pub async fn view(&self) -> Result<u64, RoundError> {
         Ok(self.cluster.view(&[]).await?)
     }
 
-    /// The clean end of an experiment in which a replica's process is to end by itself.
+    /// Waits for a replica to exit by itself with an error.
     ///
     /// # Errors
-    /// When it runs on, or ends without saying one of these words in its last line.
+    /// Fails if it keeps running, exits successfully, or has none of `words` in its last log line.
     pub async fn expect_exit_with(
         &mut self,
         id: usize,

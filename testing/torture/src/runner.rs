@@ -14,42 +14,42 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// The load before and after the nemesis.
+/// How long the load runs before and after the fault.
 const BASELINE: Duration = Duration::from_secs(2);
-/// Resident memory of one replica at most, MiB.
+/// The limit on one replica's resident memory, in MiB.
 const MEMORY_MAX_MIB: f64 = 256.0;
-/// Open files may have become so many more: connections that are being made, files of the log.
+/// The allowed growth in open files, for connections being established and log files.
 const EXTRA_FILES_MAX: usize = 24;
-/// Clients, each with a key of its own.
+/// The number of clients, each with its own signing key.
 const CLIENTS: usize = 12;
 
 /// How a round ended.
 #[derive(Clone, Debug)]
 pub enum RoundResult {
-    /// As expected.
+    /// All expectations were met.
     Passed,
-    /// Not as expected; each reason.
+    /// The round failed for these reasons.
     Failed(Vec<String>),
-    /// This host cannot do it; why.
+    /// The host cannot run the scenario, for this reason.
     Skipped(String),
 }
 
-/// A round and its figures.
+/// The result and measurements of a round.
 #[derive(Clone, Debug)]
 pub struct Outcome {
-    /// Which nemesis.
+    /// The scenario's name.
     pub name: &'static str,
-    /// Its rows.
+    /// The rows of the fault catalogue that it covers.
     pub rows: &'static [&'static str],
-    /// How far the replicas trusted each other.
+    /// The cluster mode.
     pub mode: Mode,
-    /// How many there were.
+    /// The number of replicas.
     pub n: usize,
     /// The seed.
     pub seed: u64,
     /// How it ended.
     pub verdict: RoundResult,
-    /// Figures in words.
+    /// A readable summary of the measurements.
     pub detail: String,
     /// Operations whose outcome is known.
     pub operations: usize,
@@ -57,7 +57,7 @@ pub struct Outcome {
     pub took: Duration,
 }
 
-/// What was measured while it ran.
+/// The measurements of a round.
 #[derive(Debug, Default)]
 struct Measurements {
     recovery: Duration,
@@ -82,8 +82,8 @@ impl Running {
     }
 }
 
-/// Plays a nemesis in a folder that does not exist yet. It is removed when all went well, and kept
-/// otherwise.
+/// Runs a scenario in `folder`, which must not exist yet. The directory is kept only if the round
+/// fails.
 pub async fn run_round(nemesis: &Nemesis, n: usize, seed: u64, program: &Path, folder: PathBuf) -> Outcome {
     let begun = Instant::now();
     let mut left = RoundFiles { folder: folder.clone(), n, is_kept: false };
@@ -116,7 +116,7 @@ pub async fn run_round(nemesis: &Nemesis, n: usize, seed: u64, program: &Path, f
     outcome
 }
 
-/// What a round leaves on the disk. It goes with this value, also when the round is broken off.
+/// Removes a round's files when dropped, even if the round is cancelled.
 struct RoundFiles {
     folder: PathBuf,
     n: usize,
@@ -127,17 +127,17 @@ impl Drop for RoundFiles {
     fn drop(&mut self) {
         unmount(&self.folder, self.n);
         if !self.is_kept {
-            // What cannot be removed lies in the system's folder for such files.
+            // Anything left behind is in the system's temporary directory.
             let _ = std::fs::remove_dir_all(&self.folder);
         }
     }
 }
 
-/// Takes away the small file systems that a nemesis made.
+/// Unmounts the small file systems that a scenario created.
 fn unmount(folder: &Path, n: usize) {
     if crate::host::is_in_private_namespace() {
         for id in 0..n {
-            // Most have none.
+            // This fails harmlessly if nothing is mounted.
             let _ =
                 std::process::Command::new("umount").arg(folder.join(format!("replica-{id}/data"))).output();
         }
@@ -185,7 +185,7 @@ async fn run(
     };
     let height = match round.cluster.wait_until_healthy().await {
         Ok(own) => own.executed,
-        // It is said beside what clients saw, and not in its place.
+        // Report this in addition to any problems in the history.
         Err(error) => {
             problems.push(error.to_string());
             0
@@ -198,7 +198,7 @@ async fn run(
     Ok(problems)
 }
 
-/// The calm before, the nemesis, and the calm after.
+/// Runs the baseline load, the scenario, and the baseline load again.
 async fn run_phases(
     nemesis: &Nemesis,
     round: &mut Round,
@@ -224,21 +224,21 @@ fn max_open_files(round: &Round) -> usize {
     round.cluster.processes().map(|own| own.open_files()).max().unwrap_or_default()
 }
 
-/// Answers that no single store gives.
+/// Returns the linearizability violations and invalid reads in a history.
 fn wrong_answers(kept: &RecordedHistory) -> Vec<String> {
     let mut wrong: Vec<String> = anomalies(&kept.history).iter().map(ToString::to_string).collect();
     wrong.extend(kept.invalid_reads().iter().map(|read| format!("a certified read is wrong: {read:?}")));
     wrong
 }
 
-/// Why a round ended before its time: what clients heard until then counts all the same, and before
-/// what this host cannot do.
+/// Builds the error of an aborted round. Violations in the history so far make it a failure, even
+/// if it would otherwise be skipped.
 fn ended_early(error: RoundError, kept: &RecordedHistory) -> RoundError {
     let wrong = wrong_answers(kept);
     if wrong.is_empty() { error } else { RoundError::failed(format!("{}; {error}", wrong.join("; "))) }
 }
 
-/// What is wrong with what the clients of the key-value application saw in a whole round.
+/// Checks the key-value history of a completed round, and returns all problems.
 #[must_use]
 pub fn check_history(kept: &RecordedHistory) -> Vec<String> {
     let mut problems = wrong_answers(kept);

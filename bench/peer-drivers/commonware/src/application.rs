@@ -18,19 +18,19 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// Bytes of a key.
+/// The length of a key in bytes.
 const KEY_BYTES: usize = 24;
-/// A leader without operations proposes an empty block after so long, and so keeps its term.
+/// An idle leader proposes an empty block after this long, so that it stays leader.
 const IDLE: Duration = Duration::from_millis(100);
-/// Blocks that are acknowledged together. The engine syncs a note of each acknowledgement, which a
-/// state that is replayed after a start has no use for.
+/// The number of blocks acknowledged at once. The engine syncs a record of each acknowledgement,
+/// which is wasted work for a state that is replayed at startup.
 pub(crate) const ACK_BATCH_SIZE: usize = 64;
 
-/// Builds blocks of what waits at the desk.
+/// Builds blocks from the operations in the mempool.
 #[derive(Clone, Debug)]
 pub(crate) struct Builder {
     pub(crate) mempool: Arc<Mempool>,
-    /// In the order of the validators' numbers.
+    /// The validators' keys, in index order.
     pub(crate) keys: Arc<[PublicKey]>,
 }
 
@@ -55,7 +55,7 @@ impl Application<Runtime> for Builder {
         (): (),
     ) -> Option<Digested<Block>> {
         self.note_leader(&context);
-        // Either way a block is due.
+        // A block is due whether or not an operation arrived.
         let _ = tokio::time::timeout(IDLE, self.mempool.wait_for_operation()).await;
         Some(self.mempool.propose(ancestry.peek()?, context.round.view().get()))
     }
@@ -71,7 +71,7 @@ impl Application<Runtime> for Builder {
     }
 }
 
-/// A map in memory, replayed from the final blocks after a start.
+/// An in-memory map, rebuilt from the finalised blocks at startup.
 #[derive(Debug, Default)]
 pub(crate) struct State {
     height: u64,
@@ -79,12 +79,12 @@ pub(crate) struct State {
 }
 
 impl State {
-    /// The height of the block that is executed next.
+    /// The height of the next block to execute.
     pub(crate) const fn next(&self) -> u64 {
         self.height + 1
     }
 
-    /// The engine hands a block over at least once; it is executed once.
+    /// Executes a block. The engine delivers blocks at least once, so duplicates are ignored.
     pub(crate) fn execute(&mut self, block: &Block) {
         if block.height == self.next() {
             self.height = block.height;
@@ -96,7 +96,7 @@ impl State {
     }
 }
 
-/// Hands final blocks to a task of their own, so that the engine does not wait for them.
+/// Executes finalised blocks in a separate task, so that the engine does not wait for execution.
 #[derive(Clone, Debug)]
 pub(crate) struct Executor(mpsc::UnboundedSender<Update<Block>>);
 

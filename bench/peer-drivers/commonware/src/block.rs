@@ -7,23 +7,23 @@ use commonware_consensus::{BoundedBlock, Heightable};
 use commonware_cryptography::blake3::Digest;
 use commonware_cryptography::{Blake3, Digested, Digestible, Hasher as _};
 
-/// Bytes of a block's operations at most, their lengths included.
+/// The maximum size of a block's operations, including their length prefixes.
 pub(crate) const BODY_MAX: usize = 4 << 20;
-/// Bytes of the length before an operation.
+/// The size of an operation's length prefix.
 pub(crate) const LENGTH_BYTES: usize = size_of::<u32>();
-/// Bytes of the length before the body at most.
+/// The maximum size of the body's length prefix.
 const VARINT_MAX: usize = 5;
-/// Bytes of parent, height and view.
+/// The encoded size of the parent, height and view.
 const HEAD_BYTES: usize = Digest::SIZE + 2 * u64::SIZE;
 
-/// What validators agree on.
+/// A block of client operations.
 #[derive(Clone, Debug)]
 pub(crate) struct Block {
     pub(crate) parent: Digest,
     pub(crate) height: u64,
-    /// In which it was proposed.
+    /// The view in which the block was proposed.
     pub(crate) view: u64,
-    /// Operations, each after its length.
+    /// The operations, each with a length prefix.
     pub(crate) body: Bytes,
 }
 
@@ -43,7 +43,8 @@ impl Block {
         body.put_slice(operation);
     }
 
-    /// Any body is valid: its operations end where a length does not fit.
+    /// Iterates over the operations. Any body is valid: iteration stops at the first length that
+    /// does not fit.
     pub(crate) fn operations(&self) -> impl Iterator<Item = &[u8]> {
         let mut rest = &self.body[..];
         std::iter::from_fn(move || {
@@ -67,7 +68,7 @@ impl Write for Block {
         self.body.write(out);
     }
 
-    /// Spares the body a copy.
+    /// Avoids copying the body.
     fn write_bufs(&self, out: &mut impl BufsMut) {
         self.write_head(out);
         self.body.write_bufs(out);
@@ -99,7 +100,7 @@ impl Digestible for Block {
     fn digest(&self) -> Digest {
         let mut head = Vec::with_capacity(HEAD_BYTES);
         self.write_head(&mut head);
-        // The body first: BLAKE3 is quickest on what begins at the edge of a chunk.
+        // Hash the body first, because BLAKE3 is fastest on input that starts at a chunk boundary.
         Blake3::hash(&[&self.body, &head])
     }
 }

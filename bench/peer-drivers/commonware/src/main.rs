@@ -19,26 +19,26 @@ use std::path::PathBuf;
 use tokio::net::TcpListener;
 use validator::Validator;
 
-/// The engine's own build of the allocator that Outvote has too.
+/// Outvote also uses mimalloc. This is the engine's own build of it.
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc::new(mimalloc::Config::DEFAULT);
 
 /// Runs one validator of a replicated key-value store.
 #[derive(Debug, Parser)]
 struct Arguments {
-    /// Which of the validators this is.
+    /// This validator's index.
     #[arg(long)]
     id: u8,
-    /// Where it listens to clients.
+    /// The address on which to listen for clients.
     #[arg(long)]
     clients: SocketAddr,
-    /// Where all validators listen to each other, with commas between them.
+    /// The peer addresses of all validators, separated by commas.
     #[arg(long, value_delimiter = ',', required = true)]
     links: Vec<SocketAddr>,
-    /// Where votes and blocks are kept.
+    /// The directory for votes and blocks.
     #[arg(long)]
     folder: PathBuf,
-    /// Views that a leader proposes ahead of the last that a quorum voted for.
+    /// How many views a leader may propose ahead of the last one that a quorum voted for.
     #[arg(long, default_value_t = 0)]
     ahead: u64,
 }

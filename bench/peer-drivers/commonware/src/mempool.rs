@@ -7,10 +7,10 @@ use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::sync::{Notify, oneshot};
 
-/// Told when the operation is done; dropped when it will not be.
+/// Notified when the operation has been executed, and dropped if it never will be.
 type Client = oneshot::Sender<()>;
 
-/// A block of this validator that is not final yet.
+/// A block that this validator proposed and that is not finalised yet.
 #[derive(Debug)]
 struct Proposed {
     height: u64,
@@ -20,7 +20,7 @@ struct Proposed {
 
 #[derive(Debug, Default)]
 struct Queues {
-    /// Who proposed last, and the first view in which it was seen to.
+    /// The latest proposer, and the first view in which it was seen proposing.
     leader: Option<(u8, u64)>,
     /// The view of the last block that was executed.
     executed: u64,
@@ -28,7 +28,7 @@ struct Queues {
     proposed: Vec<Proposed>,
 }
 
-/// The clients of one validator.
+/// One validator's pending client operations.
 #[derive(Debug)]
 pub(crate) struct Mempool {
     own: u8,
@@ -46,7 +46,7 @@ impl Mempool {
         self.queues.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Hands in an operation; it is final and executed when this returns.
+    /// Submits an operation, and waits until it is finalised and executed.
     pub(crate) async fn put(&self, operation: Vec<u8>) -> Result<(), &'static str> {
         if LENGTH_BYTES + operation.len() > BODY_MAX {
             return Err("the operation is larger than a block");
@@ -63,13 +63,13 @@ impl Mempool {
         done.await.map_err(|_| "the leader changed before the operation was final")
     }
 
-    /// Who leads, once a block of its term is final.
+    /// Returns the leader, once a block of its term has been finalised.
     pub(crate) fn leader(&self) -> Option<u8> {
         let queues = self.queues();
         queues.leader.filter(|(_, since)| queues.executed >= *since).map(|(leader, _)| leader)
     }
 
-    /// Notes who proposes in a view.
+    /// Records which validator proposes in `view`.
     pub(crate) fn record_leader(&self, leader: u8, view: u64) {
         let mut queues = self.queues();
         if queues.leader.is_none_or(|(known, since)| known != leader && view > since) {
@@ -78,16 +78,16 @@ impl Mempool {
         }
     }
 
-    /// Returns when an operation waits.
+    /// Waits until there is a pending operation.
     pub(crate) async fn wait_for_operation(&self) {
-        // Made before the look, so that it hears what arrives in between.
+        // Create this before checking the queue, so that no notification is missed.
         let arrived = self.arrived.notified();
         if self.queues().waiting.is_empty() {
             arrived.await;
         }
     }
 
-    /// Makes a block of all that waits and fits.
+    /// Builds a block from as many pending operations as fit.
     pub(crate) fn propose(&self, parent: &Digested<Block>, view: u64) -> Digested<Block> {
         let mut bytes = 0;
         let taken: Vec<_> = {
@@ -110,7 +110,7 @@ impl Mempool {
         block
     }
 
-    /// Answers the clients of a final block, and those of the blocks that lost its height to it.
+    /// Responds to the clients of a finalised block, and fails the clients of competing blocks.
     pub(crate) fn executed(&self, block: &Digested<Block>) {
         let Block { height, view, .. } = *block.inner();
         let decided: Vec<Proposed> = {
@@ -120,7 +120,7 @@ impl Mempool {
         };
         let won = decided.into_iter().filter(|proposed| proposed.digest == block.digest());
         for client in won.flat_map(|proposed| proposed.clients) {
-            // A client that lost patience is no trouble.
+            // The client may have given up.
             let _ = client.send(());
         }
     }

@@ -33,32 +33,33 @@ use std::num::{NonZeroU64, NonZeroUsize};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// As long as CometBFT's tuned row waits for a proposal.
+/// Equal to the proposal timeout in the tuned CometBFT configuration.
 const LEADER_TIMEOUT: Duration = Duration::from_millis(500);
-/// For a view as a whole, and between two votes to leave it.
+/// The timeout of a whole view, and the interval between repeated votes to leave it.
 const VIEW_TIMEOUT: Duration = Duration::from_secs(1);
-/// After which a leader that is silent, or under whom nothing becomes final, is left.
+/// A leader that is silent or finalises nothing for this long is replaced.
 const STALL_TIMEOUT: Duration = Duration::from_secs(2);
-/// Before a missing block or certificate is asked for again.
+/// The delay before a missing block or certificate is requested again.
 const FETCH_PAUSE: Duration = Duration::from_millis(100);
-/// Views of one leader: more than a run has, so that it leads until it fails.
+/// The number of views per leader. It exceeds the length of a run, so a leader stays until it
+/// fails.
 const TERM: TermLength = TermLength::new(NZU32!(1_000_000));
-/// Views that are kept behind the last final one.
+/// The number of views retained before the last finalised one.
 const RETAINED: ViewDelta = ViewDelta::new(64);
-/// Items in a file. Opening the next costs syncs.
+/// The number of items per file. Opening the next file costs extra fsyncs.
 const SECTION: NonZeroU64 = NZU64!(1024);
 const MAILBOX: NonZeroUsize = NZUsize!(1024);
 const BUFFER: NonZeroUsize = NZUsize!(1 << 20);
-/// Messages of a channel and peer: never reached.
+/// The rate limit per channel and peer, set high enough that it is never reached.
 const RATE: Quota = Quota::per_second(NZU32!(100_000)).allow_burst(NZU32!(1024));
-/// All validators stay for good.
+/// The validator set never changes.
 const EPOCHS: FixedEpocher = FixedEpocher::new(NonZeroU64::MAX);
 
 type Failure = Box<dyn Error>;
 type Links = Network<Runtime, Cups<Sake<PrivateKey>, ChaCha20Poly1305>>;
 type Marshal = marshal::core::Mailbox<Scheme, Standard<Block>>;
 
-/// One validator before it runs.
+/// A validator that has not been started yet.
 pub(crate) struct Validator {
     runtime: Runtime,
     own: PublicKey,
@@ -71,7 +72,8 @@ pub(crate) struct Validator {
 }
 
 impl Validator {
-    /// Keys follow from the validators' numbers: they guard nothing but a measurement.
+    /// Derives the keys from the validators' indices. They are not secret, as this is only a
+    /// benchmark.
     pub(crate) fn new(runtime: Runtime, id: u8, addresses: &[SocketAddr]) -> Result<Self, Failure> {
         let listen = *addresses.get(usize::from(id)).ok_or("--links has no address for this --id")?;
         let signer = PrivateKey::from_seed(id.into());
@@ -102,7 +104,8 @@ impl Validator {
         Ok(Self { runtime, own, keys, scheme, links, peers, pages, mempool: Arc::new(Mempool::new(id)) })
     }
 
-    /// Runs it, with so many views proposed ahead of the last that a quorum voted for.
+    /// Starts the validator. It may propose `ahead` views beyond the last one that a quorum voted
+    /// for.
     pub(crate) async fn start(mut self, ahead: u64) -> Result<Arc<Mempool>, Failure> {
         let [votes, certificates, missing] = [0, 1, 2].map(|channel| self.links.register(channel, RATE));
         let marshal = self.start_marshal().await?;

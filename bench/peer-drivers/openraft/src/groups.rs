@@ -6,23 +6,23 @@ use openraft::Raft;
 use serde_bytes::ByteBuf;
 use tokio::sync::{mpsc, oneshot};
 
-/// Operations in a proposal at most.
+/// The maximum number of operations in a proposal.
 const GROUP_MAX: usize = 512;
-/// Proposals under way at most.
+/// The maximum number of proposals in flight.
 const IN_FLIGHT_MAX: usize = 4;
-/// Operations that wait at most.
+/// The maximum number of queued operations.
 const WAITING_MAX: usize = 65_536;
 
 type Waiting = (Vec<u8>, oneshot::Sender<Result<(), String>>);
 
-/// Takes operations, and answers each when its group is committed and applied.
+/// Batches operations, and responds to each when its batch has been committed and applied.
 #[derive(Clone, Debug)]
 pub struct Groups {
     sender: mpsc::Sender<Waiting>,
 }
 
 impl Groups {
-    /// Starts the task that makes groups.
+    /// Starts the batching task.
     #[must_use]
     pub fn start(raft: Raft<TypeConfig>) -> Self {
         let (sender, mut receiver) = mpsc::channel::<Waiting>(WAITING_MAX);
@@ -44,7 +44,7 @@ impl Groups {
                     drop(place);
                     let outcome = written.map(|_| ()).map_err(|error| error.to_string());
                     for caller in callers {
-                        // A client that has gone does not wait.
+                        // The client may have disconnected.
                         let _ = caller.send(outcome.clone());
                     }
                 });
@@ -53,10 +53,10 @@ impl Groups {
         Self { sender }
     }
 
-    /// Writes, and waits until it is committed and applied.
+    /// Submits a write, and waits until it is committed and applied.
     ///
     /// # Errors
-    /// What Raft says, for example that another member leads.
+    /// Returns Raft's error, for example that another member is the leader.
     pub async fn put(&self, operation: Vec<u8>) -> Result<(), String> {
         let (sender, receiver) = oneshot::channel();
         let ended = || "the store ends".to_owned();

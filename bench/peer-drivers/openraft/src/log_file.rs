@@ -5,17 +5,17 @@ use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 
-/// Says what came of a write.
+/// A callback that receives the result of a write.
 pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
 
-/// Hands records to the thread that writes.
+/// Sends records to the writer thread.
 #[derive(Clone, Debug)]
 pub struct LogFile {
     sender: mpsc::Sender<(Vec<u8>, Option<Callback>)>,
     folder: PathBuf,
 }
 
-/// A callback that can stand in a value with `Debug`.
+/// Wraps a callback so that it implements `Debug`.
 struct Callback(Done);
 
 impl std::fmt::Debug for Callback {
@@ -25,36 +25,36 @@ impl std::fmt::Debug for Callback {
 }
 
 impl LogFile {
-    /// Opens the log in a folder; answers the records that are in it.
+    /// Opens the log in `folder`, and returns it with its existing records.
     ///
     /// # Errors
-    /// When it cannot be read or written.
+    /// Fails if the log cannot be read or written.
     pub fn open(folder: &Path) -> io::Result<(Self, Vec<Vec<u8>>)> {
         std::fs::create_dir_all(folder)?;
         let mut file = OpenOptions::new().create(true).read(true).append(true).open(folder.join("log"))?;
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes)?;
         let (records, whole) = records(&bytes);
-        // What a crash left of a record that was never confirmed.
+        // Truncate any partial record left by a crash. It was never acknowledged.
         file.set_len(whole as u64)?;
         let (sender, receiver) = mpsc::channel();
         std::thread::Builder::new().name("log".into()).spawn(move || write_all(file, &receiver))?;
         Ok((Self { sender, folder: folder.to_path_buf() }, records))
     }
 
-    /// Appends a record; `done` is told once it is on disk.
+    /// Appends a record, and calls `done` once it is on disk.
     pub fn append(&self, record: &[u8], done: Option<Done>) {
         let mut bytes = Vec::with_capacity(record.len() + 4);
         bytes.extend_from_slice(&u32::try_from(record.len()).unwrap_or(u32::MAX).to_le_bytes());
         bytes.extend_from_slice(record);
-        // The thread ends with the process only.
+        // The thread runs until the process exits.
         let _ = self.sender.send((bytes, done.map(Callback)));
     }
 
-    /// Replaces a small file beside the log, durably.
+    /// Durably replaces a small file next to the log.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// Fails if the file cannot be written.
     pub fn replace(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
         let (path, fresh) = (self.folder.join(name), self.folder.join(format!("{name}.new")));
         let mut file = File::create(&fresh)?;
@@ -64,14 +64,14 @@ impl LogFile {
         File::open(&self.folder)?.sync_all()
     }
 
-    /// Reads such a file.
+    /// Reads a file written by `replace`.
     #[must_use]
     pub fn read(&self, name: &str) -> Option<Vec<u8>> {
         std::fs::read(self.folder.join(name)).ok()
     }
 }
 
-/// The whole records, and how many bytes they take.
+/// Returns the complete records and their total size in bytes.
 fn records(bytes: &[u8]) -> (Vec<Vec<u8>>, usize) {
     let (mut found, mut at) = (Vec::new(), 0);
     while let Some(length) = bytes.get(at..at + 4).and_then(|length| <[u8; 4]>::try_from(length).ok()) {

@@ -14,7 +14,7 @@ use std::ops::RangeBounds;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The file with the vote.
+/// The name of the file that stores the vote.
 const VOTE: &str = "vote";
 
 type Entries = BTreeMap<u64, Entry<TypeConfig>>;
@@ -38,10 +38,10 @@ fn corrupt(error: postcard::Error) -> io::Error {
 }
 
 impl LogStore {
-    /// Reads the log back.
+    /// Loads the log from disk.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// Fails if the log cannot be read.
     pub fn open(folder: &Path) -> io::Result<Self> {
         let (file, records) = LogFile::open(folder)?;
         let mut entries = Entries::new();
@@ -112,7 +112,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             let bytes = encoded(&record)?;
             let Record::Append(entry) = record else { continue };
             self.entries().insert(entry.log_id.index, entry);
-            // Records are written in order: with the last one all are on disk.
+            // Records are written in order, so all are on disk once the last one is.
             let last = if entries.peek().is_none() { callback.take() } else { None };
             let done = last.map(|callback| {
                 Box::new(move |written| callback.log_io_completed(written)) as crate::log_file::Done

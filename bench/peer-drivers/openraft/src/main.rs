@@ -14,13 +14,13 @@ use tokio::net::TcpListener;
 /// Runs one member of a replicated key-value store.
 #[derive(Debug, Parser)]
 struct Arguments {
-    /// Which of the members this is.
+    /// This member's index.
     #[arg(long)]
     id: u64,
-    /// The addresses of all, with commas between them.
+    /// The addresses of all members, separated by commas.
     #[arg(long, value_delimiter = ',')]
     members: Vec<String>,
-    /// Where the log is kept.
+    /// The directory for the log.
     #[arg(long)]
     folder: PathBuf,
 }
@@ -28,7 +28,7 @@ struct Arguments {
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
     let arguments = Arguments::parse();
-    // Everything as it ships, but for snapshots: runs are short, and the log is kept.
+    // Use the defaults, except that snapshots are off: runs are short and the whole log is kept.
     let config = Config { snapshot_policy: SnapshotPolicy::Never, ..Config::default() }.validate()?;
     let log = LogStore::open(&arguments.folder)?;
     let raft: Raft<TypeConfig> =

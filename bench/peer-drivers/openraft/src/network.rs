@@ -17,11 +17,11 @@ const VOTE: u8 = OWN + 1;
 
 type RpcFailure<Inner = openraft::error::Infallible> = RPCError<u64, BasicNode, RaftError<u64, Inner>>;
 
-/// Makes the links to other members.
+/// Creates connections to other members.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Network;
 
-/// The link to one member.
+/// The connection to one member.
 #[derive(Debug)]
 pub struct Link {
     target: u64,
@@ -83,7 +83,7 @@ impl RaftNetwork<TypeConfig> for Link {
     }
 }
 
-/// Answers another member.
+/// Handles a Raft message from another member.
 pub async fn answer_member(raft: &Raft<TypeConfig>, frame: &Frame) -> (u8, Vec<u8>) {
     let answer = match frame.kind {
         APPEND => match postcard::from_bytes(&frame.body) {

@@ -9,7 +9,7 @@ use openraft::{
 use std::collections::HashMap;
 use std::io::Cursor;
 
-/// Bytes of a key.
+/// The length of a key in bytes.
 const KEY_BYTES: usize = 24;
 
 type Failure = StorageError<u64>;
@@ -22,7 +22,7 @@ pub struct State {
     values: HashMap<Vec<u8>, Vec<u8>>,
 }
 
-/// Snapshots are never taken: the log is kept whole, and no member can need one.
+/// The error for any use of snapshots. The whole log is kept, so no member needs one.
 fn none() -> Failure {
     StorageIOError::read_snapshot(None, AnyError::error("this store takes no snapshots")).into()
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use std::io::Cursor;
 
-/// Operations that waited together, each a key of 24 bytes and a value.
+/// A batch of operations, each a 24-byte key followed by a value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Group(pub Vec<ByteBuf>);
 

@@ -16,7 +16,7 @@ fn locked(waiting: &Waiting) -> MutexGuard<'_, HashMap<u64, oneshot::Sender<Fram
     waiting.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The asking end of a connection.
+/// The client end of a connection.
 #[derive(Clone, Debug)]
 pub struct Connection {
     next: Arc<AtomicU64>,
@@ -28,7 +28,7 @@ impl Connection {
     /// Connects.
     ///
     /// # Errors
-    /// When no member listens there.
+    /// Fails if nothing listens at `address`.
     pub async fn open(address: &str) -> io::Result<Self> {
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
@@ -41,20 +41,20 @@ impl Connection {
             let mut read = BufReader::with_capacity(READ_BYTES, read);
             while let Ok(frame) = Frame::read(&mut read).await {
                 if let Some(caller) = locked(&answered).remove(&frame.id) {
-                    // An asker that lost patience is no trouble.
+                    // The caller may have given up.
                     let _ = caller.send(frame);
                 }
             }
-            // The dropped senders tell the callers that no answer comes.
+            // Dropping the senders tells the callers that no response will come.
             locked(&answered).clear();
         });
         Ok(Self { next: Arc::default(), waiting, frames })
     }
 
-    /// Asks, and waits for the answer.
+    /// Sends a request, and waits for the response.
     ///
     /// # Errors
-    /// When the connection ends before.
+    /// Fails if the connection closes first.
     pub async fn ask(&self, kind: u8, body: Vec<u8>) -> io::Result<Frame> {
         let broken = || io::Error::from(io::ErrorKind::BrokenPipe);
         let id = self.next.fetch_add(1, Ordering::Relaxed);

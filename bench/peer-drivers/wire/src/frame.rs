@@ -7,30 +7,30 @@ use tokio::sync::mpsc;
 
 /// A client's operation.
 pub const PUT: u8 = 0;
-/// A client asks who leads; the answer's body is the leader's number, one byte.
+/// Asks for the leader. The response body is the leader's index as one byte.
 pub const WHO_LEADS: u8 = 1;
-/// The first kind that is the members' own affair.
+/// The first of the kinds reserved for messages between members.
 pub const OWN: u8 = 16;
-/// An answer: done.
+/// A successful response.
 pub const DONE: u8 = 0;
-/// An answer: not done, by this member at least.
+/// A response that this member could not perform the request.
 pub const NOT_DONE: u8 = 1;
 
-/// Bytes of a frame at most.
+/// The maximum size of a frame.
 const FRAME_MAX: usize = 64 << 20;
-/// Bytes that are read at once.
+/// The size of the read buffer.
 pub(crate) const READ_BYTES: usize = 1 << 18;
-/// Bytes that are written at once, about.
+/// The approximate number of bytes written at once.
 const WRITE_BYTES: usize = 1 << 18;
 
-/// A question or an answer.
+/// A request or a response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Frame {
-    /// The same in a question and its answer.
+    /// Matches a response with its request.
     pub id: u64,
-    /// What it is.
+    /// The type of the request or response.
     pub kind: u8,
-    /// The rest.
+    /// The payload.
     pub body: Vec<u8>,
 }
 

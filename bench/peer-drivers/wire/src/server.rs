@@ -7,10 +7,10 @@ use tokio::io::BufReader;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 
-/// Answers every question of every connection, each in a task of its own.
+/// Serves all connections, handling each request in its own task.
 ///
 /// # Errors
-/// When the listener fails.
+/// Fails if accepting a connection fails.
 pub async fn serve<Answer, Answered>(listener: TcpListener, answer: Answer) -> io::Result<()>
 where
     Answer: Fn(Frame) -> Answered + Clone + Send + 'static,
@@ -29,7 +29,7 @@ where
                 let (frames, id, answered) = (frames.clone(), question.id, answer(question));
                 tokio::spawn(async move {
                     let (kind, body) = answered.await;
-                    // The connection may be gone, and the answer with it.
+                    // The connection may have closed.
                     let _ = frames.send(Frame { id, kind, body });
                 });
             }

@@ -69,7 +69,7 @@ fn clock_of_leader(round: &mut Round) -> NemesisResult<'_> {
         for offset in ["+3600", "-3600"] {
             with_clock(round, victim, offset).await?;
             let (view, ended) = (round.view().await?, round.record.ended());
-            // Long enough for its turn to come more than once.
+            // Wait long enough for it to become leader more than once.
             round.pause(15_000).await;
             let views = round.view().await?.saturating_sub(view);
             let served = (round.record.ended() - ended) / 15;

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 const VIEW_CHANGE_GAP: Option<Duration> = Some(Duration::from_secs(6));
-/// How soon the copy of a running replica has ended at most (F-O02).
+/// The time within which a copy of a running replica must exit (F-O02).
 const TWIN_EXIT_MAX: Duration = Duration::from_secs(5);
 
 pub(super) const ALL: &[Nemesis] = &[
@@ -41,7 +41,7 @@ pub(super) const ALL: &[Nemesis] = &[
     ),
 ];
 
-/// Waits until a replica says that it may only observe.
+/// Waits until a replica reports that it is an observer.
 async fn wait_until_observer(round: &mut Round, id: usize) -> Result<Duration, RoundError> {
     let begun = Instant::now();
     loop {
@@ -120,7 +120,7 @@ fn rolled_back(round: &mut Round) -> NemesisResult<'_> {
 
 fn twin(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
-        // One of those that dial, and the one that is only dialled.
+        // Test one replica that dials others, and the one that only accepts connections.
         let last = round.cluster.n() - 1;
         let dials = usize::from(round.cluster.leader().await? == 0);
         let mut notes = Vec::new();
@@ -131,8 +131,8 @@ fn twin(round: &mut Round) -> NemesisResult<'_> {
     })
 }
 
-/// Starts a copy of a replica's home beside it, and waits until it ends and somebody says what it
-/// was.
+/// Starts a copy of a running replica, and checks that the copy exits and another replica reports
+/// it.
 async fn copied(round: &mut Round, victim: usize) -> Result<String, RoundError> {
     let (home, copy) =
         (round.cluster.files.home(victim), round.cluster.files.home(victim).with_extension("twin"));
@@ -173,14 +173,14 @@ async fn duplicates_met(round: &mut Round) -> u64 {
     round.cluster.statuses().await.into_iter().flatten().map(|own| own.duplicates_met).sum()
 }
 
-/// Starts another process in a home, at ports of its own.
+/// Starts another process in the directory `home`, on different ports.
 fn start_elsewhere(round: &Round, home: &Path) -> Result<Process, RoundError> {
     let own = |name: &str| Ok((name.to_owned(), free_address()?));
     let environment: Result<Vec<_>, RoundError> =
         ["OUTVOTE_NETWORK__LISTEN", "OUTVOTE_NETWORK__HTTP"].into_iter().map(own).collect();
     let launch = Launch { through: Vec::new(), environment: environment? };
     let log = round.cluster.files.folder.join("another-process.log");
-    // What an earlier one said is not this one's.
+    // Discard the log of any earlier process.
     let _ = fs::remove_file(&log);
     Ok(Process::start(launch.command(round.cluster.program(), "kv", home), &log)?)
 }
@@ -189,7 +189,7 @@ fn second_process(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = follower(round).await?;
         let home = round.cluster.files.home(victim);
-        // What keeps it out is the lock, not the port.
+        // It uses different ports, so only the directory lock can stop it.
         let mut second = start_elsewhere(round, &home)?;
         let ended = second.end(TIMEOUT).await;
         let output = second.log_text();

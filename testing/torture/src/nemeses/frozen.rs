@@ -40,9 +40,9 @@ pub(super) const ALL: &[Nemesis] = &[
     },
 ];
 
-/// Lets some seconds pass in which nothing may be agreed.
+/// Waits for `ms` milliseconds, and fails if any operation completes.
 pub(super) async fn expect_no_progress(round: &Round, ms: u64) -> Result<(), RoundError> {
-    // What was agreed before is still on its way.
+    // Let responses to earlier commits arrive first.
     round.pause(1000).await;
     let early = round.record.ended();
     round.pause(ms).await;
@@ -63,7 +63,7 @@ fn freeze_leader(round: &mut Round) -> NemesisResult<'_> {
         round.wait_until_caught_up().await?;
         round.pause(1000).await;
         let changes = round.view().await?.saturating_sub(view);
-        // Another view may follow for the load of the host; a storm may not.
+        // Host load may cause one extra view change, but no more.
         if changes > 2 {
             return Err(RoundError::failed(format!("{changes} view changes for one frozen leader")));
         }
@@ -71,7 +71,8 @@ fn freeze_leader(round: &mut Round) -> NemesisResult<'_> {
     })
 }
 
-/// Freezes these for a while; how long it took from there to the next end of an operation.
+/// Freezes `victims` for `ms` milliseconds. Returns the time from resuming them until an operation
+/// completes.
 async fn freeze(round: &mut Round, victims: &[usize], ms: u64) -> Result<Duration, RoundError> {
     for id in victims {
         round.cluster.signal(*id, Signal::STOP);

@@ -106,7 +106,7 @@ fn reset_storm(round: &mut Round) -> NemesisResult<'_> {
         if resets == 0 {
             return Err(RoundError::failed("no connection was reset"));
         }
-        // Two connections to each other replica, and as many that are only being made.
+        // Allow two connections to each other replica, and two more that are being established.
         if max > files + 4 * round.cluster.n() {
             return Err(RoundError::failed(format!("open files went from {files} to {max}")));
         }
@@ -137,8 +137,8 @@ fn trickle(round: &mut Round) -> NemesisResult<'_> {
     })
 }
 
-/// Waits until each two replicas have all their connections: the two of their link, and one by
-/// which the first asks the other for its clock, some seconds after its start.
+/// Waits until each pair of replicas has all three connections: two for their link, and one for the
+/// clock query that the first sends a few seconds after starting.
 async fn all_connected(round: &Round) -> Result<(), RoundError> {
     let all = 3 * (round.cluster.n() * (round.cluster.n() - 1) / 2) as u64;
     let begun = Instant::now();
@@ -168,7 +168,7 @@ fn slices(round: &mut Round) -> NemesisResult<'_> {
         round.pause(5000).await;
         let lumps = proxies(round)?.counts();
         let connections = lumps.accepted - before.accepted;
-        // No connection was given up for the form in which its bytes came.
+        // Fragmentation must not cause any connection to be dropped.
         if connections > 0 {
             return Err(RoundError::failed(format!("{connections} connections were made anew")));
         }
@@ -214,7 +214,7 @@ fn wrong_key(round: &mut Round) -> NemesisResult<'_> {
         round.cluster.stop_one(victim, TIMEOUT).await?;
         let path = round.cluster.files.home(victim).join("keys/link.key");
         let own = fs::read(&path)?;
-        // The key of another home: one more network is made for it.
+        // Generate another testnet to get a foreign key.
         let other = round.cluster.files.home(victim).with_extension("other");
         let program = round.cluster.program().to_owned();
         let result = std::process::Command::new(program)
@@ -249,7 +249,7 @@ fn wrong_key(round: &mut Round) -> NemesisResult<'_> {
 fn moved(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
-        // It must be dialled: the lowest index dials all others, and none of them dials it.
+        // Pick a replica that others dial. Replica 0 dials all others, and none dials it.
         let victim = round.random_replica_except(&[leader, 0]);
         round.cluster.stop_one(victim, TIMEOUT).await?;
         let address = format!("127.0.0.1:{}", free_ports(1)?);
@@ -259,7 +259,7 @@ fn moved(round: &mut Round) -> NemesisResult<'_> {
             round.cluster.files.show(id, &round.cluster.files.committee)?;
         }
         round.cluster.start_one(victim)?;
-        // Those who dial it read the file at their start.
+        // The replicas that dial it read the committee file only at startup.
         for id in 0..victim {
             round.cluster.stop_one(id, TIMEOUT).await?;
             round.cluster.start_one(id)?;

@@ -13,7 +13,7 @@ mod storage;
 
 use crate::round::Nemesis;
 
-/// All of them.
+/// Returns all scenarios.
 #[must_use]
 pub fn all() -> Vec<Nemesis> {
     let tables = [

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 const VIEW_CHANGE_GAP: Option<Duration> = Some(Duration::from_secs(6));
-/// From the end of a partition until all have executed the same, on a machine that does much else.
+/// The time allowed for all replicas to catch up after a partition, on a busy host.
 const CATCH_UP_MAX: Duration = Duration::from_secs(20);
 const CUT: Conditions = Conditions {
     delay: Delay::None,
@@ -131,14 +131,15 @@ fn with_delay(least_ms: u64, most_ms: u64) -> Conditions {
     Conditions::with_delay(Delay::HeavyTail { least, shape: 1.3, most })
 }
 
-/// Some seconds of conditions that must not cost the leader its place; how many views it cost.
+/// Runs for `ms` milliseconds under conditions that should not cause a view change, and reports the
+/// measurements.
 async fn expect_stable_leader(round: &mut Round, ms: u64) -> Result<String, RoundError> {
     let (view, from, ended) = (round.view().await?, round.record.now(), round.record.ended());
     round.pause(ms).await;
     let (until, changes) = (round.record.now(), round.view().await?.saturating_sub(view));
     let served = round.record.ended() - ended;
     let p99 = round.record.keep().latency(0.99, from, until);
-    // On a busy machine one may come by itself.
+    // A busy host may cause one view change by itself.
     if changes > 1 {
         return Err(RoundError::failed(format!("{changes} view changes without need")));
     }
@@ -179,7 +180,7 @@ fn flapping_partition(round: &mut Round) -> NemesisResult<'_> {
     })
 }
 
-/// Cuts links one way for some seconds; views that this cost are few.
+/// Cuts the leader's links in one direction for a while, and checks that few view changes follow.
 async fn one_way(round: &mut Round, cut: impl Fn(&Proxies, usize, usize)) -> Result<String, RoundError> {
     let (view, leader) = (round.view().await?, round.cluster.leader().await?);
     for other in (0..round.cluster.n()).filter(|other| *other != leader) {
@@ -221,7 +222,7 @@ fn ring(round: &mut Round) -> NemesisResult<'_> {
 fn clique(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let outside = round.some(round.cluster.quorum().away());
-        // Of the links to those outside of the clique half are cut.
+        // Cut half of the links that involve replicas outside the clique.
         let mut random = round.random.clone();
         let joins = |one: usize, other: usize| !outside.contains(&one) && !outside.contains(&other);
         for link in 0..round.cluster.n() * round.cluster.n() {
@@ -280,7 +281,7 @@ fn blip(round: &mut Round) -> NemesisResult<'_> {
     })
 }
 
-/// Half of the round trips between five zones, milliseconds.
+/// The one-way delays between five regions, in milliseconds.
 const ZONES_MS: [[u64; 5]; 5] = [
     [0, 35, 45, 75, 110],
     [35, 0, 70, 110, 75],
@@ -302,7 +303,7 @@ fn five_zones(round: &mut Round) -> NemesisResult<'_> {
     })
 }
 
-/// The links of one replica that a nemesis treats alike.
+/// Returns the controls of all links of one replica.
 pub(super) fn links_of(round: &Round, id: usize) -> Result<Vec<Control>, RoundError> {
     Ok(proxies(round)?.of(id))
 }

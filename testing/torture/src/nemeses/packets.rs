@@ -70,7 +70,7 @@ fn loss(round: &mut Round) -> NemesisResult<'_> {
     })
 }
 
-/// The packets that the filter picks are lost for a while.
+/// Applies the filter `rules` for a while, and measures the recovery.
 async fn away(round: &mut Round, rules: &str) -> Result<String, RoundError> {
     filter(rules)?;
     let took = round.wait_until_serving(TIMEOUT).await;
@@ -82,7 +82,7 @@ async fn away(round: &mut Round, rules: &str) -> Result<String, RoundError> {
 
 fn dropped_packets(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
-        // All links of the one with the highest index end at its port.
+        // All links of the replica with the highest index use its listening port.
         let port = port(round, round.cluster.n() - 1)?;
         away(round, &format!("tcp dport {port} drop; tcp sport {port} drop;")).await
     })

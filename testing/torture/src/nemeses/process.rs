@@ -8,9 +8,10 @@ use rustix::process::Signal;
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// A file of the log more than others have, and what is only half written.
+/// How much more a crashing replica's data may grow than another's: one extra log file, and partial
+/// writes.
 const EXTRA_GROWTH_MAX_MIB: f64 = 24.0;
-/// Nothing but a change of leader or two may stand in the way of clients.
+/// The longest acceptable outage, which allows for one or two view changes.
 const VIEW_CHANGE_GAP: Option<Duration> = Some(Duration::from_secs(6));
 
 pub(super) const ALL: &[Nemesis] = &[
@@ -111,7 +112,8 @@ fn kill_all(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let mut took = Vec::new();
         for _ in 0..4 {
-            // A client that was cut off less than a second ago lets more time pass before it tries.
+            // Wait at least a second, because a client that was disconnected more recently backs
+            // off for longer.
             let moment = 1000 + round.random.below(400);
             round.pause(moment).await;
             for id in 0..round.cluster.n() {
@@ -157,7 +159,7 @@ fn kill_leader(round: &mut Round) -> NemesisResult<'_> {
             round.pause(500).await;
         }
         let needless = round.view().await?.saturating_sub(view + took.len() as u64);
-        // On a busy machine one may come by itself.
+        // A busy host may cause one view change by itself.
         if needless > 1 {
             return Err(RoundError::failed(format!("{needless} view changes more than leaders were killed")));
         }

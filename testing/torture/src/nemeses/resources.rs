@@ -46,8 +46,8 @@ fn out_of_memory(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = round.some(1)[0];
         let group = ControlGroup::memory("oom")?;
-        // What a process has got already is not counted in a group that it enters: it has to start
-        // there.
+        // Restart the replica, because a cgroup does not count memory allocated before a process
+        // joins it.
         round.cluster.kill(victim)?;
         group.limit_memory(12 << 20)?;
         round.cluster.start_one(victim)?;
@@ -110,7 +110,8 @@ fn few_files(round: &mut Round) -> NemesisResult<'_> {
         if !is_present {
             return Err(RoundError::failed(format!("it ended: {}", round.cluster.last_log_line(victim))));
         }
-        // Its peers' links are there already: it follows, however many clients wait at its door.
+        // Its peer connections already exist, so it keeps up however many clients are waiting to
+        // connect.
         round.pause(100).await;
         drop(crowd);
         let took = round.wait_until_caught_up().await?;

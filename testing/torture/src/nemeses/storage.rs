@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 const VIEW_CHANGE_GAP: Option<Duration> = Some(Duration::from_secs(6));
-/// How soon a hanging disk is said at most (F-S16).
+/// The time within which a hung disk must be reported (F-S16).
 const REPORT_DELAY_MAX: Duration = Duration::from_secs(10);
 const FLUSHES: &str = "fsync,fdatasync";
 
@@ -91,7 +91,7 @@ pub(super) async fn follower(round: &mut Round) -> Result<usize, RoundError> {
     Ok(round.random_replica_except(&[leader]))
 }
 
-/// Starts it again as it was meant, and waits until it is level.
+/// Restarts a replica without injected faults, and waits until it has caught up.
 async fn restart_healthy(round: &mut Round, id: usize) -> Result<Duration, RoundError> {
     round.cluster.kill(id)?;
     round.cluster.set_launch(id, Launch::default());
@@ -129,7 +129,7 @@ async fn to_small_disk(round: &mut Round, id: usize) -> Result<(), RoundError> {
 /// Fills a replica's disk to the last byte.
 fn fill(round: &Round, id: usize) -> Result<(), RoundError> {
     let ballast = round.cluster.files.home(id).join("data/ballast");
-    // It fails, once nothing more fits in: that is what it is for.
+    // `dd` is expected to fail when the disk is full.
     let _ = Command::new("dd").args(["if=/dev/zero", "bs=4k", &format!("of={}", text(&ballast))]).output()?;
     Ok(())
 }
@@ -183,7 +183,8 @@ fn interrupted(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = follower(round).await?;
         round.cluster.stop_one(victim, TIMEOUT).await?;
-        // Of files only: the kernel interrupts no call of a socket or event that does not wait.
+        // Only file calls are interrupted, because the kernel never interrupts non-blocking socket
+        // or event calls.
         let calls = "pwrite64,pread64,fsync,fdatasync";
         round.cluster.set_launch(victim, Launch::traced(calls, "error=EINTR:when=20+7"));
         round.cluster.start_one(victim)?;
@@ -255,7 +256,7 @@ fn stuck_disk(round: &mut Round) -> NemesisResult<'_> {
     })
 }
 
-/// Waits until a replica says that its disk hangs, or that it does not.
+/// Waits until a replica's `disk_stuck` status equals `is_stuck`.
 async fn wait_for_disk_status(
     round: &mut Round,
     id: usize,
