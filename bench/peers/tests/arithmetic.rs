@@ -82,7 +82,7 @@ fn ratios_divide_ours_by_etcd_with_three_members() {
     assert_eq!(ratios.failover, Some(0.25));
 }
 
-// A step that one of both has not climbed has no ratio, and one that neither has is left out.
+// A level that only one system measured has no ratio, and a level that neither measured is omitted.
 #[test]
 fn the_ladder_holds_medians_against_each_other() {
     let climbed = |rates: &[f64]| Round {
@@ -144,7 +144,8 @@ fn who_outvotes_a_liar_is_held_against_ours_on_the_same_machines() {
     assert!(bft_rows(&rows[..3], &[None]).is_empty(), "no other was measured");
 }
 
-// Round for round: 1,000 writes a second, p50 1 ms, p99 at 70 % 5 ms, each times the scale.
+// Each round has 1,000 writes per second, a p50 of 1 ms and a p99 of 5 ms at 70 % load, each
+// multiplied by the scale.
 #[test]
 fn the_federated_mode_is_held_to_what_others_do_in_the_same_run() {
     let own = Round { needless_changes: Some(0), ..round(2.0, vec![160.0]) };

@@ -68,7 +68,7 @@ fn what_did_not_run_is_named_with_its_reason() {
     assert!(text.contains("A quick run"), "{text}");
 }
 
-// Without programs on its path this host can get none.
+// With an empty `PATH`, no system can be installed.
 #[test]
 fn a_run_that_could_measure_nothing_is_no_success() {
     let folder = tempfile::tempdir().unwrap();
@@ -126,15 +126,16 @@ fn without_control_groups_the_ladder_has_the_shared_machine_alone_and_says_why()
     );
 }
 
-// In place of `outvote` stands a script that fails one load and answers the others; etcd cannot be
-// had.
+// A script stands in for `outvote`. It fails one load and reports results for the others. etcd
+// cannot be installed.
 #[test]
 fn a_load_that_fails_loses_no_other_figure() {
     let folder = tempfile::tempdir().unwrap();
     let script = r#"case "$*" in *"--clients=16 "*) echo broken; exit 1;; esac
         echo '{"ops_per_s": 77, "latency_ms": {"p50": 1, "p99": 2}}'"#;
     let program = folder.path().join("outvote");
-    // By another process: a file that one of our threads holds open for writing cannot be run.
+    // Write the script from another process: a file cannot be executed while one of our threads has
+    // it open for writing.
     let mut made = Command::new("/bin/sh");
     made.args(["-c", r#"printf '#!/bin/sh\n%s\n' "$1" > "$0" && chmod +x "$0""#]).arg(&program).arg(script);
     assert!(made.status().unwrap().success());

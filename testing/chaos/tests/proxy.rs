@@ -29,7 +29,7 @@ impl Stage {
         Self { control: proxy.control(), listener, proxy }
     }
 
-    /// A connection: the side that made it, and the target's side.
+    /// Opens a connection, and returns its client end and its target end.
     async fn connect(&self) -> (TcpStream, TcpStream) {
         let near = TcpStream::connect(self.proxy.address()).await.unwrap();
         let (far, _) = self.listener.accept().await.unwrap();
@@ -195,7 +195,7 @@ async fn a_line_that_is_down_resets_everybody_until_it_is_up() {
     stage.control.change(|link| link.is_down = true);
     is_reset(&mut near).await;
     is_reset(&mut far).await;
-    // The reset may come before the connection is there, as far as the one that dials can tell.
+    // The client may see the reset before `connect` returns.
     if let Ok(mut refused) = TcpStream::connect(stage.proxy.address()).await {
         is_reset(&mut refused).await;
     }
@@ -221,7 +221,7 @@ async fn slices_are_single_bytes_and_lumps_are_whole() {
         far.write_all(piece).await.unwrap();
     }
     assert!(received(&mut near, 500).await == bytes);
-    // However it was read, there are fewer writes than a sliced stream takes.
+    // However the bytes were read, bursts take far fewer writes than single bytes.
     assert!(stage.control.counts().segments <= 510);
 }
 
@@ -240,7 +240,8 @@ async fn a_bounded_rate_is_shared_by_all_connections() {
     other_near.write_all(&bytes).await.unwrap();
     let (one, two) = tokio::join!(received(&mut far, 5_000), received(&mut other_far, 5_000));
     assert!(one == bytes && two == bytes);
-    // 10,000 bytes but the last writes of 1,000, which need not wait for what they take themselves.
+    // 10,000 bytes take 200 ms, except that the last 1,000-byte writes need not wait for their own
+    // share.
     assert!(begun.elapsed() >= Duration::from_millis(150), "{:?}", begun.elapsed());
 }
 

@@ -3,12 +3,12 @@
 use outvote_fuzzing::Target;
 use std::sync::OnceLock;
 
-/// Which target.
+/// The environment variable that selects the target.
 const VARIABLE: &str = "OUTVOTE_FUZZ_TARGET";
 
 static TARGET: OnceLock<&'static Target> = OnceLock::new();
 
-/// Runs it; `find` knows those that are linked.
+/// Runs the selected target. `find` looks it up among those linked into this binary.
 pub fn run(input: &[u8], find: fn(&str) -> Option<&'static Target>) {
     let target = TARGET.get_or_init(|| {
         let name = std::env::var(VARIABLE).unwrap_or_default();

@@ -1,10 +1,10 @@
 //! Measures and limits the peak memory use of a piece of code.
 
-/// Runs `work`, and asserts that it never held more than `times` the input's bytes and `constant`
-/// bytes beyond them.
+/// Runs `work`, and asserts that its peak allocation is at most `input * times + constant` bytes.
 ///
 /// # Panics
-/// When it held more: a length in the input was believed, or a small input grows in memory.
+/// Panics above that limit, which means that a length field was trusted or a small input expands in
+/// memory.
 pub fn bounded<T>(input: usize, times: usize, constant: usize, work: impl FnOnce() -> T) -> T {
     let mut result = None;
     let info = allocation_counter::measure(|| result = Some(work()));

@@ -4,17 +4,18 @@ use crate::allocation::bounded;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{decode, encode};
 
-/// A decoded value may take this many times its bytes: an operation with nothing in it has 6 bytes
-/// on the wire and 40 in memory, and a vector that grows has room for twice as many.
+/// The allowed ratio of a decoded value's size to its encoded size. An empty operation takes 6
+/// bytes on the wire and 40 in memory, and a growing vector may have twice the capacity that it
+/// needs.
 const TIMES: usize = 16;
-/// What decoders reserve before they have seen the bytes, all levels together.
+/// The memory that decoders may reserve before they see the data, summed over all nesting levels.
 const CONSTANT: usize = 96 * 1024;
 
-/// Decodes the bytes, and asserts that they are the one spelling of the value and that a lying
-/// length allocated nothing.
+/// Decodes `bytes`, and asserts that they are the value's only encoding and that a false length
+/// caused no large allocation.
 ///
 /// # Panics
-/// When the value has another spelling, or decoding held too much memory.
+/// Panics if the value re-encodes differently, or decoding used too much memory.
 pub fn read<T: BorshSerialize + BorshDeserialize>(bytes: &[u8]) -> Option<T> {
     let value = bounded(bytes.len(), TIMES, CONSTANT, || decode::<T>(bytes).ok())?;
     assert!(encode(&value) == bytes, "two spellings of one {}", std::any::type_name::<T>());

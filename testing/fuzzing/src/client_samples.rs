@@ -17,7 +17,7 @@ const SESSION: PublicKey = PublicKey([1; 32]);
 const SIGNATURE: Signature = Signature([2; 64]);
 const NONCE: Nonce = Nonce(7);
 
-/// A word of each kind from a client.
+/// Returns one client message of each kind.
 #[must_use]
 pub fn to_replica() -> Vec<ToReplica> {
     vec![
@@ -132,7 +132,7 @@ fn receipt_parts() -> ReceiptParts {
     }
 }
 
-/// A word of each kind from a replica.
+/// Returns one message of each kind from a replica to a client.
 #[must_use]
 pub fn to_client() -> Vec<ToClient> {
     let (leaf, answer) = leaf();

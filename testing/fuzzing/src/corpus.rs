@@ -4,16 +4,16 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The folder of a target's inputs.
+/// Returns the directory of a target's inputs.
 #[must_use]
 pub fn folder(target: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/corpus").join(target)
 }
 
-/// The inputs of a target with their files, in the order of the files' names.
+/// Returns the paths and contents of a target's inputs, sorted by path.
 ///
 /// # Errors
-/// When they cannot be read.
+/// Fails if the inputs cannot be read.
 pub fn read(target: &str) -> io::Result<Vec<(PathBuf, Vec<u8>)>> {
     let mut paths: Vec<PathBuf> = fs::read_dir(folder(target))?
         .map(|entry| entry.map(|entry| entry.path()))

@@ -3,11 +3,11 @@
 
 use outvote_sim::random::Random;
 
-/// Numbers that lengths, indices and places go wrong at.
+/// Boundary values that often break lengths, indices and offsets.
 const EDGES: [u64; 10] = [0, 1, 0x7f, 0xff, 0x7fff, 0xffff, 0x7fff_ffff, 0xffff_ffff, 1 << 63, u64::MAX];
 
-/// Mutates `input` once to four times; `other` is another input to take parts of. Never longer than
-/// `longest`.
+/// Applies one to four mutations to `input`, and truncates the result to `longest`. Some mutations
+/// splice in parts of `other`.
 #[must_use]
 pub fn mutated(random: &mut Random, input: &[u8], other: &[u8], longest: usize) -> Vec<u8> {
     let mut bytes = input.to_vec();
@@ -52,7 +52,7 @@ fn mutate(random: &mut Random, bytes: &mut Vec<u8>, other: &[u8]) {
     }
 }
 
-/// An edge of 1, 2, 4 or 8 bytes over what is there.
+/// Overwrites 1, 2, 4 or 8 bytes with a boundary value.
 fn write_edge(random: &mut Random, bytes: &mut [u8], at: usize) {
     let edge = EDGES[place(random, EDGES.len() - 1)].to_le_bytes();
     let width = 1 << random.below(4);

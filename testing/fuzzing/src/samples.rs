@@ -15,7 +15,7 @@ use outvote_types::{
 
 /// The seed of the samples' keys.
 const SEED: u64 = 20;
-/// A client's number; members have 0 to 3, their link keys 500 and above.
+/// The client's actor number. Members use 0 to 3, and their link keys use 500 and above.
 const CLIENT: u64 = 1_000;
 
 /// The key of an actor.
@@ -24,13 +24,13 @@ pub fn scheme(actor: u64) -> TagScheme {
     TagScheme::new(SEED, actor)
 }
 
-/// At most `MAX` items.
+/// Builds a list, truncated to `MAX` items.
 #[must_use]
 pub fn bounded_list<T, const MAX: usize>(items: Vec<T>) -> BoundedVec<T, MAX> {
     BoundedVec::truncated(items)
 }
 
-/// At most `MAX` bytes.
+/// Builds a blob, which is empty if `bytes` is longer than `MAX`.
 #[must_use]
 pub fn blob<const MAX: usize>(bytes: &[u8]) -> Blob<MAX> {
     Blob::new(bytes.to_vec()).unwrap_or_default()
@@ -58,7 +58,7 @@ pub fn signed<B: Signable>(body: B) -> Signed<B> {
     sign_body(&scheme(u64::from(body.signer().0)), &committee().domain(), body)
 }
 
-/// A request with an operation of the session's own, one of another author, and a question.
+/// A request with three operations: one by the session itself, one by another author, and a query.
 #[must_use]
 pub fn request(nonce: u64) -> Request {
     let own = Operation { author: None, query: false, payload: blob(b"hello") };
@@ -127,7 +127,7 @@ fn suspect(replica: u16) -> Signed<Suspect> {
     signed(Suspect { view: View(0), replica: ReplicaId(replica) })
 }
 
-/// A quorum's suspicion of view 0.
+/// A timeout certificate for view 0.
 #[must_use]
 pub fn timeout() -> TimeoutCertificate {
     TimeoutCertificate {
@@ -142,13 +142,13 @@ fn head(replica: u16) -> Signed<ViewChangeHead> {
     signed(ViewChangeHead { view: View(1), rank, id, replica: ReplicaId(replica) })
 }
 
-/// A change into view 1.
+/// A VIEWCHANGE message for view 1.
 #[must_use]
 pub fn view_change() -> ViewChange {
     ViewChange { head: head(2), certificate: Some(certificate(Phase::Prepare)), timeout: timeout() }
 }
 
-/// The opening of view 1.
+/// The NEWVIEW message of view 1.
 #[must_use]
 pub fn new_view() -> NewView {
     let body =
@@ -169,7 +169,7 @@ pub fn stable() -> CheckpointCertificate {
     CheckpointCertificate { sequence, id, state_root, votes }
 }
 
-/// A proof of each kind.
+/// Evidence of each kind.
 #[must_use]
 pub fn evidence() -> Vec<Evidence> {
     let other = signed(Header { time: WallTime(5), ..header_at(0, 1) });
@@ -189,7 +189,7 @@ pub fn evidence() -> Vec<Evidence> {
     ]
 }
 
-/// A question of each kind.
+/// A fetch request of each kind.
 #[must_use]
 pub fn fetches() -> Vec<Fetch> {
     let replica = ReplicaId(3);
@@ -202,7 +202,7 @@ pub fn fetches() -> Vec<Fetch> {
     ]
 }
 
-/// An answer of each kind.
+/// A fetch response of each kind.
 #[must_use]
 pub fn data() -> Vec<Data> {
     let pairs = bounded_list(vec![(blob(b"key"), blob(b"value")), (blob(b"other"), blob(b""))]);
@@ -217,7 +217,7 @@ pub fn data() -> Vec<Data> {
     ]
 }
 
-/// A message of each type, and of each kind of proof, question and answer.
+/// A message of each type, including each kind of evidence, fetch request and fetch response.
 #[must_use]
 pub fn messages() -> Vec<Message> {
     let prepare = vote(Phase::Prepare, 0);

@@ -6,12 +6,12 @@ use crate::targets::{
     tls, transfer, typed,
 };
 
-/// How much one execution does.
+/// The cost of running a target on one input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ExecutionCost {
-    /// A decoder: a hundred thousand executions a second.
+    /// A decoder: about 100,000 executions per second.
     Decoder,
-    /// A state machine, a file system in memory, or a server around it.
+    /// A state machine, an in-memory file system, or a server.
     Machine,
     /// A whole cluster.
     Cluster,
@@ -20,17 +20,17 @@ pub enum ExecutionCost {
 /// One fuzz target.
 #[derive(Clone, Copy, Debug)]
 pub struct Target {
-    /// Its name, and that of its folder of inputs.
+    /// The name of the target and of its corpus directory.
     pub name: &'static str,
-    /// The rows of the catalogue of faults that it plays.
+    /// The rows of the fault catalogue that it covers.
     pub rows: &'static [&'static str],
-    /// How much one execution does.
+    /// The cost of one execution.
     pub pace: ExecutionCost,
-    /// Bytes of an input at most.
+    /// The maximum input length.
     pub longest: usize,
-    /// Real inputs to begin with.
+    /// Generates valid initial inputs.
     pub seeds: fn() -> Vec<Vec<u8>>,
-    /// Takes any bytes whatsoever, and panics if something that must hold does not.
+    /// Accepts any bytes, and panics if an invariant is violated.
     pub run: fn(&[u8]),
 }
 
@@ -54,9 +54,9 @@ const fn machine(
     Target { name, rows, pace: ExecutionCost::Machine, longest: 8192, seeds, run }
 }
 
-/// Readers that do nothing but decode. They have a program of the fuzzer to themselves: it looks at
-/// the counters of all code that is linked after each execution, and with a node in it that takes
-/// far longer than to decode.
+/// The targets that only decode. They have their own fuzzer binary, because the fuzzer scans the
+/// coverage counters of all linked code after each execution. With a node linked in, that takes far
+/// longer than decoding.
 pub const DECODERS: &[Target] = &[
     decoder("messages", messages::run, messages::seeds),
     decoder("client_words", client_messages::run, client_messages::seeds),
@@ -74,7 +74,7 @@ pub const DECODERS: &[Target] = &[
     decoder("table_keys", typed::run_keys, typed::key_seeds),
 ];
 
-/// All others.
+/// All other targets.
 const OTHERS: &[Target] = &[
     decoder("text_files", text_files::run, text_files::seeds),
     decoder("https", https::run, https::seeds),
@@ -103,22 +103,22 @@ pub fn all() -> impl Iterator<Item = &'static Target> {
     DECODERS.iter().chain(OTHERS)
 }
 
-/// The target of this name.
+/// Finds a target by name.
 #[must_use]
 pub fn find(name: &str) -> Option<&'static Target> {
     all().find(|target| target.name == name)
 }
 
-/// The decoder of this name.
+/// Finds a decoder target by name.
 #[must_use]
 pub fn find_decoder(name: &str) -> Option<&'static Target> {
     DECODERS.iter().find(|target| target.name == name)
 }
 
-/// Runs the target of this name: what each program of the fuzzer calls.
+/// Runs the target called `name`.
 ///
 /// # Panics
-/// When something that must hold does not, or when there is no such target.
+/// Panics if an invariant is violated or the target does not exist.
 pub fn run(name: &str, input: &[u8]) {
     let Some(target) = find(name) else { panic!("there is no target `{name}`") };
     (target.run)(input);

@@ -9,13 +9,12 @@ mod common;
 use common::{Stage, free_ports};
 use serde_json::Value;
 
-/// How often is measured at most. In seconds in which a machine stands still nobody does anything,
-/// and that is what the report says.
+/// The maximum number of attempts. If the host stalls, the report correctly shows no activity.
 const RUNS_MAX: usize = 3;
 
-/// A short run; its report.
+/// Performs a short run, and returns its report.
 fn measured(stage: &Stage, port: &str) -> Value {
-    // A rate that any machine can do, so that what is seen is the attack.
+    // Use a rate that any host can sustain, so that only the attack affects the result.
     let done = stage.run(&[
         "attack",
         "--quick",
@@ -34,13 +33,12 @@ fn measured(stage: &Stage, port: &str) -> Value {
         "--output",
         "json",
     ]);
-    // Goals are not for a busy machine: a missed one ends with 1, and the report is there all the
-    // same.
+    // A busy host may miss a goal. The command then exits with 1, but still prints the report.
     assert!(done.code == 0 || done.err.contains("missed its goal"), "{done:?}");
     serde_json::from_str(&done.out).unwrap()
 }
 
-/// Whether everybody did something in the seconds of this row.
+/// Returns whether both the users and the attackers were active in this row.
 fn has_figures(row: &Value) -> bool {
     let figures = ["kept", "baseline_ops_per_s", "attack_ops_per_s", "rss_mib"];
     let idle = |deeds: &Value| deeds.as_str().unwrap().contains(" 0 messages");

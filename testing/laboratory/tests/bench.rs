@@ -14,7 +14,7 @@ use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 
-/// The fields that programs rely on, and what kind of value each has.
+/// The report fields that programs rely on, grouped by type.
 const NUMBERS: [&str; 11] = [
     "n",
     "payload_bytes",
@@ -29,8 +29,8 @@ const NUMBERS: [&str; 11] = [
     "fraction_of_limit",
 ];
 const WORDS: [&str; 3] = ["mode", "signatures", "limit_model"];
-/// How long is measured, once more where that was not enough: a second shows little of a machine
-/// that stands still in it, or whose disk takes as long for one write.
+/// The durations to try in turn. One second is too short if the host stalls, or one disk write
+/// takes that long.
 const SECONDS: [&str; 3] = ["1", "5", "25"];
 const PARTS: [(&str, &[&str]); 2] =
     [("latency_ms", &["p50", "p90", "p99", "max"]), ("cpu_seconds", &["replicas", "clients"])];
@@ -39,13 +39,14 @@ fn is_positive(value: &Value) -> bool {
     value.as_f64().is_some_and(|value| value > 0.0)
 }
 
-/// Where the processor time of an operation went, and all of it.
+/// Returns the CPU time per operation, by category and in total.
 fn costs(report: &Value) -> (Vec<f64>, f64) {
     let us = |cost: &Value| cost["user_us"].as_f64().unwrap() + cost["system_us"].as_f64().unwrap();
     (report["costs"].as_array().unwrap().iter().map(us).collect(), report["cpu_us_per_op"].as_f64().unwrap())
 }
 
-/// Whether so much was done that each kind of work shows. The kernel counts hundredths of a second.
+/// Returns whether the run did enough work for every category to show. The kernel counts CPU time
+/// in units of 10 ms.
 fn is_enough(report: &Value) -> bool {
     let (costs, whole) = costs(report);
     let sum = costs.iter().sum::<f64>();
@@ -78,14 +79,13 @@ fn a_short_run_measures_real_processes_and_reports_every_field() {
             assert!(report[whole][part].is_f64(), "{whole}.{part}: {report}");
         }
     }
-    // Where the processor time went: the parts are the whole.
+    // The CPU time of the categories adds up to the total.
     assert!(is_enough(&report), "{:?}: {report}", costs(&report));
     assert_eq!((&report["fsync"], &report["tls"]), (&Value::Bool(true), &Value::Bool(true)));
     assert_eq!((report["n"].as_u64(), report["clients"].as_u64()), (Some(4), Some(4)));
     assert!(report["refused"] == 0 && report["deadlines_passed"].is_u64(), "{report}");
     assert_eq!((&report["mode"], &report["signatures"]), (&"byzantine".into(), &"each".into()));
-    // Latency is measured: the fastest answer takes longer than nothing, and none is better than
-    // the best.
+    // Latencies are positive, and the percentiles are in order.
     let latency = |part: &str| report["latency_ms"][part].as_f64().unwrap();
     assert!(latency("p50") > 0.0 && latency("p50") <= latency("p99") && latency("p99") <= latency("max"));
 }
@@ -154,7 +154,7 @@ fn what_cannot_be_measured_is_wrong_usage() {
         assert!(done.code == 2 && !done.err.is_empty() && done.out.is_empty(), "{option}: {done:?}");
         assert!(!done.err.contains("are kept in"), "no replica has said anything: {done:?}");
     }
-    // Two replicas are enough, but not for one to be lost.
+    // Two replicas can run, but cannot survive losing one.
     let done = stage.run(&["bench", "--mode", "federated", "--replicas", "2", "--kill-leader", "1"]);
     assert!(done.code == 2 && done.err.contains("--replicas 3"), "{done:?}");
 }

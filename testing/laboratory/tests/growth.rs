@@ -17,7 +17,7 @@ fn a_replica_that_lost_its_disk_catches_up_and_a_history_grows() {
     std::fs::create_dir_all(stage.path("docs/reference")).unwrap();
     std::fs::write(stage.path("docs/reference/benchmarks.md"), format!("{begin}\n<!-- growth: end -->\n"))
         .unwrap();
-    // A rate and a length that any machine can do.
+    // Use a rate and a duration that any host can sustain.
     let done = stage.run(&[
         "growth",
         "--quick",

@@ -16,7 +16,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use sync::Arc;
 use sync::atomic::{AtomicUsize, Ordering};
 
-/// Places of one address.
+/// The number of slots per IP address.
 const PER_IP: usize = 1;
 
 fn from(host: u8) -> IpAddr {

@@ -14,15 +14,15 @@ use sync::Arc;
 use sync::atomic::{AtomicUsize, Ordering};
 use sync::mpsc::{Receiver, Sender, channel};
 
-/// Blocks that the stream has to send.
+/// The number of blocks to stream.
 const BLOCKS: usize = 3;
-/// One of them: two are more than a queue may hold for a stream to go on, and one is enough to keep
-/// it waiting.
+/// The size of a block. Two exceed the queue limit that pauses the stream, and one is enough to
+/// keep it paused.
 const BLOCK_BYTES: usize = STREAM_BYTES_MAX / 2 + 1;
-/// Frames that the writer takes at once.
+/// The number of frames that the writer takes at once.
 const FRAMES_PER_WRITE: usize = 2;
 
-/// As the thread of lookups: sends until it should pause, and goes on when it is told to.
+/// Mimics the lookup thread: sends until it should pause, and continues when it is resumed.
 fn stream(frames: &ClientQueue, all: &Arc<AtomicUsize>, resumed: &Receiver<()>) {
     let mut left = BLOCKS;
     loop {
@@ -33,12 +33,12 @@ fn stream(frames: &ClientQueue, all: &Arc<AtomicUsize>, resumed: &Receiver<()>) 
         if left == 0 {
             return;
         }
-        // Whoever waits here while the writer waits for a frame has found a lost wake-up.
+        // Blocking here while the writer waits for a frame means that a wake-up was lost.
         resumed.recv().unwrap();
     }
 }
 
-/// As a connection's writer.
+/// Mimics a connection's writer.
 async fn write(mut drain: QueueReceiver, resume: Sender<()>) -> usize {
     let (mut taken, mut frames) = (0, Vec::with_capacity(FRAMES_PER_WRITE));
     while drain.frames.recv_many(&mut frames, FRAMES_PER_WRITE).await > 0 {
@@ -64,7 +64,7 @@ fn a_stream_that_pauses_goes_on_when_its_queue_is_short_whoever_else_writes() {
             let (frames, all) = (outgoing.second_handle(), Arc::clone(&all));
             sync::thread::spawn(move || stream(&frames, &all, &resumed))
         };
-        // As the gateway: results for the same client, which may be long, too.
+        // Mimic the gateway, which sends results to the same client. They can be large too.
         for bytes in [BLOCK_BYTES, 1] {
             assert!(outgoing.push(vec![0; bytes], &all));
         }

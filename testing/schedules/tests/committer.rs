@@ -11,7 +11,7 @@ use std::panic::resume_unwind;
 use sync::Arc;
 use sync::atomic::{AtomicUsize, Ordering};
 
-/// What a commit comes to.
+/// The outcome of a commit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
     Good,
@@ -19,7 +19,7 @@ enum End {
     Panicked,
 }
 
-/// A database that counts who writes at this moment, and what was committed.
+/// A database that counts its active writers and its commits.
 #[derive(Clone, Default)]
 struct Disk {
     writers: Arc<AtomicUsize>,
@@ -47,7 +47,7 @@ impl Commit<Writer> for Job {
         match self.0 {
             End::Good => Ok(()),
             End::Failed => Err("no space"),
-            // As a panic, and without its message at each schedule.
+            // Panic without printing a message in every schedule.
             End::Panicked => resume_unwind(Box::new("the planted panic")),
         }
     }
@@ -72,7 +72,7 @@ fn each_commit_has_one_outcome_and_the_writer_comes_back_unless_its_thread_broke
             committer.begin(Job(end)).unwrap();
             count += 1;
             assert!(committer.writer_mut().is_none(), "it is lent");
-            // Asked twice, as the executor does between two blocks, and then waited for.
+            // Poll twice, as the executor does between blocks, and then wait.
             let found = committer.poll_flush().or_else(|| committer.poll_flush());
             assert_eq!(found.is_none(), committer.is_committing());
             let found = found.or_else(|| committer.wait_for_flush()).unwrap();
@@ -101,7 +101,7 @@ fn whoever_drops_it_at_any_moment_waits_for_the_commit_under_way() {
             let mut committer = Committer::start(Writer(disk.clone())).unwrap();
             committer.begin(Job(end)).unwrap();
             if end == End::Failed {
-                // Perhaps it is over, and told.
+                // The commit may already have finished and been reported.
                 let _ = committer.poll_flush();
             }
             drop(committer);

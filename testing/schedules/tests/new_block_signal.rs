@@ -33,7 +33,7 @@ fn every_block_is_found_however_little_word_is_sent() {
         };
         let mut found = 0;
         while found < BLOCKS {
-            // Nobody is left who could send any if there is a block of which none was sent.
+            // If a block was never signalled, this fails, because no sender is left.
             words.recv().unwrap();
             new_blocks.heard();
             found = archived.load(Ordering::SeqCst);

@@ -13,10 +13,10 @@ use sync::Arc;
 use sync::mpsc::channel;
 use sync::tasks::oneshot;
 
-/// Frames of each sender.
+/// The number of frames per sender.
 const FRAMES: u8 = 3;
 const SENDERS: u8 = 2;
-/// Bytes of a frame; a batch takes two of them.
+/// The size of a frame. A batch holds two.
 const FRAME_BYTES: usize = 100;
 const BATCH_BYTES: usize = 2 * FRAME_BYTES;
 
@@ -34,7 +34,7 @@ fn senders(outbox: &Arc<Outbox>) -> Vec<sync::thread::JoinHandle<()>> {
     (0..SENDERS).map(start).collect()
 }
 
-/// Takes batches until `count` frames are there, in the order in which they came.
+/// Takes batches until it has `count` frames, and returns them in order.
 async fn take(outbox: &Outbox, count: usize) -> Vec<(u8, u8)> {
     let (mut batch, mut taken) = (Vec::new(), Vec::new());
     while taken.len() < count {
@@ -72,7 +72,7 @@ fn a_queue_that_is_too_small_counts_every_frame_that_it_drops() {
             sync::thread::spawn(move || [true, false].map(|is_up| outbox.set_connected(is_up)))
         };
         let mut batch = Vec::new();
-        // The last frame of all is never dropped, so there is one to be taken.
+        // The last frame is never dropped, so there is at least one to take.
         future::block_on(outbox.take(BATCH_BYTES, &mut batch));
         let mut taken = batch.len();
         senders.into_iter().for_each(|sender| sender.join().unwrap());
@@ -86,8 +86,8 @@ fn a_queue_that_is_too_small_counts_every_frame_that_it_drops() {
     });
 }
 
-/// A newer connection takes over while the older one, whose end was not noticed yet, still waits
-/// for frames.
+/// A new connection takes over while the old one, which has not noticed that it is closed, still
+/// waits for frames.
 // Faults: F-P12
 #[test]
 fn whoever_takes_over_a_queue_is_woken_for_what_the_other_one_left() {
@@ -97,8 +97,8 @@ fn whoever_takes_over_a_queue_is_woken_for_what_the_other_one_left() {
         let older = {
             let outbox = Arc::clone(&outbox);
             future::spawn(async move {
-                // It takes a frame, or learns before that it was replaced; what it takes then is
-                // lost with its connection.
+                // It either takes a frame, which is lost with its connection, or first learns that
+                // it was replaced.
                 let mut batch = Vec::new();
                 tokio::select! {
                     biased;
@@ -122,7 +122,8 @@ fn whoever_takes_over_a_queue_is_woken_for_what_the_other_one_left() {
         (0..2).for_each(|number| outbox.push(frame(0, number)));
         let mut left = 2 - future::block_on(older).unwrap();
         while left > 0 {
-            // Whoever waits here while the newer one waits for frames has found a lost wake-up.
+            // Blocking here while the new connection waits for frames means that a wake-up was
+            // lost.
             left -= counts.recv().unwrap();
         }
         assert_eq!(outbox.bytes(), 0);

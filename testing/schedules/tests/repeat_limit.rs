@@ -11,11 +11,12 @@ use repeat_limit::{RepeatLimit, Repeated, Repeats};
 use std::time::{Duration, Instant};
 use sync::Arc;
 
-/// What each of those who see signatures judged adds, twice.
+/// The credit that each verifier thread adds. It does so twice.
 const EARNED: usize = 3;
-/// What each reader's turn repeats, twice.
+/// The number of repeated requests that the reader charges. It does so twice.
 const REPEATED: usize = 4;
-/// A line in which only the first repetition passes at once: what was not earned shows as a wait.
+/// The number of repeats that the limit allows without delay. Charging this many more turns any
+/// missing credit into a measurable wait.
 const STANDS_IN_LINE: usize = 20_000;
 
 // Faults: F-P12
@@ -39,8 +40,8 @@ fn what_was_earned_is_spent_once_whoever_adds_to_it_meanwhile() {
         };
         adders.into_iter().for_each(|thread| thread.join().unwrap());
         spender.join().unwrap();
-        // The line has seen what had not been earned yet; so much more of it passes at once as was
-        // earned in time.
+        // Repeats that were charged before the credit arrived used up the shared limit instead, so
+        // the total is the same in every schedule.
         let (all, spent) = (4 * EARNED, 2 * REPEATED);
         let wait_of = |count: usize| Duration::from_secs(1) * u32::try_from(count).unwrap() / 20_000;
         let in_line =

@@ -11,7 +11,7 @@ mod signature_credit;
 #[allow(dead_code, reason = "what the core asks of the workers")]
 mod workers;
 
-/// Where the node has them.
+/// Mirrors the node's module path.
 mod process {
     pub(crate) use crate::workers::Workers;
 }
@@ -25,11 +25,11 @@ use sync::mpsc::channel;
 use threads::join;
 use workers::Workers;
 
-/// Signatures of the connection's requests, one after the other.
+/// The number of signatures in each of the connection's requests.
 const REQUESTS: [usize; 4] = [1, 3, 1, 1];
 
-/// As whoever reads a connection: the first ones are waited for, the rest is handed out with the
-/// places for it. Waits for all verdicts; the number of those that were.
+/// Mimics a connection's reader: it waits for the first signatures, and hands the rest to the
+/// workers with their credit. Returns the number of signatures verified.
 async fn read(credit: &SignatureCredit, workers: &Workers) -> usize {
     let (told, verdicts) = channel();
     let mut judged = 0;
@@ -56,7 +56,7 @@ fn places_that_good_signatures_earned_are_there_for_the_next_ones() {
         let workers = Workers::start(&Judge::shared(), 2, &supervisor).unwrap();
         let all = future::block_on(read(&credit, &workers));
         assert_eq!(all, REQUESTS.iter().sum());
-        // None of them need be judged before the others.
+        // No signature has to be verified ahead of the others.
         let next = vec![check(true); 1 + all];
         let Ok((first, _places)) = future::block_on(credit.verify_first(&next, &workers)) else { panic!() };
         assert_eq!(first, 0, "each good one has earned a place");

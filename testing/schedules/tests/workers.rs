@@ -22,7 +22,7 @@ use workers::Workers;
 const ONE: ReplicaId = ReplicaId(1);
 const OTHER: ReplicaId = ReplicaId(3);
 
-/// The checks of each job, by whether their signature is good: of a client, of a member, in turn.
+/// The jobs, as the validity of each signature. They alternate between a client and a member.
 const JOBS: [&[bool]; 4] = [&[true, false], &[false], &[], &[true, true, false]];
 
 // Faults: F-P12
@@ -47,7 +47,7 @@ fn every_job_of_either_kind_is_judged_once_and_no_thread_ends_before_it_is_told_
             })
         });
         drop(told);
-        // Who waits here while all threads wait for a job has found a lost wake-up.
+        // Blocking here while all workers wait for a job means that a wake-up was lost.
         let mut found: Vec<(usize, Vec<bool>)> = JOBS.iter().map(|_| verdicts.recv().unwrap()).collect();
         submitters.into_iter().for_each(|thread| thread.join().unwrap());
         assert!(verdicts.recv().is_err(), "a job is judged once, and nothing of it is kept");
@@ -91,14 +91,14 @@ fn an_end_at_any_moment_ends_every_thread_and_keeps_no_job() {
     });
 }
 
-/// More checks than one turn has of a member's job, and than two have.
+/// More checks than a member's job gets in two turns.
 const LONG: usize = 1_100;
 
-/// How many checks a batch takes of one kind at most, and more.
+/// At least as many checks of one kind as a batch takes.
 const BATCH: usize = 256;
 
-/// Members' jobs, each of so many checks, in the order in which they end if all come while the only
-/// thread is busy.
+/// Submits members' jobs of the given sizes while the only worker is busy, and returns them in
+/// order of completion.
 fn ended<const N: usize>(jobs: [(ReplicaId, usize); N]) -> [(ReplicaId, usize); N] {
     let supervisor = Supervisor::default();
     let workers = Workers::start(&Judge::shared(), 1, &supervisor).unwrap();
@@ -118,15 +118,15 @@ fn ended<const N: usize>(jobs: [(ReplicaId, usize); N]) -> [(ReplicaId, usize); 
     ended
 }
 
-// B3: of a frame with thousands of signatures a part is judged, and then others have their turn.
+// B3: a frame with thousands of signatures is verified in parts, with other jobs in between.
 // Faults: F-P12
 #[test]
 fn no_member_waits_for_all_of_anothers_long_job() {
     explore(|| assert_eq!(ended([(ONE, LONG), (OTHER, 1)]), [(OTHER, 1), (ONE, LONG)]));
 }
 
-// B3: a liar may have as many jobs in line as the proposals of a full pipeline; those of one member
-// end in their order.
+// B3: a liar can queue as many jobs as a full pipeline has proposals. One member's jobs complete in
+// order.
 // Faults: F-P12
 #[test]
 fn no_member_waits_for_all_jobs_of_another() {
@@ -136,8 +136,8 @@ fn no_member_waits_for_all_jobs_of_another() {
     });
 }
 
-/// Judges a part of a job once the job is let go, and notes in which order they were begun. A job
-/// is known by its key.
+/// A scheme that blocks each part of a job until the job is released, and records the order in
+/// which parts start. The key identifies the job.
 struct Gate {
     judge: Arc<dyn Scheme>,
     parts: Mutex<Parts>,
@@ -159,7 +159,7 @@ impl Gate {
         self.parts.lock().unwrap()
     }
 
-    /// Waits until so many parts were begun, and says of which job the last of these is.
+    /// Waits until `count` parts have started, and returns the job of the last of them.
     fn begun(&self, count: usize) -> u8 {
         let mut parts = self.parts();
         while parts.begun.len() < count {
@@ -194,8 +194,8 @@ impl Scheme for Gate {
     }
 }
 
-// B3: a member's frames count in their order, so a later one would wait for the first one, done or
-// not.
+// B3: a member's frames are processed in order, so a later one would have to wait for the first
+// anyway.
 // Faults: F-P12
 #[test]
 fn a_long_job_goes_on_before_a_later_one_of_its_member() {
@@ -211,7 +211,7 @@ fn a_long_job_goes_on_before_a_later_one_of_its_member() {
             let checks = vec![Check { key: PublicKey([job; 32]), ..check(true) }; length];
             workers.verify_of_members(from, checks, on_verdicts);
         };
-        // Each thread is at the first part of one.
+        // Each worker is on the first part of one job.
         submit(ONE, 1, LONG);
         submit(ONE, 2, LONG);
         gate.begun(2);
@@ -229,8 +229,8 @@ fn a_long_job_goes_on_before_a_later_one_of_its_member() {
     });
 }
 
-// B3: one batch of clients' may be under way when a member's job comes; then it is its turn,
-// whatever waits.
+// B3: when a member's job arrives, at most one batch of client jobs finishes before it, however
+// many are queued.
 // Faults: F-P12
 #[test]
 fn no_member_waits_for_more_clients_than_are_being_judged() {

@@ -5,18 +5,18 @@
 
 use outvote_sim::{Options, campaign};
 
-/// The bug, as `outvote_types::planted` reads it.
+/// Names the injected bug. `outvote_types::planted` reads it too.
 const BUG_VARIABLE: &str = "OUTVOTE_PLANTED_BUG";
-/// So many seeds at most.
+/// Sets the maximum number of seeds.
 const SEEDS_VARIABLE: &str = "OUTVOTE_HUNT_SEEDS";
-/// When nothing else is said.
+/// The default number of seeds.
 const SEEDS: u64 = 4;
-/// Seeds that run side by side before it is looked whether one of them failed.
+/// The number of seeds that run in parallel between checks for a failure.
 const SEEDS_AT_ONCE: usize = 4;
-/// Replicas in each seed.
+/// The number of replicas.
 const REPLICAS: usize = 4;
 
-/// The first seed that fails, and what saw it.
+/// Returns the first failing seed, and the name of the check that failed.
 fn hunt(seeds_max: u64) -> Option<(u64, String)> {
     (0..seeds_max).step_by(SEEDS_AT_ONCE).find_map(|first_seed| {
         let seeds = (seeds_max - first_seed).min(SEEDS_AT_ONCE as u64);
@@ -31,7 +31,7 @@ fn hunt(seeds_max: u64) -> Option<(u64, String)> {
 fn a_campaign_finds_the_planted_bug() {
     let bug = std::env::var(BUG_VARIABLE).ok();
     let seeds = std::env::var(SEEDS_VARIABLE).map_or(SEEDS, |text| text.parse().unwrap());
-    // A panic of a replica is a finding, and the report says so.
+    // A replica's panic is a finding that the report includes, so do not print it.
     std::panic::set_hook(Box::new(|_| {}));
     let found = hunt(seeds);
     let _ = std::panic::take_hook();

@@ -19,10 +19,10 @@ use outvote_types::planted::{Bug, plant};
 use outvote_types::{Blob, BoundedVec, Data, Digest, Instant, Message, Vote, decode, encode};
 use std::sync::{Mutex, PoisonError};
 
-/// The switch belongs to the whole process, so one bug at a time.
+/// The injected bug is global to the process, so tests must run one at a time.
 static SWITCH: Mutex<()> = Mutex::new(());
 
-/// Twins can fork what is not sound.
+/// Twins can cause a fork if the protocol is unsound.
 // Faults: F-R04
 #[test]
 fn twins_fork_a_quorum_that_is_one_vote_short() {
@@ -34,7 +34,7 @@ fn twins_fork_a_quorum_that_is_one_vote_short() {
     assert!(found.is_some());
 }
 
-/// Plays a stage with the bug and without it: only with it something goes wrong.
+/// Checks that a scenario passes without the bug and fails with it.
 fn is_caught_on(bug: Bug, stage: fn() -> Option<String>) {
     let _guard = SWITCH.lock().unwrap_or_else(PoisonError::into_inner);
     plant(None);
@@ -46,7 +46,7 @@ fn is_caught_on(bug: Bug, stage: fn() -> Option<String>) {
     assert!(found.is_some(), "{bug:?} goes unnoticed");
 }
 
-/// What is wrong with a world in which the client wants something more.
+/// Submits more requests, and returns the first violation or stall, if any.
 fn verdict(world: &mut World, requests: u64, us: u64) -> Option<String> {
     world.clients[0].add_requests(requests);
     world.wake(0);
@@ -55,7 +55,7 @@ fn verdict(world: &mut World, requests: u64, us: u64) -> Option<String> {
     found.or_else(|| (!done).then(|| String::from("stall")))
 }
 
-/// The first seeds of replicas that trust each other.
+/// Runs the first seeds of a campaign in federated mode.
 fn a_campaign_of_replicas_that_trust_each_other() -> Option<String> {
     let runs = (0..60).map(|seed| Run::of(seed, Mode::WithinBound, Some(Trust::Federated), Some(3)));
     runs.map(|run| run.simulate(false)).find_map(|outcome| outcome.failure().map(str::to_owned))
@@ -118,8 +118,8 @@ fn ranking_by_sequence_first_is_caught() {
     is_caught_on(Bug::RankBySequence, a_long_chain_of_a_low_view_meets_a_short_one_of_a_high_view);
 }
 
-/// Checkpoints come by bytes, and replicas restart between them with a state that was flushed
-/// there.
+/// Checkpoints are triggered by size, and replicas restart between two of them from a flushed
+/// state.
 fn replicas_restart_between_checkpoints() -> Option<String> {
     let mut plan = Plan::with_checkpoints(3, 4, 1_000);
     plan.parameters.checkpoint_bytes = 2_000;
@@ -162,7 +162,7 @@ fn a_snapshot_that_dies_with_its_process_is_caught() {
     is_caught_on(Bug::SnapshotDiesWithProcess, everybody_with_the_state_restarts);
 }
 
-/// A replica that was needed in two changes of the view gets a disk from before them.
+/// A replica that was needed in two view changes has its disk restored from before them.
 fn a_disk_is_put_back_from_an_old_copy() -> Option<String> {
     let mut world = cluster(4);
     let _ = verdict(&mut world, 3, 10 * SECOND);
@@ -178,20 +178,19 @@ fn a_disk_is_put_back_from_an_old_copy() -> Option<String> {
     world.inject_fault(&Fault::OldCopy(id(3)));
     let stall = verdict(&mut world, 3, 10 * SECOND).filter(|name| name == "stall");
     world.run_for(SECOND);
-    // The harm itself is looked for, not the reminder that went unheeded.
+    // Look for the resulting damage, and skip the violation that only reports the ignored reminder.
     let harm = world.checkers.found().iter().find(|violation| violation.name != "rollback");
     harm.map(|violation| violation.name.to_owned()).or(stall)
 }
 
-/// It shows the leader a lower lock than it has shown before, and nothing but D18 keeps it from
-/// that.
+/// The replica shows the leader a lower lock than it did before, which only D18 prevents.
 // Faults: F-S14
 #[test]
 fn an_old_copy_that_votes_on_is_caught() {
     is_caught_on(Bug::RollbackUnnoticed, a_disk_is_put_back_from_an_old_copy);
 }
 
-/// Sends buckets with false values, under a true manifest.
+/// Sends state buckets with false values under a valid manifest.
 struct Poisoner;
 impl Liar for Poisoner {
     fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
@@ -211,7 +210,7 @@ impl Liar for Poisoner {
     }
 }
 
-/// A replica far behind fetches the state while one of those it asks lies.
+/// A replica that is far behind fetches the state while one of its peers lies.
 fn a_laggard_among_corrupt_answers() -> Option<String> {
     let mut plan = Plan::with_checkpoints(3, 4, 4);
     plan.liars = vec![(id(0), Behaviour::Honest)];
@@ -224,7 +223,7 @@ fn a_laggard_among_corrupt_answers() -> Option<String> {
             return found;
         }
     }
-    // For a while only the liar is heard.
+    // For a while, it receives data only from the liar.
     for from in [1, 2] {
         world.rule(Some(from), Some(3), Some(Kind::Data), RuleEffect::Drop);
     }
@@ -241,7 +240,7 @@ fn an_unchecked_bucket_is_caught() {
     is_caught_on(Bug::BucketUnchecked, a_laggard_among_corrupt_answers);
 }
 
-/// A leader that puts its blocks an hour off.
+/// A leader whose block timestamps are an hour off.
 fn a_forger_leads() -> Option<String> {
     let mut world = with_liars(4, &[(0, Behaviour::Forge)]);
     verdict(&mut world, 30, 60 * SECOND)
@@ -284,8 +283,8 @@ fn an_unchecked_parent_is_caught() {
     is_caught_on(Bug::ParentUnchecked, an_orphan_is_proposed);
 }
 
-/// A replica that clients still reach is cut off from the others. One session writes, and then the
-/// others, which have seen nothing of it, ask for the latest with their tenth request.
+/// A replica is cut off from its peers but not from clients. One session writes. Then the other
+/// sessions, which have not seen the write, ask for the latest state with their tenth request.
 fn a_laggard_answers_first() -> Option<String> {
     let plan = Plan { trust: Trust::Federated, sessions: 16, requests_per_client: 9, ..Plan::quiet(1, 3) };
     let mut world = with(plan);

@@ -10,10 +10,10 @@ use outvote_sim::{mutation, twins};
 use outvote_types::planted::{Bug, plant};
 use std::sync::{Mutex, PoisonError};
 
-/// The switch belongs to the whole process, so one bug at a time.
+/// The injected bug is global to the process, so tests must run one at a time.
 static SWITCH: Mutex<()> = Mutex::new(());
 
-/// Games between two looks at what was found.
+/// The number of scenarios between checks for a failure.
 const AT_ONCE: u64 = 64;
 
 const COMPLETE: ScenarioSelection = ScenarioSelection::Complete {
@@ -22,7 +22,7 @@ const COMPLETE: ScenarioSelection = ScenarioSelection::Complete {
 };
 const SAMPLED: ScenarioSelection = ScenarioSelection::Sampled { replicas: Some(4), rounds: None };
 
-/// What was wrong with one of these twins, if anything: the scenario and the checker.
+/// Runs a batch of Twins scenarios, and returns the checker and scenario of the first failure.
 fn of_twins(what: ScenarioSelection, from: u64) -> Option<String> {
     let options = twins::Options { what, from, count: Some(AT_ONCE), time: None, jobs: cores() };
     let report = twins::campaign(&options, |_| ()).unwrap();
@@ -41,8 +41,8 @@ fn of_mutation(from: u64) -> Option<String> {
     report.failures.first().map(|(game, name, _)| format!("{name} in seed {}", game.seed))
 }
 
-/// Plays with the bug on until something is wrong; says after how many games, to the next
-/// [`AT_ONCE`], and what.
+/// Runs scenarios with the bug until one fails. Returns their number, rounded up to a multiple of
+/// [`AT_ONCE`], and the failure.
 fn hunt(bug: Bug, most: u64, games: impl Fn(u64) -> Option<String>) -> Option<(u64, String)> {
     let _guard = SWITCH.lock().unwrap_or_else(PoisonError::into_inner);
     std::panic::set_hook(Box::new(|_| {}));

@@ -6,9 +6,9 @@
 use outvote_sim::{Mode, Run, shrink};
 use outvote_types::planted::{Bug, plant};
 
-/// Tries for one seed.
+/// The maximum number of shrinking attempts.
 const TRIES: usize = 300;
-/// Faults that may be left.
+/// The maximum number of faults that may remain after shrinking.
 const FAULTS_MAX: usize = 20;
 
 #[test]

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 const MS: u64 = 1000;
 const S: u64 = 1_000_000;
 
-/// One operation a millisecond in the span, each so late.
+/// Returns one sample per millisecond between `from` and `until`, each with a latency of `late_us`.
 fn even(from: u64, until: u64, late_us: u64) -> Vec<Sample> {
     let one = |intended_us| Sample {
         intended_us,
@@ -46,7 +46,7 @@ fn latency_is_charged_to_when_it_should_have_started() {
     assert_eq!(latency_ms(&samples, Span::new(0, S), 0.5), Some(2.0));
     assert_eq!(latency_ms(&samples, Span::new(S, 2 * S), 0.99), Some(3000.0));
     assert_eq!(latency_ms(&samples, Span::new(5 * S, 6 * S), 0.5), None);
-    // Half fast, half slow: the slowest hundredth is slow, and half is fast.
+    // Half of the samples are fast and half are slow, so p25 is fast and p99 is slow.
     let mixed = [even(0, S, MS), even(0, S - 10 * MS, 9 * MS)].concat();
     assert_eq!(latency_ms(&mixed, Span::new(0, S), 0.25), Some(1.0));
     assert_eq!(latency_ms(&mixed, Span::new(0, S), 0.99), Some(9.0));
@@ -57,15 +57,15 @@ fn recovery_is_the_first_moment_from_which_the_rate_holds() {
     let attack = Span::new(10 * S, 20 * S);
     let untouched = even(9 * S, 21 * S, 0);
     assert_eq!(recovery_s(&untouched, attack, 1000.0), Some(0.0));
-    // Nothing for three seconds: a window of a second is nine tenths full once it begins 0.1 s
-    // before they end.
+    // A three-second stall. A one-second window reaches 90 % once it starts 0.1 s before the stall
+    // ends.
     let stalled = [even(9 * S, 10 * S, 0), even(13 * S, 21 * S, 0)].concat();
     assert_eq!(recovery_s(&stalled, attack, 1000.0), Some(2.9));
-    // It comes back for a second and is gone again: that is no recovery.
+    // Throughput that returns briefly and stops again does not count as a recovery.
     let twice = [even(11 * S, 12 * S + 500 * MS, 0), even(16 * S, 21 * S, 0)].concat();
     assert_eq!(recovery_s(&twice, attack, 1000.0), Some(5.9));
     assert_eq!(recovery_s(&even(9 * S, 10 * S, 0), attack, 1000.0), None);
-    // Below nine tenths for ever.
+    // Throughput stays below 90 %.
     let slow: Vec<Sample> =
         untouched.iter().enumerate().filter(|(n, _)| n % 5 != 0).map(|(_, s)| *s).collect();
     assert_eq!(recovery_s(&slow, attack, 1000.0), None);
@@ -76,7 +76,7 @@ fn hangover_ends_when_half_is_as_fast_as_before() {
     let after = Span::new(10 * S, 20 * S);
     assert_eq!(recovery_after_attack_s(&even(10 * S, 20 * S, 4 * MS), after, 4.0), Some(0.0));
     let late = [even(10 * S, 12 * S, 40 * MS), even(12 * S, 20 * S, 4 * MS)].concat();
-    // A window of half a second that begins a quarter of a second before is half fast.
+    // A half-second window is half fast once it starts 0.25 s before the latency drops.
     assert_eq!(recovery_after_attack_s(&late, after, 4.0), Some(1.8));
     assert_eq!(
         recovery_after_attack_s(&even(10 * S, 20 * S, 5 * MS), after, 4.0),

@@ -58,7 +58,7 @@ fn each_series_has_its_table_its_command_and_what_could_not_be_measured() {
         assert!(text.contains(words), "{words}: {text}");
     }
     assert!(text.contains("- `64`: no port \\| is free"), "{text}");
-    // Six looks of twenty-one: fifths of the history and its end.
+    // Six of the 21 samples are shown: one for each fifth of the history, and the last.
     assert_eq!(text.lines().filter(|line| line.contains("| 90 MiB |")).count(), 6, "{text}");
 }
 

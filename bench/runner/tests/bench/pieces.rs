@@ -50,7 +50,7 @@ fn lines_of_a_file_become_values_in_order() {
     assert_eq!(value(0), value(3), "it begins anew");
 }
 
-// Ten times what there is: the clock must not take from the replicas beside it.
+// At ten times the capacity, the generator's timer must not take CPU time from the replicas.
 #[test]
 fn starts_that_follow_one_another_quickly_are_handed_out_together() {
     let us = Duration::from_micros;
@@ -93,9 +93,10 @@ fn throughput_counts_ends_and_latency_counts_starts_in_the_span() {
     let at = |ms: u64| from + Duration::from_millis(ms);
     recorder.committed(0, at(0), at(2), 1);
     recorder.committed(0, at(1000), at(1004), 1);
-    // A stall: meant to start inside the span, ended after it. It must show in the latency.
+    // A stall: due to start inside the interval, but completed after it. It must show in the
+    // latency.
     recorder.committed(0, at(9_000), at(12_000), 1);
-    // Ended before the span.
+    // Completed before the interval.
     let before = from.checked_sub(Duration::from_millis(5)).expect("an earlier moment");
     recorder.committed(0, before, before + Duration::from_millis(1), 1);
     assert_eq!(recorder.count(), 2);
@@ -187,8 +188,7 @@ fn ports_are_free_and_nobody_else_gets_them() {
 
 #[test]
 fn costs_are_those_of_the_time_between_and_the_dearest_comes_first() {
-    // By the processor's time and not by the clock: on a busy machine this thread has its turn now
-    // and then only.
+    // Measure CPU time, because on a busy host this thread runs only occasionally.
     let worked_s = || {
         let stat = std::fs::read_to_string("/proc/thread-self/stat").expect("of this thread");
         cpu_seconds_of_stat(&stat).expect("its processor time")
@@ -199,7 +199,7 @@ fn costs_are_those_of_the_time_between_and_the_dearest_comes_first() {
     }
     let costs = Breakdown::of([]).costs_since(&before, 10);
     let us: f64 = costs.iter().map(Cost::us).sum();
-    // 100 ms and what other tests of this program use meanwhile, for ten operations.
+    // At least 100 ms over ten operations. Concurrent tests may add more.
     assert!(us >= 5_000.0, "{costs:?}");
     assert!(costs.windows(2).all(|pair| pair[0].us() >= pair[1].us()), "{costs:?}");
     assert_eq!(before.costs_since(&before, 10), Vec::new());

@@ -8,8 +8,8 @@ use outvote_kv::{Kv, KvAnswer, KvError};
 use outvote_ledger::{Application, Sandbox};
 use outvote_types::{Answer, PublicKey};
 
-/// Operations and questions stand one after the other, each with its author or kind and its length
-/// before it.
+/// Runs a sequence of operations and queries. Each is prefixed by a byte for its author or kind,
+/// and a length byte.
 fn run_inputs<A: Application>(application: A, script: &[u8], check: impl Fn(&Answer)) {
     let mut sandbox = Sandbox::new(application);
     let mut rest = script;

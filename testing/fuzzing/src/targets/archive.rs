@@ -16,7 +16,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let answer = Answer::done(b"done".to_vec());
     let leaf =
         ResultLeaf { request: Digest([5; 32]), index: 0, kind: ResultKind::Applied, answer: answer.digest() };
-    // The fields of an archived result, in its order: session, nonce, author, leaf, answer, place,
+    // The fields of an archived result, in order: session, nonce, author, leaf, answer, sequence,
     // held payload.
     let result = encode(&(
         PublicKey([1; 32]),

@@ -14,7 +14,7 @@ thread_local! {
     static KEYRING: Keyring = Keyring::new(samples::committee());
 }
 
-/// A second opinion on the signers of a certificate: distinct members, a quorum of them.
+/// Independently checks that a certificate's signers are a quorum of distinct members.
 fn is_quorum(signers: impl Iterator<Item = ReplicaId>, quorum: Quorum) -> bool {
     let all: Vec<ReplicaId> = signers.collect();
     let distinct: BTreeSet<ReplicaId> = all.iter().copied().collect();

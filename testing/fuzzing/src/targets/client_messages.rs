@@ -13,7 +13,7 @@ pub(crate) fn run(input: &[u8]) {
         }
         Some((_, bytes)) => match read::<ToClient>(bytes) {
             Some(ToClient::Results { reply, bundle, .. }) => {
-                // Results that are not the proven ones lead to another root, or to none.
+                // Results that differ from the proven ones give a different root, or none.
                 let _ = bundle.result_root() == Some(reply.body.result_root);
             }
             Some(ToClient::Receipt { parts: Some(parts), .. }) => {

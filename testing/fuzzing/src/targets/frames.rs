@@ -3,10 +3,11 @@
 use crate::allocation::bounded;
 use outvote_transport::frame::FrameBuffer;
 
-/// Bytes of a frame at most, here.
+/// The frame size limit for this target.
 const FRAME_MAX: usize = 1 << 16;
 
-/// The frames of a stream that comes in pieces of this many bytes, and whether it was broken.
+/// Feeds `stream` to the reader in chunks of `piece` bytes. Returns the frames, and whether an
+/// error occurred.
 fn frames(stream: &[u8], piece: usize) -> (Vec<Vec<u8>>, bool) {
     let mut buffer = FrameBuffer::new(FRAME_MAX);
     let mut found = Vec::new();
@@ -25,8 +26,8 @@ fn frames(stream: &[u8], piece: usize) -> (Vec<Vec<u8>>, bool) {
 
 pub(crate) fn run(input: &[u8]) {
     let Some((piece, stream)) = input.split_first() else { return };
-    // Four empty bytes are an empty frame, which takes a vector's place in the list of frames, and
-    // the list grows by doubling.
+    // Four zero bytes are an empty frame, which still takes a `Vec` in the list of frames, and the
+    // list grows by doubling.
     let (whole, is_broken) = bounded(stream.len(), 32, 4096, || frames(stream, stream.len()));
     assert_eq!(frames(stream, usize::from(*piece)), (whole.clone(), is_broken), "cut into {piece} bytes");
     let mut again = Vec::new();

@@ -14,7 +14,7 @@ use std::sync::Mutex;
 use std::task::{Context, Poll, Waker};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-/// A stream that has these bytes and then ends, and takes all that is written.
+/// A stream that yields fixed bytes and then ends. It accepts all writes.
 struct ScriptedStream<'a> {
     all: &'a [u8],
     bytes: &'a [u8],
@@ -57,7 +57,7 @@ impl AsyncWrite for ScriptedStream<'_> {
     }
 }
 
-/// Nothing here waits, so one poll is the whole of it.
+/// Runs a future that never waits, by polling it once.
 fn now<T>(work: impl Future<Output = T>) -> T {
     match pin!(work).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(done) => done,
@@ -91,7 +91,8 @@ fn key() -> LinkKey {
     LinkKey::new(KeyPair::from_seed([1; 32]))
 }
 
-/// Whatever a member says of our key's processes, we end for a statement under our own key only.
+/// Checks that a replica yields to a duplicate process only on a statement signed with its own key,
+/// whatever a peer claims.
 fn introduced(stream: &mut ScriptedStream<'_>, ours: &ClusterIdentity) {
     let (key, own, peer) = (key(), Instance::new(5, [5; 16]), Mutex::new(KnownProcesses::default()));
     let peer_key = LinkKey::new(KeyPair::from_seed([2; 32])).public_key();
@@ -103,7 +104,7 @@ fn introduced(stream: &mut ScriptedStream<'_>, ours: &ClusterIdentity) {
     }
 }
 
-/// What the greeting's own author writes.
+/// Returns a valid greeting.
 fn greeting(class: Class) -> Vec<u8> {
     let mut stream = ScriptedStream::new(&[1]);
     let _ = OURS.with(|ours| now(greet(&mut stream, class, ours)));
@@ -112,7 +113,7 @@ fn greeting(class: Class) -> Vec<u8> {
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let mut all = vec![vec![2, 1], vec![2, 2], vec![3, 4], chosen(2, [vec![3], vec![7; 72]].concat())];
-    // Another process that is younger, an elder one, and one with a proof.
+    // A younger process, an older one without a valid proof, and an older one with a valid proof.
     let (older, younger) = ([vec![0; 7], vec![4; 17]].concat(), [vec![0; 7], vec![6; 17]].concat());
     let proof = OURS.with(|ours| {
         DuplicateProof::sign(&key(), &ours.cluster, Instance::new(4, [4; 16]), Instance::new(5, [5; 16]))

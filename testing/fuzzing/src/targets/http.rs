@@ -11,10 +11,9 @@ use std::task::Poll;
 use tokio::io::{AsyncRead as _, AsyncWrite as _, DuplexStream, ReadBuf};
 use tokio::runtime::{Builder, Runtime};
 
-/// Turns without anything new after which the caller hangs up, and then after which the server must
-/// be through.
+/// After this many idle polls the client closes its side, and after as many again the run ends.
 const QUIET_TURNS: usize = 64;
-/// Bytes of answers that are looked at; a page's files are longer.
+/// The maximum number of response bytes that are kept. The web app's files are longer.
 const ANSWER_BYTES: usize = 1 << 20;
 
 struct Harness {
@@ -35,7 +34,7 @@ thread_local! {
     static HARNESS: Option<Harness> = harness();
 }
 
-/// The caller's end.
+/// The client end of the connection.
 struct Caller<'a> {
     stream: DuplexStream,
     unsaid: &'a [u8],
@@ -43,13 +42,13 @@ struct Caller<'a> {
 }
 
 impl Caller<'_> {
-    /// Says and hears what can be said and heard now; whether it was anything.
+    /// Writes and reads as much as possible without blocking, and returns whether any bytes moved.
     fn turn(&mut self, context: &mut std::task::Context<'_>) -> bool {
         let before = (self.unsaid.len(), self.heard.len());
         if !self.unsaid.is_empty()
             && let Poll::Ready(written) = Pin::new(&mut self.stream).poll_write(context, self.unsaid)
         {
-            // A server that hung up hears no more.
+            // If the server closed the connection, discard the rest of the input.
             self.unsaid = written.map_or(&[], |written| &self.unsaid[written..]);
         }
         let mut room = [0; 4096];
@@ -63,13 +62,13 @@ impl Caller<'_> {
     }
 }
 
-/// What a replica's HTTP side answers to these bytes, if anything.
+/// Returns the HTTP server's response to `input`, which may be empty.
 #[must_use]
 pub fn answer(input: &[u8]) -> Vec<u8> {
     HARNESS.with(|harness| harness.as_ref().map(|harness| answers(harness, input)).unwrap_or_default())
 }
 
-/// What the server answers to these bytes.
+/// Sends `input` to the server, and collects the response.
 fn answers(harness: &Harness, input: &[u8]) -> Vec<u8> {
     harness.runtime.block_on(async {
         let (ours, theirs) = tokio::io::duplex(1 << 16);
@@ -86,8 +85,8 @@ fn answers(harness: &Harness, input: &[u8]) -> Vec<u8> {
             }
             if quiet > QUIET_TURNS {
                 if has_hung_up {
-                    // It waits for a clock: a deadline or a sign of life, which other tests look
-                    // at.
+                    // The server is waiting for a timer (a deadline or a keep-alive), which other
+                    // tests cover.
                     return Poll::Ready(());
                 }
                 let _ = Pin::new(&mut caller.stream).poll_shutdown(context);

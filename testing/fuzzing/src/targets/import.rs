@@ -22,7 +22,7 @@ pub(crate) fn run(input: &[u8]) {
         match line {
             Ok(message) => {
                 assert!(is_name(&message.nick) && (1..=MAX_TEXT_BYTES).contains(&message.text.len()));
-                // What was read once is known the next time.
+                // A message that was imported once must be recognised as a duplicate.
                 let mut posted = Posted::default();
                 posted.add(&message.nick, &format!("[log {}] {}", message.time, message.text), 0, false);
                 assert!(posted.new_of(vec![message]).is_empty());
@@ -34,7 +34,7 @@ pub(crate) fn run(input: &[u8]) {
     }
     let text = String::from_utf8_lossy(input);
     assert!(is_shown(&escape(&text)) && is_shown(&escape_name(&text)));
-    // Tabs and line feeds stand as they are: they write over nothing.
+    // Tabs and line feeds are kept, because they cannot overwrite anything.
     assert!(escape_lines(&text, 2).split(['\n', '\t']).all(is_shown));
     let plain = escape(&text);
     assert_eq!(escape(&plain), plain, "what is fit to be shown stays as it is");

@@ -5,10 +5,10 @@ use outvote_storage::{Disk as _, Log, LogEntry, LogOptions, SimDisk};
 
 const IDENTITY: [u8; 32] = [5; 32];
 const OPTIONS: LogOptions = LogOptions { segment_bytes: 4096, group_max_bytes: 1 << 16 };
-/// What the input may do to a file: a place, how many bytes, and the bytes.
+/// The size of a patch's header: file, offset (two bytes) and length.
 const PATCH_HEAD: usize = 4;
 
-/// A log with several records, two promises and more than one segment.
+/// Builds a log with several records, two voting states and more than one segment.
 fn written(is_sealed: bool) -> Option<SimDisk> {
     let (mut log, _) = Log::open(SimDisk::new(), IDENTITY, OPTIONS).ok()?;
     log.init_voting_state(b"first").ok()?;
@@ -58,7 +58,8 @@ pub(crate) fn run(input: &[u8]) {
     opens(disk);
 }
 
-/// What was found: an error that says so, or records with rising places.
+/// Opens the log, and checks that it either reports an error or yields records with increasing
+/// indices.
 fn opens(disk: SimDisk) {
     let size: usize =
         disk.list().unwrap_or_default().iter().filter_map(|name| disk.content(name)).map(<[u8]>::len).sum();
@@ -87,7 +88,7 @@ fn opens(disk: SimDisk) {
     }
     assert!(last.is_none_or(|last| last < recovery.next_index));
     let promises = log.promises().clone();
-    // Opening changes nothing that another opening would see.
+    // Opening the log again must give the same result.
     let again = Log::open(log.into_disk(), IDENTITY, OPTIONS);
     assert!(again.is_ok_and(|(log, found)| *log.promises() == promises && found == recovery), "opened twice");
 }

@@ -19,12 +19,12 @@ pub(crate) fn run(input: &[u8]) {
     if let Message::Data(outvote_types::Data::Block(block)) = &message {
         let _ = block.is_consistent();
     }
-    // Structure, signatures and what is left of the message when some of them are bad.
+    // Check the structure and the signatures. Parts with bad signatures may be removed.
     let verdict = CHECKER.with_borrow_mut(|checker| checker.check(message.clone()));
     if let Ok(vouched) = verdict
         && let Some(left) = vouched.message
     {
-        // Parts may have been taken out, and nothing was put in.
+        // Checking may remove parts, but must not add any.
         assert!(encode(&*left).len() <= input.len(), "checking a message makes it no longer");
     }
 }

@@ -25,13 +25,13 @@ pub(crate) mod tls;
 pub(crate) mod transfer;
 pub(crate) mod typed;
 
-/// Splits off the first byte, which chooses among so many.
+/// Splits off the first byte, and interprets it as a choice among `count` options.
 fn choice(input: &[u8], count: u8) -> Option<(u8, &[u8])> {
     let (first, rest) = input.split_first()?;
     Some((first % count, rest))
 }
 
-/// Puts the byte that chooses before an input.
+/// Prepends a choice byte to an input.
 fn chosen(choice: u8, input: Vec<u8>) -> Vec<u8> {
     [vec![choice], input].concat()
 }

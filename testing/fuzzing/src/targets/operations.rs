@@ -18,7 +18,7 @@ pub(crate) fn run(input: &[u8]) {
     }
 }
 
-/// Operations of the chat.
+/// Sample chat operations.
 pub(super) fn of_chat() -> Vec<Vec<u8>> {
     let room = || String::from("lobby");
     let operations = [
@@ -33,7 +33,7 @@ pub(super) fn of_chat() -> Vec<Vec<u8>> {
     operations.iter().map(ChatOperation::encode).collect()
 }
 
-/// Questions to the chat.
+/// Sample chat queries.
 pub(super) fn to_chat() -> Vec<Vec<u8>> {
     let room = || String::from("lobby");
     let (before, after) = (Some(u64::MAX), Some(0));
@@ -46,7 +46,7 @@ pub(super) fn to_chat() -> Vec<Vec<u8>> {
     questions.iter().map(ChatQuestion::encode).collect()
 }
 
-/// Operations of the store.
+/// Sample key-value operations.
 pub(super) fn of_kv() -> Vec<Vec<u8>> {
     let (key, value) = (b"key".to_vec(), b"value".to_vec());
     let operations = [
@@ -57,7 +57,7 @@ pub(super) fn of_kv() -> Vec<Vec<u8>> {
     operations.iter().map(KvOperation::encode).collect()
 }
 
-/// A question to the store.
+/// A sample key-value query.
 pub(super) fn to_kv() -> Vec<u8> {
     KvQuestion::Get { key: b"key".to_vec() }.encode()
 }

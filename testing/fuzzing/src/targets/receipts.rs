@@ -15,7 +15,7 @@ thread_local! {
 
 pub(crate) fn run(input: &[u8]) {
     let Ok(text) = std::str::from_utf8(input) else { return };
-    // A list of nothing in JSON takes a byte or two, and a header in memory takes hundreds.
+    // An empty JSON list item takes a byte or two, but a header in memory takes hundreds.
     let Ok(receipt) = bounded(text.len(), 400, 64 * 1024, || Receipt::from_json(text)) else {
         return;
     };

@@ -8,7 +8,7 @@ use outvote_types::{Digest, HandoverRecord, Handovers, Origin, PublicKey, Snapsh
 
 const GENESIS: Digest = Digest([3; 32]);
 
-/// A small state as it is saved.
+/// Builds the snapshot file of a small state.
 fn saved() -> Option<Vec<u8>> {
     let config = ExecutorConfig { execute_twice: false, ..ExecutorConfig::new(&samples::committee()) };
     let mut executor = Executor::open(Box::new(MemoryBackend::new()), Box::new(Kv), config).ok()?;
@@ -40,8 +40,8 @@ thread_local! {
     static SAVED: Option<Vec<u8>> = saved();
 }
 
-/// The input is a file, or, behind a zero, patches of a sound one: each a place of two bytes and
-/// bytes for it.
+/// The input is a snapshot file. If it starts with a zero, it is instead a list of patches to a
+/// valid file, each with a two-byte offset, a length and the bytes.
 pub(crate) fn run(input: &[u8]) {
     let Some((0, mut patches)) = input.split_first() else { return check(input) };
     let Some(mut file) = SAVED.with(Clone::clone) else { return };

@@ -31,7 +31,7 @@ thread_local! {
     static NEXT: Block = next_block();
 }
 
-/// A block after the first one, by the same session.
+/// Builds the second block, from the same session.
 fn next_block() -> Block {
     let mut block = samples::block();
     block.header.body.sequence = block.header.body.sequence.next();
@@ -39,7 +39,8 @@ fn next_block() -> Block {
     block
 }
 
-/// Each patch names a row, a place in its value, and bytes for it; or a key of its own.
+/// Each patch selects a row, an offset in its value and the new bytes. A row index that is out of
+/// range inserts a new key.
 pub(crate) fn run_rows(input: &[u8]) {
     STATE.with(|state| {
         let Some((backend, rows)) = state else { return };
@@ -108,7 +109,8 @@ thread_local! {
     static DATABASE: Option<Vec<u8>> = database();
 }
 
-/// Patches of the file, each at a place of three bytes.
+/// The input is a list of patches to the file, each with a three-byte offset, a length and the
+/// bytes.
 pub(crate) fn run_file(input: &[u8]) {
     let Some(mut file) = DATABASE.with(Clone::clone) else { return };
     let mut rest = input;

@@ -6,7 +6,7 @@ use outvote_node::NodeConfig;
 use outvote_session::CommitteeFile;
 use std::path::Path;
 
-/// What is said of an error names no more of a hostile file than fits on a page.
+/// Error messages must not quote more than about a page of a hostile file.
 const ERROR_CHARACTERS_MAX: usize = 2048;
 
 fn assert_printable(error: &dyn std::error::Error) {

@@ -26,7 +26,7 @@ pub(crate) fn run(input: &[u8]) {
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let hello = ENDS.with(|ends| ends.as_ref().map(Handshakes::hello).unwrap_or_default());
-    // A record of each type, one longer than any, and an alert.
+    // A handshake record, an oversized data record, an alert, and a change of cipher spec.
     let records: [&[u8]; 4] = [
         &[22, 3, 3, 0, 4, 2, 0, 0, 0],
         &[23, 3, 3, 0x41, 0xff, 0],

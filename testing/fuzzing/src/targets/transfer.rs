@@ -14,7 +14,7 @@ use outvote_types::{
 
 const ME: ReplicaId = ReplicaId(3);
 const LIAR: ReplicaId = ReplicaId(0);
-/// Steps after which a transfer from two honest peers must have ended.
+/// A transfer with two honest peers must finish within this many steps.
 const STEPS_MAX: usize = 20_000;
 
 fn committee() -> Committee {
@@ -48,7 +48,7 @@ fn block(sequence: u64, parent: Digest) -> Block {
     Block { header: Signed::new(header, Signature::default()), batches: samples::bounded_list(vec![batch]) }
 }
 
-/// One that has come to the checkpoint, and what a quorum signed of it.
+/// An executor that has reached the checkpoint, with the checkpoint's certificate.
 struct Source {
     executor: Executor,
     certificate: CheckpointCertificate,
@@ -74,8 +74,8 @@ thread_local! {
     static SOURCE: Option<Source> = source();
 }
 
-/// What the liar makes of an honest answer. The signatures in a manifest are checked before a
-/// transfer sees it, so what a quorum or a leader signed stays.
+/// Returns the liar's version of an honest response. A manifest's signatures are checked before the
+/// transfer sees it, so its signed parts are left unchanged.
 fn lie(honest: &Data, how: &mut impl Iterator<Item = u8>, random: &mut Random) -> Option<Data> {
     match how.next()? {
         0..64 => Some(honest.clone()),

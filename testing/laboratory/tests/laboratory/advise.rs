@@ -4,7 +4,7 @@ use crate::common::Stage;
 use crate::common::skipped::cannot_be_done_here;
 use std::process::{Child, Command, Stdio};
 
-/// Keeps a processor busy until it is dropped.
+/// A process that keeps one CPU busy until this is dropped.
 struct Busy(Child);
 
 impl Drop for Busy {
@@ -17,7 +17,7 @@ impl Drop for Busy {
 #[test]
 fn a_busy_machine_gives_an_answer_and_no_figures() {
     let cores = std::thread::available_parallelism().unwrap().get();
-    // Half of a machine's processors do not make it busy.
+    // Loading fewer than half of the host's CPUs does not make it busy.
     let stat = std::fs::read_to_string("/proc/stat").unwrap_or_default();
     if stat.lines().filter(|line| line.starts_with("cpu")).count() > 2 * cores {
         let test = "a_busy_machine_gives_an_answer_and_no_figures";

@@ -21,8 +21,8 @@ fn the_same_seeds_give_the_same_hash_and_a_seed_can_be_replayed() {
     assert!(!std::fs::read_to_string(stage.path("one.trace")).unwrap().is_empty());
 }
 
-// A new start each time would find other things and frighten whoever changed a comment; nightly
-// campaigns begin elsewhere.
+// The seeds are fixed, so that an unrelated change cannot make this test fail. Nightly campaigns
+// use other seeds.
 // Faults: F-N01, F-N04, F-P01, F-S14, F-T10
 #[test]
 fn a_short_campaign_with_three_four_or_seven_replicas_finds_nothing() {

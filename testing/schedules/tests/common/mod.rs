@@ -5,7 +5,7 @@ use outvote_crypto::{Check, KeyPair, Scheme};
 use outvote_types::{PublicKey, Signature};
 use std::sync::Arc;
 
-/// Judges a signature by its first byte: 1 is good.
+/// A signature scheme that accepts a check if its first byte is 1.
 pub(crate) struct Judge(KeyPair);
 
 impl Judge {
@@ -26,23 +26,23 @@ impl Scheme for Judge {
     }
 }
 
-/// What [`Judge`] calls good or bad.
+/// Builds a check that [`Judge`] accepts or rejects.
 pub(crate) fn check(is_good: bool) -> Check {
     Check { key: PublicKey([1; 32]), bytes: [u8::from(is_good); 65], signature: Signature::default() }
 }
 
-/// In the place of the node's errors: nothing goes wrong around these threads.
+/// Stands in for the node's error type. No error can occur in these tests.
 #[derive(Debug)]
 pub(crate) enum NodeError {}
 
-/// In the place of the node's supervisor, which starts threads.
+/// Stands in for the node's supervisor, which starts threads.
 pub(crate) mod supervisor {
     use super::NodeError;
     use outvote_schedules::sync::thread::{JoinHandle, spawn};
     use std::sync::atomic::{AtomicUsize, Ordering};
     use std::sync::{Arc, Mutex};
 
-    /// Keeps the threads, and counts those that ended.
+    /// Keeps the thread handles, and counts the threads that have exited.
     #[derive(Clone, Default)]
     pub(crate) struct Supervisor {
         pub(super) threads: Arc<Mutex<Vec<JoinHandle<()>>>>,
@@ -64,7 +64,7 @@ pub(crate) mod supervisor {
             Ok(())
         }
 
-        /// How many ended so far.
+        /// Returns the number of threads that have exited.
         #[allow(dead_code, reason = "not each test program asks")]
         pub(crate) fn ended(&self) -> usize {
             self.ended.load(Ordering::Relaxed)
@@ -72,11 +72,11 @@ pub(crate) mod supervisor {
     }
 }
 
-/// Waiting for all of them.
+/// Joins the supervisor's threads.
 pub(crate) mod threads {
     use super::supervisor::Supervisor;
 
-    /// How many there were.
+    /// Waits for all threads, and returns their number.
     pub(crate) fn join(supervisor: &Supervisor) -> usize {
         let threads = std::mem::take(&mut *supervisor.threads.lock().unwrap());
         let count = threads.len();

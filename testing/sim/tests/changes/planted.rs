@@ -11,8 +11,8 @@ use outvote_types::planted::{Bug, plant};
 use scenarios::*;
 use std::sync::PoisonError;
 
-/// Plays a stage without the bug and with it: only with it something goes wrong, and that is what
-/// the bug is expected to come to.
+/// Checks that a scenario passes without the bug, and fails with the expected error when the bug is
+/// injected.
 fn is_caught_on(bug: Bug, stage: fn() -> Verdict, expected: &str) {
     let _guard = SWITCH.lock().unwrap_or_else(PoisonError::into_inner);
     plant(None);

@@ -39,14 +39,14 @@ fn ask(epochs: &mut Epochs, requests: u64) {
     epochs.present().wake(0);
 }
 
-/// A cluster that has done some work, and whose client goes on asking for a while.
+/// Starts a cluster that has done some work, and whose client keeps submitting for a while.
 fn cluster(trust: Mode, n: usize, liar: Option<(u16, Behaviour)>) -> Epochs {
     let liars = liar.map(|(id, behaviour)| (ReplicaId(id), behaviour)).into_iter().collect();
     let plan =
         Plan { trust, liars, clients: 1, requests_per_client: 40, think_us: 10_000, ..Plan::quiet(1, n) };
     let mut epochs = Epochs::new(plan);
     if trust == Federated {
-        // Clients would believe it.
+        // Disconnect clients from the liar, because in this mode they would trust it.
         epochs.present().links.without_clients.extend(liar.map(|(id, _)| ReplicaId(id)));
     }
     epochs.run_for(SECOND / 10);
@@ -57,7 +57,8 @@ fn is_observer(epochs: &Epochs, epoch: usize, place: usize) -> bool {
     epochs.worlds.get(epoch).and_then(|world| world.status(place)).is_some_and(|status| status.observer)
 }
 
-/// Proposes another change to one half, and puts it above the first one in each later view.
+/// Proposes a different change to half of the replicas, and proposes it on top of the first one in
+/// each later view.
 struct TwoChanges(SignedChange);
 
 impl Liar for TwoChanges {
@@ -95,7 +96,7 @@ pub(crate) fn a_liar_proposes_two_changes() -> Verdict {
     require(&epochs, seated == 1, "one of the two newcomers is a member")
 }
 
-/// Scenario 53. Only member 3, who leaves, hears the COMMITs; then the liar falls silent.
+/// Scenario 53. Only member 3, which is leaving, receives the COMMITs. Then the liar goes silent.
 pub(crate) fn only_the_one_who_leaves_has_the_proof() -> Verdict {
     let mut epochs = cluster(Byzantine, 4, Some((1, Behaviour::Honest)));
     epochs.run_for(SECOND);
@@ -111,7 +112,7 @@ pub(crate) fn only_the_one_who_leaves_has_the_proof() -> Verdict {
     require(&epochs, epochs.worlds[1].faults.get("state_copied") >= Some(&3), "the others copy the state")
 }
 
-/// Scenario 54. Clients go on asking meanwhile.
+/// Scenario 54. Clients keep submitting requests meanwhile.
 pub(crate) fn three_views_end_above_the_border() -> Verdict {
     let mut epochs = cluster(Byzantine, 4, None);
     epochs.run_for(SECOND);
@@ -126,8 +127,8 @@ pub(crate) fn three_views_end_above_the_border() -> Verdict {
     require(&epochs, epochs.lineage().proofs()[0].headers.len() == 4, "the proof leads over three blocks")
 }
 
-/// Scenario 55. So many are killed as they have the proof, and again after each step of entering;
-/// then once more when they have voted.
+/// Scenario 55. `killed` replicas are killed when they get the proof, again after each step of
+/// entering the epoch, and once more after they have voted.
 pub(crate) fn killed_on_the_way(mode: Mode, killed: usize) -> Verdict {
     let mut epochs = cluster(mode, 4, None);
     epochs.change(mode, &[], 1).unwrap();
@@ -151,8 +152,8 @@ pub(crate) fn killed_on_the_way(mode: Mode, killed: usize) -> Verdict {
     require(&epochs, (0..5).all(|place| !is_observer(&epochs, 1, place)), "all vote")
 }
 
-/// Scenario 55, its last row. The old log is still there, since the member comes late and hears of
-/// no stable checkpoint.
+/// Scenario 55, last row. The old log still exists, because the member arrives late and receives no
+/// stable checkpoint.
 pub(crate) fn the_new_log_is_lost() -> Verdict {
     let mut epochs = cluster(Byzantine, 4, None);
     epochs.kill(2, SECOND);
@@ -168,8 +169,8 @@ pub(crate) fn the_new_log_is_lost() -> Verdict {
     settle(&mut epochs, 1)
 }
 
-/// Scenario 56. What the first committee signed, and what the removed liar signs for its old place
-/// in either domain, is shown to all members.
+/// Scenario 56. All members receive signatures from the first committee, and signatures that the
+/// removed liar made for its old index in either epoch.
 pub(crate) fn a_removed_liar_votes_on() -> Verdict {
     let mut epochs = cluster(Byzantine, 4, Some((3, Behaviour::Equivocate)));
     epochs.change(Byzantine, &[3], 1).unwrap();
@@ -193,7 +194,8 @@ pub(crate) fn a_removed_liar_votes_on() -> Verdict {
     require(&epochs, epochs.worlds[1].status(0).unwrap().view == view, "no view ends by former keys")
 }
 
-/// Scenario 57. All others are replaced while member 0 is away; then it is needed for a quorum.
+/// Scenario 57. All other members are replaced while member 0 is away. Then it is needed for a
+/// quorum.
 pub(crate) fn away_for_three_changes() -> Verdict {
     let mut epochs = cluster(Byzantine, 4, None);
     epochs.kill(0, 3_600 * SECOND);
@@ -222,7 +224,8 @@ pub(crate) fn a_wiped_member_meets_a_border() -> Verdict {
     settle(&mut epochs, 1)
 }
 
-/// Scenario 58. It leads view 0 of the new epoch, and would propose its first block once more.
+/// Scenario 58. The restored replica leads view 0 of the new epoch, and would propose its first
+/// block again.
 pub(crate) fn a_copy_from_before_the_border_is_put_back() -> Verdict {
     let mut epochs = cluster(Byzantine, 4, None);
     epochs.change(Byzantine, &[3], 1).unwrap();
@@ -235,7 +238,7 @@ pub(crate) fn a_copy_from_before_the_border_is_put_back() -> Verdict {
     settle(&mut epochs, 1)
 }
 
-/// Scenario 59. The change of the first epoch is shown to the second.
+/// Scenario 59. A change approved in the first epoch is proposed in the second.
 pub(crate) fn approvals_end_with_their_epoch() -> Verdict {
     let mut epochs = cluster(Byzantine, 4, Some((0, Behaviour::Honest)));
     let stale = epochs.draft(Byzantine, &[], 1);
@@ -244,7 +247,7 @@ pub(crate) fn approvals_end_with_their_epoch() -> Verdict {
     is_refused(&mut epochs, stale)
 }
 
-/// Its leader lies, and proposes this.
+/// Has the lying leader propose `control`, and checks that the others refuse it.
 fn is_refused(epochs: &mut Epochs, control: SignedChange) -> Verdict {
     let epoch = epochs.epoch();
     epochs.present().feed(ReplicaId(0), Event::Change(Some(Verified::vouched_for(control))));
@@ -267,7 +270,7 @@ pub(crate) fn a_trusted_leader_forges_approvals() -> Verdict {
     is_refused(&mut epochs, control)
 }
 
-/// Leads as the rules say, and hears of no change.
+/// A leader that follows the rules, but ignores membership changes.
 struct Deaf;
 
 impl Liar for Deaf {
@@ -292,7 +295,8 @@ pub(crate) fn a_liar_holds_back_its_removal() -> Verdict {
     settle(&mut epochs, 1)
 }
 
-/// Scenario 62. The border is prepared, and never committed while the proofs are tried.
+/// Scenario 62. The epoch's last block is prepared, but not committed while the false proofs are
+/// tried.
 pub(crate) fn false_proofs_are_brought() -> Verdict {
     let mut epochs = cluster(Byzantine, 4, None);
     epochs.run_for(SECOND);
@@ -304,7 +308,8 @@ pub(crate) fn false_proofs_are_brought() -> Verdict {
         _ => None,
     };
     let border = epochs.worlds[0].machines[1].disk.records().into_iter().find_map(is_border).unwrap();
-    // By these homes, in the first three places: a blank, the newcomer, or all who should.
+    // The first of the three signatures is blank, or from the new member, or valid but for the
+    // wrong phase.
     for (phase, first) in [(Phase::Commit, None), (Phase::Commit, Some(4)), (Phase::Prepare, Some(0))] {
         let (view, sequence, id) = (border.view, border.sequence, border.id());
         let vote = |(replica, home): (u16, Option<usize>)| {
@@ -321,7 +326,7 @@ pub(crate) fn false_proofs_are_brought() -> Verdict {
     settle(&mut epochs, 1)
 }
 
-/// Spoils the signature of each COMMIT.
+/// Corrupts the signature of each COMMIT.
 struct Unsigned;
 
 impl Liar for Unsigned {
@@ -333,7 +338,8 @@ impl Liar for Unsigned {
     }
 }
 
-/// The leader commits the border by a COMMIT that counts unchecked, and that does not hold.
+/// The leader commits the epoch's last block using a COMMIT that it trusts without checking, and
+/// whose signature is invalid.
 pub(crate) fn a_trusted_commit_is_not_signed() -> Verdict {
     let mut epochs = cluster(Federated, 3, Some((1, Behaviour::Honest)));
     epochs.run_for(SECOND);
@@ -349,8 +355,8 @@ pub(crate) fn a_trusted_commit_is_not_signed() -> Verdict {
     reach(&mut epochs, "the other's certificate is one", |it| it.homes[0].placement == Some((1, 0)))
 }
 
-/// Scenario 64. Member 1 is away while the last blocks and the border are agreed on by 0, which
-/// then loses its disk, and by 2, which leaves.
+/// Scenario 64. Member 1 is away while members 0 and 2 commit the epoch's last blocks. Then 0 loses
+/// its disk and 2 leaves.
 pub(crate) fn the_first_to_enter_loses_its_disk() -> Verdict {
     let mut epochs = cluster(Federated, 3, None);
     epochs.kill(1, 3 * SECOND);
@@ -387,7 +393,7 @@ pub(crate) fn from_one_to_ten_and_back() -> Verdict {
     settle(&mut epochs, 11)
 }
 
-/// Scenario 67. A liar relays nonce 2 alone; nonce 1 comes after the border.
+/// Scenario 67. A liar relays only nonce 2. Nonce 1 arrives in the next epoch.
 pub(crate) fn a_request_is_held_over_the_border() -> Verdict {
     let liars = vec![(ReplicaId(3), Behaviour::Honest)];
     let mut epochs = Epochs::new(Plan { liars, clients: 1, ..Plan::quiet(1, 4) });
@@ -410,7 +416,8 @@ pub(crate) fn a_request_is_held_over_the_border() -> Verdict {
     require(&epochs, world.all_clients_done() && world.checkers.committed_operations() == 2, "both have run")
 }
 
-/// The next epoch's first leader is down, so its second view begins on the border itself.
+/// The next epoch's first leader is down, so its second view builds directly on the previous
+/// epoch's last block.
 pub(crate) fn the_first_leader_of_an_epoch_is_away() -> Verdict {
     let mut epochs = cluster(Byzantine, 4, None);
     epochs.change(Byzantine, &[0], 1).unwrap();

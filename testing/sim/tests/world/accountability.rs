@@ -41,7 +41,7 @@ fn certificate(phase: Phase, view: u64, sequence: u64, block: u8, voters: &[u16]
     Certificate { phase, view, sequence, id, votes: BoundedVec::truncated(voters.iter().map(vote).collect()) }
 }
 
-/// An opening of view 1 by its leader 1, by heads that claim what they are given.
+/// Builds a NEWVIEW for view 1 from its leader, replica 1, with heads that claim the given ranks.
 fn opening(claims: &[(u16, (u64, u64))]) -> NewView {
     let head = |(by, (view, sequence)): &(u16, (u64, u64))| {
         let rank = Rank { view: View(*view), sequence: Sequence(*sequence) };
@@ -71,7 +71,7 @@ fn two_certificates_of_one_slot_name_who_signed_both() {
     let first = Record::Certificate(certificate(Phase::Commit, 0, 3, 1, &[0, 1, 2]));
     let second = Record::Certificate(certificate(Phase::Commit, 0, 3, 2, &[1, 2, 3]));
     assert_eq!(names(&[first.clone(), second]), [1, 2]);
-    // The same block, another phase, another slot: nothing of that contradicts anything.
+    // Votes for the same block, in another phase or in another slot do not conflict.
     let same = Record::Certificate(certificate(Phase::Commit, 0, 3, 1, &[1, 2, 3]));
     let phase = Record::Certificate(certificate(Phase::Prepare, 0, 3, 2, &[1, 2, 3]));
     let slot = Record::Certificate(certificate(Phase::Commit, 1, 3, 2, &[1, 2, 3]));
@@ -86,7 +86,7 @@ fn a_head_below_a_commit_of_an_earlier_view_names_its_signer() {
     let opened = Record::Justification(Justification::NewView(opened.into()));
     let found = named(&[opened.clone(), commit]);
     assert!(matches!(&found[..], [(1, Proof::ForgottenLock(_))]), "{found:?}");
-    // COMMIT of that view or a later one says nothing of what was held when it was entered.
+    // A COMMIT in that view or a later one says nothing about the lock held on entering it.
     let later = Record::Certificate(certificate(Phase::Commit, 1, 3, 1, &[1, 2, 3]));
     assert_eq!(names(&[opened, later]), [] as [u16; 0]);
 }
@@ -96,7 +96,7 @@ fn a_head_below_a_commit_of_an_earlier_view_names_its_signer() {
 fn a_forged_signature_names_nobody() {
     let first = certificate(Phase::Commit, 0, 3, 1, &[0, 1, 2]);
     let mut second = certificate(Phase::Commit, 0, 3, 2, &[1, 2, 3]);
-    // The signatures are those over the other block.
+    // Substitute a signature that was made for the other block.
     let mut votes = second.votes.clone().into_inner();
     votes[0].1 = first.votes[1].1;
     second.votes = BoundedVec::truncated(votes);

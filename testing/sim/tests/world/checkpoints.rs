@@ -13,8 +13,8 @@ fn a_state_transfer_to_below_the_lock_keeps_the_lock_and_its_block() {
     assert!(world.faults.contains_key("state_transfer"), "the state came from peers");
     let lock = status(&world, 3).high_rank;
     assert!(lock.sequence > status(&world, 3).stable, "the lock lies above what was fetched");
-    // The others that hold the block are fewer than a quorum, so the replica with the old lock must
-    // bring its own.
+    // The other holders of the block are fewer than a quorum, so the replica with the old lock must
+    // supply it.
     crash(&mut world, 0);
     commits(&mut world, 5);
     assert!(top_view(&world) >= 1);
@@ -35,7 +35,7 @@ fn a_laggard_gives_up_a_transfer_that_nobody_can_finish_and_goes_on_by_blocks() 
     converges(&mut world);
 }
 
-/// C6: a process that finds half a state asks for the rest before it does anything else.
+/// C6: a process that starts with a partially transferred state first requests the rest.
 // Faults: F-P13
 #[test]
 fn a_transfer_that_a_crash_interrupted_goes_on_at_once() {
@@ -47,8 +47,7 @@ fn a_transfer_that_a_crash_interrupted_goes_on_at_once() {
     assert!(transfer.is_some_and(|transfer| transfer.wake_at().is_some()), "it waits for no answer");
 }
 
-/// C6, D5: where blocks are given up, the last stable checkpoint outlives the processes that took
-/// it.
+/// C6, D5: when old blocks are pruned, the last stable checkpoint survives a restart.
 // Faults: F-X05
 #[test]
 fn a_laggard_fetches_the_state_from_replicas_that_have_all_restarted() {
@@ -59,8 +58,8 @@ fn a_laggard_fetches_the_state_from_replicas_that_have_all_restarted() {
     converges(&mut world);
 }
 
-/// C5: a laggard's range ends with a block's own certificate, so a restart must not lose those of
-/// blocks that it commits again.
+/// C5: a fetched range ends with a block's own certificate, so a restart must not lose the
+/// certificates of replayed blocks.
 #[test]
 fn certificates_come_back_from_the_log_with_their_blocks() {
     let mut plan = Plan::quiet(17, 4);
@@ -68,7 +67,7 @@ fn certificates_come_back_from_the_log_with_their_blocks() {
     let mut world = with(plan);
     commits(&mut world, 12);
     let last = status(&world, 1).executed;
-    // Blocks that can be had under a certificate of their own.
+    // Lists the blocks that can be fetched with their own certificate.
     let certified = |world: &World| -> Vec<u64> {
         let has_own = |at: &u64| {
             let (first, last) = (Sequence(*at), Sequence(*at));
@@ -85,7 +84,8 @@ fn certificates_come_back_from_the_log_with_their_blocks() {
     assert_eq!(certified(&world), before);
 }
 
-/// However many checkpoints come while a database is at one, it is asked now and then, and no more.
+/// However many checkpoints occur while the database is flushing one, it is only polled
+/// occasionally.
 #[test]
 fn a_slow_database_is_asked_one_question_at_a_time() {
     let mut plan = Plan::with_checkpoints(9, 4, 4);
@@ -100,7 +100,7 @@ fn a_slow_database_is_asked_one_question_at_a_time() {
     assert!(steps < 2_500, "{steps} steps of an idle cluster in a second");
 }
 
-/// Scenario 10: other checkpoints among those who change the view. V16, C7
+/// Scenario 10: the replicas in a view change have different checkpoints. V16, C7
 #[test]
 fn replicas_with_different_checkpoints_change_the_view() {
     let mut world = with(Plan::with_checkpoints(9, 4, 4));
@@ -141,8 +141,8 @@ fn a_checkpoint_that_stabilises_after_the_suspicion_does_no_harm() {
     converges(&mut world);
 }
 
-/// Checkpoints that bytes bring stand at the same blocks on every replica, through restarts between
-/// them and a state transfer; each of them becomes stable. C1
+/// Checkpoints triggered by size fall on the same blocks on every replica, despite restarts and a
+/// state transfer, and each becomes stable. C1
 #[test]
 fn checkpoints_by_bytes_are_agreed_through_restarts_and_transfers() {
     let mut plan = Plan::with_checkpoints(9, 4, 1_000);

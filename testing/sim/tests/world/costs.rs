@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex};
 const HOP_US: u64 = 1_000;
 const SIZES: [usize; 4] = [4, 7, 10, 16];
 
-/// What all replicas asked of their keys.
+/// The signatures that all replicas made and verified.
 #[derive(Default)]
 struct Signatures {
     made: usize,
@@ -38,7 +38,7 @@ impl Scheme for Counted {
     }
 }
 
-/// One request's way from the leader until all have executed it.
+/// The cost of one request, from its arrival at the leader until all replicas have executed it.
 #[derive(Debug)]
 struct Cost {
     took_us: u64,
@@ -90,7 +90,8 @@ fn a_block_takes_as_many_messages_and_signatures_as_the_formula_says() {
         let (cost, quorum) = (cost_of_a_block(n, 0), 2 * (n - 1) / 3 + 1);
         assert_eq!(cost.frames, 2 * n * (n - 1), "{cost:?}");
         assert_eq!(cost.made, 2 * n + 1, "{cost:?}");
-        // The header and q - 1 votes of each round; the leader knows its own header.
+        // Each replica verifies the header and q - 1 votes per phase, except that the leader skips
+        // its own header.
         assert_eq!(cost.members_checked, n * (2 * quorum - 1) - 1, "{cost:?}");
         assert_eq!(
             cost.clients_checked,

@@ -7,7 +7,7 @@ use outvote_replica::{Note, Record};
 use outvote_sim::{Kind, RuleEffect, World};
 use outvote_types::{Phase, Sequence};
 
-/// The certificate that the last promise of this replica names.
+/// Matches the certificate of the lock in this replica's last voting state.
 fn is_lock(world: &World, index: usize) -> impl Fn(&Record) -> bool + use<> {
     let promise = *world.machines[index].disk.promise().unwrap();
     move |record| match record {
@@ -31,8 +31,8 @@ fn lacks_proof(note: &Note) -> bool {
     matches!(note, Note::ProofMissing { .. })
 }
 
-/// Nobody lost the right to vote: with one of the others gone, the rest agrees on, through a change
-/// of leaders.
+/// Checks that no replica lost its right to vote: with another replica down, the rest keep
+/// committing, even through a view change.
 fn all_vote(world: &mut World, whose_vote_counts: usize) {
     let leader = status(world, whose_vote_counts).leader.index();
     let other = (0..4).find(|index| *index != whose_vote_counts && *index != leader).unwrap();
@@ -63,8 +63,7 @@ fn blocks_that_rot_in_the_middle_of_one_log_come_from_the_others() {
 }
 
 // Faults: F-S07
-/// Scenario 51: every single record of a log is lost in turn; the replica votes again each time.
-/// D23
+/// Scenario 51: each record of a log is lost in turn, and the replica votes again every time. D23
 #[test]
 fn whichever_record_rots_the_replica_comes_back_and_votes() {
     let mut count = usize::MAX;
@@ -93,8 +92,8 @@ fn whichever_record_rots_the_replica_comes_back_and_votes() {
 }
 
 // Faults: F-S07
-/// Scenario 51: without the proof of its lock a replica stays out of the change of view, and with
-/// it it is back. D23, V14
+/// Scenario 51: a replica that lost the certificate of its lock stays out of view changes until it
+/// gets the certificate back. D23, V14
 #[test]
 fn a_lock_without_its_proof_is_neither_forgotten_nor_claimed() {
     let mut world = cluster(4);
@@ -125,8 +124,8 @@ fn a_lock_without_its_proof_is_neither_forgotten_nor_claimed() {
 }
 
 // Faults: F-S24
-/// Scenario 51: every log is damaged, each in other places, and each block and each proof is left
-/// in one of them. D23, C9
+/// Scenario 51: all logs are damaged in different places, and each block and certificate survives
+/// in only one. D23, C9
 #[test]
 fn what_rotted_in_all_logs_and_is_left_in_one_each_is_brought_together() {
     for left in 0..4usize {
@@ -154,8 +153,7 @@ fn what_rotted_in_all_logs_and_is_left_in_one_each_is_brought_together() {
 }
 
 // Faults: F-S25
-/// Scenario 51: a block that no log has any more is named by all, and nobody goes on without it.
-/// D25
+/// Scenario 51: all replicas report a block that no log has any more, and none skips it. D25
 #[test]
 fn a_block_that_is_lost_everywhere_stops_all_and_is_named() {
     for lost in [2, 12, 24] {
@@ -187,8 +185,8 @@ fn a_block_that_is_lost_everywhere_stops_all_and_is_named() {
 }
 
 // Faults: F-S24
-/// Scenario 51: the one log that still has an old block has holes above it, or on both sides. The
-/// block outlives the changes of view after the restart, and is handed on. D23, D25
+/// Scenario 51: the only log that still has an old block has gaps above it, or on both sides. The
+/// block survives the view changes after the restart, and reaches the others. D23, D25
 #[test]
 fn the_last_copy_of_an_old_block_is_not_forgotten_below_a_hole() {
     for holes in [&[20][..], &[3, 20]] {
@@ -216,7 +214,7 @@ fn the_last_copy_of_an_old_block_is_not_forgotten_below_a_hole() {
             };
             assert!(world.machines[index].disk.corrupt_records(is_hit) > 0);
         }
-        // The changes of view come first, and only then does anything that was agreed on.
+        // Let the view changes happen before any block can be fetched.
         world.rule(None, None, Some(Kind::Data), RuleEffect::Drop);
         (0..4).for_each(|index| restart(&mut world, index));
         let before = top_view(&world);
@@ -229,8 +227,8 @@ fn the_last_copy_of_an_old_block_is_not_forgotten_below_a_hole() {
 }
 
 // Faults: F-S25
-/// Scenario 51: a lock whose proof nobody has is kept all the same; no view opens below it. D23,
-/// D21
+/// Scenario 51: a lock is kept even if no replica has its certificate, and no view starts below it.
+/// D23, D21
 #[test]
 fn a_proof_that_is_lost_everywhere_lowers_no_lock() {
     let mut world = cluster(4);

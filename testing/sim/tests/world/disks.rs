@@ -65,7 +65,7 @@ fn a_record_that_rots_in_the_middle_of_the_log_is_repaired_from_peers() {
     assert!(repaired > 0);
 }
 
-/// D1: peers send the lock's block again, and COMMIT for it leaves only once it is on this disk
+/// D1: peers resend the locked block, and the replica sends COMMIT for it only after it is on disk
 /// again.
 // Faults: F-S07
 #[test]
@@ -85,8 +85,8 @@ fn a_block_that_rotted_is_durable_again_before_commit_rests_on_it() {
     assert!(world.machines[2].disk.has_block(&locked));
 }
 
-/// C9: a block that neither memory nor archive has any more is read from the log, as in a node, for
-/// as long as it is there.
+/// C9: as in a real node, a block that is in neither memory nor the archive is served from the log
+/// while it is there.
 #[test]
 fn a_block_that_only_the_log_has_is_found_for_peers() {
     let mut world = cluster(4);
@@ -143,8 +143,8 @@ fn any_part_of_a_write_may_have_arrived_when_power_fails() {
     }
 }
 
-/// E11, C3: what the database of the state was at when the power failed is there afterwards or it
-/// is not, each in its turn; the log has what is missing.
+/// E11, C3: a state commit in progress at a power failure alternately survives and is lost. The log
+/// supplies whatever is missing.
 #[test]
 fn a_commit_of_the_state_under_way_survives_every_other_power_failure() {
     let mut plan = Plan::quiet(12, 4);
@@ -158,7 +158,7 @@ fn a_commit_of_the_state_under_way_survives_every_other_power_failure() {
         restart(&mut world, 1);
         found.push(status(&world, 1).executed.0);
     }
-    // The first flush has block 1, and the next one after a start block 2.
+    // The first flush contains block 1, and the first one after a restart contains block 2.
     assert_eq!(found, [1, 1, 2]);
 }
 
@@ -258,9 +258,9 @@ fn promise(counter: u64) -> VotingState {
     }
 }
 
-// D13, D23: old damage does not bind a replica to a lock that nobody ever acted upon: what was
-// promised before the torn write is known. Where two logs of four had any, and the power failed,
-// nothing was agreed on ever after (seed 1712430).
+// D13, D23: old damage must not bind a replica to a lock that nobody acted on, because the voting
+// state before the torn write is known. In seed 1712430, two of four logs had such damage, and
+// nothing committed after a power failure.
 // Faults: F-S06, F-S07
 #[test]
 fn old_damage_and_a_torn_write_leave_the_lock_that_was() {
@@ -280,7 +280,7 @@ fn old_damage_and_a_torn_write_leave_the_lock_that_was() {
             }
             disk.corrupt_voting_state(&promise(rots));
             disk.crash(&mut Random::new(dice), true, true);
-            // The last promise is there, and the record before it is not.
+            // The last voting state survived, but the record before it did not.
             if disk.records() == [Record::Retired, Record::Promise(promise(3))] {
                 found.push(disk.voting());
             }
@@ -294,7 +294,7 @@ fn old_damage_and_a_torn_write_leave_the_lock_that_was() {
     assert!(torn(2).iter().all(|voting| *voting == Voting::Allowed), "promise one was not the last");
 }
 
-/// The faults change bytes, and the log as shipped loses by them what they are meant to take.
+/// The disk faults change real bytes, so check that the production log loses the intended records.
 // Faults: F-S07, F-S09, F-S10
 #[test]
 fn broken_sectors_and_lost_writes_take_records_from_the_log() {

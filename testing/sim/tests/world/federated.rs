@@ -4,7 +4,7 @@ use crate::common::*;
 use outvote_sim::{Kind, Mode, Plan, RuleEffect, Run, World};
 use outvote_types::Mode as Trust;
 
-/// A quiet cluster with one client that has nothing to do yet.
+/// Starts a fault-free federated cluster with one idle client.
 fn trusting(replicas: usize) -> World {
     with(Plan { trust: Trust::Federated, ..Plan::quiet(1, replicas) })
 }
@@ -31,7 +31,7 @@ fn a_majority_is_enough_and_less_is_not() {
     }
 }
 
-/// A follower needs nothing but its disk to vote again where it was.
+/// A follower needs only its disk to resume voting in the same view.
 // Faults: F-T01
 #[test]
 fn a_replica_that_comes_back_changes_no_leader() {
@@ -49,7 +49,7 @@ fn a_replica_that_comes_back_changes_no_leader() {
     }
 }
 
-/// N18: from the proposal to the block's end there are two messages and one write.
+/// N18: committing a proposal takes two message delays and one write.
 #[test]
 fn nobody_prepares_but_the_leader() {
     let mut world = trusting(3);
@@ -58,7 +58,8 @@ fn nobody_prepares_but_the_leader() {
     assert_eq!(top_view(&world), 0);
 }
 
-/// A replica that was away while others forgot what it lacks takes a state, and goes on from there.
+/// A replica that missed blocks which the others have pruned fetches a state, and continues from
+/// there.
 // Faults: F-T09
 #[test]
 fn a_laggard_takes_a_state_and_has_no_hole() {

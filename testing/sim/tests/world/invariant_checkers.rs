@@ -17,12 +17,12 @@ use outvote_types::{
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Judges of four members, of whom the last one lies.
+/// Creates checkers for four members, of which the last lies.
 fn judges() -> Checkers {
     Checkers::new(Mode::Byzantine, 4, Digest::ZERO, BTreeSet::from([id(3)]), &Tunables::default())
 }
 
-/// What they found.
+/// Returns the names of the violations found.
 fn names(checkers: &Checkers) -> Vec<&'static str> {
     checkers.found().iter().map(|violation| violation.name).collect()
 }
@@ -31,7 +31,7 @@ fn sees(world: &World, name: &str) -> bool {
     world.checkers.found().iter().any(|violation| violation.name == name)
 }
 
-/// A block by the liar; two of one slot differ by their times.
+/// Builds a block from the liar. Use different times to get two blocks for one slot.
 fn block(view: u64, sequence: u64, parent: Digest, time: u64) -> Block {
     let header = Header {
         epoch: Epoch(0),
@@ -48,7 +48,7 @@ fn block(view: u64, sequence: u64, parent: Digest, time: u64) -> Block {
     Block { header: Signed::new(header, Signature::default()), batches: BoundedVec::default() }
 }
 
-/// A disk on which all that these messages need is promised.
+/// Builds a disk whose voting state permits all messages in these tests.
 fn promised() -> Disk {
     Disk::with(vec![Record::Promise(VotingState {
         counter: 1,
@@ -70,7 +70,8 @@ fn says(checkers: &mut Checkers, by: usize, message: &Message) {
     checkers.on_message(id(by), message, &promised(), |_| true);
 }
 
-/// B2: a leader of another view, or one that equivocates, has nobody write what it likes.
+/// B2: a leader of another view, or one that equivocates, must not be able to make replicas write
+/// arbitrary blocks.
 // Faults: F-R25, F-L01
 #[test]
 fn blocks_of_a_liar_that_nobody_votes_for_are_not_to_be_written() {
@@ -85,7 +86,7 @@ fn blocks_of_a_liar_that_nobody_votes_for_are_not_to_be_written() {
     assert_eq!(names(&checkers), ["log"]);
     checkers.on_write(id(0), &written(&next));
     assert_eq!(names(&checkers), ["log"; 2]);
-    // Once somebody correct has voted for them, others may ask for them.
+    // Once a correct replica has voted for the blocks, others may fetch and write them.
     let mut checkers = judges();
     for block in [&first, &second, &next] {
         let by = if block == &second { 2 } else { 1 };
@@ -96,8 +97,8 @@ fn blocks_of_a_liar_that_nobody_votes_for_are_not_to_be_written() {
     assert_eq!(names(&checkers), [] as [&str; 0]);
 }
 
-/// D1, D21, V14: whoever has sent COMMIT claims at least that lock in each later view, in whatever
-/// order these words leave.
+/// D1, D21, V14: a replica that sent COMMIT must claim at least that lock in every later view, in
+/// whatever order the messages are sent.
 #[test]
 fn a_lock_that_is_forgotten_after_a_commit_is_seen() {
     let head = |view: u64, (of, sequence): (u64, u64)| {
@@ -119,8 +120,8 @@ fn a_lock_that_is_forgotten_after_a_commit_is_seen() {
     assert_eq!(found(&[head(1, (0, 4)), commit(0, 5)]), 1);
 }
 
-/// What a leader and its followers do is judged by the five guarantees of Raft, too, where members
-/// trust each other. Each is broken once.
+/// In federated mode, the checkers also verify Raft's five safety properties. This violates each
+/// once.
 #[test]
 fn whoever_breaks_a_guarantee_of_raft_is_seen() {
     let child = |parent: &Block, time| {
@@ -170,7 +171,7 @@ fn whoever_breaks_a_guarantee_of_raft_is_seen() {
     });
 }
 
-/// N19: whoever counts its own COMMIT tells others of it first, but for a leader that is believed.
+/// N19: a replica must send its own COMMIT before counting it, unless it is a trusted leader.
 #[test]
 fn a_vote_that_was_counted_and_never_cast_is_seen() {
     let first = block(0, 1, Digest::ZERO, 1);
@@ -213,7 +214,7 @@ fn a_block_that_is_no_later_than_its_parent_is_seen() {
     }
 }
 
-/// B3: a node would not hear it any more.
+/// B3: a real node would stop listening to such a replica.
 // Faults: F-R08
 #[test]
 fn bad_signatures_of_somebody_correct_are_seen() {
@@ -226,7 +227,7 @@ fn bad_signatures_of_somebody_correct_are_seen() {
     assert!(sees(&world, "signatures"), "{:?}", world.checkers.found());
 }
 
-/// A world in which this was written, and nothing else.
+/// Builds a world in which only `payload` was written.
 fn world_of(payload: &[u8]) -> World {
     let mut world = cluster(4);
     world.request(0, 1, payload, &[0, 1]);
@@ -235,8 +236,8 @@ fn world_of(payload: &[u8]) -> World {
     world
 }
 
-/// States are compared behind the last checkpoint, too, and one on which the next block does not
-/// follow is said.
+/// States are also compared after the last checkpoint, and a state that the next block does not
+/// extend is reported.
 #[test]
 fn a_state_that_differs_between_two_checkpoints_is_seen() {
     let (mut world, mut other) = (world_of(b"this"), world_of(b"that"));
@@ -251,7 +252,7 @@ fn a_state_that_differs_between_two_checkpoints_is_seen() {
     assert!(sees(&world, "execution"), "{:?}", world.checkers.found());
 }
 
-/// A cluster that has done all that it was asked for has to show that it can do more.
+/// A cluster that has completed all requests must still show that it can make progress.
 // Faults: F-N18
 #[test]
 fn a_cluster_that_cannot_go_on_is_seen_though_all_work_is_done() {

@@ -13,7 +13,7 @@ use outvote_types::{
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Proposes what no rule allows.
+/// A leader that proposes invalid blocks.
 struct Lawless;
 impl Liar for Lawless {
     fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
@@ -84,7 +84,7 @@ fn a_snapshot_from_a_liar_is_refused_and_another_peer_asked() {
     assert!(world.faults.contains_key("state_transfer"), "the laggard needed the state");
 }
 
-/// Suspects without end.
+/// Constantly suspects the leader.
 struct Grumbler;
 impl Liar for Grumbler {
     fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
@@ -120,7 +120,7 @@ fn two_contents_under_one_nonce_and_wild_nonces_blame_nobody() {
     let mut world = with(Plan { execute_us: 50_000, ..Plan::quiet(39, 4) });
     let other = world.clients[0].sign(1, b"Y under the same nonce");
     let first = world.request(0, 1, b"X under a nonce", &[0, 1]);
-    // X is ordered by then, but not executed, so nobody can tell yet what became of its nonce.
+    // X is now ordered but not executed, so no replica can tell yet whether its nonce is used.
     world.run_for(20_000);
     world.submit_to(&other, &[0, 1, 2, 3]);
     let far = world.clients[0].sign(900, b"far outside the window");
@@ -131,7 +131,7 @@ fn two_contents_under_one_nonce_and_wild_nonces_blame_nobody() {
     has_no_violation(&world);
     assert_eq!(top_view(&world), 0, "nobody is blamed");
     assert!(world.accused.is_empty());
-    // Exactly one of the two was executed; if it was X, its client knows.
+    // Exactly one of the two was executed. If it was X, its client has the result.
     assert_eq!(world.checkers.committed_operations(), 2);
     assert_ne!(first.digest(), other.digest());
     for index in 0..4 {
@@ -146,7 +146,7 @@ fn two_contents_under_one_nonce_and_wild_nonces_blame_nobody() {
     }
 }
 
-/// What the blocks' results say of a request at this replica, in their order.
+/// Returns the results that a replica recorded for a request, in block order.
 fn leaves_of(world: &World, index: usize, request: Digest) -> Vec<ResultKind> {
     let archive = &world.machines[index].archive;
     let blocks = (1..).map_while(|at| archive.block(Sequence(at)).unwrap());
@@ -154,7 +154,7 @@ fn leaves_of(world: &World, index: usize, request: Digest) -> Vec<ResultKind> {
     leaves.filter(|leaf| leaf.request == request).map(|leaf| leaf.kind).collect()
 }
 
-/// Scenario 45, second half: both leaves of a request that was held, and one execution. E3, R6
+/// Scenario 45, second half: a held request has two result leaves, but is executed once. E3, R6
 #[test]
 fn a_request_that_is_held_and_released_has_both_leaves_and_runs_once() {
     let mut world = cluster(4);
@@ -174,8 +174,8 @@ fn a_request_that_is_held_and_released_has_both_leaves_and_runs_once() {
     assert_eq!(world.checkers.committed_operations(), 2);
 }
 
-/// A request that came too early left its session as it was, so it is ordered again when its client
-/// repeats it. E3, E6
+/// A request that arrived too early did not change its session, so it is ordered again when the
+/// client resends it. E3, E6
 // Faults: F-K05
 #[test]
 fn what_came_too_early_is_ordered_again_when_it_is_repeated() {
@@ -238,8 +238,8 @@ fn the_same_seed_gives_the_same_trace() {
     assert!(a.trace.is_some_and(|text| text.lines().count() > 1_000));
 }
 
-/// Whatever differs between two runs shows in their hashes: when, to whom, what, each byte of it,
-/// and the order.
+/// Any difference between two runs changes the hash: the time, the recipient, the kind, any byte,
+/// or the order.
 #[test]
 fn a_trace_stands_for_all_that_happened() {
     let hash = |notes: &[(u64, u16, &str, &[u8])]| {
@@ -281,7 +281,8 @@ fn the_number_of_threads_changes_nothing() {
     assert_eq!(campaign(5), alone);
 }
 
-/// What a run counts is named as the command promises it, and a liar counts from the start.
+/// Fault counters use the names that the command documents, and a liar in the initial plan is
+/// counted.
 #[test]
 fn a_liar_that_is_there_from_the_start_is_counted_by_its_deed() {
     let faults = |liars: &[(u16, Behaviour)]| {
@@ -297,8 +298,8 @@ fn a_liar_that_is_there_from_the_start_is_counted_by_its_deed() {
     assert_eq!(Fault::Behave(ReplicaId(1), Behaviour::Equivocate).word(), "equivocation");
 }
 
-/// Whoever floods others does so here with every fourth message of its replica, and then as much as
-/// a real liar with each.
+/// A simulated flooder floods on only every fourth message, but then as heavily as a real one does
+/// on each.
 #[test]
 fn simulated_liars_are_as_loud_as_real_ones_now_and_then() {
     for behaviour in [Behaviour::Flood, Behaviour::Storm, Behaviour::Jump, Behaviour::AskForState] {
@@ -318,7 +319,8 @@ fn simulated_liars_are_as_loud_as_real_ones_now_and_then() {
     }
 }
 
-/// Whoever leaves out one kind of message at a time begins with COMMIT, and each kind has its turn.
+/// A liar that omits one kind of message at a time starts with COMMIT, and eventually omits every
+/// kind.
 // Faults: F-R31
 #[test]
 fn a_liar_that_leaves_something_out_changes_its_mind() {

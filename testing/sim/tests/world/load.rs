@@ -17,7 +17,7 @@ fn suspicions(world: &World) -> Vec<(usize, Suspicion)> {
     suspicions.collect()
 }
 
-/// Scenario 38: what is too much is refused at once, and that is all that comes of it. P5, P11
+/// Scenario 38: excess requests are refused immediately, with no other effect. P5, P11
 // Faults: F-X08
 #[test]
 fn overload_and_a_step_in_load_depose_nobody() {
@@ -43,8 +43,8 @@ fn overload_and_a_step_in_load_depose_nobody() {
     assert_eq!(top_view(&world), 0);
 }
 
-/// Scenario 38: ten times as many requests are under way all the time as all pools together have
-/// places for. P3, P4, P5, P11
+/// Scenario 38: ten times more requests are in flight than all pools together can hold. P3, P4, P5,
+/// P11
 // Faults: F-X08
 #[test]
 fn ten_times_more_than_there_is_room_for_deposes_nobody() {
@@ -52,7 +52,7 @@ fn ten_times_more_than_there_is_room_for_deposes_nobody() {
     (plan.window, plan.think_us) = (1, 10_000);
     plan.tunables.pool_requests_max = 50;
     let mut world = with(plan);
-    // Each is sent to two replicas at first.
+    // Each request is first sent to two replicas.
     for _ in 0..1_000 {
         world.add_client(u64::MAX / 2);
     }
@@ -98,7 +98,7 @@ fn a_censor_is_caught_while_others_are_served() {
     has_no_violation(&world);
 }
 
-/// Scenario 44: each of 2,500 clients has one request under way and takes the replicas in turn. P2,
+/// Scenario 44: 2,500 clients each have one request in flight, and rotate through the replicas. P2,
 /// P3, P11
 // Faults: F-K07
 #[test]
@@ -116,7 +116,7 @@ fn two_and_a_half_thousand_clients_in_turn_depose_nobody() {
     assert_eq!(top_view(&world), 0);
 }
 
-/// Votes for everything as soon as it hears of it, before it can have checked anything.
+/// Votes for every proposal immediately, without validating it.
 #[derive(Default)]
 struct Hasty {
     votes: Vec<Message>,
@@ -144,8 +144,7 @@ impl Liar for Hasty {
     }
 }
 
-/// Scenario 44: a follower that votes in no time makes its slower leader look no worse than it is.
-/// P11
+/// Scenario 44: a follower that votes instantly does not make the leader look slow. P11
 // Faults: F-L21
 #[test]
 fn an_instant_liar_among_four_deposes_nobody() {
@@ -167,7 +166,8 @@ fn an_instant_liar_among_four_deposes_nobody() {
     }
 }
 
-/// Half of its rounds are on time, and they take hardly any of the time. P10
+/// Half of the leader's rounds are on time, but they account for almost none of the elapsed time.
+/// P10
 // Faults: F-L16
 #[test]
 fn a_leader_whose_every_other_proposal_is_late_is_deposed() {
@@ -187,9 +187,9 @@ fn a_leader_whose_every_other_proposal_is_late_is_deposed() {
     }
 }
 
-/// P11: all links become slow at once, at any moment of the second in which the leader is measured.
-/// Rounds are judged by what was measured in their own second: by the one before, each of them was
-/// late.
+/// P11: all links slow down at once, at various points in the second over which the leader is
+/// measured. Rounds are compared with measurements from the same second. Against the previous
+/// second, all would be late.
 // Faults: F-N20
 #[test]
 fn links_that_become_slow_at_once_depose_nobody() {
@@ -211,8 +211,8 @@ fn links_that_become_slow_at_once_depose_nobody() {
     }
 }
 
-/// Scenario 38: a leader that cannot order within a window what all may relay to it serves them in
-/// turn, and is no censor. V2
+/// Scenario 38: a leader that cannot order all relayed requests within one window serves the relays
+/// in turn, and is not treated as a censor. V2
 #[test]
 fn an_overload_deposes_no_leader_that_needs_more_than_a_window_for_what_waits() {
     for batch in [4, 5, 20] {
@@ -234,8 +234,8 @@ fn an_overload_deposes_no_leader_that_needs_more_than_a_window_for_what_waits() 
     }
 }
 
-/// Scenario 44: clients in league with a censor fill everybody's pool, so that its victim's request
-/// is neither there to be missed nor, for all that is under way, late. P3, P4, V2
+/// Scenario 44: clients colluding with a censor fill every pool, so that the victim's request is
+/// either refused or hidden by the backlog. P3, P4, V2
 // Faults: F-L05, F-K13
 #[test]
 fn a_censor_is_caught_behind_clients_that_fill_the_pools() {
@@ -245,8 +245,9 @@ fn a_censor_is_caught_behind_clients_that_fill_the_pools() {
     plan.tunables.pool_requests_max = 64;
     (plan.tunables.batch_count_max, plan.tunables.batch_growth, plan.tunables.in_flight_max) = (20, 1, 2);
     let mut world = with(plan);
-    // A client as shipped: told "busy", it comes back soon (R4). Of a handful of tries, seconds
-    // apart, it may be that none finds a place at one of the three who must suspect the censor.
+    // Use the production client, which retries soon after "busy" (R4). With only a few tries,
+    // seconds apart, none might get into the pools of the three replicas that must suspect the
+    // censor.
     let victim = world.add_session(0).unwrap();
     let key = world.sessions[victim].key();
     world.machines[0].adversary.censor(key);

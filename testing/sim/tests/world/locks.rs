@@ -9,7 +9,7 @@ use outvote_sim::{Kind, RuleEffect, World};
 use outvote_types::{Digest, Instant, Message, Rank, ReplicaId, Sequence, View, Vote, decode};
 use std::sync::{Arc, Mutex};
 
-/// PREPAREs reach this one alone, and nothing that it knows because of them reaches anybody.
+/// Delivers PREPAREs only to `hidden`, and drops all messages from it that would reveal its lock.
 fn hide(world: &mut World, hidden: usize) {
     world.links.rules.clear();
     for to in (0..4).filter(|to| *to != hidden) {
@@ -25,7 +25,7 @@ fn lock(world: &World, index: usize) -> (Rank, Digest) {
     (promise.high_rank, promise.high_id)
 }
 
-/// Lets one replica alone lock a block of this view; then the others open the next one without it.
+/// Lets only `hidden` lock a block in this view. The others then start the next view without it.
 fn lock_hidden(world: &mut World, view: u64, hidden: usize) -> (Rank, Digest) {
     hide(world, hidden);
     let is_locked =
@@ -35,7 +35,7 @@ fn lock_hidden(world: &mut World, view: u64, hidden: usize) -> (Rank, Digest) {
     for other in (0..4).filter(|other| *other != hidden) {
         assert!(lock(world, other).0 < locked.0, "view {view}: {other} has it as well");
     }
-    // Nobody else is to lock anything before the next round begins.
+    // No other replica may lock anything before the next round begins.
     world.rule(None, None, Some(Kind::Prepare), RuleEffect::Drop);
     let others = |world: &World| (0..4).filter(|i| *i != hidden).all(|i| is_open(world, i, view + 1));
     assert!(world.run_until(20 * SECOND, others), "view {view}: {:?}", views(world));
@@ -49,8 +49,8 @@ fn is_open(world: &World, index: usize, view: u64) -> bool {
     world.status(index).is_some_and(|status| status.view == View(view) && status.normal)
 }
 
-/// Scenario 3: two correct replicas hold locks on different blocks of one height, and one more has
-/// crashed. V19, V22
+/// Scenario 3: two correct replicas hold locks on different blocks at the same height, and a third
+/// has crashed. V19, V22
 // Faults: F-R26
 #[test]
 fn two_locks_on_different_blocks_and_a_crash_still_decide() {
@@ -68,7 +68,8 @@ fn two_locks_on_different_blocks_and_a_crash_still_decide() {
     world.links.rules.clear();
     commits(&mut world, 3);
     converges(&mut world);
-    // The higher certificate may have been committed somewhere, the lower one cannot have been.
+    // The block with the higher certificate may have been committed somewhere. The other cannot
+    // have been.
     for index in [0, 2, 3] {
         let machine = &world.machines[index];
         assert!(machine.has_archived(&high.1) && !machine.has_archived(&low.1), "replica {index}");
@@ -77,7 +78,7 @@ fn two_locks_on_different_blocks_and_a_crash_still_decide() {
     converges(&mut world);
 }
 
-/// Scenario 4: in each view another replica locks a block that the next leader knows nothing of.
+/// Scenario 4: in each view, a different replica locks a block that the next leader does not know.
 /// V22
 // Faults: F-R26
 #[test]
@@ -97,10 +98,10 @@ fn a_hidden_lock_in_each_round_stops_no_correct_leader() {
     assert_eq!(views(&world), [3; 4], "the first view that is left alone commits");
 }
 
-/// Shows one replica another block in its next slots than the rest gets.
+/// Sends one replica different proposals from the rest.
 struct TwoFaced {
     other: ReplicaId,
-    /// The blocks, as shown to one and to the rest.
+    /// The pairs of blocks sent to that replica and to the rest.
     shown: Arc<Mutex<Vec<(Digest, Digest)>>>,
 }
 impl Liar for TwoFaced {
@@ -123,15 +124,14 @@ impl Liar for TwoFaced {
     }
 }
 
-/// Scenario 6: a replica that holds a proposal, and voted for it, sees the certificate of another
-/// one. C9, N14
+/// Scenario 6: a replica that voted for one proposal sees a certificate for another. C9, N14
 // Faults: F-L01
 #[test]
 fn a_replica_with_another_proposal_fetches_the_certified_block_and_commits_it() {
     let mut world = with_liars(4, &[(0, Behaviour::Honest)]);
     let shown = Arc::new(Mutex::new(Vec::new()));
     world.machines[0].adversary.lie(Box::new(TwoFaced { other: id(3), shown: Arc::clone(&shown) }));
-    // Nobody learns from the deceived one what the leader did.
+    // Keep the deceived replica from revealing the equivocation.
     for kind in [Kind::Prepare, Kind::Evidence, Kind::Suspect] {
         world.rule(Some(3), None, Some(kind), RuleEffect::Drop);
     }
@@ -145,16 +145,16 @@ fn a_replica_with_another_proposal_fetches_the_certified_block_and_commits_it() 
     assert!(world.accused.iter().any(|(by, whom, _)| (*by, *whom) == (id(3), id(0))), "and it knows why");
 }
 
-/// Tells two stories in its proposals, and in its VIEWCHANGE afterwards: its true lock to some,
-/// none at all to others, and then the other way round.
+/// Equivocates in its proposals, and then in its VIEWCHANGE: it sends its true lock to some
+/// replicas and no lock to the others, and then the reverse.
 struct TwoHeads {
     proposals: TwoFaced,
-    /// What a head names that has no certificate.
+    /// The block ID in a head that has no certificate.
     genesis: Digest,
     count: Arc<Mutex<usize>>,
 }
 impl Liar for TwoHeads {
-    /// The replica inside would fall silent if it heard what it is said to have signed.
+    /// Hide the liar's forged messages from its inner replica, which would otherwise stop voting.
     fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         let Some(bytes) = event.bytes() else { return Some(event) };
         let betrays = match decode::<Message>(bytes) {
@@ -185,8 +185,8 @@ impl Liar for TwoHeads {
     }
 }
 
-/// Scenario 8: the equivocation of a deposed leader is plain to see in what the next one collects.
-/// V15, V19, X1
+/// Scenario 8: the VIEWCHANGE messages that the next leader collects reveal the old leader's
+/// equivocation. V15, V19, X1
 // Faults: F-L01
 #[test]
 fn two_stories_among_the_view_changes_stop_no_view() {
@@ -207,8 +207,8 @@ fn two_stories_among_the_view_changes_stop_no_view() {
     }
 }
 
-/// Scenario 20: two of four correct replicas have sent COMMIT and the other two suspect: neither
-/// pair is enough for anything. V8, V22
+/// Scenario 20: two of four correct replicas have sent COMMIT and the other two suspect the leader.
+/// Neither pair is a quorum. V8, V22
 #[test]
 fn commits_of_some_and_suspicions_of_others_lock_nobody() {
     let mut world = cluster(4);

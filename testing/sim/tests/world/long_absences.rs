@@ -8,10 +8,10 @@ use outvote_sim::{Fault, Plan, RuleEffect, World};
 /// More blocks than are kept in memory.
 const MISSED: u64 = 110;
 
-/// All who have the state have started anew and lost it; they have the blocks. A liar shows what
-/// the state consists of, sends no part of it, and says of the blocks that they are gone. A
-/// transfer comes to nothing, and then the blocks bring the laggard back, without which nothing is
-/// agreed on. C11
+/// The correct replicas have restarted and lost the checkpoint's state, but still have the blocks.
+/// A liar serves the manifest, sends none of the state, and claims that the blocks are gone. The
+/// transfer fails, and the lagging replica, which the quorum needs, then catches up from blocks.
+/// C11
 // Faults: F-R32, F-R17
 #[test]
 fn a_state_that_a_liar_only_shows_keeps_nobody_from_the_blocks() {
@@ -21,7 +21,7 @@ fn a_state_that_a_liar_only_shows_keeps_nobody_from_the_blocks() {
     let mut world = with(plan);
     commits(&mut world, 6);
     crash(&mut world, 3);
-    // Not at a checkpoint, where a start would take it again.
+    // Stop between checkpoints, because a restart exactly at one would recreate it.
     while status(&world, 1).executed.0 < MISSED || status(&world, 1).executed.0 % 4 < 2 {
         commits(&mut world, 1);
     }
@@ -30,18 +30,17 @@ fn a_state_that_a_liar_only_shows_keeps_nobody_from_the_blocks() {
     (1..4).for_each(|index| restart(&mut world, index));
     let is_half_way = |world: &World| world.machines[3].is_installing();
     assert!(world.run_until(10 * SECOND, is_half_way), "it fetches no state: {:?}", status(&world, 3));
-    // Nothing is asked for meanwhile: with a later checkpoint the others would have a state to
-    // send.
+    // Submit nothing meanwhile, because a later checkpoint would give the others a state to send.
     let is_given_up = |world: &World| world.faults.contains_key("state_restored");
     assert!(world.run_until(30 * SECOND, is_given_up), "{:?}", world.faults);
     commits_within(&mut world, 20, 60 * SECOND);
     converges(&mut world);
 }
 
-/// While somebody is away, a liar's vote is needed, and views fail without it. The others forget
-/// the blocks that only the liar has certificates of, and these are all that the absent one is
-/// shown at first: as many as it can look for at a time. It finds the block that the view begins on
-/// all the same. Then that liar leads, and orders nothing more. C9, V20, V2
+/// While one replica is away, the liar's vote is needed, and views fail without it. The others
+/// forget the blocks for which only the liar has certificates. On its return, the absent replica is
+/// first shown only those certificates, as many as it can fetch at once. It must still find the
+/// block on which the view starts. Then the liar becomes leader and orders nothing. C9, V20, V2
 // Faults: F-R32, F-R26
 #[test]
 fn certificates_that_lead_nowhere_keep_nobody_out_of_the_view() {
@@ -58,7 +57,7 @@ fn certificates_that_lead_nowhere_keep_nobody_out_of_the_view() {
     for nonce in 1..=60 {
         world.request(client, nonce, b"in a block that comes to nothing", &[0, 1, 3]);
     }
-    // Nobody ends the liar's own view, for that takes all three.
+    // The liar's own view does not end, because that needs all three replicas.
     assert!(world.run_until(30 * SECOND, |world| status(world, 0).view.0 == 3), "{:?}", views(&world));
     world.run_for(SECOND / 2);
     for honest in [0, 1] {
@@ -76,7 +75,7 @@ fn certificates_that_lead_nowhere_keep_nobody_out_of_the_view() {
     converges(&mut world);
 }
 
-/// What seeds draw of this kind.
+/// Runs random seeds that contain these behaviours.
 // Faults: F-R31, F-R32
 #[test]
 fn seeds_in_which_somebody_is_away_for_long_are_survived() {

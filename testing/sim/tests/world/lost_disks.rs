@@ -25,7 +25,7 @@ fn a_wiped_disk_makes_an_observer() {
     converges(&mut world);
     assert!(status(&world, 3).observer);
     assert_eq!(status(&world, 3).executed.0, world.checkers.height(), "it follows");
-    // Its vote is not there to be counted.
+    // The observer's vote must not count.
     crash(&mut world, 2);
     let height = world.checkers.height();
     world.clients[0].add_requests(1);
@@ -35,9 +35,9 @@ fn a_wiped_disk_makes_an_observer() {
 }
 
 // Faults: F-S12
-/// Scenario 25: the key of the wiped disk votes on, as one with a new home does, and says two
-/// things at every occasion. The others bear it as they bear any liar, and show what it forgot.
-/// D16, D17, X1
+/// Scenario 25: a replica with a wiped disk keeps voting with its key, as it would from a new
+/// directory, and equivocates at every opportunity. The others tolerate it like any liar, and prove
+/// its equivocation. D16, D17, X1
 // Faults: F-S12, F-R24
 #[test]
 fn peers_survive_the_equivocation_of_a_wiped_key() {
@@ -50,8 +50,7 @@ fn peers_survive_the_equivocation_of_a_wiped_key() {
         world.machines[0].wipe_state();
         world.machines[0].incarnation = 0;
         world.machines[0].adversary.behave(behaviour);
-        // It is asked to lead again from the first slot on before anybody can tell it what it said
-        // there.
+        // Make it lead from the first slot again before any peer can show it what it signed there.
         world.rule(None, Some(0), None, RuleEffect::Drop);
         restart(&mut world, 0);
         let client = world.add_client(0);
@@ -71,8 +70,8 @@ fn peers_survive_the_equivocation_of_a_wiped_key() {
 }
 
 // Faults: F-S14
-/// D18, D22: it is shown what it forgot as soon as it is back, so not even its first VIEWCHANGE
-/// leaves.
+/// D18, D22: as soon as it returns, peers show it what it forgot, so it does not even send its
+/// first VIEWCHANGE.
 // Faults: F-S14, F-O06
 #[test]
 fn an_old_copy_of_a_disk_is_found_out_before_it_votes() {
@@ -90,14 +89,14 @@ fn an_old_copy_of_a_disk_is_found_out_before_it_votes() {
     commits(&mut world, 3);
     converges(&mut world);
     assert!(status(&world, 3).observer);
-    // Nobody needs to show it anything again.
+    // It remains an observer after a restart, without another reminder.
     crash(&mut world, 3);
     world.rule(None, Some(3), None, RuleEffect::Drop);
     restart(&mut world, 3);
     assert!(status(&world, 3).observer);
 }
 
-/// D18: a copy that was put back before anything else was signed has lost nothing.
+/// D18: a copy that is restored before anything else was signed has lost nothing.
 #[test]
 fn a_copy_that_is_not_old_silences_nobody() {
     let mut world = cluster(4);
@@ -113,8 +112,8 @@ fn a_copy_that_is_not_old_silences_nobody() {
 }
 
 // Faults: F-S14
-/// D18, D22: whenever the copy was taken and put back, nobody else is harmed, and who relied upon
-/// what it said shows it.
+/// D18, D22: whenever the copy is taken and restored, no other replica is harmed, and peers that
+/// relied on its votes show them to it.
 // Faults: F-S14, F-R24
 #[test]
 fn an_old_copy_put_back_at_any_moment_does_no_harm() {

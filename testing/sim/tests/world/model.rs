@@ -9,7 +9,7 @@ use outvote_types::{
 use std::time::Duration;
 
 fn run(name: &str, configuration: Configuration, states_max: usize) -> SearchResult {
-    // The states alone are counted: how many a second has is the machine's affair.
+    // Limit only the number of states, because the search speed depends on the host.
     let found = search(&SearchLimits { configuration, states_max, time_max: Duration::MAX });
     println!(
         "{name}: {} canonical states, depth {}, exhausted: {}",
@@ -126,12 +126,12 @@ fn a_lease_forgotten_at_restart_forks() {
     forks(Mutant::LeaseForgotten);
 }
 
-/// Three replicas that trust each other: nobody lies, and a majority decides in one round.
+/// Three replicas in federated mode: none lies, and a majority decides in one round.
 fn federated(views: u8, blocks: u8) -> Configuration {
     Configuration::of(Mode::Federated, 3, views, blocks).expect("one replica is enough")
 }
 
-/// Q1, N18: the leader's own PREPARE certifies.
+/// Q1, N18: the leader's own PREPARE is a certificate.
 #[test]
 fn three_that_trust_each_other_never_fork() {
     let by_view = [(2, 3), (3, 2)].map(|(views, blocks)| federated(views, blocks));

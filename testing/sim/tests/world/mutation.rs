@@ -18,7 +18,8 @@ fn mutated_messages_neither_fork_nor_stop_four_or_seven_replicas() {
         .map(|(scenario, name, words)| format!("{}: {name}: {words}", scenario.command()));
     assert_eq!(first, None, "{} violations, {} stalls", report.violations, report.stalls);
     assert!(report.with_accusations > 0);
-    // In each single way only from some ten thousand runs on: `outvote mutate` sees to that.
+    // Covering every edit of every field takes tens of thousands of runs, which is left to
+    // `outvote mutate`.
     let made: BTreeSet<_> = report.mutations.keys().map(|(kind, field, _)| (*kind, *field)).collect();
     let all: BTreeSet<_> = all_mutations().into_iter().map(|(kind, field, _)| (kind, field)).collect();
     let never: Vec<_> = all.difference(&made).collect();

@@ -14,14 +14,14 @@ use outvote_types::{
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// What ByzzFuzz does to a message.
+/// The mutations of ByzzFuzz.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mutation {
     View(i64),
     Sequence(i64),
-    /// An older message of the kind in its place.
+    /// Sends an older message of the same kind instead.
     Older,
-    /// One half does not get it.
+    /// Omits the message for half of the replicas.
     Unheard,
 }
 
@@ -34,7 +34,7 @@ const MUTATIONS: [Mutation; 6] = [
     Mutation::Unheard,
 ];
 
-/// Mutates half of its messages of one kind, one field at a time, and signs what comes of it.
+/// Mutates half of its messages of one kind, one field at a time, and signs the result.
 struct Fuzzer {
     kind: Kind,
     mutation: Mutation,
@@ -106,8 +106,8 @@ impl Liar for Fuzzer {
     }
 }
 
-/// Scenario 30: PREPARE, COMMIT, VIEWCHANGE and NEWVIEW with a view or a sequence off by one, an
-/// older one in their place, or an echo that some never get. Q4, N16
+/// Scenario 30: PREPARE, COMMIT, VIEWCHANGE and NEWVIEW with a view or sequence number off by one,
+/// replaced by an older message, or withheld from some replicas. Q4, N16
 // Faults: F-R05
 #[test]
 fn messages_that_are_off_by_one_neither_fork_nor_stop_anything() {
@@ -142,11 +142,11 @@ fn plays_with_a_fuzzer(seed: u64, kind: Kind, mutation: Mutation) -> usize {
     count.load(Ordering::Relaxed)
 }
 
-/// Passes on what others say when the view changes, with other attachments than they had; what is
-/// signed stays whole.
+/// Relays other replicas' view change messages with different attachments. The signed parts stay
+/// intact.
 #[derive(Default)]
 struct Exchanger {
-    /// An old certificate that is as good as when it was made.
+    /// An old certificate that is still valid.
     old: Option<Certificate>,
     made: Vec<Message>,
     count: Arc<AtomicUsize>,
@@ -196,8 +196,8 @@ impl Liar for Exchanger {
     }
 }
 
-/// Scenario 46: attachments are no part of what was signed, so exchanging them convicts nobody and
-/// stops no view. X2, X3
+/// Scenario 46: attachments are not signed, so swapping them convicts nobody and stops no view. X2,
+/// X3
 // Faults: F-R12
 #[test]
 fn a_relay_that_exchanges_attachments_frames_nobody() {
@@ -221,8 +221,8 @@ fn a_relay_that_exchanges_attachments_frames_nobody() {
     }
 }
 
-/// Scenario 46: a replica that hears nothing of a change but the certificate of a block of the new
-/// view. N13, X2, X3
+/// Scenario 46: a replica learns of a view change only through the certificate of a block in the
+/// new view. N13, X2, X3
 #[test]
 fn a_replica_that_enters_a_view_by_a_certificate_accuses_nobody() {
     let mut world = cluster(4);
@@ -247,7 +247,7 @@ fn a_replica_that_enters_a_view_by_a_certificate_accuses_nobody() {
     );
     assert_eq!(opened_by(&world), 1);
     assert!(status(&world, 3).high_rank > Rank { view: View(1), sequence: Sequence(0) });
-    // Now the opening reaches it as well.
+    // Now let the NEWVIEW reach it too.
     world.links.rules.clear();
     world.run_for(2 * SECOND);
     crash(&mut world, 2);

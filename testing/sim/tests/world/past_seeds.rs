@@ -7,7 +7,7 @@ use outvote_sim::outcome::heal_and_check_liveness;
 use outvote_sim::{Fault, Mode, Plan, Run};
 use outvote_types::Mode as Trust;
 
-/// Seed and replicas.
+/// Pairs of seed and replica count.
 const ONCE_FAILED: [(u64, usize); 27] = [
     (2_339, 4),
     (20_624, 4),
@@ -38,7 +38,7 @@ const ONCE_FAILED: [(u64, usize); 27] = [
     (2_435_669, 13),
 ];
 
-/// The same where the replicas trust each other.
+/// The same for federated mode.
 const ONCE_FAILED_IN_TRUST: [(u64, usize); 9] = [
     (854, 5),
     (421, 1),
@@ -62,9 +62,9 @@ fn seeds_that_failed_once_fail_no_more() {
 }
 
 /// Seed 1006144. A request is ordered while one of three correct replicas is cut off, and another
-/// loses its state after that: both have a later one now, and the third alone can tell what became
-/// of the request. The liar's answers fit nothing. That is said (a known limit), and is no
-/// stall.
+/// later loses its state. Both fetch a later state, so only the third can report the request's
+/// outcome, and the liar's answers match nothing. This is reported as a known limitation and does
+/// not count as a stall.
 #[test]
 fn outcomes_that_too_few_can_tell_stay_pending() {
     let mut plan = Plan::with_checkpoints(3, 4, 4);
@@ -72,7 +72,7 @@ fn outcomes_that_too_few_can_tell_stay_pending() {
     let mut world = with(plan);
     commits(&mut world, 3);
     world.inject_fault(&Fault::Partition(vec![id(2)]));
-    // Its client does not listen yet.
+    // Its client is not listening yet.
     let client = world.add_client(0);
     let request = world.clients[client].sign(1, b"of which nobody is told");
     world.submit_to(&request, &[0, 1]);

@@ -22,7 +22,8 @@ const CLUSTERS: [(Mode, usize); 5] = [
     (Mode::Federated, 5),
 ];
 
-/// The leader is in this zone, the others in the following ones, and session `z` in zone `z`.
+/// Places the leader in zone `first`, the other replicas in the following zones, and session `z` in
+/// zone `z`.
 fn spread((trust, replicas): (Mode, usize), first: usize, tunables: Tunables) -> World {
     let mut world = World::new(Plan {
         trust,
@@ -50,14 +51,14 @@ fn to_zone(world: &World, replica: usize, zone: usize) -> u64 {
     ZONES_US[world.links.zones[replica]][zone]
 }
 
-/// When `count` of all replicas are done, each at its own time.
+/// Returns the time at which `count` replicas are done, given each replica's time.
 fn when(world: &World, count: usize, time_of: impl Fn(usize) -> u64) -> u64 {
     let mut times: Vec<u64> = (0..world.plan.replicas).map(time_of).collect();
     times.sort_unstable();
     times[count - 1]
 }
 
-/// What the trips, the disk and execution take, by the table of delays alone.
+/// Predicts the latency from the table of network delays, the disk sync and the execution time.
 fn trips_us(world: &World, zone: usize) -> u64 {
     let quorum = world.quorum.quorum();
     let proposed = |at| to_zone(world, 0, zone) + between(world, 0, at);
@@ -65,19 +66,19 @@ fn trips_us(world: &World, zone: usize) -> u64 {
         Mode::Byzantine => when(world, quorum, |from| proposed(from) + between(world, from, at)),
         Mode::Federated => proposed(at),
     };
-    // A federated follower gets block and certificate at once. The simulated disk begins to sync
-    // the first, and the second has to wait for that.
+    // A federated follower receives the block and its certificate together. The simulated disk
+    // starts syncing the block, and the certificate has to wait for that sync.
     let disk_us = if world.quorum.prepares_alone() { 2 * SYNC_US } else { SYNC_US };
     let committed = |at| when(world, quorum, |from| certified(from) + disk_us + between(world, from, at));
     let answered = |at| committed(at) + EXECUTE_US + to_zone(world, at, zone);
-    // R2, R8: the first `f + 1` answers of any replicas, or the leader's.
+    // R2, R8: the client needs the first `f + 1` responses of any replicas, or the leader's.
     match world.plan.trust {
         Mode::Byzantine => when(world, world.quorum.weak(), answered),
         Mode::Federated => answered(0),
     }
 }
 
-/// The session of this zone writes once. How long it waits.
+/// Performs one write from this zone's session, and returns its latency.
 fn write(world: &mut World, zone: usize, mut look: impl FnMut(&World)) -> u64 {
     let (begun_us, done) = (world.now_us, world.sessions[zone].done);
     world.sessions[zone].add_requests(1);
@@ -89,7 +90,7 @@ fn write(world: &mut World, zone: usize, mut look: impl FnMut(&World)) -> u64 {
     world.now_us - begun_us
 }
 
-/// A vote's way, in microseconds since the request left.
+/// The arrival of a vote, in microseconds since the request was sent.
 struct Arrival {
     is_commit: bool,
     from: usize,
@@ -111,9 +112,10 @@ fn votes(trace: &str, begun_us: u64) -> Vec<Arrival> {
     votes.map(arrival).collect()
 }
 
-/// One request in a quiet cluster: its wait, and the waits that the same arrivals would give with
-/// early answers, with a decision on all PREPAREs, and to a client that listens to all replicas.
-/// Whatever comes first counts, so no shorter way is ever longer.
+/// Measures one request in an idle cluster. Returns its latency, and the latencies that the same
+/// message arrivals would give with early responses, with a decision on all PREPAREs, and with a
+/// client that listens to all replicas. The fastest path counts, so no variant is slower than the
+/// measured one.
 fn alone(world: &mut World, zone: usize) -> [u64; 4] {
     let (begun_us, height) = (world.now_us, world.checkers.height());
     let mut executed = vec![u64::MAX; world.plan.replicas];
@@ -153,7 +155,8 @@ fn alone(world: &mut World, zone: usize) -> [u64; 4] {
     [waited_us, early_us, at_once_us, when(world, weak, |at| executed[at])].map(|us| us.min(waited_us))
 }
 
-/// What requests wait beyond their trips while somebody beside the leader writes every so often.
+/// Returns the latencies beyond the predicted ones while a client next to the leader writes every
+/// `every_us`.
 fn beside_a_writer(mut world: World, every_us: u64) -> Vec<u64> {
     let first = world.links.zones[0];
     (world.plan.window, world.plan.think_us) = (64, every_us);
@@ -162,7 +165,7 @@ fn beside_a_writer(mut world: World, every_us: u64) -> Vec<u64> {
     world.run_for(2 * SECOND);
     let mut random = Random::new(first as u64);
     let mut beyond = Vec::new();
-    // The fifth request of a session would bring a question along.
+    // Stop at four requests per session, because the fifth would include a query.
     for zone in (0..ZONES).cycle().take(4 * ZONES) {
         world.run_for(random.below(SECOND / 5));
         beyond.push(write(&mut world, zone, |_| ()).checked_sub(trips_us(&world, zone)).unwrap());
@@ -177,8 +180,8 @@ fn mean_ms(waits_us: impl Iterator<Item = u64>) -> u64 {
     (sum / count + 500) / 1_000
 }
 
-// N2, R2, R4: no relay, no timer, no later block: the request, PROPOSE, PREPARE, COMMIT and REPLY.
-// N18: federated members have no PREPARE to wait for.
+// N2, R2, R4: the path is the request, PROPOSE, PREPARE, COMMIT and REPLY, with no relay, timer or
+// later block. N18: federated members have no PREPARE to wait for.
 #[test]
 fn a_request_that_is_alone_waits_for_five_trips_and_for_four_among_friends() {
     for (trust, replicas) in CLUSTERS {
@@ -193,7 +196,8 @@ fn a_request_that_is_alone_waits_for_five_trips_and_for_four_among_friends() {
                     "{replicas} {trust:?} from {first}, asked in {zone}"
                 );
                 waits.push(wait);
-                // R8 alone stands in the way: a session takes a follower's answer if it gets one.
+                // Only R8 prevents the faster path: a session accepts a follower's response if it
+                // gets one.
                 let key = world.sessions[zone].key();
                 world.machines.iter_mut().for_each(|machine| _ = machine.watched.insert(key));
                 assert_eq!(alone(&mut world, zone)[0], wait[3]);
@@ -209,7 +213,8 @@ fn a_request_that_is_alone_waits_for_five_trips_and_for_four_among_friends() {
     }
 }
 
-/// The mean in milliseconds, and the longest in microseconds, with each zone leading.
+/// Returns the mean extra latency in milliseconds and the maximum in microseconds, over all leader
+/// zones.
 fn beyond_the_trips(cluster: (Mode, usize), a_second: u64, batch_growth: usize) -> (u64, u64) {
     let tunables = || Tunables { batch_growth, ..Tunables::default() };
     let of_leader = |first| beside_a_writer(spread(cluster, first, tunables()), SECOND / a_second);
@@ -222,9 +227,9 @@ fn beyond_the_trips(cluster: (Mode, usize), a_second: u64, batch_growth: usize) 
     (mean_ms, most_us)
 }
 
-// N1, N2: a request does not wait until the blocks in flight are committed, only for others to
-// share its own: once while a block is in flight, and once more if that ends meanwhile. Batches
-// that do not grow make no such pause, and then a busy leader runs out of slots.
+// N1, N2: a request does not wait for the blocks in flight to commit. It waits only for other
+// requests to share its batch: once while a block is in flight, and once more if that block commits
+// meanwhile. Without batch growth there is no such pause, and a busy leader runs out of slots.
 #[test]
 fn beside_other_writers_a_request_waits_for_its_batch_and_not_for_the_blocks_before_it() {
     let usual = Tunables::default();

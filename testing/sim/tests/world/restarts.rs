@@ -20,8 +20,8 @@ fn a_crash_at_any_moment_leads_to_no_second_vote() {
     }
 }
 
-/// Scenario 23: the power fails after each single record of the log, with more that was signed or
-/// written and not flushed. D3, D7
+/// Scenario 23: the power fails after each log record in turn, while more has been signed or
+/// written but not flushed. D3, D7
 // Faults: F-R24
 #[test]
 fn a_crash_after_any_record_of_the_log_leads_to_no_second_vote() {
@@ -72,15 +72,15 @@ fn a_suspicion_certificate_outlives_the_power() {
         world.rule(None, Some(to), Some(Kind::ViewChange), RuleEffect::Drop);
         world.rule(None, Some(to), Some(Kind::NewView), RuleEffect::Drop);
     }
-    // 1, 2 and 3 suspect; only 1 and 2 learn that they are a quorum.
+    // Replicas 1, 2 and 3 suspect the leader, but only 1 and 2 learn that they are a quorum.
     world.rule(Some(0), None, None, RuleEffect::Drop);
     assert!(world.run_until(20 * SECOND, |w| status(w, 1).view > View(0) || status(w, 2).view > View(0)));
     world.run_for(20_000);
     let is_in = |world: &World, wanted: u64| (1..3).all(|index| status(world, index).view == View(wanted));
     assert!(is_in(&world, 1) && status(&world, 3).view == View(0), "{:?}", views(&world));
     (0..4).for_each(|index| crash(&mut world, index));
-    // Nothing but the certificate itself can bring 3 into view 1: nobody suspects aloud again, and
-    // no later message counts.
+    // Drop all other relevant messages, so that only the timeout certificate can bring replica 3
+    // into view 1.
     world.links.rules.clear();
     for kind in [Kind::Suspect, Kind::ViewChange, Kind::NewView, Kind::Certificate] {
         world.rule(None, None, Some(kind), RuleEffect::Drop);
@@ -126,7 +126,7 @@ fn a_leader_that_restarts_hands_over_at_once() {
     has_no_violation(&world);
 }
 
-/// D10: the others do not even have to miss it.
+/// D10: the others do not have to wait for a timeout.
 // Faults: F-P10
 #[test]
 fn a_leader_that_stops_in_order_hands_over_before_it_is_gone() {
@@ -144,8 +144,7 @@ fn a_leader_that_stops_in_order_hands_over_before_it_is_gone() {
     converges(&mut world);
 }
 
-/// D28: a leader whose disk hangs hands over, and is a replica like any other once its disk has
-/// finished.
+/// D28: a leader whose disk hangs hands over, and takes part normally once the disk recovers.
 // Faults: F-S16
 #[test]
 fn a_leader_whose_disk_hangs_hands_over_and_leads_again_when_it_is_well() {
@@ -157,7 +156,7 @@ fn a_leader_whose_disk_hangs_hands_over_and_leads_again_when_it_is_well() {
     assert!(world.now_us - before < 20_000, "it took {} us", world.now_us - before);
     assert!((1..4).all(|other| suspected(&world, other, Suspicion::LeaderResigned)));
     commits(&mut world, 5);
-    // While it hangs, it opens no view, even if it is its turn.
+    // While its disk hangs, it does not start a view, even as its leader.
     for leader in 1..4 {
         world.feed(id(leader), Event::Disk { is_stuck: true });
         world.run_for(50_000);
@@ -174,8 +173,8 @@ fn a_leader_whose_disk_hangs_hands_over_and_leads_again_when_it_is_well() {
     assert!(world.accused.is_empty(), "{:?}", world.accused);
 }
 
-/// D28: nobody else misses anything when a leader's disk hangs in the middle of its lease, so it
-/// has to find out by itself.
+/// D28: the others notice nothing when a leader's disk hangs in the middle of its lease, so the
+/// leader must detect it.
 // Faults: F-S16
 #[test]
 fn a_leader_whose_flush_never_returns_finds_out_and_hands_over() {
@@ -193,8 +192,8 @@ fn a_leader_whose_flush_never_returns_finds_out_and_hands_over() {
     commits(&mut world, 3);
 }
 
-/// D10, V18: a farewell at any moment, of a leader that is just opening its view, too, is no second
-/// word of it.
+/// D10, V18: resigning at any moment, even while starting a view, never makes the leader
+/// equivocate.
 // Faults: F-P10, F-P13
 #[test]
 fn a_leader_that_stops_at_any_moment_of_a_change_of_view_opens_it_once_at_most() {
@@ -251,8 +250,8 @@ fn a_suspicion_that_outran_the_disk_silences_nobody() {
     assert!((0..4).all(|index| !status(&world, index).observer));
 }
 
-/// Scenario 47: what a replica with a slow disk tells of in STATUS and REPLY is no promise, and it
-/// may forget it. D18
+/// Scenario 47: a replica with a slow disk may forget what it reported in STATUS and REPLY, because
+/// those are not promises. D18
 #[test]
 fn a_status_and_a_reply_that_outran_the_disk_silence_nobody() {
     let mut plan = Plan::quiet(47, 4);
@@ -304,8 +303,8 @@ fn a_power_loss_of_the_whole_cluster_costs_one_change_of_the_view() {
     assert_eq!(status(&world, 2).timeout_us, 500_000);
 }
 
-/// Scenario 49, with the tests of that name in the storage crate (the pair of promises in one
-/// write) and in ring 1 (epochs). D13, D15
+/// Scenario 49, together with the tests of that number in the storage crate (two voting states in
+/// one write) and the protocol crate (epochs). D13, D15
 // Faults: F-S06
 #[test]
 fn torn_groups_at_power_loss_leave_no_lock_without_its_block() {

@@ -5,7 +5,7 @@ use crate::common::*;
 use outvote_adversary::Behaviour;
 use outvote_sim::{Fault, Kind, Plan, RuleEffect, World};
 
-/// A cluster with so many sessions, in which these lie.
+/// Starts a cluster with `sessions` client sessions and the given liars.
 fn with_sessions(replicas: usize, sessions: usize, liars: &[(usize, Behaviour)]) -> World {
     let mut plan = Plan { sessions, requests_per_client: 40, ..Plan::quiet(11, replicas) };
     plan.liars = liars.iter().map(|(index, behaviour)| (id(*index), *behaviour)).collect();
@@ -47,7 +47,7 @@ fn sessions_live_through_the_restart_of_every_replica() {
     all_get_their_answers(&mut world, 60 * SECOND);
 }
 
-/// R3: a deadline that passes is no error, and asking again executes nothing twice.
+/// R3: a missed deadline is not an error, and a retry executes nothing twice.
 // Faults: F-K04
 #[test]
 fn sessions_ask_again_after_an_outage_that_is_longer_than_their_patience() {
@@ -59,7 +59,7 @@ fn sessions_ask_again_after_an_outage_that_is_longer_than_their_patience() {
     assert!(world.sessions.iter().any(|session| session.asked_again > 0), "nobody lost patience");
 }
 
-/// R2: the replicas order and execute, but of each block only one replica's word reaches the
+/// R2: the replicas order and execute, but only one replica's response for each block reaches the
 /// sessions.
 // Faults: F-R20
 #[test]
@@ -68,7 +68,7 @@ fn one_word_is_no_answer() {
     for index in 1..4 {
         world.machines[index].adversary.lie(Box::new(Silent));
     }
-    // What was said before arrives.
+    // Let responses that were already sent arrive.
     world.run_for(10_000);
     let outcomes = |world: &World| world.sessions.iter().map(|session| session.done).collect::<Vec<_>>();
     let before = outcomes(&world);
@@ -79,7 +79,7 @@ fn one_word_is_no_answer() {
     has_no_violation(&world);
 }
 
-/// Says nothing to clients.
+/// Never responds to clients.
 struct Silent;
 impl outvote_adversary::Liar for Silent {
     fn act(
@@ -101,7 +101,7 @@ impl outvote_adversary::Liar for Silent {
     }
 }
 
-/// R4: the replicas that a session chose first never relay, so that it has to go to all.
+/// R4: the session's first choice of replica never relays, so the session must send to all.
 #[test]
 fn sessions_get_through_when_their_first_choice_hears_nobody() {
     let mut world = with_sessions(4, 2, &[]);
@@ -110,9 +110,9 @@ fn sessions_get_through_when_their_first_choice_hears_nobody() {
     all_get_their_answers(&mut world, 60 * SECOND);
 }
 
-/// R4, V5: with one operation under way at a time, every replica comes to see how long a leader
-/// lets it wait that is slow on purpose. At its pace the forty would take eighteen seconds. Seed
-/// 2339 of four replicas, where only the same `f + 1` knew.
+/// R4, V5: even with one operation in flight at a time, every replica gets to see the delay of a
+/// deliberately slow leader. At that leader's pace, the 40 requests would take 18 seconds. In seed
+/// 2339 with four replicas, only the same `f + 1` ever saw it.
 // Faults: F-L03
 #[test]
 fn a_leader_that_is_slow_on_purpose_is_deposed_also_by_one_session_with_one_operation_at_a_time() {

@@ -6,7 +6,7 @@ use crate::common::*;
 use outvote_sim::plan::START_US;
 use outvote_sim::{Fault, Kind, Plan, RuleEffect, Step, Trap};
 
-/// A busy plan with these faults.
+/// Returns a plan with active clients and these faults.
 fn struck(seed: u64, faults: Vec<(u64, Fault)>) -> Plan {
     let mut plan = busy(seed);
     plan.faults = faults.into_iter().map(|(after, fault)| (START_US + after, fault)).collect();
@@ -119,8 +119,8 @@ fn a_ring_and_a_bridge_are_survived() {
             let mut world = cluster(replicas);
             commits(&mut world, 3);
             world.inject_fault(&shape);
-            // With four members a bridge joins each half to three of them; in a ring of seven
-            // nobody hears a quorum.
+            // With four replicas, a bridge connects each half to three of them. In a ring of seven,
+            // no replica reaches a quorum.
             world.clients[0].add_requests(3);
             world.wake(0);
             world.run_for(3 * SECOND);
@@ -166,8 +166,8 @@ fn clogged_links_keep_few_messages_and_come_back_in_any_order() {
     converges(&mut world);
 }
 
-/// A node's links keep what is said to a member that is away, so the next process may hear it
-/// before anything else.
+/// A real node queues messages for an absent member, so the restarted process may receive those
+/// first.
 // Faults: F-P01
 #[test]
 fn whoever_comes_back_may_hear_what_was_said_meanwhile() {
@@ -175,12 +175,12 @@ fn whoever_comes_back_may_hear_what_was_said_meanwhile() {
         let mut world = with(Plan { waits_for_absent, clog_max: 256, ..Plan::quiet(1, 4) });
         commits(&mut world, 3);
         converges(&mut world);
-        // All of that is on its disk.
+        // Let everything reach its disk.
         world.run_for(10_000);
         let before = status(&world, 3).committed;
         crash(&mut world, 3);
         commits(&mut world, 3);
-        // Nothing new reaches it.
+        // Drop all new messages to it.
         world.rule(None, Some(3), None, RuleEffect::Drop);
         restart(&mut world, 3);
         world.run_for(20_000);
@@ -236,12 +236,12 @@ fn commits_follow_soon_after_a_time_without_any_order() {
     converges(&mut world);
 }
 
-/// Faults are to find somebody at work late in a seed, too.
+/// Faults late in a run should also hit active clients.
 #[test]
 fn in_a_part_of_the_seeds_work_lasts_as_long_as_the_faults() {
     let lasts = |plan: &Plan| (plan.think_us + 10) * plan.requests_per_client >= plan.heal_us - START_US;
     let count = (0..400).map(|seed| Plan::of(seed, 4)).filter(lasts).count();
-    // One in six does by chance.
+    // One in six would by chance.
     assert!(count > 85, "{count} of 400");
 }
 

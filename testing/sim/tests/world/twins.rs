@@ -21,7 +21,7 @@ fn run(what: ScenarioSelection, from: u64, count: Option<u64>) -> Report {
     report
 }
 
-/// All words of this length, as digits.
+/// Returns all words of length `rounds`, as lists of digits.
 fn all_words(letters: usize, rounds: u32) -> impl Iterator<Item = Vec<u32>> {
     let letters = letters as u64;
     (0..letters.pow(rounds))
@@ -45,8 +45,8 @@ fn the_list_is_one_of_each_class(alphabet: Alphabet, rounds: u32) -> u64 {
 // Faults: F-R04
 #[test]
 fn the_reduction_loses_no_class_of_scenarios() {
-    // By hand: one round of four with one twin in at most two sets. The renamings are the 6 orders
-    // of the others times the swap.
+    // Computed by hand for one round with four replicas, one twin and at most two sets. The
+    // renamings are the 6 orders of the other replicas, times swapping the twins.
     assert_eq!(partitions(5, 2).len(), 16);
     assert_eq!(partitions(5, 5).len(), 52);
     the_list_is_one_of_each_class(FOUR, 1);
@@ -68,8 +68,8 @@ fn the_complete_lists_have_the_sizes_that_the_document_names() {
     assert_eq!(count(Alphabet { losses: true, ..FOUR }, 4), 11_082_851);
 }
 
-/// What came of a scenario, names apart. How many blocks it took, and whether a lie was noticed,
-/// depends on who spoke first, so on names.
+/// Returns the part of a scenario's result that does not depend on replica names. The block count
+/// and whether a lie was noticed depend on who sent first, and so on the names.
 fn outcome(scenario: &Scenario) -> (bool, bool) {
     let keys = fixtures(scenario.replicas, scenario.instances()).unwrap();
     let verdict = run_scenario(&keys, scenario, false);
@@ -142,8 +142,7 @@ fn a_scenario_reads_back_from_its_text_and_plays_the_same() {
     }
 }
 
-/// A replica that has seen nothing of ten blocks, the ninth of which nobody has a certificate of
-/// its own for. C5
+/// A replica has missed ten blocks, and no replica has a certificate for the ninth block itself. C5
 #[test]
 fn a_range_ends_with_its_certificate_also_above_what_was_asked_for() {
     let text = "7:06:2.011111101c-0.000000010cd54d48-=.000010101c-0.011000010c-6.000011001c-=.000011001c-6.000100000c-\
@@ -165,15 +164,15 @@ fn all_are_sound(scenarios: &[timed::Scenario]) {
 
 #[test]
 fn what_differs_only_in_the_name_of_an_instance_is_played_once() {
-    // Five can be divided into at most two sets in 16 ways: 8 with both instances in one set, and 8
-    // that come in pairs.
+    // Five instances can be split into at most two sets in 16 ways: 8 with both twins in one set,
+    // and 8 that form symmetric pairs.
     let twin = ReplicaId(1);
     let found = timed::partitions(4, twin, 2);
     assert!(found.iter().all(|split| split.len() == 5));
     let together = found.iter().filter(|split| split[1] == split[4]).count();
     assert_eq!((found.len(), together), (12, 8));
-    // And into any number of sets in 52 ways: 15 with both in one, 5 with each alone, and 32 that
-    // come in pairs.
+    // They can be split into any number of sets in 52 ways: 15 with both twins in one set, 5 with
+    // each twin alone, and 32 that form symmetric pairs.
     assert_eq!(timed::partitions(4, twin, 5).len(), 15 + 5 + 16);
 }
 

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Says in each STATUS that the cluster is in a view that it leads, far ahead, or far behind.
+/// Reports a false view in each STATUS: one that it leads, one far ahead, or one behind.
 struct Braggart {
     says: fn(View) -> View,
 }
@@ -30,7 +30,7 @@ impl Liar for Braggart {
     }
 }
 
-/// Scenario 14: what a STATUS says of view and leader moves nobody without its certificate. C8
+/// Scenario 14: the view and leader in a STATUS have no effect without a certificate. C8
 // Faults: F-R14
 #[test]
 fn a_status_that_names_a_wrong_leader_moves_nobody() {
@@ -46,7 +46,7 @@ fn a_status_that_names_a_wrong_leader_moves_nobody() {
         commits(&mut world, 10);
         world.run_for(3 * SECOND);
         assert_eq!(views(&world), [0; 4]);
-        // A true change of the view is not disturbed either.
+        // A real view change is not disturbed either.
         crash(&mut world, 0);
         assert!(world.run_until(SECOND, |w| status(w, 1).normal && status(w, 3).view == View(1)));
         restart(&mut world, 0);
@@ -68,10 +68,10 @@ fn a_status_that_claims_the_moon_is_believed_by_nobody() {
     assert!(!world.faults.contains_key("state_transfer"));
 }
 
-/// How an opening's heads are made wrong.
+/// A function that corrupts the heads of a NEWVIEW.
 type Heads = fn(&LiarContext, Vec<Signed<ViewChangeHead>>) -> Vec<Signed<ViewChangeHead>>;
 
-/// Opens its view with heads that are none.
+/// Sends a NEWVIEW with invalid heads.
 struct Opener {
     heads: Heads,
 }
@@ -89,7 +89,7 @@ impl Liar for Opener {
     }
 }
 
-/// The liar's own head, changed and in the place of its true one.
+/// Changes the liar's own head, and signs it again.
 fn own(
     hand: &LiarContext,
     mut heads: Vec<Signed<ViewChangeHead>>,
@@ -130,8 +130,8 @@ fn an_opening_with_heads_that_do_not_count_is_refused_and_convicts_its_leader() 
     }
 }
 
-/// Puts together certificates of the COMMITs that it hears, for the slot after the one that they
-/// were signed for, or for another block, or with one vote of another slot among them.
+/// Builds false certificates from the COMMITs that it receives: for the next slot, for another
+/// block, or with one vote from another slot.
 #[derive(Default)]
 struct Transplanter {
     votes: BTreeMap<(View, Sequence), BTreeMap<ReplicaId, Signed<Vote>>>,

@@ -11,11 +11,11 @@ use outvote_sim::{Fault, Kind, Network, Plan, World};
 use outvote_types::{Instant, ReplicaId, Sequence};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How long a window lasts at first.
+/// The initial view timeout.
 const WINDOW_US: u64 = 500_000;
 
-/// Signs no checkpoint and passes none on; a deaf one hears of none either, so that its own window
-/// never moves.
+/// Neither signs nor relays checkpoints. If `is_deaf`, it also ignores incoming ones, so its own
+/// window never advances.
 struct Refuser {
     is_deaf: bool,
 }
@@ -37,8 +37,8 @@ impl Liar for Refuser {
     }
 }
 
-/// Two hundred requests, at a checkpoint for every fourth block, under a first leader that refuses
-/// checkpoints; the world and the longest time without a block.
+/// Runs 200 requests, with a checkpoint every four blocks, under a first leader that refuses
+/// checkpoints. Returns the world and the longest time without a block.
 fn under_a_refuser(is_deaf: bool) -> (World, u64) {
     let mut plan = Plan::with_checkpoints(18, 4, 4);
     plan.liars = vec![(id(0), Behaviour::Honest)];
@@ -58,8 +58,8 @@ fn under_a_refuser(is_deaf: bool) -> (World, u64) {
     (world, longest_us)
 }
 
-/// A leader's vote for a checkpoint is one of four: without it the others have their quorum, and
-/// nothing waits. C1
+/// The leader's checkpoint vote is one of four. The others form a quorum without it, so nothing is
+/// delayed. C1
 // Faults: F-L18
 #[test]
 fn a_leader_that_signs_no_checkpoint_is_not_missed() {
@@ -71,8 +71,8 @@ fn a_leader_that_signs_no_checkpoint_is_not_missed() {
     }
 }
 
-/// One that hears of none comes to the end of its own window, where it may propose no more. Whoever
-/// waits deposes it. C2, V6
+/// A leader that ignores checkpoints reaches the end of its window and cannot propose. The waiting
+/// replicas then replace it. C2, V6
 // Faults: F-L18
 #[test]
 fn a_leader_that_hears_of_no_checkpoint_is_deposed_when_its_window_closes() {
@@ -85,9 +85,9 @@ fn a_leader_that_hears_of_no_checkpoint_is_deposed_when_its_window_closes() {
     assert!((1..4).all(|index| status(&world, index).stable > Sequence(16)));
 }
 
-/// While a correct replica is away, a liar votes for each block, and sends no COMMIT and no data.
-/// So each view leaves certified blocks that nobody agrees on, more than are fetched one by one as
-/// a rule, and the liar never says that it has no range of them either. N7, C9, D23
+/// While a correct replica is away, a liar votes for each block but sends no COMMIT and no data.
+/// Each view therefore leaves certified but uncommitted blocks, more than are normally fetched one
+/// by one, and the liar never reports that it cannot serve them as a range. N7, C9, D23
 // Faults: F-R31
 #[test]
 fn whoever_was_away_is_let_in_again_by_a_liar_that_sends_no_commit() {
@@ -110,8 +110,7 @@ fn whoever_was_away_is_let_in_again_by_a_liar_that_sends_no_commit() {
     converges(&mut world);
 }
 
-/// Every message that somebody sent about a change of the view, by the view that is left or
-/// entered.
+/// Collects all view change messages in a trace, grouped by the view being entered.
 fn about_the_change(trace: &str) -> BTreeMap<u64, BTreeSet<(String, String)>> {
     let mut said: BTreeMap<u64, BTreeSet<(String, String)>> = BTreeMap::new();
     for line in trace.lines().skip(1) {
@@ -120,7 +119,8 @@ fn about_the_change(trace: &str) -> BTreeMap<u64, BTreeSet<(String, String)>> {
         let Some(view) = view.strip_prefix('v').and_then(|view| view.parse::<u64>().ok()) else {
             continue;
         };
-        // A SUSPECT names the view that is to end, a VIEWCHANGE the one that is to begin.
+        // A SUSPECT names the view that should end, and a VIEWCHANGE names the one that should
+        // begin.
         let entered = match what {
             "SUSPECT" => view + 1,
             "VIEWCHANGE" => view,
@@ -133,9 +133,8 @@ fn about_the_change(trace: &str) -> BTreeMap<u64, BTreeSet<(String, String)>> {
     said
 }
 
-/// The leader dies with a request that all others got at the same microsecond; their timers run
-/// alike, every message takes as long as any other, and so all of them suspect at once. V1, V6, V8,
-/// T4
+/// The leader crashes, and all others receive a request in the same microsecond. Their timers and
+/// all message delays are equal, so they all suspect the leader at once. V1, V6, V8, T4
 // Faults: F-C09
 #[test]
 fn timers_that_all_ring_at_once_open_one_view_with_two_messages_each() {
@@ -144,7 +143,7 @@ fn timers_that_all_ring_at_once_open_one_view_with_two_messages_each() {
         plan.network = Network { delay_min_us: 300, delay_max_us: 300, ..Network::calm() };
         let mut world = with(plan);
         commits(&mut world, 5);
-        // The others notice that it is gone by their timers alone.
+        // The others detect the crash only through their timers.
         world.trace.keep_text();
         crash(&mut world, 0);
         let everybody: Vec<usize> = (1..n).collect();
@@ -164,7 +163,7 @@ fn timers_that_all_ring_at_once_open_one_view_with_two_messages_each() {
     }
 }
 
-/// Who voted for what this replica holds certificates of.
+/// Returns the signers of the certificates on this replica's disk.
 fn voters(world: &World, index: usize) -> BTreeSet<ReplicaId> {
     let mut voters = BTreeSet::new();
     for record in world.machines[index].disk.records() {
@@ -177,8 +176,8 @@ fn voters(world: &World, index: usize) -> BTreeSet<ReplicaId> {
     voters
 }
 
-/// Whatever an observer says, it has no vote: no certificate names it, and where it would be needed
-/// there is none. Q1, Q4, D17
+/// An observer has no vote, whatever it sends: no certificate includes it, and none forms if its
+/// vote would be needed. Q1, Q4, D17
 // Faults: F-R28
 #[test]
 fn an_observer_that_lies_is_part_of_no_quorum() {
@@ -187,7 +186,7 @@ fn an_observer_that_lies_is_part_of_no_quorum() {
         plan.liars = vec![(id(3), Behaviour::Honest)];
         let mut world = World::new(plan);
         world.add_client(0);
-        // It has been an observer from the first block on.
+        // It is an observer from the first block on.
         crash(&mut world, 3);
         world.machines[3].disk.wipe();
         world.machines[3].wipe_state();

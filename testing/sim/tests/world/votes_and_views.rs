@@ -55,7 +55,7 @@ fn a_short_certificate_of_a_high_view_outranks_a_long_one_of_a_low_view() {
     assert!(status(&world, 3).high_rank.view >= View(2));
 }
 
-/// Whoever lies about its proposals is convicted by all. C9, N14, V19, X1
+/// All replicas convict a leader that equivocates. C9, N14, V19, X1
 // Faults: F-L01
 #[test]
 fn an_equivocating_leader_is_convicted_by_everybody_and_stops_nothing() {
@@ -115,7 +115,7 @@ fn ten_minutes_without_a_quorum_end_within_two_windows() {
     commits_within(&mut world, 1, 20 * SECOND);
 }
 
-/// Scenario 18: one timer runs at half the true speed, one at twice. T4, V11
+/// Scenario 18: one timer runs at half speed, and one at double speed. T4, V11
 // Faults: F-C03
 #[test]
 fn views_converge_while_timers_drift_and_one_replica_is_dead() {
@@ -207,7 +207,7 @@ fn slow_leaders_in_a_row_cost_a_bounded_time() {
     settles(&mut world);
 }
 
-/// Lets nothing out before a window and a bit has passed.
+/// Delays every outgoing message by slightly more than the view timeout.
 struct Sleeper;
 impl Liar for Sleeper {
     fn act(&mut self, hand: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
@@ -218,8 +218,8 @@ impl Liar for Sleeper {
     }
 }
 
-/// Scenario 34: leaders that are slower still make the window grow, and then it shrinks back. T1,
-/// V6
+/// Scenario 34: even slower leaders make the view timeout grow, and afterwards it shrinks again.
+/// T1, V6
 // Faults: F-L12
 #[test]
 fn leaders_that_are_too_slow_make_the_window_grow_for_a_while() {
@@ -241,7 +241,7 @@ fn leaders_that_are_too_slow_make_the_window_grow_for_a_while() {
     settles(&mut world);
 }
 
-/// Everything is as if nothing had ever been wrong.
+/// Checks that every view timeout returns to its initial value.
 fn settles(world: &mut World) {
     for _ in 0..30 {
         commits(world, 1);
@@ -252,9 +252,9 @@ fn settles(world: &mut World) {
     }
 }
 
-/// View 0 ends with a certificate that one replica alone holds. The next leader opens view 1 with
-/// the words of the other two and of a liar, who then falls silent: nothing commits unless the one
-/// with the hidden lock votes as well.
+/// View 0 ends with a certificate that only one replica holds. The next leader starts view 1 with
+/// the VIEWCHANGEs of the other two and of a liar, who then goes silent. Nothing can commit unless
+/// the replica with the hidden lock also votes.
 fn a_hidden_lock_meets_a_view_that_was_opened_without_it(hidden: usize) {
     let mut world = with_liars(4, &[(3, Behaviour::Honest)]);
     let client = world.add_client(0);
@@ -285,9 +285,9 @@ fn a_hidden_lock_meets_a_view_that_was_opened_without_it(hidden: usize) {
     assert!(status(&world, hidden).high_rank.view == View(1));
 }
 
-/// Scenario 31: how two-phase HotStuff and Tendermint without their waits come to a halt, message
-/// by message: the lock that one replica alone holds, round after round, while the new leader has a
-/// quorum without it. V17, V18, V22
+/// Scenario 31: the message sequence that halts two-phase HotStuff and Tendermint without their
+/// waits. In each round, one replica holds a hidden lock while the new leader has a quorum without
+/// it. V17, V18, V22
 // Faults: F-R26
 #[test]
 fn the_liveness_traces_of_two_phase_hotstuff_commit() {
@@ -295,16 +295,16 @@ fn the_liveness_traces_of_two_phase_hotstuff_commit() {
     a_hidden_lock_meets_a_view_that_was_opened_without_it(0);
 }
 
-/// Equivocators under partitions, many ways; see the twins for two instances of one identity.
-/// N10, V17, V18, V21
+/// Runs equivocating replicas under many partitions. The Twins tests cover two instances of one
+/// identity. N10, V17, V18, V21
 // Faults: F-L01, F-N04
 #[test]
 fn equivocators_under_partitions_never_fork_and_always_let_go() {
     for seed in 0..12 {
         let mut plan = Plan::of(seed, 4);
         plan.liars = vec![(id(usize::try_from(seed % 4).unwrap()), Behaviour::Equivocate)];
-        // An old copy of a disk, or one that lost what it had flushed, would be one fault too many
-        // beside the liar.
+        // In addition to the liar, a restored disk or one that lost flushed data would exceed the
+        // fault limit.
         plan.faults.retain(|(_, fault)| {
             !matches!(fault, Fault::Behave(..) | Fault::CopyDisk(_)) && fault.victim().is_none()
         });

@@ -24,7 +24,7 @@ fn what_was_heard_stands_once_and_everywhere_in_one_order() {
     ];
     let right = shown(&["0-1", "1-1"]);
     assert!(check_room("lobby", &said, &[right.clone(), right.clone()], None).is_empty());
-    // Nobody knows whether it was done: both are right.
+    // The outcome is unknown, so both views are valid.
     let with_unknown = shown(&["0-1", "1-1", "0-2"]);
     assert!(check_room("lobby", &said, std::slice::from_ref(&with_unknown), None).is_empty());
     names(&check_room("lobby", &said, &[right.clone(), with_unknown], None), "another order");
@@ -48,9 +48,9 @@ fn whoever_was_removed_is_heard_no_more() {
     let removal = |at| Removal { person: 3, room: "lobby".into(), at };
     let both = [shown(&["3-1", "3-5"])];
     names(&check_room("lobby", &said, &both, Some(&removal(40))), "had been removed");
-    // What was on its way then may have come first.
+    // A message that was in flight at the removal may have been ordered before it.
     assert!(check_room("lobby", &said, &both, Some(&removal(60))).is_empty());
-    // Nor does it show anything that somebody is silent who was refused from the first word on.
+    // The check is vacuous if all of the user's messages were refused from the start.
     let refused = [posted(3, 1, PostOutcome::Refused("not-a-member".into()))];
     names(&check_room("lobby", &refused, &[shown(&[])], Some(&removal(40))), "never been heard");
     assert!(check_room("club", &refused, &[shown(&[])], Some(&removal(40))).is_empty());

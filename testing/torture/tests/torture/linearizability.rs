@@ -30,7 +30,7 @@ fn what_follows_in_time_follows_in_the_order() {
     is_refused(&[put(1, 0, 1), put(2, 2, 3), get(Some(1), 4, 5)]);
     // A lost write.
     is_refused(&[put(1, 0, 1), get(None, 2, 3)]);
-    // A read of what nobody wrote, and of what is written later.
+    // A read of a value that was never written, and of one that is written later.
     is_refused(&[put(1, 0, 1), get(Some(9), 2, 3)]);
     is_refused(&[get(Some(1), 0, 1), put(1, 2, 3)]);
 }
@@ -42,13 +42,13 @@ fn what_overlaps_may_come_in_either_order_but_in_one() {
     assert_eq!(anomalies(&[put(1, 0, 1), put(2, 2, 10), get(Some(1), 3, 4), get(Some(2), 5, 6)]), []);
     // Two readers that saw the two writes in different orders.
     is_refused(&[put(1, 0, 10), put(2, 0, 10), get(Some(1), 11, 12), get(Some(2), 13, 14)]);
-    // A value that was seen goes back.
+    // A read returns an older value than an earlier read did.
     is_refused(&[put(1, 0, 1), put(2, 2, 10), get(Some(2), 3, 4), get(Some(1), 5, 6)]);
 }
 
 #[test]
 fn an_operation_that_is_done_twice_is_found() {
-    // The first write comes back after the second.
+    // The first write takes effect again after the second.
     is_refused(&[put(1, 0, 1), put(2, 2, 3), get(Some(2), 4, 5), get(Some(1), 6, 7)]);
     // The same increment counted twice.
     is_refused(&[
@@ -88,9 +88,9 @@ fn an_unknown_outcome_may_be_now_later_or_never_but_only_once() {
     assert_eq!(anomalies(&[unknown(7, 0), get(None, 1, 2), get(Some(7), 3, 4)]), []);
     assert_eq!(anomalies(&[unknown(7, 0), get(None, 1, 2), get(None, 3, 4)]), []);
     assert_eq!(anomalies(&[put(1, 0, 1), unknown(7, 2), get(Some(1), 3, 4), get(Some(7), 5, 6)]), []);
-    // Not before it was asked.
+    // It cannot take effect before its call.
     is_refused(&[get(Some(7), 0, 1), unknown(7, 2)]);
-    // Not twice.
+    // It cannot take effect twice.
     is_refused(&[unknown(7, 0), get(Some(7), 1, 2), put(8, 3, 4), get(Some(8), 5, 6), get(Some(7), 7, 8)]);
     let cas = entry(5, Call::Cas { expected: Some(1), value: Some(2) }, 2, None);
     assert_eq!(anomalies(&[put(1, 0, 1), cas, get(Some(1), 3, 4), get(Some(2), 5, 6)]), []);
@@ -105,8 +105,8 @@ fn keys_are_judged_each_for_itself() {
     assert_eq!(anomalies(&both).len(), 2);
 }
 
-/// Clients of a real register with overlapping calls; what each would have seen at the moment of
-/// its effect.
+/// Generates a valid history of overlapping calls, by applying each to a real register at a moment
+/// within its call.
 fn histories(seed: u64, operations: u64, clients: u64) -> Vec<HistoryOperation> {
     let mut random = Random::new(seed);
     let mut free_at = vec![0; clients as usize];
@@ -153,7 +153,8 @@ fn histories_of_a_real_register_are_accepted_and_a_wrong_answer_in_them_is_found
     for seed in 0..200 {
         let mut history = histories(seed, 200, 8);
         assert_eq!(anomalies(&history), [], "seed {seed}");
-        // A read of what was long overwritten: with so few in flight nothing explains it.
+        // Insert a read of a value that was overwritten long ago. With so few calls in flight, no
+        // order explains it.
         let reads: Vec<usize> = (100..200).filter(|at| history[*at].call == Call::Get).collect();
         let at = reads[seed as usize % reads.len()];
         let writes = history[..50].iter().filter_map(|entry| match entry.call {

@@ -81,7 +81,7 @@ fn a_round_is_judged_by_every_answer_and_by_that_there_were_some() {
     wrong(RecordedHistory { problems: vec!["a client failed".into()], ..good }, "a client failed");
 }
 
-// Without programs on its path this host can trace nobody.
+// With an empty `PATH`, strace is unavailable.
 #[test]
 fn a_run_that_could_play_nothing_is_no_success() {
     let nowhere = tempfile::tempdir().unwrap();

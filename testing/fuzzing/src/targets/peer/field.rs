@@ -8,7 +8,7 @@ use outvote_types::{
     ViewChangeHead, Vote,
 };
 
-/// Digests that others have named.
+/// Returns the digests in the received messages.
 fn known(heard: &[Message]) -> Vec<Digest> {
     let of = |message: &Message| match message {
         Message::Propose(propose) => Some(propose.header.body.id()),
@@ -30,7 +30,7 @@ fn digest(digest: &mut Digest, script: &mut Script, heard: &[Message]) {
     };
 }
 
-/// Fewer items, one twice, another order.
+/// Mutates a list by truncating it, reversing it, or removing or duplicating an item.
 fn list<T: Clone, const MAX: usize>(items: &mut BoundedVec<T, MAX>, script: &mut Script) {
     let mut all = items.to_vec();
     let at = script.below(all.len());
@@ -179,7 +179,7 @@ pub(super) fn change_field(message: &mut Message, script: &mut Script, heard: &[
             0 => vote(&mut propose.prepare.body, script, heard),
             1 => list(&mut propose.batches, script),
             _ => {
-                // A leader that lies consistently votes for what it proposes.
+                // Keep the lie consistent by voting for the changed header.
                 header(&mut propose.header.body, script, heard);
                 let (rank, id) = (propose.header.body.rank(), propose.header.body.id());
                 let vote = &mut propose.prepare.body;

@@ -23,18 +23,18 @@ use resign::resign;
 use script::Script;
 use std::sync::Arc;
 
-/// Members.
+/// The number of replicas.
 const REPLICAS: usize = 4;
-/// Requests of the one client.
+/// The number of requests that the single client sends.
 const REQUESTS: u64 = 12;
-/// While the liar may have its way, in simulated microseconds.
+/// How long the liar acts before progress is checked, in simulated microseconds.
 const LIES_US: u64 = 2_000_000;
-/// All work must be done within this time after the liar has said all that the input has.
+/// All requests must complete within this time afterwards.
 const TIMEOUT_US: u64 = 60_000_000;
-/// Messages of others that the liar remembers.
+/// The maximum number of received messages that the liar remembers.
 const REMEMBERED_MAX: usize = 64;
 
-/// The liar's mind.
+/// A liar that takes its decisions from the fuzz input.
 struct ScriptedLiar {
     script: Script,
     random: Random,
@@ -51,12 +51,12 @@ impl ScriptedLiar {
         }
     }
 
-    /// What is said instead of a message.
+    /// Builds a replacement for `message`.
     fn other(&mut self, context: &LiarContext, message: &Message) -> Message {
         let mut other = match self.script.next() % 8 {
-            // Something that was heard before, from any member.
+            // Replay a message received earlier from any member.
             0 => self.heard.get(self.script.below(self.heard.len())).unwrap_or(message).clone(),
-            // Any field that a byte belongs to.
+            // Mutate at the byte level, which can hit any field.
             1 => self.mutated(message),
             _ => message.clone(),
         };
@@ -70,7 +70,7 @@ impl ScriptedLiar {
     fn mutated(&mut self, message: &Message) -> Message {
         let bytes = outvote_types::encode(message);
         let donor = self.heard.last().map(outvote_types::encode).unwrap_or_default();
-        // Most mutated bytes are no message, and those that are none would go no further than the
+        // Retry, because most mutated byte strings do not decode and would get no further than the
         // decoder.
         let mut tries = (0..16).map(|_| mutated(&mut self.random, &bytes, &donor, bytes.len() + 64));
         tries.find_map(|bytes| read(&bytes)).unwrap_or_else(|| message.clone())
@@ -89,7 +89,7 @@ impl Liar for ScriptedLiar {
         let Action::Send { to, frame, urgent } = &action else { return out.push(action) };
         let Some(message) = read(frame) else { return out.push(action) };
         match self.script.next() % 16 {
-            // A script that is over reads as zeros: the liar is honest from then on.
+            // An exhausted script reads as zeros, so the liar is honest from then on.
             0..6 => out.push(action),
             6 => {}
             7 => {
@@ -101,7 +101,7 @@ impl Liar for ScriptedLiar {
                 out.push(Action::Send { to: *to, urgent: *urgent, frame });
             }
             9 => {
-                // The one story for some, the other for the rest.
+                // Equivocate: some peers get the original, and the rest get the replacement.
                 let (other, mask) = (self.other(context, &message), self.script.next());
                 send_each(context.others(), out, |peer| {
                     Some(if mask >> (peer.0 % 8) & 1 == 1 { other.clone() } else { message.clone() })
@@ -116,14 +116,14 @@ impl Liar for ScriptedLiar {
     }
 }
 
-/// The first bytes say who lies, which seed the world has, and who loses power meanwhile; the rest
-/// is the liar's script.
+/// The first four bytes select the liar, the seed, the replica that crashes, and the time of the
+/// crash. The rest is the liar's script.
 pub(crate) fn run(input: &[u8]) {
     let [name, seed, victim, when, script @ ..] = input else { return };
     let liar = ReplicaId(u16::from(name % 4));
     let mut plan = Plan::quiet(u64::from(*seed), REPLICAS);
     plan.liars = vec![(liar, Behaviour::Honest)];
-    // Several checkpoints, so that there are some to lie about.
+    // Use frequent checkpoints, so that the liar can lie about them.
     plan.parameters.checkpoint_interval = 4;
     let mut world = World::new(plan);
     let mind = ScriptedLiar {

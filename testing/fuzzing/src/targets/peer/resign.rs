@@ -10,8 +10,8 @@ fn sign_again<B: Signable + Clone>(signed: &mut Signed<B>, context: &LiarContext
     }
 }
 
-/// Signs every part of it anew that names the liar; with `is_bold`, with its own key also those
-/// that name others.
+/// Signs again every part of the message that names the liar. With `is_bold`, the liar also signs
+/// the parts that name others.
 pub(super) fn resign(message: &mut Message, context: &LiarContext, is_bold: bool) {
     match message {
         Message::Propose(propose) => {

@@ -1,12 +1,12 @@
 //! Interprets a fuzz input as a sequence of decisions.
 
-/// An input as a sequence of decisions; zeros once it is over.
+/// Reads an input as a sequence of decisions, and yields zeros after its end.
 pub(super) struct Script {
     bytes: Vec<u8>,
     at: usize,
 }
 
-/// Numbers that arithmetic goes wrong at.
+/// Boundary values that often break arithmetic.
 const EDGES: [u64; 8] = [0, 1, 2, 1 << 32, 1 << 60, (1 << 63) - 1, 1 << 63, u64::MAX];
 
 impl Script {
@@ -20,12 +20,12 @@ impl Script {
         byte
     }
 
-    /// A place among so many; 0 where there is none.
+    /// Returns an index below `count`, or 0 if `count` is 0.
     pub(super) fn below(&mut self, count: usize) -> usize {
         usize::from(self.next()) % count.max(1)
     }
 
-    /// A number near this one, or one at an edge.
+    /// Replaces a number with a nearby value or a boundary value.
     pub(super) fn number(&mut self, number: &mut u64) {
         let how = self.next();
         *number = match how % 8 {
@@ -37,7 +37,7 @@ impl Script {
         };
     }
 
-    /// The same for a member's index and other small numbers.
+    /// Like `number`, for replica indices and other small numbers.
     pub(super) fn small(&mut self, number: &mut u16) {
         let how = self.next();
         *number = if how < 200 { u16::from(how % 5) } else { u16::MAX - u16::from(how - 200) };

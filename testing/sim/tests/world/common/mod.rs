@@ -15,7 +15,7 @@ pub fn id(index: usize) -> ReplicaId {
     ReplicaId(u16::try_from(index).expect("a small index"))
 }
 
-/// A quiet cluster with one client that has nothing to do yet.
+/// Starts a fault-free cluster with one idle client.
 pub fn cluster(replicas: usize) -> World {
     with(Plan::quiet(1, replicas))
 }
@@ -27,7 +27,7 @@ pub fn with(plan: Plan) -> World {
     world
 }
 
-/// Two clients at work for a second and a half, in which a test lets something fail.
+/// Returns a plan in which two clients are active for 1.5 s, during which a test can inject faults.
 pub fn busy(seed: u64) -> Plan {
     let mut plan = Plan::quiet(seed, 4);
     plan.clients = 2;
@@ -37,14 +37,14 @@ pub fn busy(seed: u64) -> Plan {
     plan
 }
 
-/// A cluster in which these lie.
+/// Starts a cluster with the given liars.
 pub fn with_liars(replicas: usize, liars: &[(usize, Behaviour)]) -> World {
     let mut plan = Plan::quiet(1, replicas);
     plan.liars = liars.iter().map(|(index, behaviour)| (id(*index), *behaviour)).collect();
     with(plan)
 }
 
-/// The message that a liar is about to send.
+/// Decodes the message that an action sends.
 pub fn read(action: &Action) -> Option<Message> {
     match action {
         Action::Send { frame, .. } => decode(frame).ok(),
@@ -60,7 +60,7 @@ pub fn status(world: &World, index: usize) -> Status {
     world.status(index).expect("it runs")
 }
 
-/// Nothing broke a rule.
+/// Asserts that no invariant was violated.
 pub fn has_no_violation(world: &World) {
     assert!(world.checkers.found().is_empty(), "{:?}", world.checkers.found());
     for machine in &world.machines {
@@ -70,7 +70,7 @@ pub fn has_no_violation(world: &World) {
     }
 }
 
-/// The client submits so many requests and gets all answers within the time.
+/// Submits `requests` requests, and asserts that all complete within `us` microseconds.
 pub fn commits_within(world: &mut World, requests: u64, us: u64) {
     world.clients[0].add_requests(requests);
     world.wake(0);
@@ -83,7 +83,7 @@ pub fn commits(world: &mut World, requests: u64) {
     commits_within(world, requests, 30 * SECOND);
 }
 
-/// All correct replicas that run come to the same height.
+/// Asserts that all running correct replicas reach the same height.
 pub fn converges(world: &mut World) {
     let height = world.checkers.height();
     let is_there = |world: &World| {
@@ -101,7 +101,7 @@ pub fn top_view(world: &World) -> u64 {
     views(world).into_iter().max().unwrap_or_default()
 }
 
-/// Whether this replica noted a suspicion for this reason.
+/// Returns whether a replica suspected the leader for this reason.
 pub fn suspected(world: &World, index: usize, why: Suspicion) -> bool {
     world.notes.iter().any(|(_, at, note)| {
         *at == id(index) && matches!(note, Note::Suspected { reason, .. } if *reason == why)
@@ -116,21 +116,21 @@ pub fn restart(world: &mut World, index: usize) {
     world.restart(id(index));
 }
 
-/// Runs a cluster through a whole plan: faults, healing, all work done.
+/// Runs a whole plan, and asserts that all requests complete after the faults are healed.
 pub fn lives(plan: Plan) -> outvote_sim::Outcome {
     let outcome = outvote_sim::run_plan(plan, false);
     assert!(outcome.passed(), "{:?} {:?}", outcome.violations, outcome.stall);
     outcome
 }
 
-/// In view 0 one replica alone locks a long chain. In view 1 the others lock a short one, and one
-/// of them commits it. Then the two that did not and the one with the long chain are to open view 2
-/// together.
+/// In view 0, only one replica locks a long chain. In view 1, the others lock a short chain, and
+/// one of them commits it. The two that did not commit must then start view 2 with the one that has
+/// the long chain.
 pub fn long_against_short() -> World {
     let mut world = cluster(4);
     let extra = world.add_client(0);
     let common = status(&world, 0).committed;
-    // PREPAREs reach 3 alone, and what 3 says reaches nobody.
+    // PREPAREs reach only replica 3, and its own messages are dropped.
     world.rule(Some(3), None, None, RuleEffect::Drop);
     for to in [0, 1, 2] {
         world.rule(None, Some(to), Some(Kind::Prepare), RuleEffect::Drop);
@@ -141,7 +141,8 @@ pub fn long_against_short() -> World {
     }
     let long = status(&world, 3).high_rank;
     world.inject_fault(&Fault::Partition(vec![id(3)]));
-    // Nobody else saw a certificate of view 0, so view 1 begins anew. COMMITs reach 0 alone.
+    // No other replica saw a certificate in view 0, so view 1 starts without the long chain.
+    // COMMITs reach only replica 0.
     let is_in = |world: &World, view: u64| (1..3).all(|index| status(world, index).view.0 == view);
     let mut is_set = world.run_until(5 * SECOND, |world| is_in(world, 1));
     world.links.rules.clear();
@@ -152,7 +153,7 @@ pub fn long_against_short() -> World {
     }
     is_set &= world.run_until(5 * SECOND, |world| status(world, 0).committed > common);
     let short = status(&world, 0).committed;
-    // View 1 ends, and 2 is not to open view 2 before 3 is back.
+    // End view 1, and keep replica 2 from starting view 2 until replica 3 is back.
     for kind in [Kind::Prepare, Kind::Commit, Kind::ViewChange] {
         world.rule(None, None, Some(kind), RuleEffect::Drop);
     }
@@ -173,7 +174,8 @@ pub fn long_against_short() -> World {
 pub fn a_state_below_the_lock() -> World {
     let mut world = with(Plan::with_checkpoints(3, 4, 4));
     try_commits(&mut world, 62);
-    // The last block's certificate of PREPAREs is its lock; that it was committed it never hears.
+    // Its lock is the last block's PREPARE certificate. It never learns that the block was
+    // committed.
     for kind in [Kind::Commit, Kind::Certificate, Kind::Data] {
         world.rule(None, Some(3), Some(kind), RuleEffect::Drop);
     }
@@ -188,20 +190,21 @@ pub fn a_state_below_the_lock() -> World {
     world
 }
 
-/// A laggard has put a part of a checkpoint's state in place when all others restart and lose what
-/// they kept of it; one of them stays away, so the next checkpoint needs the laggard.
+/// A lagging replica has installed part of a checkpoint when all others restart and lose that
+/// checkpoint. One of them stays down, so the next checkpoint needs the lagging replica.
 pub fn a_transfer_that_nobody_can_finish() -> World {
     let mut plan = Plan::with_checkpoints(5, 4, 4);
     (plan.flush_blocks, plan.gives_up_blocks) = (1, false);
     let mut world = with(plan);
     try_commits(&mut world, 6);
     crash(&mut world, 3);
-    // Ahead of what is kept for laggards, and not at a checkpoint, where a restart would take it
-    // again.
+    // Advance beyond the blocks kept for lagging replicas. Stop between checkpoints, because a
+    // restart exactly at one would recreate it.
     while status(&world, 0).executed.0 < 30 || status(&world, 0).executed.0.is_multiple_of(4) {
         try_commits(&mut world, 1);
     }
-    // For a while nobody finds its blocks, or the laggard would be there before it has begun.
+    // Hide the archived blocks for now, or the replica would catch up from them before the transfer
+    // starts.
     (0..3).for_each(|index| world.machines[index].hide_archive());
     restart(&mut world, 3);
     let is_half_way = |world: &World| world.machines[3].is_installing();
@@ -212,15 +215,15 @@ pub fn a_transfer_that_nobody_can_finish() -> World {
     world
 }
 
-/// Whether a checkpoint above this one becomes stable. Blocks alone prove little: each view has
-/// room for one, however full the window (V6).
+/// Returns whether a checkpoint above `last` becomes stable. New blocks alone prove little, because
+/// each view can commit one however full the window is (V6).
 pub fn has_checkpoint_above(world: &mut World, last: Sequence) -> bool {
     world.run_until(60 * SECOND, |world| status(world, 1).stable > last)
 }
 
-/// All but a laggard restart far above the last stable checkpoint, with what lies below it given
-/// up, and one of them never comes back: nothing is committed before the laggard has that
-/// checkpoint's state.
+/// All replicas except a lagging one restart above the last stable checkpoint, with older blocks
+/// pruned, and one stays down. Nothing can commit until the lagging replica has fetched that
+/// checkpoint.
 pub fn all_who_have_the_state_restart() -> World {
     let mut plan = Plan::with_checkpoints(11, 4, 8);
     (plan.flush_blocks, plan.gives_up_blocks) = (1, true);
@@ -239,7 +242,8 @@ pub fn all_who_have_the_state_restart() -> World {
     world
 }
 
-/// As [`commits`], without looking whether all is sound: a planted bug may have shown already.
+/// Like [`commits`], but without assertions, because an injected bug may already have caused a
+/// violation.
 fn try_commits(world: &mut World, requests: u64) {
     world.clients[0].add_requests(requests);
     world.wake(0);
