@@ -88,7 +88,7 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
 
   const late = await person(0, 'Sam');
   await follow(late, link);
-  await expect(late.getByRole('dialog')).toContainText('This invitation is used up: ask whoever sent it for a new one.');
+  await expect(late.getByRole('dialog')).toContainText('This invitation is used up: ask the sender for a new one.');
   // The one before was given to nobody, and ended when another took its place.
   const stranger = await (await browser.newContext()).newPage();
   await openPage(stranger, first);

@@ -7,10 +7,26 @@ import { describeRejection } from '../../src/lib/rejections.ts';
 
 const describe = (code: string, message: string) => describeRejection({ code, message });
 
+const vectors = JSON.parse(readFileSync('../tests/rejections.json', 'utf8')) as Record<'code' | 'message' | 'web', string>[];
+
 test('rejections are worded as in the vectors that the Rust tests share', () => {
-  const vectors = JSON.parse(readFileSync('../tests/rejections.json', 'utf8')) as Record<'code' | 'message' | 'web', string>[];
   assert.ok(vectors.length > 0);
   for (const { code, message, web } of vectors) assert.equal(describe(code, message), web);
+});
+
+test('every error code of the chat has a translation', () => {
+  const source = ['refusal', 'devices/refusal', 'sealed/refusal'].map((name) => readFileSync(`../src/${name}.rs`, 'utf8'));
+  const codes = [...source.join('').matchAll(/=> "([a-z-]+)",/g)].map((match) => match[1]);
+  assert.ok(codes.length > 30, 'the codes are read from the Rust source');
+  for (const code of codes) {
+    const examples = vectors.filter((vector) => vector.code === code);
+    assert.ok(examples.length > 0, `rejections.json has no example of ${code}`);
+    for (const { code, message } of examples) assert.notEqual(describe(code, message), describe('unknown', message));
+  }
+});
+
+test('a room’s name does not affect the choice of translation', () => {
+  assert.equal(describe('not-allowed', 'only an owner of the room "past" may do that'), 'only this room’s owners can do that');
 });
 
 test('rejections that share an error code are told apart by their message', () => {
@@ -23,6 +39,6 @@ test('rejections that share an error code are told apart by their message', () =
 });
 
 test('any other rejection keeps its message, without the placeholders of a concealed operation', () => {
-  assert.equal(describe('not-allowed', 'only an owner of the room "…" may do that'), 'only an owner of this room may do that');
+  assert.equal(describe('newer-code', 'only an owner of the room "…" may do that'), 'only an owner of this room may do that');
   assert.equal(describe('newer-code', 'there is no room "attic"'), 'there is no room "attic"');
 });
