@@ -21,10 +21,10 @@
   const { rooms } = chat;
   const phone = new MediaQuery(PHONE, false);
   /** Counts unread messages, except in rooms whose notifications are turned off. */
-  const newsIn = (list: readonly RoomInfo[]) =>
+  const unreadIn = (list: readonly RoomInfo[]) =>
     list.reduce((sum, room) => sum + (notificationSettings.level(room) === 'never' ? 0 : rooms.unread(room)), 0);
-  let news = $derived(newsIn(rooms.list));
-  let newsElsewhere = $derived(newsIn(rooms.list.filter(({ name }) => name !== rooms.current?.name)));
+  let unread = $derived(unreadIn(rooms.list));
+  let unreadElsewhere = $derived(unreadIn(rooms.list.filter(({ name }) => name !== rooms.current?.name)));
   let at = $derived(view.isAtList ? 'list' : view.panel === 'stage' ? 'sheet' : view.panel === 'details' ? 'details' : 'room');
 
   // Start recording at once, so that the Stage can replay even the first message and every user is
@@ -89,7 +89,7 @@
   }
 </script>
 
-<svelte:head><title>{news > 0 ? `(${news}) ` : ''}Outvote</title></svelte:head>
+<svelte:head><title>{unread > 0 ? `(${unread}) ` : ''}Outvote</title></svelte:head>
 <svelte:window
   onhashchange={navigated}
   onclickcapture={() => (view.isTyping = false)}
@@ -117,7 +117,7 @@
   <div class={['app', view.panel]} data-at={at}>
     <Rooms {rooms} isFullWidth={phone.current && view.isAtList} />
     {#if rooms.current !== null}
-      <Conversation room={rooms.current} {newsElsewhere} />
+      <Conversation room={rooms.current} {unreadElsewhere} />
       {#if view.panel === 'details'}
         {#key rooms.current}{#if lazy.parts !== null}<lazy.parts.Details
               room={rooms.current}

@@ -16,7 +16,7 @@
 
   const chat = getChat();
 
-  let { room, newsElsewhere }: { room: Room; newsElsewhere: number } = $props();
+  let { room, unreadElsewhere }: { room: Room; unreadElsewhere: number } = $props();
   /** The numeric codes of the room changes "mute" and "ban". */
   const SILENCING = [4, 5];
   let messages = $state<Messages | null>(null);
@@ -62,8 +62,14 @@
 
 <main>
   <div class="bar">
-    <button class="icon back" aria-label="Back to the rooms{newsElsewhere > 0 ? `, ${newsElsewhere} new` : ''}" onclick={back}>
-      <Icon name="back" />{#if newsElsewhere > 0}<span class="count">{newsElsewhere > 99 ? '99+' : newsElsewhere}</span>{/if}
+    <button
+      class="icon back"
+      aria-label="Back to the rooms{unreadElsewhere > 0 ? `, ${unreadElsewhere} new` : ''}"
+      onclick={back}
+    >
+      <Icon name="back" />{#if unreadElsewhere > 0}<span class="count">
+          {unreadElsewhere > 99 ? '99+' : unreadElsewhere}
+        </span>{/if}
     </button>
     <div class="title">
       <h1>

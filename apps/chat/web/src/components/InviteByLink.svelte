@@ -11,7 +11,7 @@
 
   let { room, chat }: { room: string; chat: Chat } = $props();
   const links = untrack(() => new Links(room, chat));
-  const isBegun = links.begin();
+  const started = links.begin();
   const DAYS = [
     [1, 'A day'],
     [7, 'A week'],
@@ -36,7 +36,7 @@
   // open.
   $effect(() => {
     void members;
-    void isBegun.then(() => links.refresh());
+    void started.then(() => links.refresh());
   });
 
   async function change(event: SubmitEvent) {

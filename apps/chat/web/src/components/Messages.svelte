@@ -210,10 +210,10 @@
   }
 
   // A room with unread messages opens at the first unread message.
-  let hasBegun = false;
+  let hasStarted = false;
   $effect(() => {
-    if (!hasBegun && room.isLoaded && items.length > 0) {
-      hasBegun = true;
+    if (!hasStarted && room.isLoaded && items.length > 0) {
+      hasStarted = true;
       untrack(() => firstNew !== undefined && viewport.keep(firstNew, BELOW));
     }
   });

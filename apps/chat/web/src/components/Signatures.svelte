@@ -51,7 +51,7 @@
   $effect(() => {
     const [owner, device] = [person, toHex(verdict.author)];
     void chat.lists.vouches(owner, device).then(
-      (isTheirs) => (vouched = isTheirs ? owner : ''),
+      (isOwnersDevice) => (vouched = isOwnersDevice ? owner : ''),
       () => undefined,
     );
   });

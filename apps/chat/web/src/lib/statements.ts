@@ -82,12 +82,12 @@ export class Statements {
    * Each member's newest statement and whether it is offline, or `null` while any member's status
    * is unknown.
    */
-  get all(): { statement: Statement | undefined; isAway: boolean }[] | null {
+  get all(): { statement: Statement | undefined; isOffline: boolean }[] | null {
     const all = this.#committee.members.map((_, id) => ({
       statement: this.#members.get(id)?.statement,
-      isAway: this.#away.has(id),
+      isOffline: this.#away.has(id),
     }));
-    return all.every(({ statement, isAway }) => statement !== undefined || isAway) ? all : null;
+    return all.every(({ statement, isOffline }) => statement !== undefined || isOffline) ? all : null;
   }
 
   /** The number of members that are not known to be offline. */

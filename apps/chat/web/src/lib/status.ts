@@ -35,7 +35,7 @@ export type Status = {
   dated_us: number | null;
 };
 
-type Member = { statement: Statement | undefined; isAway: boolean };
+type Member = { statement: Statement | undefined; isOffline: boolean };
 
 /**
  * Returns a replica's demo behaviour. Only a short identifier is accepted, because one replica
@@ -51,16 +51,16 @@ function behaviourOf(signed: Statement | undefined): string {
  * Cluster-wide facts require statements from more than `f` members.
  */
 export function statusOf(members: readonly Member[], convicts: readonly number[], { n, f }: Pick<Committee, 'n' | 'f'>): Status {
-  const here = members.flatMap(({ statement, isAway }) => (isAway ? [] : (statement ?? [])));
+  const here = members.flatMap(({ statement, isOffline }) => (isOffline ? [] : (statement ?? [])));
   const backed = (values: readonly (number | null)[]) =>
     values.filter((value) => value !== null).sort((a, b) => b - a)[f] ?? null;
   const view = backed(members.map(({ statement }) => statement?.view ?? null)) ?? 0;
   // A member that responds but hears no other member counts as unreachable, provided that other
   // members are connected.
   const isCutOff = ({ hears }: Statement) => hears.length <= 1 && here.filter((other) => other.hears.length > 1).length > f;
-  const replicas = members.map(({ statement: signed, isAway }, id) => ({
+  const replicas = members.map(({ statement: signed, isOffline }, id) => ({
     id,
-    reachable: signed !== undefined && !isAway && !isCutOff(signed),
+    reachable: signed !== undefined && !isOffline && !isCutOff(signed),
     leader: id === view % n,
     view: signed?.view ?? 0,
     committed: signed?.committed ?? 0,

@@ -95,8 +95,8 @@
     untrack(() => {
       const { machines } = facts;
       // If all replicas seemed offline, it was the web app that had lost its connection.
-      const wasAway = (id: number) => before[id]?.state === 'away' && before.some(({ state }) => state !== 'away');
-      back = machines.find(({ id, state }) => state === 'here' && wasAway(id))?.id ?? null;
+      const wasOffline = (id: number) => before[id]?.state === 'away' && before.some(({ state }) => state !== 'away');
+      back = machines.find(({ id, state }) => state === 'here' && wasOffline(id))?.id ?? null;
       [before, aside] = [machines, null];
     });
   });

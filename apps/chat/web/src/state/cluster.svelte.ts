@@ -215,7 +215,7 @@ export class Cluster {
       return;
     }
     const convicts = this.evidence.map(({ check }) => check.accused);
-    const accusations = members.map(({ statement, isAway }) => (isAway ? [] : (statement?.accuses ?? [])));
+    const accusations = members.map(({ statement, isOffline }) => (isOffline ? [] : (statement?.accuses ?? [])));
     this.witnesses = accusations.flatMap((accused, id) => (accused.every((one) => convicts.includes(one)) ? [] : id));
     const now = statusOf(members, convicts, committee);
     if (before === null) {

@@ -46,7 +46,7 @@ export type Encryptor = {
 
 /** The parts of `Sender` that the letter queue uses. */
 type Post = {
-  begun(): Promise<void>;
+  started(): Promise<void>;
   waiting(): readonly OutgoingRequest[];
   adopt(letter: QueuedMessage): OutgoingRequest;
   takeUp(nonce: number): Promise<void>;
@@ -171,7 +171,7 @@ export class EncryptedSendQueue {
     clearTimeout(this.#stuck.get(room));
     this.#stuck.delete(room);
     try {
-      await this.#post.begun();
+      await this.#post.started();
       while (await this.#step(room)) {
         // Each step advances one letter, or finds that another letter must go first.
       }

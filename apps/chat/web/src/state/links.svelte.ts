@@ -39,7 +39,7 @@ export class Links {
    * Resolves when `begin` has finished. Until then, the default link could still replace one that
    * the user configured.
    */
-  #begun: Promise<unknown> = Promise.resolve();
+  #started: Promise<unknown> = Promise.resolve();
 
   constructor(room: string, chat: Chat) {
     [this.#room, this.#chat] = [room, chat];
@@ -72,9 +72,9 @@ export class Links {
    * skipped, because they have a specific purpose.
    */
   begin(): Promise<void> {
-    const begun = this.#showOrMake();
-    this.#begun = begun.catch(() => undefined);
-    return begun;
+    const started = this.#showOrMake();
+    this.#started = started.catch(() => undefined);
+    return started;
   }
 
   async #showOrMake(): Promise<void> {
@@ -90,7 +90,7 @@ export class Links {
 
   /** Creates a link and shows it. The previously shown link is revoked if it was never shared. */
   async make(terms: Terms): Promise<void> {
-    await this.#begun;
+    await this.#started;
     await this.#make(terms);
   }
 

@@ -45,7 +45,7 @@ export class Sender {
   /** Whether some requests from the previous cluster still need a nonce. */
   #hasRest = false;
   /** Resolves once the session's next nonce is known. New requests wait for this. */
-  #begun: Promise<void> = Promise.resolve();
+  #started: Promise<void> = Promise.resolve();
   readonly #onAgreed: (outcome: Outcome & { kind: 'agreed' }, sending: OutgoingRequest) => unknown;
 
   constructor(
@@ -65,7 +65,7 @@ export class Sender {
     this.#before = clusterBefore === null ? null : new Outbox(`${clusterBefore}/${toHex(key.publicKey)}`);
     this.#onAgreed = onAgreed;
     this.#queue = new EncryptedSendQueue(this.#outbox, encryptor, {
-      begun: () => this.#begun,
+      started: () => this.#started,
       waiting: () => this.waiting,
       adopt: ({ id, payload }) => this.#show(new OutgoingRequest(payload), id),
       takeUp: (nonce) => this.#takeUp(nonce, nonce + 1),
@@ -78,8 +78,8 @@ export class Sender {
    * resubmits all unconfirmed requests.
    */
   async resume(): Promise<void> {
-    this.#begun = this.#findStart();
-    await this.#begun;
+    this.#started = this.#findStart();
+    await this.#started;
     await this.#takeUp(0, Infinity);
     await this.#queue.resume();
   }
@@ -242,19 +242,19 @@ export class Sender {
    * Returns true if a finished request stays visible. Failed posts stay until they are dismissed,
    * even across visits. Other failures are reported by their callers.
    */
-  #stays(sending: OutgoingRequest, state: OutgoingState): boolean {
+  #keepsInOutbox(sending: OutgoingRequest, state: OutgoingState): boolean {
     return !['agreed', 'elsewhere'].includes(state.kind) && sending.room !== null && !sending.isHidden;
   }
 
   #finish(sending: OutgoingRequest, state: OutgoingState): void {
     sending.finish(state);
-    if (!this.#stays(sending, state)) {
+    if (!this.#keepsInOutbox(sending, state)) {
       this.#forget(sending);
     }
   }
 
   async #reserve(sending: OutgoingRequest, payload: Uint8Array): Promise<number> {
-    await this.#begun;
+    await this.#started;
     this.#checkNotCancelled(sending);
     const nonce = await this.#outbox.reserve(Date.now(), payload);
     if (nonce === null) {
@@ -269,7 +269,7 @@ export class Sender {
    * request. A tab that closes while it signs then leaves no gap for later requests to wait behind.
    */
   async #signWithAuthor(sending: OutgoingRequest, payload: Uint8Array, author: Signer): Promise<number> {
-    await this.#begun;
+    await this.#started;
     for (;;) {
       const nonce = await this.#outbox.peekNonce(Date.now());
       if (nonce === null) {
@@ -324,7 +324,7 @@ export class Sender {
       this.#queue.goOn();
     } else if (outcome.kind === 'agreed' || outcome.kind === 'rejected') {
       // If the outcome cannot be stored, the next visit just submits the request again.
-      await this.#settle(request, outcome, this.#stays(sending, outcome)).catch(() => undefined);
+      await this.#settle(request, outcome, this.#keepsInOutbox(sending, outcome)).catch(() => undefined);
       if (outcome.kind === 'agreed') {
         sending.tookMs = Date.now() - sending.sentAtMs;
         // Keep the pending row until the decrypted message is in the room. If this fails, the room
@@ -354,12 +354,12 @@ export class Sender {
   }
 
   /**
-   * Records that a request's nonce is used. If it `stays` visible, it remains in the outbox, so
+   * Records that a request's nonce is used. If `isKept` is set, it remains in the outbox, so
    * that the next visit fetches its outcome again.
    */
-  async #settle(request: SignedRequest, outcome: Proven, stays: boolean): Promise<void> {
+  async #settle(request: SignedRequest, outcome: Proven, isKept: boolean): Promise<void> {
     await this.#outbox.advance(Number(request.nonce) + 1);
-    if (!stays) {
+    if (!isKept) {
       await this.#outbox.drop(Number(request.nonce));
     }
     if (outcome.kind === 'rejected' && outcome.code === 'nonce-reused') {

@@ -140,7 +140,7 @@ test('what the members signed while the page’s computer slept is old when it w
 
 const status = (says: Record<number, Partial<Statement>>, convicts: number[] = []) =>
   statusOf(
-    ALL.map((id) => ({ statement: statementOf(id, says[id]), isAway: false })),
+    ALL.map((id) => ({ statement: statementOf(id, says[id]), isOffline: false })),
     convicts,
     cluster.committee,
   );

@@ -83,8 +83,8 @@ function lastFields<T>(reader: Reader, fields: Record<keyof T, (reader: Reader) 
 
 /** Reads an imported author's nickname, and ignores it unless it is a plausible name. */
 function nick(reader: Reader): string | undefined {
-  const said = reader.option(text) ?? '';
-  return /\P{White_Space}/u.test(said) && !/\p{Cc}/u.test(said) && utf8(said).length <= MAX_NICK_BYTES ? said : undefined;
+  const name = reader.option(text) ?? '';
+  return /\P{White_Space}/u.test(name) && !/\p{Cc}/u.test(name) && utf8(name).length <= MAX_NICK_BYTES ? name : undefined;
 }
 
 const TEXT_FIELDS = {
@@ -197,6 +197,6 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
  * Encodes plain text as content, as replicas do for messages from before structured content
  * existed.
  */
-export function contentOfText(said: string): Uint8Array {
-  return encodeContent({ kind: 'text', text: said, reply: null, originalTimeUs: null });
+export function contentOfText(message: string): Uint8Array {
+  return encodeContent({ kind: 'text', text: message, reply: null, originalTimeUs: null });
 }

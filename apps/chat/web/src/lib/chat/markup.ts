@@ -83,6 +83,6 @@ export function mentionsIn(text: string, people: readonly { key: string; name: s
   const all = blocks(text, new Set(people.map(({ name }) => name))).flatMap((block) =>
     block.kind === 'code' ? [] : block.pieces,
   );
-  const said = new Set(all.flatMap((piece) => (piece.kind === 'mention' ? [piece.name] : [])));
-  return people.filter(({ name }) => said.has(name)).map(({ key }) => key);
+  const names = new Set(all.flatMap((piece) => (piece.kind === 'mention' ? [piece.name] : [])));
+  return people.filter(({ name }) => names.has(name)).map(({ key }) => key);
 }

@@ -65,6 +65,6 @@ export function findMentions(text: string, names: ReadonlySet<string>): Mention[
 
 /** Returns the partial name after an `@` at the end of the text, for autocompletion. */
 export function partialMention(text: string): string | undefined {
-  const begun = /[@＠]([^\s@＠]{0,30})$/u.exec(text);
-  return begun === null || isInWord(text[begun.index - 1]) || text[begun.index - 1] === '/' ? undefined : begun[1];
+  const typed = /[@＠]([^\s@＠]{0,30})$/u.exec(text);
+  return typed === null || isInWord(text[typed.index - 1]) || text[typed.index - 1] === '/' ? undefined : typed[1];
 }

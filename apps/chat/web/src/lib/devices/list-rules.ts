@@ -106,7 +106,7 @@ function isEnough(state: DeviceListState, signer: DeviceRecord, list: DeviceList
  * Validates a list. Returns the age of its signers if it is a recovery override, `null` if it is an
  * ordinary change, or `'refused'`.
  */
-function judge(state: DeviceListState, { list, signer, second, timeUs }: Step): number | null | 'refused' {
+function checkStep(state: DeviceListState, { list, signer, second, timeUs }: Step): number | null | 'refused' {
   const { keys } = state;
   const [one, other] = [keys.get(signer), second === null ? null : keys.get(second)];
   if (one === undefined || other === undefined || !isWellFormed(state, list)) {
@@ -135,7 +135,7 @@ function judge(state: DeviceListState, { list, signer, second, timeUs }: Step): 
 export function after(state: DeviceListState, step: Step): DeviceListState | null {
   const { list, signer } = step;
   const timeUs = Math.max(step.timeUs, state.timeUs);
-  const age = judge(state, { ...step, timeUs });
+  const age = checkStep(state, { ...step, timeUs });
   if (age === 'refused') {
     return null;
   }

@@ -139,10 +139,10 @@ export class DeviceChain {
       throw new DeviceChainError('refused');
     }
     if (this.ever.get(signed.author)?.isCode === true) {
-      const brought = keysOf(list).filter((key) => this.at(this.number)?.has(key) !== true);
+      const addedKeys = keysOf(list).filter((key) => this.at(this.number)?.has(key) !== true);
       this.#codeUses = [
         ...this.#codeUses,
-        { list: list.number, timeUs: standing.timeUs, code: signed.author, added: brought.sort() },
+        { list: list.number, timeUs: standing.timeUs, code: signed.author, added: addedKeys.sort() },
       ];
     }
     [this.#state, this.#history] = [standing, [...this.#history, { id, keys: new Set(keysOf(list)) }]];

@@ -100,15 +100,15 @@ export function blockStory(received: readonly TraceEvent[], place: number, membe
   // A replica that detects the leader's equivocation before voting never votes, so count recipients
   // as present too.
   const isTwice = lies.some(isProposal);
-  const isThere = (id: number) => votes.some(({ from, to }) => from === id || (isTwice && to === id));
-  const honest = machines(members).filter((id) => isThere(id) && !liars.includes(id));
+  const takesPart = (id: number) => votes.some(({ from, to }) => from === id || (isTwice && to === id));
+  const honest = machines(members).filter((id) => takesPart(id) && !liars.includes(id));
   const backed = votes.filter(({ from }) => honest.includes(from));
   const [first] = votes;
   if (first === undefined || (liars.length === 0 && !votes.some(({ hasRequests }) => hasRequests))) {
     return null;
   }
   const id = mostCommon(backed.filter(isCommit)) ?? mostCommon(backed) ?? first.id;
-  const silent = machines(members).filter((id) => !isThere(id));
+  const silent = machines(members).filter((id) => !takesPart(id));
   const cast = { members, leader, liars, silent, honest, id, startUs: first.atUs };
   const story = (plot: Plot | null, more: readonly TraceEvent[] = []) =>
     plot && { ...plot, machine: liars[0] ?? leader, place, id, atUs: first.atUs, record: inOrder([...votes, ...more]) };

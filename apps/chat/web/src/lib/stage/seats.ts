@@ -61,9 +61,9 @@ export function momentAt(
   absent = cast.silent,
 ): Moment {
   const { members, leader, liars, silent, honest, startUs } = cast;
-  const come = votes.filter((one) => one.atUs <= atUs);
+  const arrived = votes.filter((one) => one.atUs <= atUs);
   const seatsOf = (to: number) => {
-    const had = come.filter(has(to));
+    const had = arrived.filter(has(to));
     const seat = (from: number) =>
       seatOf(
         had.filter((one) => one.from === from),
@@ -72,7 +72,7 @@ export function momentAt(
     return machines(members).map((from) => seat(from) ?? (absent.includes(from) ? '-' : '.'));
   };
   const seats = machines(members).map((to) => (honest.includes(to) ? seatsOf(to).join('') : ''));
-  const sent = come.filter(({ from, to }) => from !== to && honest.includes(to));
+  const sent = arrived.filter(({ from, to }) => from !== to && honest.includes(to));
   // Each wire shows only its latest vote.
   const onWires = (these: TraceEvent[]): Vote[] =>
     these

@@ -22,7 +22,7 @@ const CHANGE_OF_MEMBERS = 1;
  */
 const RULES_MARK = utf8('rules of');
 
-type Change = { mode: number; expiresUs: bigint; leave: number[]; come: Member[] };
+type Change = { mode: number; expiresUs: bigint; leave: number[]; joining: Member[] };
 
 const readSigned = (reader: Reader): SignaturePart => ({ replica: reader.u16(), signature: reader.fixed(64) });
 const writeMember = (writer: Writer, member: Member) => writer.fixed(member.consensusKey, 32).fixed(member.linkKey, 32);
@@ -66,31 +66,31 @@ async function checkChange({ control, timeUs }: Header, committee: Committee): P
   const reader = new Reader(control ?? new Uint8Array(1));
   need(reader.u8() === CHANGE_OF_MEMBERS, 'the block contains no membership change');
   const [mode, expiresUs, leave] = [reader.u8(), reader.u64(), reader.list(MAX_MEMBERS, () => reader.u16())];
-  const come = reader.list(MAX_MEMBERS, () => ({ consensusKey: reader.fixed(32), linkKey: reader.fixed(32) }));
+  const joining = reader.list(MAX_MEMBERS, () => ({ consensusKey: reader.fixed(32), linkKey: reader.fixed(32) }));
   const [approvals, consents] = [reader.list(MAX_MEMBERS, readSigned), reader.list(MAX_MEMBERS, () => reader.fixed(64))];
   reader.end();
   need(timeUs <= expiresUs, 'the block is later than its change allows');
   const written = new Writer().u8(mode).u64(expiresUs);
-  written.list(leave, (writer, place) => writer.u16(place)).list(come, writeMember);
+  written.list(leave, (writer, place) => writer.u16(place)).list(joining, writeMember);
   const id = digest(written.bytes());
   const approval = (replica: number) => digest(id, new Writer().u16(replica).bytes());
   const verdicts = await Promise.all([
     areSignaturesValid(approvals, committee.quorum, committee, Kind.ChangeApproval, approval),
-    ...come.map(({ consensusKey: key }, at) =>
+    ...joining.map(({ consensusKey: key }, at) =>
       isValid(key, signingBytes(committee.replicaDomain, Kind.Consent, digest(id, key)), consents[at] ?? new Uint8Array()),
     ),
   ]);
-  need(consents.length === come.length && !verdicts.includes(false), 'the change lacks an approval or a consent');
-  return { mode, expiresUs, leave, come };
+  need(consents.length === joining.length && !verdicts.includes(false), 'the change lacks an approval or a consent');
+  return { mode, expiresUs, leave, joining };
 }
 
 /**
  * H1: returns the members after a change. Newcomers take the IDs of leaving members, and the last
  * members move into any remaining gaps.
  */
-function membersAfter({ members: present }: Committee, { leave, come }: Change): Member[] {
-  const members = [...present.map((member, place) => come[leave.indexOf(place)] ?? member), ...come.slice(leave.length)];
-  for (const place of leave.slice(come.length).reverse()) {
+function membersAfter({ members: present }: Committee, { leave, joining }: Change): Member[] {
+  const members = [...present.map((member, place) => joining[leave.indexOf(place)] ?? member), ...joining.slice(leave.length)];
+  for (const place of leave.slice(joining.length).reverse()) {
     members.copyWithin(place, -1).pop();
   }
   return members;
@@ -106,11 +106,11 @@ function atOnce({ mode, n, f, quorum }: Committee): number {
  * contains the change.
  */
 function committeeAfter(ended: Committee, change: Change, id: Uint8Array): Committee {
-  const { leave, come } = change;
+  const { leave, joining } = change;
   const areMembers = leave.every((place, at) => place > (leave[at - 1] ?? -1) && place < ended.n);
   need(areMembers, 'the departing replicas are not members listed in ascending order');
   const used = new Set([ended, ...ended.past.map(({ committee }) => committee)].flatMap(({ members }) => keysOf(members)));
-  need(!keysOf(come).some((key) => used.has(key)), 'a former member’s key is reused');
+  need(!keysOf(joining).some((key) => used.has(key)), 'a former member’s key is reused');
   const salt = digest(utf8('outvote/border'), ended.digest, id);
   if (areEqual(ended.bytes.subarray(0, 8), RULES_MARK) && new DataView(ended.bytes.slice(8, 10).buffer).getUint16(0) > 1) {
     salt.set(ended.bytes.subarray(0, 10));
@@ -125,9 +125,9 @@ function committeeAfter(ended: Committee, change: Change, id: Uint8Array): Commi
     ended.bytes.subarray(41, 74),
   );
   const next = decodeCommittee(concat(head, new Writer().list(membersAfter(ended, change), writeMember).bytes(), ended.cluster));
-  need(leave.length + come.length > 0 || next.mode !== ended.mode, 'the change changes nothing');
+  need(leave.length + joining.length > 0 || next.mode !== ended.mode, 'the change changes nothing');
   need(
-    leave.length <= atOnce(ended) && (come.length <= atOnce(next) || ended.n === 1),
+    leave.length <= atOnce(ended) && (joining.length <= atOnce(next) || ended.n === 1),
     'too many replicas leave or join at once',
   );
   return next;
@@ -143,7 +143,7 @@ async function cross(ended: Committee, proof: BlockProof): Promise<Committee> {
   need(areEmpty, 'the proof’s headers do not lead from a change over empty blocks to the certified block');
   need(
     border.sequence > (ended.past.at(-1)?.sequence ?? 0n),
-    'the epoch’s final block does not come after that of the previous epoch',
+    'the epoch’s final block does not joining after that of the previous epoch',
   );
   const [id, signers] = [headerId(border), proof.commits.map(({ replica }) => replica)];
   const next = committeeAfter(ended, await checkChange(border, ended), id);

@@ -89,11 +89,11 @@ export class CheckedLists {
     const outcomes = new Map<string, unknown>();
     const known = (person: string) => this.#known.get(person) ?? new DeviceChain(person);
     /** The lists verified so far from truncated responses. */
-    const begun = new Map<string, DeviceChain>();
+    const partial = new Map<string, DeviceChain>();
     people.forEach((person) => this.#pins.recall(person));
     // Long responses are truncated, so keep querying until every user is complete.
     for (let rest = people; rest.length > 0; rest = people.filter((person) => !outcomes.has(person))) {
-      const before = rest.map((person) => begun.get(person) ?? known(person));
+      const before = rest.map((person) => partial.get(person) ?? known(person));
       const asked = before.map(({ person, number }) => ({ person, after: number }));
       const response = readDevices(await this.#source.ask({ kind: 'devices', people: asked }, signer));
       if (response.length === 0) {
@@ -113,7 +113,7 @@ export class CheckedLists {
         } else if (at === 0 && lists.number === old.number) {
           throw new DeviceChainError('older');
         }
-        begun.set(old.person, lists);
+        partial.set(old.person, lists);
       };
       await Promise.all(before.map((old, at) => take(old, at).catch((error: unknown) => outcomes.set(old.person, error))));
     }
