@@ -7,8 +7,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use core::fmt;
 use core::ops::Deref;
 
-/// An immutable, reference-counted value with a cached digest. ("Sealed" does not mean encrypted
-/// here.)
+/// An immutable, reference-counted value with a cached digest.
 ///
 /// The digest is computed once, when the value is created or decoded, and clones are cheap. This
 /// matters because a request passes through the gateway, the pool, a block, the log, the executor

@@ -68,7 +68,7 @@ pub(crate) fn router(
     let guard = Arc::new(Guards::new(handle, hosts));
     // The OpenAPI document is filled in once all routes are known, including its own.
     let document = Arc::new(OnceLock::new());
-    // The application may have its own fallback, such as its web app. Otherwise, `in_our_shape`
+    // The application may have its own fallback, such as its web app. Otherwise, `to_api_error`
     // converts the bare 404 into a JSON error.
     let (router, documented) = own(handle, Arc::clone(&document)).merge(application).into_parts();
     document.get_or_init(|| openapi::document(&documented));

@@ -138,7 +138,7 @@ pub(crate) async fn serve_stream<S: AsyncRead + AsyncWrite + Unpin + Send + 'sta
         async move {
             let answer = answer.await;
             // A response that the kernel cannot accept at once keeps the request marked as in
-            // progress itself (see `unread_answers`).
+            // progress itself (see `response_budget`).
             drop(under_way);
             answer
         }

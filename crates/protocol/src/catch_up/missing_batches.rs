@@ -40,7 +40,7 @@ impl Replica {
         let (me, quorum) = (self.config.me, self.quorum);
         let mut fetches = Vec::new();
         for (id, entry) in &mut self.chain.entries {
-            // C10: skip blocks that are already being fetched for a `Need`.
+            // C10: skip blocks that are already being fetched as a piece of a needed chain.
             if !lacking.has(entry) || self.catch_up.piece_fetches.contains_key(id) || entry.fetch_due > now {
                 continue;
             }

@@ -1,5 +1,5 @@
 //! Retry state for fetching one block or its batches. Each piece has one outstanding request,
-//! however many `Need`s are waiting for it (C10).
+//! however many needed blocks depend on it (C10).
 
 use crate::agreement::Missing;
 use crate::limits::ROUNDS_SLOWER_MAX;

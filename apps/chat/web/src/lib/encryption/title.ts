@@ -1,4 +1,4 @@
-/** An encrypted room's title, which is sent as an encrypted message. This mirrors `TitleLine`. */
+/** An encrypted room's title, which is sent as an encrypted message. This mirrors `TitleEntry`. */
 
 import { Reader, Writer } from '../borsh.ts';
 import { areEqual } from '../bytes.ts';
