@@ -1,4 +1,6 @@
-/** Answers and statements that real replicas signed, beside what their JSON says. */
+/**
+ * Decodes responses and statements that real replicas signed, and compares them with their JSON.
+ */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,6 +1,5 @@
 /**
- * What the terminal and the page must agree on to the last byte: vectors that the chat's own code
- * wrote.
+ * Vectors from the chat's Rust code, on which the web app and the command-line client must agree.
  */
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-/** The built page on the wire. */
+/** The compressed files of the built web app. */
 
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Lists of devices and their codes. The replicas and the terminal are held to the same vectors. */
+/** Device lists and recovery codes. The Rust tests read the same vectors. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

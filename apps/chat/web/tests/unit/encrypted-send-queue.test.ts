@@ -1,4 +1,7 @@
-/** Letters that two tabs share. One tab is a `Sender`; of the other only its outbox is there. */
+/**
+ * Queued encrypted messages that two tabs share. One tab is a `Sender`, and the other is
+ * represented only by its outbox.
+ */
 
 import assert from 'node:assert/strict';
 import test, { mock } from 'node:test';

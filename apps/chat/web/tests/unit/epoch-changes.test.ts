@@ -1,4 +1,4 @@
-/** The published border proofs, and what a browser that knows a committee makes of them. */
+/** Verifying the published epoch change proofs, starting from a known committee. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

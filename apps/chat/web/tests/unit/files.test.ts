@@ -1,4 +1,4 @@
-/** Pictures and files before they are sent, and an opened picture. */
+/** Preparing pictures and files for sending, and viewing a picture. */
 
 import assert from 'node:assert/strict';
 import test from 'node:test';

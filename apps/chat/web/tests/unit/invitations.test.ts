@@ -1,4 +1,4 @@
-/** Invitation links, by vectors that the chat's own code wrote. */
+/** Invitation links, checked against vectors from the chat's Rust code. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

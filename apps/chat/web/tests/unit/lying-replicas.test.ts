@@ -1,4 +1,4 @@
-/** What the page makes of sealed rooms when all replicas lie. Each new object is a new visit. */
+/** Encrypted rooms when all replicas lie. Each new object represents a new visit. */
 
 import assert from 'node:assert/strict';
 import test from 'node:test';

@@ -1,4 +1,4 @@
-/** Which messages are worth a notification. */
+/** Which messages trigger a notification. */
 
 import assert from 'node:assert/strict';
 import test from 'node:test';

@@ -1,4 +1,4 @@
-/** Which request gets which nonce. The outbox of `outvote-client` plays the same vectors. */
+/** Assigning nonces to requests. The outbox of `outvote-client` is tested with the same vectors. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** What takes days, such as sleep and the votes of two devices; and the notebook's lines. */
+/** Device behaviour that spans days, such as sleep and recovery overrides, and notebook entries. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Who is told what: reports, heirs, hosts, and what rooms are called. */
+/** Recipients of reports, successors of owners, host names and room titles. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

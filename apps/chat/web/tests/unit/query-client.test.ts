@@ -1,4 +1,4 @@
-/** Which answers the page believes, and whom it names for the others. */
+/** Which responses the web app accepts, and which replicas it blames for the others. */
 
 import assert from 'node:assert/strict';
 import test from 'node:test';

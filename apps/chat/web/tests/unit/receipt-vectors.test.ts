@@ -1,6 +1,6 @@
 /**
- * The published vectors: the page judges each receipt as the command line and the document's own
- * verifier do, in the same words.
+ * The web app must give the same verdict and message for each published receipt vector as the
+ * command line and the manual's verifier.
  */
 
 import assert from 'node:assert/strict';

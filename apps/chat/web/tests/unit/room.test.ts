@@ -1,4 +1,4 @@
-/** Which of a room's entries a page has, and for how long. */
+/** Which of a room's entries the web app keeps loaded, and for how long. */
 
 import assert from 'node:assert/strict';
 import test from 'node:test';

@@ -1,4 +1,4 @@
-/** The latest line of a room in the list. */
+/** The preview of each room's latest message in the room list. */
 
 import assert from 'node:assert/strict';
 import test from 'node:test';

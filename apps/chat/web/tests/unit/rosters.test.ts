@@ -1,4 +1,4 @@
-/** K1, K3, K4, K6, K10, K12: the page judges replicas' answers as the terminal does. */
+/** K1, K3, K4, K6, K10, K12: the web app verifies responses as the command-line client does. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** The formats of sealed rooms, held to what the terminal wrote and to published vectors. */
+/** The formats of encrypted rooms, checked against the Rust code's vectors and published ones. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** What waits when a chat goes on under another committee. Each `Sender` is a browser's tab. */
+/** Pending requests when the committee changes. Each `Sender` represents a browser tab. */
 
 import assert from 'node:assert/strict';
 import test, { mock } from 'node:test';

@@ -1,4 +1,4 @@
-/** Who is here, and how far the cluster is, by what members signed and how old that is. */
+/** Deriving reachability and progress from the replicas' signed statements and their age. */
 
 import assert from 'node:assert/strict';
 import test from 'node:test';

@@ -1,4 +1,4 @@
-/** What people type, paste and attach. The terminal chat reads the same vectors. */
+/** Parsing typed and pasted text and attachments. The Rust tests read the same vectors. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

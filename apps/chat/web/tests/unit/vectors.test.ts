@@ -1,4 +1,4 @@
-/** The published example receipts, which another program in another language signed. */
+/** The published example receipts, which an independent program signed. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** What is begun in a room, and which browsers forget who began it. */
+/** A room's unsent draft, and which browsers delete the user's key. */
 
 import assert from 'node:assert/strict';
 import test from 'node:test';

@@ -1,6 +1,6 @@
 /**
- * Every edge of Ed25519, with the verdicts that the replicas give: rule M6. The same file is read
- * by the replicas' own tests.
+ * Rule M6: the edge cases of Ed25519, with the replicas' verdicts. The Rust tests read the same
+ * file.
  */
 
 import assert from 'node:assert/strict';
