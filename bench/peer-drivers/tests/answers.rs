@@ -10,7 +10,7 @@ fn batch() -> Vec<String> {
 }
 
 #[test]
-fn a_full_pool_is_asked_again_and_a_known_transaction_is_not() {
+fn transactions_are_resubmitted_to_a_full_mempool_unless_they_are_duplicates() {
     let full = json!({"id": 0, "error": {"data": "mempool is full"}});
     let known = json!({"id": 1, "error": {"data": "tx already exists in cache"}});
     let taken = json!({"id": 2, "result": {"code": 0}});
@@ -18,7 +18,7 @@ fn a_full_pool_is_asked_again_and_a_known_transaction_is_not() {
 }
 
 #[test]
-fn a_list_of_one_is_answered_by_no_list() {
+fn a_batch_of_one_may_get_a_single_response_object() {
     assert!(refused(&batch()[..1], &json!({"id": 0, "result": {"code": 0}})).is_empty());
 }
 

@@ -50,7 +50,7 @@ fn a_ratio_needs_both_figures_and_something_to_divide_by() {
 }
 
 #[test]
-fn kills_of_all_rounds_count_alike() {
+fn the_failover_median_covers_the_kills_of_all_rounds() {
     let rounds = [round(1.0, vec![100.0, 300.0]), round(3.0, vec![200.0])];
     let medians = medians(&rounds);
     assert_eq!(medians.failover_ms, Some(200.0));
@@ -84,7 +84,7 @@ fn ratios_divide_ours_by_etcd_with_three_members() {
 
 // A level that only one system measured has no ratio, and a level that neither measured is omitted.
 #[test]
-fn the_ladder_holds_medians_against_each_other() {
+fn concurrency_rows_compare_medians() {
     let climbed = |rates: &[f64]| Round {
         points: STEPS.iter().zip(rates).map(|(step, rate)| point(None, step.outvote, *rate)).collect(),
         ..Round::default()
@@ -100,7 +100,7 @@ fn the_ladder_holds_medians_against_each_other() {
 }
 
 #[test]
-fn a_goal_of_the_ladder_is_held_against_the_middle_ratio_of_the_shares() {
+fn a_concurrency_goal_uses_the_median_ratio_of_the_cpu_shares() {
     let is_met = |ours: [f64; 3]| {
         let climbed = |name, rates: [f64; 3]| {
             let points = [20, 30, 40]
@@ -118,7 +118,7 @@ fn a_goal_of_the_ladder_is_held_against_the_middle_ratio_of_the_shares() {
 }
 
 #[test]
-fn who_outvotes_a_liar_is_held_against_ours_on_the_same_machines() {
+fn bft_systems_are_compared_with_outvote_at_the_same_cpu_share() {
     let held = |scale, saturated, alone| {
         let points = vec![
             point(Some(40), Workload::Saturated, saturated),
@@ -147,7 +147,7 @@ fn who_outvotes_a_liar_is_held_against_ours_on_the_same_machines() {
 // Each round has 1,000 writes per second, a p50 of 1 ms and a p99 of 5 ms at 70 % load, each
 // multiplied by the scale.
 #[test]
-fn the_federated_mode_is_held_to_what_others_do_in_the_same_run() {
+fn federated_goals_are_relative_to_other_systems_in_the_same_run() {
     let own = Round { needless_changes: Some(0), ..round(2.0, vec![160.0]) };
     let rows = [
         row("federated-3", vec![own.clone(), Round { needless_changes: Some(1), ..own }]),
@@ -179,7 +179,7 @@ fn without_etcd_there_is_no_ratio() {
 }
 
 #[test]
-fn what_a_load_prints_is_read_and_what_lacks_a_field_is_not() {
+fn load_output_is_parsed_unless_a_field_is_missing() {
     let good = json!({"ops_per_s": 12.5, "latency_ms": {"p50": 1.0, "p90": 2.0, "p99": 3.0, "max": 4.0}});
     assert_eq!(Measurement::read(&good).unwrap(), measure(12.5, 1.0, 3.0));
     assert!(Measurement::read(&json!({"ops_per_s": 12.5})).is_err());

@@ -55,7 +55,7 @@ fn each_row_says_what_it_switches_off() {
 }
 
 #[test]
-fn goals_stand_beside_what_was_measured() {
+fn goals_are_shown_next_to_the_measurements() {
     let text = section(&report());
     assert!(text.contains("| 1.00 | at least 2 | **missed** | 1.00 |"), "{text}");
     assert!(text.contains("| 1.00 | at most 1.1 | met | 1.00 |"), "{text}");
@@ -70,7 +70,7 @@ fn what_did_not_run_is_named_with_its_reason() {
 
 // With an empty `PATH`, no system can be installed.
 #[test]
-fn a_run_that_could_measure_nothing_is_no_success() {
+fn a_run_that_measures_nothing_fails() {
     let folder = tempfile::tempdir().unwrap();
     let mut run = Command::new(env!("CARGO_BIN_EXE_outvote-peers"));
     run.args(["--only", "etcd", "--program", "nobody", "--tools"]).arg(folder.path());
@@ -81,7 +81,7 @@ fn a_run_that_could_measure_nothing_is_no_success() {
 }
 
 #[test]
-fn only_what_stands_between_the_markers_is_replaced() {
+fn only_the_text_between_the_markers_is_replaced() {
     let page = format!("# Page\n\nbefore\n\n{BEGIN}\nold\n{END}\n\nafter\n");
     let fresh = replace_section(&page, (BEGIN, END), "new\n", Path::new("page.md")).unwrap();
     assert_eq!(fresh, format!("# Page\n\nbefore\n\n{BEGIN}\n\nnew\n\n{END}\n\nafter\n"));
@@ -174,7 +174,7 @@ fn the_report_has_the_fields_that_scripts_read() {
 }
 
 #[test]
-fn names_choose_rows_and_beginnings_choose_all_that_begin_so() {
+fn systems_are_selected_by_name_or_prefix() {
     let names = |only: &[&str]| {
         let only: Vec<String> = only.iter().map(|name| (*name).to_owned()).collect();
         select(&only).map(|found| found.iter().map(|system| system.about.name).collect::<Vec<_>>())

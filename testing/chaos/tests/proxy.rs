@@ -15,13 +15,13 @@ fn loopback() -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], 0))
 }
 
-struct Stage {
+struct Fixture {
     listener: TcpListener,
     proxy: Proxy,
     control: Control,
 }
 
-impl Stage {
+impl Fixture {
     async fn new() -> Self {
         let listener = TcpListener::bind(loopback()).await.unwrap();
         let link = Link::to(listener.local_addr().unwrap());
@@ -69,9 +69,9 @@ async fn is_reset(stream: &mut TcpStream) {
 }
 
 #[tokio::test]
-async fn a_fair_line_changes_nothing_and_passes_the_end_of_the_stream_on() {
-    let stage = Stage::new().await;
-    let (mut near, mut far) = stage.connect().await;
+async fn a_fault_free_link_forwards_all_bytes_and_the_end_of_the_stream() {
+    let fixture = Fixture::new().await;
+    let (mut near, mut far) = fixture.connect().await;
     let bytes = content(300_000);
     let (sent, got) = tokio::join!(near.write_all(&bytes), received(&mut far, bytes.len()));
     sent.unwrap();
@@ -83,17 +83,17 @@ async fn a_fair_line_changes_nothing_and_passes_the_end_of_the_stream_on() {
     assert_eq!(received(&mut near, 8).await, b"farewell");
     far.shutdown().await.unwrap();
     assert_eq!(near.read(&mut [0; 8]).await.unwrap(), 0);
-    stage.until("it is closed", |counts| counts.open == 0).await;
-    let counts = stage.control.counts();
+    fixture.until("it is closed", |counts| counts.open == 0).await;
+    let counts = fixture.control.counts();
     assert_eq!((counts.resets, counts.bytes_forward, counts.bytes_back), (0, 300_000, 8));
 }
 
 // Faults: F-N03
 #[tokio::test]
-async fn a_delay_makes_each_direction_as_late_as_it_says() {
-    let stage = Stage::new().await;
-    let (mut near, mut far) = stage.connect().await;
-    stage.control.set_both(Conditions::with_delay(Delay::Fixed(Duration::from_millis(30))));
+async fn a_delay_applies_to_each_direction() {
+    let fixture = Fixture::new().await;
+    let (mut near, mut far) = fixture.connect().await;
+    fixture.control.set_both(Conditions::with_delay(Delay::Fixed(Duration::from_millis(30))));
     let begun = Instant::now();
     near.write_all(b"ping").await.unwrap();
     assert_eq!(received(&mut far, 4).await, b"ping");
@@ -105,11 +105,11 @@ async fn a_delay_makes_each_direction_as_late_as_it_says() {
 
 // Faults: F-N03
 #[tokio::test]
-async fn what_comes_after_a_late_piece_keeps_its_place() {
-    let stage = Stage::new().await;
-    let (mut near, mut far) = stage.connect().await;
+async fn random_delays_preserve_the_order_of_bytes() {
+    let fixture = Fixture::new().await;
+    let (mut near, mut far) = fixture.connect().await;
     let (least, most) = (Duration::from_micros(10), Duration::from_millis(20));
-    stage.control.set_both(Conditions::with_delay(Delay::HeavyTail { least, shape: 1.1, most }));
+    fixture.control.set_both(Conditions::with_delay(Delay::HeavyTail { least, shape: 1.1, most }));
     let bytes = content(20_000);
     for piece in bytes.chunks(100) {
         near.write_all(piece).await.unwrap();
@@ -121,117 +121,117 @@ async fn what_comes_after_a_late_piece_keeps_its_place() {
 // Faults: F-N05
 #[tokio::test]
 async fn one_stalled_direction_leaves_the_other_open_and_loses_nothing() {
-    let stage = Stage::new().await;
-    let (mut near, mut far) = stage.connect().await;
-    stage.control.set(Direction::Forward, Conditions::default().with_flow(Flow::Stalled));
+    let fixture = Fixture::new().await;
+    let (mut near, mut far) = fixture.connect().await;
+    fixture.control.set(Direction::Forward, Conditions::default().with_flow(Flow::Stalled));
     near.write_all(b"heard later").await.unwrap();
     far.write_all(b"heard at once").await.unwrap();
     assert_eq!(received(&mut near, 13).await, b"heard at once");
-    assert_eq!(stage.control.counts().bytes_forward, 0);
-    stage.control.heal();
+    assert_eq!(fixture.control.counts().bytes_forward, 0);
+    fixture.control.heal();
     assert_eq!(received(&mut far, 11).await, b"heard later");
 }
 
 // Faults: F-N11
 #[tokio::test]
-async fn a_hole_takes_everything_says_nothing_and_ends_in_a_reset() {
-    let stage = Stage::new().await;
-    let (mut near, mut far) = stage.connect().await;
-    stage.control.set_both(Conditions::default().with_flow(Flow::Discarded));
+async fn a_black_hole_discards_everything_and_ends_in_a_reset() {
+    let fixture = Fixture::new().await;
+    let (mut near, mut far) = fixture.connect().await;
+    fixture.control.set_both(Conditions::default().with_flow(Flow::Discarded));
     near.write_all(b"into nowhere").await.unwrap();
-    stage.until("it is swallowed", |counts| counts.discarded == 12).await;
-    assert_eq!(stage.control.counts().bytes_forward, 0);
-    stage.control.heal();
+    fixture.until("it is swallowed", |counts| counts.discarded == 12).await;
+    assert_eq!(fixture.control.counts().bytes_forward, 0);
+    fixture.control.heal();
     is_reset(&mut near).await;
     is_reset(&mut far).await;
 }
 
 // Faults: F-N11
 #[tokio::test]
-async fn a_hole_does_not_say_that_the_other_end_hung_up() {
-    let stage = Stage::new().await;
-    let (mut near, mut far) = stage.connect().await;
-    stage.control.set_both(Conditions::default().with_flow(Flow::Discarded));
+async fn a_black_hole_hides_that_the_peer_closed() {
+    let fixture = Fixture::new().await;
+    let (mut near, mut far) = fixture.connect().await;
+    fixture.control.set_both(Conditions::default().with_flow(Flow::Discarded));
     near.write_all(b"into nowhere").await.unwrap();
-    stage.until("it is swallowed", |counts| counts.discarded == 12).await;
+    fixture.until("it is swallowed", |counts| counts.discarded == 12).await;
     drop(near);
     let told = tokio::time::timeout(Duration::from_millis(300), far.read(&mut [0; 8])).await;
     assert!(told.is_err(), "{told:?}");
-    stage.control.heal();
+    fixture.control.heal();
     is_reset(&mut far).await;
 }
 
 // Faults: F-N12
 #[tokio::test]
 async fn a_reset_is_seen_as_one_on_both_sides_and_the_next_connection_works() {
-    let stage = Stage::new().await;
-    let (mut near, mut far) = stage.connect().await;
-    stage.control.reset();
+    let fixture = Fixture::new().await;
+    let (mut near, mut far) = fixture.connect().await;
+    fixture.control.reset();
     is_reset(&mut near).await;
     is_reset(&mut far).await;
-    stage.until("it is gone", |counts| counts.open == 0 && counts.resets == 1).await;
-    let (mut near, mut far) = stage.connect().await;
+    fixture.until("it is gone", |counts| counts.open == 0 && counts.resets == 1).await;
+    let (mut near, mut far) = fixture.connect().await;
     near.write_all(b"again").await.unwrap();
     assert_eq!(received(&mut far, 5).await, b"again");
 }
 
 // Faults: F-N12
 #[tokio::test]
-async fn in_a_storm_no_connection_lives_long() {
-    let stage = Stage::new().await;
-    stage.control.change(|link| link.reset_after = Some(Duration::from_millis(5)));
+async fn connections_are_reset_at_the_configured_age() {
+    let fixture = Fixture::new().await;
+    fixture.control.change(|link| link.reset_after = Some(Duration::from_millis(5)));
     for _ in 0..5 {
-        let (mut near, mut far) = stage.connect().await;
+        let (mut near, mut far) = fixture.connect().await;
         is_reset(&mut near).await;
         is_reset(&mut far).await;
     }
-    stage.until("none is left", |counts| counts.open == 0 && counts.resets == 5).await;
+    fixture.until("none is left", |counts| counts.open == 0 && counts.resets == 5).await;
 }
 
 #[tokio::test]
-async fn a_line_that_is_down_resets_everybody_until_it_is_up() {
-    let stage = Stage::new().await;
-    let (mut near, mut far) = stage.connect().await;
-    stage.control.change(|link| link.is_down = true);
+async fn a_link_that_is_down_resets_all_connections_until_it_is_up() {
+    let fixture = Fixture::new().await;
+    let (mut near, mut far) = fixture.connect().await;
+    fixture.control.change(|link| link.is_down = true);
     is_reset(&mut near).await;
     is_reset(&mut far).await;
     // The client may see the reset before `connect` returns.
-    if let Ok(mut refused) = TcpStream::connect(stage.proxy.address()).await {
+    if let Ok(mut refused) = TcpStream::connect(fixture.proxy.address()).await {
         is_reset(&mut refused).await;
     }
-    stage.control.heal();
-    let (mut near, mut far) = stage.connect().await;
+    fixture.control.heal();
+    let (mut near, mut far) = fixture.connect().await;
     near.write_all(b"up").await.unwrap();
     assert_eq!(received(&mut far, 2).await, b"up");
 }
 
 // Faults: F-N14
 #[tokio::test]
-async fn slices_are_single_bytes_and_lumps_are_whole() {
-    let stage = Stage::new().await;
-    let (mut near, mut far) = stage.connect().await;
-    stage.control.set(Direction::Forward, Conditions { slice: Some(1), ..Conditions::default() });
+async fn bytes_can_be_sent_singly_or_in_bursts() {
+    let fixture = Fixture::new().await;
+    let (mut near, mut far) = fixture.connect().await;
+    fixture.control.set(Direction::Forward, Conditions { slice: Some(1), ..Conditions::default() });
     let bytes = content(500);
     near.write_all(&bytes).await.unwrap();
     assert!(received(&mut far, 500).await == bytes);
-    assert_eq!(stage.control.counts().segments, 500);
+    assert_eq!(fixture.control.counts().segments, 500);
     let burst_period = Some(Duration::from_millis(200));
-    stage.control.set(Direction::Back, Conditions { burst_period, ..Conditions::default() });
+    fixture.control.set(Direction::Back, Conditions { burst_period, ..Conditions::default() });
     for piece in bytes.chunks(50) {
         far.write_all(piece).await.unwrap();
     }
     assert!(received(&mut near, 500).await == bytes);
     // However the bytes were read, bursts take far fewer writes than single bytes.
-    assert!(stage.control.counts().segments <= 510);
+    assert!(fixture.control.counts().segments <= 510);
 }
 
 // Faults: F-N10, F-N13
 #[tokio::test]
 async fn a_bounded_rate_is_shared_by_all_connections() {
-    let stage = Stage::new().await;
+    let fixture = Fixture::new().await;
     let ((mut near, mut far), (mut other_near, mut other_far)) =
-        (stage.connect().await, stage.connect().await);
-    stage
+        (fixture.connect().await, fixture.connect().await);
+    fixture
         .control
         .set(Direction::Forward, Conditions { bytes_per_second: Some(50_000), ..Conditions::default() });
     let bytes = content(5_000);
@@ -248,25 +248,25 @@ async fn a_bounded_rate_is_shared_by_all_connections() {
 // Faults: F-N15
 #[tokio::test]
 async fn flipped_bits_are_counted_and_no_byte_is_lost() {
-    let stage = Stage::new().await;
-    let (mut near, mut far) = stage.connect().await;
-    stage.control.set(Direction::Forward, Conditions { flip_every: Some(100), ..Conditions::default() });
+    let fixture = Fixture::new().await;
+    let (mut near, mut far) = fixture.connect().await;
+    fixture.control.set(Direction::Forward, Conditions { flip_every: Some(100), ..Conditions::default() });
     let bytes = content(50_000);
     let (sent, got) = tokio::join!(near.write_all(&bytes), received(&mut far, bytes.len()));
     sent.unwrap();
     let differing = got.iter().zip(&bytes).map(|(got, sent)| (got ^ sent).count_ones()).sum::<u32>();
-    assert_eq!(u64::from(differing), stage.control.counts().flipped);
+    assert_eq!(u64::from(differing), fixture.control.counts().flipped);
     assert!((350..650).contains(&differing), "{differing}");
 }
 
 // Faults: F-N21
 #[tokio::test]
 async fn another_target_takes_over_with_a_reset() {
-    let (stage, other) = (Stage::new().await, TcpListener::bind(loopback()).await.unwrap());
-    let (mut near, _far) = stage.connect().await;
-    stage.control.retarget(other.local_addr().unwrap());
+    let (fixture, other) = (Fixture::new().await, TcpListener::bind(loopback()).await.unwrap());
+    let (mut near, _far) = fixture.connect().await;
+    fixture.control.retarget(other.local_addr().unwrap());
     is_reset(&mut near).await;
-    let mut near = TcpStream::connect(stage.proxy.address()).await.unwrap();
+    let mut near = TcpStream::connect(fixture.proxy.address()).await.unwrap();
     let (mut far, _) = other.accept().await.unwrap();
     near.write_all(b"moved").await.unwrap();
     assert_eq!(received(&mut far, 5).await, b"moved");
@@ -274,7 +274,7 @@ async fn another_target_takes_over_with_a_reset() {
 
 #[tokio::test]
 async fn a_dropped_proxy_closes_its_port_and_its_connections() {
-    let Stage { listener, proxy, .. } = Stage::new().await;
+    let Fixture { listener, proxy, .. } = Fixture::new().await;
     let address = proxy.address();
     let mut near = TcpStream::connect(address).await.unwrap();
     let (mut far, _) = listener.accept().await.unwrap();

@@ -56,7 +56,7 @@ fn try_out(name: &str) {
 // change unnoticed.
 // Faults: F-M16
 #[test]
-fn what_targets_begin_with_is_what_was_kept() {
+fn the_corpus_contains_every_seed() {
     let is_writing = std::env::var_os(WRITE).is_some();
     for target in all() {
         let folder = corpus::folder(target.name);
@@ -79,13 +79,13 @@ fn what_targets_begin_with_is_what_was_kept() {
 
 // Faults: F-M01, F-M02, F-M03, F-M05, F-M18, F-M19
 #[test]
-fn messages_of_replicas_have_one_spelling_and_a_bounded_size() {
+fn replica_messages_have_one_encoding_and_a_bounded_size() {
     try_out("messages");
 }
 
 // Faults: F-M01, F-M02, F-M05, F-M19
 #[test]
-fn words_of_clients_have_one_spelling_and_a_bounded_size() {
+fn client_messages_have_one_encoding_and_a_bounded_size() {
     try_out("client_words");
 }
 
@@ -97,25 +97,25 @@ fn requests_and_blocks_know_their_own_lengths() {
 
 // Faults: F-M01, F-M02, F-M18, F-R10, F-R11
 #[test]
-fn a_certificate_that_holds_has_a_quorum_of_distinct_members() {
+fn a_valid_certificate_has_a_quorum_of_distinct_members() {
     try_out("certificates");
 }
 
 // Faults: F-M01, F-M02, F-M09, F-M14
 #[test]
-fn a_committee_that_is_taken_names_each_key_once() {
+fn an_accepted_committee_has_no_duplicate_keys() {
     try_out("committee");
 }
 
 // Faults: F-M01, F-M02, F-M10
 #[test]
-fn records_of_the_log_have_one_spelling() {
+fn log_records_have_one_encoding() {
     try_out("records");
 }
 
 // Faults: F-M01, F-M02, F-M10
 #[test]
-fn archived_blocks_have_one_spelling() {
+fn archived_blocks_have_one_encoding() {
     try_out("archive");
 }
 
@@ -133,7 +133,7 @@ fn a_greeting_is_answered_once_and_shortly() {
 
 // Faults: F-M01, F-M02, F-M05
 #[test]
-fn a_receipt_has_one_spelling_and_no_stranger_makes_one() {
+fn receipts_round_trip_and_cannot_be_forged() {
     try_out("receipts");
 }
 
@@ -157,13 +157,13 @@ fn certificates_hosts_and_https_settings_are_parsed_or_refused() {
 
 // Faults: F-M01, F-M02, F-M05
 #[test]
-fn operations_of_applications_have_one_spelling() {
+fn application_operations_have_one_encoding() {
     try_out("operations");
 }
 
 // Faults: F-M01, F-M07
 #[test]
-fn a_foreign_log_is_read_line_by_line_and_nothing_in_it_is_obeyed() {
+fn imported_logs_are_parsed_by_line_and_displayed_safely() {
     try_out("chat_import");
 }
 
@@ -175,25 +175,25 @@ fn any_text_is_a_valid_join_token_or_an_error() {
 
 // Faults: F-M01, F-M07
 #[test]
-fn applications_take_any_bytes_and_answer_in_their_own_words() {
+fn applications_respond_to_any_bytes_in_their_own_format() {
     try_out("applications");
 }
 
 // Faults: F-M10
 #[test]
-fn a_bent_log_opens_twice_alike() {
+fn a_corrupted_log_opens_the_same_way_twice() {
     try_out("log");
 }
 
 // Faults: F-M10
 #[test]
-fn bent_rows_of_the_state_are_errors_and_never_a_panic() {
+fn corrupted_state_rows_never_cause_a_panic() {
     try_out("state_rows");
 }
 
 // Faults: F-M10
 #[test]
-fn a_bent_database_is_an_error_and_never_another_value() {
+fn a_corrupted_database_never_returns_a_wrong_value() {
     try_out("state_file");
 }
 
@@ -205,7 +205,7 @@ fn a_lying_peer_changes_nothing_of_a_fetched_state() {
 
 // Faults: F-M01, F-M11
 #[test]
-fn no_bytes_of_a_stranger_finish_a_handshake() {
+fn arbitrary_bytes_never_complete_a_tls_handshake() {
     try_out("tls");
 }
 
@@ -217,7 +217,7 @@ fn any_bytes_on_the_http_side_get_an_answer_or_none() {
 
 // Faults: F-M17, F-M18, F-M20, F-R06
 #[test]
-fn a_member_that_bends_what_it_says_breaks_no_rule_and_stops_nothing() {
+fn a_member_that_mutates_its_messages_breaks_neither_safety_nor_liveness() {
     try_out("peer");
 }
 

@@ -25,7 +25,7 @@ fn post(path: &str, body: &[u8], headers: &str) -> Vec<u8> {
 }
 
 #[test]
-fn what_is_asked_properly_is_answered() {
+fn valid_requests_are_answered() {
     assert_eq!(status(&get("/livez", "")), Some(200));
     assert_eq!(status(&get("/api/v1/rooms", "")), Some(200));
     assert!(text(&get("/api/v1/rooms", "")).contains("\"rooms\":[]"));

@@ -31,7 +31,7 @@ fn each_cut_is_an_error<T: BorshDeserialize>(values: &[Vec<u8>]) {
 
 // Faults: F-M04
 #[test]
-fn no_message_cut_at_any_byte_is_one() {
+fn no_truncated_message_decodes() {
     each_cut_is_an_error::<Message>(&encoded(&samples::messages()));
     each_cut_is_an_error::<ToReplica>(&encoded(&client_samples::to_replica()));
     each_cut_is_an_error::<ToClient>(&encoded(&client_samples::to_client()));
@@ -57,7 +57,7 @@ fn each_spelling_is_one<T: BorshSerialize + BorshDeserialize>(values: &[Vec<u8>]
 
 // Faults: F-M05, F-M19
 #[test]
-fn no_message_has_two_spellings() {
+fn no_message_has_two_encodings() {
     each_spelling_is_one::<Message>(&encoded(&samples::messages()));
     each_spelling_is_one::<ToReplica>(&encoded(&client_samples::to_replica()));
     each_spelling_is_one::<ToClient>(&encoded(&client_samples::to_client()));
@@ -66,7 +66,7 @@ fn no_message_has_two_spellings() {
 
 // Faults: F-M06
 #[test]
-fn a_tag_that_nobody_knows_is_refused() {
+fn an_unknown_tag_is_refused() {
     let rest = [0; 4096];
     let with = |tag: u8| [&[tag][..], &rest].concat();
     for tag in 0..=u8::MAX {
@@ -92,7 +92,7 @@ fn each_lie_is_cheap<T: BorshDeserialize>(values: &[Vec<u8>]) {
 
 // Faults: F-M02
 #[test]
-fn a_length_that_lies_allocates_next_to_nothing() {
+fn a_false_length_allocates_almost_nothing() {
     each_lie_is_cheap::<Message>(&encoded(&samples::messages()));
     each_lie_is_cheap::<ToReplica>(&encoded(&client_samples::to_replica()));
     each_lie_is_cheap::<ToClient>(&encoded(&client_samples::to_client()));
@@ -177,7 +177,7 @@ fn a_merkle_path_with_any_place_and_count_leads_to_one_root_or_to_none() {
 
 // Faults: F-M18, F-R10
 #[test]
-fn an_index_beyond_the_committee_is_nobody() {
+fn an_index_beyond_the_committee_is_not_a_member() {
     let committee = samples::committee();
     let quorum = committee.quorum().unwrap();
     for index in [4, 5, 127, 128, 255, 256, u16::MAX] {

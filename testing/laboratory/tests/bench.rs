@@ -91,7 +91,7 @@ fn a_short_run_measures_real_processes_and_reports_every_field() {
 }
 
 #[test]
-fn replicas_that_trust_each_other_are_three_unless_told_otherwise() {
+fn federated_mode_defaults_to_three_replicas() {
     let (stage, port) = (Stage::new(), free_ports().to_string());
     let options = ["--mode", "federated", "--clients", "4", "--seconds", "1", "--port", &port];
     let report = stage.json(&[&["bench"], &options[..]].concat());
@@ -110,7 +110,7 @@ fn readers_are_measured_while_others_write() {
 }
 
 #[test]
-fn what_a_lost_leader_costs_is_measured_until_it_has_come_back() {
+fn failover_is_measured_by_killing_the_leader() {
     let (stage, port) = (Stage::new(), free_ports().to_string());
     let options = ["--mode", "federated", "--kill-leader", "1", "--port", &port];
     let report = stage.json(&[&["bench"], &options[..]].concat());
@@ -188,7 +188,7 @@ fn a_run_that_is_stopped_leaves_neither_its_folder_nor_a_replica_behind() {
 }
 
 #[test]
-fn with_a_share_each_replica_has_a_control_group_or_the_host_is_said_to_give_none() {
+fn a_cpu_share_puts_each_replica_in_a_cgroup_or_reports_that_it_cannot() {
     let (stage, port) = (Stage::new(), free_ports().to_string());
     let options = ["bench", "--share", "70", "--clients", "1", "--warm-up", "600", "--port", &port];
     if ControlGroup::share("probe", 70).is_err() {

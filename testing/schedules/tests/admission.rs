@@ -25,7 +25,7 @@ fn from(host: u8) -> IpAddr {
 
 // Faults: F-P12
 #[test]
-fn places_are_never_more_than_there_are_and_all_come_back() {
+fn client_slots_are_never_exceeded_and_are_all_released() {
     explore(|| {
         let limits = Limits { clients_max: 2, clients_per_ip_max: PER_IP, ..Limits::default() };
         let admission = Arc::new(Admission::new(&limits));

@@ -63,7 +63,7 @@ fn end_of(outcome: Result<(), CommitError<&'static str>>) -> End {
 
 // Faults: F-P12
 #[test]
-fn each_commit_has_one_outcome_and_the_writer_comes_back_unless_its_thread_broke_off() {
+fn each_commit_has_one_outcome_and_returns_the_writer_unless_it_panics() {
     explore(|| {
         let disk = Disk::default();
         let mut committer = Committer::start(Writer(disk.clone())).unwrap();

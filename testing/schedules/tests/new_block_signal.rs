@@ -16,7 +16,7 @@ const BLOCKS: usize = 4;
 
 // Faults: F-P12
 #[test]
-fn every_block_is_found_however_little_word_is_sent() {
+fn no_block_is_missed_when_notifications_are_coalesced() {
     explore(|| {
         let (new_blocks, archived) = (NewBlockSignal::default(), Arc::new(AtomicUsize::new(0)));
         let (word, words) = channel();

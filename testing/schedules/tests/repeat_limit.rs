@@ -17,11 +17,11 @@ const EARNED: usize = 3;
 const REPEATED: usize = 4;
 /// The number of repeats that the limit allows without delay. Charging this many more turns any
 /// missing credit into a measurable wait.
-const STANDS_IN_LINE: usize = 20_000;
+const FREE_REPEATS: usize = 20_000;
 
 // Faults: F-P12
 #[test]
-fn what_was_earned_is_spent_once_whoever_adds_to_it_meanwhile() {
+fn credit_is_spent_exactly_once_despite_concurrent_additions() {
     let now = Instant::now();
     explore(move || {
         let line = RepeatLimit::new(now);
@@ -45,7 +45,7 @@ fn what_was_earned_is_spent_once_whoever_adds_to_it_meanwhile() {
         let (all, spent) = (4 * EARNED, 2 * REPEATED);
         let wait_of = |count: usize| Duration::from_secs(1) * u32::try_from(count).unwrap() / 20_000;
         let in_line =
-            repeats.charge(now, Repeated { executed: 0, others: all + STANDS_IN_LINE }).unwrap_or_default();
+            repeats.charge(now, Repeated { executed: 0, others: all + FREE_REPEATS }).unwrap_or_default();
         assert_eq!(in_line, wait_of(spent), "nothing that was earned is lost or spent twice");
     });
 }

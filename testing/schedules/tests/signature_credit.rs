@@ -17,7 +17,7 @@ mod process {
 }
 
 use common::supervisor::Supervisor;
-use common::{Judge, NodeError, check, threads};
+use common::{FakeScheme, NodeError, check, threads};
 use outvote_schedules::{explore, sync};
 use shuttle::future;
 use signature_credit::SignatureCredit;
@@ -32,11 +32,11 @@ const REQUESTS: [usize; 4] = [1, 3, 1, 1];
 /// workers with their credit. Returns the number of signatures verified.
 async fn read(credit: &SignatureCredit, workers: &Workers) -> usize {
     let (told, verdicts) = channel();
-    let mut judged = 0;
+    let mut verified = 0;
     for count in REQUESTS {
         let checks = vec![check(true); count];
         let Ok((good, places)) = credit.verify_first(&checks, workers).await else { break };
-        judged += good;
+        verified += good;
         let told = told.clone();
         let on_verdicts = move |found: Vec<bool>| {
             places.mark_valid();
@@ -45,15 +45,15 @@ async fn read(credit: &SignatureCredit, workers: &Workers) -> usize {
         workers.verify(checks[good..].to_vec(), Box::new(on_verdicts));
     }
     drop(told);
-    judged + verdicts.iter().sum::<usize>()
+    verified + verdicts.iter().sum::<usize>()
 }
 
 // Faults: F-P12
 #[test]
-fn places_that_good_signatures_earned_are_there_for_the_next_ones() {
+fn valid_signatures_earn_credit_for_the_next_ones() {
     explore(|| {
         let (supervisor, credit) = (Supervisor::default(), SignatureCredit::none());
-        let workers = Workers::start(&Judge::shared(), 2, &supervisor).unwrap();
+        let workers = Workers::start(&FakeScheme::shared(), 2, &supervisor).unwrap();
         let all = future::block_on(read(&credit, &workers));
         assert_eq!(all, REQUESTS.iter().sum());
         // No signature has to be verified ahead of the others.
@@ -70,7 +70,7 @@ fn places_that_good_signatures_earned_are_there_for_the_next_ones() {
 fn a_connection_that_waits_for_verdicts_ends_when_the_workers_do() {
     explore(|| {
         let supervisor = Supervisor::default();
-        let workers = Workers::start(&Judge::shared(), 1, &supervisor).unwrap();
+        let workers = Workers::start(&FakeScheme::shared(), 1, &supervisor).unwrap();
         let reading = {
             let workers = workers.clone();
             future::spawn(async move { read(&SignatureCredit::none(), &workers).await })

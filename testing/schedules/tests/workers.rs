@@ -9,7 +9,7 @@ mod common;
 mod workers;
 
 use common::supervisor::Supervisor;
-use common::{Judge, NodeError, check, threads};
+use common::{FakeScheme, NodeError, check, threads};
 use outvote_crypto::{Check, Scheme};
 use outvote_schedules::{explore, sync};
 use outvote_types::{PublicKey, ReplicaId, Signature};
@@ -30,7 +30,7 @@ const JOBS: [&[bool]; 4] = [&[true, false], &[false], &[], &[true, true, false]]
 fn every_job_of_either_kind_is_judged_once_and_no_thread_ends_before_it_is_told_to() {
     explore(|| {
         let supervisor = Supervisor::default();
-        let workers = Workers::start(&Judge::shared(), 2, &supervisor).unwrap();
+        let workers = Workers::start(&FakeScheme::shared(), 2, &supervisor).unwrap();
         let (told, verdicts) = channel();
         let submitters = [0, 1].map(|kind| {
             let (workers, told) = (workers.clone(), told.clone());
@@ -65,15 +65,15 @@ fn every_job_of_either_kind_is_judged_once_and_no_thread_ends_before_it_is_told_
 fn an_end_at_any_moment_ends_every_thread_and_keeps_no_job() {
     explore(|| {
         let supervisor = Supervisor::default();
-        let workers = Workers::start(&Judge::shared(), 3, &supervisor).unwrap();
-        let judged = Arc::new(AtomicUsize::new(0));
+        let workers = Workers::start(&FakeScheme::shared(), 3, &supervisor).unwrap();
+        let verified = Arc::new(AtomicUsize::new(0));
         let submitter = {
-            let (workers, judged) = (workers.clone(), Arc::clone(&judged));
+            let (workers, verified) = (workers.clone(), Arc::clone(&verified));
             sync::thread::spawn(move || {
                 for _ in 0..2 {
-                    let judged = Arc::clone(&judged);
+                    let verified = Arc::clone(&verified);
                     let on_verdicts = Box::new(move |_| {
-                        judged.fetch_add(1, Ordering::Relaxed);
+                        verified.fetch_add(1, Ordering::Relaxed);
                     });
                     workers.verify(vec![check(true)], on_verdicts);
                 }
@@ -82,9 +82,9 @@ fn an_end_at_any_moment_ends_every_thread_and_keeps_no_job() {
         workers.end();
         assert_eq!(join(&supervisor), 3, "each of them ends, whatever it was at");
         submitter.join().unwrap();
-        assert!(judged.load(Ordering::Relaxed) <= 2);
+        assert!(verified.load(Ordering::Relaxed) <= 2);
         assert_eq!(
-            Arc::strong_count(&judged),
+            Arc::strong_count(&verified),
             1,
             "a job that was not judged is dropped, also one that came too late"
         );
@@ -101,7 +101,7 @@ const BATCH: usize = 256;
 /// order of completion.
 fn ended<const N: usize>(jobs: [(ReplicaId, usize); N]) -> [(ReplicaId, usize); N] {
     let supervisor = Supervisor::default();
-    let workers = Workers::start(&Judge::shared(), 1, &supervisor).unwrap();
+    let workers = Workers::start(&FakeScheme::shared(), 1, &supervisor).unwrap();
     let (told, verdicts) = channel();
     let both = workers.clone();
     let on_verdicts = Box::new(move |_| {
@@ -139,7 +139,7 @@ fn no_member_waits_for_all_jobs_of_another() {
 /// A scheme that blocks each part of a job until the job is released, and records the order in
 /// which parts start. The key identifies the job.
 struct Gate {
-    judge: Arc<dyn Scheme>,
+    scheme: Arc<dyn Scheme>,
     parts: Mutex<Parts>,
     changed: Condvar,
 }
@@ -152,7 +152,7 @@ struct Parts {
 impl Gate {
     fn holding(held: Vec<u8>) -> Self {
         let parts = Mutex::new(Parts { held, begun: Vec::new() });
-        Self { judge: Judge::shared(), parts, changed: Condvar::new() }
+        Self { scheme: FakeScheme::shared(), parts, changed: Condvar::new() }
     }
 
     fn parts(&self) -> MutexGuard<'_, Parts> {
@@ -168,7 +168,7 @@ impl Gate {
         parts.begun[count - 1]
     }
 
-    fn let_go(&self, job: u8) {
+    fn release(&self, job: u8) {
         self.parts().held.retain(|held| *held != job);
         self.changed.notify_all();
     }
@@ -176,10 +176,10 @@ impl Gate {
 
 impl Scheme for Gate {
     fn sign(&self, bytes: &[u8; 65]) -> Signature {
-        self.judge.sign(bytes)
+        self.scheme.sign(bytes)
     }
     fn public_key(&self) -> PublicKey {
-        self.judge.public_key()
+        self.scheme.public_key()
     }
     fn verify(&self, checks: &[Check]) -> Vec<bool> {
         let job = checks[0].key.0[0];
@@ -190,7 +190,7 @@ impl Scheme for Gate {
             parts = self.changed.wait(parts).unwrap();
         }
         drop(parts);
-        self.judge.verify(checks)
+        self.scheme.verify(checks)
     }
 }
 
@@ -216,14 +216,14 @@ fn a_long_job_goes_on_before_a_later_one_of_its_member() {
         submit(ONE, 2, LONG);
         gate.begun(2);
         submit(OTHER, 3, BATCH);
-        gate.let_go(1);
+        gate.release(1);
         assert_eq!(gate.begun(3), 3, "it is another member's turn");
-        gate.let_go(2);
+        gate.release(2);
         assert_eq!(gate.begun(4), 1, "both wait for their second part");
-        gate.let_go(3);
-        let mut judged = [(); 3].map(|()| verdicts.recv().unwrap());
-        judged.sort_unstable();
-        assert_eq!(judged, [BATCH, LONG, LONG]);
+        gate.release(3);
+        let mut verified = [(); 3].map(|()| verdicts.recv().unwrap());
+        verified.sort_unstable();
+        assert_eq!(verified, [BATCH, LONG, LONG]);
         drop(workers);
         assert_eq!(join(&supervisor), 2);
     });
@@ -233,23 +233,23 @@ fn a_long_job_goes_on_before_a_later_one_of_its_member() {
 // many are queued.
 // Faults: F-P12
 #[test]
-fn no_member_waits_for_more_clients_than_are_being_judged() {
+fn a_member_waits_for_at_most_one_batch_of_client_jobs() {
     explore(|| {
         let supervisor = Supervisor::default();
-        let workers = Workers::start(&Judge::shared(), 1, &supervisor).unwrap();
-        let judged = Arc::new(AtomicUsize::new(0));
+        let workers = Workers::start(&FakeScheme::shared(), 1, &supervisor).unwrap();
+        let verified = Arc::new(AtomicUsize::new(0));
         for _ in 0..4 {
-            let judged = Arc::clone(&judged);
+            let verified = Arc::clone(&verified);
             let on_verdicts = Box::new(move |_| {
-                judged.fetch_add(1, Ordering::Relaxed);
+                verified.fetch_add(1, Ordering::Relaxed);
             });
             workers.verify(vec![check(true); BATCH], on_verdicts);
         }
         let (told, verdict) = channel();
-        let at_last = Arc::clone(&judged);
+        let at_last = Arc::clone(&verified);
         let on_verdicts = Box::new(move |_| told.send(at_last.load(Ordering::Relaxed)).unwrap());
         workers.verify_of_members(ONE, vec![check(true)], on_verdicts);
-        let in_line = judged.load(Ordering::Relaxed);
+        let in_line = verified.load(Ordering::Relaxed);
         assert!(verdict.recv().unwrap() <= in_line + 1);
         drop(workers);
         assert_eq!(join(&supervisor), 1);

@@ -35,12 +35,12 @@ fn twins_fork_a_quorum_that_is_one_vote_short() {
 }
 
 /// Checks that a scenario passes without the bug and fails with it.
-fn is_caught_on(bug: Bug, stage: fn() -> Option<String>) {
+fn is_caught_on(bug: Bug, scenario: fn() -> Option<String>) {
     let _guard = SWITCH.lock().unwrap_or_else(PoisonError::into_inner);
     plant(None);
-    assert_eq!(stage(), None, "the stage is sound without {bug:?}");
+    assert_eq!(scenario(), None, "the stage is sound without {bug:?}");
     plant(Some(bug));
-    let found = stage();
+    let found = scenario();
     plant(None);
     println!("{bug:?}: {found:?}");
     assert!(found.is_some(), "{bug:?} goes unnoticed");
@@ -191,8 +191,8 @@ fn an_old_copy_that_votes_on_is_caught() {
 }
 
 /// Sends state buckets with false values under a valid manifest.
-struct Poisoner;
-impl Liar for Poisoner {
+struct BucketCorruptor;
+impl Liar for BucketCorruptor {
     fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { frame, to, .. } = &action else { return out.push(action) };
         match decode::<Message>(frame) {
@@ -215,7 +215,7 @@ fn a_laggard_among_corrupt_answers() -> Option<String> {
     let mut plan = Plan::with_checkpoints(3, 4, 4);
     plan.liars = vec![(id(0), Behaviour::Honest)];
     let mut world = with(plan);
-    world.machines[0].adversary.lie(Box::new(Poisoner));
+    world.machines[0].adversary.lie(Box::new(BucketCorruptor));
     world.inject_fault(&Fault::Partition(vec![id(3)]));
     for _ in 0..60 {
         let found = verdict(&mut world, 1, 10 * SECOND);
@@ -253,16 +253,16 @@ fn an_unchecked_time_is_caught() {
 }
 
 /// Proposes blocks whose parent nobody knows.
-struct Orphaner;
-impl Liar for Orphaner {
-    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+struct OrphanProposer;
+impl Liar for OrphanProposer {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { frame, .. } = &action else { return out.push(action) };
         match decode::<Message>(frame) {
             Ok(Message::Propose(mut propose)) if propose.header.body.sequence.0 > 1 => {
                 propose.header.body.parent = Digest([7; 32]);
                 let vote = Vote { id: propose.header.body.id(), ..propose.prepare.body };
-                propose.header = hand.sign(propose.header.body);
-                propose.prepare = hand.sign(vote);
+                propose.header = context.sign(propose.header.body);
+                propose.prepare = context.sign(vote);
                 let frame = encode(&Message::Propose(propose)).into();
                 out.push(Action::Send { to: Recipients::Others, urgent: true, frame });
             }
@@ -273,7 +273,7 @@ impl Liar for Orphaner {
 
 fn an_orphan_is_proposed() -> Option<String> {
     let mut world = with_liars(4, &[(0, Behaviour::Honest)]);
-    world.machines[0].adversary.lie(Box::new(Orphaner));
+    world.machines[0].adversary.lie(Box::new(OrphanProposer));
     verdict(&mut world, 10, 60 * SECOND)
 }
 

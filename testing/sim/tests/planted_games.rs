@@ -62,13 +62,13 @@ fn is_caught(bug: Bug, by: &str, most: u64, games: impl Fn(u64) -> Option<String
 
 // Faults: F-R04
 #[test]
-fn twins_of_the_complete_list_catch_what_breaks_agreement() {
+fn enumerated_twins_catch_agreement_bugs() {
     is_caught(Bug::QuorumOffByOne, "all twins", 2_048, |from| of_twins(COMPLETE, from));
 }
 
 // Faults: F-R04
 #[test]
-fn drawn_twins_catch_what_breaks_agreement() {
+fn sampled_twins_catch_agreement_bugs() {
     for bug in [Bug::QuorumOffByOne, Bug::CommitAfterPrepare, Bug::ParentUnchecked] {
         is_caught(bug, "drawn twins", 8_192, |from| of_twins(SAMPLED, from));
     }
@@ -76,13 +76,13 @@ fn drawn_twins_catch_what_breaks_agreement() {
 
 // Faults: F-R04
 #[test]
-fn drawn_twins_catch_a_wrong_ranking() {
+fn sampled_twins_catch_a_wrong_ranking() {
     is_caught(Bug::RankBySequence, "drawn twins", 8_192, |from| of_twins(SAMPLED, from));
 }
 
 // Faults: F-R05
 #[test]
-fn mutated_messages_catch_what_is_not_checked() {
+fn mutated_messages_catch_missing_checks() {
     for bug in [Bug::QuorumOffByOne, Bug::CommitAfterPrepare, Bug::TimestampUnchecked, Bug::VerifySaysYes] {
         is_caught(bug, "mutations", 8_192, of_mutation);
     }

@@ -4,7 +4,7 @@ use outvote_peer_wire::{Connection, DONE, PUT, serve};
 use tokio::net::TcpListener;
 
 #[tokio::test]
-async fn each_question_gets_its_own_answer() {
+async fn each_request_gets_its_own_response() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
     tokio::spawn(serve(listener, |frame| async move { (DONE, frame.body) }));

@@ -72,7 +72,7 @@ fn recovery_is_the_first_moment_from_which_the_rate_holds() {
 }
 
 #[test]
-fn hangover_ends_when_half_is_as_fast_as_before() {
+fn recovery_after_an_attack_ends_when_the_median_latency_is_back_to_normal() {
     let after = Span::new(10 * S, 20 * S);
     assert_eq!(recovery_after_attack_s(&even(10 * S, 20 * S, 4 * MS), after, 4.0), Some(0.0));
     let late = [even(10 * S, 12 * S, 40 * MS), even(12 * S, 20 * S, 4 * MS)].concat();
@@ -172,7 +172,7 @@ fn every_attack_has_a_name_of_its_own_and_an_attacker_that_exists() {
 }
 
 #[test]
-fn a_crowd_that_reached_nobody_attacked_nobody() {
+fn attackers_without_connections_count_as_ineffective() {
     let reached = crowd::AttackerCounts { connections: 1, ..crowd::AttackerCounts::default() };
     assert!(reached.is_effective("deaf") && !crowd::AttackerCounts::default().is_effective("deaf"));
     assert!(crowd::AttackerCounts::default().is_effective("burn"), "it needs no connection");
@@ -222,7 +222,7 @@ fn the_page_has_a_line_for_each_attack_and_every_drawing_that_it_shows() {
 }
 
 #[test]
-fn drawings_say_what_they_are_told_and_nothing_that_runs() {
+fn svg_output_escapes_text_and_sanitises_numbers() {
     assert_eq!(escaped("<script>\"&'\u{7}"), "&lt;script&gt;&quot;&amp;&apos; ");
     let mut svg = Svg::new(100.0, 50.0);
     svg.rectangle((1.0, 2.0), (3.0, 4.0), "red");

@@ -63,7 +63,7 @@ fn each_series_has_its_table_its_command_and_what_could_not_be_measured() {
 }
 
 #[test]
-fn a_short_run_never_takes_the_place_of_a_whole_one() {
+fn a_quick_run_never_replaces_a_full_one() {
     let folder = tempfile::tempdir().unwrap();
     let (whole, short) =
         (record(&Plan::full(), ScalingSeries::Members), record(&Plan::quick(), ScalingSeries::Members));
@@ -116,7 +116,7 @@ fn a_series_without_a_record_keeps_its_part_of_the_page() {
 }
 
 #[test]
-fn a_page_keeps_what_stands_around_a_section() {
+fn replacing_a_section_keeps_the_surrounding_text() {
     let page = "a\n<!-- x -->\n\nold\n<!-- y -->\nb\n";
     let fresh = replace_section(page, ("<!-- x -->", "<!-- y -->"), "new\n", Path::new("page.md")).unwrap();
     assert_eq!(fresh, "a\n<!-- x -->\n\nnew\n\n<!-- y -->\nb\n");

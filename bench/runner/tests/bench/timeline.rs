@@ -17,7 +17,7 @@ strace: Process 14 attached
 ";
 
 #[test]
-fn calls_that_did_something_are_read_whole_or_in_two_pieces() {
+fn effective_syscalls_are_parsed_even_when_split_across_lines() {
     let calls = parse_syscalls(TRACE);
     let deeds: Vec<(u32, SyscallEffect)> = calls.iter().map(|call| (call.thread, call.effect)).collect();
     let expected = [
@@ -34,7 +34,7 @@ fn calls_that_did_something_are_read_whole_or_in_two_pieces() {
 }
 
 #[test]
-fn steps_come_in_their_order_and_threads_with_what_they_ask_for() {
+fn the_timeline_has_ordered_steps_and_syscall_counts_per_thread() {
     let threads = BTreeMap::from([(12345, "core"), (13, "log")]);
     let report = TimelineReport::of(1, 1, &[(100.0, 100.003)], &parse_syscalls(TRACE), &threads);
     let after: Vec<f64> = report.steps.iter().map(|step| step.after_ms).collect();

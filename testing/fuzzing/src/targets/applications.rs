@@ -1,7 +1,7 @@
 //! Fuzzes the applications' state machines: any bytes from any sender must produce a response in
 //! the application's own format.
 
-use super::operations::{of_chat, of_kv, to_chat, to_kv};
+use super::operations::{chat_operations, chat_queries, kv_operations, kv_query};
 use super::{choice, chosen};
 use outvote_chat::{Chat, ChatAnswer, ChatError};
 use outvote_kv::{Kv, KvAnswer, KvError};
@@ -50,5 +50,8 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let operations = operations.into_iter().map(|bytes| step(1, &bytes));
         operations.chain(questions.into_iter().map(|bytes| step(200, &bytes))).collect::<Vec<_>>().concat()
     };
-    vec![chosen(0, script(of_chat(), to_chat())), chosen(1, script(of_kv(), vec![to_kv()]))]
+    vec![
+        chosen(0, script(chat_operations(), chat_queries())),
+        chosen(1, script(kv_operations(), vec![kv_query()])),
+    ]
 }

@@ -12,7 +12,7 @@ use tokio::io::{AsyncRead as _, AsyncWrite as _, DuplexStream, ReadBuf};
 use tokio::runtime::{Builder, Runtime};
 
 /// After this many idle polls the client closes its side, and after as many again the run ends.
-const QUIET_TURNS: usize = 64;
+const IDLE_POLLS_MAX: usize = 64;
 /// The maximum number of response bytes that are kept. The web app's files are longer.
 const ANSWER_BYTES: usize = 1 << 20;
 
@@ -37,28 +37,28 @@ thread_local! {
 /// The client end of the connection.
 struct Caller<'a> {
     stream: DuplexStream,
-    unsaid: &'a [u8],
-    heard: Vec<u8>,
+    unsent: &'a [u8],
+    received: Vec<u8>,
 }
 
 impl Caller<'_> {
     /// Writes and reads as much as possible without blocking, and returns whether any bytes moved.
     fn turn(&mut self, context: &mut std::task::Context<'_>) -> bool {
-        let before = (self.unsaid.len(), self.heard.len());
-        if !self.unsaid.is_empty()
-            && let Poll::Ready(written) = Pin::new(&mut self.stream).poll_write(context, self.unsaid)
+        let before = (self.unsent.len(), self.received.len());
+        if !self.unsent.is_empty()
+            && let Poll::Ready(written) = Pin::new(&mut self.stream).poll_write(context, self.unsent)
         {
             // If the server closed the connection, discard the rest of the input.
-            self.unsaid = written.map_or(&[], |written| &self.unsaid[written..]);
+            self.unsent = written.map_or(&[], |written| &self.unsent[written..]);
         }
         let mut room = [0; 4096];
         let mut room = ReadBuf::new(&mut room);
         if let Poll::Ready(Ok(())) = Pin::new(&mut self.stream).poll_read(context, &mut room)
-            && self.heard.len() < ANSWER_BYTES
+            && self.received.len() < ANSWER_BYTES
         {
-            self.heard.extend_from_slice(room.filled());
+            self.received.extend_from_slice(room.filled());
         }
-        (self.unsaid.len(), self.heard.len()) != before
+        (self.unsent.len(), self.received.len()) != before
     }
 }
 
@@ -72,7 +72,7 @@ pub fn answer(input: &[u8]) -> Vec<u8> {
 fn answers(harness: &Harness, input: &[u8]) -> Vec<u8> {
     harness.runtime.block_on(async {
         let (ours, theirs) = tokio::io::duplex(1 << 16);
-        let mut caller = Caller { stream: ours, unsaid: input, heard: Vec::new() };
+        let mut caller = Caller { stream: ours, unsent: input, received: Vec::new() };
         let mut serving = pin!(harness.side.serve(theirs));
         let (mut quiet, mut has_hung_up, mut is_over) = (0, false, false);
         std::future::poll_fn(|context| {
@@ -83,7 +83,7 @@ fn answers(harness: &Harness, input: &[u8]) -> Vec<u8> {
             if is_over && !is_new {
                 return Poll::Ready(());
             }
-            if quiet > QUIET_TURNS {
+            if quiet > IDLE_POLLS_MAX {
                 if has_hung_up {
                     // The server is waiting for a timer (a deadline or a keep-alive), which other
                     // tests cover.
@@ -95,19 +95,19 @@ fn answers(harness: &Harness, input: &[u8]) -> Vec<u8> {
             Poll::Pending
         })
         .await;
-        caller.heard
+        caller.received
     })
 }
 
 pub(crate) fn run(input: &[u8]) {
     HARNESS.with(|harness| {
         let Some(harness) = harness else { panic!("there is no HTTP side to try") };
-        let heard = answers(harness, input);
-        if heard.is_empty() {
+        let received = answers(harness, input);
+        if received.is_empty() {
             return;
         }
-        assert!(heard.starts_with(b"HTTP/1."), "an answer is an answer");
-        let status = heard.get(9..12).unwrap_or_default();
+        assert!(received.starts_with(b"HTTP/1."), "an answer is an answer");
+        let status = received.get(9..12).unwrap_or_default();
         assert!(status != b"500", "no bytes of a stranger are our error");
         assert!(status != b"101", "no other protocol is spoken here");
     });

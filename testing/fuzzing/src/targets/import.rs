@@ -6,7 +6,7 @@ use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::{MAX_TEXT_BYTES, is_name};
 
 /// Returns true if the text has no control characters, line separators or direction overrides.
-fn is_shown(text: &str) -> bool {
+fn is_safe_to_print(text: &str) -> bool {
     !text.chars().any(|c| {
         c.is_control()
             || matches!(
@@ -33,9 +33,9 @@ pub(crate) fn run(input: &[u8]) {
         }
     }
     let text = String::from_utf8_lossy(input);
-    assert!(is_shown(&escape(&text)) && is_shown(&escape_name(&text)));
+    assert!(is_safe_to_print(&escape(&text)) && is_safe_to_print(&escape_name(&text)));
     // Tabs and line feeds are kept, because they cannot overwrite anything.
-    assert!(escape_lines(&text, 2).split(['\n', '\t']).all(is_shown));
+    assert!(escape_lines(&text, 2).split(['\n', '\t']).all(is_safe_to_print));
     let plain = escape(&text);
     assert_eq!(escape(&plain), plain, "what is fit to be shown stays as it is");
 }

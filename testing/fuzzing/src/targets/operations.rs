@@ -19,7 +19,7 @@ pub(crate) fn run(input: &[u8]) {
 }
 
 /// Sample chat operations.
-pub(super) fn of_chat() -> Vec<Vec<u8>> {
+pub(super) fn chat_operations() -> Vec<Vec<u8>> {
     let room = || String::from("lobby");
     let operations = [
         ChatOperation::Register { name: "ada".into() },
@@ -34,7 +34,7 @@ pub(super) fn of_chat() -> Vec<Vec<u8>> {
 }
 
 /// Sample chat queries.
-pub(super) fn to_chat() -> Vec<Vec<u8>> {
+pub(super) fn chat_queries() -> Vec<Vec<u8>> {
     let room = || String::from("lobby");
     let (before, after) = (Some(u64::MAX), Some(0));
     let questions = [
@@ -47,7 +47,7 @@ pub(super) fn to_chat() -> Vec<Vec<u8>> {
 }
 
 /// Sample key-value operations.
-pub(super) fn of_kv() -> Vec<Vec<u8>> {
+pub(super) fn kv_operations() -> Vec<Vec<u8>> {
     let (key, value) = (b"key".to_vec(), b"value".to_vec());
     let operations = [
         KvOperation::Put { key: key.clone(), value: value.clone() },
@@ -58,15 +58,15 @@ pub(super) fn of_kv() -> Vec<Vec<u8>> {
 }
 
 /// A sample key-value query.
-pub(super) fn to_kv() -> Vec<u8> {
+pub(super) fn kv_query() -> Vec<u8> {
     KvQuestion::Get { key: b"key".to_vec() }.encode()
 }
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let with = |choice: u8, all: Vec<Vec<u8>>| all.into_iter().map(move |bytes| chosen(choice, bytes));
-    with(0, of_chat())
-        .chain(with(1, to_chat()))
-        .chain(with(2, of_kv()))
-        .chain(with(3, vec![to_kv()]))
+    with(0, chat_operations())
+        .chain(with(1, chat_queries()))
+        .chain(with(2, kv_operations()))
+        .chain(with(3, vec![kv_query()]))
         .collect()
 }

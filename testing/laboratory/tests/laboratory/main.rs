@@ -4,5 +4,5 @@
 mod common;
 
 mod advise;
-mod games;
+mod scenarios;
 mod sim;

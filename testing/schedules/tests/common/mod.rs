@@ -6,15 +6,15 @@ use outvote_types::{PublicKey, Signature};
 use std::sync::Arc;
 
 /// A signature scheme that accepts a check if its first byte is 1.
-pub(crate) struct Judge(KeyPair);
+pub(crate) struct FakeScheme(KeyPair);
 
-impl Judge {
+impl FakeScheme {
     pub(crate) fn shared() -> Arc<dyn Scheme> {
         Arc::new(Self(KeyPair::from_seed([1; 32])))
     }
 }
 
-impl Scheme for Judge {
+impl Scheme for FakeScheme {
     fn sign(&self, bytes: &[u8; 65]) -> Signature {
         self.0.sign_bytes(bytes)
     }
@@ -26,7 +26,7 @@ impl Scheme for Judge {
     }
 }
 
-/// Builds a check that [`Judge`] accepts or rejects.
+/// Builds a check that [`FakeScheme`] accepts or rejects.
 pub(crate) fn check(is_good: bool) -> Check {
     Check { key: PublicKey([1; 32]), bytes: [u8::from(is_good); 65], signature: Signature::default() }
 }

@@ -30,13 +30,13 @@ fn a_seed_of_changes_is_the_same_each_time() {
 
 // H8, H9, Scenario 52, Scenario 60
 #[test]
-fn of_two_changes_that_a_liar_proposes_one_is_the_border() {
+fn only_one_of_two_conflicting_changes_ends_the_epoch() {
     scenarios::a_liar_proposes_two_changes().unwrap();
 }
 
 // Scenario 53
 #[test]
-fn the_one_who_leaves_serves_on_where_it_alone_has_the_proof() {
+fn a_leaving_member_keeps_serving_if_only_it_has_the_proof() {
     scenarios::only_the_one_who_leaves_has_the_proof().unwrap();
 }
 
@@ -59,7 +59,7 @@ fn one_half_or_all_are_killed_at_each_step_into_an_epoch() {
 
 // H11, Scenario 56
 #[test]
-fn nothing_counts_that_former_keys_sign() {
+fn signatures_of_former_members_do_not_count() {
     scenarios::a_removed_liar_votes_on().unwrap();
 }
 
@@ -104,7 +104,7 @@ fn no_block_is_lost_with_the_disk_of_the_first_who_entered() {
 
 // H4, Scenario 33, Scenario 65
 #[test]
-fn one_grows_to_ten_and_back_and_is_split_after_each_step() {
+fn a_cluster_grows_to_ten_and_shrinks_with_a_partition_after_each_change() {
     scenarios::from_one_to_ten_and_back().unwrap();
 }
 

@@ -13,22 +13,22 @@ use std::sync::PoisonError;
 
 /// Checks that a scenario passes without the bug, and fails with the expected error when the bug is
 /// injected.
-fn is_caught_on(bug: Bug, stage: fn() -> Verdict, expected: &str) {
+fn is_caught_on(bug: Bug, scenario: fn() -> Verdict, expected: &str) {
     let _guard = SWITCH.lock().unwrap_or_else(PoisonError::into_inner);
     plant(None);
-    assert_eq!(stage(), Ok(()), "the stage is sound without {bug:?}");
+    assert_eq!(scenario(), Ok(()), "the stage is sound without {bug:?}");
     plant(Some(bug));
-    let found = stage();
+    let found = scenario();
     plant(None);
     println!("{bug:?}: {found:?}");
     assert!(found.is_err_and(|found| found.starts_with(expected)), "{bug:?} does not come to `{expected}`");
 }
 
 macro_rules! caught {
-    ($($test:ident: $bug:ident, $stage:expr, $expected:literal;)*) => {
+    ($($test:ident: $bug:ident, $scenario:expr, $expected:literal;)*) => {
         $(#[test]
         fn $test() {
-            is_caught_on(Bug::$bug, $stage, $expected);
+            is_caught_on(Bug::$bug, $scenario, $expected);
         })*
     };
 }

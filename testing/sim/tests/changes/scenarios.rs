@@ -62,7 +62,7 @@ fn is_observer(epochs: &Epochs, epoch: usize, place: usize) -> bool {
 struct TwoChanges(SignedChange);
 
 impl Liar for TwoChanges {
-    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { frame, .. } = &action else { return out.push(action) };
         let Some(Message::Propose(first)) = read(frame) else { return out.push(action) };
         let header = &first.header.body;
@@ -70,10 +70,10 @@ impl Liar for TwoChanges {
             return out.push(action);
         }
         let body = Header { control: self.0.to_blob(), ..header.clone() };
-        let prepare = toolkit.sign(Vote { id: body.id(), ..first.prepare.body });
-        let second = Propose { header: toolkit.sign(body), prepare, batches: BoundedVec::default() };
-        let is_second = |peer| header.view > View(0) || toolkit.is_in_second_half(peer, header.view);
-        send_each(toolkit.others(), out, |peer| {
+        let prepare = context.sign(Vote { id: body.id(), ..first.prepare.body });
+        let second = Propose { header: context.sign(body), prepare, batches: BoundedVec::default() };
+        let is_second = |peer| header.view > View(0) || context.is_in_second_half(peer, header.view);
+        send_each(context.others(), out, |peer| {
             Some(Message::Propose(if is_second(peer) { second.clone().into() } else { first.clone() }))
         });
     }
@@ -271,9 +271,9 @@ pub(crate) fn a_trusted_leader_forges_approvals() -> Verdict {
 }
 
 /// A leader that follows the rules, but ignores membership changes.
-struct Deaf;
+struct ChangeIgnorer;
 
-impl Liar for Deaf {
+impl Liar for ChangeIgnorer {
     fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         (!matches!(event, Event::Change(_))).then_some(event)
     }
@@ -286,7 +286,7 @@ impl Liar for Deaf {
 /// Scenario 61.
 pub(crate) fn a_liar_holds_back_its_removal() -> Verdict {
     let mut epochs = cluster(Byzantine, 4, Some((0, Behaviour::Honest)));
-    epochs.present().machines[0].adversary.lie(Box::new(Deaf));
+    epochs.present().machines[0].adversary.lie(Box::new(ChangeIgnorer));
     epochs.change(Byzantine, &[0], 1).unwrap();
     epochs.run_for(10 * SECOND);
     require(&epochs, epochs.epoch() == 0, "it has ten seconds")?;

@@ -105,7 +105,7 @@ fn a_forged_signature_names_nobody() {
 
 // Faults: F-R22
 #[test]
-fn forks_name_their_makers_and_nobody_else() {
+fn an_audit_of_a_fork_names_only_the_liars() {
     let games =
         [(Mode::LiarsBeyond, Some(4), 12), (Mode::LiarsBeyond, Some(7), 6), (Mode::TrustedLiar, None, 20)];
     for (mode, replicas, seeds) in games {

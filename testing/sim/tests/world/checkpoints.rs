@@ -87,7 +87,7 @@ fn certificates_come_back_from_the_log_with_their_blocks() {
 /// However many checkpoints occur while the database is flushing one, it is only polled
 /// occasionally.
 #[test]
-fn a_slow_database_is_asked_one_question_at_a_time() {
+fn a_slow_database_is_not_polled_in_a_busy_loop() {
     let mut plan = Plan::with_checkpoints(9, 4, 4);
     plan.flush_lasts_blocks = u32::MAX;
     let mut world = with(plan);

@@ -127,7 +127,7 @@ fn a_lock_without_its_proof_is_neither_forgotten_nor_claimed() {
 /// Scenario 51: all logs are damaged in different places, and each block and certificate survives
 /// in only one. D23, C9
 #[test]
-fn what_rotted_in_all_logs_and_is_left_in_one_each_is_brought_together() {
+fn records_that_each_survive_in_only_one_log_are_recovered() {
     for left in 0..4usize {
         let mut world = cluster(4);
         commits(&mut world, 25);

@@ -122,7 +122,7 @@ fn records_rot_on_all_disks_at_once_and_all_come_back() {
             plan.faults.push((START_US + 400_000, Fault::Restart(id(index))));
         }
         plan.faults.sort_by_key(|(at, _)| *at);
-        lives(plan);
+        assert_plan_passes(plan);
     }
 }
 
@@ -139,7 +139,7 @@ fn any_part_of_a_write_may_have_arrived_when_power_fails() {
             plan.faults.push((at + 50_000, Fault::Restart(victim)));
         }
         plan.faults.sort_by_key(|(at, _)| *at);
-        lives(plan);
+        assert_plan_passes(plan);
     }
 }
 
@@ -198,7 +198,7 @@ fn a_write_that_lands_nowhere_or_elsewhere_does_no_harm() {
             (at + step * 5_000, Fault::Crash(victim)),
             (at + step * 5_000 + 40_000, Fault::Restart(victim)),
         ];
-        lives(plan);
+        assert_plan_passes(plan);
     }
 }
 
@@ -263,7 +263,7 @@ fn promise(counter: u64) -> VotingState {
 // nothing committed after a power failure.
 // Faults: F-S06, F-S07
 #[test]
-fn old_damage_and_a_torn_write_leave_the_lock_that_was() {
+fn old_damage_and_a_torn_write_keep_the_previous_lock() {
     let torn = |rots: u64| {
         let mut found = Vec::new();
         for dice in 0..64 {

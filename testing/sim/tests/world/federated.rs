@@ -5,7 +5,7 @@ use outvote_sim::{Kind, Mode, Plan, RuleEffect, Run, World};
 use outvote_types::Mode as Trust;
 
 /// Starts a fault-free federated cluster with one idle client.
-fn trusting(replicas: usize) -> World {
+fn federated_cluster(replicas: usize) -> World {
     with(Plan { trust: Trust::Federated, ..Plan::quiet(1, replicas) })
 }
 
@@ -13,7 +13,7 @@ fn trusting(replicas: usize) -> World {
 #[test]
 fn a_majority_is_enough_and_less_is_not() {
     for replicas in 1..=7 {
-        let mut world = trusting(replicas);
+        let mut world = federated_cluster(replicas);
         commits(&mut world, 3);
         let away = (replicas - 1) / 2;
         (0..away).for_each(|index| crash(&mut world, index));
@@ -36,7 +36,7 @@ fn a_majority_is_enough_and_less_is_not() {
 #[test]
 fn a_replica_that_comes_back_changes_no_leader() {
     for replicas in [2, 3, 5] {
-        let mut world = trusting(replicas);
+        let mut world = federated_cluster(replicas);
         commits(&mut world, 3);
         for index in 1..replicas {
             crash(&mut world, index);
@@ -52,7 +52,7 @@ fn a_replica_that_comes_back_changes_no_leader() {
 /// N18: committing a proposal takes two message delays and one write.
 #[test]
 fn nobody_prepares_but_the_leader() {
-    let mut world = trusting(3);
+    let mut world = federated_cluster(3);
     world.rule(None, None, Some(Kind::Prepare), RuleEffect::Drop);
     commits(&mut world, 5);
     assert_eq!(top_view(&world), 0);
@@ -62,7 +62,7 @@ fn nobody_prepares_but_the_leader() {
 /// there.
 // Faults: F-T09
 #[test]
-fn a_laggard_takes_a_state_and_has_no_hole() {
+fn a_laggard_fetches_a_state_and_has_no_gap() {
     let mut plan = Plan::with_checkpoints(11, 3, 8);
     (plan.trust, plan.flush_blocks) = (Trust::Federated, 1);
     let mut world = with(plan);

@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Creates checkers for four members, of which the last lies.
-fn judges() -> Checkers {
+fn new_checkers() -> Checkers {
     Checkers::new(Mode::Byzantine, 4, Digest::ZERO, BTreeSet::from([id(3)]), &Tunables::default())
 }
 
@@ -78,7 +78,7 @@ fn blocks_of_a_liar_that_nobody_votes_for_are_not_to_be_written() {
     let written = |block: &Block| vec![Record::Block(Arc::new(block.clone()))];
     let (first, second, next) =
         (block(0, 1, Digest::ZERO, 1), block(0, 1, Digest::ZERO, 2), block(1, 1, Digest::ZERO, 1));
-    let mut checkers = judges();
+    let mut checkers = new_checkers();
     checkers.on_write(id(0), &written(&first));
     checkers.on_write(id(0), &written(&first));
     assert_eq!(names(&checkers), [] as [&str; 0], "one of each slot may be written");
@@ -87,7 +87,7 @@ fn blocks_of_a_liar_that_nobody_votes_for_are_not_to_be_written() {
     checkers.on_write(id(0), &written(&next));
     assert_eq!(names(&checkers), ["log"; 2]);
     // Once a correct replica has voted for the blocks, others may fetch and write them.
-    let mut checkers = judges();
+    let mut checkers = new_checkers();
     for block in [&first, &second, &next] {
         let by = if block == &second { 2 } else { 1 };
         let (vote, header) = (vote(Phase::Prepare, by, block), block.header.clone());
@@ -111,7 +111,7 @@ fn a_lock_that_is_forgotten_after_a_commit_is_seen() {
     let commit =
         |view, sequence| Message::Commit(vote(Phase::Commit, 0, &block(view, sequence, Digest::ZERO, 1)));
     let found = |messages: &[Message]| {
-        let mut checkers = judges();
+        let mut checkers = new_checkers();
         messages.iter().for_each(|message| says(&mut checkers, 0, message));
         names(&checkers).len()
     };
@@ -123,7 +123,7 @@ fn a_lock_that_is_forgotten_after_a_commit_is_seen() {
 /// In federated mode, the checkers also verify Raft's five safety properties. This violates each
 /// once.
 #[test]
-fn whoever_breaks_a_guarantee_of_raft_is_seen() {
+fn violations_of_raft_safety_properties_are_detected() {
     let child = |parent: &Block, time| {
         let header = &parent.header.body;
         block(0, header.sequence.0 + 1, header.id(), time)
@@ -201,7 +201,7 @@ fn a_vote_that_was_counted_and_never_cast_is_seen() {
 #[test]
 fn a_block_that_is_no_later_than_its_parent_is_seen() {
     for (time, expected) in [(8, 0), (7, 1), (6, 1)] {
-        let mut checkers = judges();
+        let mut checkers = new_checkers();
         checkers.on_clock(id(0), WallTime(100));
         let first = block(0, 1, Digest::ZERO, 7);
         let second = block(0, 2, first.header.body.id(), time);
@@ -217,7 +217,7 @@ fn a_block_that_is_no_later_than_its_parent_is_seen() {
 /// B3: a real node would stop listening to such a replica.
 // Faults: F-R08
 #[test]
-fn bad_signatures_of_somebody_correct_are_seen() {
+fn bad_signatures_from_a_correct_replica_are_detected() {
     let mut world = cluster(4);
     world.machines[3].adversary.behave(Behaviour::Forge);
     world.clients[0].add_requests(20);

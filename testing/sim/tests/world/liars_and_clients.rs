@@ -14,15 +14,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// A leader that proposes invalid blocks.
-struct Lawless;
-impl Liar for Lawless {
-    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+struct InvalidProposer;
+impl Liar for InvalidProposer {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         match read(&action) {
             Some(Message::Propose(mut propose)) => {
                 propose.header.body.control = outvote_types::Blob::new(vec![1]);
                 let vote = Vote { id: propose.header.body.id(), ..propose.prepare.body };
-                propose.header = hand.sign(propose.header.body);
-                propose.prepare = hand.sign(vote);
+                propose.header = context.sign(propose.header.body);
+                propose.prepare = context.sign(vote);
                 out.push(to_all(&Message::Propose(propose)));
             }
             _ => out.push(action),
@@ -36,7 +36,7 @@ impl Liar for Lawless {
 fn an_invalid_proposal_means_a_view_change_at_once() {
     let mut world = with_liars(4, &[(0, Behaviour::Honest)]);
     commits(&mut world, 1);
-    world.machines[0].adversary.lie(Box::new(Lawless));
+    world.machines[0].adversary.lie(Box::new(InvalidProposer));
     let before = world.now_us;
     let client = world.add_client(0);
     world.request(client, 1, b"straight to the leader", &[0, 1]);
@@ -85,12 +85,12 @@ fn a_snapshot_from_a_liar_is_refused_and_another_peer_asked() {
 }
 
 /// Constantly suspects the leader.
-struct Grumbler;
-impl Liar for Grumbler {
-    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+struct ConstantSuspecter;
+impl Liar for ConstantSuspecter {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         for view in 0..3 {
-            let suspect = Suspect { view: View(view), replica: hand.me };
-            out.push(to_all(&Message::Suspect(hand.sign(suspect))));
+            let suspect = Suspect { view: View(view), replica: context.me };
+            out.push(to_all(&Message::Suspect(context.sign(suspect))));
         }
         out.push(action);
     }
@@ -99,10 +99,10 @@ impl Liar for Grumbler {
 /// Scenario 50. V8, V9, V10
 // Faults: F-L20, F-L21
 #[test]
-fn grumbling_liars_and_a_flapping_link_depose_nobody() {
+fn false_suspicions_and_a_flapping_link_cause_no_view_change() {
     let mut world = with_liars(7, &[(5, Behaviour::Honest), (6, Behaviour::Honest)]);
-    world.machines[5].adversary.lie(Box::new(Grumbler));
-    world.machines[6].adversary.lie(Box::new(Grumbler));
+    world.machines[5].adversary.lie(Box::new(ConstantSuspecter));
+    world.machines[6].adversary.lie(Box::new(ConstantSuspecter));
     for _ in 0..10 {
         world.inject_fault(&Fault::Link(id(1), id(0), false));
         world.run_for(400_000);
@@ -178,7 +178,7 @@ fn a_request_that_is_held_and_released_has_both_leaves_and_runs_once() {
 /// client resends it. E3, E6
 // Faults: F-K05
 #[test]
-fn what_came_too_early_is_ordered_again_when_it_is_repeated() {
+fn a_request_that_came_too_early_is_ordered_again_when_resent() {
     let mut world = cluster(4);
     let early = world.clients[0].sign(66, b"just outside the window");
     world.submit_to(&early, &[0]);
@@ -241,7 +241,7 @@ fn the_same_seed_gives_the_same_trace() {
 /// Any difference between two runs changes the hash: the time, the recipient, the kind, any byte,
 /// or the order.
 #[test]
-fn a_trace_stands_for_all_that_happened() {
+fn the_trace_hash_covers_every_detail() {
     let hash = |notes: &[(u64, u16, &str, &[u8])]| {
         let mut trace = Trace::default();
         notes.iter().for_each(|(at, to, what, bytes)| trace.note(*at, &"somebody", *to, what, bytes));
@@ -284,11 +284,11 @@ fn the_number_of_threads_changes_nothing() {
 /// Fault counters use the names that the command documents, and a liar in the initial plan is
 /// counted.
 #[test]
-fn a_liar_that_is_there_from_the_start_is_counted_by_its_deed() {
+fn an_initial_liar_is_counted_under_its_behaviour() {
     let faults = |liars: &[(u16, Behaviour)]| {
         let mut plan = Plan::quiet(3, 4);
         plan.liars = liars.iter().map(|(liar, behaviour)| (ReplicaId(*liar), *behaviour)).collect();
-        lives(plan).faults
+        assert_plan_passes(plan).faults
     };
     let none = faults(&[]);
     assert_eq!(["loss", "crash", "equivocation"].map(|word| none.get(word)), [Some(&0); 3], "{none:?}");
@@ -301,7 +301,7 @@ fn a_liar_that_is_there_from_the_start_is_counted_by_its_deed() {
 /// A simulated flooder floods on only every fourth message, but then as heavily as a real one does
 /// on each.
 #[test]
-fn simulated_liars_are_as_loud_as_real_ones_now_and_then() {
+fn simulated_flooders_periodically_match_real_ones() {
     for behaviour in [Behaviour::Flood, Behaviour::Storm, Behaviour::Jump, Behaviour::AskForState] {
         let mut world = with_liars(4, &[(3, behaviour)]);
         let suspect = Suspect { view: View(0), replica: id(3) };
@@ -323,7 +323,7 @@ fn simulated_liars_are_as_loud_as_real_ones_now_and_then() {
 /// kind.
 // Faults: F-R31
 #[test]
-fn a_liar_that_leaves_something_out_changes_its_mind() {
+fn an_omitting_liar_cycles_through_all_message_kinds() {
     let world = with_liars(4, &[(3, Behaviour::Honest)]);
     let scheme = Arc::clone(&world.machines[3].scheme);
     let mut liar = Adversary::new(Behaviour::Omit, scheme, &world.committee, id(3), 1).unwrap();

@@ -118,19 +118,19 @@ fn two_and_a_half_thousand_clients_in_turn_depose_nobody() {
 
 /// Votes for every proposal immediately, without validating it.
 #[derive(Default)]
-struct Hasty {
+struct InstantVoter {
     votes: Vec<Message>,
 }
-impl Liar for Hasty {
-    fn on_event(&mut self, hand: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
+impl Liar for InstantVoter {
+    fn on_event(&mut self, context: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes()
             && let Ok(Message::Propose(propose)) = decode::<Message>(bytes)
         {
             let header = propose.header;
-            let vote = Vote { replica: hand.me, ..propose.prepare.body };
+            let vote = Vote { replica: context.me, ..propose.prepare.body };
             let commit = Vote { phase: Phase::Commit, ..vote };
-            self.votes.push(Message::Prepare(Box::new(Prepare { vote: hand.sign(vote), header })));
-            self.votes.push(Message::Commit(hand.sign(commit)));
+            self.votes.push(Message::Prepare(Box::new(Prepare { vote: context.sign(vote), header })));
+            self.votes.push(Message::Commit(context.sign(commit)));
         }
         Some(event)
     }
@@ -154,7 +154,7 @@ fn an_instant_liar_among_four_deposes_nobody() {
         (plan.window, plan.think_us, plan.disk_us) = (8, 10_000, disk_us);
         (plan.network.delay_min_us, plan.network.delay_max_us) = (delay_us / 2, delay_us);
         let mut world = with(plan);
-        world.machines[3].adversary.lie(Box::new(Hasty::default()));
+        world.machines[3].adversary.lie(Box::new(InstantVoter::default()));
         for _ in 0..20 {
             world.add_client(100);
         }

@@ -99,23 +99,23 @@ fn a_hidden_lock_in_each_round_stops_no_correct_leader() {
 }
 
 /// Sends one replica different proposals from the rest.
-struct TwoFaced {
+struct ProposalEquivocator {
     other: ReplicaId,
     /// The pairs of blocks sent to that replica and to the rest.
     shown: Arc<Mutex<Vec<(Digest, Digest)>>>,
 }
-impl Liar for TwoFaced {
-    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+impl Liar for ProposalEquivocator {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         match read(&action) {
-            Some(Message::Propose(propose)) if propose.header.body.leader == hand.me => {
+            Some(Message::Propose(propose)) if propose.header.body.leader == context.me => {
                 let mut second = propose.clone();
                 second.header.body.time = second.header.body.time.plus(1);
                 let vote = Vote { id: second.header.body.id(), ..propose.prepare.body };
-                second.header = hand.sign(second.header.body);
-                second.prepare = hand.sign(vote);
+                second.header = context.sign(second.header.body);
+                second.prepare = context.sign(vote);
                 self.shown.lock().unwrap().push((vote.id, propose.prepare.body.id));
                 let other = self.other;
-                send_each(hand.others(), out, |peer| {
+                send_each(context.others(), out, |peer| {
                     Some(Message::Propose(if peer == other { second.clone() } else { propose.clone() }))
                 });
             }
@@ -130,7 +130,9 @@ impl Liar for TwoFaced {
 fn a_replica_with_another_proposal_fetches_the_certified_block_and_commits_it() {
     let mut world = with_liars(4, &[(0, Behaviour::Honest)]);
     let shown = Arc::new(Mutex::new(Vec::new()));
-    world.machines[0].adversary.lie(Box::new(TwoFaced { other: id(3), shown: Arc::clone(&shown) }));
+    world.machines[0]
+        .adversary
+        .lie(Box::new(ProposalEquivocator { other: id(3), shown: Arc::clone(&shown) }));
     // Keep the deceived replica from revealing the equivocation.
     for kind in [Kind::Prepare, Kind::Evidence, Kind::Suspect] {
         world.rule(Some(3), None, Some(kind), RuleEffect::Drop);
@@ -147,13 +149,13 @@ fn a_replica_with_another_proposal_fetches_the_certified_block_and_commits_it() 
 
 /// Equivocates in its proposals, and then in its VIEWCHANGE: it sends its true lock to some
 /// replicas and no lock to the others, and then the reverse.
-struct TwoHeads {
-    proposals: TwoFaced,
+struct ViewChangeEquivocator {
+    proposals: ProposalEquivocator,
     /// The block ID in a head that has no certificate.
     genesis: Digest,
     count: Arc<Mutex<usize>>,
 }
-impl Liar for TwoHeads {
+impl Liar for ViewChangeEquivocator {
     /// Hide the liar's forged messages from its inner replica, which would otherwise stop voting.
     fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         let Some(bytes) = event.bytes() else { return Some(event) };
@@ -168,19 +170,19 @@ impl Liar for TwoHeads {
         (!betrays).then_some(event)
     }
 
-    fn act(&mut self, hand: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         let Some(Message::ViewChange(change)) = read(&action) else {
-            return self.proposals.act(hand, now, action, out);
+            return self.proposals.act(context, now, action, out);
         };
         let mut none = change.clone();
         none.certificate = None;
         none.head.body.rank = Rank { view: View(0), sequence: Sequence(0) };
         none.head.body.id = self.genesis;
-        none.head = hand.sign(none.head.body);
+        none.head = context.sign(none.head.body);
         let stories = [Message::ViewChange(change), Message::ViewChange(none)];
         *self.count.lock().unwrap() += 1;
         for first in [0, 1] {
-            send_each(hand.others(), out, |peer| Some(stories[(usize::from(peer.0) + first) % 2].clone()));
+            send_each(context.others(), out, |peer| Some(stories[(usize::from(peer.0) + first) % 2].clone()));
         }
     }
 }
@@ -189,7 +191,7 @@ impl Liar for TwoHeads {
 /// equivocation. V15, V19, X1
 // Faults: F-L01
 #[test]
-fn two_stories_among_the_view_changes_stop_no_view() {
+fn conflicting_view_change_messages_do_not_block_the_next_view() {
     for seed in 0..8 {
         let mut plan = outvote_sim::Plan::quiet(80 + seed, 4);
         plan.liars = vec![(id(0), Behaviour::Honest)];
@@ -197,8 +199,12 @@ fn two_stories_among_the_view_changes_stop_no_view() {
         commits(&mut world, 2);
         let genesis = world.committee.genesis_id();
         let count = Arc::new(Mutex::new(0));
-        let proposals = TwoFaced { other: id(3), shown: Arc::default() };
-        world.machines[0].adversary.lie(Box::new(TwoHeads { proposals, genesis, count: Arc::clone(&count) }));
+        let proposals = ProposalEquivocator { other: id(3), shown: Arc::default() };
+        world.machines[0].adversary.lie(Box::new(ViewChangeEquivocator {
+            proposals,
+            genesis,
+            count: Arc::clone(&count),
+        }));
         commits_within(&mut world, 5, 2 * SECOND);
         converges(&mut world);
         assert!(*count.lock().unwrap() > 0, "it took part in the change");

@@ -14,7 +14,7 @@ const MISSED: u64 = 110;
 /// C11
 // Faults: F-R32, F-R17
 #[test]
-fn a_state_that_a_liar_only_shows_keeps_nobody_from_the_blocks() {
+fn a_replica_falls_back_to_blocks_when_a_liar_withholds_the_state() {
     let mut plan = Plan::with_checkpoints(33, 4, 4);
     plan.liars = vec![(id(0), Behaviour::Honest)];
     (plan.flush_blocks, plan.gives_up_blocks) = (1, false);
@@ -78,14 +78,14 @@ fn certificates_that_lead_nowhere_keep_nobody_out_of_the_view() {
 /// Runs random seeds that contain these behaviours.
 // Faults: F-R31, F-R32
 #[test]
-fn seeds_in_which_somebody_is_away_for_long_are_survived() {
+fn random_seeds_with_long_absences_pass() {
     for behaviour in [Behaviour::Hoard, Behaviour::Omit] {
         let is_drawn = |plan: &Plan| {
             let turns = |fault: &Fault| matches!(fault, Fault::Behave(_, other) if *other == behaviour);
             plan.faults.iter().any(|(_, fault)| turns(fault))
         };
         for plan in (0..).map(|seed| Plan::of(seed, 4)).filter(is_drawn).take(2) {
-            assert_eq!(lives(plan).faults.get(behaviour.name()), Some(&1));
+            assert_eq!(assert_plan_passes(plan).faults.get(behaviour.name()), Some(&1));
         }
     }
 }

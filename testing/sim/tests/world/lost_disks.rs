@@ -124,6 +124,6 @@ fn an_old_copy_put_back_at_any_moment_does_no_harm() {
         let copied = START_US + 2_000 + step * 311;
         plan.faults =
             vec![(copied, Fault::CopyDisk(victim)), (copied + 10_000 + step * 7_000, Fault::OldCopy(victim))];
-        lives(plan);
+        assert_plan_passes(plan);
     }
 }

@@ -133,7 +133,7 @@ fn federated(views: u8, blocks: u8) -> Configuration {
 
 /// Q1, N18: the leader's own PREPARE is a certificate.
 #[test]
-fn three_that_trust_each_other_never_fork() {
+fn three_federated_replicas_never_fork() {
     let by_view = [(2, 3), (3, 2)].map(|(views, blocks)| federated(views, blocks));
     let free = [(2, 2), (3, 1)].map(|(views, blocks)| federated(views, blocks).free());
     for configuration in by_view.into_iter().chain(free) {
@@ -143,7 +143,7 @@ fn three_that_trust_each_other_never_fork() {
 }
 
 #[test]
-fn three_that_trust_each_other_fork_with_each_mistake() {
+fn three_federated_replicas_fork_with_each_mutant() {
     for mutant in Mutant::ONE_ROUND {
         let found = run(&format!("federated, {mutant:?}"), federated(3, 2).with(mutant), 12_000_000);
         assert!(found.fork.is_some(), "{mutant:?} goes unnoticed");

@@ -31,7 +31,7 @@ fn mutated_messages_neither_fork_nor_stop_four_or_seven_replicas() {
 
 // Faults: F-R05
 #[test]
-fn a_seed_plays_the_same_game_again() {
+fn a_seed_replays_identically() {
     for seed in 0..20 {
         let scenario = MutationScenario::of(seed, None);
         let keys = fixtures(scenario.replicas, scenario.has_checkpoints()).unwrap();

@@ -116,7 +116,7 @@ fn messages_that_are_off_by_one_neither_fork_nor_stop_anything() {
         for mutation in MUTATIONS {
             let mut count = 0;
             for seed in 0..4 {
-                count += plays_with_a_fuzzer(seed, kind, mutation);
+                count += run_with_fuzzer(seed, kind, mutation);
             }
             least = least.min(count);
         }
@@ -124,7 +124,7 @@ fn messages_that_are_off_by_one_neither_fork_nor_stop_anything() {
     }
 }
 
-fn plays_with_a_fuzzer(seed: u64, kind: Kind, mutation: Mutation) -> usize {
+fn run_with_fuzzer(seed: u64, kind: Kind, mutation: Mutation) -> usize {
     let mut plan = outvote_sim::Plan::quiet(seed, 4);
     plan.liars = vec![(id(1), Behaviour::Honest)];
     let mut world = with(plan);
@@ -145,13 +145,13 @@ fn plays_with_a_fuzzer(seed: u64, kind: Kind, mutation: Mutation) -> usize {
 /// Relays other replicas' view change messages with different attachments. The signed parts stay
 /// intact.
 #[derive(Default)]
-struct Exchanger {
+struct AttachmentSwapper {
     /// An old certificate that is still valid.
     old: Option<Certificate>,
     made: Vec<Message>,
     count: Arc<AtomicUsize>,
 }
-impl Exchanger {
+impl AttachmentSwapper {
     fn of_view_change(&mut self, change: &ViewChange) {
         for certificate in [None, self.old.clone()] {
             self.made.push(Message::ViewChange(Box::new(ViewChange { certificate, ..change.clone() })));
@@ -171,7 +171,7 @@ impl Exchanger {
         self.made.push(Message::ViewChange(Box::new(later)));
     }
 }
-impl Liar for Exchanger {
+impl Liar for AttachmentSwapper {
     fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes() {
             match decode::<Message>(bytes) {
@@ -206,7 +206,7 @@ fn a_relay_that_exchanges_attachments_frames_nobody() {
         plan.liars = vec![(id(6), Behaviour::Honest)];
         let mut world = with(plan);
         let count = Arc::new(AtomicUsize::new(0));
-        let liar = Exchanger { count: Arc::clone(&count), ..Exchanger::default() };
+        let liar = AttachmentSwapper { count: Arc::clone(&count), ..AttachmentSwapper::default() };
         world.machines[6].adversary.lie(Box::new(liar));
         for leader in 0..3 {
             commits(&mut world, 3);

@@ -8,7 +8,7 @@ use outvote_sim::{Fault, Mode, Plan, Run};
 use outvote_types::Mode as Trust;
 
 /// Pairs of seed and replica count.
-const ONCE_FAILED: [(u64, usize); 27] = [
+const PAST_FAILURES: [(u64, usize); 27] = [
     (2_339, 4),
     (20_624, 4),
     (60_116, 4),
@@ -39,7 +39,7 @@ const ONCE_FAILED: [(u64, usize); 27] = [
 ];
 
 /// The same for federated mode.
-const ONCE_FAILED_IN_TRUST: [(u64, usize); 9] = [
+const PAST_FEDERATED_FAILURES: [(u64, usize); 9] = [
     (854, 5),
     (421, 1),
     (5_019, 1),
@@ -54,8 +54,8 @@ const ONCE_FAILED_IN_TRUST: [(u64, usize); 9] = [
 #[test]
 fn seeds_that_failed_once_fail_no_more() {
     let of = |trust| move |(seed, replicas)| Run::of(seed, Mode::default(), Some(trust), Some(replicas));
-    let in_trust = ONCE_FAILED_IN_TRUST.into_iter().map(of(Trust::Federated));
-    for run in ONCE_FAILED.into_iter().map(of(Trust::Byzantine)).chain(in_trust) {
+    let in_trust = PAST_FEDERATED_FAILURES.into_iter().map(of(Trust::Federated));
+    for run in PAST_FAILURES.into_iter().map(of(Trust::Byzantine)).chain(in_trust) {
         let outcome = run.simulate(false);
         assert!(outcome.passed(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
     }
@@ -66,7 +66,7 @@ fn seeds_that_failed_once_fail_no_more() {
 /// outcome, and the liar's answers match nothing. This is reported as a known limitation and does
 /// not count as a stall.
 #[test]
-fn outcomes_that_too_few_can_tell_stay_pending() {
+fn outcomes_that_too_few_replicas_know_stay_pending() {
     let mut plan = Plan::with_checkpoints(3, 4, 4);
     plan.liars = vec![(id(3), Behaviour::CorruptAnswers)];
     let mut world = with(plan);

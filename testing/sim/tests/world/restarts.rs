@@ -16,7 +16,7 @@ fn a_crash_at_any_moment_leads_to_no_second_vote() {
         let victim = id(usize::try_from(step % 4).unwrap());
         let at = START_US + 3_000 + step * 217;
         plan.faults = vec![(at, Fault::Crash(victim)), (at + 30_000, Fault::Restart(victim))];
-        lives(plan);
+        assert_plan_passes(plan);
     }
 }
 
@@ -63,7 +63,7 @@ fn half_of_the_cluster_all_of_it_and_one_after_the_other_restart() {
 /// Scenario 35. D2, T4
 // Faults: F-P13
 #[test]
-fn a_suspicion_certificate_outlives_the_power() {
+fn a_timeout_certificate_survives_a_power_failure() {
     let mut world = cluster(4);
     commits(&mut world, 3);
     for to in [0, 3] {
@@ -108,7 +108,7 @@ fn stopping_starting_and_killing_leads_to_no_second_prepare() {
             (at + 6_000 + step * 150, Fault::Crash(id(1))),
             (at + 20_000, Fault::Restart(id(1))),
         ];
-        lives(plan);
+        assert_plan_passes(plan);
     }
 }
 
@@ -315,6 +315,6 @@ fn torn_groups_at_power_loss_leave_no_lock_without_its_block() {
         let all = (0..4).map(id);
         plan.faults = all.clone().map(|id| (at, Fault::Crash(id))).collect();
         plan.faults.extend(all.map(|id| (at + 50_000, Fault::Restart(id))));
-        lives(plan);
+        assert_plan_passes(plan);
     }
 }

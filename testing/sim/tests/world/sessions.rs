@@ -50,7 +50,7 @@ fn sessions_live_through_the_restart_of_every_replica() {
 /// R3: a missed deadline is not an error, and a retry executes nothing twice.
 // Faults: F-K04
 #[test]
-fn sessions_ask_again_after_an_outage_that_is_longer_than_their_patience() {
+fn sessions_retry_after_an_outage_longer_than_their_deadline() {
     let mut world = with_sessions(4, 3, &[]);
     world.inject_fault(&Fault::Partition(vec![id(0), id(1)]));
     world.run_for(15 * SECOND);
@@ -63,7 +63,7 @@ fn sessions_ask_again_after_an_outage_that_is_longer_than_their_patience() {
 /// sessions.
 // Faults: F-R20
 #[test]
-fn one_word_is_no_answer() {
+fn a_single_response_is_not_accepted() {
     let mut world = with_sessions(4, 2, &[]);
     for index in 1..4 {
         world.machines[index].adversary.lie(Box::new(Silent));

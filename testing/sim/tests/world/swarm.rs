@@ -7,7 +7,7 @@ use outvote_sim::plan::START_US;
 use outvote_sim::{Fault, Kind, Plan, RuleEffect, Step, Trap};
 
 /// Returns a plan with active clients and these faults.
-fn struck(seed: u64, faults: Vec<(u64, Fault)>) -> Plan {
+fn busy_with_faults(seed: u64, faults: Vec<(u64, Fault)>) -> Plan {
     let mut plan = busy(seed);
     plan.faults = faults.into_iter().map(|(after, fault)| (START_US + after, fault)).collect();
     plan
@@ -21,10 +21,11 @@ fn a_leader_may_die_at_every_step_of_the_protocol() {
         for is_done in [false, true] {
             let trap = Trap { leader_only: true, step, is_done, down_us: 300_000 };
             let seed = 900 + number as u64;
-            let mut plan = struck(seed, vec![(30_000, Fault::Trap(trap)), (200_000, Fault::Crash(id(2)))]);
+            let mut plan =
+                busy_with_faults(seed, vec![(30_000, Fault::Trap(trap)), (200_000, Fault::Crash(id(2)))]);
             plan.faults.push((START_US + 700_000, Fault::Restart(id(2))));
             plan.parameters.checkpoint_interval = 4;
-            let outcome = lives(plan);
+            let outcome = assert_plan_passes(plan);
             deaths += outcome.faults.get("killed_at_step").copied().unwrap_or_default();
         }
     }
@@ -48,10 +49,10 @@ fn anybody_may_die_while_a_view_changes_or_a_state_is_fetched() {
                 (400_000, Fault::Restart(id(3))),
                 (500_000, Fault::Restart(id(0))),
             ];
-            let mut plan = struck(950 + number as u64, faults);
+            let mut plan = busy_with_faults(950 + number as u64, faults);
             plan.parameters.checkpoint_interval = 4;
             plan.flush_blocks = 1;
-            deaths += lives(plan).faults.get("killed_at_step").copied().unwrap_or_default();
+            deaths += assert_plan_passes(plan).faults.get("killed_at_step").copied().unwrap_or_default();
         }
     }
     assert!(deaths >= 12, "only {deaths} deaths: the steps are not taken");
@@ -65,15 +66,15 @@ fn power_fails_again_and_again_during_recovery() {
             let at = 100_000 + round * 9_000;
             [(at, Fault::Crash(id(1))), (at + 4_000 + seed * 900, Fault::Restart(id(1)))]
         });
-        let mut plan = struck(970 + seed, nested.collect());
+        let mut plan = busy_with_faults(970 + seed, nested.collect());
         plan.scattered_writes = true;
-        lives(plan);
+        assert_plan_passes(plan);
     }
 }
 
 // Faults: F-P05
 #[test]
-fn a_leader_that_was_stopped_is_replaced_and_its_old_words_do_no_harm() {
+fn a_paused_leader_is_replaced_and_its_old_messages_do_no_harm() {
     let mut world = cluster(4);
     commits(&mut world, 3);
     let leader = status(&world, 1).leader;
@@ -170,7 +171,7 @@ fn clogged_links_keep_few_messages_and_come_back_in_any_order() {
 /// first.
 // Faults: F-P01
 #[test]
-fn whoever_comes_back_may_hear_what_was_said_meanwhile() {
+fn a_restarted_replica_may_receive_messages_queued_while_it_was_down() {
     for waits_for_absent in [false, true] {
         let mut world = with(Plan { waits_for_absent, clog_max: 256, ..Plan::quiet(1, 4) });
         commits(&mut world, 3);
@@ -192,7 +193,7 @@ fn whoever_comes_back_may_hear_what_was_said_meanwhile() {
 
 // Faults: F-N19
 #[test]
-fn a_blip_of_everything_is_over_when_it_is_over() {
+fn the_cluster_recovers_promptly_after_all_links_stall() {
     let mut world = cluster(4);
     commits(&mut world, 5);
     world.inject_fault(&Fault::Blip);
@@ -206,7 +207,7 @@ fn a_blip_of_everything_is_over_when_it_is_over() {
 
 // Faults: F-N20
 #[test]
-fn zones_of_the_world_cause_no_change_of_view() {
+fn wide_area_delays_cause_no_view_change() {
     let mut plan = Plan::quiet(5, 4);
     plan.zones = vec![0, 1, 2, 3];
     let mut world = with(plan);
@@ -218,7 +219,7 @@ fn zones_of_the_world_cause_no_change_of_view() {
 
 // Faults: F-N18
 #[test]
-fn commits_follow_soon_after_a_time_without_any_order() {
+fn commits_resume_soon_after_a_period_of_asynchrony() {
     let mut plan = Plan::quiet(6, 4);
     plan.network.delay_max_us = 4 * SECOND;
     plan.network.reordering = true;
@@ -247,7 +248,7 @@ fn in_a_part_of_the_seeds_work_lasts_as_long_as_the_faults() {
 
 // Faults: F-R21
 #[test]
-fn larger_clusters_live_through_their_seeds() {
+fn larger_clusters_pass_their_seeds() {
     for (seed, replicas) in [(21, 10), (85, 13)] {
         let outcome = outvote_sim::run(seed, replicas, false);
         assert!(outcome.passed(), "{:?} {:?}", outcome.violations, outcome.stall);

@@ -78,7 +78,7 @@ fn outcome(scenario: &Scenario) -> (bool, bool) {
 
 // Faults: F-R04
 #[test]
-fn scenarios_of_one_class_come_to_the_same() {
+fn equivalent_scenarios_have_the_same_outcome() {
     let orbits = Orbits::new(FOUR);
     for word in all_words(orbits.letters(), 2).step_by(37) {
         let first = orbits.class_of(&word).0;
@@ -97,7 +97,7 @@ fn twins_never_fork_four_replicas_in_any_two_rounds_of_two_sets() {
 
 // Faults: F-R03, F-R04, F-R26, F-L01, F-L11
 #[test]
-fn twins_never_fork_four_replicas_in_some_longer_games_of_the_complete_list() {
+fn twins_never_fork_four_replicas_in_some_longer_enumerated_scenarios() {
     let what = ScenarioSelection::Complete { alphabet: Alphabet { losses: true, ..FOUR }, rounds: 4 };
     for from in [0, 1_000_003, 5_000_011] {
         run(what, from, Some(150));
@@ -106,7 +106,7 @@ fn twins_never_fork_four_replicas_in_some_longer_games_of_the_complete_list() {
 
 // Faults: F-R03, F-R04, F-R24, F-L01, F-L02, F-L11, F-O02
 #[test]
-fn twins_never_fork_four_or_seven_replicas_in_drawn_games() {
+fn twins_never_fork_four_or_seven_replicas_in_sampled_scenarios() {
     let report = run(ScenarioSelection::Sampled { replicas: None, rounds: None }, 0, Some(400));
     assert!(report.with_accusations > 0, "{report:?}");
     let drawn: Vec<Scenario> = (0..400).map(|seed| sample(seed, None, None)).collect();
@@ -116,7 +116,7 @@ fn twins_never_fork_four_or_seven_replicas_in_drawn_games() {
 
 // Faults: F-R04
 #[test]
-fn a_scenario_reads_back_from_its_text_and_plays_the_same() {
+fn a_scenario_round_trips_through_text_and_replays_identically() {
     let mut orbits = Orbits::new(Alphabet { losses: true, sets_max: 3, ..FOUR });
     let count = orbits.count(3);
     let listed = (0..40).map(|step| orbits.scenario(&orbits.word(3, step * count / 40).unwrap()));
@@ -152,7 +152,7 @@ fn a_range_ends_with_its_certificate_also_above_what_was_asked_for() {
     assert_eq!(run_scenario(&keys, &scenario, false).end.failure, None);
 }
 
-fn all_are_sound(scenarios: &[timed::Scenario]) {
+fn assert_all_pass(scenarios: &[timed::Scenario]) {
     let middle = scenarios.len() / 2;
     let (first, second) = scenarios.split_at(middle);
     std::thread::scope(|scope| {
@@ -163,7 +163,7 @@ fn all_are_sound(scenarios: &[timed::Scenario]) {
 }
 
 #[test]
-fn what_differs_only_in_the_name_of_an_instance_is_played_once() {
+fn partitions_that_differ_only_by_swapping_twins_are_listed_once() {
     // Five instances can be split into at most two sets in 16 ways: 8 with both twins in one set,
     // and 8 that form symmetric pairs.
     let twin = ReplicaId(1);
@@ -178,17 +178,17 @@ fn what_differs_only_in_the_name_of_an_instance_is_played_once() {
 
 // Faults: F-R04
 #[test]
-fn twins_never_fork_the_whole_world_in_two_rounds_of_two_sets() {
+fn timed_twins_never_fork_in_two_rounds_of_two_sets() {
     let all = timed::scenarios(4, 2, 2);
     assert_eq!(all.len(), 4 * 12 * 12);
-    all_are_sound(&all);
+    assert_all_pass(&all);
 }
 
 // Faults: F-R04
 #[test]
-fn twins_never_fork_the_whole_world_in_sampled_longer_games() {
+fn timed_twins_never_fork_in_sampled_longer_scenarios() {
     let all = timed::scenarios(4, 3, 3);
     let sample: Vec<_> = all.into_iter().step_by(211).collect();
     assert!(sample.len() > 300, "{}", sample.len());
-    all_are_sound(&sample);
+    assert_all_pass(&sample);
 }

@@ -14,16 +14,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Reports a false view in each STATUS: one that it leads, one far ahead, or one behind.
-struct Braggart {
+struct FalseStatusSender {
     says: fn(View) -> View,
 }
-impl Liar for Braggart {
-    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+impl Liar for FalseStatusSender {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         match read(&action) {
             Some(Message::Status(mut status)) => {
                 status.body.view = (self.says)(status.body.view);
                 status.body.rank.view = status.body.view;
-                out.push(to_all(&Message::Status(hand.sign(status.body))));
+                out.push(to_all(&Message::Status(context.sign(status.body))));
             }
             _ => out.push(action),
         }
@@ -42,7 +42,7 @@ fn a_status_that_names_a_wrong_leader_moves_nobody() {
     ];
     for says in lies {
         let mut world = with_liars(4, &[(2, Behaviour::Honest)]);
-        world.machines[2].adversary.lie(Box::new(Braggart { says }));
+        world.machines[2].adversary.lie(Box::new(FalseStatusSender { says }));
         commits(&mut world, 10);
         world.run_for(3 * SECOND);
         assert_eq!(views(&world), [0; 4]);
@@ -60,7 +60,7 @@ fn a_status_that_names_a_wrong_leader_moves_nobody() {
 /// Scenario 14, with heights instead of views. C8
 // Faults: F-R16, F-R17
 #[test]
-fn a_status_that_claims_the_moon_is_believed_by_nobody() {
+fn a_status_with_an_inflated_height_is_ignored() {
     let mut world = with_liars(4, &[(2, Behaviour::Forge)]);
     commits(&mut world, 20);
     world.run_for(5 * SECOND);
@@ -72,16 +72,16 @@ fn a_status_that_claims_the_moon_is_believed_by_nobody() {
 type Heads = fn(&LiarContext, Vec<Signed<ViewChangeHead>>) -> Vec<Signed<ViewChangeHead>>;
 
 /// Sends a NEWVIEW with invalid heads.
-struct Opener {
+struct InvalidNewViewSender {
     heads: Heads,
 }
-impl Liar for Opener {
-    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
+impl Liar for InvalidNewViewSender {
+    fn act(&mut self, context: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         match read(&action) {
-            Some(Message::NewView(mut opened)) if opened.signed.body.leader == hand.me => {
-                let heads = (self.heads)(hand, opened.signed.body.heads.to_vec());
+            Some(Message::NewView(mut opened)) if opened.signed.body.leader == context.me => {
+                let heads = (self.heads)(context, opened.signed.body.heads.to_vec());
                 let heads = BoundedVec::truncated(heads);
-                opened.signed = hand.sign(NewViewBody { heads, ..opened.signed.body });
+                opened.signed = context.sign(NewViewBody { heads, ..opened.signed.body });
                 out.push(to_all(&Message::NewView(opened)));
             }
             _ => out.push(action),
@@ -91,13 +91,13 @@ impl Liar for Opener {
 
 /// Changes the liar's own head, and signs it again.
 fn own(
-    hand: &LiarContext,
+    context: &LiarContext,
     mut heads: Vec<Signed<ViewChangeHead>>,
     change: fn(&mut ViewChangeHead),
 ) -> Vec<Signed<ViewChangeHead>> {
-    for head in heads.iter_mut().filter(|head| head.body.replica == hand.me) {
+    for head in heads.iter_mut().filter(|head| head.body.replica == context.me) {
         change(&mut head.body);
-        *head = hand.sign(head.body);
+        *head = context.sign(head.body);
     }
     heads
 }
@@ -105,18 +105,18 @@ fn own(
 /// Scenario 15. Q4, V19
 // Faults: F-L11, F-R13
 #[test]
-fn an_opening_with_heads_that_do_not_count_is_refused_and_convicts_its_leader() {
+fn a_new_view_with_invalid_heads_is_refused_and_convicts_its_leader() {
     let wrong: [(&str, Heads); 6] = [
         ("one head three times", |_, heads| vec![heads[0].clone(), heads[0].clone(), heads[0].clone()]),
         ("one head twice", |_, heads| vec![heads[0].clone(), heads[1].clone(), heads[1].clone()]),
         ("too few", |_, heads| heads[..2].to_vec()),
-        ("a head of the view before", |hand, heads| own(hand, heads, |head| head.view = View(0))),
-        ("a head of the view after", |hand, heads| own(hand, heads, |head| head.view = View(2))),
-        ("a stranger's head", |hand, heads| own(hand, heads, |head| head.replica = ReplicaId(9))),
+        ("a head of the view before", |context, heads| own(context, heads, |head| head.view = View(0))),
+        ("a head of the view after", |context, heads| own(context, heads, |head| head.view = View(2))),
+        ("a stranger's head", |context, heads| own(context, heads, |head| head.replica = ReplicaId(9))),
     ];
     for (what, heads) in wrong {
         let mut world = with_liars(4, &[(1, Behaviour::Honest)]);
-        world.machines[1].adversary.lie(Box::new(Opener { heads }));
+        world.machines[1].adversary.lie(Box::new(InvalidNewViewSender { heads }));
         commits(&mut world, 2);
         let height = world.checkers.height();
         crash(&mut world, 0);
@@ -133,12 +133,12 @@ fn an_opening_with_heads_that_do_not_count_is_refused_and_convicts_its_leader() 
 /// Builds false certificates from the COMMITs that it receives: for the next slot, for another
 /// block, or with one vote from another slot.
 #[derive(Default)]
-struct Transplanter {
+struct CertificateForger {
     votes: BTreeMap<(View, Sequence), BTreeMap<ReplicaId, Signed<Vote>>>,
     made: Vec<Message>,
     count: Arc<AtomicUsize>,
 }
-impl Transplanter {
+impl CertificateForger {
     fn collect(&mut self, vote: Signed<Vote>) {
         let rank = (vote.body.view, vote.body.sequence);
         let before = self.votes.get(&(rank.0, Sequence(rank.1.0.saturating_sub(1)))).cloned();
@@ -167,7 +167,7 @@ impl Transplanter {
         }
     }
 }
-impl Liar for Transplanter {
+impl Liar for CertificateForger {
     fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes()
             && let Ok(Message::Commit(vote)) = decode::<Message>(bytes)
@@ -190,7 +190,7 @@ impl Liar for Transplanter {
 fn commits_of_another_slot_make_no_certificate() {
     let mut world = with_liars(4, &[(2, Behaviour::Honest)]);
     let made = Arc::new(AtomicUsize::new(0));
-    let liar = Transplanter { count: Arc::clone(&made), ..Transplanter::default() };
+    let liar = CertificateForger { count: Arc::clone(&made), ..CertificateForger::default() };
     world.machines[2].adversary.lie(Box::new(liar));
     commits(&mut world, 40);
     crash(&mut world, 0);

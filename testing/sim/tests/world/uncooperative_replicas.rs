@@ -16,7 +16,7 @@ const WINDOW_US: u64 = 500_000;
 
 /// Neither signs nor relays checkpoints. If `is_deaf`, it also ignores incoming ones, so its own
 /// window never advances.
-struct Refuser {
+struct CheckpointRefuser {
     is_deaf: bool,
 }
 
@@ -24,7 +24,7 @@ fn is_checkpoint(frame: &[u8]) -> bool {
     matches!(Kind::of(frame), Some(Kind::Checkpoint | Kind::Stable))
 }
 
-impl Liar for Refuser {
+impl Liar for CheckpointRefuser {
     fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         let is_unheard = self.is_deaf && event.bytes().is_some_and(is_checkpoint);
         (!is_unheard).then_some(event)
@@ -39,11 +39,11 @@ impl Liar for Refuser {
 
 /// Runs 200 requests, with a checkpoint every four blocks, under a first leader that refuses
 /// checkpoints. Returns the world and the longest time without a block.
-fn under_a_refuser(is_deaf: bool) -> (World, u64) {
+fn run_with_checkpoint_refuser(is_deaf: bool) -> (World, u64) {
     let mut plan = Plan::with_checkpoints(18, 4, 4);
     plan.liars = vec![(id(0), Behaviour::Honest)];
     let mut world = World::new(plan);
-    world.machines[0].adversary.lie(Box::new(Refuser { is_deaf }));
+    world.machines[0].adversary.lie(Box::new(CheckpointRefuser { is_deaf }));
     world.add_client(200);
     let (mut height, mut since, mut longest_us) = (0, START_US, 0);
     let done = world.run_until(30 * SECOND, |world| {
@@ -63,7 +63,7 @@ fn under_a_refuser(is_deaf: bool) -> (World, u64) {
 // Faults: F-L18
 #[test]
 fn a_leader_that_signs_no_checkpoint_is_not_missed() {
-    let (world, _) = under_a_refuser(false);
+    let (world, _) = run_with_checkpoint_refuser(false);
     assert_eq!(top_view(&world), 0, "there was no reason to depose it");
     for index in 1..4 {
         let status = status(&world, index);
@@ -76,7 +76,7 @@ fn a_leader_that_signs_no_checkpoint_is_not_missed() {
 // Faults: F-L18
 #[test]
 fn a_leader_that_hears_of_no_checkpoint_is_deposed_when_its_window_closes() {
-    let (mut world, longest_us) = under_a_refuser(true);
+    let (mut world, longest_us) = run_with_checkpoint_refuser(true);
     assert!(top_view(&world) >= 1, "it was deposed");
     assert_eq!(status(&world, 0).stable, Sequence(0), "its window never moved");
     println!("the longest time without a block: {longest_us} us");
@@ -90,7 +90,7 @@ fn a_leader_that_hears_of_no_checkpoint_is_deposed_when_its_window_closes() {
 /// by one, and the liar never reports that it cannot serve them as a range. N7, C9, D23
 // Faults: F-R31
 #[test]
-fn whoever_was_away_is_let_in_again_by_a_liar_that_sends_no_commit() {
+fn an_absent_replica_rejoins_despite_a_liar_that_sends_no_commit() {
     let liars = vec![(id(3), Behaviour::Honest)];
     let mut world = with(Plan { liars, window: 32, think_us: 5_000, ..Plan::quiet(31, 4) });
     commits(&mut world, 3);
@@ -111,7 +111,7 @@ fn whoever_was_away_is_let_in_again_by_a_liar_that_sends_no_commit() {
 }
 
 /// Collects all view change messages in a trace, grouped by the view being entered.
-fn about_the_change(trace: &str) -> BTreeMap<u64, BTreeSet<(String, String)>> {
+fn view_change_messages(trace: &str) -> BTreeMap<u64, BTreeSet<(String, String)>> {
     let mut said: BTreeMap<u64, BTreeSet<(String, String)>> = BTreeMap::new();
     for line in trace.lines().skip(1) {
         let words: Vec<&str> = line.split(' ').collect();
@@ -137,7 +137,7 @@ fn about_the_change(trace: &str) -> BTreeMap<u64, BTreeSet<(String, String)>> {
 /// all message delays are equal, so they all suspect the leader at once. V1, V6, V8, T4
 // Faults: F-C09
 #[test]
-fn timers_that_all_ring_at_once_open_one_view_with_two_messages_each() {
+fn simultaneous_timeouts_start_one_view_with_two_messages_per_replica() {
     for n in [4, 7, 10] {
         let mut plan = Plan::quiet(9, n);
         plan.network = Network { delay_min_us: 300, delay_max_us: 300, ..Network::calm() };
@@ -154,7 +154,7 @@ fn timers_that_all_ring_at_once_open_one_view_with_two_messages_each() {
         has_no_violation(&world);
         assert!((1..n).all(|index| status(&world, index).view.0 == 1), "one new view: {:?}", views(&world));
         let (_, text) = std::mem::take(&mut world.trace).finish();
-        let said = about_the_change(&text.unwrap());
+        let said = view_change_messages(&text.unwrap());
         assert_eq!(said.keys().collect::<Vec<_>>(), [&1], "n = {n}: {said:?}");
         println!("n = {n}: {} messages for the new view", said[&1].len());
         assert!(said[&1].len() <= 2 * n, "n = {n}: {} messages: {said:?}", said[&1].len());

@@ -208,11 +208,11 @@ fn slow_leaders_in_a_row_cost_a_bounded_time() {
 }
 
 /// Delays every outgoing message by slightly more than the view timeout.
-struct Sleeper;
-impl Liar for Sleeper {
-    fn act(&mut self, hand: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
+struct MessageDelayer;
+impl Liar for MessageDelayer {
+    fn act(&mut self, context: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         match action {
-            Action::Send { .. } => hand.keep(now.plus(600_000), action, out),
+            Action::Send { .. } => context.keep(now.plus(600_000), action, out),
             _ => out.push(action),
         }
     }
@@ -226,8 +226,8 @@ fn leaders_that_are_too_slow_make_the_window_grow_for_a_while() {
     let mut plan = Plan::quiet(34, 7);
     plan.liars = vec![(id(0), Behaviour::Honest), (id(1), Behaviour::Honest)];
     let mut world = World::new(plan);
-    world.machines[0].adversary.lie(Box::new(Sleeper));
-    world.machines[1].adversary.lie(Box::new(Sleeper));
+    world.machines[0].adversary.lie(Box::new(MessageDelayer));
+    world.machines[1].adversary.lie(Box::new(MessageDelayer));
     world.add_client(0);
     let mut longest_us = 0;
     world.clients[0].add_requests(20);
@@ -299,7 +299,7 @@ fn the_liveness_traces_of_two_phase_hotstuff_commit() {
 /// identity. N10, V17, V18, V21
 // Faults: F-L01, F-N04
 #[test]
-fn equivocators_under_partitions_never_fork_and_always_let_go() {
+fn equivocators_under_partitions_cause_neither_forks_nor_stalls() {
     for seed in 0..12 {
         let mut plan = Plan::of(seed, 4);
         plan.liars = vec![(id(usize::try_from(seed % 4).unwrap()), Behaviour::Equivocate)];
@@ -312,6 +312,6 @@ fn equivocators_under_partitions_never_fork_and_always_let_go() {
         plan.faults.push((outvote_sim::plan::START_US + 700_000, Fault::Partition(side)));
         plan.faults.push((outvote_sim::plan::START_US + 1_900_000, Fault::Mend));
         plan.faults.sort_by_key(|(at, _)| *at);
-        lives(plan);
+        assert_plan_passes(plan);
     }
 }

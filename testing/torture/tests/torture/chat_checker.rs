@@ -15,7 +15,7 @@ fn names(wrong: &[String], words: &str) {
 }
 
 #[test]
-fn what_was_heard_stands_once_and_everywhere_in_one_order() {
+fn acknowledged_messages_appear_once_and_in_the_same_order_everywhere() {
     let said = [
         posted(0, 1, PostOutcome::Committed(0)),
         posted(1, 1, PostOutcome::Committed(1)),
@@ -43,7 +43,7 @@ fn a_persons_messages_keep_their_order() {
 
 // Faults: F-K14
 #[test]
-fn whoever_was_removed_is_heard_no_more() {
+fn a_removed_user_cannot_post() {
     let said = [posted(3, 1, PostOutcome::Committed(0)), posted(3, 5, PostOutcome::Nothing)];
     let removal = |at| Removal { person: 3, room: "lobby".into(), at };
     let both = [shown(&["3-1", "3-5"])];

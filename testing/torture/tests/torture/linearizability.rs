@@ -24,7 +24,7 @@ fn is_refused(history: &[HistoryOperation]) {
 }
 
 #[test]
-fn what_follows_in_time_follows_in_the_order() {
+fn sequential_operations_must_respect_real_time() {
     assert_eq!(anomalies(&[put(1, 0, 1), get(Some(1), 2, 3), put(2, 4, 5), get(Some(2), 6, 7)]), []);
     // A stale read.
     is_refused(&[put(1, 0, 1), put(2, 2, 3), get(Some(1), 4, 5)]);
@@ -36,7 +36,7 @@ fn what_follows_in_time_follows_in_the_order() {
 }
 
 #[test]
-fn what_overlaps_may_come_in_either_order_but_in_one() {
+fn concurrent_operations_may_take_any_single_order() {
     assert_eq!(anomalies(&[put(1, 0, 10), put(2, 0, 10), get(Some(1), 11, 12)]), []);
     assert_eq!(anomalies(&[put(1, 0, 10), put(2, 0, 10), get(Some(2), 11, 12)]), []);
     assert_eq!(anomalies(&[put(1, 0, 1), put(2, 2, 10), get(Some(1), 3, 4), get(Some(2), 5, 6)]), []);
@@ -98,7 +98,7 @@ fn an_unknown_outcome_may_be_now_later_or_never_but_only_once() {
 }
 
 #[test]
-fn keys_are_judged_each_for_itself() {
+fn keys_are_checked_independently() {
     let other = |entry: HistoryOperation| HistoryOperation { key: 2, ..entry };
     assert_eq!(anomalies(&[put(1, 0, 1), other(get(None, 2, 3)), get(Some(1), 4, 5)]), []);
     let both = [put(1, 0, 1), get(None, 2, 3), other(put(1, 0, 1)), other(get(None, 2, 3))];

@@ -56,7 +56,7 @@ fn a_run_of_one_nemesis_leaves_what_is_known_of_the_others() {
 }
 
 #[test]
-fn a_round_is_judged_by_every_answer_and_by_that_there_were_some() {
+fn a_round_fails_on_any_wrong_or_missing_response() {
     let entry = |call, invoked, returned| HistoryOperation { client: 1, key: 1, call, invoked, returned };
     let written = entry(Call::Put(1), 0, Some((1, Response::Stored)));
     let read = |value| entry(Call::Get, 2, Some((3, Response::Value(value))));
@@ -83,7 +83,7 @@ fn a_round_is_judged_by_every_answer_and_by_that_there_were_some() {
 
 // With an empty `PATH`, strace is unavailable.
 #[test]
-fn a_run_that_could_play_nothing_is_no_success() {
+fn a_run_that_skips_every_scenario_fails() {
     let nowhere = tempfile::tempdir().unwrap();
     let mut run = Command::new(env!("CARGO_BIN_EXE_outvote-torture"));
     run.args(["--program", "nobody", "--only", "failing-flush"]).env("PATH", nowhere.path());
@@ -94,7 +94,7 @@ fn a_run_that_could_play_nothing_is_no_success() {
 }
 
 #[test]
-fn what_is_played_fits_the_size_of_the_cluster() {
+fn scenarios_are_filtered_by_cluster_size() {
     let listed = |more: &[&str]| {
         let mut run = Command::new(env!("CARGO_BIN_EXE_outvote-torture"));
         let done = run.args(["--program", "nobody", "--list"]).args(more).output().unwrap();

@@ -38,16 +38,16 @@ const REMEMBERED_MAX: usize = 64;
 struct ScriptedLiar {
     script: Script,
     random: Random,
-    heard: Vec<Message>,
+    received: Vec<Message>,
 }
 
 impl ScriptedLiar {
     fn remember(&mut self, frame: &[u8]) {
         if let Some(message) = read(frame) {
-            if self.heard.len() >= REMEMBERED_MAX {
-                self.heard.remove(0);
+            if self.received.len() >= REMEMBERED_MAX {
+                self.received.remove(0);
             }
-            self.heard.push(message);
+            self.received.push(message);
         }
     }
 
@@ -55,13 +55,13 @@ impl ScriptedLiar {
     fn other(&mut self, context: &LiarContext, message: &Message) -> Message {
         let mut other = match self.script.next() % 8 {
             // Replay a message received earlier from any member.
-            0 => self.heard.get(self.script.below(self.heard.len())).unwrap_or(message).clone(),
+            0 => self.received.get(self.script.below(self.received.len())).unwrap_or(message).clone(),
             // Mutate at the byte level, which can hit any field.
             1 => self.mutated(message),
             _ => message.clone(),
         };
         for _ in 0..=self.script.next() % 3 {
-            change_field(&mut other, &mut self.script, &self.heard);
+            change_field(&mut other, &mut self.script, &self.received);
         }
         resign(&mut other, context, self.script.next().is_multiple_of(8));
         other
@@ -69,7 +69,7 @@ impl ScriptedLiar {
 
     fn mutated(&mut self, message: &Message) -> Message {
         let bytes = outvote_types::encode(message);
-        let donor = self.heard.last().map(outvote_types::encode).unwrap_or_default();
+        let donor = self.received.last().map(outvote_types::encode).unwrap_or_default();
         // Retry, because most mutated byte strings do not decode and would get no further than the
         // decoder.
         let mut tries = (0..16).map(|_| mutated(&mut self.random, &bytes, &donor, bytes.len() + 64));
@@ -126,12 +126,12 @@ pub(crate) fn run(input: &[u8]) {
     // Use frequent checkpoints, so that the liar can lie about them.
     plan.parameters.checkpoint_interval = 4;
     let mut world = World::new(plan);
-    let mind = ScriptedLiar {
+    let scripted_liar = ScriptedLiar {
         script: Script::new(script),
         random: Random::new(u64::from(*seed)),
-        heard: Vec::new(),
+        received: Vec::new(),
     };
-    world.machines[liar.index()].adversary.lie(Box::new(mind));
+    world.machines[liar.index()].adversary.lie(Box::new(scripted_liar));
     let client = world.add_client(REQUESTS);
     world.wake(client);
     let victim = ReplicaId(u16::from(victim % 8));

@@ -117,7 +117,7 @@ pub fn restart(world: &mut World, index: usize) {
 }
 
 /// Runs a whole plan, and asserts that all requests complete after the faults are healed.
-pub fn lives(plan: Plan) -> outvote_sim::Outcome {
+pub fn assert_plan_passes(plan: Plan) -> outvote_sim::Outcome {
     let outcome = outvote_sim::run_plan(plan, false);
     assert!(outcome.passed(), "{:?} {:?}", outcome.violations, outcome.stall);
     outcome

@@ -52,7 +52,7 @@ fn lines_of_a_file_become_values_in_order() {
 
 // At ten times the capacity, the generator's timer must not take CPU time from the replicas.
 #[test]
-fn starts_that_follow_one_another_quickly_are_handed_out_together() {
+fn closely_spaced_starts_are_batched() {
     let us = Duration::from_micros;
     assert_eq!(pause(us(200), us(234)), us(200), "half of what there is: one by one");
     assert_eq!(pause(us(9), us(11)), us(1_000));
@@ -61,7 +61,7 @@ fn starts_that_follow_one_another_quickly_are_handed_out_together() {
 }
 
 #[test]
-fn an_empty_file_is_no_load() {
+fn an_empty_data_file_is_rejected() {
     let file = tempfile::NamedTempFile::new().expect("a file");
     let options = Options { data: Some(file.path().into()), ..Options::default() };
     let error = Payloads::new(&options).expect_err("no line").to_string();
@@ -187,7 +187,7 @@ fn ports_are_free_and_nobody_else_gets_them() {
 }
 
 #[test]
-fn costs_are_those_of_the_time_between_and_the_dearest_comes_first() {
+fn costs_cover_the_interval_and_are_sorted_by_size() {
     // Measure CPU time, because on a busy host this thread runs only occasionally.
     let worked_s = || {
         let stat = std::fs::read_to_string("/proc/thread-self/stat").expect("of this thread");

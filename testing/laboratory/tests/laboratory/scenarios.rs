@@ -4,7 +4,7 @@ use crate::common::Stage;
 
 // Faults: F-R04
 #[test]
-fn a_list_of_twins_is_played_in_parts_and_one_of_them_again() {
+fn twins_scenarios_can_be_run_in_parts_and_replayed() {
     let stage = Stage::new();
     let part = |from, count, jobs| {
         stage.json(&["twins", "--rounds", "2", "--from", from, "--count", count, "--jobs", jobs])
@@ -31,7 +31,7 @@ fn a_list_of_twins_is_played_in_parts_and_one_of_them_again() {
 
 // Faults: F-R05
 #[test]
-fn mutations_are_counted_and_a_seed_can_be_played_again() {
+fn mutations_are_counted_and_a_seed_can_be_replayed() {
     let stage = Stage::new();
     let some = |jobs| stage.json(&["mutate", "--count", "40", "--jobs", jobs]);
     let (first, again) = (some("1"), some("2"));
