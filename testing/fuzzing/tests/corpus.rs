@@ -7,13 +7,13 @@ use outvote_sim::random::Random;
 use std::panic::catch_unwind;
 use std::time::Instant;
 
-/// Writes the inputs that targets begin with instead of comparing them.
+/// If set, the seed inputs are written to the corpus instead of compared with it.
 const WRITE: &str = "OUTVOTE_WRITE_SEEDS";
 
-/// How many mutated inputs a decoder gets instead; others get a part of it, as ever.
+/// Overrides the number of mutated inputs per decoder. Slower targets get a fraction of it.
 const COUNT: &str = "OUTVOTE_BENT_INPUTS";
 
-/// Bent inputs of each target.
+/// Returns the number of mutated inputs for a target with this cost.
 fn bent_inputs(pace: ExecutionCost) -> u64 {
     let of_decoders = std::env::var(COUNT).ok().and_then(|count| count.parse().ok()).unwrap_or(4_000);
     match pace {
@@ -23,8 +23,8 @@ fn bent_inputs(pace: ExecutionCost) -> u64 {
     }
 }
 
-/// Runs one input; what it was is kept where the fuzzer would keep it, so that one command replays
-/// it.
+/// Runs one input. On failure, it saves the input where the fuzzer would, and prints the replay
+/// command.
 fn run(target: &Target, input: &[u8]) {
     if catch_unwind(|| (target.run)(input)).is_err() {
         let folder = corpus::folder("").join("../artifacts").join(target.name);
@@ -52,8 +52,8 @@ fn try_out(name: &str) {
     println!("{name}: {:.0} a second", count as f64 / begin.elapsed().as_secs_f64());
 }
 
-// The kept bytes are those of the format as it was when they were written: what they say must not
-// change unnoticed.
+// The saved seeds record the wire format at the time they were written, so this detects accidental
+// format changes.
 // Faults: F-M16
 #[test]
 fn the_corpus_contains_every_seed() {
@@ -67,7 +67,7 @@ fn the_corpus_contains_every_seed() {
                 std::fs::write(&file, seed).unwrap();
             }
             let kept = std::fs::read(&file).unwrap();
-            // A handshake begins with random numbers.
+            // A TLS handshake contains random bytes.
             assert!(
                 kept == *seed || target.name == "tls",
                 "{} has changed; {WRITE}=1 writes it anew",

@@ -110,8 +110,8 @@ fn paths_and_headers_that_nobody_sends_honestly_are_refused() {
     }
 }
 
-// Events come as an ordinary answer (server-sent events): there is no WebSocket whose frames could
-// be huge, cut or too many.
+// Events are sent as an ordinary response (server-sent events), so there are no WebSocket frames to
+// abuse.
 // Faults: F-M13
 #[test]
 fn no_connection_becomes_a_websocket_and_its_frames_are_no_requests() {
@@ -141,7 +141,7 @@ fn no_connection_becomes_a_websocket_and_its_frames_are_no_requests() {
 fn nothing_is_compressed_and_nothing_compressed_is_unpacked() {
     let answer = text(&get("/", "Accept-Encoding: gzip, br, zstd, deflate\r\n")).to_lowercase();
     assert!(answer.starts_with("http/1.1 200") && !answer.contains("content-encoding"));
-    // Ten bytes of gzip's head: taken as they are, they are no JSON.
+    // The body is a gzip header. It is not decompressed, so it is invalid JSON.
     let bomb = b"\x1f\x8b\x08\0\0\0\0\0\0\x03";
     assert_eq!(status(&post("/api/v1/submit", bomb, "Content-Encoding: gzip\r\n")), Some(400));
 }

@@ -42,7 +42,8 @@ fn no_truncated_message_decodes() {
 fn each_spelling_is_one<T: BorshSerialize + BorshDeserialize>(values: &[Vec<u8>]) {
     for whole in values {
         assert!(decode::<T>(&[&whole[..], &[0]].concat()).is_err(), "a byte behind it");
-        // The longest are lists of digests, in which every byte is as good as its neighbour.
+        // The longest messages are lists of digests, whose bytes are all alike, so try fewer
+        // values.
         let tried: &[u8] =
             if whole.len() > 1_000 { &[2, 0xff] } else { &[0, 1, 2, 3, 0x7f, 0x80, 0xfe, 0xff] };
         for (at, value) in (0..whole.len()).flat_map(|at| tried.iter().map(move |value| (at, *value))) {
@@ -97,7 +98,7 @@ fn a_false_length_allocates_almost_nothing() {
     each_lie_is_cheap::<ToReplica>(&encoded(&client_samples::to_replica()));
     each_lie_is_cheap::<ToClient>(&encoded(&client_samples::to_client()));
     each_lie_is_cheap::<Committee>(&encoded(&[samples::committee()]));
-    // A text and bytes in an application's own operations.
+    // Also test the length of a string or byte array in the applications' operations.
     for lie in [5, 1 << 20, u32::MAX] {
         let operation = [&[0][..], &lie.to_le_bytes(), b"abcd"].concat();
         bounded(operation.len(), 4, 16 * 1024, || {
@@ -120,7 +121,7 @@ fn a_message_full_of_empty_operations_takes_memory_in_proportion() {
     assert_eq!(found.unwrap(), relay);
 }
 
-// Nothing is nested in itself, so no input makes a decoder go deeper than the types do.
+// No message type is recursive, so no input can make a decoder recurse deeply.
 // Faults: F-M03
 #[test]
 fn a_message_of_one_repeated_byte_is_soon_refused() {
