@@ -16,7 +16,7 @@ use crate::workload::{CpuShare, Point, Workload, machine};
 use std::path::PathBuf;
 
 /// The measurements per system in the main table: three loads and the failover.
-const LOADS_OF_A_ROW: usize = 4;
+const LOADS_PER_SYSTEM: usize = 4;
 /// The number of failed loads after which a system's remaining loads in a turn are skipped.
 const FAILURES_MAX: usize = 2;
 
@@ -71,7 +71,7 @@ impl SystemRun {
 
     fn loads(&self) -> usize {
         match self {
-            Self::Row => LOADS_OF_A_ROW,
+            Self::Row => LOADS_PER_SYSTEM,
             Self::Works(works) => works.len(),
         }
     }
@@ -247,11 +247,11 @@ async fn row(driver: &mut Driver<'_>, notify: &dyn Fn(usize, &str)) -> Outcome {
                 round.steady.latency_ms.p99,
                 round.failovers_ms
             );
-            notify(LOADS_OF_A_ROW, &words);
+            notify(LOADS_PER_SYSTEM, &words);
             (Some(round), Vec::new())
         }
         Err(reason) => {
-            notify(LOADS_OF_A_ROW, &format!("failed: {reason}"));
+            notify(LOADS_PER_SYSTEM, &format!("failed: {reason}"));
             (None, vec![reason.to_string()])
         }
     }

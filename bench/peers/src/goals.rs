@@ -6,7 +6,7 @@ use crate::statistics::ratio;
 use serde::Serialize;
 
 /// The baseline system that has neither signatures nor TLS.
-const BARE: &str = "openraft-3";
+const UNSIGNED_BASELINE: &str = "openraft-3";
 
 /// A limit on a measured value.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
@@ -88,7 +88,7 @@ pub(crate) fn figures(rows: &[Row], (each, together): (&str, &str)) -> [Option<f
     [
         by(each, REFERENCE, |row| row.ops_per_s),
         by(together, REFERENCE, |row| row.ops_per_s),
-        by(together, BARE, |row| row.ops_per_s),
+        by(together, UNSIGNED_BASELINE, |row| row.ops_per_s),
         by(each, EACH, |row| row.ops_per_s),
         by(each, REFERENCE, |row| some(row.one_in_flight_ms.p50)),
         by(each, REFERENCE, |row| some(row.at_70_percent_ms.p99)),

@@ -134,7 +134,7 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
     if report.rows.is_empty() {
         return Err(PeerError::Nothing(folder.into()));
     }
-    if let Some(docs) = arguments.docs.as_deref().filter(|_| is_for_the_page(arguments)) {
+    if let Some(docs) = arguments.docs.as_deref().filter(|_| may_update_page(arguments)) {
         page::write(&report, docs)?;
         print_line(&format!("wrote {}", docs.join("reference/benchmarks.md").display()));
     }
@@ -148,7 +148,7 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
 }
 
 /// Returns true if the run may update the documentation, which partial and quick runs must not.
-fn is_for_the_page(arguments: &Arguments) -> bool {
+fn may_update_page(arguments: &Arguments) -> bool {
     arguments.only.is_empty() && !arguments.quick
 }
 

@@ -199,16 +199,16 @@ fn drawings(report: &PeersReport) -> Vec<(&'static str, &'static str, String)> {
                     .map(|reads| format!("{reads}, {}", machine(share)))
             };
             let legend: Vec<String> = machines().flat_map(both).collect();
-            vec![("peers-reads", title, ratios(title, &legend, &crowds(report)))]
+            vec![("peers-reads", title, ratios(title, &legend, &read_groups(report)))]
         }
     }
 }
 
 /// Groups the read results by the numbers of readers and writers.
-fn crowds(report: &PeersReport) -> Vec<(String, Vec<ThroughputPair>)> {
-    let mut crowds: BTreeMap<_, Vec<ThroughputPair>> = BTreeMap::new();
+fn read_groups(report: &PeersReport) -> Vec<(String, Vec<ThroughputPair>)> {
+    let mut read_groups: BTreeMap<_, Vec<ThroughputPair>> = BTreeMap::new();
     for line in &report.reads {
-        let pairs = crowds.entry((line.writers, line.readers)).or_default();
+        let pairs = read_groups.entry((line.writers, line.readers)).or_default();
         // Insert placeholders for an unmeasured configuration, so that the bars still match the
         // legend.
         if line.latest.share.is_some() && pairs.is_empty() {
@@ -218,7 +218,7 @@ fn crowds(report: &PeersReport) -> Vec<(String, Vec<ThroughputPair>)> {
     }
     let name =
         |writers, readers: usize| format!("{} reading, {writers} writing", group_digits(readers as f64));
-    crowds.into_iter().map(|((writers, readers), pairs)| (name(writers, readers), pairs)).collect()
+    read_groups.into_iter().map(|((writers, readers), pairs)| (name(writers, readers), pairs)).collect()
 }
 
 /// Writes the section into `reference/benchmarks.md`, and its charts beside it.

@@ -11,7 +11,7 @@ const READERS: [usize; 3] = [1, 64, 1024];
 /// loads in order.
 const WRITERS: [usize; 2] = [0, 16];
 
-fn crowds() -> impl Iterator<Item = (usize, usize)> {
+fn reader_writer_counts() -> impl Iterator<Item = (usize, usize)> {
     WRITERS.into_iter().flat_map(|writers| READERS.map(|readers| (readers, writers)))
 }
 
@@ -20,7 +20,7 @@ pub(crate) fn works() -> Vec<Workload> {
     let both = |(readers, writers)| {
         [Reads::Latest, Reads::Agreed].map(|reads| Workload::Reads { readers, writers, reads })
     };
-    crowds().flat_map(both).collect()
+    reader_writer_counts().flat_map(both).collect()
 }
 
 /// A row of the table of reads.
@@ -48,6 +48,6 @@ pub fn read_rows(ours: Option<&Row>, reference: Option<&Row>, machines: &[CpuSha
         let (latest, agreed) = (pair(Reads::Latest), pair(Reads::Agreed));
         ReadRow { readers, writers, latest, agreed, writes_per_s: [ours, reference].map(written) }
     };
-    let all = machines.iter().flat_map(|share| crowds().map(|crowd| reading(*share, crowd)));
+    let all = machines.iter().flat_map(|share| reader_writer_counts().map(|crowd| reading(*share, crowd)));
     all.filter(|line| line.latest.is_known() || line.agreed.is_known()).collect()
 }

@@ -45,5 +45,5 @@ pub use measurements::{
     idle, reads, throughput, timeline,
 };
 pub use options::{Options, Signatures};
-pub use pages::{ChatOperations, Guest, PagesReport, Plan as PagesPlan, Registrations, pages};
+pub use pages::{ChatOperations, ChatUser, PagesReport, Plan as PagesPlan, Registrations, pages};
 pub use signing::{SignedPart, SigningReport, SigningRun, signing};

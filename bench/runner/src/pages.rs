@@ -29,11 +29,11 @@ use tokio::net::TcpStream;
 const PEOPLE: usize = 20;
 pub(crate) const ROOM: &str = "lobby";
 /// Pads messages to a typical length.
-const REST: &str = "is about as long as what people write to each other";
+const PADDING: &str = "is about as long as what people write to each other";
 /// The replica that the web apps connect to.
 const REPLICA: usize = 0;
 /// How long to wait for the last messages.
-const LAST_MESSAGES: Duration = Duration::from_secs(5);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The kind of event stream that the web apps use.
@@ -66,7 +66,7 @@ impl StreamKind {
 }
 
 /// A session, its key, and the name that it is to have.
-pub type Guest = (Client, PublicKey, String);
+pub type ChatUser = (Client, PublicKey, String);
 /// A pending registration of users.
 pub type Registrations<'a> = Pin<Box<dyn Future<Output = Result<(), String>> + Send + 'a>>;
 
@@ -75,7 +75,7 @@ pub type Registrations<'a> = Pin<Box<dyn Future<Output = Result<(), String>> + S
 pub struct ChatOperations {
     /// Registers these sessions and adds them to the lobby, using the invitation link of the
     /// replica in this directory.
-    pub register_users: for<'a> fn(&'a Path, &'a [Guest]) -> Registrations<'a>,
+    pub register_users: for<'a> fn(&'a Path, &'a [ChatUser]) -> Registrations<'a>,
     /// Builds the hexadecimal query for a user's rooms, as the web app with this number would send
     /// it after reading the given room.
     pub own_rooms: fn(&KeyPair, &Domain, &str, u32) -> String,
@@ -224,7 +224,7 @@ pub(crate) async fn measure(
     let (replicas, clients) = (cluster.usage() - replicas_before, Usage::of_this_process() - clients_before);
     let looked_at = Usage::of(cluster.pid(REPLICA)) - looked_at_before;
     writing.finish().await?;
-    let (sent, end) = (answered.timed(), Instant::now() + LAST_MESSAGES);
+    let (sent, end) = (answered.timed(), Instant::now() + DRAIN_TIMEOUT);
     let expected = sent * plan.pages as u64;
     while seen.timed() < expected && Instant::now() < end {
         looking.run_for(Duration::from_millis(10)).await?;
@@ -298,7 +298,7 @@ async fn write(
             sent.len() - 1
         };
         let (person, answered) = (person.clone(), Arc::clone(&answered));
-        let payload = (phrases.say)(ROOM, &format!("message {number} {REST}"));
+        let payload = (phrases.say)(ROOM, &format!("message {number} {PADDING}"));
         async move {
             match send_message(&person, payload).await? {
                 Outcome::Committed(_) => answered.committed(0, intended, Instant::now(), 1),

@@ -23,7 +23,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval_at};
 const ASK_EVERY: Duration = Duration::from_secs(2);
 /// The pause between runs. A replica notices closed streams within two keep-alives, and frees their
 /// slots.
-const BETWEEN_RUNS: Duration = Duration::from_millis(2500);
+const PAUSE_BETWEEN_RUNS: Duration = Duration::from_millis(2500);
 
 /// What is signed in one run of a pair, and not in the other.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -113,7 +113,7 @@ pub fn signing<'a>(
             (page_address(cluster)?, SigningReport { cost_of, ..SigningReport::default() });
         // Alternate which kind runs first, because the state grows from run to run.
         for (run, is_signed) in (1..=2 * pairs).zip([false, true, true, false].into_iter().cycle()) {
-            let seconds = (plan.warm_up + plan.measured + BETWEEN_RUNS).as_secs_f64();
+            let seconds = (plan.warm_up + plan.measured + PAUSE_BETWEEN_RUNS).as_secs_f64();
             progress(&format!("run {run} of {}, each of {seconds:.0} s at least", 2 * pairs));
             let is_shared = !is_signed && cost_of == SignedPart::Questions;
             let reading = if is_signed || is_shared { StreamKind::Signed } else { StreamKind::Unsigned };
@@ -142,7 +142,7 @@ pub fn signing<'a>(
             let unanswered = unanswered.load(Ordering::Relaxed);
             let runs = if is_signed { &mut report.signed } else { &mut report.unsigned };
             runs.push(SigningRun { pages, looked_at_percent, others_percent, unanswered });
-            tokio::time::sleep(BETWEEN_RUNS).await;
+            tokio::time::sleep(PAUSE_BETWEEN_RUNS).await;
         }
         Ok(report)
     })

@@ -57,7 +57,7 @@ impl Adversary {
     /// Makes flooding behaviours add their extra messages to only one in `every` real messages.
     /// Processing them takes no simulated time, but slows down the simulator.
     #[must_use]
-    pub const fn sparing(mut self, every: u64) -> Self {
+    pub const fn flooding_every(mut self, every: u64) -> Self {
         self.context.extra_messages_every = every;
         self
     }

@@ -35,7 +35,7 @@ impl Equivocator {
         let mut batches = propose.batches.clone();
         // Changing only the timestamp is enough to make a different block.
         body.time = body.time.next();
-        if is_believed(context) {
+        if is_federated(context) {
             // In crash-tolerant mode both blocks get committed, so make the fork visible by
             // emptying one.
             (body.batches, batches) = (BoundedVec::default(), BoundedVec::default());
@@ -52,7 +52,7 @@ impl Equivocator {
         send_each(context.others(), out, |peer| {
             Some(if context.is_in_second_half(peer, view) { other.clone() } else { first.clone() })
         });
-        if is_believed(context) {
+        if is_federated(context) {
             // Send COMMIT immediately, so that both halves commit before they can compare blocks.
             let commit = |vote| Message::Commit(context.sign(Vote { phase: Phase::Commit, ..vote }));
             let [first, other] = votes.map(commit);
@@ -106,7 +106,7 @@ impl Equivocator {
 
 /// Returns true in crash-tolerant mode, where replicas trust each other and one lie can fork the
 /// log.
-const fn is_believed(context: &LiarContext) -> bool {
+const fn is_federated(context: &LiarContext) -> bool {
     context.quorum.f() == 0
 }
 
@@ -138,7 +138,7 @@ impl Liar for Equivocator {
             Some(Message::Prepare(prepare)) => self.prepare(context, prepare, out),
             Some(Message::NewView(opened)) => self.new_view(context, opened, out),
             // These COMMIT votes were already sent with the proposals.
-            Some(Message::Commit(vote)) if is_believed(context) && context.leads(vote.body.view) => {}
+            Some(Message::Commit(vote)) if is_federated(context) && context.leads(vote.body.view) => {}
             Some(Message::Commit(vote)) => {
                 let view = vote.body.view;
                 let other = Message::Commit(context.sign(other_commit(&vote.body)));

@@ -7,7 +7,7 @@ use outvote_replica::{Action, Recipients};
 use outvote_types::{BoundedVec, Data, Instant, Message};
 
 /// How long the leader stays offline.
-const UNPLUGGED_US: u64 = 3_000_000;
+const OFFLINE_US: u64 = 3_000_000;
 /// The number of proposals after which the leader goes offline.
 const PROPOSALS: u64 = 3;
 
@@ -40,7 +40,7 @@ impl Liar for HalfBatch {
                 });
                 self.sent += 1;
                 if self.sent.is_multiple_of(PROPOSALS) {
-                    self.unplugged_until = now.plus(UNPLUGGED_US);
+                    self.unplugged_until = now.plus(OFFLINE_US);
                 }
             }
             _ => out.push(action),

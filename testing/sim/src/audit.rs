@@ -82,7 +82,7 @@ pub fn culprits(keyring: &Keyring, scheme: &dyn Scheme, held: &SignedRecords) ->
         culprits: BTreeMap::new(),
     };
     held.certificates.iter().for_each(|certificate| audit.read_certificate(certificate));
-    held.openings.iter().for_each(|opening| audit.read_opening(opening));
+    held.openings.iter().for_each(|opening| audit.read_new_view(opening));
     audit.culprits
 }
 
@@ -124,7 +124,7 @@ impl Audit<'_> {
     }
 
     /// Must be called after all certificates have been read.
-    fn read_opening(&mut self, opening: &Signed<NewViewBody>) {
+    fn read_new_view(&mut self, opening: &Signed<NewViewBody>) {
         for head in opening.body.heads.iter() {
             self.read_head(head);
         }

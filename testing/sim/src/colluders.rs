@@ -21,7 +21,7 @@ use outvote_types::{Digest, Mode, Quorum, ReplicaId};
 use std::collections::BTreeSet;
 
 /// How long the two sides run after the split, in microseconds.
-const APART_US: u64 = 4_000_000;
+const PARTITIONED_US: u64 = 4_000_000;
 /// Makes this test's random numbers independent of other uses of the same seed.
 const SALT: u64 = 0x636f_6c6c_7564_6572;
 
@@ -58,7 +58,7 @@ fn side(plan: &Plan, apart_us: u64, others: &[ReplicaId], keep_text: bool) -> Wo
     if keep_text {
         world.trace.keep_text();
     }
-    world.run_for(apart_us - START_US + APART_US);
+    world.run_for(apart_us - START_US + PARTITIONED_US);
     world
 }
 
@@ -80,7 +80,7 @@ fn plan(seed: u64, replicas: usize, random: &mut Random) -> Plan {
         let step = Step::Sends(*random.pick(&[Kind::Propose, Kind::Commit, Kind::NewView]));
         let (is_done, down_us) = (random.chance(500_000), random.between(10_000, 500_000));
         let trap = Trap { leader_only: true, step, is_done, down_us };
-        plan.faults.push((START_US + random.between(10_000, APART_US / 2), Fault::Trap(trap)));
+        plan.faults.push((START_US + random.between(10_000, PARTITIONED_US / 2), Fault::Trap(trap)));
     }
     plan
 }

@@ -21,7 +21,7 @@ const IDENTITY: [u8; 32] = [0; 32];
 const NOTHING_EXECUTED: Executed = Executed { sequence: Sequence(0), id: Digest::ZERO, header: None };
 /// The I/O operations of a write before which power may fail. A write consists of its bytes and a
 /// sync, preceded by creating a file if it starts a segment. Failing before the sync tears it.
-const POWER_GOES_BEFORE: [u64; 8] = [0, 1, 1, 1, 2, 3, 3, 4];
+const POWER_FAILURE_POINTS: [u64; 8] = [0, 1, 1, 1, 2, 3, 3, 4];
 /// The probability that a piece of unsynced data survives a crash, in parts per million.
 const SURVIVING_PPM: u64 = 700_000;
 
@@ -89,7 +89,7 @@ impl Disk {
     /// A log that holds these records.
     #[must_use]
     pub fn with(records: Vec<Record>) -> Self {
-        Self::laid_out(records, |_| false)
+        Self::with_sector_per_record(records, |_| false)
     }
 
     /// Recovers the log from a disk, as a starting replica does.
@@ -178,7 +178,7 @@ impl Disk {
         let under_way = self.take_flush();
         if torn {
             let files = self.log.disk_mut();
-            files.fail_at(files.operations() + random.pick(&POWER_GOES_BEFORE), Fault::Stop);
+            files.fail_at(files.operations() + random.pick(&POWER_FAILURE_POINTS), Fault::Stop);
             // The write fails, unless power is lost just after it.
             let _ = write(&mut self.log, &under_way);
         }

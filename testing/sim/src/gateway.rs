@@ -162,7 +162,7 @@ impl World {
                 }
             }
             ToReplica::Session(key) => {
-                self.hand_over(
+                self.queue_ledger_input(
                     to,
                     Input::Session { key, to: QuerySender::Standing { client, session: key } },
                 );
@@ -170,7 +170,10 @@ impl World {
             ToReplica::Query { id, min_sequence, question } => {
                 let caller = QuerySender::Question { client, id, question: Digest::of(&question) };
                 let (question, whom) = (question.into_inner(), Some(client as u64));
-                self.hand_over(to, Input::Query { requester: whom, question, min_sequence, to: caller });
+                self.queue_ledger_input(
+                    to,
+                    Input::Query { requester: whom, question, min_sequence, to: caller },
+                );
             }
             ToReplica::Inspect { id, .. } => {
                 // R9: this is the only report that sessions request, and they read only these

@@ -76,7 +76,7 @@ impl Scheme for TagScheme {
 }
 
 /// Larger batches of signatures are not cached.
-const TOGETHER_MAX: usize = 8;
+const CACHED_BATCH_MAX: usize = 8;
 
 /// Maps a batch of (key, message, signature) triples to its verification results.
 type SignatureCache = BTreeMap<Vec<(PublicKey, [u8; 65], [u8; 64])>, Vec<bool>>;
@@ -99,7 +99,7 @@ impl Scheme for RealScheme {
         self.0.public_key()
     }
     fn verify(&self, checks: &[Check]) -> Vec<bool> {
-        if checks.len() > TOGETHER_MAX {
+        if checks.len() > CACHED_BATCH_MAX {
             return self.0.verify(checks);
         }
         let names = checks.iter().map(|check| (check.key, check.bytes, check.signature.0)).collect();

@@ -36,7 +36,7 @@ fn is_block(input: &Input<QuerySender>) -> bool {
 
 impl World {
     /// Queues an input for a replica's ledger.
-    pub(crate) fn hand_over(&mut self, at: ReplicaId, input: Input<QuerySender>) {
+    pub(crate) fn queue_ledger_input(&mut self, at: ReplicaId, input: Input<QuerySender>) {
         self.machines[at.index()].inputs.push_back(input);
         self.begin_execution(at);
     }

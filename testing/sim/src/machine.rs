@@ -159,7 +159,7 @@ impl Machine {
             word: ReplySigner::new(Arc::clone(&scheme), committee, id),
             scheme,
             replica: None,
-            adversary: adversary.sparing(FLOOD_EVERY),
+            adversary: adversary.flooding_every(FLOOD_EVERY),
             disk: Disk::first(committee),
             archive: archive_of(&backend),
             ledger: None,

@@ -216,7 +216,7 @@ pub fn run_plan(plan: Plan, keep_text: bool) -> Outcome {
         if keep_text {
             world.trace.keep_text();
         }
-        live(world)
+        run_and_check_liveness(world)
     });
     let mut outcome = Outcome::blank(seed, replicas);
     let mut at_us = 0;
@@ -248,7 +248,7 @@ pub fn run_plan(plan: Plan, keep_text: bool) -> Outcome {
 }
 
 /// Runs the phase with faults, and then [`heal_and_check_liveness`]. Returns any stall.
-fn live(world: &mut World) -> Option<String> {
+fn run_and_check_liveness(world: &mut World) -> Option<String> {
     while world.now_us < world.plan.heal_us && world.checkers.found().is_empty() {
         let next = (world.plan.heal_us - world.now_us).min(100_000);
         world.run_for(next);
@@ -261,7 +261,7 @@ pub fn heal_and_check_liveness(world: &mut World) -> Option<String> {
     world.heal();
     ask_for_more(world);
     if world.plan.beyond_bound {
-        return halt_or_repair(world);
+        return check_repaired_or_reported(world);
     }
     let done =
         world.run_until(TIMEOUT_US, |world| !world.checkers.found().is_empty() || world.all_clients_done());
@@ -316,7 +316,7 @@ fn ask_for_more(world: &mut World) {
 
 /// Checks a run with excessive damage: either all requests finish, or a replica reports what is
 /// missing.
-fn halt_or_repair(world: &mut World) -> Option<String> {
+fn check_repaired_or_reported(world: &mut World) -> Option<String> {
     let done =
         world.run_until(HALT_US, |world| !world.checkers.found().is_empty() || world.all_clients_done());
     world.check_end();

@@ -141,7 +141,7 @@ impl World {
             ToLedger::Serve { .. } if self.machines[at.index()].is_unreadable => return,
             _ => {}
         }
-        self.hand_over(at, Input::FromOrdering(message));
+        self.queue_ledger_input(at, Input::FromOrdering(message));
     }
 
     fn on_note(&mut self, at: ReplicaId, note: Note) {

@@ -16,28 +16,28 @@ struct WorkQueue {
 }
 
 struct WorkerPool<F> {
-    line: Mutex<WorkQueue>,
+    queue: Mutex<WorkQueue>,
     moved: Condvar,
     ahead_max: u64,
     work: F,
 }
 
 impl<T, F: Fn(u64) -> T + Sync> WorkerPool<F> {
-    fn line(&self) -> MutexGuard<'_, WorkQueue> {
+    fn queue(&self) -> MutexGuard<'_, WorkQueue> {
         // Ignoring poisoning is safe, because a panic cannot leave these counters inconsistent.
-        self.line.lock().unwrap_or_else(PoisonError::into_inner)
+        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn take(&self) -> Option<u64> {
-        let mut line = self.line();
-        while line.next < line.end && line.next >= line.told + self.ahead_max {
-            line = self.moved.wait(line).unwrap_or_else(PoisonError::into_inner);
+        let mut queue = self.queue();
+        while queue.next < queue.end && queue.next >= queue.told + self.ahead_max {
+            queue = self.moved.wait(queue).unwrap_or_else(PoisonError::into_inner);
         }
-        let number = line.next;
-        if number >= line.end {
+        let number = queue.next;
+        if number >= queue.end {
             return None;
         }
-        line.next += 1;
+        queue.next += 1;
         Some(number)
     }
 
@@ -50,13 +50,13 @@ impl<T, F: Fn(u64) -> T + Sync> WorkerPool<F> {
     }
 
     fn notify(&self, goes_on: bool) {
-        let mut line = self.line();
-        line.told += 1;
+        let mut queue = self.queue();
+        queue.told += 1;
         if !goes_on {
             // Finish and report the numbers that were handed out, but start no more.
-            line.end = line.next;
+            queue.end = queue.next;
         }
-        drop(line);
+        drop(queue);
         self.moved.notify_all();
     }
 }
@@ -71,7 +71,7 @@ pub(crate) fn in_order<T: Send>(
 ) {
     let jobs = jobs.max(1);
     let pool = WorkerPool {
-        line: Mutex::new(WorkQueue { next: 0, told: 0, end: count }),
+        queue: Mutex::new(WorkQueue { next: 0, told: 0, end: count }),
         moved: Condvar::new(),
         ahead_max: AHEAD_MAX_PER_JOB * jobs as u64,
         work,

@@ -97,7 +97,7 @@ pub struct System {
 }
 
 /// Uncommon configurations, which are measured only on request.
-const UNUSUAL: [&str; 1] = ["etcd-4"];
+const ON_REQUEST_ONLY: [&str; 1] = ["etcd-4"];
 
 /// All of them, in the order of the table.
 #[must_use]
@@ -132,7 +132,7 @@ pub fn select(only: &[String]) -> Result<Vec<System>, PeerError> {
         return Err(PeerError::Unknown { name: name.clone(), known: known.join(", ") });
     }
     let is_chosen = |system: &&System| match only {
-        [] => !UNUSUAL.contains(&system.about.name),
+        [] => !ON_REQUEST_ONLY.contains(&system.about.name),
         only => only.iter().any(|name| is_called(system, name)),
     };
     Ok(all.iter().filter(is_chosen).cloned().collect())

@@ -30,7 +30,7 @@ const FOREVER: Duration = Duration::from_secs(30 * 24 * 3600);
 /// How long a replica may take to restart.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long a replica is gone before it is started again.
-const GONE: Duration = Duration::from_millis(200);
+const DOWNTIME: Duration = Duration::from_millis(200);
 /// How long the cluster settles before the restarts.
 const SETTLED: Duration = Duration::from_secs(2);
 
@@ -119,7 +119,7 @@ async fn grow(
 async fn restart(cluster: &mut Cluster) -> Result<f64, BenchError> {
     let last = MEMBERS - 1;
     cluster.kill(last)?;
-    tokio::time::sleep(GONE).await;
+    tokio::time::sleep(DOWNTIME).await;
     let theirs = cluster.wait_for_executed(0).await?;
     let begun = Instant::now();
     cluster.start_one(last)?;

@@ -9,7 +9,7 @@ use crate::measurements::{ThroughputReport, throughput};
 use crate::options::{Options, PAYLOAD_MIN};
 
 /// The number of clients in a saturating load, and their requests in flight.
-const CROWD: (usize, usize) = (256, 4);
+const SATURATING_CLIENTS: (usize, usize) = (256, 4);
 /// The maximum requests in flight per client, used for the largest batches.
 const BATCH_IN_FLIGHT: usize = 32;
 /// The number of batches to keep filled: a pipeline of eight, and eight more waiting.
@@ -51,12 +51,12 @@ fn settled(options: Options, n: usize) -> Options {
 fn in_flight_of(batch: usize) -> usize {
     match batch {
         0 => BATCH_IN_FLIGHT,
-        batch => (batch * BATCHES_IN_FLIGHT).div_ceil(CROWD.0).clamp(1, BATCH_IN_FLIGHT),
+        batch => (batch * BATCHES_IN_FLIGHT).div_ceil(SATURATING_CLIENTS.0).clamp(1, BATCH_IN_FLIGHT),
     }
 }
 
 fn points(field: &Environment<'_>, series: ScalingSeries) -> Vec<Point> {
-    let crowd = || options(field, CROWD);
+    let crowd = || options(field, SATURATING_CLIENTS);
     let point = |value, options| Point { value, n: 4, options, alone: false };
     match series {
         ScalingSeries::Members => {
@@ -66,8 +66,9 @@ fn points(field: &Environment<'_>, series: ScalingSeries) -> Vec<Point> {
         ScalingSeries::Payload => {
             let bytes = |value: usize| {
                 let payload_bytes = value + PAYLOAD_MIN;
-                let under_way = (IN_FLIGHT_BYTES / payload_bytes).clamp(1, CROWD.0 * CROWD.1);
-                let clients = under_way.min(CROWD.0);
+                let under_way =
+                    (IN_FLIGHT_BYTES / payload_bytes).clamp(1, SATURATING_CLIENTS.0 * SATURATING_CLIENTS.1);
+                let clients = under_way.min(SATURATING_CLIENTS.0);
                 Options { payload_bytes, ..options(field, (clients, under_way / clients)) }
             };
             field.plan.payloads().into_iter().map(|value| point(value, bytes(value))).collect()
@@ -76,7 +77,7 @@ fn points(field: &Environment<'_>, series: ScalingSeries) -> Vec<Point> {
             let batch = |value: usize| Options {
                 batch_max: (value > 0).then_some(value),
                 payload_bytes: BATCH_PAYLOAD,
-                ..options(field, (CROWD.0, in_flight_of(value)))
+                ..options(field, (SATURATING_CLIENTS.0, in_flight_of(value)))
             };
             field.plan.batches().into_iter().map(|value| point(value, batch(value))).collect()
         }

@@ -133,7 +133,7 @@ fn part(series: ScalingSeries, record: &Record) -> String {
 
 /// Extracts a series' existing text from the page, so that it survives when other series are
 /// measured.
-fn standing(page: &str, series: ScalingSeries) -> String {
+fn existing_text(page: &str, series: ScalingSeries) -> String {
     let until_end = page.split(END).next().unwrap_or_default();
     let part = until_end.split("\n### ").find(|part| part.lines().next() == Some(title(series)));
     part.map_or_else(String::new, |part| format!("### {}\n\n", part.trim_end()))
@@ -145,7 +145,7 @@ pub fn section(records: &Records, page: &str) -> String {
     let mut text = String::new();
     for series in ScalingSeries::ALL {
         let record = records.get(&series);
-        text += &record.map_or_else(|| standing(page, series), |record| part(series, record));
+        text += &record.map_or_else(|| existing_text(page, series), |record| part(series, record));
     }
     text.trim_end().to_owned() + "\n"
 }

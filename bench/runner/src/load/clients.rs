@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 /// How long the cluster may take until it can be reached, on a busy machine.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long the last requests may take.
-const LAST_REQUESTS: Duration = Duration::from_secs(60);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Connects, as soon as enough replicas can be reached.
 ///
@@ -203,6 +203,6 @@ impl LoadGenerator {
             Ok(())
         };
         let late = || Err(BenchError::Cluster("does not finish the last requests within a minute".into()));
-        tokio::time::timeout(LAST_REQUESTS, all).await.unwrap_or_else(|_| late())
+        tokio::time::timeout(DRAIN_TIMEOUT, all).await.unwrap_or_else(|_| late())
     }
 }

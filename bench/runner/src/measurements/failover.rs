@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 /// Steady load before each kill, so that views and clocks have settled.
 const BEFORE_KILL: Duration = Duration::from_millis(1500);
 /// How long before the load ends the leader is looked up, so that the kill happens under load.
-const LEADER_ASKED: Duration = Duration::from_millis(300);
+const LEADER_LOOKUP_LEAD: Duration = Duration::from_millis(300);
 
 /// How a leader is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,7 +111,7 @@ pub fn failover<'a>(
     })
 }
 
-/// A healthy cluster under a light load that continues for [`LEADER_ASKED`].
+/// A healthy cluster under a light load that continues for [`LEADER_LOOKUP_LEAD`].
 struct SteadyLoad {
     leader: usize,
     /// Takes no part in the load.
@@ -133,7 +133,7 @@ impl SteadyLoad {
         for worker in workers {
             crowd.add(worker.run(Schedule::Closed(until), 1, Arc::clone(&recorder)));
         }
-        tokio::time::sleep_until((until - LEADER_ASKED).into()).await;
+        tokio::time::sleep_until((until - LEADER_LOOKUP_LEAD).into()).await;
         // Ask again at the end, because the view may have changed meanwhile.
         Ok(Self { leader: cluster.settled_leader().await?, probe, crowd })
     }

@@ -32,7 +32,7 @@ const CHECKPOINTS: usize = 4;
 /// Relays outstanding on a link, and places reserved for a peer (S).
 const RELAYS: usize = 64;
 /// Requests of one directly connected session.
-const REQUESTS_OF_ONE: usize = 64;
+const REQUESTS_PER_SESSION: usize = 64;
 /// Requests that are watched for a relay.
 const WATCHED: usize = 65_536;
 /// Sessions whose nonces are remembered.
@@ -40,9 +40,9 @@ const SESSIONS: usize = 16_384;
 /// Messages that wait for the disk.
 const WITHHELD: usize = 4_096;
 /// Frames of one peer that wait for their signatures to be checked.
-const FRAMES_OF_ONE: usize = 4_096;
+const FRAMES_PER_PEER: usize = 4_096;
 /// Jobs of one peer.
-const JOBS_OF_ONE: usize = 8;
+const JOBS_PER_PEER: usize = 8;
 /// Outstanding state transfer requests to one peer.
 const OPEN_FETCHES: usize = 4;
 
@@ -101,15 +101,15 @@ impl BoundsChecker {
             RELAYS,
             own_requests,
             own_request_bytes,
-            REQUESTS_OF_ONE,
+            REQUESTS_PER_SESSION,
             RELAYS,
             WATCHED,
             SESSIONS,
             SESSIONS,
             WITHHELD,
-            FRAMES_OF_ONE,
+            FRAMES_PER_PEER,
             2 * MAX_MESSAGE_BYTES,
-            JOBS_OF_ONE,
+            JOBS_PER_PEER,
             members * OPEN_FETCHES,
         ])
     }

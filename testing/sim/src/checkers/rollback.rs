@@ -40,7 +40,7 @@ struct OldCopy {
 
 impl OldCopy {
     /// Fails if the replica is still voting although it has had time to verify a reminder.
-    fn believes(&self, replica: ReplicaId, now_us: u64) -> CheckResult {
+    fn check_reminder_heeded(&self, replica: ReplicaId, now_us: u64) -> CheckResult {
         match self.shown {
             Some((by, at_us)) if now_us > at_us + REMINDER_GRACE_US => {
                 Err(("rollback", format!("{replica} was shown by {by} what it forgot, and votes on")))
@@ -123,7 +123,7 @@ impl RollbackChecker {
             ));
         }
         old.has_spoken[kind] = true;
-        old.believes(from, now_us)
+        old.check_reminder_heeded(from, now_us)
     }
 
     /// A reminder has arrived.
@@ -169,7 +169,7 @@ impl RollbackChecker {
 
     /// Checks that all reminders arrived and took effect. Runs after all faults have been repaired.
     pub(super) fn on_end(&self, now_us: u64) -> CheckResult {
-        self.old.iter().try_for_each(|(replica, old)| old.believes(*replica, now_us))?;
+        self.old.iter().try_for_each(|(replica, old)| old.check_reminder_heeded(*replica, now_us))?;
         let is_due = |old: &OldCopy| old.since_us.is_some_and(|at| now_us.saturating_sub(at) >= TIMEOUT_US);
         for (replica, old) in self.old.iter().filter(|(_, old)| is_due(old)) {
             if let Some((by, place)) = old.owing.first_key_value() {

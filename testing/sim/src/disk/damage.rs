@@ -64,7 +64,10 @@ impl Disk {
     /// Builds a log with the last voting state in `records`, and every other record in a separate
     /// write, so that one bad sector destroys exactly one record. Records that match `is_hit` are
     /// corrupted.
-    pub(super) fn laid_out(records: Vec<Record>, mut is_hit: impl FnMut(&Record) -> bool) -> Self {
+    pub(super) fn with_sector_per_record(
+        records: Vec<Record>,
+        mut is_hit: impl FnMut(&Record) -> bool,
+    ) -> Self {
         let mut log = new_log(records.iter().rev().find_map(|record| match record {
             Record::Promise(promise) => Some(promise),
             _ => None,
@@ -134,7 +137,7 @@ impl Disk {
     /// states are stored twice, and have their own method.
     pub fn corrupt_records(&mut self, mut is_hit: impl FnMut(&Record) -> bool) -> usize {
         let mut lost = Vec::new();
-        let corrupted = Self::laid_out(self.records(), |record| {
+        let corrupted = Self::with_sector_per_record(self.records(), |record| {
             let is_hit = is_hit(record);
             lost.extend(is_hit.then(|| record.clone()));
             is_hit

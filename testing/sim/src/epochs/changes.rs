@@ -15,7 +15,7 @@ use outvote_types::{
 };
 
 /// Approved changes are resent to the members once in this many turns, in case they have restarted.
-const SHOWN_EVERY: u64 = 16;
+const RESEND_EVERY_TURNS: u64 = 16;
 
 impl Epochs {
     /// Returns the index of a member's replica directory.
@@ -86,7 +86,7 @@ impl Epochs {
     }
 
     pub(super) fn show_changes(&mut self) {
-        if !self.turns.is_multiple_of(SHOWN_EVERY) {
+        if !self.turns.is_multiple_of(RESEND_EVERY_TURNS) {
             return;
         }
         for epoch in 0..self.worlds.len() {

@@ -14,9 +14,9 @@ use outvote_types::{Epoch, EpochChangeError, EpochChangeProof, ReplicaId, Sequen
 /// microseconds.
 const FINISH_US: u64 = 200_000;
 /// The probability per turn that a member asks another for proofs, in parts per million.
-const ASKS_PPM: u64 = 300_000;
+const PROOF_REQUEST_PPM: u64 = 300_000;
 /// The probability that a member crashes after a step of entering an epoch, if faults are enabled.
-const DIES_PPM: u64 = 150_000;
+const CRASH_PPM: u64 = 150_000;
 
 impl Epochs {
     fn machine(&self, home: usize) -> Option<&Machine> {
@@ -56,7 +56,7 @@ impl Epochs {
     /// H19: a liar provides no proof for an epoch in which it lies.
     fn ask_for_proofs(&mut self, home: usize) {
         let known = self.homes[home].lineage.proofs().len();
-        if known == self.epoch() || !self.random.chance(ASKS_PPM) {
+        if known == self.epoch() || !self.random.chance(PROOF_REQUEST_PPM) {
             return;
         }
         let other = self.random.below(self.homes.len() as u64) as usize;
@@ -146,7 +146,7 @@ impl Epochs {
     fn maybe_crash(&mut self, home: usize) -> bool {
         let now_us = self.now_us();
         let dies =
-            self.injects_faults && now_us < self.present().plan.heal_us && self.random.chance(DIES_PPM);
+            self.injects_faults && now_us < self.present().plan.heal_us && self.random.chance(CRASH_PPM);
         if dies {
             self.homes[home].down_until_us = now_us + self.random.between(1_000, 1_500_000);
             *self.present().faults.entry("killed_entering").or_default() += 1;
@@ -156,16 +156,16 @@ impl Epochs {
 
     /// Takes steps into the current epoch until none is left or the process crashes.
     fn enter(&mut self, home: usize, mut ledger: Option<Ledger<QuerySender>>) {
-        while self.step_in(home, &mut ledger) && (ledger.is_some() || !self.maybe_crash(home)) {}
+        while self.entry_step(home, &mut ledger) && (ledger.is_some() || !self.maybe_crash(home)) {}
     }
 
     /// Takes one durable step of entering an epoch, as a restarting process would. Returns true if
     /// it took a step and another must follow.
-    pub fn take_step_in(&mut self, home: usize) -> bool {
-        self.homes[home].placement.is_none() && self.step_in(home, &mut None)
+    pub fn take_entry_step(&mut self, home: usize) -> bool {
+        self.homes[home].placement.is_none() && self.entry_step(home, &mut None)
     }
 
-    fn step_in(&mut self, home: usize, ledger: &mut Option<Ledger<QuerySender>>) -> bool {
+    fn entry_step(&mut self, home: usize, ledger: &mut Option<Ledger<QuerySender>>) -> bool {
         let one = &self.homes[home];
         let (present, base) = (one.lineage.present(), one.lineage.base());
         let epoch = present.epoch();

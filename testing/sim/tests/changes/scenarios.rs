@@ -140,7 +140,7 @@ pub(crate) fn killed_on_the_way(mode: Mode, killed: usize) -> Verdict {
     }
     for _ in 0..4 {
         for home in 0..killed {
-            epochs.take_step_in(home);
+            epochs.take_entry_step(home);
         }
         epochs.run_for(SECOND / 2);
     }

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 /// resent.
 const RESEND_TIMEOUT: Duration = Duration::from_millis(500);
 /// The pause between two checks of the session's progress.
-const LOOK_EVERY_MS: u64 = 2;
+const POLL_INTERVAL_MS: u64 = 2;
 
 /// Reads the session's next nonce from the replica's response.
 async fn next_number(reader: &mut FrameReader) -> Option<u64> {
@@ -54,7 +54,7 @@ pub(super) async fn greedy_user(targets: &Arc<Targets>) {
                 }
                 unsent = end;
             }
-            pause(LOOK_EVERY_MS).await;
+            pause(POLL_INTERVAL_MS).await;
         }
         pause(100).await;
     }

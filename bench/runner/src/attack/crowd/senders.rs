@@ -40,7 +40,7 @@ pub(super) async fn bad_signatures(targets: &Arc<Targets>) {
 
 /// A client that keeps sending one request to half of the replicas and a conflicting one to the
 /// rest.
-async fn two_faced(targets: Arc<Targets>, number: usize, has_second_signature: bool) {
+async fn send_conflicting_requests(targets: Arc<Targets>, number: usize, has_second_signature: bool) {
     let Some(key) = key() else { return };
     let mut links: Vec<Option<Link>> = (0..targets.n()).map(|_| None).collect();
     for nonce in 1.. {
@@ -64,12 +64,14 @@ async fn two_faced(targets: Arc<Targets>, number: usize, has_second_signature: b
 
 // Faults: F-K02
 pub(super) async fn half_valid(targets: &Arc<Targets>) {
-    crowd(targets, EQUIVOCATING_CLIENTS, |targets, number| two_faced(targets, number, false)).await;
+    crowd(targets, EQUIVOCATING_CLIENTS, |targets, number| send_conflicting_requests(targets, number, false))
+        .await;
 }
 
 // Faults: F-K03
 pub(super) async fn two_stories(targets: &Arc<Targets>) {
-    crowd(targets, EQUIVOCATING_CLIENTS, |targets, number| two_faced(targets, number, true)).await;
+    crowd(targets, EQUIVOCATING_CLIENTS, |targets, number| send_conflicting_requests(targets, number, true))
+        .await;
 }
 
 /// Finds the leader from the first replica's welcome message.

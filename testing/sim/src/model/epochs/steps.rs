@@ -95,7 +95,7 @@ impl World {
         }
         let mut after = *state;
         if !self.setup.free && state.epoch == machine.epoch {
-            after = self.summed_up(state, epoch);
+            after = self.summarise_votes(state, epoch);
             after.epoch += 1;
         }
         let machine = &mut after.machines[number];

@@ -82,7 +82,7 @@ impl World {
 
     /// All leave the view together.
     pub(super) fn end_view(&self, state: &State, epoch: usize) -> State {
-        let mut after = self.summed_up(state, epoch);
+        let mut after = self.summarise_votes(state, epoch);
         after.records[epoch].view += 1;
         for member in &self.committees[epoch].members {
             let machine = &mut after.machines[*member];
@@ -95,7 +95,7 @@ impl World {
 
     /// Summarises the votes, because those that have not formed a certificate never will. They are
     /// kept if a rolled-back member could still add to them.
-    pub(super) fn summed_up(&self, state: &State, epoch: usize) -> State {
+    pub(super) fn summarise_votes(&self, state: &State, epoch: usize) -> State {
         let mut after = *state;
         let record = &mut after.records[epoch];
         record.certified = self.certified(state, epoch);
