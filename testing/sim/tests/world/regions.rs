@@ -183,7 +183,7 @@ fn mean_ms(waits_us: impl Iterator<Item = u64>) -> u64 {
 // N2, R2, R4: the path is the request, PROPOSE, PREPARE, COMMIT and REPLY, with no relay, timer or
 // later block. N18: federated members have no PREPARE to wait for.
 #[test]
-fn a_lone_request_takes_five_message_delays_or_four_in_federated_mode() {
+fn a_single_request_takes_five_message_delays_or_four_in_federated_mode() {
     for (trust, replicas) in CLUSTERS {
         let mut waits = Vec::new();
         for first in 0..ZONES {

@@ -10,8 +10,8 @@ fn sign_again<B: Signable + Clone>(signed: &mut Signed<B>, context: &LiarContext
     }
 }
 
-/// Signs again every part of the message that names the liar. With `forge_others`, the liar also signs
-/// the parts that name others.
+/// Signs again every part of the message that names the liar. With `forge_others`, the liar also
+/// signs the parts that name others.
 pub(super) fn resign(message: &mut Message, context: &LiarContext, forge_others: bool) {
     match message {
         Message::Propose(propose) => {
