@@ -171,7 +171,10 @@ impl Sender {
                 note_seen(&self.dir, client.committee(), Some(&finished.outcome));
                 Ok(finished)
             }
-            Err(error) if request.is_waiting()? => Err(Error::Queued { reason: error.to_string() }),
+            // An outbox that cannot be read may still hold the request.
+            Err(error) if request.is_waiting().unwrap_or(true) => {
+                Err(Error::Queued { reason: error.to_string() })
+            }
             Err(error) => Err(error.into()),
         }
     }

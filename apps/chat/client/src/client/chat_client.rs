@@ -140,13 +140,15 @@ impl ChatClient {
     /// again.
     ///
     /// # Errors
-    /// Fails if the text is empty or too long, if the chat rejects the message, or if no replica
-    /// can be reached for the client's first connection.
+    /// Fails if the text is empty or too long, if the chat rejects the message, if no replica can
+    /// be reached for the client's first connection, or if a storage error holds up an earlier
+    /// message. After a [retryable](Error::is_retryable) error, the message is neither posted nor
+    /// queued, so you can safely repeat the call.
     pub async fn send(&self, room: &str, text: impl Into<String>) -> Result<u64, Error> {
         let (session, text) = (&self.handle.session, text.into());
         let room = session.resolve_room_for_sending(room).await?;
         let operation = self.handle.compose(&room, text, None).await?;
-        let sent = session.send_without_deadline(&operation).await;
+        let sent = session.send_through_queue(&operation).await;
         sent.map_err(|error| self.handle.with_room_names(error))?.posted_index()
     }
 

@@ -125,7 +125,7 @@ impl Message {
             Some(number) => {
                 session.send_reply(&operation, ReplyId::new(&self.room, self.index(), number)).await
             }
-            None => session.send_without_deadline(&operation).await?.posted_index(),
+            None => session.send_through_queue(&operation).await?.posted_index(),
         }
     }
 }

@@ -104,7 +104,7 @@ impl Device {
         plain: &ChatOperation,
     ) -> Result<Sent, Error> {
         let (queue, attempts) = (session.queue()?, queued.attempts());
-        if queued.reply.is_some() && !queue.unrejected(&attempts).is_empty() {
+        if !queue.unrejected(&attempts).is_empty() && self.reader.has_rules_v2().await? {
             self.skip_stale_replicas(session, room).await?;
         }
         if let Some(sent) = self.find_committed(room, &attempts, &queue).await? {

@@ -61,7 +61,7 @@ impl ChatSession {
         self.send(operation).await.map(|sent| (sent.answer, sent.sequence))
     }
 
-    /// Like [`ChatSession::send_without_deadline`], but fails as pending at the frontend's
+    /// Like [`ChatSession::send_without_deadline`], but also fails as pending at the frontend's
     /// deadline.
     pub async fn send(&self, operation: &ChatOperation) -> Result<Sent, Error> {
         self.with_deadline(Box::pin(self.send_without_deadline(operation))).await
@@ -69,8 +69,12 @@ impl ChatSession {
 
     /// Saves an operation to disk, and sends it after all queued ones. It is encrypted if its room
     /// is.
+    ///
+    /// If the error's remedy is [`Remedy::SendQueued`](crate::Remedy::SendQueued), the operation is
+    /// saved. Call [`ChatSession::send_queued`] instead of sending it again.
     pub async fn send_without_deadline(&self, operation: &ChatOperation) -> Result<Sent, Error> {
-        let (sender, queue, keyring) = (self.sender()?, self.queue()?, self.keyring()?);
+        self.sender()?;
+        let (queue, keyring) = (self.queue()?, self.keyring()?);
         if queue.numbers().is_empty()
             && keyring.as_ref().is_none_or(|keyring| needs_no_queue(operation, keyring))
         {
@@ -82,6 +86,13 @@ impl ChatSession {
             }
             return Ok(sent);
         }
+        self.send_through_queue(operation).await
+    }
+
+    /// Queues an operation, and waits for its outcome. A retryable error means that the operation
+    /// was not sent and is not queued, so the caller can repeat the call.
+    pub(crate) async fn send_through_queue(&self, operation: &ChatOperation) -> Result<Sent, Error> {
+        let (sender, queue) = (self.sender()?, self.queue()?);
         timeout(CONNECT_TIMEOUT, sender.client()).await.ok().transpose()?;
         let is_unresolved = room_of(operation).is_some_and(|room| self.is_unresolved(room));
         let queued = match queue.push(operation, is_unresolved, None) {
@@ -119,9 +130,14 @@ impl ChatSession {
     }
 
     async fn send_in_turn(&self, queue: &QueueDir, queued: QueuedOperation) -> Result<Sent, Error> {
-        self.send_before(queue, queued.number()).await?;
-        let sent = self.deliver(&queued).await;
-        dequeue(queue, queued, &sent)?;
+        let sent = match self.send_before(queue, queued.number()).await {
+            Ok(()) => self.deliver(&queued).await,
+            Err(error) => Err(error),
+        };
+        record_if_reply(queue, &queued, &sent)?;
+        // The caller may repeat a call that fails, so no error may leave the operation queued, and
+        // a failure to remove it may not hide that it was committed.
+        retry(self, Persistence::UntilCommitted, || async { queued.remove() }).await?;
         sent
     }
 
@@ -129,15 +145,15 @@ impl ChatSession {
     async fn send_before(&self, queue: &QueueDir, end: u64) -> Result<(), Error> {
         for number in queue.numbers().into_iter().filter(|number| *number < end) {
             let Some(queued) = queue.take(number).await? else { continue };
-            let (operation, was_attempted) = (queued.operation.clone(), !queued.attempts().is_empty());
+            let (operation, was_attempted) = (&queued.operation, !queued.attempts().is_empty());
             let sent = self.deliver(&queued).await;
-            let removed = dequeue(queue, queued, &sent);
+            let removed = record_if_reply(queue, &queued, &sent).and_then(|()| queued.remove());
             // If the operation had reached the outbox unchanged, the outbox has already reported
             // its outcome.
-            let is_encrypted = room_of(&operation).is_some_and(|room| self.is_encrypted(room));
+            let is_encrypted = room_of(operation).is_some_and(|room| self.is_encrypted(room));
             let is_post = matches!(operation, ChatOperation::Post { .. } | ChatOperation::PostContent { .. });
             if !was_attempted || is_encrypted && (is_post || sent.is_ok()) {
-                self.frontend.queue_outcome(&operation, sent.map(|sent| sent.answer), &self.room_names());
+                self.frontend.queue_outcome(operation, sent.map(|sent| sent.answer), &self.room_names());
             }
             removed?;
         }
@@ -154,13 +170,17 @@ impl ChatSession {
     }
 }
 
-/// Removes a finished operation from the queue. A reply is recorded first, so that no crash leaves
+/// Records a committed reply. Call this before removing it from the queue, so that no crash leaves
 /// it both unrecorded and absent from the queue.
-fn dequeue(queue: &QueueDir, queued: QueuedOperation, sent: &Result<Sent, Error>) -> Result<(), Error> {
-    if let (Some(reply), Ok(sent)) = (&queued.reply, sent) {
-        queue.record_reply(reply, sent.posted_index()?)?;
+fn record_if_reply(
+    queue: &QueueDir,
+    queued: &QueuedOperation,
+    sent: &Result<Sent, Error>,
+) -> Result<(), Error> {
+    match (&queued.reply, sent) {
+        (Some(reply), Ok(sent)) => queue.record_reply(reply, sent.posted_index()?),
+        _ => Ok(()),
     }
-    queued.finish()
 }
 
 impl Sent {

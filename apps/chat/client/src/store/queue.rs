@@ -118,7 +118,10 @@ impl QueueDir {
             }
             outvote_fsync::sync_all(&file)?;
             fs::rename(&draft, &path)?;
-            outvote_fsync::sync_all(&folder).map(|()| file)
+            // The caller treats an error as "not queued". Undo the rename while the file is still
+            // locked, so that no other sender takes the operation.
+            outvote_fsync::sync_all(&folder).inspect_err(|_| drop(fs::remove_file(&path)))?;
+            Ok::<_, io::Error>(file)
         };
         let file = write().inspect_err(|_| drop(fs::remove_file(&draft))).map_err(cannot)?;
         Ok(QueuedOperation {
@@ -205,11 +208,15 @@ impl QueuedOperation {
         self.attempts.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Removes the operation from the queue, once it is committed or finally rejected.
-    pub(crate) fn finish(self) -> Result<(), Error> {
-        let Some((_lock, path)) = self.file else { return Ok(()) };
-        fs::remove_file(&path).map_err(|error: io::Error| files::cannot("remove", &path, &error))?;
-        let queue = QueueDir(path.parent().unwrap_or(&path).into());
+    /// Removes the operation from the queue, so that no later sender sends it.
+    pub(crate) fn remove(&self) -> Result<(), Error> {
+        let Some((_, path)) = &self.file else { return Ok(()) };
+        if let Err(error) = fs::remove_file(path)
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            return Err(files::cannot("remove", path, &error).into());
+        }
+        let queue = QueueDir(path.parent().unwrap_or(path).into());
         if queue.numbers().is_empty() {
             let _ = fs::remove_file(queue.0.join(REJECTIONS_FILE));
         }

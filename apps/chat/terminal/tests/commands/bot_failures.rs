@@ -4,11 +4,14 @@ use super::devices::Waiting;
 use super::lying::{DECEIVED, LyingReplicas};
 use super::sealed::own_file;
 use crate::common::demo::{Demo, PATIENCE};
-use outvote_chat::{ChatAnswer, ChatQuestion};
-use outvote_chat_client::{ChatClient, ErrorKind, Event, Events, Message, Notice};
+use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
+use outvote_chat_client::session::{ChatSession, Frontend};
+use outvote_chat_client::{ChatClient, ErrorKind, Event, Events, Message, Notice, Remedy};
+use outvote_command::home_dir::HomeDir;
 use outvote_types::Digest;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
 use tokio::runtime::Runtime;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -29,7 +32,9 @@ fn a_bot_survives_a_failing_room_and_a_storage_error_and_learns_of_its_revocatio
     let mut events = chat.events();
     let checks = async {
         let message = a_failing_room_does_not_starve_the_others(&replicas, &chat, &mut events).await;
-        a_repeated_reply_is_posted_once(&directory, &chat, &message).await;
+        a_repeated_reply_or_message_is_posted_once(&directory, &chat, &message).await;
+        a_committed_message_is_not_reported_as_failed(&replicas, &directory, &chat).await;
+        a_message_in_an_unreadable_outbox_is_reported_as_queued(&directory).await;
         let error = chat.send("nowhere", "hello").await.unwrap_err();
         assert!(error.to_string().contains("does not exist or is private"), "{error}");
     };
@@ -73,16 +78,83 @@ async fn a_failing_room_does_not_starve_the_others(
     message
 }
 
-/// A directory in place of the reply's record makes the call fail after the reply is committed.
-async fn a_repeated_reply_is_posted_once(directory: &Path, chat: &ChatClient, message: &Message) {
-    let queue = own_file(directory, "dice", "keyring").unwrap().with_extension("unsent");
-    let room = Digest::of(message.room_id().as_bytes()).to_hex();
-    let record = queue.join(format!("{room}-{}-0.sent", message.index()));
+fn bot_file(directory: &Path, extension: &str) -> PathBuf {
+    own_file(directory, "dice", "keyring").unwrap().with_extension(extension)
+}
+
+async fn texts(chat: &ChatClient, room: &str) -> Vec<String> {
+    chat.history(room, 10).await.unwrap().iter().map(|message| message.text().into()).collect()
+}
+
+/// A directory in place of the reply's record makes the call fail after the reply is committed. The
+/// reply then stays queued, and holds up the next message.
+async fn a_repeated_reply_or_message_is_posted_once(directory: &Path, chat: &ChatClient, message: &Message) {
+    let room = message.room_id();
+    let record = format!("{}-{}-0.sent", Digest::of(room.as_bytes()).to_hex(), message.index());
+    let record = bot_file(directory, "unsent").join(record);
     fs::create_dir_all(&record).unwrap();
     assert_eq!(message.reply("first").await.unwrap_err().kind(), ErrorKind::Storage);
+    assert_eq!(chat.send(room, "held up").await.unwrap_err().kind(), ErrorKind::Storage);
     fs::remove_dir(&record).unwrap();
+    chat.send(room, "held up").await.unwrap();
     message.reply("first").await.unwrap();
     message.reply("second").await.unwrap();
-    let history = chat.history(message.room_id(), 10).await.unwrap();
-    assert_eq!(history.iter().map(Message::text).collect::<Vec<_>>(), ["hello", "first", "second"]);
+    assert_eq!(texts(chat, room).await, ["hello", "first", "held up", "second"]);
+}
+
+/// While the message is being sent, a directory replaces its queue file, so removing it fails.
+async fn a_committed_message_is_not_reported_as_failed(
+    replicas: &LyingReplicas<'_>,
+    directory: &Path,
+    chat: &ChatClient,
+) {
+    let (queue, obstacle) = (bot_file(directory, "unsent"), Arc::new(OnceLock::new()));
+    let created = Arc::clone(&obstacle);
+    replicas.lie(move |_, _| {
+        let mut files = fs::read_dir(&queue).unwrap().map(|file| file.unwrap().path());
+        if let Some(path) = files.find(|path| path.extension().is_none()) {
+            created.get_or_init(|| {
+                fs::remove_file(&path).and_then(|()| fs::create_dir(&path)).unwrap();
+                path
+            });
+        }
+    });
+    let reported = Arc::clone(&obstacle);
+    chat.on_notice(move |notice| {
+        if matches!(notice, Notice::Retrying { reason, .. } if reason.contains("cannot remove")) {
+            fs::remove_dir(reported.get().unwrap()).unwrap();
+        }
+    });
+    assert_eq!(chat.send("garden", "committed").await.unwrap(), 1);
+    assert!(!obstacle.get().unwrap().exists());
+    assert_eq!(texts(chat, "garden").await, ["hello", "committed"]);
+}
+
+/// Moves the key file away as soon as a request is stored. The outbox locks that file for every
+/// access.
+struct LosesKeyFile(PathBuf);
+
+impl Frontend for LosesKeyFile {
+    fn notice(&self, notice: &Notice) {
+        if matches!(notice, Notice::RequestNotSaved { .. }) {
+            fs::rename(&self.0, self.0.with_extension("moved")).unwrap();
+        }
+    }
+}
+
+/// A session passes a message for a public room straight to the outbox.
+async fn a_message_in_an_unreadable_outbox_is_reported_as_queued(directory: &Path) {
+    let (key, draft) = (own_file(directory, "dice", ".key").unwrap(), bot_file(directory, "outbox.new"));
+    let frontend = Arc::new(LosesKeyFile(key.clone()));
+    let session = ChatSession::new(HomeDir { home: directory.into() }.dir(), Some("dice".into()), frontend);
+    // A directory in place of the outbox's temporary file causes the notice.
+    fs::create_dir(&draft).unwrap();
+    let post = ChatOperation::Post { room: "garden".into(), text: "queued".into() };
+    let error = session.execute(&post).await.unwrap_err();
+    assert!(matches!(error.remedy(), Some(Remedy::SendQueued { .. })), "{error}");
+    fs::remove_dir(&draft).unwrap();
+    fs::rename(key.with_extension("moved"), &key).unwrap();
+    session.send_queued().await.unwrap();
+    let (timeline, ..) = session.reader().await.unwrap().latest_messages("garden", None, 10).await.unwrap();
+    assert_eq!(timeline.items().count(), 3);
 }
