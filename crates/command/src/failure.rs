@@ -54,11 +54,6 @@ impl Failure {
         Self { code: STOPPED, message: "stopped".into() }
     }
 
-    /// Replaces every occurrence of `from` in the message with `to`.
-    pub fn with(self, from: &str, to: &str) -> Self {
-        Self { message: self.message.replace(from, to), ..self }
-    }
-
     /// Returns the exit code.
     pub fn code(&self) -> u8 {
         self.code

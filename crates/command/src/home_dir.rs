@@ -150,22 +150,27 @@ impl HomeDir {
     }
 }
 
-/// The advice for a directory that belongs to no cluster.
-pub const NO_COMMITTEE_HINT: &str =
-    "Start a demo with `outvote demo`, or pass the right directory with --home";
-
 /// Returns advice for a directory that has no committee file.
 pub(crate) fn no_committee_hint(dir: &Path) -> String {
-    let others = others_nearby(dir);
+    existing_cluster_hint(dir).unwrap_or_else(|| match program_name::is_outvote() {
+        true => "Start a demo with `outvote demo`, or pass the right directory with --home".into(),
+        false => {
+            "Create a replica directory with `outvote init`, or pass the right directory with --home".into()
+        }
+    })
+}
+
+/// Returns advice for a directory that has no committee file, if it is a replica directory or if a
+/// directory nearby has such a file.
+pub fn existing_cluster_hint(dir: &Path) -> Option<String> {
     if Home::new(dir).config().is_file() {
-        "Copy the file that `outvote committee create` made for all members to config/committee.toml".into()
-    } else if others.is_empty() && program_name::is_outvote() {
-        NO_COMMITTEE_HINT.into()
-    } else if others.is_empty() {
-        "Create a replica directory with `outvote init`, or pass the right directory with --home".into()
-    } else {
-        format!("Another directory nearby has a committee file. {}", selection_hint(&others))
+        let hint =
+            "Copy the file that `outvote committee create` made for all members to config/committee.toml";
+        return Some(hint.into());
     }
+    let others = others_nearby(dir);
+    (!others.is_empty())
+        .then(|| format!("Another directory nearby has a committee file. {}", selection_hint(&others)))
 }
 
 /// Returns the replica directories in the working directory other than `own`, and the working

@@ -4,7 +4,8 @@ use crate::context::CommandContext;
 use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::devices::MAX_DEVICE_LABEL_BYTES;
-use outvote_command::home_dir::NO_COMMITTEE_HINT;
+use outvote_client_dir::Error as DirError;
+use outvote_command::home_dir::existing_cluster_hint;
 
 /// The `--label` option of a new device.
 #[derive(Debug, Args)]
@@ -28,10 +29,13 @@ pub(super) fn check_folder(context: &CommandContext) -> Result<(), CommandError>
     let hint = "A new device must first be set up for the chat. Run `outvote join LINK --setup-only` with any \
         invitation link to the chat. Or run `outvote committee fetch -o committee.toml` on another device, put that \
         file into a directory here, and pass the directory with --home";
-    let Err(error) = context.folder_for_keys() else { return Ok(()) };
-    // Starting a demo, which the general advice suggests, would not help a new device.
-    Err(match error.to_string().strip_suffix(NO_COMMITTEE_HINT) {
-        Some(problem) => CommandError::usage(format!("{problem}{hint}")),
-        None => error,
-    })
+    match context.folder.dir().committee_path() {
+        // Starting a demo, which the general advice suggests, would not help a new device.
+        Err(error @ DirError::NoCommittee { .. })
+            if existing_cluster_hint(context.folder.path()).is_none() =>
+        {
+            Err(CommandError::usage(format!("{error}. {hint}")))
+        }
+        _ => context.folder_for_keys().map(drop),
+    }
 }

@@ -65,3 +65,19 @@ fn keys_need_no_disk_that_tells_capitals_apart_or_locks_what_is_only_read() {
     sending.wait().unwrap();
     assert_ne!(flags & 0b11, 0, "it is open for writing");
 }
+
+#[test]
+fn a_new_device_without_a_committee_file_gets_setup_instructions() {
+    let stage = Stage::new();
+    let recover = || stage.run(&["chat", "recover", "--home", "new"]);
+    let alone = recover();
+    assert!(alone.code == 2 && alone.err.contains("`outvote join LINK --setup-only`"), "{alone:?}");
+    assert!(!alone.err.contains("outvote demo"), "{alone:?}");
+    stage.testnet("net");
+    fs::rename(stage.path("net/replica-0"), stage.path("ada")).unwrap();
+    let beside_a_replica = recover();
+    assert!(
+        beside_a_replica.code == 2 && beside_a_replica.err.contains("--home ada"),
+        "{beside_a_replica:?}"
+    );
+}
