@@ -79,7 +79,7 @@ impl Chat {
 /// `replicas` are addresses to ask besides those in the link.
 ///
 /// # Errors
-/// When the link is incomplete, or too few replicas of its chat can be reached.
+/// Fails if the link is incomplete, or if too few replicas of its chat can be reached.
 pub async fn set_up_dir(
     folder: &HomeDir,
     link: &str,
@@ -92,7 +92,7 @@ pub async fn set_up_dir(
 /// Checks that the link is for the chat that this directory belongs to.
 ///
 /// # Errors
-/// When the link is incomplete, or is for another chat.
+/// Fails if the link is incomplete, or is for another chat.
 pub fn check_link_matches(folder: &HomeDir, link: &str) -> Result<(), Failure> {
     let checked = parse_link(link).and_then(|invitation| check_same_chat(&folder.dir(), &invitation));
     Ok(checked.map_err(CommandError::from)?)

@@ -30,6 +30,6 @@ impl CommandOutput {
 }
 
 /// Formats a count with its noun, such as `1 message` or `2 messages`.
-pub(crate) fn counted(count: u64, thing: &str) -> String {
-    format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
+pub(crate) fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

@@ -52,7 +52,7 @@ impl LinkCandidate {
 impl LinkOffer {
     /// Creates a pairing code, and publishes the offer.
     pub async fn publish(session: &ChatSession, devices: &DeviceState) -> Result<Self, Error> {
-        if devices.chain.listed().filter(|(_, known)| !known.is_code).count() >= MAX_DEVICES {
+        if devices.chain.listed().filter(|(_, record)| !record.is_code).count() >= MAX_DEVICES {
             return Err(device_limit());
         }
         let (code, me) = (OfferCode::generate(), session.sender()?.key());

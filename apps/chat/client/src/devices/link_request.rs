@@ -45,8 +45,8 @@ impl ChatSession {
     ) -> Result<(DeviceState, PublicKey), Error> {
         let first = open_offer(self, &code.keys()).await?;
         let link = PairingSecret::of_offer(code, &first).ok_or_else(|| Error::refused(UNPROVEN))?;
-        if let Ok(here) = self.for_user(&first.name).reader().await
-            && here.own_devices().await?.is_some_and(|report| report.standing == DeviceKeyStatus::Device)
+        if let Ok(local_reader) = self.for_user(&first.name).reader().await
+            && local_reader.own_devices().await?.is_some_and(|report| report.standing == DeviceKeyStatus::Device)
         {
             let name = escape_name(&first.name);
             return Err(Error::invalid_input(format!(
@@ -113,7 +113,7 @@ async fn handshake(
     // The old device's signature covers all earlier lists. Any other signer could be a revoked
     // device, on a fork of the lists that hides its revocation.
     if devices.report.person != first.person
-        || devices.chain.key(&device).is_none_or(|known| known.added_by != first.by)
+        || devices.chain.key(&device).is_none_or(|record| record.added_by != first.by)
     {
         return Err(Error::refused(device_tampering(
             "the replicas show a device list that your other device did not sign",

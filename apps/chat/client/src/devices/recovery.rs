@@ -18,7 +18,7 @@ impl DeviceState {
         code: &RecoveryCode,
     ) -> Result<(), Error> {
         let me = session.sender()?.key();
-        let is_kept = |key: &PublicKey, known: &DeviceRecord| is_listed(key, known) && !known.is_code;
+        let is_kept = |key: &PublicKey, record: &DeviceRecord| is_listed(key, record) && !record.is_code;
         let next =
             |chain: &Chain| next_list((chain, me), is_kept, Vec::new(), vec![code.listed(&chain.person())]);
         self.change(session, None, next).await.map(drop)
@@ -82,9 +82,9 @@ impl<'a> Recovery<'a> {
         devices: &mut DeviceState,
         label: Option<&str>,
     ) -> Result<ChatSession, Error> {
-        let here = session.for_user(&devices.report.name);
-        if self.list_old_key(&here, devices).await? {
-            return make_default(&here, devices).map(|()| here);
+        let user_session = session.for_user(&devices.report.name);
+        if self.list_old_key(&user_session, devices).await? {
+            return make_default(&user_session, devices).map(|()| user_session);
         }
         let new_device = NewDevice::new(session, (&devices.report.person, &devices.report.name), label)?;
         match self.list(&new_device.session, devices, new_device.listed.clone()).await {
@@ -107,9 +107,13 @@ impl<'a> Recovery<'a> {
     /// Adds this directory's existing key to the device list again, if the user ever had that key.
     /// Returns true if the key is now listed. Reusing the key preserves its age, which counts in
     /// recovery overrides.
-    async fn list_old_key(&self, here: &ChatSession, devices: &mut DeviceState) -> Result<bool, Error> {
+    async fn list_old_key(
+        &self,
+        user_session: &ChatSession,
+        devices: &mut DeviceState,
+    ) -> Result<bool, Error> {
         let Some(key) =
-            here.sender().map(|sender| sender.key()).ok().filter(|key| devices.chain.ever_had(key))
+            user_session.sender().map(|sender| sender.key()).ok().filter(|key| devices.chain.ever_had(key))
         else {
             return Ok(false);
         };
@@ -120,7 +124,7 @@ impl<'a> Recovery<'a> {
         if was_listed && is_code_listed && keeps_all && self.new_code.is_none() {
             return Ok(true);
         }
-        match self.list(here, devices, DeviceEntry::again(key)).await {
+        match self.list(user_session, devices, DeviceEntry::again(key)).await {
             Err(error) if !was_listed && error.has_code(DeviceRefusal::Outvoted.code()) => Ok(false),
             done => done.map(|()| true),
         }
@@ -130,14 +134,14 @@ impl<'a> Recovery<'a> {
     /// device.
     async fn list(
         &self,
-        here: &ChatSession,
+        user_session: &ChatSession,
         devices: &mut DeviceState,
         device: DeviceEntry,
     ) -> Result<(), Error> {
         let keys = self.code.keys();
         let code_key = keys.public_key();
-        let is_kept = |key: &PublicKey, known: &DeviceRecord| {
-            !self.revokes_others && is_listed(key, known) && *key != code_key
+        let is_kept = |key: &PublicKey, record: &DeviceRecord| {
+            !self.revokes_others && is_listed(key, record) && *key != code_key
         };
         let next = |chain: &Chain| {
             let code = self
@@ -151,6 +155,6 @@ impl<'a> Recovery<'a> {
                 Error::refused(message).with_remedy(Remedy::RemoveDevice)
             })
         };
-        devices.change(here, Some(&keys), next).await.map(drop)
+        devices.change(user_session, Some(&keys), next).await.map(drop)
     }
 }

@@ -10,12 +10,12 @@ impl DeviceState {
     /// Revokes these devices and recovery codes.
     pub async fn revoke(&mut self, session: &ChatSession, keys: &[PublicKey]) -> Result<(), Error> {
         let me = session.sender()?.key();
-        let is_kept = |key: &PublicKey, known: &DeviceRecord| is_listed(key, known) && !keys.contains(key);
+        let is_kept = |key: &PublicKey, record: &DeviceRecord| is_listed(key, record) && !keys.contains(key);
         let next = |chain: &Chain| {
-            if chain.key(&me).is_none_or(|known| !is_listed(&me, known)) {
+            if chain.key(&me).is_none_or(|record| !is_listed(&me, record)) {
                 return Err(Error::refused("this device was removed, so it cannot remove other devices"));
             }
-            if chain.listed().all(|(key, known)| is_kept(key, known)) {
+            if chain.listed().all(|(key, record)| is_kept(key, record)) {
                 return Err(Error::refused(
                     "another device has just made the same change, so there is nothing left to remove",
                 ));
@@ -37,7 +37,7 @@ impl DeviceState {
         let next = |chain: &Chain| {
             chain.next(|key, _| retained.contains(key), Vec::new(), Vec::new()).map_err(|_| device_limit())
         };
-        let is_current = |key: &PublicKey| self.chain.key(key).is_some_and(|known| is_listed(key, known));
+        let is_current = |key: &PublicKey| self.chain.key(key).is_some_and(|record| is_listed(key, record));
         // A list that this device may sign alone does not count towards an override, so submit that
         // change first.
         if is_current(&me)

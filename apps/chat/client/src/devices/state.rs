@@ -178,7 +178,7 @@ pub(crate) fn next_list(
     mut devices: Vec<DeviceEntry>,
     codes: Vec<DeviceEntry>,
 ) -> Result<DeviceList, Error> {
-    if chain.key(&me).is_some_and(|known| known.label.is_empty() && is_kept(&me, known)) {
+    if chain.key(&me).is_some_and(|record| record.label.is_empty() && is_kept(&me, record)) {
         devices.push(DeviceEntry { label: default_label(), ..DeviceEntry::again(me) });
     }
     chain.next(is_kept, devices, codes).map_err(|_| device_limit())
@@ -190,8 +190,8 @@ pub(crate) fn device_limit() -> Error {
 }
 
 /// Returns true if a key is on the current device list.
-pub(crate) const fn is_listed(_: &PublicKey, known: &DeviceRecord) -> bool {
-    known.struck.is_none()
+pub(crate) const fn is_listed(_: &PublicKey, record: &DeviceRecord) -> bool {
+    record.struck.is_none()
 }
 
 /// Returns the default device label. Everybody in the chat can see it, so it does not include the

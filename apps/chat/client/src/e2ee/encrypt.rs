@@ -28,7 +28,7 @@ pub struct KeyState {
     pub checked: KeyHistory,
     /// The room key to encrypt with, or `None` if the key must be rotated first.
     key: Option<RoomKey>,
-    asked: DualInstant,
+    queried_at: DualInstant,
     pub(crate) sequence: Sequence,
 }
 
@@ -36,7 +36,7 @@ impl Device {
     /// K4: fetches and verifies a room's current key state. Returns `None` if the room is not
     /// encrypted.
     pub async fn key_state(&self, room: &str) -> Result<Option<KeyState>, Error> {
-        let asked = DualInstant::now();
+        let queried_at = DualInstant::now();
         let (mut statuses, sequence) = self.encryption_statuses(&[room]).await?;
         let Some(seal) = statuses.pop() else { return Ok(None) };
         let checked = self.catch_up(&seal).await?;
@@ -48,7 +48,7 @@ impl Device {
             sealed::KeyStatus::Rotate => None,
             sealed::KeyStatus::More => return Err(stale_response()),
         };
-        Ok(Some(KeyState { seal, checked, key, asked, sequence }))
+        Ok(Some(KeyState { seal, checked, key, queried_at, sequence }))
     }
 
     /// Like `key_state`, but for writing. It creates the first key of a room that must be encrypted
@@ -143,7 +143,7 @@ impl Device {
                 .room(&room, |data| data.title().filter(|_| data.progress.titled < state.seal.number));
             if state.key.is_none() {
                 state = self.rotate(session, &room).await?;
-            } else if !state.asked.is_fresh() {
+            } else if !state.queried_at.is_fresh() {
                 state = self.key_state(&room).await?.ok_or_else(unexpected_response)?;
             } else if let Some(title) =
                 title.filter(|_| state.checked.key(state.seal.number).is_some_and(|key| key.person == me))
@@ -259,7 +259,7 @@ impl Device {
         let number =
             self.keyring.room(&room, |data| data.title()).map_or(1, |old| old.number.saturating_add(1));
         let state = self.rotate(session, &room).await?;
-        if state.key.is_none() || !state.asked.is_fresh() {
+        if state.key.is_none() || !state.queried_at.is_fresh() {
             return Err(Error::pending(
                 "the room's encryption key changed while the room was being renamed. Try again",
             ));

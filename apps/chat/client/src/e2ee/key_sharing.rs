@@ -64,13 +64,13 @@ impl Device {
         let (room, now) = (&*status.room, now_us());
         let missing = self.missing(status, &self.checked(room));
         let (Some(&first), Some(&last)) = (missing.first(), missing.last()) else { return Ok(()) };
-        let last_request = self.keyring.room(room, |data| data.progress.asked);
+        let last_request = self.keyring.room(room, |data| data.progress.last_key_request);
         if last_request.is_some_and(|(at, from, to)| now.abs_diff(at) < DAY_US && from <= first && last <= to)
         {
             return Ok(());
         }
         session.submit(None, &ChatOperation::RequestKeys { room: room.into(), first, last }).await?;
-        self.keyring.update(|data| data.room(room).progress.asked = Some((now, first, last)))
+        self.keyring.update(|data| data.room(room).progress.last_key_request = Some((now, first, last)))
     }
 
     /// K7: answers other devices' key requests. A long-running client waits a pseudorandom time
@@ -160,7 +160,7 @@ impl Device {
             }
         }
         // The new device has none of the notebook's notes either, so send them all again.
-        self.keyring.update(|data| data.noted.clear())
+        self.keyring.update(|data| data.synced_notes.clear())
     }
 
     /// Fetches and stores all room keys that were wrapped for, or shared with, one of the user's

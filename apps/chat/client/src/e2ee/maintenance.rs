@@ -77,8 +77,9 @@ impl Keyring {
             let now = now_us();
             let own = data.secrets.iter_mut().find(|secret| secret.encryption_key() == Some(current));
             let is_unknown = own.map(|own| own.is_set = true).is_none() && current != [0; 32];
-            let is_valid =
-                |newest: &&OwnSecret| !newest.is_set || !is_unknown && now.abs_diff(newest.made_us) < WEEK_US;
+            let is_valid = |newest: &&OwnSecret| {
+                !newest.is_set || !is_unknown && now.abs_diff(newest.created_us) < WEEK_US
+            };
             let good = data.secrets.last().filter(is_valid).and_then(OwnSecret::encryption_key);
             let key = good.unwrap_or_else(|| {
                 data.secrets.push(OwnSecret::generate(now));

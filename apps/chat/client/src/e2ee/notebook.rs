@@ -102,7 +102,8 @@ impl Device {
     /// Returns the local changes that are not in the notebook yet.
     fn unsynced(&self, preferences: &Preferences) -> Vec<Note> {
         let mut notes = preferences.notes();
-        self.keyring.read(|data| notes.retain(|note| data.noted.get(&subject(note)) != Some(&Hex::of(note))));
+        self.keyring
+            .read(|data| notes.retain(|note| data.synced_notes.get(&subject(note)) != Some(&Hex::of(note))));
         notes
     }
 
@@ -140,7 +141,7 @@ impl Device {
                 break;
             }
             self.keyring.cache(|data| {
-                data.noted.extend(taken.iter().map(|note| (subject(note), Hex::of(note))));
+                data.synced_notes.extend(taken.iter().map(|note| (subject(note), Hex::of(note))));
                 data.notebook = next.max(data.notebook);
             })?;
         }
@@ -165,7 +166,7 @@ impl Device {
             self.post_encrypted(session, &self.prepare_key(session, &room).await?, &Note::line(&message))
                 .await?;
             self.keyring.update(|data| {
-                data.noted.extend(message.iter().map(|note| (subject(note), Hex::of(note))))
+                data.synced_notes.extend(message.iter().map(|note| (subject(note), Hex::of(note))))
             })?;
         }
         Ok(())

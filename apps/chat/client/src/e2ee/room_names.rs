@@ -32,11 +32,11 @@ impl Device {
                 let name = free_name(data, &listed, room, &title);
                 // Also tag an earlier room with this title whose name is still unused. Otherwise
                 // whoever invites the user first would receive messages meant for the second room.
-                let is_rival = |(other, known): &(&String, &mut RoomRecord)| {
-                    *other != room && !known.is_typed && known.name.as_ref() == Some(&title)
+                let has_same_name = |(other, record): &(&String, &mut RoomRecord)| {
+                    *other != room && !record.is_typed && record.name.as_ref() == Some(&title)
                 };
-                for (other, known) in data.rooms.iter_mut().filter(is_rival) {
-                    known.name = Some(tagged(&title, other, TAG_DIGITS));
+                for (other, record) in data.rooms.iter_mut().filter(has_same_name) {
+                    record.name = Some(tagged(&title, other, TAG_DIGITS));
                 }
                 if name != title && is_plain_title(&title) {
                     duplicates.push((title, name.clone()));
@@ -57,7 +57,7 @@ impl Device {
         if let Some(room) = self.keyring.named_room(typed) {
             return Ok(Some(room));
         }
-        let has_title = |room: &&String| self.keyring.title(room).is_some_and(|known| known.title == title);
+        let has_title = |room: &&String| self.keyring.title(room).is_some_and(|record| record.title == title);
         let titled: Vec<&String> = names.iter().map(|(room, _)| room).filter(has_title).collect();
         if titled.is_empty() {
             return Ok(None);

@@ -165,7 +165,7 @@ impl Device {
             self.keyring.cache(|data| {
                 let progress = &mut data.room(room).progress;
                 progress.shares = progress.shares.max(status.shares);
-                progress.asked = progress.asked.filter(|_| !is_any);
+                progress.last_key_request = progress.last_key_request.filter(|_| !is_any);
             })?;
         }
         if before != self.keyring.room(room, snapshot) || !before.2 && is_random_name(room) {

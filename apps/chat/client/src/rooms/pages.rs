@@ -1,5 +1,5 @@
-//! Reading a long stretch of a room one page at a time, so that memory does not grow with the
-//! number of messages.
+//! Reads a long range of a room one page at a time, so that memory does not grow with the number
+//! of messages.
 //!
 //! An edit or a reaction can come any time after its message. A first pass therefore collects those
 //! entries, and a second pass applies them to each page of messages.

@@ -153,14 +153,14 @@ impl ChatSession {
         Ok(find())
     }
 
-    /// Asks the replicas who has one of these names.
+    /// Queries the replicas for the user with one of these names.
     async fn registered_key(&self, spellings: Vec<String>) -> Result<(PublicKey, String), Error> {
         let (reader, mut unknown) = (self.reader().await?, None);
         for name in spellings {
             match reader.query(&ChatQuestion::IdentityByName { name: name.clone() }).await {
                 Ok((ChatAnswer::Identity { identity }, _)) => {
-                    let is_asked = composed(&identity.name) == composed(&name);
-                    if is_asked && !reader.verified_names().contradicts(&identity.key, &identity.name) {
+                    let is_same_name = composed(&identity.name) == composed(&name);
+                    if is_same_name && !reader.verified_names().contradicts(&identity.key, &identity.name) {
                         return Ok((identity.key, identity.name));
                     }
                     return Err(Error::new(

@@ -23,7 +23,7 @@ const DIRECTORY: &str = "client/import";
 /// The error code for creating a room that already exists.
 const ROOM_EXISTS: &str = "room-exists";
 
-/// The right to import into a chat from one directory. Only one exists at a time.
+/// Imports messages into a chat. It locks the client directory against other imports.
 ///
 /// To post each message exactly once, even across interruptions:
 ///

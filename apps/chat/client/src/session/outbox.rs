@@ -166,8 +166,8 @@ impl ChatSession {
         Ok(Sent { answer, sequence: committed.sequence, payload })
     }
 
-    /// Replaces the keys in a rejection with the names that they were resolved from, and says whose
-    /// queue holds a pending request.
+    /// Replaces the keys in a rejection with the names that they were resolved from, and adds the
+    /// remedy for a request that is still queued.
     fn explain(&self, error: Error) -> Error {
         let Some(sender) = self.sender.get() else { return error };
         if error.is_queued() {

@@ -52,7 +52,7 @@ pub struct Reader {
     pub(crate) keyring: Option<Arc<Keyring>>,
     pub(super) decryption: Arc<Mutex<DecryptionContext>>,
     frontend: Arc<dyn Frontend>,
-    /// Where the unread messages begin in each room that has no read mark yet.
+    /// The index of the first unread message in each room that has no read mark yet.
     pub(crate) first_unread: Arc<Mutex<BTreeMap<String, u64>>>,
     /// The IDs of this cluster and of the earlier clusters whose state it took over.
     pub(crate) clusters: Arc<[Digest]>,

@@ -38,7 +38,8 @@ pub(crate) struct KeyringData {
     /// The index of the first unread entry in the notebook, which synchronises the user's devices.
     pub(crate) notebook: u64,
     /// The notes that are already synchronised between the user's devices, by kind and room.
-    pub(crate) noted: BTreeMap<String, Hex>,
+    #[serde(rename = "noted")]
+    pub(crate) synced_notes: BTreeMap<String, Hex>,
     /// The keys of the invitation links with which `ChatClient::open_or_join` has joined.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) redeemed: BTreeSet<String>,
@@ -49,7 +50,8 @@ pub(crate) struct KeyringData {
 pub(crate) struct OwnSecret {
     secret: Hex,
     /// The creation time, in microseconds since the Unix epoch.
-    pub(crate) made_us: u64,
+    #[serde(rename = "made_us")]
+    pub(crate) created_us: u64,
     /// True once the replicas have been seen to list the public half.
     pub(crate) is_set: bool,
 }
@@ -97,7 +99,8 @@ pub(crate) struct Progress {
     /// The number of the newest rotation after which a title entry was found.
     pub(crate) titled: u64,
     /// The time and the key range of this device's last key request. Cleared when some keys arrive.
-    pub(crate) asked: Option<(u64, u64, u64)>,
+    #[serde(rename = "asked")]
+    pub(crate) last_key_request: Option<(u64, u64, u64)>,
 }
 
 /// A value in its canonical encoding, as hexadecimal text.
@@ -115,8 +118,8 @@ impl Hex {
 }
 
 impl OwnSecret {
-    pub(crate) fn generate(made_us: u64) -> Self {
-        Self { secret: Hex::of(DecryptionKey::generate().secret()), made_us, is_set: false }
+    pub(crate) fn generate(created_us: u64) -> Self {
+        Self { secret: Hex::of(DecryptionKey::generate().secret()), created_us, is_set: false }
     }
 
     pub(crate) fn key(&self) -> Option<DecryptionKey> {

@@ -20,8 +20,8 @@ async fn private_members(context: &CommandContext, room: &str) -> Option<u64> {
     if room.starts_with('@') || context.keyring().ok()?.is_some_and(|keyring| keyring.is_public(room)) {
         return None;
     }
-    let asked = async { context.reader().await?.query(&ChatQuestion::Room { room: room.into() }).await };
-    match timeout(TIMEOUT, asked).await {
+    let query = async { context.reader().await?.query(&ChatQuestion::Room { room: room.into() }).await };
+    match timeout(TIMEOUT, query).await {
         Ok(Ok((ChatAnswer::Room { room: RoomView { access: Access::InviteOnly, members, .. } }, _))) => {
             Some(members)
         }

@@ -1,4 +1,4 @@
-//! `outvote chat seal`, `safety_number` and `go-on`: the commands that manage end-to-end encrypted
+//! `outvote chat seal`, `digits` and `go-on`: the commands that manage end-to-end encrypted
 //! rooms.
 
 use crate::context::CommandContext;

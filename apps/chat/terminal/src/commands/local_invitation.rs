@@ -15,8 +15,8 @@ use outvote_types::WallTime;
 /// The lifetime of an invitation that `register` creates and redeems immediately.
 const INTERNAL_LINK_US: u64 = 3600 * 1_000_000;
 
-/// Returns the key of an invitation for the speaker: the unused owner's invitation of a replica in
-/// this directory, or else a new one from a user here who may invite to the lobby.
+/// Returns the key of an invitation for the new user: the unused owner's invitation of a replica in
+/// this directory, or else a new one from a local user who may invite to the lobby.
 pub(super) async fn local_invitation(context: &CommandContext) -> Result<KeyPair, CommandError> {
     match replica_invitation(context).await? {
         Some(link) => {

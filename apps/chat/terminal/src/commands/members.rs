@@ -20,7 +20,7 @@ use serde_json::json;
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat members lobby")]
 pub(crate) struct Members {
-    /// Which room.
+    /// The room whose members to list.
     room: String,
 }
 

@@ -51,11 +51,11 @@ impl Register {
             Ok(()) => {}
             Err(failure) if failure.is_rejection() => match context.registered_name().await {
                 // Registering one's own name again succeeds.
-                Ok(Some(held)) if held == name => {}
-                held => {
+                Ok(Some(current_name)) if current_name == name => {}
+                current_name => {
                     // Delete the new key only if it certainly has no name. Deleting a registered
                     // key would lose that name forever.
-                    if (is_new || is_adopted) && matches!(held, Ok(None)) {
+                    if (is_new || is_adopted) && matches!(current_name, Ok(None)) {
                         context.delete_unregistered_key()?;
                     }
                     return Err(failure);
@@ -83,8 +83,8 @@ async fn register_name(context: &CommandContext, name: &str) -> Result<(), Comma
         return finished.map(drop);
     }
     // Do not use up an invitation for a key that already has a name.
-    if let Some(held) = context.registered_name().await? {
-        let refusal = Refusal::AlreadyRegistered(held);
+    if let Some(current_name) = context.registered_name().await? {
+        let refusal = Refusal::AlreadyRegistered(current_name);
         return Err(CommandError::with_code(refusal.code(), &refusal.to_string()));
     }
     let mut tries = 0;
@@ -95,9 +95,9 @@ async fn register_name(context: &CommandContext, name: &str) -> Result<(), Comma
         };
         // A concurrent command may have used the same invitation first.
         tries += 1;
-        let is_gone = failure.is_rejection()
+        let is_used_up = failure.is_rejection()
             && context.invitation_status(&link).await?.state == InvitationState::UsedUp;
-        if !is_gone || tries > MAX_REPLICAS {
+        if !is_used_up || tries > MAX_REPLICAS {
             return Err(failure);
         }
     }
@@ -109,7 +109,7 @@ async fn is_registered(context: &CommandContext, name: &str) -> bool {
     for _ in 0..POLLS_MAX {
         match context.registered_name().await {
             Ok(None) => sleep(POLL_INTERVAL).await,
-            held => return matches!(held, Ok(Some(held)) if held == name),
+            current_name => return matches!(current_name, Ok(Some(current_name)) if current_name == name),
         }
     }
     false

@@ -118,15 +118,15 @@ impl Limit {
         let PersonArgs { room, person: name } = self.target;
         let until = Duration::from_micros(context.cluster_now_us().await) + self.time;
         let until = if self.off { 0 } else { u64::try_from(until.as_micros()).unwrap_or(u64::MAX) };
-        let (who, shown) = (escape_name(&name), escape_name(&room));
+        let (shown_name, shown) = (escape_name(&name), escape_name(&room));
         let time = format_duration(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
         let text = match (restriction, self.off) {
             (Restriction::Mute, false) => {
-                format!("{who} is muted in {shown} for {time}")
+                format!("{shown_name} is muted in {shown} for {time}")
             }
-            (Restriction::Mute, true) => format!("{who} may write in {shown} again"),
-            (Restriction::Ban, false) => format!("{who} is banned from {shown} for {time}"),
-            (Restriction::Ban, true) => format!("{who} is no longer banned from {shown}"),
+            (Restriction::Mute, true) => format!("{shown_name} may write in {shown} again"),
+            (Restriction::Ban, false) => format!("{shown_name} is banned from {shown} for {time}"),
+            (Restriction::Ban, true) => format!("{shown_name} is no longer banned from {shown}"),
         };
         let (person, room) = (context.find_person(&name).await?, context.resolve_room(&room).await?);
         if restriction == Restriction::Ban && !self.off {

@@ -222,10 +222,10 @@ async fn private_room_id(context: &CommandContext, typed: &str) -> Result<String
     }
     let (sealed, listed) =
         (device.find_encrypted_room(typed).await?, context.reader().await?.visible_rooms().await?);
-    let is_there = |room: &String| {
+    let exists = |room: &String| {
         listed.iter().any(|view| view.room == *room) || device.keyring().is_being_created(room)
     };
-    match sealed.into_iter().chain([typed.into(), title.clone()]).find(is_there) {
+    match sealed.into_iter().chain([typed.into(), title.clone()]).find(exists) {
         Some(room) => Ok(room),
         None => {
             Ok(device.keyring().reserve_room(&title, Title { title: title.clone(), ..Title::default() })?)

@@ -11,10 +11,10 @@ pub(super) fn short_key(key: &PublicKey) -> String {
     key.to_hex()[..SHORT].into()
 }
 
-pub(super) fn label(known: &DeviceRecord) -> String {
-    match (known.is_code, &*known.label) {
+pub(super) fn label(record: &DeviceRecord) -> String {
+    match (record.is_code, &*record.label) {
         (true, _) => "Recovery code".into(),
-        (false, "") if known.age == 0 => "First device".into(),
+        (false, "") if record.age == 0 => "First device".into(),
         (false, "") => "Device".into(),
         (false, label) => escape_name(label).into(),
     }

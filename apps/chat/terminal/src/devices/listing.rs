@@ -20,14 +20,14 @@ pub(super) async fn own(context: &CommandContext) -> Result<CommandOutput, Comma
     let mut lines: Vec<_> =
         own.chain.code_uses().iter().map(|used| notices::code_used(&own.chain, used)).collect();
     lines.extend(own.report.ballots.iter().filter_map(|ballot| describe_vote(&own.chain, ballot)));
-    if !own.chain.listed().any(|(_, known)| known.is_code) {
+    if !own.chain.listed().any(|(_, record)| record.is_code) {
         lines.push(
             "you have no recovery code, so losing all your devices would mean losing your name. Create one \
             with `outvote chat devices code`"
                 .into(),
         );
     }
-    if own.chain.listed().any(|(_, known)| known.is_code && known.label.is_empty()) {
+    if own.chain.listed().any(|(_, record)| record.is_code && record.label.is_empty()) {
         lines.push(OLDER_CODE.into());
     }
     output.text = std::iter::once(output.text).chain(lines).collect::<Vec<_>>().join("\n");
@@ -55,11 +55,11 @@ fn describe_vote(chain: &Chain, ballot: &SignedOperation) -> Option<String> {
 
 fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime) -> CommandOutput {
     let mut keys: Vec<_> = chain.keys().collect();
-    keys.sort_by_key(|(_, known)| (known.struck.is_some(), known.is_code, known.age));
+    keys.sort_by_key(|(_, record)| (record.struck.is_some(), record.is_code, record.age));
     let used = |key: &PublicKey| used.iter().find(|used| used.key == *key).map(|used| used.time_us);
-    let line = |(key, known): &(&PublicKey, &DeviceRecord)| {
-        let state = match (known.struck, used(key)) {
-            (Some(struck), _) => {
+    let line = |(key, record): &(&PublicKey, &DeviceRecord)| {
+        let state = match (record.struck, used(key)) {
+            (Some(revocation), _) => {
                 let votes = if chain.has_vote(key, now) {
                     "; it can still vote in a recovery override (`outvote chat devices vote`)"
                 } else {
@@ -67,28 +67,28 @@ fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime)
                 };
                 format!(
                     "removed {} UTC by {}{votes}",
-                    LogTime::of_agreed(struck.time.0),
-                    describe_keys(chain, &[struck.by])
+                    LogTime::of_agreed(revocation.time.0),
+                    describe_keys(chain, &[revocation.by])
                 )
             }
-            _ if known.is_code => format!("created {} UTC", LogTime::of_agreed(known.since.0)),
+            _ if record.is_code => format!("created {} UTC", LogTime::of_agreed(record.since.0)),
             (None, Some(time_us)) => format!("last used {} UTC", LogTime::of_agreed(time_us)),
             (None, None) => "in use".into(),
         };
         format!(
             "{}  {}{}: {state}",
             short_key(key),
-            label(known),
+            label(record),
             if me == Some(**key) { " (this one)" } else { "" }
         )
     };
-    let value = |(key, known): &(&PublicKey, &DeviceRecord)| {
+    let value = |(key, record): &(&PublicKey, &DeviceRecord)| {
         // Hide a recovery code's label: it is not a readable name, but a tag that proves which
         // user created the code.
-        let label = if known.is_code { "" } else { &known.label };
+        let label = if record.is_code { "" } else { &record.label };
         json!({
-            "key": key.to_hex(), "label": label, "is_code": known.is_code, "is_this": me == Some(**key),
-            "since_us": known.since.0, "used_us": used(key), "removed_by": known.struck.map(|struck| struck.by.to_hex()),
+            "key": key.to_hex(), "label": label, "is_code": record.is_code, "is_this": me == Some(**key),
+            "since_us": record.since.0, "used_us": used(key), "removed_by": record.struck.map(|revocation| revocation.by.to_hex()),
         })
     };
     let uses = chain.code_uses().iter().map(|used| {

@@ -72,16 +72,16 @@ fn describe_warnings(own: &DeviceState, me: &PublicKey) -> Vec<String> {
     let advice =
         "If this was not you, run `outvote chat devices` and remove the devices that you do not recognise";
     let mut notices: Vec<_> = uses.map(|used| format!("{}. {advice}", code_used(chain, used))).collect();
-    if let Some(struck) = chain.key(me).and_then(|known| known.struck) {
+    if let Some(revocation) = chain.key(me).and_then(|record| record.struck) {
         notices.push(format!(
             "this device was removed by {}, {} UTC. If you did not remove it, get your name back with `outvote chat \
              recover --alone`, or with `outvote chat devices vote` on two older devices",
-            describe_keys(chain, &[struck.by]),
-            LogTime::of_agreed(struck.time.0),
+            describe_keys(chain, &[revocation.by]),
+            LogTime::of_agreed(revocation.time.0),
         ));
         return notices;
     }
-    let is_other_device = |key: &PublicKey| key != me && chain.key(key).is_some_and(|known| !known.is_code);
+    let is_other_device = |key: &PublicKey| key != me && chain.key(key).is_some_and(|record| !record.is_code);
     let unused = report
         .used
         .iter()

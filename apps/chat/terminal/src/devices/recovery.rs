@@ -55,7 +55,7 @@ fn format_code(code: &RecoveryCode) -> String {
 
 /// G40: warns if the new code cannot override a thief yet.
 fn new_code_warning(chain: &Chain, code: &RecoveryCode) -> Option<String> {
-    let is_ready = chain.key(&code.keys().public_key()).is_some_and(|known| known.votes_at_once);
+    let is_ready = chain.key(&code.keys().public_key()).is_some_and(|record| record.votes_at_once);
     (!is_ready).then(|| {
         "The code restores your name from now on, but it protects you against a thief only after seven days. Until \
          then, anyone who steals one of your devices can remove the code permanently."
@@ -84,7 +84,7 @@ impl Code {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let mut own = DeviceState::of(context).await?;
         let old: Vec<_> =
-            own.chain.listed().filter(|(_, known)| known.is_code).map(|(key, _)| *key).collect();
+            own.chain.listed().filter(|(_, record)| record.is_code).map(|(key, _)| *key).collect();
         let code = RecoveryCode::generate();
         if let Err(failure) = own.replace_recovery_code(context, &code).await {
             return show_pending_code(Some(&code), failure.into());
@@ -115,18 +115,18 @@ impl Recover {
         }
         let fresh = self.new_code.then(RecoveryCode::generate);
         let recovery = Recovery::new(&code, fresh.as_ref(), self.alone);
-        let here = match recovery.add_this_device(context, &mut own, self.label.label.as_deref()).await {
-            Ok(here) => here,
+        let restored = match recovery.add_this_device(context, &mut own, self.label.label.as_deref()).await {
+            Ok(restored) => restored,
             Err(failure) => return show_pending_code(fresh.as_ref(), failure.into()),
         };
-        let failure = recovery.restore_room_keys(&here).await.err().map(Into::into);
-        Ok(CommandOutput { failure, ..recovery_output(&own, here.device_key()?, fresh.as_ref()) })
+        let failure = recovery.restore_room_keys(&restored).await.err().map(Into::into);
+        Ok(CommandOutput { failure, ..recovery_output(&own, restored.device_key()?, fresh.as_ref()) })
     }
 }
 
 /// Names the devices and codes that `--alone` is about to remove.
-fn announce_removal(here: &ChatSession, chain: &Chain, code: &RecoveryCode) {
-    let kept_keys = [Some(code.keys().public_key()), here.device_key().ok()];
+fn announce_removal(restored: &ChatSession, chain: &Chain, code: &RecoveryCode) {
+    let kept_keys = [Some(code.keys().public_key()), restored.device_key().ok()];
     let removed: Vec<_> =
         chain.listed().map(|(key, _)| *key).filter(|key| !kept_keys.contains(&Some(*key))).collect();
     if !removed.is_empty() {
@@ -144,7 +144,7 @@ fn recovery_output(
 ) -> CommandOutput {
     let mut lines = vec![format!("welcome back, {}", escape_name(&output.name))];
     let others: Vec<_> =
-        chain.listed().filter(|(key, known)| **key != me && !known.is_code).map(|(key, _)| *key).collect();
+        chain.listed().filter(|(key, record)| **key != me && !record.is_code).map(|(key, _)| *key).collect();
     if !others.is_empty() {
         lines.push(format!(
             "your other devices: {}. If one is lost, remove it with `outvote chat devices remove DEVICE`",

@@ -48,22 +48,22 @@ pub(super) struct Vote {
 }
 
 /// Resolves typed key prefixes and labels to keys, considering only the keys that pass the filter
-/// `resolve_alias`.
+/// `is_candidate`.
 fn find(
     chain: &Chain,
     typed: &[String],
-    resolve_alias: fn(&PublicKey, &DeviceRecord) -> bool,
+    is_candidate: fn(&PublicKey, &DeviceRecord) -> bool,
 ) -> Result<Vec<PublicKey>, CommandError> {
     let one = |typed: &String| {
         let digits = typed.to_ascii_lowercase();
-        let keys = || chain.keys().filter(|(key, known)| resolve_alias(key, known));
+        let keys = || chain.keys().filter(|(key, record)| is_candidate(key, record));
         // Key prefixes take priority, because a thief could label a device with the prefix of
         // another device's key.
         let mut found: Vec<_> = keys()
             .filter(|(key, _)| digits.len() >= DIGITS_MIN && key.to_hex().starts_with(&digits))
             .collect();
         if found.is_empty() {
-            found.extend(keys().filter(|(_, known)| !typed.is_empty() && known.label == *typed));
+            found.extend(keys().filter(|(_, record)| !typed.is_empty() && record.label == *typed));
         }
         match found[..] {
             [(key, _)] => Ok(*key),
@@ -91,7 +91,7 @@ fn vote_command<'a>(keys: impl Iterator<Item = &'a PublicKey>) -> String {
 /// because only one device revoked them.
 pub(super) fn active_code_warning(chain: &Chain, removed: &[PublicKey], now: WallTime) -> Option<String> {
     let votes =
-        |key: &&PublicKey| chain.key(key).is_some_and(|known| known.is_code) && chain.has_vote(key, now);
+        |key: &&PublicKey| chain.key(key).is_some_and(|record| record.is_code) && chain.has_vote(key, now);
     let codes: Vec<_> = removed.iter().filter(votes).copied().collect();
     let command = vote_command(chain.listed().map(|(key, _)| key));
     (!codes.is_empty()).then(|| {
@@ -112,7 +112,7 @@ fn confirm_loss(
     yes: bool,
 ) -> Result<(), CommandError> {
     let (chain, name) = (&own.chain, escape_name(&own.report.name));
-    let is_code = |key: &PublicKey| chain.key(key).is_some_and(|known| known.is_code);
+    let is_code = |key: &PublicKey| chain.key(key).is_some_and(|record| record.is_code);
     if kept_keys.iter().all(is_code) {
         return Err(CommandError::usage(format!(
             "this would remove every device of {name}, and a name needs at least one. Add another device first with \
@@ -125,7 +125,7 @@ fn confirm_loss(
              one of these to get back in: {}.",
             describe_keys(chain, kept_keys)
         )
-    } else if chain.listed().any(|(_, known)| known.is_code) && !kept_keys.iter().any(is_code) {
+    } else if chain.listed().any(|(_, record)| record.is_code) && !kept_keys.iter().any(is_code) {
         format!(
             "This removes your recovery code. Without one, losing your devices means losing the name {name}."
         )
@@ -142,12 +142,12 @@ fn confirm_loss(
 impl Remove {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let (mut own, me) = (DeviceState::of(context).await?, context.device_key()?);
-        let removed = find(&own.chain, &self.devices, |_, known| known.struck.is_none())?;
+        let removed = find(&own.chain, &self.devices, |_, record| record.struck.is_none())?;
         let is_kept =
-            |key: &PublicKey, known: &DeviceRecord| known.struck.is_none() && !removed.contains(key);
+            |key: &PublicKey, record: &DeviceRecord| record.struck.is_none() && !removed.contains(key);
         if own.chain.listed().any(|(key, _)| *key == me) {
             let kept_keys: Vec<_> =
-                own.chain.keys().filter(|(key, known)| is_kept(key, known)).map(|(key, _)| *key).collect();
+                own.chain.keys().filter(|(key, record)| is_kept(key, record)).map(|(key, _)| *key).collect();
             confirm_loss(&own, me, &kept_keys, self.yes)?;
         }
         own.revoke(context, &removed).await?;
@@ -196,7 +196,7 @@ impl Vote {
                 describe_keys(&own.chain, &removed)
             ));
         }
-        let is_code = |key: &&PublicKey| own.chain.key(key).is_some_and(|known| known.is_code);
+        let is_code = |key: &&PublicKey| own.chain.key(key).is_some_and(|record| record.is_code);
         let codes = own.chain.keys().map(|(key, _)| key).filter(is_code).filter(|key| !kept.contains(key));
         let left_out: Vec<_> = codes.filter(|key| own.chain.has_vote(key, now)).copied().collect();
         let has_taken_effect = own.sign_override(context, &kept).await?;

@@ -283,7 +283,7 @@ impl Import {
             return Ok(Planned { plan, names, summary, inviter: None });
         }
         let first = new.iter().flatten().next().map(|message| message.nick.clone());
-        // A room without an owner who is there could never be looked after.
+        // A room needs an active owner, or nobody could moderate it.
         let importers_name = importer.as_ref().map(|(name, _)| name.clone());
         let owner = first.filter(|_| is_new_room).map(|first| importers_name.unwrap_or(first));
         let nicks = new.iter().flatten().map(|message| message.nick.clone()).chain(owner.clone());

@@ -41,15 +41,15 @@ impl NickNames {
         let mut given = BTreeSet::new();
         let mut open: Vec<(String, u32)> = nicks.into_iter().rev().map(|nick| (nick, 0)).collect();
         while !open.is_empty() {
-            let mut asked = JoinSet::new();
+            let mut lookups = JoinSet::new();
             for (nick, attempt) in open.split_off(open.len().saturating_sub(CONCURRENT_LOOKUPS)) {
                 let name = if attempt == 0 { nick.clone() } else { log_name(&nick, attempt) };
                 let reader = reader.clone();
-                asked.spawn(async move { (holder_of(&reader, &name).await, name, nick, attempt) });
+                lookups.spawn(async move { (holder_of(&reader, &name).await, name, nick, attempt) });
             }
             // Process the responses in nick order, so that the same logs always produce the same
             // names.
-            let mut answers = asked.join_all().await;
+            let mut answers = lookups.join_all().await;
             answers.sort_by(|one, other| one.2.cmp(&other.2));
             for (holder, name, nick, attempt) in answers {
                 let holder = holder?;

@@ -114,14 +114,14 @@ pub(super) async fn skip_deleted(deleted: &[(Sequence, u32)], reader: &Reader, p
         if plan.messages() == 0 {
             return;
         }
-        let (mut asked, payloads) = (JoinSet::new(), plan.payloads());
+        let (mut requests, payloads) = (JoinSet::new(), plan.payloads());
         for &(block, position) in some {
             let (client, payloads) = (reader.client().clone(), payloads.clone());
-            asked.spawn(async move {
+            requests.spawn(async move {
                 timeout(RECEIPT_TIMEOUT, client.receipt_at_with_payloads(block, position, payloads)).await
             });
         }
-        for receipt in asked.join_all().await.into_iter().flatten().flatten() {
+        for receipt in requests.join_all().await.into_iter().flatten().flatten() {
             plan.leave_out(&receipt.operation.payload.0);
         }
     }
@@ -131,8 +131,8 @@ pub(super) async fn skip_deleted(deleted: &[(Sequence, u32)], reader: &Reader, p
 async fn deleted_text(reader: &Reader, message: &MessageItem) -> Option<String> {
     let client = reader.client();
     let receipt = client.receipt_at(reader.block(message.sequence)?, message.position).await.ok()?;
-    let verdict = receipt.verify(&client.committee().committee).ok()?;
-    match ChatOperation::decode(&verdict.payload) {
+    let proven = receipt.verify(&client.committee().committee).ok()?;
+    match ChatOperation::decode(&proven.payload) {
         Ok(ChatOperation::Post { text, .. }) => Some(text),
         Ok(ChatOperation::PostContent { content, .. }) => match Content::read(&content) {
             Some(Content::Text { text, .. }) => Some(text),

@@ -1,8 +1,8 @@
 //! `outvote chat tui`: the full-screen terminal interface.
 //!
 //! `state` holds the model. `keyboard` updates it and the text field (`input`), and `view` draws it
-//! using `rows`. `notices` sends notifications while the terminal has no focus, and `work` talks to
-//! the cluster in the background.
+//! using `rows`. `notices` sends notifications while the terminal has no focus, and `worker` talks
+//! to the cluster in the background.
 
 mod input;
 mod keyboard;
@@ -186,8 +186,8 @@ fn listen() -> mpsc::Receiver<Event> {
     let (sender, keys) = mpsc::channel(QUEUE);
     std::thread::spawn(move || {
         while !sender.is_closed() {
-            let is_there = event::poll(KEYBOARD_POLL).unwrap_or(false);
-            if is_there {
+            let has_event = event::poll(KEYBOARD_POLL).unwrap_or(false);
+            if has_event {
                 let Ok(event) = event::read() else { return };
                 if sender.blocking_send(event).is_err() {
                     return;

@@ -36,14 +36,14 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<SlashCommand, Strin
     let grammar = Command::augment_subcommands(clap::Command::new("/").no_binary_name(true));
     // `tui` cannot be run from here, but `/help tui` describes it.
     let grammar = grammar.subcommand(Tui::augment_args(clap::Command::new("tui")));
-    let known = grammar.find_subcommand(name).filter(|_| !SHELL_ONLY.contains(&name));
-    let Some(known) = known else { return Err(explain(&grammar, typed, rest.trim())) };
+    let subcommand = grammar.find_subcommand(name).filter(|_| !SHELL_ONLY.contains(&name));
+    let Some(subcommand) = subcommand else { return Err(explain(&grammar, typed, rest.trim())) };
 
-    let (is_here, is_file) = (takes_room(known), typed == FILE);
+    let (uses_current_room, is_file) = (takes_room(subcommand), typed == FILE);
     let before_text = arguments_before_text(name);
     // The text argument is the whole rest of the line, whatever it contains.
-    let single =
-        before_text.map_or(usize::MAX, |before| before - usize::from(is_here) + usize::from(is_file));
+    let single = before_text
+        .map_or(usize::MAX, |before| before - usize::from(uses_current_room) + usize::from(is_file));
     let mut arguments = split(rest, single).into_iter();
     let mut command_line = vec![name.to_string()];
     if is_file {
@@ -53,11 +53,11 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<SlashCommand, Strin
         ));
     }
     command_line.extend(before_text.map(|_| "--".into()));
-    if is_here {
+    if uses_current_room {
         command_line.push(room.ok_or("there is no room yet: type a name for one and press Enter")?.into());
     }
     command_line.extend(arguments);
-    let usage_error = |_| help_text(known);
+    let usage_error = |_| help_text(subcommand);
     let matches = grammar.clone().try_get_matches_from(command_line).map_err(usage_error)?;
     let command = Command::from_arg_matches(&matches).map_err(usage_error)?;
     Ok(SlashCommand { command, is_entering: name == "direct" || ABOUT_OTHER_ROOMS.contains(&name) })

@@ -82,7 +82,7 @@ pub(super) struct State {
     /// True if the view is scrolled close to the oldest loaded entry.
     pub(super) is_near_first: bool,
     /// The index before which older entries were last requested.
-    asked_before: u64,
+    requested_before: u64,
 }
 
 impl State {
@@ -112,7 +112,7 @@ impl State {
             page: 1,
             drawn: 0,
             is_near_first: false,
-            asked_before: u64::MAX,
+            requested_before: u64::MAX,
         }
     }
 
@@ -145,7 +145,7 @@ impl State {
                         .notified_up_to
                         .get(&room)
                         .is_some_and(|notified_up_to| entry.index >= *notified_up_to)
-                        && let Some(summary) = self.known(&room).cloned()
+                        && let Some(summary) = self.summary_of(&room).cloned()
                     {
                         self.queue_notification(&summary, &entry, entry.notify.contains(&self.key));
                     }
@@ -153,14 +153,14 @@ impl State {
                     self.timeline.take(entry);
                 }
                 self.mark_read();
-                self.settle();
+                self.remove_delivered();
             }
             // Ignore entries for a room that is no longer on screen.
             Update::Entries { .. } => {}
             Update::Status(status) => self.status = status,
             Update::Delivery { id, sending } => {
                 self.outbox.learn(id, sending);
-                self.settle();
+                self.remove_delivered();
             }
             Update::PollError(poll_error) => self.poll_error = Some(poll_error),
             Update::Note { mut text, is_error, room, link } => {
@@ -187,7 +187,7 @@ impl State {
         self.timeline.span().map_or(0, |(_, last)| last + 1)
     }
 
-    fn known(&self, room: &str) -> Option<&RoomSummary> {
+    fn summary_of(&self, room: &str) -> Option<&RoomSummary> {
         self.rooms.room(room)
     }
 
@@ -230,7 +230,7 @@ impl State {
             if let Some(notified_up_to) =
                 notified_up_to.or((self.is_listed && room.direct.is_some()).then_some(0))
             {
-                let is_named = room.mentions > self.known(&room.room).map_or(0, |known| known.mentions);
+                let is_named = room.mentions > self.summary_of(&room.room).map_or(0, |known| known.mentions);
                 match &room.latest {
                     Some(latest) if latest.index >= notified_up_to => {
                         self.queue_notification(room, latest, is_named || latest.notify.contains(&self.key));
@@ -267,7 +267,7 @@ impl State {
 
     /// Removes sent messages from the pending list once they appear in the timeline, and no
     /// earlier.
-    fn settle(&mut self) {
+    fn remove_delivered(&mut self) {
         if let Some(room) = &self.room {
             self.outbox.settle(room, self.next());
         }
@@ -277,8 +277,8 @@ impl State {
     /// one.
     pub(super) fn next_page_end(&mut self) -> Option<u64> {
         let (first, _) = self.timeline.span()?;
-        let is_wanted = self.is_near_first && (1..self.asked_before).contains(&first);
-        is_wanted.then(|| self.asked_before = first).map(|()| first)
+        let is_wanted = self.is_near_first && (1..self.requested_before).contains(&first);
+        is_wanted.then(|| self.requested_before = first).map(|()| first)
     }
 
     /// Returns true if the room list has arrived and there is no room to write in.
@@ -297,7 +297,7 @@ impl State {
         if self.room.as_deref() != Some(room) {
             self.timeline = Timeline::default();
             self.poll_error = None;
-            (self.back, self.drawn, self.asked_before) = (0, 0, u64::MAX);
+            (self.back, self.drawn, self.requested_before) = (0, 0, u64::MAX);
             // Each room has its own draft, so that a text is not sent to the wrong room.
             let draft = self.drafts.remove(room).unwrap_or_default();
             let previous_draft = std::mem::replace(&mut self.input, draft);
@@ -327,7 +327,7 @@ impl State {
     /// Returns the display name of the current room.
     pub(super) fn title(&self) -> Option<String> {
         let room = self.room.as_ref()?;
-        let title = self.known(room).map(|known| room_title(known, &self.people, &self.names));
+        let title = self.summary_of(room).map(|known| room_title(known, &self.people, &self.names));
         Some(title.unwrap_or_else(|| outvote_chat::terminal::escape_name(&self.names.of(room)).into()))
     }
 

@@ -107,10 +107,10 @@ fn rooms(frame: &mut Frame<'_>, area: Rect, state: &State) {
     let rooms = state.rooms.rooms();
     let [columns, rows] = [area.width, area.height].map(|side| usize::from(side.saturating_sub(2)));
     // Scroll the list so that the current room is always visible.
-    let here = rooms.iter().position(|room| Some(&room.room) == state.room.as_ref()).unwrap_or(0);
-    let lines = rooms.iter().skip((here + 1).saturating_sub(rows)).map(|room| {
-        let is_here = Some(&room.room) == state.room.as_ref();
-        let style = if is_here { Style::new().add_modifier(Modifier::REVERSED) } else { Style::new() };
+    let current = rooms.iter().position(|room| Some(&room.room) == state.room.as_ref()).unwrap_or(0);
+    let lines = rooms.iter().skip((current + 1).saturating_sub(rows)).map(|room| {
+        let is_current = Some(&room.room) == state.room.as_ref();
+        let style = if is_current { Style::new().add_modifier(Modifier::REVERSED) } else { Style::new() };
         let title = room_title(room, &state.people, &state.names);
         let (count, style) = match (room.unread, room.mentions) {
             (0, _) => (String::new(), style),
@@ -136,9 +136,9 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
         state.back += more;
     }
     state.page = height.saturating_sub(1).max(1);
-    let here = state.room.iter().flat_map(|room| state.outbox.of_room(room).rev());
+    let unsent = state.room.iter().flat_map(|room| state.outbox.of_room(room).rev());
     let below =
-        std::iter::once((status_lines(state), 0)).chain(here.map(|one| (outgoing(one), INDENT.len())));
+        std::iter::once((status_lines(state), 0)).chain(unsent.map(|one| (outgoing(one), INDENT.len())));
     let below = below.map(|(lines, indent)| wrap_lines(&lines, width, indent));
     let all = below.chain(rows_back(state, width).map(|(_, rows)| rows));
     // Lay out from the newest row backwards until the area is full, so that off-screen messages

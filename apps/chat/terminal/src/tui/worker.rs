@@ -180,7 +180,7 @@ impl Worker {
                     }
                     Err(failure) => Update::refused(in_titles(failure.to_string())),
                 },
-                Err(how) => Update::note(how),
+                Err(usage) => Update::note(usage),
             };
             let _ = updates.send(update).await;
         });
@@ -225,8 +225,8 @@ async fn follow(
         let room = shown_room.borrow().clone();
         if let Some(room) = room {
             // When more room keys arrive, reload the entries that could not be decrypted before.
-            let here = reader.keyring().map_or(0, |keyring| keyring.key_count(&room));
-            if std::mem::replace(&mut keys, here) < here {
+            let key_count_now = reader.keyring().map_or(0, |keyring| keyring.key_count(&room));
+            if std::mem::replace(&mut keys, key_count_now) < key_count_now {
                 next = None;
             }
             let after = next.map(|next: u64| next.wrapping_sub(1));
