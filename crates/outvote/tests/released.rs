@@ -1,5 +1,4 @@
-//! Programs that were written against a release compile and run, unchanged. Their own tests run
-//! them.
+//! Programs that were written for a release compile and run unchanged. Their own tests run them.
 #![allow(dead_code, reason = "some are compiled only, or called in part")]
 #![allow(clippy::all, reason = "they stay as they were")]
 #![allow(unreachable_patterns, reason = "errors may get variants, and have none yet")]
@@ -29,9 +28,10 @@ mod notes;
 #[path = "../../../testing/released/ab22915c/programs/strict.rs"]
 mod strict;
 
-/// It has no test of its own, and writes where it runs. The others here name whole paths.
+/// The example has no test of its own, and writes to the current directory. The other programs here
+/// use absolute paths.
 #[test]
-fn the_embedded_example_runs_and_runs_again_on_its_folder() {
+fn the_embedded_example_runs_twice_on_the_same_directory() {
     let folder = tempfile::TempDir::new().unwrap();
     std::env::set_current_dir(folder.path()).unwrap();
     embedded::main().unwrap();

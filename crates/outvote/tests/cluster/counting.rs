@@ -1,6 +1,6 @@
 //! Tests a replicated counter through leader failures, restarts and lies.
 
-use crate::support::{Counter, count_up, leader, until, until_level};
+use crate::support::{Counter, count_up, leader, until, until_caught_up};
 use outvote::{Cluster, ReplicaId};
 
 // Faults: F-P01
@@ -24,7 +24,7 @@ async fn a_counter_counts_through_a_stopped_leader_and_its_return() {
     cluster.stop().await;
 }
 
-// X4: whoever holds a proof shows it after a restart, too.
+// X4: a replica still reports its evidence after a restart.
 // Faults: F-L01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_equivocating_leader_is_outvoted_and_named() {
@@ -40,8 +40,8 @@ async fn an_equivocating_leader_is_outvoted_and_named() {
         let report = cluster.report(id).expect("running");
         report.evidence.iter().any(|evidence| evidence.accused == liar.0)
     };
-    // Two honest replicas were enough for the answers; the one that was told both may come to it
-    // later.
+    // Two honest replicas sufficed for the results, so the replica that received both proposals may
+    // find the evidence later.
     let mut holder = None;
     until("an honest replica holds the proof", || {
         holder = (0..4).map(ReplicaId).find(|id| *id != liar && holds_proof(&cluster, *id));
@@ -66,7 +66,7 @@ async fn f_replicas_that_never_start_are_not_missed_even_the_first_leader() {
         }
         cluster.start_replica(absent).await.expect("started late");
         assert_eq!(count_up(&client).await, 6);
-        until_level(&cluster, absent, ReplicaId(1)).await;
+        until_caught_up(&cluster, absent, ReplicaId(1)).await;
         cluster.stop().await;
     }
 }

@@ -1,6 +1,6 @@
 //! Tests data on a replica's disk that has valid checksums, but that Outvote would never write.
 
-use crate::support::{Counter, count_up, own, submit, until, until_level};
+use crate::support::{Counter, count_up, own, submit, until, until_caught_up};
 use crate::wire::{connect_to, say};
 use outvote::{Client, Cluster, Home, Nonce, PublicKey, ReplicaId, Sequence};
 use outvote_storage::{
@@ -12,7 +12,7 @@ use std::path::Path;
 
 const LAST: ReplicaId = ReplicaId(3);
 
-/// The first kind of record below the log's own: the replica's.
+/// The first record kind inside a log entry, which belongs to the replica layer.
 pub(crate) const REPLICAS_RECORD: u8 = 1;
 
 pub(crate) fn log_of(home: &Home) -> Log<RealDisk> {
@@ -21,7 +21,7 @@ pub(crate) fn log_of(home: &Home) -> Log<RealDisk> {
     Log::open(folder.log_disk().expect("a log"), identity, LogOptions::default()).expect("opened").0
 }
 
-/// A folder's files and their contents.
+/// Returns a directory's files and their contents.
 fn files_in(folder: &Path) -> BTreeMap<std::path::PathBuf, Vec<u8>> {
     let entries = std::fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("read").path());
     entries.map(|path| (path.clone(), std::fs::read(path).expect("read"))).collect()
@@ -32,14 +32,14 @@ fn put_back(folder: &Path, files: &BTreeMap<std::path::PathBuf, Vec<u8>>) {
     files.iter().for_each(|(path, content)| std::fs::write(path, content).expect("written"));
 }
 
-// B4: records and promises that no program of this version wrote.
+// B4: records and voting states that this version would never write.
 // Faults: F-M10
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_log_that_cannot_be_read_is_named_and_nothing_of_it_is_lost() {
+async fn an_unreadable_log_is_reported_and_left_unchanged() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     assert_eq!(count_up(&client).await, 1);
-    // Three others were enough for that.
+    // The other three replicas formed a quorum without it.
     until("it has a block in its log", || own(&cluster, LAST).executed > 0).await;
     cluster.stop_replica(LAST).await.expect("stopped");
     let home = Home::new(cluster.home(LAST).unwrap());
@@ -60,7 +60,8 @@ async fn a_log_that_cannot_be_read_is_named_and_nothing_of_it_is_lost() {
         cuts.into_iter().chain(other).collect::<Vec<_>>()
     };
     let records = misspelt(&record).into_iter().map(|bad| (bad, false));
-    // All its fields are numbers and digests, so a promise is misspelt by its length alone.
+    // All fields of the voting state are numbers and digests, so only a wrong length makes it
+    // invalid.
     let promises = misspelt(&promise).into_iter().filter(|bad| bad.len() != promise.len());
     for (bad, is_promise) in records.chain(promises.map(|bad| (bad, true))) {
         let mut log = log_of(&home);
@@ -84,33 +85,33 @@ async fn a_log_that_cannot_be_read_is_named_and_nothing_of_it_is_lost() {
     assert_eq!(count_up(&client).await, 2, "the others go on");
     cluster.start_replica(LAST).await.expect("with its own log it starts");
     assert_eq!(count_up(&client).await, 3);
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     assert!(!own(&cluster, LAST).observer, "nothing of its promises is lost");
     cluster.stop().await;
 }
 
-/// What is done to a row.
+/// A way of damaging a row.
 #[derive(Clone, Copy)]
-enum Harm {
+enum Corruption {
     Cut,
     Longer,
     Removed,
 }
 
-/// Does this to all rows of a table; the key in the middle.
-fn spoil(store: &mut StateStore, table: &str, harm: Harm) -> Vec<u8> {
+/// Damages all rows of a table, and returns the middle key.
+fn corrupt_table(store: &mut StateStore, table: &str, harm: Corruption) -> Vec<u8> {
     let all = (std::ops::Bound::Unbounded, std::ops::Bound::Unbounded);
     let mut rows = store.range(table, all.0, all.1).expect("read").entries;
     if table == "floor" && rows.is_empty() {
-        // It is there only if the replica has ever been given a state; whether it was, or has
-        // caught up by blocks, is a race.
+        // This row exists only if the replica has fetched a state. Whether it did that or fetched
+        // blocks depends on timing.
         rows.push((b"floor".to_vec(), vec![0]));
     }
     assert!(!rows.is_empty(), "there is something in the table {table}");
     let spoilt = rows.iter().map(|(key, value)| match harm {
-        Harm::Cut => (key, Some(value[..value.len() - 1].to_vec())),
-        Harm::Longer => (key, Some([&value[..], &[0]].concat())),
-        Harm::Removed => (key, None),
+        Corruption::Cut => (key, Some(value[..value.len() - 1].to_vec())),
+        Corruption::Longer => (key, Some([&value[..], &[0]].concat())),
+        Corruption::Removed => (key, None),
     });
     let spoilt: Vec<_> = spoilt.collect();
     let changes = spoilt.iter().map(|(key, value)| Change { table, key, value: value.as_deref() });
@@ -118,16 +119,16 @@ fn spoil(store: &mut StateStore, table: &str, harm: Harm) -> Vec<u8> {
     rows[rows.len() / 2].0.clone()
 }
 
-/// Some blocks, one of them longer than a row, that are all in the last replica's database when it
-/// is stopped. With the database goes its folder, which is to be let go of after it: whoever starts
-/// the replica again waits for that lock, and not for the database's.
+/// Commits some blocks, one of them longer than a row, and stops the last replica once they are all
+/// in its database. Release the database before its directory, because a restarted replica waits
+/// for the directory's lock and not for the database's.
 async fn filled_and_stopped(cluster: &mut Cluster, client: &Client) -> (StateStore, DataDir) {
     let (before, long) = (own(cluster, LAST).stable_checkpoint, vec![b'u'; 40_000]);
     for _ in 0..20 {
         submit(client, &long).await;
     }
-    // What a checkpoint covers is in the database; what is later is read from the log again. It may
-    // be stable before it is executed here.
+    // Blocks up to a checkpoint are in the database, and later ones are replayed from the log. A
+    // checkpoint may be stable before this replica has executed it.
     until("its checkpoint is stable", || {
         let own = own(cluster, LAST);
         own.stable_checkpoint >= before + 16 && own.executed >= own.stable_checkpoint
@@ -135,8 +136,7 @@ async fn filled_and_stopped(cluster: &mut Cluster, client: &Client) -> (StateSto
     .await;
     cluster.stop_replica(LAST).await.expect("stopped");
     let home = cluster.home(LAST).unwrap();
-    // A program that another test starts just now holds a copy of each lock for the moment until it
-    // has become that program.
+    // A process that another test is just starting holds a copy of each lock until it calls `exec`.
     let mut opened = None;
     until("nobody else holds the folder", || {
         let outcome = DataDir::open(&home);
@@ -149,7 +149,7 @@ async fn filled_and_stopped(cluster: &mut Cluster, client: &Client) -> (StateSto
     (StateStore::open(folder.state_path(), StateOptions::default()).expect("opened"), folder)
 }
 
-/// Something that reads the row with this key.
+/// Returns a query that reads the row with this key.
 fn question(table: &str, key: &[u8]) -> ToReplica {
     let number = |bytes: &[u8]| u64::from_be_bytes(bytes[..8].try_into().unwrap());
     match table {
@@ -164,30 +164,30 @@ fn question(table: &str, key: &[u8]) -> ToReplica {
     }
 }
 
-// B4, E11, D11: rows of the archive that are whole for the database, and nothing that this program
-// writes. The cure that the error names is one: the state comes back from the others, and the
-// promises stay.
+// B4, E11, D11: archive rows that the database accepts, but that this program would never write.
+// The fix in the error message works: the state is fetched from the other replicas, and the voting
+// state is kept.
 // Faults: F-S08, F-M10
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_damaged_archive_is_named_and_once_removed_is_fetched_from_the_others() {
+async fn a_damaged_archive_is_reported_and_fetched_again_once_removed() {
     let mut cluster = Cluster::of(4).checkpoint_interval(16).start(Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     let file = cluster.home(LAST).unwrap().join("data/state.redb");
     for (table, harm, named) in [
-        ("blocks", Harm::Cut, "blocks"),
-        ("parts", Harm::Removed, "blocks"),
-        ("certificates", Harm::Cut, "certificates"),
-        ("certificates", Harm::Longer, "certificates"),
-        ("requests", Harm::Cut, "requests"),
-        ("requests", Harm::Longer, "requests"),
-        ("floor", Harm::Longer, "floor"),
+        ("blocks", Corruption::Cut, "blocks"),
+        ("parts", Corruption::Removed, "blocks"),
+        ("certificates", Corruption::Cut, "certificates"),
+        ("certificates", Corruption::Longer, "certificates"),
+        ("requests", Corruption::Cut, "requests"),
+        ("requests", Corruption::Longer, "requests"),
+        ("floor", Corruption::Longer, "floor"),
     ] {
         let (mut store, folder) = filled_and_stopped(&mut cluster, &client).await;
-        let key = spoil(&mut store, table, harm);
+        let key = corrupt_table(&mut store, table, harm);
         drop((store, folder));
         let text = match cluster.start_replica(LAST).await {
             Err(error) => error.to_string(),
-            // Nobody has asked for it yet.
+            // No query has read the row yet.
             Ok(()) => {
                 let (_reader, mut writer) = connect_to(&cluster, LAST).await;
                 assert!(say(&mut writer, &question(table, &key)).await);
@@ -206,32 +206,32 @@ async fn a_damaged_archive_is_named_and_once_removed_is_fetched_from_the_others(
         for _ in 0..16 {
             count_up(&client).await;
         }
-        until_level(&cluster, LAST, ReplicaId(0)).await;
+        until_caught_up(&cluster, LAST, ReplicaId(0)).await;
         assert!(!own(&cluster, LAST).observer, "its promises are in the log");
     }
     cluster.stop().await;
 }
 
-// What only points at blocks goes with them, readable or not: nothing of it stays for ever.
+// Index rows are deleted with their blocks, even if they are unreadable.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn rows_that_point_nowhere_are_deleted_with_the_blocks_they_stood_for() {
+async fn unreadable_index_rows_are_deleted_with_their_blocks() {
     let builder = Cluster::of(4).checkpoint_interval(4).configure(|config| config.limits.retain_blocks = 4);
     let mut cluster = builder.start(Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     let (mut store, folder) = filled_and_stopped(&mut cluster, &client).await;
     let tables = ["ids", "requests"];
-    // A place, or a number of nonces with theirs.
+    // A row holds either one position, or several nonces with their positions.
     let is_whole = |table: &str, row: &[u8]| match table {
         "ids" => row.len() == 8,
         _ => row.len() % 16 == 4,
     };
-    let spoilt = tables.map(|table| spoil(&mut store, table, Harm::Cut));
+    let spoilt = tables.map(|table| corrupt_table(&mut store, table, Corruption::Cut));
     for (table, key) in tables.iter().zip(&spoilt) {
         assert!(!is_whole(table, &store.get(table, key).expect("read").expect("there")));
     }
     drop((store, folder));
     cluster.start_replica(LAST).await.expect("nobody asks for them");
-    // Twice, so that a commit comes after the one with the last spoilt block.
+    // Run twice, so that a commit follows the one with the last damaged block.
     for _ in 0..2 {
         filled_and_stopped(&mut cluster, &client).await;
         cluster.start_replica(LAST).await.expect("started");
@@ -245,8 +245,9 @@ async fn rows_that_point_nowhere_are_deleted_with_the_blocks_they_stood_for() {
     cluster.stop().await;
 }
 
-// C4: a process that ends while it replaces a wrong state leaves a mixture of two. The next one
-// answers nobody before that is mended, and says so, although its core has heard of nothing wrong.
+// C4: a process that exits while replacing a wrong state leaves a mixture of two states. The next
+// process answers no client until that is repaired, and reports the repair, although its core has
+// seen no fault.
 // Faults: F-P13
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_repair_that_a_restart_interrupts_is_reported_until_it_is_done() {
@@ -266,11 +267,11 @@ async fn a_repair_that_a_restart_interrupts_is_reported_until_it_is_done() {
     for id in 0..3 {
         cluster.start_replica(ReplicaId(id)).await.expect("started again");
     }
-    // They have a state for it at their next checkpoint.
+    // The other replicas can serve a state at their next checkpoint.
     for _ in 0..32 {
         count_up(&client).await;
     }
     until("its state is repaired", || !own(&cluster, LAST).repairing).await;
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     cluster.stop().await;
 }

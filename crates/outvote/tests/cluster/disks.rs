@@ -1,7 +1,7 @@
-//! Disks that are wiped, restored, damaged or swapped. The other replicas go on in every case.
+//! Disks that are wiped, restored, damaged or swapped. The other replicas continue in every case.
 
-use crate::support::{Counter, PATIENCE, count_up, leader, own, submit, until, until_level};
-use crate::wire::{connect_to, hear, request_of, say};
+use crate::support::{Counter, PATIENCE, count_up, leader, own, submit, until, until_caught_up};
+use crate::wire::{connect_to, receive, request_of, say};
 use outvote::{Blob, Cluster, CommitteeFile, Home, KeyPair, Node, NodeConfig, Nonce, ReplicaId};
 use outvote_client::MemberEntry;
 use outvote_types::{BoundedVec, ToClient, ToReplica};
@@ -26,17 +26,17 @@ pub(crate) fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// Whether this replica gives its word on a request that the others were sent, to whoever waits for
-/// it there so long, and asks for it.
-async fn gives_its_word(cluster: &Cluster, id: ReplicaId, patience: Duration) -> bool {
+/// Returns true if this replica signs the result of a request that was sent to the others, for a
+/// client that waits for `patience` and also asks for the result.
+async fn signs_result(cluster: &Cluster, id: ReplicaId, patience: Duration) -> bool {
     let key = KeyPair::generate().expect("random");
     let (mut reader, mut writer) = connect_to(cluster, id).await;
     let sessions = BoundedVec::new(vec![key.public_key()]).unwrap();
     assert!(say(&mut writer, &ToReplica::Watch(sessions)).await);
-    // Its report comes when it knows who waits.
+    // The report arrives after the replica has registered the waiting client.
     let what = Blob::new(b"status".to_vec()).unwrap();
     assert!(say(&mut writer, &ToReplica::Inspect { id: 1, what }).await);
-    while !matches!(hear(&mut reader).await.expect("a report"), ToClient::Report { .. }) {}
+    while !matches!(receive(&mut reader).await.expect("a report"), ToClient::Report { .. }) {}
     let mut others = Vec::new();
     for other in (0..3).map(ReplicaId) {
         let (reader, mut writer) = connect_to(cluster, other).await;
@@ -45,14 +45,14 @@ async fn gives_its_word(cluster: &Cluster, id: ReplicaId, patience: Duration) ->
         others.push((reader, writer));
     }
     let heard = async {
-        while let Some(message) = hear(&mut reader).await {
+        while let Some(message) = receive(&mut reader).await {
             if matches!(message, ToClient::Results { .. }) {
                 return true;
             }
         }
         false
     };
-    // What was executed is looked up then.
+    // This makes the replica look up the executed request.
     let ask = ToReplica::Ask { session: key.public_key(), nonce: Nonce(1) };
     let asking = async {
         while say(&mut writer, &ask).await {
@@ -67,7 +67,7 @@ async fn gives_its_word(cluster: &Cluster, id: ReplicaId, patience: Duration) ->
 }
 
 // Faults: F-S12
-// D16, D17: the key alone never votes.
+// D16, D17: a replica that has only its key never votes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_whose_disk_was_wiped_follows_and_serves_but_never_votes() {
     let mut cluster = Cluster::of(4).checkpoint_interval(8).start(Counter::default).await.expect("started");
@@ -81,28 +81,29 @@ async fn a_replica_whose_disk_was_wiped_follows_and_serves_but_never_votes() {
     for expected in 21..=40 {
         assert_eq!(count_up(&client).await, expected);
     }
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     until("it is an observer", || own(&cluster, LAST).observer).await;
-    // It gives no vote: with one of the others gone there is no quorum, however long one waits.
+    // The replica does not vote, so with another one stopped there is never a quorum.
     cluster.stop_replica(ReplicaId(2)).await.expect("stopped");
     let submission = tokio::time::timeout(Duration::from_secs(2), count_up(&client)).await;
     assert!(submission.is_err(), "committed with an observer's vote");
     cluster.start_replica(ReplicaId(2)).await.expect("started");
     let count = count_up(&client).await;
     assert!(count == 42, "the one that waited, then this one: {count}");
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     cluster.stop_replica(LAST).await.expect("stopped");
     cluster.start_replica(LAST).await.expect("started");
     until("it is an observer after another restart", || own(&cluster, LAST).observer).await;
-    until_level(&cluster, LAST, ReplicaId(0)).await;
-    // Clients are not given its word either. Another one's comes, however busy this machine is.
-    assert!(gives_its_word(&cluster, ReplicaId(1), PATIENCE).await);
-    assert!(!gives_its_word(&cluster, LAST, Duration::from_secs(3)).await);
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
+    // It signs no results for clients either. Another replica's result does arrive, however busy
+    // this machine is.
+    assert!(signs_result(&cluster, ReplicaId(1), PATIENCE).await);
+    assert!(!signs_result(&cluster, LAST, Duration::from_secs(3)).await);
     cluster.stop().await;
 }
 
 // Faults: F-S14, F-O06
-// D18, D22: a restored copy is found out by what the others remember.
+// D18, D22: the other replicas detect a restored copy, because they remember its later votes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_with_an_old_copy_of_its_disk_becomes_an_observer() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -114,7 +115,7 @@ async fn a_replica_with_an_old_copy_of_its_disk_becomes_an_observer() {
     let backup = cluster.home(LAST).unwrap().join("backup");
     copy(&data(&cluster), &backup);
     cluster.start_replica(LAST).await.expect("started");
-    // It votes in later views now, which its old copy knows nothing of.
+    // The replica now votes in later views, which its old copy does not know.
     for expected in 6..=8 {
         let old = leader(&cluster);
         let victim = if old == LAST { ReplicaId(0) } else { old };
@@ -122,7 +123,7 @@ async fn a_replica_with_an_old_copy_of_its_disk_becomes_an_observer() {
         assert_eq!(count_up(&client).await, expected);
         cluster.start_replica(victim).await.expect("started");
     }
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     cluster.stop_replica(LAST).await.expect("stopped");
     std::fs::remove_dir_all(data(&cluster)).expect("removed");
     copy(&backup, &data(&cluster));
@@ -131,8 +132,8 @@ async fn a_replica_with_an_old_copy_of_its_disk_becomes_an_observer() {
         assert_eq!(count_up(&client).await, expected);
     }
     until("the old copy is noticed", || own(&cluster, LAST).observer).await;
-    until_level(&cluster, LAST, ReplicaId(0)).await;
-    // Its log says so from now on: nobody needs to show it anything again.
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
+    // Its log now records that it may not vote, so it needs no further proof.
     cluster.stop_replica(LAST).await.expect("stopped");
     for other in 0..3 {
         cluster.stop_replica(ReplicaId(other)).await.expect("stopped");
@@ -142,11 +143,11 @@ async fn a_replica_with_an_old_copy_of_its_disk_becomes_an_observer() {
     cluster.stop().await;
 }
 
-// D18: a copy that was made while the replica ran and wrote is an old copy like any other, whatever
-// it caught half done.
+// D18: a copy that was made while the replica was writing is treated like any other old copy,
+// whatever write it interrupted.
 // Faults: F-O13, F-S14
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_copy_of_a_running_replicas_data_never_votes_on() {
+async fn a_copy_of_a_running_replicas_data_never_resumes_voting() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     let backup = cluster.home(LAST).unwrap().join("backup");
@@ -166,7 +167,7 @@ async fn a_copy_of_a_running_replicas_data_never_votes_on() {
         assert_eq!(count_up(&client).await, count);
         cluster.start_replica(victim).await.expect("started");
     }
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     cluster.stop_replica(LAST).await.expect("stopped");
     std::fs::remove_dir_all(data(&cluster)).expect("removed");
     copy(&backup, &data(&cluster));
@@ -176,14 +177,15 @@ async fn a_copy_of_a_running_replicas_data_never_votes_on() {
         assert_eq!(count_up(&client).await, count);
     }
     until("the copy is noticed", || own(&cluster, LAST).observer).await;
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     cluster.stop().await;
 }
 
 // Faults: F-S07
-// D23: damage in the middle of the log is not cut away; what is missing comes from the peers.
+// D23: the log is not truncated at the damage, and the missing data is fetched from the other
+// replicas.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_log_that_is_damaged_in_the_middle_is_mended_from_the_others() {
+async fn a_log_that_is_damaged_in_the_middle_is_repaired_from_the_other_replicas() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     for expected in 1..=30 {
@@ -201,47 +203,47 @@ async fn a_log_that_is_damaged_in_the_middle_is_mended_from_the_others() {
     for expected in 31..=40 {
         assert_eq!(count_up(&client).await, expected);
     }
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     cluster.stop().await;
 }
 
 // Faults: F-S08
-// E11, D11, C6: a database that rots is set aside whole, and a new one is filled from
-// the others; the log keeps the promises.
+// E11, D11, C6: a corrupt database is moved aside, and a new one is filled from the other replicas.
+// The log keeps the voting state.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_damaged_state_database_is_set_aside_and_filled_anew_from_the_others() {
+async fn a_damaged_state_database_is_moved_aside_and_rebuilt_from_the_other_replicas() {
     let mut cluster = Cluster::of(4).checkpoint_interval(8).start(Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     for expected in 1..=20 {
         assert_eq!(count_up(&client).await, expected);
     }
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     let (file, aside) = (data(&cluster).join("state.redb"), data(&cluster).join("state.redb.damaged"));
     cluster.stop_replica(LAST).await.expect("stopped");
-    let damaged = rot(&file);
+    let damaged = corrupt(&file);
     cluster.start_replica(LAST).await.expect("it starts");
     assert!(std::fs::read(&aside).expect("set aside") == damaged, "not a byte is lost");
     for expected in 21..=30 {
         assert_eq!(count_up(&client).await, expected);
     }
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     assert!(!own(&cluster, LAST).observer, "its promises are in the log");
-    // It happens once without a person; a second time is one too many.
+    // The replica repairs itself once. A second corruption needs an operator.
     cluster.stop_replica(LAST).await.expect("stopped");
-    let damaged = rot(&file);
+    let damaged = corrupt(&file);
     let text = cluster.start_replica(LAST).await.expect_err("damaged again").to_string();
     assert!(text.contains("state.redb") && text.contains("move the file away"), "{text}");
     assert!(std::fs::read(&file).unwrap() == damaged, "it stays as it was");
     assert_eq!(count_up(&client).await, 31, "the others go on");
     std::fs::remove_file(&file).expect("removed");
     cluster.start_replica(LAST).await.expect("starts without a state");
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     assert!(!own(&cluster, LAST).observer);
     cluster.stop().await;
 }
 
-/// Damages the pages of a database that hold anything; its new content.
-fn rot(file: &Path) -> Vec<u8> {
+/// Corrupts the database's non-empty pages, and returns the file's new contents.
+fn corrupt(file: &Path) -> Vec<u8> {
     let mut bytes = std::fs::read(file).expect("read");
     let pages = bytes.chunks_mut(4096).skip(1).filter(|page| page.iter().any(|byte| *byte != 0));
     pages.for_each(|page| page[40..60].fill(0x5A));
@@ -249,7 +251,7 @@ fn rot(file: &Path) -> Vec<u8> {
     bytes
 }
 
-/// The file of another cluster of the same members.
+/// Returns the committee file of another cluster with the same members.
 pub(crate) fn other_committee(cluster: &Cluster, demo: bool) -> CommitteeFile {
     let ours = cluster.committee();
     let members = ours.committee.members.iter().zip(&ours.addresses);
@@ -258,7 +260,7 @@ pub(crate) fn other_committee(cluster: &Cluster, demo: bool) -> CommitteeFile {
     CommitteeFile::create(members, [7; 32], demo, outvote_types::Parameters::default()).expect("a committee")
 }
 
-// What was agreed in one cluster is nothing in another, even if the keys are the same.
+// Data from one cluster is invalid in another, even if the keys are the same.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_data_of_another_cluster_is_refused_and_the_right_committee_file_brings_it_back() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -266,7 +268,7 @@ async fn the_data_of_another_cluster_is_refused_and_the_right_committee_file_bri
     for expected in 1..=3 {
         assert_eq!(count_up(&client).await, expected);
     }
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     cluster.stop_replica(LAST).await.expect("stopped");
     let other = other_committee(&cluster, true);
     let installed = Home::new(cluster.home(LAST).unwrap()).committee();
@@ -277,15 +279,14 @@ async fn the_data_of_another_cluster_is_refused_and_the_right_committee_file_bri
         text.contains(&format!("holds the data of cluster {found}")) && text.contains(&expected),
         "{text}"
     );
-    // Where nothing says whose data it is, as in a copy that somebody made of parts, the state
-    // itself says so.
+    // If the marker file is missing, as in a partial copy, the state itself identifies its cluster.
     std::fs::remove_file(data(&cluster).join("CLUSTER")).expect("removed");
     let text = cluster.start_replica(LAST).await.expect_err("of another cluster").to_string();
     assert!(text.contains("another cluster") || text.contains("other cluster"), "{text}");
     assert_eq!(count_up(&client).await, 4, "the others go on");
     std::fs::write(&installed, cluster.committee().to_toml()).expect("installed");
     cluster.start_replica(LAST).await.expect("its own cluster's file");
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     cluster.stop().await;
 }
 
@@ -294,10 +295,9 @@ fn ours_id(cluster: &Cluster) -> String {
 }
 
 // Faults: F-S13
-// Whose log it is stands in every sector of it, so two that were swapped are refused,
-// and nothing is written to them.
+// Every sector of a log names its owner, so swapped logs are refused and left unchanged.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn data_folders_that_were_swapped_are_refused_and_once_put_back_are_their_own_again() {
+async fn swapped_data_directories_are_refused_and_work_again_once_put_back() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     for expected in 1..=5 {
@@ -324,14 +324,14 @@ async fn data_folders_that_were_swapped_are_refused_and_once_put_back_are_their_
         cluster.start_replica(id).await.expect("its own data");
     }
     assert_eq!(count_up(&client).await, 6);
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     assert!(pair.into_iter().all(|id| !own(&cluster, id).observer));
     cluster.stop().await;
 }
 
 // Faults: F-O02, F-O13
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_second_process_on_one_home_is_refused() {
+async fn a_second_process_on_one_replica_directory_is_refused() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let mut config = NodeConfig::default();
     config.network.listen = "127.0.0.1:0".parse().unwrap();
@@ -345,7 +345,7 @@ async fn a_second_process_on_one_home_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_address_in_use_is_named_with_its_key() {
+async fn an_address_in_use_is_reported_with_its_setting() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     cluster.stop_replica(LAST).await.expect("stopped");
     let address = cluster.http(LAST).unwrap();

@@ -14,7 +14,7 @@ use std::time::Duration;
 #[path = "../../examples/embedded.rs"]
 mod example;
 
-/// Counts until it is killed, and says each answer.
+/// Counts until the process is killed, and prints each result.
 #[tokio::main]
 async fn count(folder: &Path) {
     let counter = Embedded::open(folder, Counter::default()).await.unwrap();
@@ -31,8 +31,8 @@ async fn up(client: &Client) -> u64 {
     u64::from_le_bytes(count[..].try_into().unwrap())
 }
 
-/// Runs the example, or counts, in a process and a folder of its own: in the first of the tests
-/// below, which looks whether it is that process.
+/// Runs the example or the counter in its own process and directory. That process runs the first
+/// test below, which detects that it is the child.
 fn start(what: &str, folder: &Path) -> Child {
     Command::new(std::env::current_exe().unwrap())
         .args(["--exact", "embedded::the_example_keeps_its_notes_from_run_to_run", "--nocapture"])
@@ -53,19 +53,19 @@ fn the_example_keeps_its_notes_from_run_to_run() {
     let folder = tempfile::tempdir().unwrap();
     for run in 1..=2 {
         let done = start("example", folder.path()).wait_with_output().unwrap();
-        let said = String::from_utf8(done.stdout).unwrap();
-        assert!(done.status.success(), "{said}");
-        assert_eq!(said.matches("remember the milk\n").count(), run, "{said}");
+        let printed = String::from_utf8(done.stdout).unwrap();
+        assert!(done.status.success(), "{printed}");
+        assert_eq!(printed.matches("remember the milk\n").count(), run, "{printed}");
     }
     assert!(folder.path().join("notes/config/committee.toml").is_file());
 }
 
 // Faults: F-P02, F-T08
 #[test]
-fn what_was_answered_stands_whenever_the_program_is_killed() {
+fn acknowledged_operations_survive_a_kill_at_any_moment() {
     let folder = tempfile::tempdir().unwrap();
-    let mut said = 0;
-    // The first ones die while the folder is being made.
+    let mut last_count = 0;
+    // The first processes die while the directory is being created.
     for wait_ms in [0, 2, 5, 10, 20, 40, 80, 200, 400, 800, 1600] {
         let mut child = start("counter", folder.path());
         std::thread::sleep(Duration::from_millis(wait_ms));
@@ -74,21 +74,21 @@ fn what_was_answered_stands_whenever_the_program_is_killed() {
         let lines = BufReader::new(child.stdout.take().unwrap()).lines().map_while(Result::ok);
         let counts = lines.filter_map(|line| line.split("counted ").nth(1)?.parse::<u64>().ok());
         for count in counts {
-            assert!(count > said, "{count} after {said}");
-            said = count;
+            assert!(count > last_count, "{count} after {last_count}");
+            last_count = count;
         }
     }
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let counter = Embedded::open(folder.path().join("counter"), Counter::default()).await.unwrap();
         let count = up(&counter.client().await.unwrap()).await;
-        assert!(count > said, "{count} after {said}");
+        assert!(count > last_count, "{count} after {last_count}");
         counter.stop().await;
     });
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_folder_is_open_once_and_holds_a_cluster_of_one() {
+async fn a_directory_can_be_open_only_once_and_holds_a_cluster_of_one() {
     let folder = tempfile::tempdir().unwrap();
     let place = folder.path().join("counter");
     let counter = Embedded::open(&place, Counter::default()).await.unwrap();
@@ -121,7 +121,7 @@ async fn a_port_that_is_taken_is_named_with_its_setting() {
 
 // D17
 #[tokio::test(flavor = "multi_thread")]
-async fn a_replica_that_is_alone_says_that_its_promises_are_lost_and_begins_nothing_new() {
+async fn a_single_replica_reports_its_lost_voting_state_and_does_not_start_over() {
     let folder = tempfile::tempdir().unwrap();
     let counter = Embedded::open(folder.path(), Counter::default()).await.unwrap();
     assert_eq!(up(&counter.client().await.unwrap()).await, 1);

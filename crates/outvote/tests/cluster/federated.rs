@@ -1,6 +1,6 @@
 //! Tests crash-tolerant ("federated") mode, in which a majority decides, with one or more replicas.
 
-use crate::support::{Counter, count_up, in_the_end, own, submit, until, until_level};
+use crate::support::{Counter, count_up, final_count, own, submit, until, until_caught_up};
 use outvote::{Client, Cluster, ClusterBuilder, KeyPair, Mode, Nonce, Outcome, ReplicaId, Tunables};
 use outvote_node::Behaviour;
 use std::sync::Arc;
@@ -10,12 +10,12 @@ fn of(n: usize) -> ClusterBuilder {
     Cluster::of(n).mode(Mode::Federated)
 }
 
-/// Gives up as early as a client may.
-fn hurried() -> Tunables {
+/// Returns the configuration with the shortest deadline that a client allows.
+fn short_deadline() -> Tunables {
     Tunables { deadline_ms: 400, ..Tunables::default() }
 }
 
-// Q1: as many may be away as a majority can spare, from the first client on.
+// Q1: any minority may be offline, even before the first client connects.
 // Faults: F-T08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn from_one_to_seven_replicas_a_majority_decides() {
@@ -29,8 +29,8 @@ async fn from_one_to_seven_replicas_a_majority_decides() {
             assert_eq!(count_up(&client).await, expected, "of {n} with {away} away");
         }
         let report = cluster.report(ReplicaId(0)).expect("running");
-        let told = (report.mode, report.n, report.f, report.quorum);
-        assert_eq!(told, ("federated", n, 0, n - away), "nobody is outvoted here");
+        let reported = (report.mode, report.n, report.f, report.quorum);
+        assert_eq!(reported, ("federated", n, 0, n - away), "nobody is outvoted here");
         cluster.stop().await;
     }
 }
@@ -38,7 +38,7 @@ async fn from_one_to_seven_replicas_a_majority_decides() {
 // Faults: F-T01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_that_comes_back_disturbs_nobody() {
-    // A pause of this machine is no reason for another leader.
+    // A pause of this machine must not cause a view change.
     let builder = of(3).configure(|config| config.timeouts.view_ms = 10_000);
     let mut cluster = builder.start(Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
@@ -53,35 +53,37 @@ async fn a_follower_that_comes_back_disturbs_nobody() {
         assert_eq!(count_up(&client).await, 2 * round + 2);
         cluster.start_replica(follower).await.expect("started");
         assert_eq!(count_up(&client).await, 2 * round + 3);
-        until_level(&cluster, follower, leader).await;
+        until_caught_up(&cluster, follower, leader).await;
     }
     assert_eq!(own(&cluster, leader).view, view, "nobody wanted another leader");
     cluster.stop().await;
 }
 
-// R3: where a majority is away, clients hear nothing false, and all goes on when it returns.
+// R3: without a majority, clients get no false result, and the cluster continues when the majority
+// returns.
 // Faults: F-T08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_one_of_two_nothing_is_decided_and_with_it_all_goes_on() {
+async fn a_cluster_of_two_stops_without_one_replica_and_resumes_with_it() {
     let mut cluster = of(2).start(Counter::default).await.expect("started");
     let keys = Arc::new(KeyPair::generate().expect("random"));
-    let client = Client::builder(cluster.committee().clone()).identity(keys).tunables(hurried());
+    let client = Client::builder(cluster.committee().clone()).identity(keys).tunables(short_deadline());
     let client = client.connect().await.expect("connected");
     assert_eq!(count_up(&client).await, 1);
     cluster.stop_replica(ReplicaId(1)).await.expect("stopped");
     let waits = client.submit_bytes("up").await.expect("taken");
     assert!(matches!(waits.outcome, Outcome::Pending), "{:?}", waits.outcome);
     cluster.start_replica(ReplicaId(1)).await.expect("started");
-    assert_eq!(in_the_end(&client, waits).await, 2);
+    assert_eq!(final_count(&client, waits).await, 2);
     cluster.stop().await;
 }
 
-// D17: whoever has lost what it promised follows, and counts for no majority.
+// D17: a replica that has lost its voting state follows the others, but does not count towards a
+// majority.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_wiped_disk_costs_its_replica_the_vote() {
     let mut cluster = of(3).start(Counter::default).await.expect("started");
     let keys = Arc::new(KeyPair::generate().expect("random"));
-    let client = Client::builder(cluster.committee().clone()).identity(keys).tunables(hurried());
+    let client = Client::builder(cluster.committee().clone()).identity(keys).tunables(short_deadline());
     let client = client.connect().await.expect("connected");
     assert_eq!(count_up(&client).await, 1);
     let wiped = ReplicaId(2);
@@ -90,26 +92,27 @@ async fn a_wiped_disk_costs_its_replica_the_vote() {
     cluster.start_replica(wiped).await.expect("started");
     until("it knows what it lost", || own(&cluster, wiped).observer).await;
     assert_eq!(count_up(&client).await, 2);
-    until_level(&cluster, wiped, ReplicaId(0)).await;
+    until_caught_up(&cluster, wiped, ReplicaId(0)).await;
     cluster.stop_replica(ReplicaId(1)).await.expect("stopped");
     let waits = client.submit_bytes("up").await.expect("taken");
     assert!(matches!(waits.outcome, Outcome::Pending), "{:?}", waits.outcome);
     cluster.start_replica(ReplicaId(1)).await.expect("started");
-    assert_eq!(in_the_end(&client, waits).await, 3);
+    assert_eq!(final_count(&client, waits).await, 3);
     cluster.stop().await;
 }
 
-// B4: a liar that is alone has nobody to lie to but clients, and does not fall over that.
+// B4: a single replica can lie only to clients, and does not crash when it has no peers to lie to.
 // Faults: F-T06
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_replica_takes_up_every_lie_and_gives_it_up_again() {
+async fn a_single_replica_starts_and_stops_every_lie() {
     let mut cluster = of(1).start(Counter::default).await.expect("started");
     for behaviour in Behaviour::ALL {
         cluster.behave(ReplicaId(0), behaviour.name()).expect("a demo cluster");
         let keys = Arc::new(KeyPair::generate().expect("random"));
         let client = Client::builder(cluster.committee().clone()).identity_at(keys, Nonce(1));
-        // It may say nothing, or anything at all.
-        if let Ok(client) = client.tunables(hurried()).patience(Duration::from_secs(1)).connect().await {
+        // The replica may send any response, or none.
+        if let Ok(client) = client.tunables(short_deadline()).patience(Duration::from_secs(1)).connect().await
+        {
             drop(client.submit_bytes("up").await);
         }
         cluster.behave(ReplicaId(0), "honest").expect("it runs");
@@ -119,10 +122,10 @@ async fn one_replica_takes_up_every_lie_and_gives_it_up_again() {
     cluster.stop().await;
 }
 
-// C6: whoever was away for longer than blocks are kept fetches the state, without a hole.
+// C6: a replica that was offline for longer than blocks are kept fetches the complete state.
 // Faults: F-T09
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_was_away_for_long_has_the_others_state_in_the_end() {
+async fn a_replica_that_was_offline_for_long_reaches_the_same_state() {
     let builder = of(3).checkpoint_interval(4).configure(|config| config.limits.retain_blocks = 4);
     let mut cluster = builder.start(Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
@@ -133,14 +136,14 @@ async fn a_replica_that_was_away_for_long_has_the_others_state_in_the_end() {
     }
     for id in (0..2).map(ReplicaId) {
         until("the first blocks are given up", || own(&cluster, id).stable_checkpoint > 40).await;
-        // What it still has in memory would do instead of the state.
+        // Otherwise the replica could serve blocks from memory instead of the state.
         cluster.stop_replica(id).await.expect("stopped");
         cluster.start_replica(id).await.expect("started");
     }
     cluster.start_replica(last).await.expect("started");
     assert_eq!(submit(&client, b"up").await, 61);
-    until_level(&cluster, last, ReplicaId(0)).await;
-    // It is needed from now on.
+    until_caught_up(&cluster, last, ReplicaId(0)).await;
+    // A quorum needs the returned replica from now on.
     cluster.stop_replica(ReplicaId(1)).await.expect("stopped");
     assert_eq!(count_up(&client).await, 62);
     cluster.stop().await;

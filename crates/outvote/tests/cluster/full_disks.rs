@@ -3,19 +3,19 @@
 
 use crate::disks::{LAST, copy, data};
 use crate::skipped::cannot_be_done_here;
-use crate::support::{Counter, count_up, own, submit, until, until_level};
+use crate::support::{Counter, count_up, own, submit, until, until_caught_up};
 use outvote::{Cluster, ReplicaId};
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-/// A small file system in memory that holds a replica's data; gone when dropped.
-pub(crate) struct Tiny(PathBuf);
+/// A small in-memory file system for a replica's data. Dropping it unmounts it.
+pub(crate) struct SmallDisk(PathBuf);
 
-impl Tiny {
-    /// Takes over the data of the stopped replica with this home. `None` where this user may not
-    /// mount.
+impl SmallDisk {
+    /// Moves the data of the stopped replica in this directory to a new file system. Returns `None`
+    /// if this user may not mount.
     fn mount(home: &Path, options: &str) -> Option<Self> {
         let (data, aside) = (home.join("data"), home.join("aside"));
         copy(&data, &aside);
@@ -24,7 +24,7 @@ impl Tiny {
         Some(tiny)
     }
 
-    /// One with nothing in it, in the place of this folder.
+    /// Mounts an empty file system on this directory.
     pub(crate) fn empty(folder: &Path, options: &str) -> Option<Self> {
         let done =
             Command::new("mount").args(["-t", "tmpfs", "-o", options, "tmpfs"]).arg(folder).output().ok()?;
@@ -38,21 +38,21 @@ impl Tiny {
     }
 }
 
-impl Drop for Tiny {
+impl Drop for SmallDisk {
     fn drop(&mut self) {
         let _ = Command::new("umount").arg("-l").arg(&self.0).output();
     }
 }
 
 // Faults: F-S02, F-S18
-// D20: a write that fails stops the replica, with the cause and the cure; the
-// others go on, and it comes back.
+// D20: a failed write stops the replica with an error that names the cause and the fix. The others
+// continue, and it can rejoin.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_disk_and_a_read_only_one_stop_the_replica_and_are_named() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     cluster.stop_replica(LAST).await.expect("stopped");
-    let Some(tiny) = Tiny::mount(&cluster.home(LAST).unwrap(), "size=24m") else {
+    let Some(tiny) = SmallDisk::mount(&cluster.home(LAST).unwrap(), "size=24m") else {
         let test = "full_disks::a_full_disk_and_a_read_only_one_stop_the_replica_and_are_named";
         return cannot_be_done_here(test, "the right to mount a tmpfs");
     };
@@ -60,7 +60,7 @@ async fn a_full_disk_and_a_read_only_one_stop_the_replica_and_are_named() {
     for expected in 1..=5 {
         assert_eq!(count_up(&client).await, expected);
     }
-    // Somebody else fills the disk.
+    // Another program fills the disk.
     let filler = data(&cluster).join("filler");
     let _ = std::fs::write(&filler, vec![1u8; 64 << 20]);
     let mut expected = 5;
@@ -84,12 +84,12 @@ async fn a_full_disk_and_a_read_only_one_stop_the_replica_and_are_named() {
     cluster.start_replica(LAST).await.expect("started again");
     expected += 1;
     assert_eq!(count_up(&client).await, expected);
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     assert!(!own(&cluster, LAST).observer);
 
     cluster.stop_replica(LAST).await.expect("stopped");
-    // A program that another test starts just now holds a copy of each open file for the moment
-    // until it has become that program.
+    // A process that another test is just starting holds a copy of each open file until it calls
+    // `exec`.
     until("nobody writes there, and it is read-only", || tiny.remount("ro")).await;
     let error = cluster.start_replica(LAST).await.expect_err("read-only").to_string();
     assert!(error.contains("read-only"), "{error}");
@@ -98,14 +98,14 @@ async fn a_full_disk_and_a_read_only_one_stop_the_replica_and_are_named() {
 }
 
 // Faults: F-S27
-// D20: room for bytes, and none for one more file.
+// D20: the disk has free space, but no free inode.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_disk_without_room_for_another_file_stops_the_replica_and_is_named() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     assert_eq!(count_up(&client).await, 1);
     cluster.stop_replica(LAST).await.expect("stopped");
-    let Some(tiny) = Tiny::mount(&cluster.home(LAST).unwrap(), "size=64m,nr_inodes=64") else {
+    let Some(tiny) = SmallDisk::mount(&cluster.home(LAST).unwrap(), "size=64m,nr_inodes=64") else {
         let test = "full_disks::a_disk_without_room_for_another_file_stops_the_replica_and_is_named";
         return cannot_be_done_here(test, "the right to mount a tmpfs");
     };
@@ -124,31 +124,31 @@ async fn a_disk_without_room_for_another_file_stops_the_replica_and_is_named() {
         }
     };
     assert!(text.contains("the disk is full; free some space and start again"), "{text}");
-    // A file that somebody holds open keeps its place.
+    // An open file keeps its inode.
     let count = fillers.len();
     drop(fillers);
     for number in 0..count {
         std::fs::remove_file(data(&cluster).join(format!("filler-{number}"))).expect("freed");
     }
     cluster.start_replica(LAST).await.expect("started again");
-    until_level(&cluster, LAST, ReplicaId(0)).await;
+    until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     assert!(!own(&cluster, LAST).observer);
     cluster.stop().await;
     drop(tiny);
 }
 
 // Faults: F-S26
-// D20: all stop with the cure when all disks are full, and all come back with
-// everything that was answered.
+// D20: when all disks are full, all replicas stop with advice, and they restart with every
+// acknowledged operation.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn disks_that_are_full_everywhere_lose_nothing_that_was_answered() {
+async fn full_disks_on_all_replicas_lose_no_acknowledged_operation() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let all: Vec<ReplicaId> = (0..4).map(ReplicaId).collect();
     let mut disks = Vec::new();
     for id in &all {
         cluster.stop_replica(*id).await.expect("stopped");
-        let Some(tiny) = Tiny::mount(&cluster.home(*id).unwrap(), "size=24m") else {
-            let test = "full_disks::disks_that_are_full_everywhere_lose_nothing_that_was_answered";
+        let Some(tiny) = SmallDisk::mount(&cluster.home(*id).unwrap(), "size=24m") else {
+            let test = "full_disks::full_disks_on_all_replicas_lose_no_acknowledged_operation";
             return cannot_be_done_here(test, "the right to mount a tmpfs");
         };
         disks.push(tiny);
@@ -162,7 +162,7 @@ async fn disks_that_are_full_everywhere_lose_nothing_that_was_answered() {
         let _ = std::fs::write(cluster.home(*id).unwrap().join("data/filler"), vec![1u8; 64 << 20]);
     }
     let mut answered = 1;
-    // Two that are left agree on nothing more, so that the last question has no answer.
+    // The two remaining replicas cannot commit, so the last request gets no result.
     let payload = [b'x'; 60_000];
     while let Ok(count) = tokio::time::timeout(Duration::from_secs(3), submit(&client, &payload)).await {
         answered = count;
@@ -180,10 +180,10 @@ async fn disks_that_are_full_everywhere_lose_nothing_that_was_answered() {
         cluster.start_replica(*id).await.expect("started again");
     }
     let count = count_up(&client).await;
-    // What had no answer may have been agreed on all the same.
+    // A request without a result may still have been committed.
     assert!(count > answered && count <= answered + 2, "{count} after {answered}");
     for id in &all[1..] {
-        until_level(&cluster, *id, all[0]).await;
+        until_caught_up(&cluster, *id, all[0]).await;
     }
     assert!(all.iter().all(|id| !own(&cluster, *id).observer));
     cluster.stop().await;

@@ -9,14 +9,14 @@ use tokio::time::{sleep, timeout};
 
 const LAST: ReplicaId = ReplicaId(3);
 
-/// A member that the harness does not start.
+/// Creates the node of a member that the test cluster does not start.
 fn node(cluster: &Cluster) -> Node {
     let home = Home::new(cluster.home(LAST).expect("a member"));
     Node::open(home, Counter::default()).expect("configured")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_holds_a_handle_hears_that_the_node_has_stopped() {
+async fn a_handle_reports_that_its_node_has_stopped() {
     let cluster = Cluster::of(4).without(LAST).start(Counter::default).await.expect("started");
     let running = node(&cluster).start().await.expect("started");
     let handle = running.handle().clone();
@@ -34,7 +34,7 @@ async fn routes_that_panic_leave_no_replica_behind() {
     let cluster = Cluster::of(4).without(LAST).start(Counter::default).await.expect("started");
     let start = tokio::spawn(node(&cluster).routes(|_| panic!("the planted panic")).start());
     assert!(start.await.is_err_and(|error| error.is_panic()));
-    // Its threads were told to end, and soon let go of home and ports.
+    // The node's threads are stopping, and soon release the directory and the ports.
     let again = async {
         loop {
             match node(&cluster).start().await {
@@ -49,7 +49,7 @@ async fn routes_that_panic_leave_no_replica_behind() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_configuration_that_is_made_in_code_is_checked_as_well() {
-    // Every request would be refused as busy, and nobody would know why.
+    // Otherwise every request would be refused as busy, without an explanation.
     let builder = Cluster::of(4).configure(|config| config.limits.pool_requests = 0);
     let error = builder.start(Counter::default).await.err().expect("refused");
     assert!(error.to_string().contains("limits.pool_requests must be at least"), "{error}");
@@ -60,7 +60,7 @@ async fn count_in(cluster: Arc<Cluster>) -> u64 {
     count_up(&client).await
 }
 
-/// As users write their first test: on the single thread that `#[tokio::test]` has.
+/// Runs on the single thread of `#[tokio::test]`, as a user's first test does.
 #[tokio::test]
 async fn tasks_share_a_cluster() {
     let cluster = Arc::new(Cluster::start(4, Counter::default).await.expect("started"));
@@ -75,7 +75,7 @@ async fn tasks_share_a_cluster() {
 }
 
 #[tokio::test]
-async fn whoever_waits_for_as_long_as_it_takes_is_connected() {
+async fn a_client_with_an_unlimited_timeout_connects() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let keys = Arc::new(KeyPair::generate().expect("random"));
     let builder = Client::builder(cluster.committee().clone()).identity(keys).patience(Duration::MAX);

@@ -6,7 +6,7 @@ use outvote::{
 };
 use tempfile::TempDir;
 
-/// An application with this name, or, as all had been written once, without any.
+/// An application with this name, or without a name as in earlier releases.
 struct Named(Option<&'static str>);
 
 impl Application for Named {
@@ -23,7 +23,7 @@ impl Application for Named {
     }
 }
 
-/// A member's home; the other members are elsewhere.
+/// Creates one member's replica directory. The other members do not run.
 fn home(folder: &TempDir) -> Home {
     let any = "127.0.0.1:0".parse().unwrap();
     let (home, keys) = Home::init(folder.path().join("ada"), any, any).unwrap();
@@ -44,7 +44,7 @@ async fn serve(home: &Home, name: Option<&'static str>) -> Result<(), NodeError>
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_home_belongs_to_the_first_application_with_a_name_and_goes_on_without_one() {
+async fn a_directory_belongs_to_the_first_named_application_and_still_opens_without_a_name() {
     let folder = TempDir::new().unwrap();
     let home = home(&folder);
     for _ in 0..2 {
@@ -60,10 +60,10 @@ async fn a_home_belongs_to_the_first_application_with_a_name_and_goes_on_without
     assert_eq!(home.application().unwrap().as_deref(), Some("counter"));
 }
 
-// Who made the home was killed right after the last of it, and the mark of what is half done
-// stayed.
+// The process that created the directory was killed just before it removed the marker for an
+// incomplete directory.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_home_in_which_a_replica_has_run_is_never_begun_anew() {
+async fn a_directory_in_which_a_replica_has_run_is_never_initialised_again() {
     let folder = TempDir::new().unwrap();
     let home = home(&folder);
     std::fs::write(home.root().join(".outvote-unfinished"), "").unwrap();

@@ -9,10 +9,10 @@ use tokio::net::TcpStream;
 
 const FIRST: ReplicaId = ReplicaId(0);
 
-/// Sends a request as it is and reads until the other end closes.
+/// Sends a request unchanged, and reads until the server closes the connection.
 async fn raw(address: SocketAddr, request: &[u8]) -> String {
     let mut stream = TcpStream::connect(address).await.expect("connected");
-    // The other end may refuse before it has read all.
+    // The server may refuse the request before it has read all of it.
     let _ = stream.write_all(request).await;
     let mut answer = Vec::new();
     let _ = stream.read_to_end(&mut answer).await;
@@ -24,8 +24,8 @@ async fn call(address: SocketAddr, line: &str, headers: &str) -> String {
     raw(address, format!("{line} HTTP/1.1\r\n{host}{headers}Connection: close\r\n\r\n").as_bytes()).await
 }
 
-/// The status, and the error's code if the body has our shape.
-fn verdict(answer: &str) -> (u16, String) {
+/// Returns the status, and the error code if the body is one of our errors.
+fn status_and_code(answer: &str) -> (u16, String) {
     let status = answer.split(' ').nth(1).and_then(|status| status.parse().ok()).unwrap_or(0);
     let body = answer.split_once("\r\n\r\n").map_or("", |(_, body)| body);
     let json: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
@@ -40,16 +40,16 @@ fn verdict(answer: &str) -> (u16, String) {
 }
 
 async fn refused(address: SocketAddr, line: &str, headers: &str) -> (u16, String) {
-    verdict(&call(address, line, headers).await)
+    status_and_code(&call(address, line, headers).await)
 }
 
 // Faults: F-M12, F-W03, F-W08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn strangers_get_errors_in_one_shape_and_only_the_committees_pages_are_let_in() {
+async fn errors_have_one_format_and_only_the_committees_origins_are_allowed() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let http = cluster.http(FIRST).unwrap();
     let code = |status: u16, code: &str| (status, code.to_string());
-    // DNS rebinding, and pages of others.
+    // DNS rebinding, and requests from other origins.
     assert_eq!(refused(http, "GET /status", "Host: evil.example\r\n").await, code(403, "host-not-allowed"));
     let foreign = "Origin: http://evil.example\r\n";
     assert_eq!(refused(http, "GET /status", foreign).await, code(403, "origin-not-allowed"));
@@ -60,19 +60,19 @@ async fn strangers_get_errors_in_one_shape_and_only_the_committees_pages_are_let
     let lower = answer.to_lowercase();
     assert!(lower.contains("access-control-allow-origin: http://127.0.0.1"), "{answer}");
     assert!(lower.contains("content-security-policy: default-src 'none'"), "{answer}");
-    // What is not there, and what is asked for in the wrong way.
+    // Unknown paths and malformed requests.
     assert_eq!(refused(http, "GET /nothing", "").await, code(404, "no-such-route"));
     assert_eq!(refused(http, "DELETE /status", "").await, code(405, "method-not-allowed"));
     assert_eq!(
         refused(http, "POST /nothing", "Content-Length: 99999999\r\n").await,
         code(413, "body-too-large")
     );
-    // A head has 16 KiB at most.
+    // The headers may have at most 16 KiB.
     for (kib, status) in [(15, 200), (17, 431), (100, 431)] {
         let long = format!("X-Long: {}\r\n", "a".repeat(kib * 1024));
         assert_eq!(refused(http, "GET /status", &long).await.0, status, "{kib} KiB");
     }
-    assert_eq!(verdict(&raw(http, b"GET nonsense\r\n\r\n").await).0, 400);
+    assert_eq!(status_and_code(&raw(http, b"GET nonsense\r\n\r\n").await).0, 400);
     assert!(raw(http, b"\x16\x03\x01\x00\xff garbage\r\n\r\n").await.starts_with("HTTP/1.1 400"));
     assert!(call(http, "GET /livez", "").await.contains("alive"));
     cluster.stop().await;
@@ -107,7 +107,7 @@ async fn a_name_that_is_not_listed_is_served_under_no_spelling() {
             format!("GET /status HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n").as_bytes(),
         )
         .await;
-        let status = verdict(&answer).0;
+        let status = status_and_code(&answer).0;
         assert!(status == 403 || status == 400, "{host:?}: {answer}");
         assert!(!answer.contains("replicas"), "{host:?}: {answer}");
     }
@@ -122,7 +122,7 @@ async fn a_name_that_is_not_listed_is_served_under_no_spelling() {
 
 // Faults: F-M13, F-X13
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_page_speaks_no_http_but_the_first_and_upgrades_to_nothing() {
+async fn the_server_speaks_only_http_1_and_accepts_no_upgrade() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let http = cluster.http(FIRST).unwrap();
     let preface = raw(http, b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00").await;
@@ -141,8 +141,7 @@ async fn a_page_speaks_no_http_but_the_first_and_upgrades_to_nothing() {
     cluster.stop().await;
 }
 
-/// A request whose body of so many bytes comes in chunks, none of which says how many there will
-/// be; the answer.
+/// Sends a chunked body of this size without announcing its length, and returns the response.
 async fn chunked(address: SocketAddr, bytes: usize) -> String {
     let (mut reader, mut writer) = TcpStream::connect(address).await.expect("connected").into_split();
     let sending = tokio::spawn(async move {
@@ -153,7 +152,7 @@ async fn chunked(address: SocketAddr, bytes: usize) -> String {
         while is_taken && left > 0 {
             let chunk = left.min(64 * 1024);
             let text = format!("{chunk:x}\r\n{}\r\n", "a".repeat(chunk));
-            // The other end may have answered and closed.
+            // The server may have responded and closed the connection.
             is_taken = writer.write_all(text.as_bytes()).await.is_ok();
             left -= chunk;
         }
@@ -166,104 +165,107 @@ async fn chunked(address: SocketAddr, bytes: usize) -> String {
     String::from_utf8_lossy(&answer).into_owned()
 }
 
-// B3: a body that does not say its length has the same bound as one that does.
+// B3: a body without a declared length has the same limit as one with a length.
 // Faults: F-M12
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_body_in_chunks_has_a_bound_too() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let http = cluster.http(FIRST).unwrap();
     let bound = 2 * outvote_types::limits::MAX_REQUEST_BYTES + 64 * 1024;
-    assert_eq!(verdict(&chunked(http, bound).await), (404, "no-such-route".to_string()));
+    assert_eq!(status_and_code(&chunked(http, bound).await), (404, "no-such-route".to_string()));
     for bytes in [bound + 1, 4 * bound] {
-        assert_eq!(verdict(&chunked(http, bytes).await), (413, "body-too-large".to_string()), "{bytes}");
+        assert_eq!(
+            status_and_code(&chunked(http, bytes).await),
+            (413, "body-too-large".to_string()),
+            "{bytes}"
+        );
     }
     assert!(call(http, "GET /livez", "").await.contains("alive"));
     cluster.stop().await;
 }
 
-/// What the other end of a connection did in the end.
+/// The way in which the server ended a connection.
 #[derive(Debug)]
 struct Closed {
-    said: String,
+    received: String,
     after: Duration,
-    /// So many half seconds passed here meanwhile. While the machine stands still neither end can
-    /// do anything: that is one of them, however long it takes.
+    /// The number of half seconds that passed. A pause of the whole machine counts as one, however
+    /// long it lasts, because neither side can act during it.
     halves: u64,
 }
 
 impl Closed {
-    /// Whether it closed after so many seconds, and before so many.
+    /// Returns true if the server closed the connection between `from` and `to` seconds.
     fn is_within(&self, from: u64, to: u64) -> bool {
         self.after >= Duration::from_millis(from * 1000 - 200) && self.halves < 2 * to
     }
 }
 
-/// Sends a beginning and then a byte every half second until the other end closes. This one stays
-/// open.
+/// Sends `beginning` and then one byte every half second, until the server closes the connection.
 async fn drip(address: SocketAddr, beginning: &str, drops: &str) -> Closed {
     let begun = Instant::now();
     let (mut reader, mut writer) = TcpStream::connect(address).await.expect("connected").into_split();
     writer.write_all(beginning.as_bytes()).await.expect("taken");
-    let (mut said, mut drops, mut halves) = (Vec::new(), drops.bytes(), 0);
+    let (mut received, mut drops, mut halves) = (Vec::new(), drops.bytes(), 0);
     let mut piece = [0; 1024];
     loop {
         let read = tokio::time::timeout(Duration::from_millis(500), reader.read(&mut piece)).await;
         match read {
-            Ok(Ok(count)) if count > 0 => said.extend_from_slice(&piece[..count]),
+            Ok(Ok(count)) if count > 0 => received.extend_from_slice(&piece[..count]),
             Ok(_) => break,
             Err(_) => {
                 halves += 1;
                 assert!(halves < 60, "it stays open after {beginning:?}");
                 if let Some(drop) = drops.next() {
-                    // The other end may have closed.
+                    // The server may have closed the connection.
                     let _ = writer.write_all(&[drop]).await;
                 }
             }
         }
     }
-    Closed { said: String::from_utf8_lossy(&said).into_owned(), after: begun.elapsed(), halves }
+    Closed { received: String::from_utf8_lossy(&received).into_owned(), after: begun.elapsed(), halves }
 }
 
-/// Asks on a connection that stays open, and hears the answer.
+/// Sends a request on a keep-alive connection, and reads the response.
 async fn ask_again(stream: &mut TcpStream) {
     stream.write_all(b"GET /livez HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n").await.expect("it is open");
-    let mut said = Vec::new();
-    while !said.ends_with(b"alive\n") {
-        assert!(stream.read_buf(&mut said).await.expect("it is open") > 0, "it was closed");
+    let mut received = Vec::new();
+    while !received.ends_with(b"alive\n") {
+        assert!(stream.read_buf(&mut received).await.expect("it is open") > 0, "it was closed");
     }
 }
 
-// B3: nobody holds a place by saying nothing, or a byte at a time.
+// B3: a client cannot hold a connection by sending nothing, or one byte at a time.
 // Faults: F-K10
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_sends_slowly_or_nothing_is_closed_within_seconds() {
+async fn a_slow_or_silent_client_is_disconnected_within_seconds() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let http = cluster.http(FIRST).unwrap();
     let (slow_head, long) = ("GET /status HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Slow: ", "a".repeat(100));
     let slow_body = "POST /livez HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 1000\r\n\r\n";
-    // One that has asked is kept open, longer than these: a proxy sends its next request there at
+    // A connection that has completed a request stays open longer, because a proxy may reuse it at
     // any time.
     let mut kept = TcpStream::connect(http).await.expect("connected");
     ask_again(&mut kept).await;
     let (silent, head, body) =
         tokio::join!(drip(http, "", ""), drip(http, slow_head, &long), drip(http, slow_body, &long));
     ask_again(&mut kept).await;
-    assert!(silent.is_within(5, 9) && silent.said.is_empty(), "{silent:?}");
+    assert!(silent.is_within(5, 9) && silent.received.is_empty(), "{silent:?}");
     assert!(head.is_within(5, 9), "{head:?}");
     assert!(body.is_within(10, 14), "{body:?}");
-    assert_eq!(verdict(&body.said), (408, "timeout".to_string()), "{body:?}");
+    assert_eq!(status_and_code(&body.received), (408, "timeout".to_string()), "{body:?}");
     assert!(call(http, "GET /livez", "").await.contains("alive"));
     cluster.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn readiness_and_metrics_tell_what_is_the_case() {
+async fn readiness_and_metrics_are_accurate() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     for expected in 1..=3 {
         assert_eq!(count_up(&client).await, expected);
     }
-    // Three others were enough for that, and this one may only now reach them.
+    // The other three replicas formed a quorum, so this one may only now connect to them.
     until("block 3 is executed and all are reached", || {
         let report = cluster.report(FIRST).unwrap();
         report.replicas[0].executed >= 3 && report.replicas.iter().all(|replica| replica.reachable)
@@ -291,7 +293,7 @@ async fn readiness_and_metrics_tell_what_is_the_case() {
     })
     .await;
     let answer = call(http, "GET /readyz", "").await;
-    assert_eq!(verdict(&answer), (503, "unavailable".to_string()));
+    assert_eq!(status_and_code(&answer), (503, "unavailable".to_string()));
     let words = "2 of 4 replicas are reachable, but 3 are needed: no messages from replica 2 and 3";
     assert!(answer.contains(words), "{answer}");
     let metrics = call(http, "GET /metrics", "").await;
@@ -301,9 +303,9 @@ async fn readiness_and_metrics_tell_what_is_the_case() {
     cluster.stop().await;
 }
 
-// T3: its links stand, and nothing comes over them, as with a machine that hangs.
+// T3: the replica's connections stay open but carry nothing, as if its machine hung.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_says_nothing_is_not_reachable_though_its_links_stand() {
+async fn a_silent_replica_is_unreachable_although_its_connections_are_open() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let reached = || {
         let report = cluster.report(FIRST).unwrap();
@@ -317,14 +319,15 @@ async fn a_replica_that_says_nothing_is_not_reachable_though_its_links_stand() {
     cluster.stop().await;
 }
 
-// All are heard, and yet the cluster does nothing: two of four are more liars than can be outvoted.
+// All replicas are reachable, but nothing commits, because two liars are more than four replicas
+// tolerate.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_where_work_waits_and_nothing_commits_is_not_ready() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     assert_eq!(count_up(&client).await, 1);
     let http = cluster.http(FIRST).unwrap();
-    // Three others were enough for that, and this one may only now reach them.
+    // The other three replicas formed a quorum, so this one may only now connect to them.
     until_ready(http).await;
     let tell = |behaviour| {
         for id in [2, 3] {
@@ -337,27 +340,26 @@ async fn a_replica_where_work_waits_and_nothing_commits_is_not_ready() {
     until("work waits", || own(&cluster, FIRST).pending > 0).await;
     let begun = Instant::now();
     let answer = loop {
-        // What they leave out first is COMMIT, and ten seconds after they were told it would be
-        // something else.
+        // The liars omit COMMIT votes first, and would switch to another message after ten seconds.
         tell("omit");
         let answer = call(http, "GET /readyz", "").await;
-        if verdict(&answer).0 == 503 {
+        if status_and_code(&answer).0 == 503 {
             break answer;
         }
         assert!(begun.elapsed() < Duration::from_secs(30), "it looks every few seconds: {answer}");
         tokio::time::sleep(Duration::from_millis(500)).await;
     };
-    assert_eq!(verdict(&answer), (503, "unavailable".to_string()));
+    assert_eq!(status_and_code(&answer), (503, "unavailable".to_string()));
     assert!(answer.contains("no blocks are being committed"), "{answer}");
     assert!(call(http, "GET /livez", "").await.starts_with("HTTP/1.1 200"), "it need not be restarted");
     tell("honest");
-    // What waited commits.
+    // The pending request commits.
     until_ready(http).await;
     waiting.abort();
     cluster.stop().await;
 }
 
-// C8: what one replica says of its own checkpoint takes no other one out of service.
+// C8: a replica's claim about its own checkpoint cannot make another replica unready.
 // Faults: F-R14
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_is_ready_whatever_a_liar_claims_to_have() {
@@ -372,7 +374,7 @@ async fn a_replica_is_ready_whatever_a_liar_claims_to_have() {
     let (mut claims, begun) = (0, Instant::now());
     while claims < 10 {
         assert!(begun.elapsed() < Duration::from_secs(30), "it claimed something {claims} times");
-        // It lies with each of its votes, and tells the truth now and then.
+        // The replica lies with each vote, and sometimes also sends the truth.
         count_up(&client).await;
         if cluster.report(honest).unwrap().replicas[liar.index()].stable_checkpoint > 1 << 50 {
             let answer = call(http, "GET /readyz", "").await;

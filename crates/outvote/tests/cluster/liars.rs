@@ -4,12 +4,12 @@ use crate::support::{Counter, count_of, count_up, leader, own};
 use outvote::{Cluster, Lie, ReplicaId};
 use std::time::Duration;
 
-/// How long one operation may take while a lie is outvoted: less than `count_up` goes on asking, to
-/// tell what happened.
+/// The time limit for one operation while a lie is outvoted. It is shorter than that of `count_up`,
+/// so that a failure can be diagnosed.
 const PATIENCE: Duration = Duration::from_secs(25);
 
-/// One liar a cluster, for f is 1 and a replica that has lied once counts as faulty ever after:
-/// first the leader, then in another cluster a follower.
+/// Tests the lie once from the leader and once from a follower. Each needs its own cluster, because
+/// f is 1 and a replica that has lied counts as faulty from then on.
 async fn lie(lie: Lie) {
     for step in [0, 1] {
         let cluster = Cluster::start(4, Counter::default).await.expect("started");

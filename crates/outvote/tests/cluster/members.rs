@@ -4,9 +4,9 @@ use crate::support::{Counter, PATIENCE, count_up, leader, until};
 use outvote::{Cluster, ReplicaId};
 use std::time::Instant;
 
-// D18: a key that has signed what excludes each other votes no more.
+// D18: a key that has signed conflicting messages no longer votes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_replica_says_who_may_vote() {
+async fn every_replica_reports_which_members_may_vote() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     let may_vote = |id: ReplicaId| {
@@ -17,7 +17,7 @@ async fn every_replica_says_who_may_vote() {
     let liar = leader(&cluster);
     cluster.behave(liar, "equivocate").expect("a demo cluster");
     let (begun, mut expected) = (Instant::now(), 0);
-    // A liar that stands still for a while lies only afterwards.
+    // If the liar stalls for a while, it lies only afterwards.
     while expected < 10
         || (0..4).all(|id| cluster.report(ReplicaId(id)).expect("running").evidence.is_empty())
     {
@@ -32,7 +32,7 @@ async fn every_replica_says_who_may_vote() {
     cluster.stop().await;
 }
 
-// Of six replicas four decide, so two may be away, also when somebody comes for the first time.
+// The quorum of six replicas is four, so two may be offline, even when a new client connects.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_new_client_needs_no_more_replicas_than_a_decision_does() {
     let cluster = Cluster::of(6).without(ReplicaId(4)).without(ReplicaId(5));

@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 
 const ALONE: ReplicaId = ReplicaId(0);
 
-/// Rot in each block of a file.
-fn rot(path: &Path) {
+/// Corrupts every block of a file.
+fn corrupt(path: &Path) {
     let mut bytes = fs::read(path).unwrap();
     bytes.chunks_mut(4096).for_each(|block| block[100] ^= 1);
     fs::write(path, bytes).unwrap();
@@ -23,14 +23,14 @@ fn state(data: &Path) -> PathBuf {
     data.join("state.redb")
 }
 
-/// The files of the log and their contents, and the state's.
+/// Returns the files of the log and the state, with their contents.
 fn all_in(data: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let log = fs::read_dir(data.join("log")).into_iter().flatten().map(|entry| entry.unwrap().path());
     let files = log.chain([state(data)]).filter(|path| path.is_file());
     files.map(|path| (path.clone(), fs::read(path).unwrap())).collect()
 }
 
-// E11: a log that has all blocks leads to the same state again.
+// E11: a log that has all blocks rebuilds the same state.
 // Faults: F-T11
 #[tokio::test(flavor = "multi_thread")]
 async fn a_state_that_is_lost_is_built_again_from_a_log_that_has_all_blocks() {
@@ -42,7 +42,7 @@ async fn a_state_that_is_lost_is_built_again_from_a_log_that_has_all_blocks() {
         assert_eq!((count_up(&client).await, count_up(&client).await), (2 * round + 1, 2 * round + 2));
         counter.stop().await;
         if round == 0 {
-            rot(&state(&data));
+            corrupt(&state(&data));
             let rotten = fs::read(state(&data)).unwrap();
             let counter = Embedded::open(folder.path(), Counter::default()).await.unwrap();
             counter.stop().await;
@@ -53,9 +53,9 @@ async fn a_state_that_is_lost_is_built_again_from_a_log_that_has_all_blocks() {
     }
 }
 
-/// Writes a log anew without its certificates.
+/// Rewrites a log without its certificates.
 fn lose_proofs(home: &Home) {
-    /// How an encoded `Record::Certificate` begins.
+    /// The first byte of an encoded `Record::Certificate`.
     const CERTIFICATE: u8 = 3;
     let log = log_of(home);
     let VotingStatus::Held(held) = log.promises() else { panic!("it has promised") };
@@ -78,10 +78,11 @@ fn lose_proofs(home: &Home) {
     log.seal().unwrap();
 }
 
-// D23: its own promise names the block, and no vote but its own was in the proof.
+// D23: the replica's own voting state names the block, and the lost certificate had only its own
+// vote.
 // Faults: F-T11
 #[tokio::test(flavor = "multi_thread")]
-async fn a_replica_that_is_alone_proves_again_what_its_log_has_lost_the_proof_of() {
+async fn a_single_replica_recreates_the_certificates_that_its_log_has_lost() {
     let folder = tempfile::tempdir().unwrap();
     let home = Home::new(folder.path().join("home"));
     for round in 0..2 {
@@ -95,7 +96,7 @@ async fn a_replica_that_is_alone_proves_again_what_its_log_has_lost_the_proof_of
         saved.verify().unwrap();
         assert!(saved.last_block().0 >= Sequence(2 * (round + 1)), "all that was acknowledged");
     }
-    // D17: the promise itself is nobody's to say again.
+    // D17: the voting state itself cannot be recovered.
     fs::remove_dir_all(home.root().join("data/log")).unwrap();
     let refused = Snapshot::save([home.root()], Counter::default, folder.path().join("2.snapshot"));
     let refused = refused.unwrap_err().to_string();
@@ -105,8 +106,8 @@ async fn a_replica_that_is_alone_proves_again_what_its_log_has_lost_the_proof_of
     );
 }
 
-/// What is done to the data of a stopped replica; `early` is a copy from long before.
-type Harm = fn(data: &Path, early: &Path);
+/// Damages the data of a stopped replica. `early` is a much older copy.
+type Corruption = fn(data: &Path, early: &Path);
 
 fn a_later_program_wrote_it(data: &Path, _: &Path) {
     let mut store = StateStore::open(state(data), StateOptions::default()).unwrap();
@@ -127,10 +128,10 @@ fn with_an_early_log(data: &Path, early: &Path) {
     copy(&early.join("log"), &data.join("log"));
 }
 
-// D17, C3: nobody gives it back, so nothing takes its place.
+// D17, C3: no other replica can restore the data, so it must not be replaced.
 // Faults: F-T11
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_replica_has_lost_that_is_alone_is_named_and_nothing_is_begun_over_the_rest() {
+async fn a_single_replica_reports_lost_data_and_does_not_start_over() {
     let builder = Cluster::of(1).mode(Mode::Federated).checkpoint_interval(4);
     let mut cluster = builder.start(Counter::default).await.expect("started");
     let home = cluster.home(ALONE).unwrap();
@@ -150,8 +151,8 @@ async fn what_a_replica_has_lost_that_is_alone_is_named_and_nothing_is_begun_ove
     cluster.stop_replica(ALONE).await.expect("stopped");
     copy(&data, &whole);
 
-    let harms: [(&str, Harm, &[&str]); 9] = [
-        ("damaged", |data, _| rot(&state(data)), &["state.redb is damaged", "cannot be rebuilt"]),
+    let harms: [(&str, Corruption, &[&str]); 9] = [
+        ("damaged", |data, _| corrupt(&state(data)), &["state.redb is damaged", "cannot be rebuilt"]),
         ("missing", |data, _| fs::remove_file(state(data)).unwrap(), &["state.redb is missing"]),
         ("empty", |data, _| fs::write(state(data), "").unwrap(), &["data/log", "only goes back to block"]),
         ("older", with_an_early_state, &["data/log", "only goes back to block", "the state ends at block"]),
@@ -165,7 +166,7 @@ async fn what_a_replica_has_lost_that_is_alone_is_named_and_nothing_is_begun_ove
         ),
         (
             "both damaged",
-            |data, _| all_in(data).keys().for_each(|path| rot(path)),
+            |data, _| all_in(data).keys().for_each(|path| corrupt(path)),
             &["state.redb is damaged", "cannot be rebuilt"],
         ),
     ];
@@ -183,7 +184,7 @@ async fn what_a_replica_has_lost_that_is_alone_is_named_and_nothing_is_begun_ove
             assert!(refused.contains("were left unchanged") && refused.contains("latest"), "{refused}");
         }
         for (path, bytes) in &left {
-            // A database that is whole notes that it was opened.
+            // An intact database records that it was opened.
             let is_opened = *path == state(&data) && !refused.contains("state.redb is damaged");
             assert!(
                 is_opened || fs::read(path).unwrap() == *bytes,

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 use tokio::time::timeout;
 
-/// Writes down every operation, and answers with the length of all of them. It refuses a dash.
+/// Records every operation, and returns their total length. It rejects a dash.
 struct Journal;
 
 impl Application for Journal {
@@ -29,7 +29,7 @@ impl Application for Journal {
     }
 }
 
-/// The outbox as a new run of its program has it.
+/// Opens the outbox as a new run of the program would.
 fn outbox(folder: &Path) -> Outbox {
     Outbox::new(folder.join("outbox"), Arc::new(KeyPair::from_seed([7; 32])))
 }
@@ -43,7 +43,7 @@ async fn assert_journal(client: &Client, expected: &str) {
 }
 
 #[tokio::test]
-async fn what_was_kept_or_on_its_way_is_executed_in_order_and_once_by_the_next_run() {
+async fn the_next_run_executes_stored_and_in_flight_requests_once_and_in_order() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(4, || Journal).await.unwrap();
     let (first, client) = (outbox(folder.path()), links(&cluster).await);
@@ -56,24 +56,24 @@ async fn what_was_kept_or_on_its_way_is_executed_in_order_and_once_by_the_next_r
         "two of four decide nothing"
     );
     drop((first, client));
-    // More than the session's window holds, and without a network.
+    // Store more requests than the session's window holds, without a network.
     let (second, digits) = (outbox(folder.path()), "0123456789".repeat(7));
     digits.bytes().for_each(|digit| drop(second.keep([digit]).unwrap()));
     for id in [2, 3] {
         cluster.start_replica(ReplicaId(id)).await.unwrap();
     }
 
-    let told = Arc::new(Mutex::new(Vec::new()));
-    let hears = Arc::clone(&told);
+    let reported = Arc::new(Mutex::new(Vec::new()));
+    let collected = Arc::clone(&reported);
     let third = outbox(folder.path()).on_event(move |event| {
         if let OutboxEvent::Delivered { operation, .. } = event {
-            hears.lock().unwrap().extend_from_slice(operation);
+            collected.lock().unwrap().extend_from_slice(operation);
         }
     });
     let client = links(&cluster).await;
     third.submit(&client, "z").await.unwrap();
     assert_journal(&client, &format!("a{digits}z")).await;
-    assert_eq!(*told.lock().unwrap(), format!("a{digits}").as_bytes());
+    assert_eq!(*reported.lock().unwrap(), format!("a{digits}").as_bytes());
     assert!(third.waiting().unwrap().is_empty());
     cluster.stop().await;
 }
@@ -122,7 +122,7 @@ async fn tasks_get_their_own_outcomes_and_none_waits_for_one_that_gave_up() {
 }
 
 #[tokio::test]
-async fn what_has_expired_is_not_sent_when_links_come_back_and_what_had_arrived_keeps_its_outcome() {
+async fn an_expired_request_is_not_sent_after_reconnecting_and_an_executed_one_keeps_its_outcome() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(4, || Journal).await.unwrap();
     let life = Duration::from_millis(1_500);
@@ -142,7 +142,7 @@ async fn what_has_expired_is_not_sent_when_links_come_back_and_what_had_arrived_
     let outcome = tokio::join!(kept.deliver(&client), tunnel).0.unwrap().outcome;
     assert!(matches!(&outcome, Outcome::Rejected(why) if why.code == "expired"), "{outcome:?}");
 
-    // It was executed, and nobody heard of that.
+    // The request was executed, but its result never reached the client.
     let late = expiring(Duration::ZERO);
     late.connect(&client).await.unwrap();
     let (kept, before_the_outcome) = (late.keep("b").unwrap(), fs::read(&path).unwrap());
@@ -180,7 +180,7 @@ fn a_file_that_cannot_be_used_is_an_error_and_is_left_as_it_is() {
     assert!(matches!(stranger.keep("b"), Err(OutboxError::OtherKey { .. })));
     assert!(matches!(outbox(folder.path()).keep(vec![0; 1 << 20]), Err(OutboxError::Client(_))));
 
-    // A folder in the draft's place makes each write fail.
+    // A directory in place of the temporary file makes each write fail.
     fs::create_dir(folder.path().join("outbox.new")).unwrap();
     assert!(matches!(outbox(folder.path()).keep("b"), Err(OutboxError::File { doing: "write", .. })));
     let lenient = outbox(folder.path()).best_effort();

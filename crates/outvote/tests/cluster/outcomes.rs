@@ -1,6 +1,6 @@
 //! The three outcomes: committed, rejected, pending.
 
-use crate::support::{Counter, count_up, error_of, in_the_end, settled};
+use crate::support::{Counter, count_up, error_of, final_count, settled};
 use outvote::{
     Answer, Application, Client, ClientError, Cluster, Context, KeyPair, Outcome, ReplicaId, Sequence,
     SessionKey, StateReader, StateWriter,
@@ -45,14 +45,14 @@ async fn without_a_quorum_a_request_is_pending_and_is_executed_once_when_the_quo
     for id in [2, 3] {
         cluster.start_replica(ReplicaId(id)).await.expect("started");
     }
-    assert_eq!(in_the_end(&client, finished).await, 2);
+    assert_eq!(final_count(&client, finished).await, 2);
     assert_eq!(count_up(&client).await, 3);
     cluster.stop().await;
 }
 
-// R7: a program that runs again finds what it did before, also where replicas are late.
+// R7: a restarted program sees its earlier writes, even if some replicas lag.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nobody_is_given_an_answer_from_before_what_another_client_has_seen() {
+async fn a_response_is_never_older_than_the_block_that_an_earlier_client_saw() {
     const SEEN: Sequence = Sequence(20);
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
@@ -78,10 +78,10 @@ async fn nobody_is_given_an_answer_from_before_what_another_client_has_seen() {
     cluster.stop().await;
 }
 
-/// Answers with what only one replica knows.
-struct Moody(u8);
+/// Returns a result that differs at each replica.
+struct NonDeterministic(u8);
 
-impl Application for Moody {
+impl Application for NonDeterministic {
     fn apply(&self, _: &Context, _: &[u8], _: &mut StateWriter<'_>) -> Answer {
         Answer::done(vec![self.0])
     }
@@ -91,12 +91,12 @@ impl Application for Moody {
     }
 }
 
-// R3: it was executed and has no outcome, however often one asks; the reason is said instead.
+// R3: the request was executed but never gets an outcome, so the client reports the reason instead.
 // Faults: F-P08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_application_that_answers_differently_at_each_replica_is_named_as_the_reason() {
     let made = AtomicU8::new(0);
-    let cluster = Cluster::start(4, move || Moody(made.fetch_add(1, Ordering::SeqCst))).await;
+    let cluster = Cluster::start(4, move || NonDeterministic(made.fetch_add(1, Ordering::SeqCst))).await;
     let cluster = cluster.expect("started");
     let client = impatient(&cluster).await;
     let error = error_of(&client, client.submit_bytes(b"up".to_vec()).await).await;

@@ -1,21 +1,20 @@
 //! Tests poison requests, which fail when they are executed. They are rejected, and the cluster
 //! continues.
 
-use crate::support::{Counter, count_up, own, settled, until, until_level};
+use crate::support::{Counter, count_up, own, settled, until, until_caught_up};
 use outvote::{
     Answer, Application, Blob, Cluster, Context, Operation, Outcome, ReplicaId, StateReader, StateWriter,
 };
 use std::time::Duration;
 
-/// Counts as the counter does, panics at `panic`, and takes longer than two windows of the view at
-/// `slow`.
+/// A counter that panics on `panic`, and takes longer than two view timeouts on `slow`.
 #[derive(Default)]
-struct Delicate(Counter);
+struct Fragile(Counter);
 
-/// More than the time after which a leader that lets a request wait is deposed.
+/// Longer than the timeout after which a leader is replaced for delaying a request.
 const SLOW: Duration = Duration::from_millis(1_300);
 
-impl Application for Delicate {
+impl Application for Fragile {
     fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
         assert!(operation != b"panic", "the planted panic");
         if operation == b"slow" {
@@ -33,17 +32,16 @@ fn operation(payload: &[u8]) -> Vec<Operation> {
     vec![Operation { author: None, query: false, payload: Blob::new(payload.to_vec()).unwrap() }]
 }
 
-/// A request on which every replica's application panics, the leader's first, is refused; one that
-/// stalls all of them is executed once. In between and afterwards the others' requests are
-/// executed, each once, and no replica is worse off.
+/// A request that makes every replica's application panic is rejected, and one that stalls them all
+/// is executed once. Other clients' requests are executed once each, and no replica is harmed.
 // Faults: F-L19, F-P07
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn poison_is_refused_and_the_others_go_on() {
-    let mut cluster = Cluster::start(4, Delicate::default).await.expect("started");
+    let mut cluster = Cluster::start(4, Fragile::default).await.expect("started");
     let (poisoner, client) =
         (cluster.client().await.expect("connected"), cluster.client().await.expect("connected"));
     assert_eq!(count_up(&client).await, 1);
-    // Sent all at once, and the others' beside them.
+    // Send them all at once, together with other clients' requests.
     let poison: Vec<_> = (0..20).map(|_| poisoner.start(operation(b"panic"))).collect();
     for expected in 2..=40 {
         assert_eq!(count_up(&client).await, expected);
@@ -55,7 +53,7 @@ async fn poison_is_refused_and_the_others_go_on() {
         };
         assert_eq!(rejected.code, "application-panicked");
     }
-    // One that stalls whoever executes it, and so every leader in turn.
+    // This request stalls every replica that executes it, and therefore each leader in turn.
     let slow = poisoner.start(operation(b"slow"));
     let others = async {
         for _ in 0..10 {
@@ -67,17 +65,17 @@ async fn poison_is_refused_and_the_others_go_on() {
     assert!(matches!(finished.outcome, Outcome::Committed(_)));
     assert_eq!(count_up(&client).await, 52, "40, one that was slow, ten beside it, and this one");
     for id in (1..4).map(ReplicaId) {
-        until_level(&cluster, id, ReplicaId(0)).await;
+        until_caught_up(&cluster, id, ReplicaId(0)).await;
         until("its state is that of the others", || {
             let (own, first) = (own(&cluster, id), own(&cluster, ReplicaId(0)));
             own.executed == first.executed && !own.repairing
         })
         .await;
     }
-    // Whoever starts again executes it again, and is there again.
+    // A restarted replica executes the request again, and rejoins.
     cluster.stop_replica(ReplicaId(0)).await.expect("stopped");
     cluster.start_replica(ReplicaId(0)).await.expect("started");
     assert_eq!(count_up(&client).await, 53);
-    until_level(&cluster, ReplicaId(0), ReplicaId(1)).await;
+    until_caught_up(&cluster, ReplicaId(0), ReplicaId(1)).await;
     cluster.stop().await;
 }

@@ -3,14 +3,15 @@
 use crate::support::{Counter, count_of, count_up};
 use outvote::{Client, Cluster, Mode, ReplicaId, SignedAnswer};
 
-/// It has no identity, so it cannot order a question that replicas differ on.
+/// Connects a client without an identity, which cannot send a query through consensus if the
+/// replicas disagree.
 async fn stranger(cluster: &Cluster) -> Client {
     Client::builder(cluster.committee().clone()).connect().await.expect("connected")
 }
 
 // R10
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stranger_sees_the_latest_without_a_block_while_a_replica_is_away() {
+async fn an_anonymous_client_reads_the_latest_state_without_a_block_while_a_replica_is_offline() {
     for (mode, replicas) in [(Mode::Byzantine, 4), (Mode::Federated, 3)] {
         let mut cluster = Cluster::of(replicas).mode(mode).start(Counter::default).await.expect("started");
         let (writer, reader) = (cluster.client().await.expect("connected"), stranger(&cluster).await);
@@ -18,17 +19,17 @@ async fn a_stranger_sees_the_latest_without_a_block_while_a_replica_is_away() {
             if round == 10 {
                 cluster.stop_replica(ReplicaId(0)).await.expect("stopped");
             }
-            let told = count_up(&writer).await;
+            let written = count_up(&writer).await;
             let answered = reader.query_latest("").await.expect("answered");
-            assert_eq!((count_of(&answered.answer), answered.ordered), (told, false), "{mode:?}");
+            assert_eq!((count_of(&answered.answer), answered.ordered), (written, false), "{mode:?}");
         }
         cluster.stop().await;
     }
 }
 
-// R7, R11: every block changes the answer.
+// R7, R11: every block changes the response.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn under_load_and_beside_a_liar_answers_come_signed_for_a_third_party() {
+async fn responses_have_transferable_proofs_under_load_and_with_a_liar() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     cluster.behave(ReplicaId(3), "corrupt-answers").expect("a demo cluster");
     let mut load = tokio::task::JoinSet::new();
@@ -50,14 +51,14 @@ async fn under_load_and_beside_a_liar_answers_come_signed_for_a_third_party() {
     cluster.stop().await;
 }
 
-// R10, R12: more reads than a connection may have answered at once, one with a long answer.
+// R10, R12: more concurrent reads than one connection allows, and one has a long response.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn many_reads_at_once_show_the_latest_beside_a_liar() {
+async fn concurrent_reads_see_the_latest_state_despite_a_liar() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     cluster.behave(ReplicaId(3), "corrupt-answers").expect("a demo cluster");
     let (writer, reader) = (cluster.client().await.expect("connected"), stranger(&cluster).await);
     for _ in 0..4 {
-        let (told, mut reads) = (count_up(&writer).await, tokio::task::JoinSet::new());
+        let (written, mut reads) = (count_up(&writer).await, tokio::task::JoinSet::new());
         for number in 0..150 {
             let reader = reader.clone();
             reads.spawn(async move {
@@ -66,12 +67,12 @@ async fn many_reads_at_once_show_the_latest_beside_a_liar() {
                 assert!(answered.signed().is_none());
                 match question {
                     "big" => assert!(answered.answer.length() > 500_000),
-                    _ => assert_eq!(count_of(&answered.answer), told),
+                    _ => assert_eq!(count_of(&answered.answer), written),
                 }
             });
         }
         reads.join_all().await;
-        assert_eq!(count_of(&reader.read("count").await.expect("answered").answer), told);
+        assert_eq!(count_of(&reader.read("count").await.expect("answered").answer), written);
     }
     cluster.stop().await;
 }

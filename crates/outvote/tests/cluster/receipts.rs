@@ -15,10 +15,10 @@ async fn a_receipt_proves_what_was_done_and_nothing_else() {
     let receipt = client.receipt(finished.ticket, 0).await.expect("a receipt");
     let committee = cluster.committee().committee.clone();
     let text = receipt.to_json();
-    let verdict = Receipt::from_json(&text).expect("parsed").verify(&committee).expect("holds");
-    assert_eq!((verdict.sequence, verdict.kind), (done.sequence, ResultKind::Applied));
-    assert_eq!((verdict.payload.as_slice(), count_of(&verdict.answer)), (&b"proven"[..], 2));
-    assert_eq!(Some(verdict.author), client.session());
+    let proven = Receipt::from_json(&text).expect("parsed").verify(&committee).expect("holds");
+    assert_eq!((proven.sequence, proven.kind), (done.sequence, ResultKind::Applied));
+    assert_eq!((proven.payload.as_slice(), count_of(&proven.answer)), (&b"proven"[..], 2));
+    assert_eq!(Some(proven.author), client.session());
 
     let by_place = client.receipt_at(done.sequence, 0).await.expect("a receipt by its place");
     assert_eq!(by_place.verify(&committee).expect("holds").payload, b"proven");
@@ -35,8 +35,11 @@ async fn a_receipt_proves_what_was_done_and_nothing_else() {
         forged[at] = if forged[at] == b'1' { b'2' } else { b'1' };
         let forged = String::from_utf8(forged).unwrap();
         let Ok(forged) = Receipt::from_json(&forged) else { continue };
-        if let Ok(said) = forged.verify(&committee) {
-            assert_eq!(said, verdict, "a changed receipt may hold only if it says the same (at {at})");
+        if let Ok(forged_result) = forged.verify(&committee) {
+            assert_eq!(
+                forged_result, proven,
+                "a changed receipt may hold only if it says the same (at {at})"
+            );
         }
     }
     cluster.stop().await;

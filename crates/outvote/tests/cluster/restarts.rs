@@ -1,7 +1,7 @@
 //! Tests what a replica still knows and serves after a restart.
 
-use crate::support::{Counter, count_of, count_up, own, until, until_level};
-use crate::wire::{connect_to, hear, say};
+use crate::support::{Counter, count_of, count_up, own, until, until_caught_up};
+use crate::wire::{connect_to, receive, say};
 use outvote::{Blob, Cluster, KeyPair, Nonce, Operation, ReplicaId, ResultKind, Sequence};
 use outvote_crypto::sign_request;
 use outvote_transport::{FrameReader, FrameWriter};
@@ -12,7 +12,7 @@ use std::time::Duration;
 const FOLLOWER: ReplicaId = ReplicaId(2);
 const LAST: ReplicaId = ReplicaId(3);
 
-/// A request of one operation, under the session of this key.
+/// Builds a request with one operation for this key's session.
 pub(crate) fn request(cluster: &Cluster, key: &KeyPair, nonce: u64, payload: &[u8]) -> Request {
     let payload = Blob::new(payload.to_vec()).unwrap();
     let operations = BoundedVec::new(vec![Operation { author: None, query: false, payload }]).unwrap();
@@ -20,21 +20,21 @@ pub(crate) fn request(cluster: &Cluster, key: &KeyPair, nonce: u64, payload: &[u
     sign_request(key, &Domain::clients(&cluster.committee().committee.cluster_id()), body)
 }
 
-/// A connection of our own that hears of this session's results.
+/// Opens a raw connection that receives this session's results.
 async fn watch(cluster: &Cluster, id: ReplicaId, key: &KeyPair) -> (FrameReader, FrameWriter) {
     let (mut reader, mut writer) = connect_to(cluster, id).await;
-    assert!(matches!(hear(&mut reader).await, Some(ToClient::Welcome { .. })));
+    assert!(matches!(receive(&mut reader).await, Some(ToClient::Welcome { .. })));
     assert!(say(&mut writer, &ToReplica::Watch(BoundedVec::new(vec![key.public_key()]).unwrap())).await);
     (reader, writer)
 }
 
-/// Submits and waits for the result of this very request, which has one operation.
+/// Submits a request with one operation, and waits for its result.
 async fn submit(connection: &mut (FrameReader, FrameWriter), request: &Request) -> OperationOutcome {
     let (reader, writer) = connection;
     let submission = ToReplica::Submit(BoundedVec::new(vec![request.clone()]).unwrap());
     assert!(say(writer, &submission).await);
     loop {
-        if let ToClient::Results { reply, bundle, .. } = hear(reader).await.expect("an answer") {
+        if let ToClient::Results { reply, bundle, .. } = receive(reader).await.expect("an answer") {
             assert_eq!(bundle.result_root(), Some(reply.body.result_root), "proven");
             let found = bundle.results.iter().find(|result| result.request == request.digest());
             if let Some(found) = found {
@@ -44,7 +44,7 @@ async fn submit(connection: &mut (FrameReader, FrameWriter), request: &Request) 
     }
 }
 
-// P8: the pool has forgotten what was executed before the restart, the archive has not.
+// P8: after a restart, the pool has forgotten the executed requests, but the archive has not.
 // Faults: F-K04
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_request_from_before_a_restart_is_answered_and_is_neither_relayed_nor_held_against_the_leader() {
@@ -55,16 +55,16 @@ async fn a_request_from_before_a_restart_is_answered_and_is_neither_relayed_nor_
     let result = submit(&mut connection, &first).await;
     assert_eq!((result.kind, count_of(&result.answer)), (ResultKind::Applied, 1));
     assert_eq!(count_up(&cluster.client().await.expect("connected")).await, 2);
-    until_level(&cluster, FOLLOWER, ReplicaId(0)).await;
+    until_caught_up(&cluster, FOLLOWER, ReplicaId(0)).await;
 
     cluster.stop_replica(FOLLOWER).await.expect("stopped");
     cluster.start_replica(FOLLOWER).await.expect("started");
-    // It has executed these blocks; that they are committed, its peers tell it again.
+    // The replica has executed these blocks, and its peers tell it again that they are committed.
     let level = |id| {
         let own = own(&cluster, id);
         (own.committed, own.executed)
     };
-    // Two operations, one after the other, took two blocks at least.
+    // Two consecutive operations took at least two blocks.
     until("it is back", || level(FOLLOWER).0 >= 2 && level(FOLLOWER) == level(ReplicaId(0))).await;
     let next_block = Sequence(own(&cluster, FOLLOWER).committed + 1);
     let mut connection = watch(&cluster, FOLLOWER, &key).await;
@@ -72,33 +72,34 @@ async fn a_request_from_before_a_restart_is_answered_and_is_neither_relayed_nor_
         let again = submit(&mut connection, &first).await;
         assert_eq!(again, result, "what came of it the first time");
     }
-    // A crowd of copies in one message is answered in the connection's turns, and costs nobody else
-    // anything.
+    // Many copies in one message are answered within the connection's fair share, at no cost to
+    // other clients.
     let copies = BoundedVec::new(vec![first.clone(); 200]).unwrap();
     assert!(say(&mut connection.1, &ToReplica::Submit(copies)).await);
     let client = cluster.client().await.expect("connected");
     assert_eq!(count_up(&client).await, 3);
-    // The first answer comes, however long that takes, and those after it soon.
-    while !matches!(hear(&mut connection.0).await.expect("an answer"), ToClient::Results { .. }) {}
+    // Wait as long as necessary for the first result. The others follow quickly.
+    while !matches!(receive(&mut connection.0).await.expect("an answer"), ToClient::Results { .. }) {}
     let mut answers = 1;
-    while let Ok(heard) = tokio::time::timeout(Duration::from_millis(500), hear(&mut connection.0)).await {
+    while let Ok(heard) = tokio::time::timeout(Duration::from_millis(500), receive(&mut connection.0)).await {
         answers += usize::from(matches!(heard.expect("goes on"), ToClient::Results { .. }));
     }
     assert!(answers <= 200, "{answers} answers");
-    // Longer than any window: whatever it had relayed would be a reason to suspect the leader.
+    // Wait longer than any view timeout, because a relayed request would make the replica suspect
+    // the leader.
     tokio::time::sleep(Duration::from_millis(1500)).await;
     assert_eq!(own(&cluster, FOLLOWER).pending, 0);
 
-    // Another request under that nonce is none from before: it is ordered, and told that the nonce
-    // is used up.
+    // A different request with that nonce is new, so it is ordered and rejected for reusing the
+    // nonce.
     let other = request(&cluster, &key, 1, b"other");
     assert_eq!(submit(&mut connection, &other).await.kind, ResultKind::NonceReused);
     let last = request(&cluster, &key, 2, b"next");
     let next = submit(&mut connection, &last).await;
     assert_eq!((next.kind, count_of(&next.answer)), (ResultKind::Applied, 4));
-    // A leader that had been given the first one would have ordered it once more. How many blocks
-    // there are says nothing: where the machine pauses there is another leader, which begins with
-    // one.
+    // A leader that had received the first request would have ordered it again. The number of
+    // blocks proves nothing, because a pause of the machine causes a view change, which adds a
+    // block.
     let (mut follow, mut ordered) = (client.follow(next_block).await.expect("followed"), Vec::new());
     while !ordered.contains(&last.digest()) {
         let block = follow.next().await.expect("goes on").expect("a block");
@@ -108,9 +109,8 @@ async fn a_request_from_before_a_restart_is_answered_and_is_neither_relayed_nor_
     cluster.stop().await;
 }
 
-// A node that has stopped has nothing open any more: not for a connection that was being served,
-// and not for signatures that waited to be checked, whose requests were to be looked up in the
-// state database.
+// A stopped node keeps nothing open: neither for a connection that it was serving, nor for queued
+// signature checks whose requests it would have looked up in the state database.
 // Faults: F-P16
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_is_stopped_amid_a_flood_of_requests_can_be_started_at_once() {
@@ -135,13 +135,13 @@ async fn a_replica_that_is_stopped_amid_a_flood_of_requests_can_be_started_at_on
     cluster.stop().await;
 }
 
-// C6, D5: where blocks are given up, the last stable checkpoint outlives the processes that took
-// it, also when the database has gone on since.
+// C6, D5: when old blocks are deleted, the last stable checkpoint survives a restart, even if the
+// database has advanced since.
 // Faults: F-X05
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_last_checkpoint_is_served_after_a_restart_of_everybody_who_has_it() {
-    // Far from the next one: whenever the leader changes, as it does where a disk or the machine
-    // pauses, there is a block more.
+async fn the_last_checkpoint_is_served_after_all_replicas_that_have_it_restart() {
+    // Stay far from the next checkpoint, because each view change after a pause of the disk or the
+    // machine adds a block.
     const INTERVAL: u64 = 192;
     const LAST_COUNT: u64 = INTERVAL + 118;
     let builder =
@@ -153,7 +153,7 @@ async fn the_last_checkpoint_is_served_after_a_restart_of_everybody_who_has_it()
     for expected in 2..=INTERVAL {
         assert_eq!(count_up(&client).await, expected);
     }
-    // Some 7 MB follow the checkpoint: each of them flushes its database before the next one.
+    // About 7 MB follow the checkpoint, so each replica flushes its database before the next one.
     let payload = [b'x'; 60_000];
     for expected in INTERVAL + 1..=LAST_COUNT {
         assert_eq!(crate::support::submit(&client, &payload).await, expected);
@@ -170,7 +170,7 @@ async fn the_last_checkpoint_is_served_after_a_restart_of_everybody_who_has_it()
     for id in others() {
         cluster.start_replica(id).await.expect("started");
     }
-    // Nobody says anything, so there is no later checkpoint: what the one that was away needs is
+    // No client writes, so there is no later checkpoint, and the replica that was offline needs
     // this one.
     cluster.start_replica(LAST).await.expect("started");
     until("it has caught up", || own(&cluster, LAST).executed >= LAST_COUNT).await;

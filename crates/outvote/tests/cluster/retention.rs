@@ -30,13 +30,13 @@ async fn the_log_and_the_archive_stay_bounded_and_a_restart_works() {
         let log = cluster.home(id).unwrap().join("data/log");
         until(&format!("the log of {id} is short"), || bytes_in(&log) < 5 * MIB).await;
     }
-    // It says which blocks are given up, and comes once its state is on the disks of three, which
-    // may be slow.
+    // The checkpoint determines which blocks are deleted. It becomes stable once its state is on
+    // three disks, which may be slow.
     for id in (0..4).map(ReplicaId) {
         until("the last checkpoint is stable", || own(&cluster, id).stable_checkpoint >= 148).await;
     }
-    // Replicas may still be giving up blocks, one after the other: whoever asks for one that is
-    // gone is told where to begin.
+    // The replicas may still be deleting blocks. A request for a deleted block returns the oldest
+    // available one.
     let mut oldest = Sequence(1);
     let block = loop {
         let reader = cluster.client().await.expect("connected");
@@ -54,7 +54,7 @@ async fn the_log_and_the_archive_stay_bounded_and_a_restart_works() {
     let is_reported =
         matches!(pruned, Some(Err(SubscriptionError::Pruned { oldest, .. })) if oldest > Cursor::START);
     assert!(is_reported, "{pruned:?}");
-    // The report may be a tenth of a second late, and a request that was sent again a block more.
+    // The report may be 100 ms old, and a resent request may add a block.
     let executed = || own(&cluster, ReplicaId(0)).executed;
     until(&format!("twelve blocks are kept from {oldest} on"), || oldest.0 + 12 <= executed() + 1).await;
     assert!(oldest.0 + 40 > executed(), "{oldest} of {}", executed());

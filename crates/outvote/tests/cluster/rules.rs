@@ -1,12 +1,12 @@
-//! A cluster begins with the newest rules that all of its replicas know.
+//! A cluster starts with the newest rules version that all of its replicas support.
 
 use outvote::{Answer, Application, Cluster, Context, ReplicaId, StateReader, StateWriter};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Knows rules up to these, and answers with those that its cluster began with.
-struct Knows(u16);
+/// Supports rules up to this version, and returns the version with which its cluster started.
+struct SupportsRules(u16);
 
-impl Application for Knows {
+impl Application for SupportsRules {
     fn apply(&self, _: &Context, _: &[u8], state: &mut StateWriter<'_>) -> Answer {
         self.query(&[], &state.reader())
     }
@@ -22,9 +22,9 @@ impl Application for Knows {
 
 // G1
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_begins_with_the_rules_that_all_know_and_an_older_program_does_not_start() {
+async fn a_cluster_starts_with_the_rules_that_all_support_and_an_older_program_does_not_start() {
     let made = AtomicUsize::new(0);
-    let make = move || Knows([7, 5, 6, 4, 5][made.fetch_add(1, Ordering::Relaxed)]);
+    let make = move || SupportsRules([7, 5, 6, 4, 5][made.fetch_add(1, Ordering::Relaxed)]);
     let mut cluster = Cluster::of(4).without(ReplicaId(3)).start(make).await.expect("started");
     let client = cluster.client().await.expect("connected");
     client.submit_bytes("").await.expect("agreed");

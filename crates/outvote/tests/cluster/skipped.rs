@@ -1,6 +1,6 @@
 //! Lets a test report that it was skipped because this host lacks something.
 
-/// Says so where the gate looks: what a passed test prints nobody sees.
+/// Writes the reason to the file that CI reads, because the output of a passing test is hidden.
 #[allow(clippy::print_stderr, reason = "also says so to whoever runs the test by hand")]
 pub(crate) fn cannot_be_done_here(test: &str, needs: &str) {
     let line = format!("{test}: needs a host with {needs}\n");

@@ -1,6 +1,6 @@
 //! Tests saving a custom application's state to a snapshot, and starting replicas from it.
 
-use crate::full_disks::Tiny;
+use crate::full_disks::SmallDisk;
 use crate::skipped::cannot_be_done_here;
 use crate::support::{Counter, count_of, count_up, error_of, until};
 use outvote::{
@@ -15,7 +15,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::thread;
 
-/// A counter that came to three, stopped; and the key of who counted last.
+/// Counts to three and stops the replica. Returns the key of the last client.
 async fn three(folder: &Path) -> Arc<KeyPair> {
     let counter = Embedded::open(folder, Counter::default()).await.unwrap();
     let client = counter.client().await.unwrap();
@@ -28,14 +28,14 @@ async fn three(folder: &Path) -> Arc<KeyPair> {
 }
 
 async fn client_of(counter: &Embedded, keys: Arc<KeyPair>) -> Client {
-    // It gives up as early as a client may.
+    // Use the shortest deadline that a client allows.
     let tunables = Tunables { deadline_ms: 400, ..Tunables::default() };
     let builder = Client::builder(counter.handle().committee().clone()).identity(keys);
     builder.tunables(tunables).connect().await.unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_application_of_ones_own_goes_on_from_what_was_saved() {
+async fn a_users_application_continues_from_a_snapshot() {
     let folder = tempfile::tempdir().unwrap();
     let [old, new, file] = ["old", "new", "counter.snapshot"].map(|name| folder.path().join(name));
     let keys = three(&old).await;
@@ -48,7 +48,7 @@ async fn an_application_of_ones_own_goes_on_from_what_was_saved() {
     let answered = counter.client().await.unwrap().query("").await.unwrap();
     assert_eq!(count_of(&answered.answer), 3);
 
-    // R3: what was executed before is not executed again, and its client does not wait for ever.
+    // R3: an earlier request is not executed again, and its client does not wait forever.
     let client = client_of(&counter, Arc::clone(&keys)).await;
     let up = Operation { author: None, query: false, payload: Blob::new(b"up".to_vec()).unwrap() };
     let operations = BoundedVec::new(vec![up]).unwrap();
@@ -60,7 +60,7 @@ async fn an_application_of_ones_own_goes_on_from_what_was_saved() {
     assert_eq!(count_up(&client).await, 4);
     counter.stop().await;
 
-    // The log knows nothing of what was before, and the snapshot has it.
+    // The log lacks the earlier blocks, so only the snapshot has that state.
     fs::remove_file(new.join("data/state.redb")).unwrap();
     let refused = Embedded::open(&new, Counter::default()).await.unwrap_err().to_string();
     assert!(refused.contains("Snapshot::restore") && refused.contains("were left unchanged"), "{refused}");
@@ -70,7 +70,7 @@ async fn an_application_of_ones_own_goes_on_from_what_was_saved() {
     counter.stop().await;
 }
 
-/// A file of which somebody hears whenever it is read.
+/// A file that calls a function whenever it is read.
 struct Watched<F>(fs::File, F);
 
 impl<F: FnMut()> Read for Watched<F> {
@@ -99,7 +99,7 @@ async fn a_state_is_restored_whole_or_not_at_all_and_never_in_the_place_of_anoth
     let refused = saved.restore(&home).unwrap_err().to_string();
     assert!(refused.contains("state.redb already exists"), "{refused}");
 
-    // Somebody puts it back from a copy while it is restored.
+    // Another process restores the database from a copy during the restore.
     fs::rename(&state, &aside).unwrap();
     let put_back = || {
         if left() == ["state.redb.new"] {
@@ -114,7 +114,7 @@ async fn a_state_is_restored_whole_or_not_at_all_and_never_in_the_place_of_anoth
     assert!(refused.contains("state.redb already exists"), "{refused}");
     assert!(fs::read(&state).unwrap() == whole && left() == ["state.redb"]);
 
-    // The snapshot lacks its end, and then a program was killed.
+    // The snapshot is truncated, and a later attempt is killed.
     fs::remove_file(&state).unwrap();
     let bytes = fs::read(&file).unwrap();
     fs::write(&file, &bytes[..bytes.len() - 1]).unwrap();
@@ -123,7 +123,7 @@ async fn a_state_is_restored_whole_or_not_at_all_and_never_in_the_place_of_anoth
     fs::write(&file, bytes).unwrap();
     fs::write(data.join("state.redb.new"), "half of").unwrap();
     fs::write(data.join("state.redb.suspect"), "what was seen in the lost one").unwrap();
-    // Of several at once one does it, and none of the others takes anything away.
+    // Exactly one of several concurrent restores succeeds, and the others delete nothing.
     let restored = thread::scope(|scope| {
         let all = [(); 3].map(|()| scope.spawn(|| saved.restore(&home).is_ok()));
         all.map(|one| one.join().unwrap())
@@ -135,7 +135,7 @@ async fn a_state_is_restored_whole_or_not_at_all_and_never_in_the_place_of_anoth
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_cannot_be_saved_says_why_and_leaves_nothing() {
+async fn a_failed_save_reports_its_cause_and_leaves_no_files() {
     let folder = tempfile::tempdir().unwrap();
     let [home, small] = ["home", "small"].map(|name| folder.path().join(name));
     three(&home).await;
@@ -159,9 +159,9 @@ async fn what_cannot_be_saved_says_why_and_leaves_nothing() {
     counter.stop().await;
     assert_eq!(names(), 0);
 
-    // Less than the state takes.
-    let Some(tiny) = Tiny::empty(&small, "size=8k") else {
-        let test = "snapshots::what_cannot_be_saved_says_why_and_leaves_nothing";
+    // The file system is smaller than the state.
+    let Some(tiny) = SmallDisk::empty(&small, "size=8k") else {
+        let test = "snapshots::a_failed_save_reports_its_cause_and_leaves_no_files";
         return cannot_be_done_here(test, "the right to mount a tmpfs");
     };
     let text = refused(&file);
@@ -176,9 +176,9 @@ async fn what_cannot_be_saved_says_why_and_leaves_nothing() {
     Snapshot::save([&home], Counter::default, &file).unwrap();
 }
 
-// Replicas that are told to stop may still crown a leader, and its empty block may end half agreed.
+// Stopping replicas may still elect a leader, whose empty block may end up only partly committed.
 #[tokio::test(flavor = "multi_thread")]
-async fn empty_blocks_are_no_requests_under_way() {
+async fn empty_blocks_do_not_count_as_pending_requests() {
     let folder = tempfile::tempdir().unwrap();
     let stopped = || StoppedReplica::open(&Home::new(folder.path()), Box::new(Counter::default())).unwrap();
     three(folder.path()).await;

@@ -6,8 +6,8 @@ use outvote::{Answer, Client, Cluster, KeyPair, Outcome, ResultKind, Sequence, S
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Follows from a cursor until so many operations were applied; gives their payloads and the next
-/// cursor.
+/// Follows the stream until `count` operations were applied, and returns their payloads and the
+/// next cursor.
 async fn take(client: &Client, from: Sequence, count: usize) -> (Vec<Vec<u8>>, Sequence) {
     let mut follow = client.follow(from).await.expect("followed");
     let (mut payloads, mut cursor) = (Vec::new(), from);
@@ -15,7 +15,7 @@ async fn take(client: &Client, from: Sequence, count: usize) -> (Vec<Vec<u8>>, S
         let block = follow.next().await.expect("goes on").expect("a block");
         assert_eq!(block.header.sequence, cursor, "no block is left out or repeated");
         payloads.extend(block.applied().map(|operation| operation.payload.to_vec()));
-        // The user's database would store this together with what the block changed.
+        // A user's database would store the cursor together with the block's changes.
         cursor = block.header.sequence.next();
     }
     (payloads, cursor)
@@ -47,8 +47,8 @@ async fn a_stored_cursor_resumes_exactly_once() {
     cluster.stop().await;
 }
 
-/// Requests whose answers are longer than a message together. One request alone may not have so
-/// much (E12).
+/// The number of requests whose results together exceed one message. A single request may not have
+/// that much (E12).
 const BIG_REQUESTS: u64 = 12;
 
 fn assert_big(answer: &Answer) {
@@ -56,8 +56,8 @@ fn assert_big(answer: &Answer) {
     assert_eq!(bytes.len(), BIG_BYTES);
 }
 
-// E3, E12: what waited for an earlier request of its session is executed with it, so all their
-// answers are in one block.
+// E3, E12: requests that were held for an earlier one of their session are executed with it, so all
+// results are in one block.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn results_longer_than_a_message_come_in_pages() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
@@ -65,7 +65,7 @@ async fn results_longer_than_a_message_come_in_pages() {
     let signer: SessionKey = Arc::<KeyPair>::clone(&key);
     let client = Client::builder(cluster.committee().clone()).identity(signer).connect().await;
     let client = client.expect("connected");
-    // With each outcome a session may have one more under way.
+    // Each outcome lets the session have one more request in flight.
     for _ in 0..BIG_REQUESTS {
         count_up(&client).await;
     }
@@ -73,7 +73,7 @@ async fn results_longer_than_a_message_come_in_pages() {
     let first = BIG_REQUESTS + 1;
     let mut started: Vec<Submission> = (first + 1..first + BIG_REQUESTS).map(start).collect();
     let mut follow = client.follow(Sequence(1)).await.expect("followed");
-    // A client that has waited for a second sends them again, and they are held again.
+    // The client resends the requests after a second, and they are held again.
     let mut held = BTreeSet::new();
     while held.len() < started.len() {
         let block = follow.next().await.expect("goes on").expect("a block");

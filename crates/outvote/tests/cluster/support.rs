@@ -8,15 +8,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// Counts operations; answers with the count. An operation that begins with `no` is refused; `big`
-/// is answered at length.
+/// Counts operations and returns the count. It rejects an operation that starts with `no`, and
+/// returns a long result for `big`.
 #[derive(Default)]
 pub(crate) struct Counter {
     /// While it is set, this replica counts wrongly.
     pub(crate) is_wrong: Option<Arc<AtomicBool>>,
 }
 
-/// The length of an answer to `big`.
+/// The length of the result of `big`.
 pub(crate) const BIG_BYTES: usize = 1_000_000;
 
 fn number(bytes: Option<impl AsRef<[u8]>>) -> u64 {
@@ -47,11 +47,11 @@ impl Application for Counter {
     }
 }
 
-/// How long anything is waited for that must come.
+/// The time limit for waiting on a condition.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
-/// What came of a request in the end. Where the machine is slow or stands still its client's
-/// deadline may pass before: then nothing is known yet, and it asks again.
+/// Returns a request's final outcome. On a slow machine the client's deadline may pass first, so
+/// this asks again while the request is pending.
 pub(crate) async fn settled(client: &Client, mut finished: Finished) -> Finished {
     let begun = Instant::now();
     while matches!(finished.outcome, Outcome::Pending) && begun.elapsed() < PATIENCE {
@@ -60,7 +60,8 @@ pub(crate) async fn settled(client: &Client, mut finished: Finished) -> Finished
     finished
 }
 
-/// Why a request gets no outcome. Until enough replicas have answered, it only waits.
+/// Returns the error for a request that gets no outcome. The request stays pending until enough
+/// replicas have responded.
 pub(crate) async fn error_of(client: &Client, mut asked: Result<Finished, ClientError>) -> ClientError {
     for _ in 0..20 {
         let Ok(Finished { ticket, outcome: Outcome::Pending }) = asked else { break };
@@ -69,15 +70,15 @@ pub(crate) async fn error_of(client: &Client, mut asked: Result<Finished, Client
     asked.expect_err("nobody can say what came of it")
 }
 
-/// The count that a request led to.
-pub(crate) async fn in_the_end(client: &Client, finished: Finished) -> u64 {
+/// Returns the count after a request.
+pub(crate) async fn final_count(client: &Client, finished: Finished) -> u64 {
     committed(settled(client, finished).await.outcome)
 }
 
-/// The count that an operation led to.
+/// Executes an operation, and returns the new count.
 pub(crate) async fn submit(client: &Client, operation: &[u8]) -> u64 {
     let finished = client.submit_bytes(operation.to_vec()).await.expect("submitted");
-    in_the_end(client, finished).await
+    final_count(client, finished).await
 }
 
 fn committed(outcome: Outcome) -> u64 {
@@ -102,12 +103,12 @@ pub(crate) fn leader(cluster: &Cluster) -> ReplicaId {
     ReplicaId((views.max().unwrap() % 4) as u16)
 }
 
-/// A replica's own line in its own report.
+/// Returns a replica's entry in its own report.
 pub(crate) fn own(cluster: &Cluster, id: ReplicaId) -> outvote::ReplicaReport {
     cluster.report(id).expect("running").replicas[id.index()].clone()
 }
 
-/// Waits until this holds.
+/// Waits until the condition holds.
 pub(crate) async fn until(what: &str, mut holds: impl FnMut() -> bool) {
     let begun = Instant::now();
     while !holds() {
@@ -118,12 +119,12 @@ pub(crate) async fn until(what: &str, mut holds: impl FnMut() -> bool) {
     }
 }
 
-/// Waits until this replica has executed what that one has.
-pub(crate) async fn until_level(cluster: &Cluster, id: ReplicaId, with: ReplicaId) {
-    // A report is renewed every 100 ms: what it says now may be from before the operations that the
-    // test has just done.
+/// Waits until replica `id` has executed every block that replica `with` has.
+pub(crate) async fn until_caught_up(cluster: &Cluster, id: ReplicaId, with: ReplicaId) {
+    // A report is refreshed every 100 ms, so it may predate the test's latest operations.
     let before = own(cluster, with).executed;
-    // Counted, and not timed: it is not renewed either while the machine stands still.
+    // Count rounds instead of time, because the report is not refreshed while the machine is
+    // paused.
     for _ in 0..15 {
         if own(cluster, with).executed != before {
             break;

@@ -1,6 +1,6 @@
 //! Tests scheduled leader rotation, which the committee can enable.
 
-use crate::support::{Counter, count_up, until_level};
+use crate::support::{Counter, count_up, until_caught_up};
 use outvote::{Cluster, ReplicaId};
 use std::time::{Duration, Instant};
 
@@ -12,7 +12,7 @@ fn view(cluster: &Cluster) -> u64 {
     reports.max().unwrap()
 }
 
-/// A cluster whose leaders take turns. A leader must seem dead for long, so that only turns change
+/// Starts a cluster with leader rotation. The view timeout is long, so that only rotation changes
 /// the view.
 async fn rotating(blocks: u64, time: Duration) -> Cluster {
     let builder = Cluster::of(4).tenure(blocks, time).configure(|config| config.timeouts.view_ms = 10_000);
@@ -28,8 +28,8 @@ fn nobody_is_accused(cluster: &Cluster) {
     }
 }
 
-// P12: under work each leader has its blocks, and its clients notice nothing; without work nobody's
-// turn ends.
+// P12: under load, each leader proposes its share of blocks without disturbing clients. An idle
+// leader is not rotated.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leaders_take_turns_after_so_many_blocks_and_not_when_idle() {
     let cluster = rotating(10, Duration::ZERO).await;
@@ -37,19 +37,19 @@ async fn leaders_take_turns_after_so_many_blocks_and_not_when_idle() {
     for expected in 1..=100 {
         assert_eq!(count_up(&client).await, expected);
     }
-    until_level(&cluster, FOLLOWER, ReplicaId(0)).await;
-    // The last block may have ended a turn, and the next leader has no work: so there is one more
-    // turn at most, however long it takes and however long one waits.
+    until_caught_up(&cluster, FOLLOWER, ReplicaId(0)).await;
+    // The last block may have ended a turn, and the next leader is idle, so at most one more turn
+    // follows.
     tokio::time::sleep(Duration::from_millis(2_500)).await;
     let turns = view(&cluster);
-    // One operation after the other is one block each, and each view begins with one that does not
+    // Each consecutive operation takes one block, and each view begins with a block that does not
     // count.
     assert!((9..=10).contains(&turns), "{turns} turns for a hundred blocks");
     nobody_is_accused(&cluster);
     cluster.stop().await;
 }
 
-// P12: by time, from the first work on.
+// P12: rotation by time, counted from the leader's first work.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leaders_take_turns_after_so_long_and_not_when_idle() {
     let cluster = rotating(0, Duration::from_millis(500)).await;
@@ -63,12 +63,12 @@ async fn leaders_take_turns_after_so_long_and_not_when_idle() {
         assert_eq!(count_up(&client).await, expected);
     }
     let busy = begun.elapsed();
-    // Reports are late: one more turn may have ended before the work did.
+    // Reports lag, so one more turn may have ended before the work did.
     tokio::time::sleep(Duration::from_secs(1)).await;
     let turns = view(&cluster);
     assert!(u128::from(turns) <= busy.as_millis() / 500 + 1, "{turns} turns of half a second in {busy:?}");
-    // The last one's turn ends once more, whenever that is; the next leader has no work, so its
-    // turn never begins. Turns without work would be six in this time.
+    // The last leader's turn still ends, but the next leader is idle, so its turn never begins. If
+    // idle leaders rotated, there would be six turns in this time.
     tokio::time::sleep(Duration::from_secs(3)).await;
     let last = view(&cluster);
     assert!(last <= turns + 1, "{last} after {turns}: an idle cluster does not rotate");

@@ -17,7 +17,7 @@ async fn connect(cluster: &Cluster) -> (FrameReader, FrameWriter) {
     connect_to(cluster, FIRST).await
 }
 
-/// A connection of our own to one replica.
+/// Opens a raw connection to one replica.
 pub(crate) async fn connect_to(cluster: &Cluster, id: ReplicaId) -> (FrameReader, FrameWriter) {
     let file = cluster.committee();
     let key = file.committee.members[id.index()].link_key;
@@ -29,7 +29,7 @@ pub(crate) async fn say(writer: &mut FrameWriter, message: &ToReplica) -> bool {
 }
 
 /// The next message, or `None` at the end of the connection.
-pub(crate) async fn hear(reader: &mut FrameReader) -> Option<ToClient> {
+pub(crate) async fn receive(reader: &mut FrameReader) -> Option<ToClient> {
     let heard = tokio::time::timeout(PATIENCE, reader.next()).await.expect("not for ever");
     heard.ok().flatten().map(|frame| decode(&frame).expect("a message"))
 }
@@ -44,9 +44,9 @@ async fn bytes_that_are_no_message_end_the_connection_and_nothing_else() {
         [vec![0xFF; 40], encode(&ToReplica::Follow { from: Sequence(1) })[..5].to_vec(), Vec::new()]
     {
         let (mut reader, mut writer) = connect(&cluster).await;
-        assert!(matches!(hear(&mut reader).await, Some(ToClient::Welcome { .. })));
+        assert!(matches!(receive(&mut reader).await, Some(ToClient::Welcome { .. })));
         let _ = writer.send(&[nonsense]).await;
-        assert_eq!(hear(&mut reader).await, None);
+        assert_eq!(receive(&mut reader).await, None);
     }
     for expected in 1..=3 {
         assert_eq!(count_up(&client).await, expected);
@@ -57,11 +57,11 @@ async fn bytes_that_are_no_message_end_the_connection_and_nothing_else() {
 // P9
 // Faults: F-K01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_bad_signature_is_named_and_its_connection_cut_off_while_others_go_on() {
+async fn a_bad_signature_is_reported_and_closes_only_its_own_connection() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     let (mut reader, mut writer) = connect(&cluster).await;
-    assert!(matches!(hear(&mut reader).await, Some(ToClient::Welcome { .. })));
+    assert!(matches!(receive(&mut reader).await, Some(ToClient::Welcome { .. })));
     let session = KeyPair::generate().expect("random").public_key();
     let payload = Blob::new(b"forged".to_vec()).unwrap();
     let operations = BoundedVec::new(vec![Operation { author: None, query: false, payload }]).unwrap();
@@ -69,7 +69,7 @@ async fn a_bad_signature_is_named_and_its_connection_cut_off_while_others_go_on(
     let forged = Request { body: body.into(), signature: Signature([7; 64]) };
     let begun = Instant::now();
     assert!(say(&mut writer, &ToReplica::Submit(BoundedVec::new(vec![forged]).unwrap())).await);
-    let Some(ToClient::Invalid { session: named, nonce, reason }) = hear(&mut reader).await else {
+    let Some(ToClient::Invalid { session: named, nonce, reason }) = receive(&mut reader).await else {
         panic!("the client is told")
     };
     assert_eq!((named, nonce), (session, Nonce(1)));
@@ -77,7 +77,7 @@ async fn a_bad_signature_is_named_and_its_connection_cut_off_while_others_go_on(
     for expected in 1..=5 {
         assert_eq!(count_up(&client).await, expected, "another client behind the same address");
     }
-    assert_eq!(hear(&mut reader).await, None, "the connection is closed");
+    assert_eq!(receive(&mut reader).await, None, "the connection is closed");
     assert!(begun.elapsed() >= Duration::from_secs(2), "after a while, so that a flood is slow");
     cluster.stop().await;
 }
@@ -85,10 +85,10 @@ async fn a_bad_signature_is_named_and_its_connection_cut_off_while_others_go_on(
 // P9
 // Faults: F-K01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_more_signatures_of_a_connection_are_checked_in_vain_than_were_good() {
+async fn a_connections_valid_signatures_limit_how_many_invalid_ones_are_checked() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let (mut reader, mut writer) = connect(&cluster).await;
-    assert!(matches!(hear(&mut reader).await, Some(ToClient::Welcome { .. })));
+    assert!(matches!(receive(&mut reader).await, Some(ToClient::Welcome { .. })));
     let good = request_of(&cluster, &KeyPair::generate().expect("random"));
     let bad = |number: u64| {
         let body = RequestBody { nonce: Nonce(number), ..RequestBody::clone(&good.body) };
@@ -97,12 +97,12 @@ async fn no_more_signatures_of_a_connection_are_checked_in_vain_than_were_good()
     let requests = std::iter::once(good.clone()).chain((2..200).map(bad)).collect();
     assert!(say(&mut writer, &ToReplica::Submit(BoundedVec::new(requests).unwrap())).await);
     let mut refused = Vec::new();
-    while let Some(message) = hear(&mut reader).await {
+    while let Some(message) = receive(&mut reader).await {
         if let ToClient::Invalid { nonce, .. } = message {
             refused.push(nonce);
         }
     }
-    // One signature first, which is good; then two, which are not; and no third time.
+    // The replica checks one valid signature, then two invalid ones, and then no more.
     assert_eq!(refused, [Nonce(2), Nonce(3)]);
     cluster.stop().await;
 }
@@ -110,12 +110,12 @@ async fn no_more_signatures_of_a_connection_are_checked_in_vain_than_were_good()
 // B1, B3
 // Faults: F-K12
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_client_that_asks_and_never_reads_is_disconnected_while_others_go_on() {
+async fn a_client_that_queries_and_never_reads_is_disconnected_while_others_continue() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
     let (mut reader, mut writer) = connect(&cluster).await;
-    // It goes on asking until the connection is gone, 100 questions at a time: one by one, the
-    // replica might be through with some of them before the next ones leave.
+    // Keep querying until the connection closes. Send 100 queries at a time, because the replica
+    // might otherwise answer them as fast as they arrive.
     let asking = tokio::spawn(async move {
         let ask = |id| {
             let question = Blob::new(b"big".to_vec()).unwrap();
@@ -135,14 +135,14 @@ async fn a_client_that_asks_and_never_reads_is_disconnected_while_others_go_on()
     }
     let asked = tokio::time::timeout(PATIENCE, asking).await.expect("disconnected").expect("asked");
     let mut answers = 0;
-    while let Some(message) = hear(&mut reader).await {
+    while let Some(message) = receive(&mut reader).await {
         answers += u64::from(matches!(message, ToClient::Answer { .. }));
     }
     assert!(asked >= 40 && answers < 100, "{asked} MB were asked for, and {answers} MB were kept for it");
     cluster.stop().await;
 }
 
-/// A request of a session of its own.
+/// Builds a request for this key's session.
 pub(crate) fn request_of(cluster: &Cluster, key: &KeyPair) -> Request {
     let payload = Blob::new(b"up".to_vec()).unwrap();
     let operations = BoundedVec::new(vec![Operation { author: None, query: false, payload }]).unwrap();
@@ -150,7 +150,7 @@ pub(crate) fn request_of(cluster: &Cluster, key: &KeyPair) -> Request {
     sign_request(key, &Domain::clients(&cluster.committee().committee.cluster_id()), body)
 }
 
-/// How long ten operations of this client take, one after the other.
+/// Returns the time that this client needs for ten consecutive operations.
 async fn ten_operations(client: &Client) -> Duration {
     let begun = Instant::now();
     for _ in 0..10 {
@@ -159,11 +159,11 @@ async fn ten_operations(client: &Client) -> Duration {
     begun.elapsed()
 }
 
-// P8: a request of a session that is new costs 20 signatures besides its own: 95 requests a second,
-// 24 of them at once.
+// P8: a new session's request costs 20 signatures besides its own, which allows 95 requests per
+// second with a burst of 24.
 // Faults: F-K17
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flood_of_good_requests_waits_at_its_own_door_while_others_go_on() {
+async fn a_flood_of_valid_requests_is_rate_limited_while_other_clients_continue() {
     let builder = Cluster::of(4).configure(|config| config.limits.client_signatures_per_second = 2000);
     let cluster = builder.start(Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
@@ -181,13 +181,13 @@ async fn a_flood_of_good_requests_waits_at_its_own_door_while_others_go_on() {
     let counting = tokio::spawn(async move { ten_operations(&client).await });
     let mut settled = 0;
     while settled < keys.len() {
-        if let ToClient::Results { reply, bundle, .. } = hear(&mut reader).await.expect("an answer") {
+        if let ToClient::Results { reply, bundle, .. } = receive(&mut reader).await.expect("an answer") {
             assert_eq!(bundle.result_root(), Some(reply.body.result_root), "a part of a block, or all of it");
             settled += bundle.results.len();
         }
     }
-    // The last portion is read once the nine before it have had their time, less what may come at
-    // once.
+    // The last batch is read after the time for the previous nine has passed, less the allowed
+    // burst.
     let took = begun.elapsed();
     assert!(took >= Duration::from_millis(9 * 25 * 21 / 2 - 250), "{took:?}");
     let others = counting.await.expect("counted");
@@ -198,36 +198,36 @@ async fn a_flood_of_good_requests_waits_at_its_own_door_while_others_go_on() {
     cluster.stop().await;
 }
 
-// P8: half a thousandth of a second for each message, however little is in it, and a quarter of a
-// second's worth at once.
+// P8: each message costs half a millisecond, however small it is, with a burst of a quarter of a
+// second.
 // Faults: F-K17
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flood_of_messages_without_requests_waits_at_its_own_door() {
+async fn a_flood_of_messages_without_requests_is_rate_limited() {
     let builder = Cluster::of(4).configure(|config| config.limits.client_signatures_per_second = 2000);
     let cluster = builder.start(Counter::default).await.expect("started");
     let (mut reader, mut writer) = connect(&cluster).await;
-    let mut said = vec![encode(&ToReplica::Submit(BoundedVec::default())); 2000];
-    said.push(encode(&ToReplica::Session(KeyPair::generate().expect("random").public_key())));
+    let mut frames = vec![encode(&ToReplica::Submit(BoundedVec::default())); 2000];
+    frames.push(encode(&ToReplica::Session(KeyPair::generate().expect("random").public_key())));
     let begun = Instant::now();
-    writer.send(&said).await.expect("sent");
-    while !matches!(hear(&mut reader).await.expect("an answer"), ToClient::Session { .. }) {}
+    writer.send(&frames).await.expect("sent");
+    while !matches!(receive(&mut reader).await.expect("an answer"), ToClient::Session { .. }) {}
     assert!(begun.elapsed() >= Duration::from_millis(700), "{:?}", begun.elapsed());
     cluster.stop().await;
 }
 
-// B1: a newcomer that is refused tries again, as clients do.
+// B1: a new client that is refused tries again, as real clients do.
 // Faults: F-X01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn silent_clients_that_have_all_places_give_way_to_somebody_from_elsewhere() {
+async fn idle_clients_that_fill_all_slots_are_evicted_for_a_client_from_another_address() {
     let builder = Cluster::of(4).configure(|config| config.limits.client_connections = 3);
     let cluster = builder.start(Counter::default).await.expect("started");
-    // The other members ask it how it is, and have places of their own.
+    // The other members query the replica's status, and have their own connection slots.
     let has_asked = |id| cluster.report(ReplicaId(id)).unwrap().replicas[FIRST.index()].may_vote.is_some();
     until("all members have asked it", || (1..4).all(has_asked)).await;
     let (before, mut silent) = (Instant::now(), Vec::new());
     for _ in 0..3 {
         let (mut reader, writer) = connect(&cluster).await;
-        assert!(matches!(hear(&mut reader).await, Some(ToClient::Welcome { .. })));
+        assert!(matches!(receive(&mut reader).await, Some(ToClient::Welcome { .. })));
         silent.push((reader, writer));
     }
     let file = cluster.committee();
@@ -244,40 +244,40 @@ async fn silent_clients_that_have_all_places_give_way_to_somebody_from_elsewhere
         tokio::time::sleep(Duration::from_millis(500)).await;
     };
     assert!(before.elapsed() >= Duration::from_secs(9), "a pause costs nobody its place");
-    assert!(matches!(hear(&mut newcomer).await, Some(ToClient::Welcome { .. })));
+    assert!(matches!(receive(&mut newcomer).await, Some(ToClient::Welcome { .. })));
     let ended = tokio::time::timeout(PATIENCE, silent[0].0.next()).await.expect("closed");
     assert!(matches!(ended, Ok(None)), "an end, not a break: {ended:?}");
     cluster.stop().await;
 }
 
-/// What a replica says to somebody who tells it how to behave.
-async fn told_to_behave(cluster: &Cluster, id: ReplicaId) -> String {
+/// Returns a replica's response to a request to change its behaviour.
+async fn request_behaviour(cluster: &Cluster, id: ReplicaId) -> String {
     let (mut reader, mut writer) = connect_to(cluster, id).await;
-    assert!(matches!(hear(&mut reader).await, Some(ToClient::Welcome { .. })));
+    assert!(matches!(receive(&mut reader).await, Some(ToClient::Welcome { .. })));
     let behaviour = Blob::new(b"honest".to_vec()).unwrap();
     assert!(say(&mut writer, &ToReplica::Behave { id: 7, behaviour }).await);
-    let Some(ToClient::Behaved { id: 7, refusal }) = hear(&mut reader).await else { panic!("no answer") };
+    let Some(ToClient::Behaved { id: 7, refusal }) = receive(&mut reader).await else { panic!("no answer") };
     String::from_utf8(refusal.into_inner()).unwrap()
 }
 
-// B3: anybody may say this, and had a thread wait for each time.
+// B3: any client can send this request, so it must not occupy a thread.
 #[test]
-fn whoever_tells_replicas_how_to_behave_takes_no_thread_of_theirs() {
+fn requests_to_change_behaviour_occupy_no_thread() {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     let runtime = builder.worker_threads(2).max_blocking_threads(1).enable_all().build().unwrap();
     runtime.block_on(async {
         let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
-        // The last one goes over to a cluster that is no demonstration.
+        // Move the last replica to a cluster that is not a demo.
         cluster.stop_replica(LAST).await.expect("stopped");
         std::fs::remove_dir_all(data(&cluster)).expect("removed");
         let installed = Home::new(cluster.home(LAST).unwrap()).committee();
         std::fs::write(installed, other_committee(&cluster, false).to_toml()).expect("installed");
         cluster.start_replica(LAST).await.expect("a replica of another cluster");
         let (release, released) = std::sync::mpsc::channel::<()>();
-        // The only thread that there is for what blocks.
+        // Occupy the only thread for blocking work.
         tokio::task::spawn_blocking(move || released.recv());
-        assert_eq!(told_to_behave(&cluster, FIRST).await, "");
-        let refusal = told_to_behave(&cluster, LAST).await;
+        assert_eq!(request_behaviour(&cluster, FIRST).await, "");
+        let refusal = request_behaviour(&cluster, LAST).await;
         assert!(refusal.contains("is not a demo"), "{refusal}");
         drop(release);
         cluster.stop().await;

@@ -37,7 +37,7 @@ fn access_to_an_encrypted_room_is_given_and_ended_as_the_commands_say() {
     simultaneous_commands_invent_no_second_room(&demo);
     history_is_shared_later(&demo);
     a_saved_secret_proves_the_text(&demo);
-    an_owner_is_told_why_an_owner_stays(&demo);
+    an_owner_learns_why_another_owner_cannot_be_removed(&demo);
     leaving_is_announced(&demo);
 }
 
@@ -71,7 +71,7 @@ fn history_is_shared_later(demo: &Demo) {
     done(demo, "ada", &["invite", "plans", "ben", "--history"]);
     reads(demo, "ben", "before anybody");
     assert!(!reads(demo, "cy", "welcome").contains("before anybody"));
-    // Ben can pass on what he got in this way.
+    // Ben can share the history that he received in this way.
     done(demo, "ada", &["role", "plans", "ben", "owner"]);
     done(demo, "ben", &["invite", "plans", "cy", "--history"]);
     reads(demo, "cy", "before anybody");
@@ -95,7 +95,7 @@ fn a_saved_secret_proves_the_text(demo: &Demo) {
     }
 }
 
-fn an_owner_is_told_why_an_owner_stays(demo: &Demo) {
+fn an_owner_learns_why_another_owner_cannot_be_removed(demo: &Demo) {
     for words in
         [&["remove", "plans", "ben"][..], &["ban", "plans", "ben"], &["role", "plans", "ben", "member"]]
     {
@@ -115,7 +115,7 @@ fn leaving_is_announced(demo: &Demo) {
         terminal.type_in(answer);
         assert_eq!(terminal.ended(), Some(code));
     }
-    // A script is warned, and is asked nothing.
+    // A script gets a warning, but no prompt.
     assert!(done(demo, "ben", &["leave", "plans"]).err.contains("You need a new invitation"));
     assert!(done(demo, "ada", &["leave", "plans"]).err.contains("nobody can ever invite you back"));
 }

@@ -1,4 +1,4 @@
-//! The promises of encrypted rooms, tested against a cluster in which every replica lies.
+//! The guarantees of encrypted rooms, tested against a cluster in which every replica lies.
 
 use super::lying::{DECEIVED, LyingReplicas};
 use super::sealed::own_file;

@@ -13,34 +13,35 @@ const PHONE: &str = "net/replica-1";
 const FINDER: &str = "net/replica-2";
 const BEN: &str = "net/replica-3";
 
-/// A command that waits for somebody.
+/// A running command that waits for input or for another device.
 pub(super) struct Waiting {
     child: Option<Child>,
-    said: PathBuf,
+    stderr_path: PathBuf,
 }
 
 impl Waiting {
     pub(super) fn start(stage: &Stage, home: &str, arguments: &[&str]) -> Self {
-        let said = stage.path(home).join("said.txt");
+        let stderr_path = stage.path(home).join("said.txt");
         let mut command = stage.command(&[&["chat"], arguments, &["--home", home]].concat());
-        let child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(File::create(&said).unwrap());
-        Self { child: Some(child.spawn().unwrap()), said }
+        let child =
+            command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(File::create(&stderr_path).unwrap());
+        Self { child: Some(child.spawn().unwrap()), stderr_path }
     }
 
-    /// The rest of the line in which it says this.
-    pub(super) fn says(&self, words: &str) -> String {
+    /// Waits until the command prints `words`, and returns the rest of that line.
+    pub(super) fn wait_for_line(&self, words: &str) -> String {
         until(words, PATIENCE, || {
-            let said = fs::read_to_string(&self.said).unwrap();
-            Some(said.split_once(words)?.1.split_once('\n')?.0.into())
+            let printed = fs::read_to_string(&self.stderr_path).unwrap();
+            Some(printed.split_once(words)?.1.split_once('\n')?.0.into())
         })
     }
 
     pub(super) fn end(mut self, typed: &str) -> Ended {
         let mut child = self.child.take().unwrap();
-        // It may have ended without a question.
+        // The command may have exited without a prompt.
         let _ = writeln!(child.stdin.take().unwrap(), "{typed}");
         let done = ended(child.wait_with_output().unwrap());
-        Ended { err: fs::read_to_string(&self.said).unwrap(), ..done }
+        Ended { err: fs::read_to_string(&self.stderr_path).unwrap(), ..done }
     }
 }
 
@@ -56,7 +57,7 @@ impl Drop for Waiting {
 struct Friends(Stage);
 
 impl Friends {
-    /// Any two replicas may answer a question, so each step waits for all of them.
+    /// Any two replicas may answer a query, so each step first waits for all replicas.
     fn run(&self, home: &str, arguments: &[&str]) -> Ended {
         all_reach_each_other(&self.0, "net");
         self.0.run(&[&["chat"], arguments, &["--home", home]].concat())
@@ -72,14 +73,14 @@ impl Friends {
         serde_json::from_str(&self.done(home, &[arguments, &["--output", "json"]].concat()).out).unwrap()
     }
 
-    /// Both ends of adding the phone, with this answer to whether the digits are the same.
+    /// Runs both sides of linking the phone. `answer` says whether the digits match.
     fn add_phone(&self, answer: &str) -> (Ended, Ended) {
         let add = Waiting::start(&self.0, LAPTOP, &["devices", "add"]);
-        let code = add.says("outvote chat devices join ");
+        let code = add.wait_for_line("outvote chat devices join ");
         let join =
             Waiting::start(&self.0, PHONE, &["devices", "join", &code.to_uppercase(), "--label", "Phone"]);
-        let digits = add.says("Phone wants to be linked to ada. It must show this number: ");
-        join.says(&digits);
+        let digits = add.wait_for_line("Phone wants to be linked to ada. It must show this number: ");
+        join.wait_for_line(&digits);
         let photographed = self.run(FINDER, &["devices", "join", &code]);
         assert!(photographed.code == 3 && photographed.err.contains("show a new one"), "{photographed:?}");
         (add.end(answer), join.end(""))
@@ -90,15 +91,15 @@ impl Friends {
         Waiting::start(&self.0, home, &[&["recover"], more].concat()).end(code)
     }
 
-    /// Notices are not waited for where replicas are slow: a later command has them.
-    fn is_told(&self, home: &str, words: &str) {
+    /// A command does not wait for warnings if the replicas are slow, so this repeats the command.
+    fn wait_for_warning(&self, home: &str, words: &str) {
         until(words, PATIENCE, || self.run(home, &["rooms"]).err.contains(words).then_some(()));
     }
 }
 
 // G36, G41, G42, K2
 #[test]
-fn a_name_comes_to_a_second_terminal_and_back_from_paper() {
+fn a_user_links_a_second_device_and_recovers_with_a_recovery_code() {
     let friends = Friends(Stage::new());
     friends.0.testnet("net");
     let _replicas = [LAPTOP, PHONE, FINDER, BEN].map(|home| Running::start(&friends.0, home));
@@ -130,7 +131,7 @@ fn a_name_comes_to_a_second_terminal_and_back_from_paper() {
         let refused = friends.run(LAPTOP, command);
         assert!(refused.code == 3 && refused.err.contains("was removed"), "{refused:?}");
     }
-    friends.is_told(LAPTOP, "this device was removed by Phone");
+    friends.wait_for_warning(LAPTOP, "this device was removed by Phone");
 
     let mistyped = friends.recover(FINDER, &code[1..], &[]);
     assert!(mistyped.code == 2 && mistyped.err.contains("Check it for typing mistakes"), "{mistyped:?}");
@@ -141,7 +142,7 @@ fn a_name_comes_to_a_second_terminal_and_back_from_paper() {
     let left = friends.done(FINDER, &["devices", "remove", "Finder"]);
     assert!(left.err.contains("This removes the device that you are using"), "{left:?}");
     for home in [PHONE, LAPTOP] {
-        friends.is_told(home, "was used by Finder");
+        friends.wait_for_warning(home, "was used by Finder");
     }
     assert!(friends.done(PHONE, &["devices"]).out.contains("Phone (this one): last used"));
     assert!(!friends.done(PHONE, &["rooms"]).err.contains("was used"));
@@ -162,7 +163,7 @@ fn a_name_comes_to_a_second_terminal_and_back_from_paper() {
     assert_eq!((friends.recover(FINDER, &code, &[]).code, friends.run(PHONE, &["rooms"]).code), (3, 3));
 }
 
-/// Commands that must know who one is.
+/// Runs commands that depend on the user's identity.
 fn the_phone_is_ada(friends: &Friends) {
     assert!(friends.done(PHONE, &["history", "attic"]).out.contains("ada: an old line"));
     let index = friends.json(PHONE, &["send", "attic", "a draft"])["index"].to_string();

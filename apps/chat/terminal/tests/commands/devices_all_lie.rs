@@ -46,7 +46,7 @@ impl<'a> Scene<'a> {
 
     fn add(&self, home: &str) -> (Waiting, String) {
         let add = Waiting::start(&self.demo.stage, home, &["devices", "add"]);
-        let code = add.says("outvote chat devices join ");
+        let code = add.wait_for_line("outvote chat devices join ");
         (add, code)
     }
 
@@ -169,8 +169,8 @@ fn knowing_the_letters_gives_other_digits(scene: &Scene<'_>) {
         None => {}
     });
     let join = scene.join(SPARE, &code);
-    let shown = join.says("Waiting for your other device.\n");
-    assert_ne!(add.says(DIGITS), shown);
+    let shown = join.wait_for_line("Waiting for your other device.\n");
+    assert_ne!(add.wait_for_line(DIGITS), shown);
     scene.expect_refusal(&add.end(&shown), "no device was added");
 }
 
@@ -188,7 +188,7 @@ fn the_new_device_refuses_a_list_from_another_signer(scene: &Scene<'_>) {
     let link = |old: &str, new: &str| {
         let (add, code) = scene.add(old);
         let join = scene.join(new, &code);
-        join.says(&add.says(DIGITS));
+        join.wait_for_line(&add.wait_for_line(DIGITS));
         add.end("y");
         join.end("")
     };

@@ -15,43 +15,43 @@ use std::time::Duration;
 
 /// How long a whole import may take.
 const IMPORT_PATIENCE: Duration = Duration::from_secs(600);
-/// Who lies, and who does not.
+/// The lying replica and the honest ones.
 const LIAR: u64 = 2;
 const HONEST: [usize; 3] = [0, 1, 3];
-/// How often the excerpt is brought in, as so many files: long enough that two leaders die inside.
+/// How many copies of the excerpt are imported. The import must last long enough to kill two
+/// leaders.
 const COPIES: usize = 40;
-/// Leaders killed at most until the liar has led.
+/// The most leaders that are killed while waiting for the liar to become leader.
 const ROUNDS_MAX: usize = 12;
-/// How often the scene is set at most: where this process stands still for seconds, the import is
-/// through before two leaders are dead.
+/// The most attempts at the scenario. If this process stalls for seconds, the import finishes
+/// before two leaders have been killed.
 const SCENES_MAX: usize = 3;
 
-/// Two clusters at once would only take the processors from each other.
+/// Two concurrent clusters would only compete for the CPU.
 static ONE_CLUSTER: Mutex<()> = Mutex::new(());
 
-/// A cluster of which one replica lies from now on.
+/// Starts a cluster in which one replica lies.
 fn with_a_liar() -> Demo {
     let cluster = Demo::start(&[]);
     cluster.done_at_last(&["traitor", &LIAR.to_string(), "equivocate"]);
     cluster
 }
 
-/// How many messages the room holds, as `f + 1` replicas say; none while there is no such room.
+/// Returns the number of messages in the room, or 0 if the room does not exist yet.
 fn messages_held(cluster: &Demo, room: &str) -> u64 {
     let done = cluster.run(&["chat", "history", room, "--limit", "1", "--output", "json"]);
     let Ok(found) = serde_json::from_str::<Value>(&done.out) else { return 0 };
     found["messages"][0]["index"].as_u64().map_or(0, |index| index + 1)
 }
 
-/// Everything that was said in a room. The command asks for page after page, and refuses none for
-/// its number.
+/// Returns all messages of a room. The command fetches them page by page, however many there are.
 fn history_of(cluster: &Demo, room: &str, expected: usize) -> Vec<Value> {
     let limit = (expected + 1_000).to_string();
     let found = cluster.json(&["chat", "history", room, "--limit", &limit]);
     found["messages"].as_array().unwrap().clone()
 }
 
-/// Whether a proof against the liar is on file.
+/// Returns true if evidence against the liar has been stored.
 fn is_caught(cluster: &Demo) -> bool {
     let all = cluster.evidence();
     for entry in &all {
@@ -60,8 +60,8 @@ fn is_caught(cluster: &Demo) -> bool {
     !all.is_empty()
 }
 
-/// The lines of logs, each of which has its day as its name, as this test reads them, with nothing
-/// of the product's own reading: nick, text, and minute of the day.
+/// Parses logs that are named after their dates, independently of the product's parser. Returns
+/// each line's nick, text and minute of the day.
 fn lines_of(files: &[PathBuf]) -> Vec<(String, String, u64)> {
     let mut found = Vec::new();
     for file in files {
@@ -69,29 +69,28 @@ fn lines_of(files: &[PathBuf]) -> Vec<(String, String, u64)> {
         for line in text.lines().filter(|line| !line.is_empty()) {
             let message = line.strip_prefix('[').and_then(|line| line.split_once("] <"));
             let message = message.and_then(|(time, rest)| Some((time, rest.split_once("> ")?)));
-            let (time, (nick, said)) = message.unwrap_or_else(|| panic!("no message: {line}"));
+            let (time, (nick, logged_text)) = message.unwrap_or_else(|| panic!("no message: {line}"));
             let number = |text: &str| text.parse::<u64>().unwrap();
             let minute = number(&time[..2]) * 60 + number(&time[3..5]);
-            found.push((nick.trim_end().to_string(), said.to_string(), minute));
+            found.push((nick.trim_end().to_string(), logged_text.to_string(), minute));
         }
     }
     assert!(found.len() >= 300, "the logs hold messages");
     found
 }
 
-/// Kills the process of who leads, once the room holds more than it did; how much it held then. The
-/// liar is spared, since it is to lie the whole time, and so is `dead`, the leader that was killed
-/// before, if any: its turn may come again on a busy machine. Only a later view than that one's
-/// counts, since a leader that was started again in its view is still its leader in name. Nothing
-/// where the import was through before.
-fn kill_the_leader_while_it_runs(
+/// Kills the leader's process once the room has grown, and returns the room's size at that time, or
+/// `None` if the import finished first. It spares the liar, which must lie throughout, and `dead`,
+/// the previously killed leader, which may lead again on a busy machine. Only a view after `dead`'s
+/// counts, because a restarted leader is still the leader of its old view.
+fn kill_the_leader_during_the_import(
     cluster: &Demo,
     import: &mut Child,
     held: u64,
     dead: &Value,
 ) -> Option<(u64, Value)> {
     until("the import goes on and somebody honest leads", PATIENCE, || {
-        if is_through(import) {
+        if has_finished(import) {
             return Some(None);
         }
         let now = messages_held(cluster, "ubuntu");
@@ -101,19 +100,19 @@ fn kill_the_leader_while_it_runs(
             return None;
         }
         kill(&leader);
-        Some((!is_through(import)).then_some((now, leader)))
+        Some((!has_finished(import)).then_some((now, leader)))
     })
 }
 
-/// Whether the import has ended, which it does well.
-fn is_through(import: &mut Child) -> bool {
+/// Returns true if the import has exited, and checks that it succeeded.
+fn has_finished(import: &mut Child) -> bool {
     let ended = import.try_wait().unwrap();
     assert!(ended.is_none_or(|ended| ended.success()), "the import ends well: {ended:?}");
     ended.is_some()
 }
 
-/// The import in the background, with two leaders killed; its report. Nothing where it was through
-/// before.
+/// Runs the import in the background while two leaders are killed, and returns its report. Returns
+/// `None` if the import finished first.
 fn import_while_leaders_die(cluster: &Demo, files: &[PathBuf], more: &[&str]) -> Option<Value> {
     let files: Vec<&str> = files.iter().map(|file| file.to_str().unwrap()).collect();
     let start = ["chat", "import", "--home", "demo", "--room", "ubuntu", "--output", "json"];
@@ -125,8 +124,8 @@ fn import_while_leaders_die(cluster: &Demo, files: &[PathBuf], more: &[&str]) ->
         .spawn()
         .unwrap();
     let before = cluster.all_are_there();
-    let (held, first) = kill_the_leader_while_it_runs(cluster, &mut import, 0, &Value::Null)?;
-    let (later, second) = kill_the_leader_while_it_runs(cluster, &mut import, held, &first)?;
+    let (held, first) = kill_the_leader_during_the_import(cluster, &mut import, 0, &Value::Null)?;
+    let (later, second) = kill_the_leader_during_the_import(cluster, &mut import, held, &first)?;
     assert_ne!(first["id"], second["id"], "another leader died: {first} {second}");
     eprintln!("killed: {} with {held} messages held, {} with {later}", first["id"], second["id"]);
 
@@ -142,13 +141,17 @@ fn import_while_leaders_die(cluster: &Demo, files: &[PathBuf], more: &[&str]) ->
     Some(serde_json::from_str(&fs::read_to_string(cluster.stage.path("import.out")).unwrap()).unwrap())
 }
 
-/// Each line stands once, at its place, under its nick, and each nick has a key of its own.
+/// Checks that each line appears once, in order and under its nick, and that each nick has its own
+/// key.
 fn history_is_the_files(history: &[Value], lines: &[(String, String, u64)]) {
     let mut keys = BTreeMap::new();
-    for (at, (message, (nick, said, minute))) in history.iter().zip(lines).enumerate() {
+    for (at, (message, (nick, logged_text, minute))) in history.iter().zip(lines).enumerate() {
         assert_eq!(message["index"].as_u64(), Some(at as u64), "no index is left out or taken twice");
-        assert_eq!((message["author"].as_str(), message["text"].as_str()), (Some(&**nick), Some(&**said)));
-        // By the log's own clock.
+        assert_eq!(
+            (message["author"].as_str(), message["text"].as_str()),
+            (Some(&**nick), Some(&**logged_text))
+        );
+        // The time is the one in the log.
         assert_eq!(message["said_us"].as_u64().map(|us| us / 60_000_000 % 1440), Some(*minute));
         let key = message["key"].as_str().unwrap();
         assert_eq!(*keys.entry(nick).or_insert(key), key, "{nick} has one key");
@@ -157,7 +160,7 @@ fn history_is_the_files(history: &[Value], lines: &[(String, String, u64)]) {
     assert_eq!(keys.values().collect::<BTreeSet<_>>().len(), keys.len(), "no two nicks share a key");
 }
 
-/// Waits until the honest replicas have executed the same blocks; then they hold the same state.
+/// Waits until the honest replicas have executed the same blocks, and compares their states.
 fn honest_digests_are_equal(cluster: &Demo) {
     let places = until("the honest replicas executed the same", PATIENCE, || {
         let all = cluster.replicas()?;
@@ -175,8 +178,8 @@ fn honest_digests_are_equal(cluster: &Demo) {
     assert_eq!(places[0]["state_digest"].as_str().map(str::len), Some(64));
 }
 
-/// A proof of the liar's lie that holds with no network. Leaders go round, so it leads at last, and
-/// cannot do so unseen.
+/// Checks that evidence against the liar verifies offline. Leadership rotates, so the liar
+/// eventually leads, and is then caught.
 fn liar_is_convicted(cluster: &Demo) {
     let mut rounds = 0;
     loop {
@@ -188,7 +191,7 @@ fn liar_is_convicted(cluster: &Demo) {
         if leader["id"] != LIAR {
             kill(&leader);
         }
-        // Whoever leads now has to propose, and a liar proposes two things.
+        // The current leader has to propose a block, and the liar proposes two conflicting ones.
         cluster.done(&["chat", "send", "aside", &format!("round {rounds}")]);
         cluster.all_are_there();
         rounds += 1;
@@ -196,8 +199,8 @@ fn liar_is_convicted(cluster: &Demo) {
     cluster.proof_holds_against(&LIAR.into());
 }
 
-/// Receipts of ten messages from the first to the last hold with nothing but the committee's file,
-/// for these very words.
+/// Checks that the receipts of ten messages, from the first to the last, prove their exact text
+/// with only the committee file.
 fn ten_receipts_hold(cluster: &Demo, history: &[Value]) {
     for step in 0..10 {
         let message = &history[step * (history.len() - 1) / 9];
@@ -213,7 +216,7 @@ fn ten_receipts_hold(cluster: &Demo, history: &[Value]) {
     }
 }
 
-/// The whole path with these files.
+/// Runs the whole scenario with these files.
 fn import_and_judge(files: &[PathBuf], more: &[&str]) {
     let lines = lines_of(files);
     let nicks = lines.iter().map(|(nick, ..)| nick).collect::<BTreeSet<_>>().len();
@@ -223,7 +226,7 @@ fn import_and_judge(files: &[PathBuf], more: &[&str]) {
         for arguments in [["chat", "register", "bystander-of-the-import"], ["chat", "create", "aside"]] {
             cluster.done(&arguments);
         }
-        // Times are fields once the newer rules hold, and then there is a lobby.
+        // Original times need the newer rules version, which is active once the lobby exists.
         cluster.done_at_last(&["chat", "join", "lobby"]);
         import_while_leaders_die(&cluster, files, more).map(|report| (cluster, report))
     };
@@ -235,7 +238,7 @@ fn import_and_judge(files: &[PathBuf], more: &[&str]) {
     let all = Some(lines.len() as u64);
     assert_eq!(counts, [all, all, Some(nicks as u64), Some(0), Some(0)], "{report}");
 
-    // First of all: two that are behind would show what they have (R7).
+    // Check this first, because two lagging replicas could return an outdated history (R7).
     honest_digests_are_equal(&cluster);
     let history = history_of(&cluster, "ubuntu", lines.len());
     history_is_the_files(&history, &lines);
@@ -252,13 +255,13 @@ fn an_excerpt_is_imported_once_and_in_order_while_a_replica_lies_and_two_leaders
     let fixture = fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join(fixture)).unwrap();
     let folder = tempfile::tempdir().unwrap();
     let copies = (0..COPIES).map(|copy| {
-        // The same words on another day are other messages.
+        // The same text on another day is a different message.
         let path = folder.path().join(format!("2015-{:02}-{:02}.log", copy / 28 + 1, copy % 28 + 1));
         fs::write(&path, &fixture).unwrap();
         path
     });
-    // Small envelopes make many blocks of few messages, so that there is much to lose and to mix
-    // up.
+    // Small requests create many small blocks, which gives more chances to lose or reorder
+    // messages.
     import_and_judge(&copies.collect::<Vec<_>>(), &["--envelope", "10", "--in-flight", "16"]);
 }
 

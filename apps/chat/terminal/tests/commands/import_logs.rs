@@ -6,7 +6,7 @@ use crate::common::running::all_reach_each_other;
 use serde_json::Value;
 use std::fs;
 
-/// What a room's transcript says, without the lines that name days.
+/// Returns a room's transcript without its date headings.
 fn transcript(demo: &Demo, room: &str) -> Vec<String> {
     let shown = demo.done(&["chat", "history", room, "--limit", "100000"]).out;
     shown.lines().filter(|line| !line.starts_with("---")).map(String::from).collect()
@@ -20,8 +20,8 @@ fn import(demo: &Demo, room: &str, more: &[&str]) -> Value {
     demo.json(&[&["chat", "import", "--room", room], more].concat())
 }
 
-/// The same by a member with a home of its own. What one of the two homes has brought in, the other
-/// one knows of once all replicas have it.
+/// Runs the import as a member with a separate directory. Each directory sees the other's import
+/// once all replicas have executed it.
 fn import_elsewhere(demo: &Demo, room: &str, file: &str) -> Value {
     all_reach_each_other(&demo.stage, "demo");
     let home = demo.stage.path("elsewhere");
@@ -42,13 +42,13 @@ fn assert_fails(done: &Ended, words: &[&str]) {
 }
 
 #[test]
-fn everybody_speaks_under_a_name_of_their_own_and_whoever_imports_under_theirs() {
+fn each_nick_gets_its_own_name_and_the_importer_keeps_theirs() {
     let demo = Demo::start(&[]);
     demo.done(&["chat", "register", "ada"]);
     let log = "[09:00] <ada> a question\n[09:01] <@ben> an answer\n[09:02] <ben> another\n";
     write(&demo, "old.log", log);
 
-    // A trial says what would happen, and leaves nothing.
+    // A dry run describes the import and changes nothing.
     let trial = import(&demo, "memories", &["old.log", "--dry-run"]);
     assert_eq!((&trial["new"], &trial["posted"], &trial["dry_run"]), (&3.into(), &0.into(), &true.into()));
     assert_eq!(trial["new_names"], serde_json::json!(["ben"]));
@@ -67,14 +67,14 @@ fn everybody_speaks_under_a_name_of_their_own_and_whoever_imports_under_theirs()
     let messages = demo.json(&["chat", "history", "memories"])["messages"].clone();
     assert_eq!(messages[0]["key"], messages[3]["key"], "her own key");
 
-    // Another member's log: what stands is left out, and names that others have stand for nobody
-    // else.
+    // Another member imports a longer log. Existing messages are skipped, and names that are taken
+    // are not given to anybody else.
     write(&demo, "grown.log", format!("{log}[09:03] <ben> a third\n[09:04] <cy> hello\n"));
     let report = import_elsewhere(&demo, "memories", "grown.log");
     assert_eq!(counts(&report), [5, 2, 0]);
     assert_eq!(report["renamed"], serde_json::json!({"ben": "ben (log)"}));
     assert_eq!(transcript(&demo, "memories")[4..], ["09:03 ben (log): a third", "09:04 cy: hello"]);
-    // Neither of them brings in again what the other one did.
+    // Neither member imports the other's messages again.
     assert_eq!(counts(&import(&demo, "memories", &["grown.log"])), [5, 0, 0]);
     write(&demo, "next.log", "[10:00] <ben> the next day\n");
     assert_eq!(counts(&import_elsewhere(&demo, "memories", "next.log")), [1, 1, 0]);
@@ -127,7 +127,7 @@ fn a_file_that_is_no_log_changes_nothing() {
     );
     assert!(!demo.stage.path("demo/client/import").exists());
 
-    // A quiet day is no mistake.
+    // A log without messages is not an error.
     write(
         &demo,
         "quiet.log",
@@ -140,7 +140,7 @@ fn a_file_that_is_no_log_changes_nothing() {
 }
 
 #[test]
-fn whoever_imports_before_they_register_are_still_themselves() {
+fn a_user_who_imports_before_registering_keeps_their_name() {
     let demo = Demo::start(&[]);
     write(&demo, "old.log", "[09:00] <ada> a question\n");
     import(&demo, "memories", &["old.log"]);
@@ -151,7 +151,7 @@ fn whoever_imports_before_they_register_are_still_themselves() {
 }
 
 #[test]
-fn a_transcript_puts_nothing_into_peoples_mouths() {
+fn importing_a_transcript_attributes_no_message_to_the_wrong_user() {
     let demo = Demo::start(&[]);
     demo.done(&["chat", "register", "ada"]);
     demo.done(&["chat", "create", "garden"]);

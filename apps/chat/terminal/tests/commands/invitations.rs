@@ -5,8 +5,8 @@ use crate::common::running::all_reach_each_other;
 use crate::common::until;
 use serde_json::Value;
 
-/// Makes a link to the attic. All replicas of a new demonstration have to know first that the
-/// others know links, too.
+/// Creates a link to the room `attic`. The replicas of a new demo first have to learn that they all
+/// support links.
 fn invite(demo: &Demo, more: &[&str]) -> String {
     let command = ["chat", "invite", "attic", "--page", "https://chat.example.org/", "--output", "json"];
     let made: Value =
@@ -15,7 +15,7 @@ fn invite(demo: &Demo, more: &[&str]) -> String {
 }
 
 #[test]
-fn a_link_lets_in_so_many_people_until_it_is_withdrawn() {
+fn a_link_admits_a_limited_number_of_people_until_it_is_revoked() {
     let demo = Demo::start(&[]);
     for name in ["ben", "eve", "ada"] {
         demo.done(&["chat", "register", name]);
@@ -23,15 +23,15 @@ fn a_link_lets_in_so_many_people_until_it_is_withdrawn() {
     demo.done(&["chat", "create", "attic", "--invite-only"]);
     let link = invite(&demo, &["--people", "1", "--label", "For the hut"]);
     assert!(link.starts_with("https://chat.example.org/#") && link.find('-') == Some(26 + 154), "{link}");
-    // A link that is used up does not say where it led.
+    // A link that is used up does not reveal its room.
     for room in ["attic", ""] {
-        let came = demo.json(&["chat", "join", &link, "--as", "ben"]);
-        assert_eq!((&came["kind"], &came["room"]), (&"ticket-redeemed".into(), &room.into()));
+        let joined = demo.json(&["chat", "join", &link, "--as", "ben"]);
+        assert_eq!((&joined["kind"], &joined["room"]), (&"ticket-redeemed".into(), &room.into()));
     }
     demo.done(&["chat", "send", "attic", "thank you", "--as", "ben"]);
     let late = demo.run(&["chat", "join", &link, "--as", "eve"]);
     assert!(late.code == 3 && late.err.contains("is used up: ask whoever sent it for a new one"), "{late:?}");
-    until("who came is listed", PATIENCE, || {
+    until("the new member is listed", PATIENCE, || {
         let listed = demo.json(&["chat", "invitations", "attic"])["invitations"][0].clone();
         (listed["came"][0]["name"] == "ben" && listed["label"] == "For the hut").then_some(())
     });
@@ -46,7 +46,7 @@ fn a_link_lets_in_so_many_people_until_it_is_withdrawn() {
     assert!(cut.code == 2 && cut.err.contains("is incomplete"), "{cut:?}");
     let of_a_device = demo.run(&["join", "http://127.0.0.1:4000/#device=k7qm2xwd9htv"]);
     assert!(of_a_device.code == 2 && of_a_device.err.contains("chat devices join"), "{of_a_device:?}");
-    // Its secret is the middle third, and would stand in a block.
+    // The middle third of the link is its secret, which would be published in a block.
     let secret = &other[26 + 52..][..51];
     for part in [other.as_str(), &other[..other.len() - 20], secret, &format!("@{secret}")] {
         let commands = [
@@ -62,7 +62,7 @@ fn a_link_lets_in_so_many_people_until_it_is_withdrawn() {
         }
     }
 
-    // One that nobody has agreed on yet is told all the same, and works later.
+    // A link is printed even while its request is pending, and works later.
     let all = all_reach_each_other(&demo.stage, "demo");
     let stopped = [1, 2].map(|id| u32::try_from(all[id]["pid"].as_u64().unwrap()).unwrap());
     stopped.iter().for_each(|pid| signal(*pid, "STOP"));

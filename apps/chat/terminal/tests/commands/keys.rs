@@ -12,7 +12,7 @@ fn files_in(folder: &Path) -> Vec<String> {
 }
 
 #[test]
-fn a_command_without_a_home_names_the_one_that_is_there_and_makes_no_key_in_another() {
+fn a_command_without_a_directory_suggests_the_existing_one_and_creates_no_key_elsewhere() {
     let stage = Stage::new();
     stage.testnet("net");
     fs::rename(stage.path("net/replica-0"), stage.path("ada")).unwrap();
@@ -33,19 +33,19 @@ fn a_command_without_a_home_names_the_one_that_is_there_and_makes_no_key_in_anot
 }
 
 #[test]
-fn keys_need_no_disk_that_tells_capitals_apart_or_locks_what_is_only_read() {
+fn keys_work_without_case_sensitive_names_or_locks_on_read_only_files() {
     let demo = Demo::start(&[]);
     let first = demo.json(&["chat", "register", "Ada"]);
     let stranger = demo.run(&["chat", "send", "lobby", "hm", "--as", "ada"]);
     assert!(stranger.code == 2 && stranger.err.contains("Available identities: Ada"), "{stranger:?}");
     let second = demo.json(&["chat", "register", "ada"]);
-    let [one, other] = [&first, &second].map(|told| told["file"].as_str().unwrap());
+    let [one, other] = [&first, &second].map(|registered| registered["file"].as_str().unwrap());
     assert!(!one.eq_ignore_ascii_case(other), "{one} {other}");
     assert_eq!(demo.json(&["chat", "register", "Ada"])["key"], first["key"]);
     assert_eq!(demo.json(&["chat", "register", "ada"])["key"], second["key"]);
 
-    // NFS refuses an exclusive lock on a file that is not open for writing. The command is kept
-    // waiting for its lock, so that its file can be looked at.
+    // NFS refuses an exclusive lock on a file that is not open for writing. The test makes the
+    // command wait for its lock, so that it can inspect how the file was opened.
     let key = demo.stage.path(one).canonicalize().unwrap();
     let held = File::open(&key).unwrap();
     held.lock().unwrap();

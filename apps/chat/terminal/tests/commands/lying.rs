@@ -227,13 +227,13 @@ impl Proxy {
             (shared.lie.clone()?, shared.queries.get(&outcome.body.question)?.clone())
         };
         let truth = ChatAnswer::parse(&answer).ok()?;
-        let mut told = truth.clone();
-        lie(&query, &mut told);
-        if told == truth {
+        let mut forged = truth.clone();
+        lie(&query, &mut forged);
+        if forged == truth {
             return None;
         }
         self.shared.lock().unwrap().altered += 1;
-        let answer = Answer::done(told.encode());
+        let answer = Answer::done(forged.encode());
         let body = QueryResponse { answer: answer.digest(), ..outcome.body };
         let outcome = sign_body(&self.consensus_key, &self.domain, body);
         Some(encode(&ToClient::Answer { id, outcome, answer }))

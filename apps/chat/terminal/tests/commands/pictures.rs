@@ -5,20 +5,22 @@ use crate::common::terminal::Terminal;
 use serde_json::Value;
 use std::fs;
 
-/// 6 by 4 pixels each, to be shown turned by a quarter, with a place in their Exif and XMP notes.
+/// Pictures of 6 by 4 pixels that are displayed rotated by 90 degrees, with a location in their
+/// Exif and XMP data.
 const PHOTOS: [(&str, &[u8]); 3] = [
     ("jpg", include_bytes!("../pictures/photo.jpg")),
     ("png", include_bytes!("../pictures/photo.png")),
     ("webp", include_bytes!("../pictures/photo.webp")),
 ];
-/// The field that says "turn it by a quarter".
+/// The Exif field for a rotation by 90 degrees.
 const TURNED: &[u8] = b"\x01\x12\0\x03\0\0\0\x01\0\x06";
 
 fn has(bytes: &[u8], part: &[u8]) -> bool {
     bytes.windows(part.len()).any(|window| window == part)
 }
 
-/// Sends a file, and gives what its message says of it and what others get.
+/// Sends a file, and returns its description in the message and the bytes that other users
+/// download.
 fn sent(demo: &Demo, option: &str, name: &str, bytes: &[u8]) -> (Value, Vec<u8>) {
     fs::write(demo.stage.path(name), bytes).unwrap();
     let index = demo.json(&["chat", "send", "lobby", option, name])["index"].to_string();
@@ -28,7 +30,7 @@ fn sent(demo: &Demo, option: &str, name: &str, bytes: &[u8]) -> (Value, Vec<u8>)
 }
 
 #[test]
-fn a_photo_loses_its_place_and_keeps_which_way_is_up() {
+fn a_photo_loses_its_location_and_keeps_its_orientation() {
     let demo = Demo::start(&[]);
     demo.done(&["chat", "register", "ada"]);
     demo.done_at_last(&["chat", "join", "lobby"]);
@@ -47,7 +49,8 @@ fn a_photo_loses_its_place_and_keeps_which_way_is_up() {
     let long = format!("{}.pdf", "minutes ".repeat(20));
     assert!(sent(&demo, "--file", &long, b"minutes").0["name"].as_str().unwrap().ends_with(".pdf"));
 
-    // What cannot be taken out is said: to a person before anything is sent.
+    // If metadata cannot be removed, the user is warned. At a terminal, that happens before
+    // sending.
     let heic = [&b"\0\0\0\x18ftypheic"[..], &[0; 40], b"Exif\0\0"].concat();
     for (name, bytes) in [("IMG_1.HEIC", &heic[..]), ("cut.jpg", &PHOTOS[0].1[..60])] {
         fs::write(demo.stage.path(name), bytes).unwrap();

@@ -4,7 +4,7 @@ use crate::common::demo::{Demo, PATIENCE};
 use crate::common::{until, until_is};
 use serde_json::{Value, json};
 
-/// What `chat history lobby` gives: text and block of each message.
+/// Returns the text and the block of each message in `chat history lobby`.
 fn history(demo: &Demo, more: &[&str]) -> Vec<(String, u64)> {
     let found = demo.json(&[&["chat", "history", "lobby"], more].concat());
     let messages = found["messages"].as_array().unwrap();
@@ -17,7 +17,7 @@ fn texts(messages: &[(String, u64)]) -> Vec<&str> {
     messages.iter().map(|(text, _)| text.as_str()).collect()
 }
 
-/// The room's entry in what somebody sees.
+/// Returns the room's entry in the reader's room list.
 fn room(demo: &Demo, name: &str, reader: &str) -> Option<Value> {
     let all = demo.json(&["chat", "rooms", "--as", reader]);
     all["rooms"].as_array().unwrap().iter().find(|room| room["room"] == name).cloned()
@@ -40,11 +40,12 @@ fn rooms_are_listed_entered_left_and_read_backwards() {
 
     read_backwards(&demo);
     listed_and_left(&demo);
-    only_whom_it_was_left_open_to(&demo);
+    a_private_room_is_visible_only_to_members(&demo);
     receipts_that_come_later(&demo);
 }
 
-/// Who asks for a name or a room of theirs again has it; nobody else's room is taken for one.
+/// Registering one's own name or creating one's own room again succeeds, but another user's room
+/// does not count as one's own.
 fn opened_twice(demo: &Demo) {
     demo.done(&["chat", "register", "ada"]);
     assert!(demo.done(&["chat", "create", "lobby"]).out.contains("already exists, and you own it"));
@@ -54,7 +55,8 @@ fn opened_twice(demo: &Demo) {
     }
 }
 
-/// A message stands also if its receipt finds no place, and what was refused has one, too.
+/// A message is posted even if its receipt cannot be saved, and a rejected request also has a
+/// receipt.
 fn receipts_that_come_later(demo: &Demo) {
     let sent = demo.run(&["chat", "send", "lobby", "six", "--receipt", "nowhere/six.json"]);
     assert!(sent.code == 1 && sent.err.contains("the message was sent"), "{sent:?}");
@@ -69,7 +71,7 @@ fn receipts_that_come_later(demo: &Demo) {
     let refused = demo.run(&["chat", "send", "lobby", "lost", "--as", "ben"]);
     assert_eq!(refused.code, 3, "{refused:?}");
     let after = last["sequence"].as_u64().unwrap() + 2;
-    // Its block is the one behind the next, unless leaders changed meanwhile.
+    // The request is two blocks later, unless the leader changed meanwhile.
     let shown = until("its receipt is found", PATIENCE, || {
         (after..after + 4).find_map(|sequence| {
             let got = demo.run(&["receipt", "get", &sequence.to_string(), "0", "-o", "lost.json"]);
@@ -81,7 +83,7 @@ fn receipts_that_come_later(demo: &Demo) {
     assert!(shown.ends_with("the message was meant for lobby: lost\n"), "{shown}");
 }
 
-/// Names of those whom `chat members` lists.
+/// Returns the names that `chat members` lists.
 fn members(demo: &Demo, room: &str) -> Vec<String> {
     let found = demo.json(&["chat", "members", room]);
     let mut names: Vec<String> =
@@ -104,11 +106,12 @@ fn read_backwards(demo: &Demo) {
     assert_eq!(history(demo, &["--before", &later]), all, "everything is before what comes next");
     let shown = demo.done(&["chat", "history", "lobby", "--before", &all[1].1.to_string()]).out;
     assert!(shown.ends_with("ada: one\n") && shown.lines().count() == 2, "{shown}");
-    // The calendar is the system's, and the time the message's own: midnight may have passed since.
+    // Take the date from the message's own time, because midnight may have passed since.
     let first = &demo.json(&["chat", "history", "lobby"])["messages"][0];
     let at = format!("@{}", first["time_us"].as_u64().unwrap() / 1_000_000);
-    let told = std::process::Command::new("date").args(["-u", "-d", &at, "+%Y-%m-%d"]).output().unwrap();
-    let day = String::from_utf8(told.stdout).unwrap();
+    let date_output =
+        std::process::Command::new("date").args(["-u", "-d", &at, "+%Y-%m-%d"]).output().unwrap();
+    let day = String::from_utf8(date_output.stdout).unwrap();
     assert_eq!(shown.lines().next(), Some(&*format!("--- {} (UTC) ---", day.trim())));
 }
 
@@ -130,7 +133,7 @@ fn listed_and_left(demo: &Demo) {
     assert!(words.contains("lobby  (public, 1 member, owner ada)  ada: "), "{words}");
 }
 
-fn only_whom_it_was_left_open_to(demo: &Demo) {
+fn a_private_room_is_visible_only_to_members(demo: &Demo) {
     assert!(room(demo, "attic", "ada").is_some() && room(demo, "attic", "ben").is_none());
     assert_eq!(members(demo, "attic"), ["ada"]);
     let outside = demo.run(&["chat", "members", "attic", "--as", "ben"]);

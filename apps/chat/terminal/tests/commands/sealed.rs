@@ -17,7 +17,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-/// People at one demonstration.
+/// The users of one demo.
 struct Friends(Demo);
 
 impl Friends {
@@ -44,8 +44,8 @@ impl Friends {
         self.0.json(&[&["chat"], words, &["--as", name]].concat())
     }
 
-    /// Says something, and gives its number.
-    fn says(&self, name: &str, room: &str, text: &str) -> String {
+    /// Sends a message, and returns its index.
+    fn sends(&self, name: &str, room: &str, text: &str) -> String {
         self.done(name, &["send", room, text]);
         self.message(name, room, text)["index"].to_string()
     }
@@ -57,7 +57,7 @@ impl Friends {
         })
     }
 
-    /// Waits until this is all that somebody reads. Each turn, `helper` is there too.
+    /// Waits until the user reads exactly these texts. `helper` also runs a command in each round.
     fn reads(&self, name: &str, room: &str, texts: &[&str], helper: Option<&str>) {
         until_is(&texts.to_vec(), || {
             helper.iter().for_each(|helper| drop(self.done(helper, &["rooms"])));
@@ -70,7 +70,7 @@ impl Friends {
         made["link"].as_str().unwrap().into()
     }
 
-    /// A message as every machine has it.
+    /// Returns a message as the replicas store it.
     fn stored(&self, name: &str, room: &str, index: &str) -> Vec<u8> {
         self.done(name, &["show", room, index, "--receipt", "receipt.json"]);
         let receipt =
@@ -85,8 +85,9 @@ impl Friends {
         own_file(&self.0.stage.path("demo"), name, ending)
     }
 
-    /// Says these things while three replicas are stopped. Each command ends once its text is kept.
-    fn says_in_a_tunnel(&self, name: &str, room: &str, texts: &[&str]) {
+    /// Sends these texts while three replicas are stopped. Each command is ended once its text is
+    /// queued.
+    fn send_while_offline(&self, name: &str, room: &str, texts: &[&str]) {
         let all = all_reach_each_other(&self.0.stage, "demo");
         let stopped = [0, 1, 2].map(|id| u32::try_from(all[id]["pid"].as_u64().unwrap()).unwrap());
         stopped.iter().for_each(|pid| signal(*pid, "STOP"));
@@ -109,8 +110,8 @@ impl Friends {
         stopped.iter().for_each(|pid| signal(*pid, "CONT"));
     }
 
-    /// Which of these words stand anywhere in a replica's folder.
-    fn known_to_machines<'a>(&self, words: &[&'a str]) -> Vec<&'a str> {
+    /// Returns those of the words that appear anywhere in a replica directory.
+    fn stored_by_replicas<'a>(&self, words: &[&'a str]) -> Vec<&'a str> {
         let mut left: Vec<PathBuf> =
             (0..4).map(|id| self.0.stage.path(&format!("demo/replica-{id}"))).collect();
         let mut found = Vec::new();
@@ -149,7 +150,7 @@ fn bytes(digits: &Value) -> [u8; 32] {
     hex::decode(digits.as_str().unwrap()).unwrap().try_into().unwrap()
 }
 
-/// Whether any room key in this keyring opens a line.
+/// Returns true if any room key in this keyring decrypts the message.
 fn opens(path: &Path, stored: &[u8]) -> bool {
     let (kept, line) = (keyring(path), EncryptedMessage::read(stored).unwrap());
     let mut keys = kept["rooms"]
@@ -162,13 +163,13 @@ fn opens(path: &Path, stored: &[u8]) -> bool {
 
 // K3, K7, K10, K12
 #[test]
-fn friends_do_all_that_they_did_and_no_machine_has_a_word_of_it() {
+fn every_feature_works_in_an_encrypted_room_and_no_replica_stores_plaintext() {
     let friends = Friends::new(&["ada", "ben", "cy"]);
-    friends.says("ada", "lobby", "for-everybody");
+    friends.sends("ada", "lobby", "for-everybody");
     friends.done("ada", &["create", "birthday-plot", "--invite-only"]);
-    friends.says("ada", "birthday-plot", "before-ben");
+    friends.sends("ada", "birthday-plot", "before-ben");
     friends.done("ada", &["invite", "birthday-plot", "ben"]);
-    let first = friends.says("ben", "birthday-plot", "first-wording @ada");
+    let first = friends.sends("ben", "birthday-plot", "first-wording @ada");
     friends.done("ada", &["react", "birthday-plot", &first, "thumbs-up"]);
     friends.done("ben", &["edit", "birthday-plot", &first, "second-wording"]);
     friends.done("ada", &["reply", "birthday-plot", &first, "an-answer"]);
@@ -190,7 +191,7 @@ fn friends_do_all_that_they_did_and_no_machine_has_a_word_of_it() {
     until(listed, PATIENCE, || friends.done("ben", &["rooms"]).out.contains(listed).then_some(()));
     let link = friends.link("ada", "surprise-party", &["--history", "--label", "for-the-cousin"]);
     assert!(friends.done("cy", &["join", &link]).out.contains("you are in surprise-party"));
-    friends.says("cy", "surprise-party", "hello-from-cy");
+    friends.sends("cy", "surprise-party", "hello-from-cy");
     let all = ["before-ben", "second-wording", "an-answer", "with-a-file", "hello-from-cy"];
     friends.reads("cy", "surprise-party", &all, Some("ada"));
     friends.reads("ben", "surprise-party", &all[1..], Some("ada"));
@@ -225,7 +226,7 @@ fn friends_do_all_that_they_did_and_no_machine_has_a_word_of_it() {
         "a-complaint",
     ];
     assert_eq!(
-        friends.known_to_machines(&[&secrets[..], &all, &["for-everybody"]].concat()),
+        friends.stored_by_replicas(&[&secrets[..], &all, &["for-everybody"]].concat()),
         ["for-everybody"]
     );
 }
@@ -254,40 +255,40 @@ fn a_room_is_exported_and_imported(friends: &Friends, all: &[&str]) {
 
 // K3, K4, K8
 #[test]
-fn who_was_removed_reads_nothing_later_not_even_what_had_waited() {
+fn a_removed_member_reads_no_later_message_even_if_it_was_queued_earlier() {
     let friends = Friends::new(&["ada", "ben", "cy", "dan"]);
     friends.done("ada", &["create", "attic", "--invite-only"]);
     for name in ["ben", "cy"] {
         friends.done("ada", &["invite", "attic", name]);
     }
-    let (old_link, before) = (friends.link("ada", "attic", &[]), friends.says("cy", "attic", "before"));
+    let (old_link, before) = (friends.link("ada", "attic", &[]), friends.sends("cy", "attic", "before"));
     friends.reads("ben", "attic", &["before"], Some("cy"));
 
-    friends.says_in_a_tunnel("cy", "attic", &["in a tunnel", "still there"]);
-    a_sealed_line_is_left_in_the_outbox(&friends, &before);
+    friends.send_while_offline("cy", "attic", &["in a tunnel", "still there"]);
+    an_encrypted_message_is_left_in_the_outbox(&friends, &before);
     friends.done("ada", &["remove", "attic", "ben"]);
     friends.done("cy", &["send", "attic", "out again"]);
-    let said = ["before", "sealed already", "in a tunnel", "still there", "out again"];
-    friends.reads("ada", "attic", &said, None);
+    let sent_texts = ["before", "sealed already", "in a tunnel", "still there", "out again"];
+    friends.reads("ada", "attic", &sent_texts, None);
 
     let refused = [&["history", "attic"][..], &["send", "attic", "am I in?"], &["join", &old_link]];
     refused.iter().for_each(|words| assert_eq!(friends.run("ben", words).code, 3, "{words:?}"));
-    // A helpful machine hands over what it has.
+    // A lying replica hands over the messages that it stores.
     let keys = friends.file("ben", "keyring").unwrap();
     assert!(opens(&keys, &friends.stored("ada", "attic", &before)));
-    for text in &said[1..] {
+    for text in &sent_texts[1..] {
         let index = friends.message("ada", "attic", text)["index"].to_string();
         assert!(!opens(&keys, &friends.stored("ada", "attic", &index)), "{text}");
     }
-    assert_eq!(friends.known_to_machines(&["in a tunnel", "am I in?", "for-the-old-key"]), [""; 0]);
+    assert_eq!(friends.stored_by_replicas(&["in a tunnel", "am I in?", "for-the-old-key"]), [""; 0]);
 
-    a_lie_stops_writing_and_the_others_go_on(&friends, &said);
-    a_title_leads_no_words_astray(&friends);
+    a_lie_stops_writing_and_the_members_continue_in_a_new_room(&friends, &sent_texts);
+    a_duplicate_title_diverts_no_message(&friends);
 }
 
-/// As by a command whose connection broke. The line has the room's present key, and a mark in its
-/// ciphertext.
-fn a_sealed_line_is_left_in_the_outbox(friends: &Friends, earlier: &str) {
+/// Simulates a command whose connection broke. The message uses the room's current key, and has a
+/// marker in its ciphertext.
+fn an_encrypted_message_is_left_in_the_outbox(friends: &Friends, earlier: &str) {
     let mut content = friends.stored("ada", "attic", earlier);
     content.truncate(content.len() - 15);
     content.extend(b"for-the-old-key");
@@ -306,8 +307,8 @@ fn a_sealed_line_is_left_in_the_outbox(friends: &Friends, earlier: &str) {
     fs::write(path, outbox.to_string()).unwrap();
 }
 
-fn a_lie_stops_writing_and_the_others_go_on(friends: &Friends, said: &[&str]) {
-    // The machines show another room than the one that the link's inviter has signed for.
+fn a_lie_stops_writing_and_the_members_continue_in_a_new_room(friends: &Friends, sent_texts: &[&str]) {
+    // The replicas show a different room from the one for which the inviter signed the link.
     let link = Invitation::parse(&friends.link("ada", "attic", &[])).unwrap();
     let link = Invitation { inviter: link.ticket.public_key(), ..link }.with_title("attic");
     friends.run("dan", &["join", &format!("https://chat.example.org/#{link}")]);
@@ -317,16 +318,16 @@ fn a_lie_stops_writing_and_the_others_go_on(friends: &Friends, said: &[&str]) {
         "{warned:?}"
     );
     friends.done("ada", &["recreate", "attic", "--without", "dan"]);
-    friends.says("ada", "attic", "anew");
+    friends.sends("ada", "attic", "anew");
     let rooms = friends.json("cy", &["rooms"]);
     let mut names = rooms["rooms"].as_array().unwrap().iter().filter_map(|room| room["room"].as_str());
     friends.reads("cy", names.find(|name| name.starts_with("attic~")).unwrap(), &["anew"], None);
-    friends.reads("cy", "attic", said, None);
+    friends.reads("cy", "attic", sent_texts, None);
     assert_eq!(friends.json("ada", &["members", "attic"])["members"].as_array().unwrap().len(), 2);
 }
 
-/// A stranger who guesses a title gets nothing that is meant for the room of that title.
-fn a_title_leads_no_words_astray(friends: &Friends) {
+/// A stranger who guesses a title receives no message that is meant for the room with that title.
+fn a_duplicate_title_diverts_no_message(friends: &Friends) {
     for (owner, title) in [("dan", "family"), ("ada", "family")] {
         friends.done(owner, &["create", title, "--invite-only"]);
         friends.done(owner, &["invite", title, "cy"]);
@@ -335,25 +336,25 @@ fn a_title_leads_no_words_astray(friends: &Friends) {
     let asked = friends.run("cy", &["send", "family", "for my sister"]);
     assert!(asked.code == 2 && asked.err.matches("family~").count() == 2, "{asked:?}");
     friends.done("ben", &["create", "family"]);
-    friends.says("ada", "family", "for us");
-    friends.says("ada", "family~open", "for all");
+    friends.sends("ada", "family", "for us");
+    friends.sends("ada", "family~open", "for all");
     friends.reads("ben", "family", &["for all"], None);
 
-    // Nor what was typed before this device knew the title.
+    // That also holds for a message that was typed before this device knew the title.
     friends.done("ada", &["create", "cellar", "--invite-only"]);
     friends.done("ada", &["invite", "cellar", "cy"]);
     friends.done("ben", &["create", "cellar"]);
-    friends.says_in_a_tunnel("cy", "cellar", &["below the stairs"]);
+    friends.send_while_offline("cy", "cellar", &["below the stairs"]);
     let pushed = until("an outcome", PATIENCE, || {
         Some(friends.run("cy", &["send"])).filter(|pushed| !pushed.err.contains("still pending"))
     });
     assert!(format!("{pushed:?}").contains("several rooms are called cellar"), "{pushed:?}");
-    assert_eq!(friends.known_to_machines(&["below the stairs"]), [""; 0]);
+    assert_eq!(friends.stored_by_replicas(&["below the stairs"]), [""; 0]);
 }
 
 // K8, K9
 #[test]
-fn a_sealed_line_stands_once_whenever_its_command_is_killed_and_lost_keys_come_back() {
+fn an_encrypted_message_is_posted_once_if_its_command_is_killed_and_lost_keys_are_shared_again() {
     let friends = Friends::new(&["ada", "ben"]);
     friends.done("ada", &["direct", "ben", "0"]);
     let whole = crate::common::time_of(|| friends.done("ada", &["send", "@ben", "1"]));
@@ -370,40 +371,44 @@ fn a_sealed_line_stands_once_whenever_its_command_is_killed_and_lost_keys_come_b
     for mut command in [begin("20"), begin("21"), begin("22")] {
         command.wait().unwrap();
     }
-    friends.says("ada", "@ben", "99");
-    let said = texts_in(&friends.done("ada", &["history", "@ben", "--output", "json"]));
-    let mut numbers: Vec<u32> = said.iter().map(|text| text.parse().unwrap()).collect();
+    friends.sends("ada", "@ben", "99");
+    let sent_texts = texts_in(&friends.done("ada", &["history", "@ben", "--output", "json"]));
+    let mut numbers: Vec<u32> = sent_texts.iter().map(|text| text.parse().unwrap()).collect();
     let together = numbers.len() - 4;
     numbers[together..].sort_unstable();
-    assert!(numbers.is_sorted_by(|one, next| one < next) && numbers.ends_with(&[20, 21, 22, 99]), "{said:?}");
+    assert!(
+        numbers.is_sorted_by(|one, next| one < next) && numbers.ends_with(&[20, 21, 22, 99]),
+        "{sent_texts:?}"
+    );
 
     let keys = friends.file("ben", "keyring").unwrap();
     fs::write(&keys, "{").unwrap();
     let damaged = friends.run("ben", &["history", "@ada"]);
     assert!(damaged.code == 2 && damaged.err.contains("Move it away"), "{damaged:?}");
     fs::remove_file(keys).unwrap();
-    friends.reads("ben", "@ada", &said.iter().map(String::as_str).collect::<Vec<_>>(), Some("ada"));
+    friends.reads("ben", "@ada", &sent_texts.iter().map(String::as_str).collect::<Vec<_>>(), Some("ada"));
 
-    what_replicas_once_said_unseals_nothing(&friends);
-    a_deleted_line_is_not_taken_for_a_refused_one(&friends);
+    earlier_false_responses_do_not_turn_encryption_off(&friends);
+    a_deleted_message_is_not_mistaken_for_a_rejected_one(&friends);
 }
 
-/// The keyring is as false answers would have left it.
-fn what_replicas_once_said_unseals_nothing(friends: &Friends) {
+/// Puts the keyring in the state in which false responses would have left it.
+fn earlier_false_responses_do_not_turn_encryption_off(friends: &Friends) {
     let room = friends.message("ada", "@ben", "99")["room"].as_str().unwrap().to_string();
     let path = friends.file("ada", "keyring").unwrap();
     let mut kept = keyring(&path);
     kept["public"] = vec![room.clone()].into();
     kept["rooms"][&room]["since"] = (1_u64 << 50).into();
     fs::write(&path, kept.to_string()).unwrap();
-    friends.says("ada", "@ben", "still-sealed");
-    assert_eq!(friends.known_to_machines(&["still-sealed"]), [""; 0]);
+    friends.sends("ada", "@ben", "still-sealed");
+    assert_eq!(friends.stored_by_replicas(&["still-sealed"]), [""; 0]);
     assert!(keyring(&path)["rooms"][&room]["since"].as_u64().unwrap() <= 1);
 }
 
-/// Two lines wait as killed commands leave them, and a deleted line stands behind their attempts.
-fn a_deleted_line_is_not_taken_for_a_refused_one(friends: &Friends) {
-    let index = friends.says("ada", "@ben", "taken-back");
+/// Two messages are queued as killed commands leave them, and the room has a deleted message from
+/// after their attempts.
+fn a_deleted_message_is_not_mistaken_for_a_rejected_one(friends: &Friends) {
+    let index = friends.sends("ada", "@ben", "taken-back");
     let room = friends.message("ada", "@ben", "taken-back")["room"].as_str().unwrap().to_string();
     friends.done("ada", &["delete", "@ben", &index]);
     let folder = friends.file("ada", "unsent").unwrap();
@@ -413,28 +418,34 @@ fn a_deleted_line_is_not_taken_for_a_refused_one(friends: &Friends) {
         fs::write(folder.join(number.to_string()), format!("{line}\n0 {attempt}")).unwrap();
     }
     fs::write(folder.join("refused.txt"), "1".repeat(64)).unwrap();
-    friends.says("ada", "@ben", "the-end");
-    let said = texts_in(&friends.done("ada", &["history", "@ben", "--output", "json"]));
-    assert!(said.contains(&"was-refused".into()) && !said.contains(&"taken-back".into()), "{said:?}");
+    friends.sends("ada", "@ben", "the-end");
+    let sent_texts = texts_in(&friends.done("ada", &["history", "@ben", "--output", "json"]));
+    assert!(
+        sent_texts.contains(&"was-refused".into()) && !sent_texts.contains(&"taken-back".into()),
+        "{sent_texts:?}"
+    );
     assert!(!folder.join("refused.txt").exists());
 }
 
 #[test]
-fn a_room_of_a_release_is_sealed_by_its_owner_and_goes_on() {
+fn a_room_from_an_earlier_release_keeps_working_after_its_owner_encrypts_it() {
     let friends = Friends(Demo::start_in(unpacked(&second_release(), "demo"), &[]));
     let history = |name| texts_in(&friends.done(name, &["history", "circle", "--output", "json"]));
     let sealed = until("the newest rules", PATIENCE, || {
         Some(friends.run("ben", &["seal", "circle"])).filter(|done| !done.err.contains("not yet available"))
     });
     assert!(sealed.code == 0 && sealed.out.contains("can still read everything before"), "{sealed:?}");
-    let mut said = history("ben");
-    assert!(!said.is_empty());
-    // Ada has not been here with this program yet.
-    friends.says("ben", "circle", "while-ada-slept");
-    friends.says("ada", "circle", "ada-is-back");
-    said.extend(["while-ada-slept".into(), "ada-is-back".into()]);
-    friends.reads("ada", "circle", &said.iter().map(String::as_str).collect::<Vec<_>>(), Some("ben"));
-    assert_eq!(friends.known_to_machines(&["while-ada-slept", "ada-is-back", &said[0]]), [&said[0]]);
+    let mut sent_texts = history("ben");
+    assert!(!sent_texts.is_empty());
+    // Ada has not used this version of the program yet.
+    friends.sends("ben", "circle", "while-ada-slept");
+    friends.sends("ada", "circle", "ada-is-back");
+    sent_texts.extend(["while-ada-slept".into(), "ada-is-back".into()]);
+    friends.reads("ada", "circle", &sent_texts.iter().map(String::as_str).collect::<Vec<_>>(), Some("ben"));
+    assert_eq!(
+        friends.stored_by_replicas(&["while-ada-slept", "ada-is-back", &sent_texts[0]]),
+        [&sent_texts[0]]
+    );
     let public = friends.run("ada", &["seal", "lobby"]);
     assert!(public.code == 2 && public.err.contains("is public"), "{public:?}");
 }
@@ -458,7 +469,7 @@ fn a_year_old_message_comes_back_by_the_recovery_code() {
             .each_ref()
             .map(|home| Running::of(command(offset, home, &["start", "--with-parent"]), &stage, home))
     };
-    // All of it may be said twice.
+    // All of these commands are safe to repeat.
     let then = |home: &str, words: &[&str]| {
         until(words[0], PATIENCE, || {
             Some(ended(command("-365d", home, &[&["chat"], words].concat()).output().unwrap()))
@@ -496,7 +507,7 @@ fn a_year_old_message_comes_back_by_the_recovery_code() {
     texts.dedup();
     assert_eq!(texts, ["before the code", "a year ago", "today"]);
 
-    // A wish travels to the device that was lost, if that turns up again.
+    // A notification level reaches the lost device if that device is used again.
     stage.done_at_last(&["chat", "notify", "attic", "never", "--home", new]);
     until_is(&"never", || {
         stage.run(&["chat", "rooms", "--home", new]);

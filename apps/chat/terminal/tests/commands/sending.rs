@@ -8,12 +8,12 @@ use serde_json::Value;
 use std::fs;
 use std::process::{Child, Command, Stdio};
 
-/// A command that runs on.
+/// Starts a command in the background.
 fn begin(demo: &Demo, arguments: &[&str]) -> Child {
     demo.command(arguments).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
 }
 
-/// What waits in the home.
+/// Returns the number of requests in the directory's outboxes.
 fn waiting(demo: &Demo) -> usize {
     let files =
         fs::read_dir(demo.stage.path("demo/client/identities")).unwrap().map(|file| file.unwrap().path());
@@ -25,9 +25,9 @@ fn waiting(demo: &Demo) -> usize {
     outboxes.map(count).sum()
 }
 
-/// Says something, and stops the command once that waits behind so much else.
-fn is_kept(demo: &Demo, before: usize, said: &[&str]) {
-    let mut command = begin(demo, &[&["chat"], said].concat());
+/// Runs a command, and kills it once the outbox holds more than `before` requests.
+fn queue_and_kill(demo: &Demo, before: usize, arguments: &[&str]) {
+    let mut command = begin(demo, &[&["chat"], arguments].concat());
     until("it is kept", PATIENCE, || (waiting(demo) > before).then_some(()));
     command.kill().unwrap();
     command.wait().unwrap();
@@ -40,7 +40,7 @@ fn pids(demo: &Demo, ids: [usize; 2]) -> [u32; 2] {
 
 // Faults: F-P06, F-O18
 #[test]
-fn what_was_said_while_the_cluster_waited_arrives_in_order_also_if_its_commands_were_killed() {
+fn messages_sent_during_an_outage_arrive_in_order_even_if_their_commands_were_killed() {
     let mut demo = Demo::start(&[]);
     demo.done(&["chat", "register", "ada"]);
     demo.done(&["chat", "create", "lobby"]);
@@ -49,34 +49,34 @@ fn what_was_said_while_the_cluster_waited_arrives_in_order_also_if_its_commands_
     let stopped = pids(&demo, [1, 2]);
     stopped.iter().for_each(|pid| signal(*pid, "STOP"));
     for (before, text) in ["one", "two", "three"].iter().enumerate() {
-        is_kept(&demo, before, &["send", "lobby", text]);
+        queue_and_kill(&demo, before, &["send", "lobby", text]);
     }
-    // Somebody who waits is told that nothing is lost, and what sends it.
-    let said = demo.run_once(&["chat", "join", "lobby"]);
-    assert!(said.code == 4 && said.out.is_empty(), "{said:?}");
+    // A command that times out says that its request is saved, and how to send it.
+    let timed_out = demo.run_once(&["chat", "join", "lobby"]);
+    assert!(timed_out.code == 4 && timed_out.out.is_empty(), "{timed_out:?}");
     for words in ["not committed yet", "still pending", "It is saved", "`outvote chat send --home demo`"] {
-        assert!(said.err.contains(words), "{words}: {said:?}");
+        assert!(timed_out.err.contains(words), "{words}: {timed_out:?}");
     }
     stopped.iter().for_each(|pid| signal(*pid, "CONT"));
     demo.all_are_there();
 
-    let mut told = String::new();
+    let mut printed = String::new();
     until("all of it is sent", PATIENCE, || {
         let sent = demo.run_once(&["chat", "send"]);
-        told.push_str(&sent.out);
-        // 2: nothing waits.
+        printed.push_str(&sent.out);
+        // Exit code 2 means that nothing is pending.
         matches!(sent.code, 0 | 2).then_some(())
     });
-    assert!(told.contains("\"one\" in lobby was pending and has now been sent"), "{told}");
+    assert!(printed.contains("\"one\" in lobby was pending and has now been sent"), "{printed}");
     demo.done(&["chat", "send", "lobby", "last"]);
     until_is(&["one", "two", "three", "last"], || history(&demo, "lobby"));
     assert_eq!(waiting(&demo), 0);
 
-    // Nobody says then whether there is such a message.
+    // With the demo stopped, the commands cannot check that the message exists.
     assert_eq!(demo.stop(), Some(0));
     let about = [["reply", "answer"], ["react", "+1"], ["edit", "first"]];
     for (before, [command, what]) in about.into_iter().enumerate() {
-        is_kept(&demo, before, &[command, "lobby", "0", what]);
+        queue_and_kill(&demo, before, &[command, "lobby", "0", what]);
     }
     demo.start_again();
     demo.all_is_sent();
@@ -85,7 +85,7 @@ fn what_was_said_while_the_cluster_waited_arrives_in_order_also_if_its_commands_
 
 // Faults: F-O18
 #[test]
-fn a_command_that_is_killed_at_any_moment_says_nothing_twice() {
+fn a_command_that_is_killed_at_any_moment_posts_nothing_twice() {
     let demo = Demo::start(&[]);
     demo.done(&["chat", "register", "ada"]);
     let whole = time_of(|| demo.done(&["chat", "create", "lobby"]));
@@ -98,18 +98,20 @@ fn a_command_that_is_killed_at_any_moment_says_nothing_twice() {
     }
     demo.all_is_sent();
     demo.done(&["chat", "send", "lobby", "last"]);
-    let said = until("the last one is shown", PATIENCE, || {
-        Some(history(&demo, "lobby")).filter(|said| said.last().is_some_and(|text| text == "last"))
+    let posted = until("the last one is shown", PATIENCE, || {
+        Some(history(&demo, "lobby")).filter(|posted| posted.last().is_some_and(|text| text == "last"))
     });
-    // Whatever had left or was kept stands, once and in order.
-    let numbers: Vec<usize> =
-        said[..said.len() - 1].iter().map(|text| texts.iter().position(|one| one == text).unwrap()).collect();
-    assert!(numbers.is_sorted_by(|one, next| one < next), "{said:?}");
+    // Every message that was sent or saved appears once and in order.
+    let numbers: Vec<usize> = posted[..posted.len() - 1]
+        .iter()
+        .map(|text| texts.iter().position(|one| one == text).unwrap())
+        .collect();
+    assert!(numbers.is_sorted_by(|one, next| one < next), "{posted:?}");
 }
 
-/// Two machines with one key: nothing is lost, and nothing is said in the other's place.
+/// Two machines share one key. No message is lost or replaced by the other machine's.
 #[test]
-fn two_copies_of_a_home_that_speak_at_once_both_are_heard() {
+fn concurrent_messages_from_two_copies_of_a_directory_are_all_posted() {
     let demo = Demo::start(&[]);
     demo.done(&["chat", "register", "ada"]);
     demo.done(&["chat", "create", "lobby"]);
@@ -129,7 +131,7 @@ fn two_copies_of_a_home_that_speak_at_once_both_are_heard() {
         });
         for (home, command) in both {
             let done = ended(command.wait_with_output().unwrap());
-            // On a busy machine there may be no agreement in time: then it is kept.
+            // On a busy machine the command may time out, and the message then stays queued.
             if done.code == PENDING {
                 demo.stage.run(&["chat", "send", "--home", home]);
             } else {
@@ -138,8 +140,8 @@ fn two_copies_of_a_home_that_speak_at_once_both_are_heard() {
         }
     }
     until_is(&texts, || {
-        let mut said = history(&demo, "lobby");
-        said.sort_by_key(|text| texts.iter().position(|one| one == text));
-        said
+        let mut posted = history(&demo, "lobby");
+        posted.sort_by_key(|text| texts.iter().position(|one| one == text));
+        posted
     });
 }

@@ -14,10 +14,10 @@ use std::time::Duration;
 /// How long an import may take on a busy machine.
 const IMPORT_PATIENCE: Duration = Duration::from_secs(600);
 
-/// A process that does not outlive its test, however that ends.
-struct Mortal(Child);
+/// A process that is killed when its test ends, even by a panic.
+struct KillOnDrop(Child);
 
-impl Drop for Mortal {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
@@ -26,7 +26,7 @@ impl Drop for Mortal {
 
 /// A `tail` that writes to a file.
 struct Tail {
-    child: Mortal,
+    child: KillOnDrop,
     out: PathBuf,
 }
 
@@ -39,10 +39,10 @@ impl Tail {
             .stderr(File::create(demo.stage.path(&format!("{name}.err"))).unwrap())
             .spawn()
             .unwrap();
-        Self { child: Mortal(child), out }
+        Self { child: KillOnDrop(child), out }
     }
 
-    /// The lines so far. The last one counts only when it is whole.
+    /// Returns the complete lines so far.
     fn lines(&self) -> Vec<String> {
         let text = fs::read_to_string(&self.out).unwrap();
         let whole = text.rfind('\n').map_or("", |end| &text[..end]);
@@ -69,11 +69,11 @@ fn demo_with_a_lobby() -> Demo {
     demo
 }
 
-/// Waits until somebody wants to reach a replica that is gone.
+/// Waits until a client tries to connect to the address of a stopped replica.
 fn dials(address: &str) {
     let listener = TcpListener::bind(address).unwrap();
     listener.set_nonblocking(true).unwrap();
-    until("a link is made anew, in vain", PATIENCE, || listener.accept().ok());
+    until("the client tries to reconnect", PATIENCE, || listener.accept().ok());
 }
 
 fn send(demo: &Demo, text: &str) {
@@ -98,8 +98,8 @@ fn a_tail_shows_each_message_once_and_in_order_through_a_dead_leader_and_a_resta
     tail.until_lines(4);
 
     let address = demo.some_leader()["address"].as_str().unwrap().to_owned();
-    let said = demo.stage.path("tail.json.err");
-    let complaints = || fs::read_to_string(&said).unwrap().matches("trying again").count();
+    let stderr_path = demo.stage.path("tail.json.err");
+    let complaints = || fs::read_to_string(&stderr_path).unwrap().matches("trying again").count();
     let before = complaints();
     assert_eq!(demo.stop(), Some(0));
     dials(&address);
@@ -124,9 +124,10 @@ fn a_tail_shows_each_message_once_and_in_order_through_a_dead_leader_and_a_resta
 #[test]
 fn a_tail_shows_text_that_cannot_harm_the_terminal_and_ends_when_nobody_reads_or_may_read() {
     let demo = demo_with_a_lobby();
-    // Whether they are said before or after it looks for the first time, it shows them.
+    // The command shows the messages whether they are sent before or after its first poll.
     let mut tail = Tail::start(&demo, "tail.txt", &["lobby"]);
-    let mut unread = Mortal(demo.command(&["chat", "tail", "lobby"]).stdout(Stdio::piped()).spawn().unwrap());
+    let mut unread =
+        KillOnDrop(demo.command(&["chat", "tail", "lobby"]).stdout(Stdio::piped()).spawn().unwrap());
     let red = "red \u{1b}[31m, \u{9b}32m, and \u{202e}backwards";
     send(&demo, red);
     send(&demo, "two\nlines");
@@ -135,25 +136,25 @@ fn a_tail_shows_text_that_cannot_harm_the_terminal_and_ends_when_nobody_reads_or
         Some(tail.lines()).filter(|lines| lines.iter().filter(|line| !is_day(line)).count() >= 3)
     });
     assert!(is_day(&lines[0]), "the day first: {lines:?}");
-    // It may be another day by the second one.
+    // Midnight may pass between the two messages.
     let lines: Vec<&String> = lines.iter().filter(|line| !is_day(line)).collect();
     assert!(lines[0].ends_with("ada: red \\u{1b}[31m, \\u{9b}32m, and \\u{202e}backwards"), "{lines:?}");
     assert!(lines[1].ends_with("ada: two") && lines[2].ends_with("     lines"), "{lines:?}");
     assert!(lines[2].starts_with("      "), "no line of a message passes for another message: {lines:?}");
 
-    // Nor does JSON, which says the same.
+    // The JSON output has the same text, and is also safe for the terminal.
     until_is(&red, || demo.json(&["chat", "history", "lobby"])["messages"][0]["text"].clone());
     let json = demo.done(&["chat", "history", "lobby", "--output", "json"]).out;
     assert!(!json.trim_end().contains(char::is_control), "{json:?}");
 
-    // A reader that goes away, as `head` does.
+    // The reader closes the pipe, as `head` does.
     let mut first = [0; 5];
     unread.0.stdout.take().unwrap().read_exact(&mut first).unwrap();
     send(&demo, "nobody listens to this one");
     let ended = until("it notices that nobody reads", PATIENCE, || unread.0.try_wait().unwrap());
     assert_eq!(ended.code(), Some(0));
 
-    // Who is put out of a room is told so, and does not wait for ever.
+    // A user who is removed from a room gets an error, instead of waiting forever.
     demo.done(&["chat", "create", "private", "--invite-only"]);
     let stranger = demo.run(&["chat", "tail", "private", "--as", "ben"]);
     assert_eq!(stranger.code, 3, "{stranger:?}");
@@ -164,14 +165,14 @@ fn a_tail_shows_text_that_cannot_harm_the_terminal_and_ends_when_nobody_reads_or
     demo.done(&["chat", "remove", "private", "ben"]);
     assert_eq!(guest.ended(), Some(3));
 
-    // No name puts words into the mouth of a shorter one.
+    // A name cannot pose as a shorter name followed by a message.
     demo.done(&["chat", "register", "ada: yes"]);
     send(&demo, "no");
     is_last(&demo, "no");
     let shown = demo.done(&["chat", "history", "lobby", "--limit", "1"]).out;
     assert!(shown.ends_with(" ada\\u{3a} yes: no\n"), "{shown}");
 
-    // Whoever asks for a name several times at once has it.
+    // Concurrent registrations of the same name by one user all succeed.
     let register = || {
         let mut command = demo.command(&["chat", "register", "cy"]);
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
@@ -179,7 +180,7 @@ fn a_tail_shows_text_that_cannot_harm_the_terminal_and_ends_when_nobody_reads_or
     let all: Vec<Child> = (0..4).map(|_| register()).collect();
     for one in all {
         let done = common::ended(one.wait_with_output().unwrap());
-        // On a busy machine there may be no agreement in time.
+        // On a busy machine the command may time out.
         if done.code == PENDING {
             demo.done(&["chat", "register", "cy"]);
         } else {
@@ -195,7 +196,7 @@ fn a_tail_shows_text_that_cannot_harm_the_terminal_and_ends_when_nobody_reads_or
 
 // Faults: F-O18
 #[test]
-fn an_import_that_waits_for_a_quorum_ends_with_ctrl_c_and_goes_on_when_it_is_run_again() {
+fn an_import_that_waits_for_a_quorum_stops_on_ctrl_c_and_resumes_when_run_again() {
     const MESSAGES: u64 = 3_000;
     let demo = Demo::start(&[]);
     let all = all_reach_each_other(&demo.stage, "demo");
@@ -204,42 +205,42 @@ fn an_import_that_waits_for_a_quorum_ends_with_ctrl_c_and_goes_on_when_it_is_run
     fs::write(demo.stage.path("long.log"), log.concat()).unwrap();
     let import = ["chat", "import", "long.log", "--room", "lobby", "--envelope", "1"];
     let mut first = demo.command(&[&import[..], &["--in-flight", "1"]].concat());
-    let said = demo.stage.path("import.err");
-    let first = first.stdout(Stdio::null()).stderr(File::create(&said).unwrap()).spawn();
-    let mut first = Mortal(first.unwrap());
+    let stderr_path = demo.stage.path("import.err");
+    let first = first.stdout(Stdio::null()).stderr(File::create(&stderr_path).unwrap()).spawn();
+    let mut first = KillOnDrop(first.unwrap());
     until("it has begun", PATIENCE, || {
         demo.json(&["chat", "rooms"])["rooms"][0]["next_index"].as_u64().filter(|next| *next > 0)
     });
-    // At once: alone it is soon through.
+    // Stop the replicas immediately, because the import would soon finish.
     pids.iter().for_each(|pid| signal(*pid, "STOP"));
     until("it waits for a quorum", PATIENCE, || {
-        fs::read_to_string(&said).unwrap().contains("no response yet").then_some(())
+        fs::read_to_string(&stderr_path).unwrap().contains("no response yet").then_some(())
     });
     signal(first.0.id(), "INT");
-    // By itself it would go on asking for longer.
+    // Without the signal, the import would keep retrying for longer.
     let ended = until("it ends", PATIENCE, || first.0.try_wait().unwrap());
     assert_eq!(ended.code(), Some(1));
-    assert!(fs::read_to_string(&said).unwrap().contains("run the same command again"));
+    assert!(fs::read_to_string(&stderr_path).unwrap().contains("run the same command again"));
 
     pids.iter().for_each(|pid| signal(*pid, "CONT"));
     demo.all_are_there();
     assert_eq!(demo.json(&import)["committed"], MESSAGES);
-    // Each stands once.
+    // Each message appears once.
     until_is(&MESSAGES, || demo.json(&["chat", "rooms"])["rooms"][0]["next_index"].clone());
 }
 
 #[test]
-fn a_tail_that_begins_with_many_pages_leaves_out_nothing_that_is_said_meanwhile() {
+fn a_tail_that_starts_with_many_pages_misses_no_message_sent_meanwhile() {
     const MESSAGES: u64 = 12_000;
     let demo = Demo::start(&[]);
     let log: Vec<String> = (0..MESSAGES).map(|number| format!("[00:00] <ada> number {number}\n")).collect();
     fs::write(demo.stage.path("long.log"), log.concat()).unwrap();
     let mut import = demo.command(&["chat", "import", "long.log", "--room", "lobby"]);
-    let mut import = Mortal(import.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
+    let mut import = KillOnDrop(import.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
     until("half of it stands", IMPORT_PATIENCE, || {
         demo.json(&["chat", "rooms"])["rooms"][0]["next_index"].as_u64().filter(|next| *next >= MESSAGES / 2)
     });
-    // Page after page is asked for, and the import goes on.
+    // The command fetches page after page while the import continues.
     let tail = Tail::start(&demo, "tail.json", &["lobby", "--limit", "100000", "--output", "json"]);
     let ended = until("the import ends", IMPORT_PATIENCE, || import.0.try_wait().unwrap());
     assert_eq!(ended.code(), Some(0));

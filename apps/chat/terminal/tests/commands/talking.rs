@@ -4,7 +4,7 @@ use crate::common::demo::Demo;
 use serde_json::Value;
 use std::fs;
 
-/// The smallest picture that there is: a pixel.
+/// The smallest possible picture, with one pixel.
 const GIF: &[u8] =
     b"GIF89a\x01\x00\x01\x00\x80\x00\x00\x00\x00\x00\xff\xff\xff!\xf9\x04\x01\x00\x00\x00\x00,\
     \x00\x00\x00\x00\x01\x00\x01\x00\x00\x02\x02D\x01\x00;";
@@ -23,7 +23,7 @@ fn messages(demo: &Demo, room: &str, reader: &str) -> Vec<Value> {
 }
 
 #[test]
-fn files_and_pictures_go_and_come_back_whole() {
+fn files_and_pictures_are_uploaded_and_downloaded_intact() {
     let demo = demo_of(&["ben", "ada"]);
     let long: Vec<u8> = (0..200_000u32).flat_map(u32::to_le_bytes).collect();
     fs::write(demo.stage.path("cat.gif"), GIF).unwrap();
@@ -41,7 +41,7 @@ fn files_and_pictures_go_and_come_back_whole() {
     let proof = demo.stage.run(&["receipt", "verify", "numbers.json", "--committee", "demo/committee.toml"]);
     assert!(proof.out.contains("message 1 of lobby: (file numbers)"), "{proof:?}");
 
-    // Nothing that is here is written over.
+    // An existing file is never overwritten.
     demo.done(&["chat", "fetch", "lobby", "0", "--as", "ben"]);
     assert_eq!(fs::read(demo.stage.path("cat-2.gif")).unwrap(), GIF);
     demo.done(&["chat", "fetch", "lobby", "#1", "-o", "same"]);
@@ -59,12 +59,12 @@ fn files_and_pictures_go_and_come_back_whole() {
 }
 
 #[test]
-fn people_answer_mend_report_and_are_kept_quiet() {
+fn users_reply_edit_report_and_are_muted() {
     let demo = demo_of(&["Eve Li", "eve", "ben", "ada"]);
     demo.done(&["chat", "send", "lobby", "(@Eve Li, @ben.) and a@eve"]);
     let named = messages(&demo, "lobby", "ada").pop().unwrap()["notify"].clone();
     assert_eq!(named.as_array().unwrap().len(), 2, "a name may have blanks: {named}");
-    // Nobody has to open the room of two people first.
+    // A direct message room does not have to be created first.
     demo.done(&["chat", "send", "@ben", "are you there?"]);
     assert_eq!(messages(&demo, "@ada", "ben")[0]["text"], "are you there?");
     demo.done(&["chat", "create", "plans"]);
@@ -81,8 +81,8 @@ fn people_answer_mend_report_and_are_kept_quiet() {
     let foreign = demo.run(&["chat", "edit", "plans", &number, "buy nothing"]);
     assert!(foreign.code == 2 && foreign.err.contains("written by eve"), "{foreign:?}");
     demo.done(&["chat", "edit", "plans", &number, "buy clocks", "--as", "eve"]);
-    let told = demo.done(&["chat", "report", "plans", &number, "sells things", "--as", "ada"]);
-    assert!(told.out.starts_with("your report was sent to ben as"), "the owner reports it: {told:?}");
+    let reported = demo.done(&["chat", "report", "plans", &number, "sells things", "--as", "ada"]);
+    assert!(reported.out.starts_with("your report was sent to ben as"), "the owner reports it: {reported:?}");
     let report = messages(&demo, "@ada", "ben").pop().unwrap();
     assert_eq!(
         report["reported"],
@@ -92,11 +92,11 @@ fn people_answer_mend_report_and_are_kept_quiet() {
     assert!(text.contains("by eve: \"@ben buy watches\"\nsells things"), "{text}");
     let nobody = demo.run(&["chat", "report", "@ben", "1", "--as", "ada"]);
     assert!(nobody.code == 2 && nobody.err.contains("nobody to report this to"), "{nobody:?}");
-    // The moderator hears of no report about himself.
+    // The moderator receives no report about himself.
     demo.done(&["chat", "send", "plans", "buy rings", "--as", "ben"]);
     let his = messages(&demo, "plans", "ada").pop().unwrap()["index"].to_string();
-    let told = demo.done(&["chat", "report", "plans", &his, "--as", "eve"]);
-    assert!(told.out.starts_with("your report was sent to ada as"), "{told:?}");
+    let reported = demo.done(&["chat", "report", "plans", &his, "--as", "eve"]);
+    assert!(reported.out.starts_with("your report was sent to ada as"), "{reported:?}");
 
     demo.done(&["chat", "stop-writing", "plans", "eve", "--for", "2h", "--as", "ben"]);
     let muted = demo.run(&["chat", "send", "plans", "buy", "--as", "eve"]);
@@ -114,10 +114,10 @@ fn people_answer_mend_report_and_are_kept_quiet() {
             .any(|line| line.starts_with("@ben  (direct, end-to-end encrypted)  ada: reports message")),
         "{rooms}"
     );
-    nothing_is_said_about_nothing(&demo, &number);
+    references_to_missing_messages_are_refused(&demo, &number);
 }
 
-/// What a list of messages has no place for.
+/// Checks the details that `show` prints and `history` does not.
 fn all_about(demo: &Demo, number: &str) {
     let shown = demo.done(&["chat", "show", "plans", number]).out;
     let lines = ["  buy clocks", "original text: @ben buy watches", "\u{1f44e} by ada", "mentions ben"];
@@ -131,7 +131,7 @@ fn all_about(demo: &Demo, number: &str) {
     assert_eq!(demo.stage.json(&proof)["message"]["text"], "@ben buy watches");
 }
 
-/// Two people whose names look alike are told apart, and so are those who speak of them.
+/// Users with look-alike names are distinguished, also when they are mentioned.
 fn alike(demo: &Demo) {
     demo.done(&["chat", "register", "b\u{435}n"]);
     demo.done(&["chat", "join", "plans", "--as", "b\u{435}n"]);
@@ -141,7 +141,8 @@ fn alike(demo: &Demo) {
     let shown = called("b\u{435}n").unwrap().split("  ").next().unwrap();
     let wrong = demo.run(&["chat", "remove", "plans", &shown.replace('\u{435}', "e"), "--as", "ada"]);
     assert!(wrong.code == 2 && wrong.err.contains("does not match that user's key"), "{wrong:?}");
-    // A stranger may have a name as others are shown, and a room as others are written to.
+    // A stranger may choose a name that looks like another user's tagged name, or a room name that
+    // looks like `@NAME`.
     let bens = called("ben").unwrap().split(',').next().unwrap();
     for stranger in [bens, "@ben"] {
         demo.done(&["chat", "register", stranger]);
@@ -168,13 +169,14 @@ fn alike(demo: &Demo) {
     demo.done(&["chat", "remove", "plans", shown]);
 }
 
-/// Replicas order what is said about any number: the program says that nobody would see it.
-fn nothing_is_said_about_nothing(demo: &Demo, deleted: &str) {
+/// Replicas accept a reference to any index, so the program has to report that nobody would see it.
+fn references_to_missing_messages_are_refused(demo: &Demo, deleted: &str) {
     for (number, words) in [("99", "no message 99"), (deleted, "was deleted")] {
-        for said in [&["chat", "reply", "plans", number, "hm"][..], &["chat", "react", "plans", number, "+1"]]
+        for arguments in
+            [&["chat", "reply", "plans", number, "hm"][..], &["chat", "react", "plans", number, "+1"]]
         {
-            let refused = demo.run(said);
-            assert!(refused.code == 3 && refused.err.contains(words), "{said:?}: {refused:?}");
+            let refused = demo.run(arguments);
+            assert!(refused.code == 3 && refused.err.contains(words), "{arguments:?}: {refused:?}");
         }
     }
     let long = demo.run(&["chat", "react", "plans", deleted, &"long".repeat(17)]);
@@ -188,7 +190,7 @@ fn nothing_is_said_about_nothing(demo: &Demo, deleted: &str) {
 }
 
 #[test]
-fn a_room_is_exported_and_brought_into_a_closed_one() {
+fn a_room_is_exported_and_imported_into_a_private_one() {
     let demo = demo_of(&["ben", "ada"]);
     demo.done(&["chat", "send", "lobby", "one", "--as", "ben"]);
     demo.done(&["chat", "send", "lobby", "two\nlines"]);
@@ -210,10 +212,11 @@ fn a_room_is_exported_and_brought_into_a_closed_one() {
     let (old, new) = (messages(&demo, "lobby", "ada"), messages(&demo, "attic", "ada"));
     assert_eq!(new.len(), 3);
     for (old, new) in old.iter().zip(&new) {
-        // In a sealed room the importer posts, and names who it was.
+        // In an encrypted room, the importer posts each message and labels it with its original
+        // author.
         assert_eq!(new["author"], "ada");
         assert_eq!(new["nick"].as_str().unwrap_or("ada"), old["author"]);
-        // To the second.
+        // The original time is exact to the second.
         assert_eq!(
             new["said_us"].as_u64().unwrap(),
             old["time_us"].as_u64().unwrap() / 1_000_000 * 1_000_000
@@ -232,7 +235,7 @@ fn a_room_is_exported_and_brought_into_a_closed_one() {
 }
 
 #[test]
-fn a_member_is_named_in_any_capitals_without_blanks_and_by_an_edit() {
+fn a_member_is_mentioned_in_any_case_without_spaces_and_by_an_edit() {
     let demo = demo_of(&["Olga", "\u{7530}\u{4e2d}", "ada"]);
     demo.done(&["chat", "create", "hut", "--invite-only"]);
     for name in ["Olga", "\u{7530}\u{4e2d}"] {
@@ -251,7 +254,7 @@ fn a_member_is_named_in_any_capitals_without_blanks_and_by_an_edit() {
     let index = last()["index"].to_string();
     demo.done(&["chat", "edit", "hut", &index, "@olga and @\u{7530}\u{4e2d}, the ladder?"]);
     assert_eq!(named(), 2);
-    // Replicas give `receipt get` nothing of a closed room.
+    // Replicas reveal nothing about a private room to `receipt get`.
     let shown = demo.json(&["chat", "show", "hut", &index, "--receipt", "ladder.json"]);
     let printed = demo.done(&["chat", "show", "hut", &index, "--receipt", "ladder.json"]).out;
     let (_, after_secret) = printed.split_once(shown["secret"].as_str().unwrap()).unwrap();

@@ -6,24 +6,24 @@ use crate::common::{Ended, ended, until, until_is};
 use std::io::Write as _;
 use std::process::Stdio;
 
-/// Runs with this on standard input.
+/// Runs a command with these bytes on standard input.
 fn piped(demo: &Demo, arguments: &[&str], input: &[u8]) -> Ended {
     let mut command = demo.command(arguments);
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
-    // A command that does not want all of it may have ended.
+    // The command may exit before it has read all of its input.
     let _ = child.stdin.take().unwrap().write_all(input);
     ended(child.wait_with_output().unwrap())
 }
 
 #[test]
-fn texts_that_look_like_options_come_from_a_pipe_or_have_lines_are_said_as_they_are() {
+fn texts_that_look_like_options_come_from_a_pipe_or_span_lines_are_sent_unchanged() {
     let demo = Demo::start(&[]);
     for name in ["ben", "ada"] {
         demo.done(&["chat", "register", name]);
     }
     demo.done(&["chat", "create", "lobby"]);
-    let mut said = Vec::new();
+    let mut posted = Vec::new();
     let say = |more: &[&str]| {
         let done = demo.stage.run(&[&["chat", "send", "--home", "demo"], more].concat());
         assert_eq!(done.code, 0, "{more:?}: {done:?}");
@@ -31,29 +31,29 @@ fn texts_that_look_like_options_come_from_a_pipe_or_have_lines_are_said_as_they_
     for text in ["- milk", "--help", "-h", "--as", "--as=ben", "--", "-1", "---", "--version", "--receipt=x"]
     {
         say(&["lobby", text]);
-        said.push(text);
+        posted.push(text);
     }
     // Options may stand anywhere, as for every command.
     demo.done(&["chat", "send", "--as", "ben", "lobby", "--help", "--output", "json"]);
     demo.done(&["chat", "send", "lobby", "--as", "ben", "between"]);
     say(&["lobby", "--as", "ben", "--", "--as"]);
     demo.done(&["chat", "send", "lobby", "--as=ben"]);
-    said.extend(["--help", "between", "--as", "--as=ben"]);
+    posted.extend(["--help", "between", "--as", "--as=ben"]);
     demo.done(&["chat", "send", "lobby", "all:\r\n\tcargo build\r\nend"]);
-    said.push("all:\n\tcargo build\nend");
+    posted.push("all:\n\tcargo build\nend");
     assert_eq!(piped(&demo, &["chat", "send", "lobby", "-"], b"\tall\r\n  passed\r\n\n").code, 0);
-    said.push("\tall\n  passed");
-    until_is(&said, || history(&demo, "lobby"));
+    posted.push("\tall\n  passed");
+    until_is(&posted, || history(&demo, "lobby"));
     let shown = demo.done(&["chat", "history", "lobby"]).out;
     assert!(shown.contains("\tcargo build\n") && !shown.contains("\\u{d}"), "{shown}");
 
-    // Answers, new texts and what is said to one person alone are texts, too.
+    // The same holds for replies, edits and direct messages.
     let first = demo.json(&["chat", "history", "lobby"])["messages"][0]["index"].to_string();
-    say_with(&demo, &["reply", "lobby", &first, "- so do I"]);
-    say_with(&demo, &["edit", "lobby", &first, "--help"]);
-    say_with(&demo, &["direct", "ben", "--help"]);
+    run_with_text(&demo, &["reply", "lobby", &first, "- so do I"]);
+    run_with_text(&demo, &["edit", "lobby", &first, "--help"]);
+    run_with_text(&demo, &["direct", "ben", "--help"]);
     let before = until("the new text is shown", PATIENCE, || {
-        Some(history(&demo, "lobby")).filter(|said| said[0] == "--help")
+        Some(history(&demo, "lobby")).filter(|posted| posted[0] == "--help")
     });
 
     for (input, words) in [(&b"\n"[..], "was empty"), (b"a\xffb", "byte 1"), (&[b'x'; 20_000], "in parts")] {
@@ -69,9 +69,9 @@ fn texts_that_look_like_options_come_from_a_pipe_or_have_lines_are_said_as_they_
     assert_eq!(history(&demo, "lobby"), before, "none of these said anything");
 }
 
-/// Runs a command of the chat as scripts do, with its text at the end. A young chat may not know it
-/// yet.
-fn say_with(demo: &Demo, words: &[&str]) {
+/// Runs a chat command as a script would, with its text last. A new chat may not support the
+/// command yet.
+fn run_with_text(demo: &Demo, words: &[&str]) {
     demo.stage.done_at_last(&[&["chat", words[0], "--home", "demo"], &words[1..]].concat());
 }
 

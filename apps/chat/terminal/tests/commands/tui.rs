@@ -19,25 +19,25 @@ fn tui(demo: &Demo, size: Option<(u16, u16)>, more: &[&str]) -> Terminal {
     Terminal::start(demo.stage.folder.path(), size, &[&arguments, more].concat())
 }
 
-fn says(demo: &Demo, room: &str, text: &str) {
+fn ben_sends(demo: &Demo, room: &str, text: &str) {
     demo.done(&["chat", "send", room, text, "--as", "ben"]);
 }
 
-/// The row of the screen that shows this.
+/// Returns the row of the screen that contains this text.
 fn row<'a>(screen: &'a str, what: &str) -> Option<&'a str> {
     screen.lines().find(|line| line.contains(what))
 }
 
-/// The view that somebody leads, as the screen shows it.
+/// Returns the number of the view that has a leader, as shown on the screen.
 fn view_led(screen: &str) -> Option<u64> {
     let (_, rest) = screen.split_once(" leads view ")?;
     rest.split(|character: char| !character.is_ascii_digit()).next()?.parse().ok()
 }
 
 #[test]
-fn the_chat_on_the_whole_terminal_shows_sends_and_leaves_the_terminal_as_it_was() {
+fn the_full_screen_view_shows_and_sends_messages_and_restores_the_terminal() {
     let demo = demo_with_a_lobby();
-    says(&demo, "lobby", "was here before");
+    ben_sends(&demo, "lobby", "was here before");
     let mut terminal = tui(&demo, Some((30, 120)), &["--as", "ada", "--room", "lobby"]);
     let first = terminal.until_shown("was here before");
     assert!(terminal.is_taken(), "{first}");
@@ -45,7 +45,7 @@ fn the_chat_on_the_whole_terminal_shows_sends_and_leaves_the_terminal_as_it_was(
         ["lobby", "kitchen", " leads view "].iter().all(|word| shown.contains(word))
     });
 
-    // What is typed is sent, agreed, and then stands like everybody's.
+    // A typed message is sent, committed, and then shown like any other.
     terminal.type_in("hello from the terminax\u{7f}l");
     terminal.until_shown("hello from the terminal");
     terminal.type_in("\r");
@@ -54,24 +54,22 @@ fn the_chat_on_the_whole_terminal_shows_sends_and_leaves_the_terminal_as_it_was(
     });
     until_is(&["was here before", "hello from the terminal"], || history(&demo, "lobby"));
 
-    // Others' messages come by themselves, also while a leader dies, and nothing in them reaches
-    // the terminal.
+    // Other users' messages appear even while a leader dies, and their control sequences do not
+    // reach the terminal.
     let dead = demo.some_leader();
     kill(&dead);
-    says(&demo, "lobby", "red \u{1b}[31m and \u{202e}back");
+    ben_sends(&demo, "lobby", "red \u{1b}[31m and \u{202e}back");
     terminal.until_shown("ben red \\u{1b}[31m and \\u{202e}back");
     assert!(!terminal.has_received(b"\x1b[31m and") && !terminal.has_received("\u{202e}".as_bytes()));
-    // On a busy machine more than one may follow, until it is the turn of the one that was killed
-    // again.
+    // On a busy machine several view changes may follow, until the killed replica would lead again.
     let was = dead["view"].as_u64().unwrap();
     terminal.until_screen("a later leader", |shown| view_led(shown).is_some_and(|view| view > was));
 
-    // Of a long message the end is seen, and so is whatever comes after it, however the words are
-    // wrapped.
+    // The end of a long message and all later messages are visible, however the words wrap.
     let words: Vec<String> = (0..60).map(|count| format!("{count:0>40}")).collect();
-    says(&demo, "lobby", &words.join(" "));
+    ben_sends(&demo, "lobby", &words.join(" "));
     terminal.until_shown(&format!("{:0>40}", 59));
-    says(&demo, "lobby", "the newest");
+    ben_sends(&demo, "lobby", "the newest");
     terminal.until_shown("ben the newest");
     further_back(&demo, &terminal);
     pasted(&demo, &terminal);
@@ -79,8 +77,8 @@ fn the_chat_on_the_whole_terminal_shows_sends_and_leaves_the_terminal_as_it_was(
     long_inputs(&terminal);
     the_other_room(&demo, &terminal);
     commands(&demo, &terminal);
-    begun_here(&terminal);
-    told_elsewhere(&demo, &terminal);
+    drafts_stay_in_their_room(&terminal);
+    notifications_while_unfocused(&demo, &terminal);
     sizes(&terminal);
     terminal.resize(30, 120);
     terminal.type_in("still alive\r");
@@ -89,8 +87,8 @@ fn the_chat_on_the_whole_terminal_shows_sends_and_leaves_the_terminal_as_it_was(
     });
     is_last(&demo, "still alive");
 
-    // One's own message stays in sight on its way from the input to its place. A look at the room
-    // in that very moment is quicker.
+    // The user's own message stays visible between the text field and the timeline, even if the
+    // room is polled before the result arrives.
     until("a message is shown as sent", PATIENCE, || {
         let is_seen = terminal.has_received(b"[sent]");
         if !is_seen {
@@ -101,12 +99,12 @@ fn the_chat_on_the_whole_terminal_shows_sends_and_leaves_the_terminal_as_it_was(
     the_last_word(&demo, &mut terminal);
 }
 
-/// Whoever leaves at once has said it.
+/// A message is sent even if the user quits immediately.
 fn the_last_word(demo: &Demo, terminal: &mut Terminal) {
     assert!(terminal.is_running());
     terminal.type_in("good night\r\u{1b}");
     assert_eq!(terminal.ended(), Some(0));
-    // Where replicas stood still just then it is kept, and that is said.
+    // If the replicas stalled at that moment, the message stays queued and the program says so.
     until("it is said", PATIENCE, || {
         if terminal.has_received(b"not been sent yet") {
             demo.all_is_sent();
@@ -119,7 +117,7 @@ fn the_last_word(demo: &Demo, terminal: &mut Terminal) {
 }
 
 #[test]
-fn whoever_ends_it_from_outside_gets_the_terminal_back_and_other_commands_use_the_name_meanwhile() {
+fn a_signal_restores_the_terminal_and_other_commands_can_use_the_name_meanwhile() {
     let demo = demo_with_a_lobby();
     let mut terminal = tui(&demo, Some((30, 120)), &["--as", "ada", "--room", "lobby"]);
     terminal.until_shown("writing as ada");
@@ -134,14 +132,14 @@ fn whoever_ends_it_from_outside_gets_the_terminal_back_and_other_commands_use_th
     });
 }
 
-/// What was said earlier is a few keys away, and stays in sight while others go on talking.
+/// The user can scroll to earlier messages, which stay visible while new ones arrive.
 fn further_back(demo: &Demo, terminal: &Terminal) {
     terminal.type_in(&"\u{1b}[5~".repeat(9));
     terminal.until_screen("the first message, below the line of its day", |shown| {
         shown.contains("ben was here before") && shown.contains("--- 20") && !shown.contains("the newest")
     });
-    says(demo, "lobby", "said meanwhile");
-    // The list of rooms counts what was not in sight.
+    ben_sends(demo, "lobby", "said meanwhile");
+    // The room list counts the messages that were not visible.
     terminal.until_screen("the same messages", |shown| {
         shown.contains("lobby (1)") && shown.contains("ben was here before") && !shown.contains("meanwhile")
     });
@@ -152,7 +150,7 @@ fn further_back(demo: &Demo, terminal: &Terminal) {
 }
 
 fn long_inputs(terminal: &Terminal) {
-    // Of a long input the end is seen, where characters are two columns wide, too.
+    // The end of a long input is visible, also with characters that are two columns wide.
     terminal.type_in(&"\u{6f22}".repeat(80));
     terminal.type_in("end");
     terminal.until_shown("\u{6f22}\u{6f22}end\u{258f}");
@@ -160,7 +158,7 @@ fn long_inputs(terminal: &Terminal) {
     terminal.until_screen("an empty input", |shown| !shown.contains('\u{6f22}'));
 }
 
-/// Pasted lines are one message, sent by a key alone.
+/// Pasted lines form one message, which only a key press sends.
 fn pasted(demo: &Demo, terminal: &Terminal) {
     assert!(terminal.has_received(b"\x1b[?2004h"), "the terminal is asked to mark what is pasted");
     is_last(demo, "said meanwhile");
@@ -178,7 +176,7 @@ fn pasted(demo: &Demo, terminal: &Terminal) {
     });
 }
 
-/// What other commands do is typed behind a `/`, about the room that is shown.
+/// Slash commands run the other commands for the room on screen.
 fn commands(demo: &Demo, terminal: &Terminal) {
     terminal.type_in("/reply 0 so  was I\r");
     terminal.until_screen("the answer below what it answers", |shown| {
@@ -212,9 +210,9 @@ fn commands(demo: &Demo, terminal: &Terminal) {
     terminal.until_shown("the newest");
 }
 
-/// Tab goes on to the next room and back; each has messages of its own.
+/// Tab switches to the next room and back, and each room shows its own messages.
 fn the_other_room(demo: &Demo, terminal: &Terminal) {
-    says(demo, "kitchen", "soup");
+    ben_sends(demo, "kitchen", "soup");
     terminal.type_in("\t");
     terminal.until_screen("the kitchen", |shown| shown.contains("ben soup") && !shown.contains("the newest"));
     terminal.type_in("smells good\r");
@@ -222,7 +220,7 @@ fn the_other_room(demo: &Demo, terminal: &Terminal) {
     until_is(&["soup", "smells good"], || history(demo, "kitchen"));
     terminal.type_in("\t");
     terminal.until_screen("the lobby", |shown| shown.contains("the newest") && !shown.contains("soup"));
-    // Whoever is back at once finds it as it was.
+    // Switching back immediately shows the room unchanged.
     for _ in 0..5 {
         terminal.type_in("\t\tx");
         terminal.until_shown("x\u{258f}");
@@ -232,32 +230,31 @@ fn the_other_room(demo: &Demo, terminal: &Terminal) {
     }
 }
 
-/// The cursor goes back into what was written, and nothing that was begun in one room is said in
-/// another.
-fn begun_here(terminal: &Terminal) {
+/// The cursor moves within the draft, and a draft from one room is never sent to another.
+fn drafts_stay_in_their_room(terminal: &Terminal) {
     terminal.type_in("wrld\u{1b}[D\u{1b}[D\u{1b}[Do");
     terminal.until_shown("wo\u{258f}rld");
     terminal.type_in("\t");
     terminal.until_screen("nothing begun", |shown| !shown.contains("wo\u{258f}rld"));
     terminal.type_in("\u{1b}[Z");
     terminal.until_shown("wo\u{258f}rld");
-    // To the end, and the word is gone.
+    // Move to the end, and delete the last word.
     terminal.type_in("\u{5}\u{17}");
     terminal
         .until_screen("an empty input", |shown| !shown.contains("world") && !shown.contains("wo\u{258f}"));
 }
 
-/// Whoever looks at another window hears of what is said to them.
-fn told_elsewhere(demo: &Demo, terminal: &Terminal) {
+/// A user who is looking at another window is notified of messages that are addressed to them.
+fn notifications_while_unfocused(demo: &Demo, terminal: &Terminal) {
     demo.done(&["chat", "notify", "lobby", "mentions", "--as", "ada"]);
     terminal.type_in("\u{1b}[O");
-    says(demo, "lobby", "anybody?");
+    ben_sends(demo, "lobby", "anybody?");
     until("ada is told", PATIENCE, || {
-        let is_told = terminal.has_received(b"\x1b]9;Outvote: ben in lobby: @ada soup\x07");
-        if !is_told {
-            says(demo, "lobby", "@ada soup");
+        let wait_for_warning = terminal.has_received(b"\x1b]9;Outvote: ben in lobby: @ada soup\x07");
+        if !wait_for_warning {
+            ben_sends(demo, "lobby", "@ada soup");
         }
-        is_told.then_some(())
+        wait_for_warning.then_some(())
     });
     assert!(!terminal.has_received(b"lobby: anybody?"), "that was said to nobody");
     assert!(terminal.has_received(b") Outvote\x07"), "the window's title counts");
@@ -266,13 +263,13 @@ fn told_elsewhere(demo: &Demo, terminal: &Terminal) {
     terminal.until_screen("all read", |shown| !shown.contains(" @)"));
 }
 
-/// A terminal of any size is drawn on, and none ends the program.
+/// The program draws on a terminal of any size without failing.
 fn sizes(terminal: &Terminal) {
     for (rows, columns) in [(1, 1), (2, 200), (200, 2), (3, 89), (5, 20), (1, 500), (60, 91)] {
         terminal.resize(rows, columns);
         terminal.until_screen("anything at all", |shown| !shown.trim().is_empty());
     }
-    // The room that is shown is in sight in a list that is longer than the screen.
+    // The current room stays visible in a list that is longer than the screen.
     terminal.resize(7, 80);
     terminal.type_in("\u{1b}[Z");
     terminal.until_screen("the last room", |shown| {
@@ -284,14 +281,14 @@ fn sizes(terminal: &Terminal) {
     terminal.until_screen("rooms beside the messages", |shown| {
         shown.contains(" rooms ") && !shown.contains(" replicas ") && shown.contains("@ada soup")
     });
-    // Narrow, the messages have it to themselves.
+    // A narrow terminal shows only the messages.
     terminal.resize(12, 60);
     terminal.until_screen("messages alone", |shown| {
         shown.contains("@ada soup") && !shown.contains(" rooms ") && shown.contains("writing as ada")
     });
 }
 
-/// Nobody has to open a room first.
+/// The user does not have to create a room first.
 fn the_lobby_is_there_from_the_beginning(demo: &mut Demo) {
     let terminal = tui(demo, Some((20, 120)), &["--as", "ada"]);
     terminal.until_shown("lobby");
@@ -300,7 +297,7 @@ fn the_lobby_is_there_from_the_beginning(demo: &mut Demo) {
     terminal.until_shown(trouble);
     demo.start_again();
     terminal.until_screen("no trouble any more", |shown| !shown.contains(trouble));
-    says(demo, "lobby", "come in");
+    ben_sends(demo, "lobby", "come in");
     terminal.until_shown("ben come in");
 }
 
@@ -319,7 +316,7 @@ fn a_refused_message_says_why_and_a_terminal_without_a_size_gets_one_later() {
     terminal.type_in("anybody?\r");
     let shown = terminal.until_shown("[rejected:");
     assert!(row(&shown, "[rejected:").is_some_and(|row| row.contains("anybody?")), "{shown}");
-    // Ctrl-C is an end, too: the terminal is in raw mode, so it comes as a key.
+    // Ctrl-C also quits. The terminal is in raw mode, so it arrives as a key.
     terminal.type_in("\u{3}");
     assert_eq!(terminal.ended(), Some(0));
 
@@ -337,7 +334,7 @@ fn a_refused_message_says_why_and_a_terminal_without_a_size_gets_one_later() {
     until("it says so", PATIENCE, || stranger.shown().contains("chat register eve").then_some(()));
 }
 
-/// tmux, as it comes, never says whether its pane has the focus.
+/// By default, tmux never reports whether its pane has the focus.
 #[test]
 fn the_bell_rings_in_tmux_for_each_message_of_a_small_room() {
     let demo = demo_with_a_lobby();
@@ -351,13 +348,13 @@ fn the_bell_rings_in_tmux_for_each_message_of_a_small_room() {
     );
     demo.done(&["chat", "join", "shed", "--as", "ada"]);
     demo.done(&["chat", "notify", "shed", "mentions", "--as", "ada"]);
-    says(&demo, "kitchen", "@ada soup");
+    ben_sends(&demo, "kitchen", "@ada soup");
     let arguments = ["chat", "tui", "--home", "demo", "--as", "ada", "--room", "kitchen", "--bell"];
     let terminal =
         Terminal::start_with(demo.stage.folder.path(), Some((20, 120)), &arguments, &[("TMUX", "here")]);
     terminal.until_screen("the rooms", |shown| shown.contains("ada soup") && shown.contains("shed"));
     let rake = demo.json(&["chat", "send", "shed", "rake", "--as", "ben"])["index"].to_string();
-    says(&demo, "kitchen", "where are you?");
+    ben_sends(&demo, "kitchen", "where are you?");
     let rung = b"\x1bPtmux;\x1b\x1b]9;Outvote: ben in kitchen: where are you?\x07\x1b\\\x07";
     until("it rings", PATIENCE, || terminal.has_received(rung).then_some(()));
 
@@ -373,7 +370,7 @@ fn the_bell_rings_in_tmux_for_each_message_of_a_small_room() {
 }
 
 #[test]
-fn a_sentence_begun_in_an_encrypted_room_never_goes_to_another_room() {
+fn a_draft_from_an_encrypted_room_never_goes_to_another_room() {
     let demo = demo_with_a_lobby();
     demo.done(&["chat", "create", "attic", "--invite-only", "--as", "ben"]);
     demo.done(&["chat", "invite", "attic", "ada", "--as", "ben"]);

@@ -5,10 +5,10 @@ use super::fleet::{Fleet, copy_folder};
 use crate::support::Counter;
 use outvote::{Cluster, Home, Mode, Newcomer, Node, ReplicaId};
 
-// H19, H20, H25: it knows none of the present members, and they find it.
+// H19, H20, H25: the replica knows none of the current members, so they contact it.
 // Faults: F-T05
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_that_slept_while_all_others_were_replaced_follows_and_votes() {
+async fn a_member_that_was_offline_while_all_others_were_replaced_catches_up_and_votes() {
     let mut fleet = Fleet::of(4, Mode::Byzantine).await;
     fleet.write(3).await;
     fleet.kill(3).await;
@@ -30,7 +30,7 @@ async fn a_member_that_slept_while_all_others_were_replaced_follows_and_votes() 
 // H14, H16
 // Faults: F-S12, F-S14, F-O06
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_wiped_disk_and_an_old_copy_get_no_vote_from_a_border_and_are_replaced() {
+async fn a_wiped_disk_and_an_old_copy_regain_no_vote_in_a_new_epoch_and_are_replaced() {
     let mut fleet = Fleet::start(5, Cluster::of(5).mode(Mode::Federated)).await;
     fleet.write(3).await;
     fleet.kill(4).await;
@@ -42,7 +42,7 @@ async fn a_wiped_disk_and_an_old_copy_get_no_vote_from_a_border_and_are_replaced
     fleet.restart(3).await;
     fleet.change(Some(Mode::Byzantine), &[], 0).await;
     assert_eq!((fleet.may_vote(3), fleet.may_vote(4)), (Some(true), Some(false)));
-    // Four decide, so machine 3 votes for each of these.
+    // The quorum is four, so machine 3 votes for each of these writes.
     fleet.write(3).await;
     fleet.change(None, &[4], 1).await;
     fleet.kill(2).await;
@@ -61,7 +61,7 @@ async fn a_wiped_disk_and_an_old_copy_get_no_vote_from_a_border_and_are_replaced
 
 // H3
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_newcomer_whose_program_comes_to_another_state_does_not_consent() {
+async fn a_learner_that_computes_a_different_state_does_not_consent() {
     let mut fleet = Fleet::of(1, Mode::Federated).await;
     let (new, newcomer) = fleet.add_machine().await;
     fleet.kill(new).await;
@@ -69,7 +69,7 @@ async fn a_newcomer_whose_program_comes_to_another_state_does_not_consent() {
     let home = Home::new(fleet.cluster.home(ReplicaId(new)).unwrap());
     let other = Node::open(home, Counter::default()).unwrap().start().await.unwrap();
     let epoch = fleet.agree(None, &[], vec![newcomer]).await;
-    // It has compared digests by the time that it has copied twice more.
+    // The new machine has compared digests by the time that it has copied twice more.
     for _ in 0..3 {
         fleet.write(1).await;
         let executed = *fleet.handle(0).last_executed().borrow();
@@ -86,7 +86,7 @@ async fn a_newcomer_whose_program_comes_to_another_state_does_not_consent() {
 
 // H18
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_newcomer_fetches_a_state_where_the_first_blocks_are_gone() {
+async fn a_learner_fetches_a_state_if_the_first_blocks_are_deleted() {
     let cluster = Cluster::of(1).mode(Mode::Federated).checkpoint_interval(8);
     let mut fleet = Fleet::start(1, cluster.configure(|config| config.limits.retain_blocks = 8)).await;
     fleet.write(60).await;
@@ -97,11 +97,11 @@ async fn a_newcomer_fetches_a_state_where_the_first_blocks_are_gone() {
 
 // H13, H18, H25
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_newcomer_signs_its_own_address_and_copies_again_when_its_state_is_lost() {
+async fn a_learner_signs_its_own_address_and_copies_again_if_its_state_is_lost() {
     let mut fleet = Fleet::of(1, Mode::Federated).await;
     fleet.write(3).await;
     let (new, newcomer) = fleet.add_machine().await;
-    // Its proposer names another machine's address.
+    // The proposer gives another machine's address.
     let address = fleet.cluster.committee().addresses[0].clone();
     let epoch = fleet.agree(None, &[], vec![Newcomer { address, ..newcomer.clone() }]).await;
     fleet.until_changed(epoch).await;
@@ -110,7 +110,7 @@ async fn a_newcomer_signs_its_own_address_and_copies_again_when_its_state_is_los
     fleet.kill(new).await;
     std::fs::remove_file(fleet.data(new).join("state.redb")).unwrap();
     fleet.restart(new).await;
-    // Both decide.
+    // Both machines are needed for a quorum.
     fleet.write(3).await;
     fleet.assert_nothing_lost().await;
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 // H22, H23, H24
 #[tokio::test(flavor = "multi_thread")]
-async fn a_program_with_the_first_file_goes_on_when_all_that_it_knew_are_gone() {
+async fn a_client_with_the_first_committee_file_continues_after_all_members_are_replaced() {
     let mut fleet = Fleet::of(1, Mode::Federated).await;
     let first = fleet.cluster.committee().clone();
     let connect =
@@ -31,17 +31,17 @@ async fn a_program_with_the_first_file_goes_on_when_all_that_it_knew_are_gone() 
 
     // The former member still hands out proofs.
     let newer = connect().await.unwrap();
-    // It has seen no block yet, and a member that lags would answer a plain question.
+    // The client has seen no block yet, so a lagging member could answer a plain query.
     assert_eq!(newer.query_latest("late").await.unwrap().answer, client.query("late").await.unwrap().answer);
     assert_eq!(stays.committee(), &first);
 
-    // Once it is gone, a person names a machine.
+    // Once that member is gone, the user has to supply a machine's address.
     fleet.kill(0).await;
     assert_eq!(LatestCommittee::find(&first, &[]).await.unwrap().file, first);
     let named = &client.committee().addresses[..1];
     let mut latest = LatestCommittee::find(&first, named).await.unwrap();
     for _ in 0..10 {
-        // A machine that is slow to answer counts as gone.
+        // A machine that responds slowly counts as offline.
         if latest.file == first {
             latest = LatestCommittee::find(&first, named).await.unwrap();
         }
@@ -53,7 +53,7 @@ async fn a_program_with_the_first_file_goes_on_when_all_that_it_knew_are_gone() 
         assert_eq!(later.verify(committee).unwrap().payload, b"late");
     }
 
-    // H12: a committee under the cluster's name is not believed for that.
+    // H12: a committee is not trusted merely because it has the cluster's ID.
     let mut forged = latest.file.clone();
     forged.committee.genesis_salt[31] ^= 1;
     assert!(matches!(LatestCommittee::find(&forged, &[]).await, Err(ClientError::NoProofs)));

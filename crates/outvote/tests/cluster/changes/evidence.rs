@@ -33,7 +33,7 @@ async fn evidence_follows_a_liar_to_its_new_number_until_it_leaves() {
     let proof = fleet.report(0).evidence[0].proof.clone();
     let has_proof = |fleet: &Fleet| fleet.report(0).evidence.iter().any(|held| held.proof == proof);
 
-    // The last member moves into the free place.
+    // The last member takes the free index.
     fleet.change(None, &[1], 0).await;
     assert_eq!((accused(&fleet, 0), has_proof(&fleet)), (vec![1], true));
     fleet.until("the old log is deleted", || !fleet.data(0).join("log").exists()).await;

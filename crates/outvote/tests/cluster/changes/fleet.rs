@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 
-/// Notes for each operation the how-manieth it was, in which block, and under which members.
+/// Records each operation's ordinal, block and committee.
 pub(super) struct Journal;
 
 impl Application for Journal {
@@ -31,16 +31,16 @@ impl Application for Journal {
     }
 }
 
-/// An operation, and the answer that enough members gave.
-type Told = (Vec<u8>, Answer);
+/// An operation and its confirmed result.
+type Acknowledged = (Vec<u8>, Answer);
 
 pub(super) struct Fleet {
     pub(super) cluster: Cluster,
     machines: u16,
-    writers: Vec<JoinHandle<(Vec<Told>, Duration)>>,
+    writers: Vec<JoinHandle<(Vec<Acknowledged>, Duration)>>,
     is_writing: Arc<AtomicBool>,
     written: Arc<AtomicU64>,
-    told: Vec<Told>,
+    acknowledged: Vec<Acknowledged>,
 }
 
 impl Fleet {
@@ -53,8 +53,8 @@ impl Fleet {
             let _ = tracing_subscriber::fmt().with_test_writer().try_init();
         }
         let cluster = builder.start(|| Journal).await.expect("started");
-        let (writers, is_writing, written, told) = Default::default();
-        Self { cluster, machines, writers, is_writing, written, told }
+        let (writers, is_writing, written, acknowledged) = Default::default();
+        Self { cluster, machines, writers, is_writing, written, acknowledged }
     }
 
     pub(super) fn handle(&self, machine: u16) -> &NodeHandle {
@@ -73,7 +73,7 @@ impl Fleet {
         self.data(machine).with_file_name("keys/consensus.key").exists()
     }
 
-    /// What a member says of its own vote.
+    /// Returns whether a member reports that it may vote.
     pub(super) fn may_vote(&self, machine: u16) -> Option<bool> {
         let report = self.report(machine);
         report.replicas.get(usize::from(report.me)).filter(|_| report.standing == "member")?.may_vote
@@ -111,13 +111,14 @@ impl Fleet {
         self.cluster.start_replica(ReplicaId(machine)).await.expect("starts again");
     }
 
-    /// Just as many operators as it takes say yes. Tells the epoch that is to follow.
+    /// Proposes a change, approves it with exactly a quorum of operators, and returns the next
+    /// epoch.
     pub(super) async fn agree(&self, mode: Option<Mode>, leave: &[u16], come: Vec<Newcomer>) -> u64 {
         let members = self.members();
         let epoch = self.cluster.committee().committee.epoch().0;
         self.until_entered(&members, epoch).await;
         let leave = leave.iter().map(|machine| self.place_of(*machine).unwrap()).collect();
-        // A lone member's own yes may be the end of its epoch.
+        // In a cluster of one, the proposer's own approval may end the epoch.
         let quorum = self.report(members[0]).quorum;
         let id = self.handle(members[0]).propose_change(Wish { mode, leave, come }).expect("allowed");
         for machine in &members[1..quorum] {
@@ -126,7 +127,7 @@ impl Fleet {
         epoch + 1
     }
 
-    /// These machines leave, and so many new ones come, whose numbers are told.
+    /// Removes these machines and adds new ones. Returns the numbers of the new machines.
     pub(super) async fn change(&mut self, mode: Option<Mode>, leave: &[u16], count: usize) -> Vec<u16> {
         let (mut machines, mut come) = (Vec::new(), Vec::new());
         for _ in 0..count {
@@ -139,7 +140,7 @@ impl Fleet {
         machines
     }
 
-    /// Until all its members that run have entered this epoch.
+    /// Waits until all running members have entered this epoch.
     pub(super) async fn until_changed(&self, epoch: u64) {
         self.until("the members change", || self.cluster.committee().committee.epoch().0 >= epoch).await;
         self.until_entered(&self.members(), epoch).await;
@@ -151,7 +152,7 @@ impl Fleet {
         self.until(&format!("{machines:?} enter epoch {epoch}"), || machines.iter().all(has_entered)).await;
     }
 
-    /// Says how all stand if it does not come.
+    /// Waits for a condition, and prints every machine's status if it times out.
     pub(super) async fn until(&self, what: &str, mut holds: impl FnMut() -> bool) {
         let begun = Instant::now();
         while !holds() {
@@ -174,46 +175,48 @@ impl Fleet {
         }
     }
 
-    /// Until so many more operations are acknowledged.
+    /// Waits until this many more operations are acknowledged.
     pub(super) async fn until_written(&self, more: u64) {
         let goal = self.written.load(Ordering::SeqCst) + more;
         self.until("operations are acknowledged", || self.written.load(Ordering::SeqCst) >= goal).await;
     }
 
-    /// Tells the longest time that a writer has waited.
+    /// Stops the writers, and returns the longest time that any of them waited.
     pub(super) async fn end_writing(&mut self) -> Duration {
         self.is_writing.store(false, Ordering::SeqCst);
         self.until("the writers end", || self.writers.iter().all(JoinHandle::is_finished)).await;
         let mut longest = Duration::ZERO;
         for writer in std::mem::take(&mut self.writers) {
-            let (told, pause) = writer.await.unwrap();
-            self.told.extend(told);
+            let (acknowledged, pause) = writer.await.unwrap();
+            self.acknowledged.extend(acknowledged);
             longest = longest.max(pause);
         }
         longest
     }
 
-    /// A few operations, one after the other.
+    /// Executes `count` operations one after another.
     pub(super) async fn write(&mut self, count: u64) {
         self.begin_writing(1);
         self.until_written(count).await;
         self.end_writing().await;
     }
 
-    /// Until this machine has executed all that the writers were told: others may have answered.
+    /// Waits until this machine has executed every acknowledged operation. Other machines may have
+    /// sent the results.
     pub(super) async fn until_executed(&self, machine: u16) {
-        let last = self.told.iter().map(|(_, answer)| field(answer, 1)).max().unwrap();
+        let last = self.acknowledged.iter().map(|(_, answer)| field(answer, 1)).max().unwrap();
         self.until("it has executed all", || self.handle(machine).last_executed().borrow().0 >= last).await;
     }
 
-    /// Every member has each acknowledged operation, once, and where its writer was told.
+    /// Checks that every member has each acknowledged operation once, at the position that its
+    /// writer was given.
     pub(super) async fn assert_nothing_lost(mut self) {
         self.end_writing().await;
-        let count = Answer::done((self.told.len() as u64).to_le_bytes().to_vec());
+        let count = Answer::done((self.acknowledged.len() as u64).to_le_bytes().to_vec());
         for machine in self.members() {
             let handle = self.handle(machine);
             self.until_executed(machine).await;
-            for (operation, answer) in self.told.iter().chain([&(b"count".to_vec(), count.clone())]) {
+            for (operation, answer) in self.acknowledged.iter().chain([&(b"count".to_vec(), count.clone())]) {
                 let found = handle.query(operation.clone()).await.expect("answers").1;
                 assert_eq!(found, *answer, "{} at machine {machine}", String::from_utf8_lossy(operation));
             }
@@ -233,10 +236,11 @@ async fn write(
     committee: CommitteeFile,
     goes_on: Arc<AtomicBool>,
     written: Arc<AtomicU64>,
-) -> (Vec<Told>, Duration) {
+) -> (Vec<Acknowledged>, Duration) {
     let key = Arc::new(KeyPair::generate().unwrap());
     let builder = Client::builder(committee).identity_at(key.clone(), Nonce(1)).patience(Duration::MAX);
-    let (client, mut told, mut longest) = (builder.connect().await.unwrap(), Vec::new(), Duration::ZERO);
+    let (client, mut acknowledged, mut longest) =
+        (builder.connect().await.unwrap(), Vec::new(), Duration::ZERO);
     for number in (1..).take_while(|_| goes_on.load(Ordering::SeqCst)) {
         let payload = format!("{:.8} {number}", Digest(key.public_key().0).to_hex()).into_bytes();
         let begun = Instant::now();
@@ -248,18 +252,18 @@ async fn write(
                 Outcome::Rejected(why) => panic!("rejected: {why:?}"),
             }
         };
-        if !told.is_empty() {
+        if !acknowledged.is_empty() {
             longest = longest.max(begun.elapsed());
         }
-        told.push((payload, answer));
+        acknowledged.push((payload, answer));
         written.fetch_add(1, Ordering::SeqCst);
-        // The machine is for the replicas.
+        // Leave CPU time for the replicas.
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    (told, longest)
+    (acknowledged, longest)
 }
 
-/// Puts a copy of a folder in the place of another.
+/// Replaces the directory `to` with a copy of `from`.
 pub(super) fn copy_folder(from: &Path, to: &Path) {
     let _ = std::fs::remove_dir_all(to);
     std::fs::create_dir_all(to).unwrap();

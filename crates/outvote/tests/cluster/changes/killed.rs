@@ -7,8 +7,8 @@ use std::fs;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// Waits until one of these has failed, kills all, and takes away what was in their way. One that
-/// lags may never come that far, since those who fail serve it no more.
+/// Waits until one of these machines has failed, then kills them all and removes the obstacle. A
+/// lagging machine may never reach that step, because the failed ones no longer serve it.
 async fn until_failed(fleet: &mut Fleet, machines: &[u16], obstacle: &str) {
     let first = async {
         for machine in machines.iter().cycle() {
@@ -29,10 +29,10 @@ async fn until_failed(fleet: &mut Fleet, machines: &[u16], obstacle: &str) {
     }
 }
 
-// H13, H21: the last blocks are in one log alone.
+// H13, H21: the last blocks exist in only one log.
 // Faults: F-O15
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_is_alone_enters_from_wherever_it_was_killed() {
+async fn a_single_replica_enters_the_next_epoch_wherever_it_was_killed() {
     let mut fleet = Fleet::of(1, Mode::Federated).await;
     fleet.write(3).await;
     fleet.kill(0).await;
@@ -40,7 +40,7 @@ async fn a_replica_that_is_alone_enters_from_wherever_it_was_killed() {
     fs::copy(data.join("state.redb"), &old_state).unwrap();
     fleet.restart(0).await;
     fleet.write(3).await;
-    // Before the proof is durable: the old epoch ends once more.
+    // Fail before the proof is durable, so that the old epoch ends again.
     fs::create_dir(data.join("committee.toml")).unwrap();
     let (new, newcomer) = fleet.add_machine().await;
     for machine in [0, new] {
@@ -50,11 +50,11 @@ async fn a_replica_that_is_alone_enters_from_wherever_it_was_killed() {
     until_failed(&mut fleet, &[0], "committee.toml").await;
     fleet.kill(new).await;
     fs::remove_file(fleet.data(new).join("log.new")).unwrap();
-    // Before the new log is there.
+    // Fail before the new log exists.
     fleet.restart(0).await;
     until_failed(&mut fleet, &[0], "log.new").await;
     assert!(data.join("committee.toml").is_file() && !data.join("log-1").exists());
-    // Before the border's state is durable, and with half of a new log.
+    // Fail before the epoch's final state is durable, and with an incomplete new log.
     fs::copy(&old_state, data.join("state.redb")).unwrap();
     copy_folder(&data.join("log"), &data.join("log.new"));
     fleet.restart(0).await;
@@ -67,7 +67,7 @@ async fn a_replica_that_is_alone_enters_from_wherever_it_was_killed() {
 // H13, H14, H16
 // Faults: F-O15
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn all_are_killed_before_their_new_logs_and_one_that_loses_its_own_votes_no_more() {
+async fn all_replicas_are_killed_before_creating_new_logs_and_one_that_loses_its_log_stops_voting() {
     let mut fleet = Fleet::of(4, Mode::Byzantine).await;
     fleet.write(3).await;
     for machine in 0..4 {
@@ -94,7 +94,7 @@ async fn all_are_killed_before_their_new_logs_and_one_that_loses_its_own_votes_n
     fleet.until_entered(&[3], 1).await;
     assert_eq!(fleet.may_vote(3), Some(true));
     fleet.kill(3).await;
-    // Nobody runs who could remind these two.
+    // No running replica could report the earlier votes of these two.
     let new_log = tempfile::tempdir().unwrap();
     for machine in [2, 3] {
         let path = fleet.data(machine).join("log-1");

@@ -13,7 +13,7 @@ fn home(fleet: &Fleet, machine: u16) -> Home {
     Home::new(fleet.cluster.home(ReplicaId(machine)).unwrap())
 }
 
-/// Waits until each of these machines gives this reason for the agreed change.
+/// Waits until each of these machines reports this obstacle to the approved change.
 async fn until_obstacle(fleet: &Fleet, machines: &[u16], code: &str) {
     let reports =
         |machine: &u16| fleet.report(*machine).changes.first().is_some_and(|change| change.obstacle == code);

@@ -2,7 +2,7 @@
 //! change.
 
 use super::fleet::{Fleet, Journal, copy_folder};
-use crate::wire::{connect_to, hear, say};
+use crate::wire::{connect_to, receive, say};
 use outvote::{
     BoundedVec, ChangeError, ChangeRefusal, Committee, Epoch, Home, KeyPair, Listeners, Mode, Newcomer, Node,
     Operator, ReplicaId, Sequence, Sign as _, WallTime, Wish,
@@ -20,28 +20,30 @@ fn key(fleet: &Fleet, machine: u16) -> KeyPair {
     home(fleet, machine).keys().unwrap().consensus
 }
 
-/// The answer of the member in this place to the last of these; `None` if it hangs up.
+/// Sends these messages to the member with this index, and returns its response to the last one.
+/// Returns `None` if it disconnects.
 async fn ask(fleet: &Fleet, place: u16, messages: &[ToReplica]) -> Option<ToClient> {
     let (mut reader, mut writer) = connect_to(&fleet.cluster, ReplicaId(place)).await;
     for message in messages {
         say(&mut writer, message).await;
     }
     loop {
-        match hear(&mut reader).await? {
+        match receive(&mut reader).await? {
             ToClient::Welcome { .. } | ToClient::NotYet(_) => {}
             answer => return Some(answer),
         }
     }
 }
 
-/// Whether that member goes on listening after this.
-async fn bring(fleet: &Fleet, place: u16, gossip: MembershipGossip) -> bool {
+/// Sends gossip to a member, and returns true if the connection stays open.
+async fn send_gossip(fleet: &Fleet, place: u16, gossip: MembershipGossip) -> bool {
     ask(fleet, place, &[ToReplica::Gossip(gossip.into()), ToReplica::GetGossip { from: Epoch(0) }])
         .await
         .is_some()
 }
 
-/// The change with an approval by this key, given in one committee and brought as of another.
+/// Returns the change with an approval by this key that is signed for one committee and presented
+/// for another.
 fn approved(
     change: &Change,
     (key, place): (&KeyPair, u16),
@@ -56,7 +58,7 @@ fn approved(
     MembershipGossip { committee: brought.config_digest(), changes, ..MembershipGossip::default() }
 }
 
-/// Asks member 0 for the first block, with a signature that is meant for the member in this place.
+/// Asks member 0 for the first block, with a signature that is meant for the member `meant_for`.
 async fn copy(fleet: &Fleet, key: &KeyPair, meant_for: usize) -> Option<CopyResponse> {
     let committee = &fleet.cluster.committee().committee;
     let fetch = Some(Fetch::Range { first: Sequence(1), last: Sequence(1), replica: ReplicaId(0) });
@@ -77,7 +79,7 @@ fn replacing(place: u16, newcomer: &Newcomer) -> Wish {
 // H1, H2, H3, H4, H6, H18
 // Faults: F-O07
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_waits_for_a_quorum_and_its_newcomer_and_says_so() {
+async fn a_change_reports_that_it_waits_for_a_quorum_and_its_learner() {
     let mut fleet = Fleet::of(4, Mode::Byzantine).await;
     fleet.write(3).await;
     fleet.until_executed(0).await;
@@ -119,7 +121,7 @@ async fn a_change_waits_for_a_quorum_and_its_newcomer_and_says_so() {
     let has_consent =
         |machine| fleet.report(machine).changes.first().is_some_and(|change| change.copied_percent == 100);
     fleet.until("the newcomer consents", || (0..4).all(has_consent)).await;
-    // It outlives a restart of all.
+    // The change survives a restart of all members.
     let has_noted = |machine| {
         std::fs::read(fleet.data(machine).join("changes")).is_ok_and(|notes| {
             let consent = outvote_types::decode::<MembershipGossip>(&notes[..notes.len() - 8]);
@@ -143,12 +145,12 @@ async fn a_change_waits_for_a_quorum_and_its_newcomer_and_says_so() {
     assert_eq!(ada.changes().await, Ok(Vec::new()));
     assert_eq!(ada.propose(&proposal).await, Err(ChangeRefusal::Outdated));
 
-    has_its_places_back_and_no_withdrawn_change(&fleet).await;
+    open_changes_are_limited_and_withdrawn_ones_stay_closed(&fleet).await;
     fleet.assert_nothing_lost().await;
 }
 
-/// B1: a member has its own few places.
-async fn has_its_places_back_and_no_withdrawn_change(fleet: &Fleet) {
+/// B1: each member may have only a few open changes.
+async fn open_changes_are_limited_and_withdrawn_ones_stay_closed(fleet: &Fleet) {
     let propose = || fleet.handle(0).propose_change(Wish { mode: Some(Mode::Federated), ..Wish::default() });
     let open: Vec<_> = (0..4).map(|_| propose().unwrap()).collect();
     assert_eq!(propose(), Err(ChangeRefusal::TooMany));
@@ -157,16 +159,16 @@ async fn has_its_places_back_and_no_withdrawn_change(fleet: &Fleet) {
     };
     fleet.handle(0).withdraw_change(open[0]).unwrap();
     assert_eq!((propose().is_ok(), fleet.handle(0).changes().len()), (true, 4));
-    // The first one has lost its place, and its approval does not open it again.
+    // The first change has been evicted, and its approval does not reopen it.
     fleet.handle(0).withdraw_change(open[1]).unwrap();
-    assert!(bring(fleet, 0, kept.gossip).await);
+    assert!(send_gossip(fleet, 0, kept.gossip).await);
     assert_eq!(fleet.handle(0).changes().len(), 3);
     let shown =
         |machine| fleet.handle(machine).changes().into_iter().map(|change| change.id).collect::<Vec<_>>();
     fleet.until("all show the same", || shown(1) == shown(0) && shown(2) == shown(0)).await;
 }
 
-/// Another border of the same epoch, committed by these keys.
+/// Forges a different final block for the same epoch, committed by these keys.
 fn forged(real: &EpochChangeProof, committee: &Committee, keys: &[(KeyPair, u16)]) -> EpochChangeProof {
     let mut border = real.border().unwrap().clone();
     border.time = WallTime(border.time.0 + 1);
@@ -192,7 +194,7 @@ fn borders(proofs: &[&EpochChangeProof]) -> MembershipGossip {
 // H1, H2, H10, H18, H19, H20
 // Faults: F-R23
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_key_that_was_replaced_is_worth_nothing_and_former_keys_tell_no_other_past() {
+async fn a_replaced_key_has_no_authority_and_former_keys_cannot_rewrite_history() {
     let mut fleet = Fleet::of(4, Mode::Byzantine).await;
     fleet.write(3).await;
     let (first, keys) =
@@ -222,18 +224,21 @@ async fn a_key_that_was_replaced_is_worth_nothing_and_former_keys_tell_no_other_
         approved(&change, (&keys[0].0, 0), &first, &present),
     );
     let short = borders(&[&forged(&real, &first, &keys[..2])]);
-    let heard =
-        tokio::join!(bring(&fleet, 0, by_thief), bring(&fleet, 0, of_before), bring(&fleet, 0, short));
+    let heard = tokio::join!(
+        send_gossip(&fleet, 0, by_thief),
+        send_gossip(&fleet, 0, of_before),
+        send_gossip(&fleet, 0, short)
+    );
     assert_eq!(
         (heard, fleet.handle(0).changes(), fleet.report(0).forks),
         ((false, false, false), Vec::new(), Vec::new())
     );
-    assert!(bring(&fleet, 0, approved(&change, (&keys[0].0, 0), &present, &present)).await);
+    assert!(send_gossip(&fleet, 0, approved(&change, (&keys[0].0, 0), &present, &present)).await);
     assert_eq!(fleet.handle(0).changes().len(), 1, "the same from a member");
 
-    // Who has followed the real border shows both, and goes on.
+    // A replica that has followed the real proof reports both, and continues.
     let other = forged(&real, &first, &keys);
-    assert!(bring(&fleet, 0, borders(&[&other])).await);
+    assert!(send_gossip(&fleet, 0, borders(&[&other])).await);
     fleet.until("the fork is shown", || !fleet.report(0).forks.is_empty()).await;
     let signed_real = |place: &u16| real.certificate.votes.iter().any(|(id, _)| id.0 == *place);
     assert_eq!(
@@ -242,13 +247,13 @@ async fn a_key_that_was_replaced_is_worth_nothing_and_former_keys_tell_no_other_
     );
     fleet.write(3).await;
 
-    // Who is behind follows neither, until a person gives it the right file.
+    // A lagging replica follows neither, until its operator installs the right committee file.
     for machine in 0..5 {
         fleet.kill(machine).await;
     }
     copy_folder(asleep.path(), &fleet.data(2));
     fleet.restart(2).await;
-    assert!(bring(&fleet, 2, borders(&[&other, &real])).await);
+    assert!(send_gossip(&fleet, 2, borders(&[&other, &real])).await);
     fleet.until("the fork is shown", || !fleet.report(2).forks.is_empty()).await;
     let Some(ToClient::News(news)) = ask(
         &fleet,
@@ -283,7 +288,7 @@ async fn a_member_that_moves_is_dialled_at_the_address_that_it_announces() {
     let address = listeners.links.local_addr().unwrap().to_string();
     let moved = Node::open(home(&fleet, 1), Journal).unwrap().listeners(listeners).start().await.unwrap();
     assert!(Operator::of(&home(&fleet, 1)).unwrap().announce(&address, None).await.unwrap() >= 1);
-    // The lower number dials.
+    // The replica with the lower index opens the connection.
     let is_linked = |fleet: &Fleet| {
         fleet.report(0).replicas[1].address == address && fleet.report(0).replicas[1].reachable
     };

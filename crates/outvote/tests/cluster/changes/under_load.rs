@@ -27,7 +27,7 @@ async fn a_dead_member_is_replaced_under_load() {
     assert_eq!(fleet.report(0).replicas[3].address, fleet.report(new).replicas[3].address);
     fleet.until("the old log goes", || !fleet.data(0).join("log").exists()).await;
     assert_eq!(std::fs::read_to_string(&version).unwrap(), "outvote data 2\n");
-    // Without the newcomer's vote there is no quorum now.
+    // A quorum now needs the new machine's vote.
     fleet.kill(1).await;
     fleet.write(3).await;
     fleet.assert_nothing_lost().await;
@@ -42,7 +42,7 @@ async fn all_four_are_replaced_and_the_cluster_grows_to_seven_and_shrinks_to_fou
     for old in 0..4 {
         let (new, newcomer) = fleet.add_machine().await;
         let epoch = fleet.agree(None, &[old], vec![newcomer]).await;
-        // Each time another one is killed, as soon as anybody has the border.
+        // Each round kills a different machine, as soon as any machine has the epoch's final block.
         let victim = if old % 2 == 0 { new } else { old + 1 };
         fleet.until("the border", || fleet.cluster.committee().committee.epoch().0 == epoch).await;
         fleet.restart(victim).await;
@@ -90,14 +90,14 @@ async fn one_federated_replica_becomes_three_and_then_four_that_outvote_a_liar()
         .unwrap();
     fleet.cluster.behave(ReplicaId(liar), "equivocate").unwrap();
     fleet.begin_writing(2);
-    // By whoever was told both.
+    // A replica that received both proposals holds the evidence.
     let holder = || (0..4).find(|machine| *machine != liar && !fleet.report(*machine).evidence.is_empty());
     fleet.until("the liar is caught", || holder().is_some()).await;
     let other = holder().unwrap();
     fleet.until_written(5).await;
     fleet.end_writing().await;
     let evidence = format!("evidence-2-{:.8}.json", fleet.report(other).evidence[0].id);
-    // And back, without the liar.
+    // Return to crash-tolerant mode without the liar.
     fleet.change(Some(Mode::Federated), &[liar], 0).await;
     // X4: the liar has left, so the alarm ends, but the proof is kept.
     assert!(fleet.report(other).evidence.is_empty() && fleet.data(other).join(evidence).is_file());
