@@ -206,7 +206,7 @@ impl ChatSession {
     }
 
     /// Returns true if the chat has rules version 2 or later.
-    pub async fn has_rules_v2(&self) -> bool {
+    pub(crate) async fn has_rules_v2(&self) -> bool {
         self.rules().await > 1
     }
 

@@ -211,7 +211,7 @@ impl Keyring {
     }
 
     /// Returns the key that identifies this device's user, if it has been recorded.
-    pub fn person(&self) -> Option<PublicKey> {
+    pub(crate) fn person(&self) -> Option<PublicKey> {
         self.read(|data| data.person.read())
     }
 

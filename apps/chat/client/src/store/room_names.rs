@@ -23,7 +23,7 @@ pub struct RoomNames(BTreeMap<String, String>);
 
 impl RoomNames {
     /// Returns each encrypted room's ID and local name.
-    pub fn iter(&self) -> impl Iterator<Item = (&String, &String)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&String, &String)> {
         self.0.iter()
     }
 
@@ -37,7 +37,7 @@ impl RoomNames {
     }
 
     /// Returns the ID of the room that a typed name refers to.
-    pub fn room(&self, typed: &str) -> Option<String> {
+    pub(crate) fn room(&self, typed: &str) -> Option<String> {
         let room_named =
             |name: &str| self.0.iter().find(|(_, known)| *known == name).map(|(room, _)| room.clone());
         let unencrypted = || {
@@ -82,7 +82,7 @@ impl RoomNames {
 
 impl Keyring {
     /// Returns the local names of the user's encrypted rooms.
-    pub fn room_names(&self) -> RoomNames {
+    pub(crate) fn room_names(&self) -> RoomNames {
         self.read(|data| {
             RoomNames(
                 data.rooms
@@ -124,7 +124,7 @@ impl Keyring {
 
     /// Returns the titles of the encrypted rooms. A title that equals the room's local name is
     /// returned as empty.
-    pub fn titles(&self) -> BTreeMap<String, Title> {
+    pub(crate) fn titles(&self) -> BTreeMap<String, Title> {
         self.read(|data| {
             let titles = data.rooms.iter().filter_map(|(room, data)| {
                 let Title { title, sign, hue } = data.title()?.title;

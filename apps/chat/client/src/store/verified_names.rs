@@ -24,7 +24,7 @@ impl KeyringData {
 
 impl Keyring {
     /// Returns the names that verified rosters bind to users' keys.
-    pub fn verified_names(&self) -> VerifiedNames {
+    pub(crate) fn verified_names(&self) -> VerifiedNames {
         self.read(KeyringData::verified_names)
     }
 
