@@ -46,7 +46,10 @@ impl ChatSession {
         let first = open_offer(self, &code.keys()).await?;
         let link = PairingSecret::of_offer(code, &first).ok_or_else(|| Error::refused(UNPROVEN))?;
         if let Ok(local_reader) = self.for_user(&first.name).reader().await
-            && local_reader.own_devices().await?.is_some_and(|report| report.standing == DeviceKeyStatus::Device)
+            && local_reader
+                .own_devices()
+                .await?
+                .is_some_and(|report| report.standing == DeviceKeyStatus::Device)
         {
             let name = escape_name(&first.name);
             return Err(Error::invalid_input(format!(
