@@ -1,7 +1,7 @@
 //! `cargo xtask acme`: runs the HTTPS tests that need Pebble, the test ACME server of Let's
 //! Encrypt. They are not part of CI, because building Pebble needs Go and takes over a minute.
 
-use crate::process::cargo_command;
+use crate::command_tests;
 use crate::tree::Tree;
 use std::io;
 use std::process::Command;
@@ -22,8 +22,6 @@ pub(crate) fn run(tree: &Tree) -> io::Result<bool> {
             return Err(io::Error::other("cannot build Pebble; see the messages above"));
         }
     }
-    // Selecting the whole workspace reuses the build of `cargo xtask check`.
-    let mut tests = cargo_command();
-    tests.args(["test", "--workspace", "--release", "--test", "commands", "--", "--ignored", "https::acme"]);
-    Ok(tests.env("OUTVOTE_PEBBLE", &directory).current_dir(tree.root()).status()?.success())
+    let mut tests = command_tests::command(tree, &["--ignored", "https::acme"]);
+    Ok(tests.env("OUTVOTE_PEBBLE", &directory).status()?.success())
 }

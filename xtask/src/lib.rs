@@ -8,6 +8,7 @@ mod acme;
 pub mod api;
 pub mod bugs;
 mod cli;
+mod command_tests;
 mod crate_graph;
 pub mod crates;
 mod dependencies;

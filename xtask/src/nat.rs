@@ -1,6 +1,7 @@
 //! `cargo xtask nat`: runs real replicas behind every simulated kind of home network. CI runs only
 //! two of these networks, because all of them take several minutes.
 
+use crate::command_tests;
 use crate::process::cargo_command;
 use crate::system_package::SystemPackage;
 use crate::tree::Tree;
@@ -12,9 +13,11 @@ pub(crate) const NETWORK_PACKAGES: [SystemPackage; 3] = [
     SystemPackage { name: "nftables", programs: &["nft"] },
     SystemPackage { name: "dnsmasq-base", programs: &["dnsmasq"] },
 ];
-const FURTHER_PACKAGES: [SystemPackage; 2] = [
+const FURTHER_PACKAGES: [SystemPackage; 4] = [
     SystemPackage { name: "miniupnpd-nftables", programs: &["miniupnpd"] },
     SystemPackage { name: "openssl", programs: &["openssl"] },
+    SystemPackage { name: "vde-switch", programs: &["vde_switch"] },
+    SystemPackage { name: "vde-wirefilter", programs: &["wirefilter"] },
 ];
 
 /// Runs the tests whose names start with `prefix`, one at a time, and returns true if they pass.
@@ -22,9 +25,11 @@ pub(crate) fn run(tree: &Tree, prefix: &str) -> io::Result<bool> {
     for package in NETWORK_PACKAGES.iter().chain(&FURTHER_PACKAGES) {
         package.find_or_install(tree).map_err(io::Error::other)?;
     }
-    // Selecting the whole workspace reuses the build of `cargo xtask check`.
-    let mut tests = cargo_command();
-    tests.args(["test", "--workspace", "--release", "--test", "commands", "--example", "relay", "--"]);
-    tests.args(["--include-ignored", "--nocapture", "--test-threads", "1", &format!("nat::{prefix}")]);
-    Ok(tests.current_dir(tree.root()).status()?.success())
+    let mut relay = cargo_command();
+    relay.args(["build", "--workspace", "--release", "--test", "commands", "--example", "relay"]);
+    if !relay.current_dir(tree.root()).status()?.success() {
+        return Ok(false);
+    }
+    let arguments = ["--include-ignored", "--nocapture", "--test-threads", "1", &format!("nat::{prefix}")];
+    Ok(command_tests::command(tree, &arguments).status()?.success())
 }
