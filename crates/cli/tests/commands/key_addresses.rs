@@ -58,7 +58,7 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
     // The web app at the start of the link is of no use to a guest on another machine.
     let link = &link[link.find('#').unwrap()..];
     let join = format!("join {link} --as eve --home eve");
-    assert_refused(&stage, &join, "To agree, run `outvote join` with --relays");
+    assert_refused(&stage, &join, &format!("To agree, add --relays {relay}"));
     stage.done_at_last(&words(&format!("{join} --relays {relay}")));
     stage.done_at_last(&words("chat send lobby hello --home eve"));
 

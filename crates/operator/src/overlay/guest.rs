@@ -1,21 +1,19 @@
 //! How a guest, who has only an invitation link, reaches replicas that have key addresses.
 
 use super::config::RELAYS_MAX;
+use super::consent::ask_for_consent;
 use super::implementation::save_addresses;
 use super::{
     Files, OverlayConfig, RelayOptions, contact_of, dial_from, dial_with, key_in_address, parse_relay,
 };
 use outvote_command::failure::Failure;
 use outvote_command::files;
-use outvote_command::output::confirm;
-use outvote_crypto::shell::shell_word;
 use outvote_types::{Digest, PublicKey};
 use std::net::SocketAddr;
 use std::path::Path;
 
 const RELAY: &str = "relay=";
 const UDP: &str = "udp=";
-const PUBLIC: &str = "public";
 /// Every hint makes the link longer.
 const HINTED_RELAYS_MAX: usize = 3;
 const ADDRESSES_MAX: usize = 2;
@@ -56,7 +54,7 @@ impl GuestRoutes {
         let mut config = OverlayConfig::default();
         config.relays = values(RELAY).filter_map(|text| parse_relay(text).ok()).take(RELAYS_MAX).collect();
         options.apply(&mut config)?;
-        if !options.is_given() && !config.relays.is_empty() {
+        if !options.is_given() {
             ask_for_consent(&config.relays)?;
         }
         // A group without a relay shares a local network, and the link names only one address.
@@ -83,23 +81,4 @@ impl GuestRoutes {
         dial_from(directory.into());
         Ok(())
     }
-}
-
-/// The inviter chose these relays, and cannot consent for the guest.
-fn ask_for_consent(relays: &[String]) -> Result<(), Failure> {
-    let name = |relay: &String| {
-        if relay == PUBLIC { "the public relays of n0.computer".into() } else { relay.clone() }
-    };
-    let names = relays.iter().map(name).collect::<Vec<String>>().join(" and ");
-    let question = format!(
-        "This group connects through {names}. Relays see addresses and traffic volume, but no content. Go on?"
-    );
-    if confirm(&question) == Some(true) {
-        return Ok(());
-    }
-    Err(Failure::usage(format!(
-        "this group connects through {names}. To agree, run `outvote join` with --relays {}. To try without a \
-         relay, pass --relays none",
-        shell_word(relays.join(","))
-    )))
 }

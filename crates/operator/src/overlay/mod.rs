@@ -5,6 +5,7 @@
 //! interface. No other file depends on that feature.
 
 mod config;
+pub(crate) mod consent;
 mod guest;
 #[cfg_attr(feature = "overlay", path = "enabled.rs")]
 #[cfg_attr(not(feature = "overlay"), path = "disabled.rs")]

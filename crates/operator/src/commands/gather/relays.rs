@@ -1,15 +1,13 @@
 //! Chooses the settings for NAT traversal, and asks before a relay is used.
 
 use super::Gather;
+use crate::overlay::consent::{PUBLIC, WHAT_RELAYS_SEE, ask_for_consent};
 use crate::overlay::{self, IS_AVAILABLE, OverlayConfig, key_address, key_in_address, parse_relay};
 use outvote::Home;
 use outvote_command::failure::Failure;
 use outvote_command::output::confirm;
 use outvote_node::joining::{InviterRoute, JoinToken};
 use outvote_types::BoundedVec;
-
-const PUBLIC: &str = "public";
-const WHAT_RELAYS_SEE: &str = "Relays see addresses and traffic volume, but no content";
 
 /// Returns the settings for a directory, with the options applied. `home` is `None` if the
 /// directory does not exist yet.
@@ -63,7 +61,7 @@ pub(super) fn adopt(
             for_first_contact = parse_all(&token.member_relays)?;
         }
         let new = outside.iter().chain(&for_first_contact).filter(|relay| !config.relays.contains(relay));
-        ask_for_consent(&new.map(String::as_str).collect::<Vec<_>>())?;
+        ask_for_consent(&new.cloned().collect::<Vec<_>>())?;
         if !outside.is_empty() {
             config.relays = outside;
         }
@@ -79,22 +77,6 @@ pub(super) fn adopt(
 fn parse_all(relays: &[String]) -> Result<Vec<String>, Failure> {
     let parsed = relays.iter().map(|relay| parse_relay(relay)).collect::<Result<_, _>>();
     parsed.map_err(|reason| Failure::usage(format!("cannot use this group's relays: {reason}")))
-}
-
-/// A token can name any server, so none is contacted without the owner's consent.
-fn ask_for_consent(relays: &[&str]) -> Result<(), Failure> {
-    let names =
-        relays.iter().map(|relay| if *relay == PUBLIC { "the public relays of n0.computer" } else { relay });
-    let names = names.collect::<Vec<_>>().join(", ");
-    let question = format!("This group connects through {names}. {WHAT_RELAYS_SEE}. Do you agree?");
-    if relays.is_empty() || confirm(&question) == Some(true) {
-        return Ok(());
-    }
-    Err(Failure::usage(format!(
-        "this group connects through {names}. To agree, add --relays {}. To try without relays, add \
-         --relays none",
-        relays.join(",")
-    )))
 }
 
 /// Returns the address at which a token's inviter is dialled.
