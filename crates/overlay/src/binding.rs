@@ -21,6 +21,8 @@ const CONNECTION_IDLE_TIMEOUT_MS: u32 = 5_000;
 /// The streams that a member may have open: its link, and its connections as a client.
 const MEMBER_STREAMS: u32 = 32;
 const STRANGER_STREAMS: u32 = 16;
+/// A member's lists of addresses arrive one at a time.
+const INTRODUCTION_STREAMS: u32 = 1;
 
 /// The bytes that may be in flight or unread on one stream.
 const STREAM_WINDOW: usize = 256 << 10;
@@ -53,6 +55,7 @@ fn transport_config() -> QuicTransportConfig {
 /// that an unread stream cannot block the others.
 pub(crate) fn widen(connection: &iroh::endpoint::Connection) {
     connection.set_max_concurrent_bi_streams(MEMBER_STREAMS.into());
+    connection.set_max_concurrent_uni_streams(INTRODUCTION_STREAMS.into());
     connection.set_receive_window(var_int(MEMBER_STREAMS as usize * STREAM_WINDOW));
 }
 

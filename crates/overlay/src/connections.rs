@@ -1,6 +1,7 @@
 //! The open QUIC connections of an endpoint, and their bounds.
 
 use crate::binding::widen;
+use crate::peers::Peers;
 use crate::stream::StreamCount;
 use iroh::TransportAddr;
 use iroh::endpoint::Connection;
@@ -34,6 +35,8 @@ struct Entry {
     source: Source,
     streams: StreamCount,
     idle_seconds: u32,
+    /// The addresses at which the other side says that it sees further endpoints.
+    introductions: Peers,
 }
 
 impl Drop for Entry {
@@ -69,7 +72,8 @@ impl Connections {
     pub(crate) fn insert(&mut self, connection: Connection, source: Source) -> bool {
         self.entries.retain(|entry| entry.connection.close_reason().is_none());
         let key = key_of(&connection);
-        let entry = Entry { key, connection, source, streams: StreamCount::default(), idle_seconds: 0 };
+        let (streams, introductions) = Default::default();
+        let entry = Entry { key, connection, source, streams, idle_seconds: 0, introductions };
         if self.entries.iter().filter(|other| other.key == key).count() >= PER_KEY_MAX {
             let same_key = self.entries.iter().enumerate().filter(|(_, other)| other.key == key);
             // Prefer the oldest connection that carries no stream.
@@ -127,6 +131,28 @@ impl Connections {
     pub(crate) fn member_addresses(&self) -> Vec<(PublicKey, SocketAddr)> {
         let of_members = self.open().filter(|entry| self.is_member(&entry.key));
         of_members.filter_map(|entry| Some((entry.key, direct_address(&entry.connection)?))).collect()
+    }
+
+    /// Returns the addresses of all endpoints that are directly connected.
+    pub(crate) fn direct_addresses(&self) -> Peers {
+        let mut peers = Peers::default();
+        let direct = self.open().filter_map(|entry| Some((entry.key, direct_address(&entry.connection)?)));
+        direct.for_each(|(key, address)| peers.set(key, [address]));
+        peers
+    }
+
+    pub(crate) fn set_introductions(&mut self, connection: &Connection, list: Peers) {
+        let is_same = |entry: &&mut Entry| entry.connection.stable_id() == connection.stable_id();
+        if let Some(entry) = self.entries.iter_mut().find(is_same) {
+            entry.introductions = list;
+        }
+    }
+
+    /// Returns the addresses at which members see `key`. Each connection contributes at most one,
+    /// so a liar cannot displace the addresses from honest members.
+    pub(crate) fn introduced(&self, key: &PublicKey) -> Vec<SocketAddr> {
+        let of_members = self.open().filter(|entry| self.is_member(&entry.key));
+        of_members.filter_map(|entry| entry.introductions.of(key).first().copied()).collect()
     }
 
     /// Closes idle connections. Call this once per second.

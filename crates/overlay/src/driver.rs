@@ -9,7 +9,7 @@ use crate::memory::MemoryWatch;
 use crate::peers::{Peers, is_dialable};
 use crate::recovery::Watchdog;
 use crate::shared::{DialRequest, Shared, Socket};
-use crate::{stream, upkeep};
+use crate::{introductions, stream, upkeep};
 use iroh::endpoint::{Connection, Incoming, IncomingAddr};
 use iroh::{EndpointAddr, EndpointId, RelayMap, TransportAddr};
 use outvote_transport::limits::network;
@@ -147,7 +147,10 @@ impl Driver<'_> {
         let id = EndpointId::from_bytes(&remote.0).map_err(|_| "its key is not a valid Ed25519 key")?;
         let settings = &self.shared.settings;
         let saved = settings.peers_file.as_deref().map(Peers::load).unwrap_or_default();
-        let direct = [hints, saved.of(remote), self.shared.peers().of(remote)].concat();
+        let mut direct = [hints, saved.of(remote), self.shared.peers().of(remote)].concat();
+        if self.relays.is_empty() {
+            direct.extend(self.shared.connections().introduced(remote));
+        }
         let direct = direct.into_iter().filter(is_dialable).map(TransportAddr::Ip);
         let relays = self.relays.urls::<Vec<_>>().into_iter().map(TransportAddr::Relay);
         let target = EndpointAddr::from_parts(id, direct.chain(relays));
@@ -208,7 +211,8 @@ impl Driver<'_> {
 
     fn adopt(&self, connection: Connection, source: Source) {
         if self.shared.connections().insert(connection.clone(), source) && self.shared.is_replica {
-            tokio::spawn(accept_streams(Arc::clone(self.shared), connection));
+            tokio::spawn(accept_streams(Arc::clone(self.shared), connection.clone()));
+            tokio::spawn(introductions::exchange(Arc::clone(self.shared), connection, self.relays.clone()));
         }
     }
 }

@@ -13,6 +13,7 @@ mod driver;
 mod endpoint;
 mod error;
 mod handshakes;
+mod introductions;
 mod mdns;
 mod memory;
 mod peers;

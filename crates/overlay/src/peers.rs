@@ -25,7 +25,10 @@ impl Peers {
     /// Reads the file. Whatever is missing or invalid is skipped, so a damaged file stops nothing.
     #[must_use]
     pub fn load(path: &Path) -> Self {
-        let text = text_file::read(path, FILE_BYTES_MAX).unwrap_or_default();
+        Self::parse(&text_file::read(path, FILE_BYTES_MAX).unwrap_or_default())
+    }
+
+    pub(crate) fn parse(text: &str) -> Self {
         let mut peers = Self::default();
         for mut words in text.lines().rev().map(str::split_whitespace) {
             if let Some(key) = words.next().and_then(key_in_address) {
@@ -46,13 +49,16 @@ impl Peers {
         if merged == saved {
             return Ok(());
         }
+        atomic_file::replace(path, merged.to_text().as_bytes(), 0o600)
+            .map_err(|source| OverlayError::Peers { path: path.into(), source })
+    }
+
+    pub(crate) fn to_text(&self) -> String {
         let line = |(key, addresses): &(PublicKey, Vec<SocketAddr>)| {
             let addresses: Vec<_> = addresses.iter().map(ToString::to_string).collect();
             format!("{} {}\n", key_address(key), addresses.join(" "))
         };
-        let text: String = merged.entries.iter().map(line).collect();
-        atomic_file::replace(path, text.as_bytes(), 0o600)
-            .map_err(|source| OverlayError::Peers { path: path.into(), source })
+        self.entries.iter().map(line).collect()
     }
 
     /// Returns the addresses of the replica with this link key, the most promising one first.

@@ -40,6 +40,26 @@ async fn a_restarted_member_dials_the_address_that_it_saved() {
 }
 
 #[tokio::test]
+async fn a_member_introduces_two_endpoints_that_know_only_its_address() {
+    let endpoints = [1, 2, 3].map(|seed| Endpoint::for_replica(&key_pair(seed), settings()));
+    let [inviter, member, newcomer] = &endpoints;
+    let addresses = inviter.bind().await.unwrap();
+    let mut streams = Vec::new();
+    for endpoint in [member, newcomer] {
+        endpoint.set_addresses(public(1), &addresses);
+        streams.push(endpoint.open(public(1), &[]).await.unwrap());
+    }
+    endpoints.iter().for_each(|endpoint| endpoint.set_members(&[public(1), public(2)]));
+    let dialling = async {
+        while member.open(public(3), &[]).await.is_err() {
+            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+        }
+    };
+    within(PATIENCE, dialling).await.unwrap();
+    assert_eq!(member.path(&public(3)), Some(Path::Direct));
+}
+
+#[tokio::test]
 async fn a_member_without_any_route_says_how_to_get_one() {
     let (a, _) = with_clients().await;
     let error = until(|| a.sender.states()[1].last_error.clone()).await;
