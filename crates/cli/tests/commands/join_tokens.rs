@@ -103,6 +103,29 @@ fn a_machine_joins_neither_a_demo_nor_a_cluster_that_lists_it_unasked() {
     }
 }
 
+// H29
+#[test]
+fn a_machine_does_not_follow_a_handover_to_another_cluster_than_the_tokens() {
+    let stage = Stage::new();
+    let [ada, ben] = ["ada", "ben"].map(|name| Machine::new(&stage, name));
+    let at_ada = ada.gather(&[]);
+    let cluster = JoinToken::parse(&token_on(&at_ada)).unwrap().cluster;
+    stage.done_at_last(&["chat", "register", "ada", "--home", "ada"]);
+    drop(at_ada);
+    stage.json(&["snapshot", "save", "--home", "ada", "-o", "saved"]);
+    let port = free_ports().to_string();
+    let alone = ["-n", "1", "--mode", "federated", "--starting-port", &port];
+    stage.json(&[&["testnet", "-o", "successor", "--from", "saved"], &alone[..]].concat());
+    let arguments = ["gather", "--invite", "--home", "successor/replica-0"];
+    let inviter = Terminal::start(stage.folder.path(), Some((100, 400)), &arguments);
+
+    // The successor proves that it took over from the token's cluster, but nobody confirmed its keys.
+    let token = JoinToken { cluster, ..JoinToken::parse(&token_on(&inviter)).unwrap() };
+    let ended = stage.run_once(&ben.arguments(&[&token.to_text()]));
+    assert!(ended.code == 3 && ended.err.contains("now runs another cluster"), "{ended:?}");
+    assert!(!stage.path("ben").exists());
+}
+
 /// A machine that applies without running a replica.
 struct Stranger {
     key: Ed25519,
