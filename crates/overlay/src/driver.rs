@@ -18,7 +18,7 @@ use outvote_types::PublicKey;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, timeout};
@@ -67,7 +67,7 @@ async fn serve(
 ) -> Result<Option<&'static str>, String> {
     let mut watchdog = Watchdog::new();
     let mut memory = MemoryWatch::new(shared.settings.memory_growth_max);
-    let relays: RelayMap = shared.relays().configs().into_iter().collect();
+    let relays: RelayMap = shared.relays().give_to_new_endpoint().into_iter().collect();
     let endpoint = binding::bind(shared, relays.clone()).await?;
     let upkeep = tokio::spawn(upkeep::run(Arc::clone(shared), endpoint.clone(), relays.clone()));
     let mut driver =
@@ -89,8 +89,8 @@ async fn serve(
                 if !driver.relays.is_empty() && memory.has_grown() {
                     break Some("this process's memory use has grown, which a lying relay can cause");
                 }
-                // After its relay has failed, iroh sometimes never reaches a peer through another.
-                if watchdog.has_dial_failed_recently() && shared.relays().take_failover() {
+                shared.relays().set_dial_stuck(watchdog.is_dial_stuck(driver.oldest_dial()));
+                if shared.relays().take_failover() {
                     break Some("a relay has failed, and a replica is unreachable");
                 }
                 let mut connections = shared.connections();
@@ -115,14 +115,19 @@ enum Attempt {
     Accepted(Source, Option<Connection>),
 }
 
+/// An attempt to connect, which all callers for the same key share.
+struct Dial {
+    started: Instant,
+    callers: Vec<oneshot::Sender<Result<(), String>>>,
+}
+
 struct Driver<'a> {
     shared: &'a Arc<Shared>,
     endpoint: &'a iroh::Endpoint,
     /// The relays that iroh knows. If it dialled another one, it would keep trying without the
     /// token.
     relays: RelayMap,
-    /// The callers that wait for each key that is being dialled. They share one attempt.
-    waiting: BTreeMap<PublicKey, Vec<oneshot::Sender<Result<(), String>>>>,
+    waiting: BTreeMap<PublicKey, Dial>,
     attempts: JoinSet<Attempt>,
 }
 
@@ -138,7 +143,14 @@ impl Driver<'_> {
             let (endpoint, target) = (self.endpoint.clone(), self.target(&request));
             self.attempts.spawn(async move { Attempt::Dialled(remote, connect(&endpoint, target).await) });
         }
-        self.waiting.entry(remote).or_default().push(request.done);
+        let dial =
+            self.waiting.entry(remote).or_insert(Dial { started: Instant::now(), callers: Vec::new() });
+        dial.callers.push(request.done);
+    }
+
+    /// Returns the start of the oldest dial for which somebody still waits.
+    fn oldest_dial(&self) -> Option<Instant> {
+        self.waiting.values().filter(|dial| !dial.callers.is_empty()).map(|dial| dial.started).min()
     }
 
     /// Names every relay and every known address. The peer listens only at its home relay and at
@@ -193,7 +205,7 @@ impl Driver<'_> {
                 if outcome.as_ref().is_err_and(|reason| reason != NO_ROUTE) {
                     watchdog.dial_failed();
                 }
-                for done in self.waiting.remove(&remote).unwrap_or_default() {
+                for done in self.waiting.remove(&remote).into_iter().flat_map(|dial| dial.callers) {
                     let _ = done.send(outcome.clone());
                 }
             }
@@ -201,7 +213,8 @@ impl Driver<'_> {
                 let remote = key_of(&connection);
                 self.adopt(connection, source);
                 // A connection serves both directions, whichever side dialled it.
-                for done in self.waiting.get_mut(&remote).map(std::mem::take).unwrap_or_default() {
+                for done in self.waiting.get_mut(&remote).into_iter().flat_map(|dial| dial.callers.drain(..))
+                {
                     let _ = done.send(Ok(()));
                 }
             }

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant, SystemTime};
 const SLEEP_MIN: Duration = Duration::from_secs(10);
 /// How long dialling may fail while there is no link at all.
 const ISOLATION_MAX: Duration = Duration::from_secs(60);
+/// A dial normally takes less than this.
+const SLOW_DIAL: Duration = Duration::from_secs(1);
 /// A failed dial counts as recent for this long.
 const RECENT: Duration = Duration::from_secs(10);
 
@@ -47,8 +49,10 @@ impl Watchdog {
         self.last_failure = Some(now);
     }
 
-    pub(crate) fn has_dial_failed_recently(&self) -> bool {
+    /// Returns true if a dial has failed recently, or if the oldest one under way is slow.
+    pub(crate) fn is_dial_stuck(&self, oldest_start: Option<Instant>) -> bool {
         self.last_failure.is_some_and(|last| last.elapsed() < RECENT)
+            || oldest_start.is_some_and(|start| start.elapsed() >= SLOW_DIAL)
     }
 
     /// Returns the reason to replace the endpoint, if there is one. Call this once per second.

@@ -1,4 +1,8 @@
 //! The relays that an endpoint may use, and what it knows about each.
+//!
+//! iroh sends to all relays through one queue, which a failed relay blocks. It also keeps sending
+//! to every relay that a dial has ever named. So iroh gets only the relays that work, and its
+//! endpoint is replaced if one of them fails while a replica is unreachable.
 
 use crate::error::OverlayError;
 use iroh::defaults::prod::default_relay_map;
@@ -16,7 +20,10 @@ const URL_BYTES_MAX: usize = 280;
 /// How often a relay is checked. Public relays are checked less often, because they are shared.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const PUBLIC_CHECK_INTERVAL: Duration = Duration::from_secs(300);
-const FAILOVER_INTERVAL: Duration = Duration::from_secs(60);
+/// At most `FAILOVERS_MAX` happen in any such window. One may be needed right after the start, for a
+/// relay that is already down, and must not delay the next.
+const FAILOVER_WINDOW: Duration = Duration::from_secs(180);
+const FAILOVERS_MAX: usize = 3;
 
 /// Validates a relay, and returns it in its shortest form.
 ///
@@ -66,8 +73,18 @@ struct Entry {
     origin: Origin,
     check_started: Option<Instant>,
     outcome: Option<Result<(), String>>,
-    /// True if the relay has stopped working, and the endpoint has not been replaced since.
-    is_lost: bool,
+    /// True if iroh's current endpoint has been given this relay.
+    is_given: bool,
+}
+
+impl Entry {
+    const fn works(&self) -> bool {
+        matches!(self.outcome, Some(Ok(())))
+    }
+
+    const fn has_failed(&self) -> bool {
+        matches!(self.outcome, Some(Err(_)))
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -76,12 +93,15 @@ pub(crate) struct RelayList {
     entries: BTreeMap<RelayUrl, Entry>,
     /// The relay at which the endpoint waits for connections.
     pub(crate) home: Option<RelayUrl>,
-    last_failover: Option<Instant>,
+    recent_failovers: Vec<Instant>,
+    /// True while some replica cannot be reached.
+    is_dial_stuck: bool,
 }
 
 impl RelayList {
     pub(crate) fn new(cluster: Digest) -> Self {
-        Self { token: bearer_token(cluster), entries: BTreeMap::new(), home: None, last_failover: None }
+        let (token, entries) = (bearer_token(cluster), BTreeMap::new());
+        Self { token, entries, home: None, recent_failovers: Vec::new(), is_dial_stuck: false }
     }
 
     pub(crate) fn add(&mut self, relay: &str) -> Result<(), OverlayError> {
@@ -98,7 +118,7 @@ impl RelayList {
             origin,
             check_started: None,
             outcome: None,
-            is_lost: false,
+            is_given: false,
         });
     }
 
@@ -110,8 +130,37 @@ impl RelayList {
         urls.into_iter().for_each(|url| self.insert(url, Origin::Member));
     }
 
-    pub(crate) fn configs(&self) -> Vec<Arc<RelayConfig>> {
-        self.entries.iter().map(|(url, entry)| self.config(url, entry.origin)).collect()
+    /// Returns the relays for a new endpoint of iroh.
+    pub(crate) fn give_to_new_endpoint(&mut self) -> Vec<Arc<RelayConfig>> {
+        self.entries.values_mut().for_each(|entry| entry.is_given = false);
+        self.give()
+    }
+
+    /// Returns the relays that iroh should have now. Failed ones are left out if another one works.
+    pub(crate) fn give(&mut self) -> Vec<Arc<RelayConfig>> {
+        let has_working = self.entries.values().any(Entry::works);
+        let is_wanted = |entry: &Entry| !(has_working && entry.has_failed());
+        self.entries.values_mut().for_each(|entry| entry.is_given |= is_wanted(entry));
+        let wanted = self.entries.iter().filter(|(_, entry)| is_wanted(entry));
+        wanted.map(|(url, entry)| self.config(url, entry.origin)).collect()
+    }
+
+    pub(crate) fn has_several(&self) -> bool {
+        self.entries.len() > 1
+    }
+
+    /// Notes whether some replica cannot be reached. When that begins, a relay may be the cause, so
+    /// all checks become due.
+    pub(crate) fn set_dial_stuck(&mut self, is_stuck: bool) {
+        if is_stuck && !self.is_dial_stuck && self.has_several() {
+            self.entries.values_mut().for_each(|entry| entry.check_started = None);
+        }
+        self.is_dial_stuck = is_stuck;
+    }
+
+    /// Returns true if switching to another relay might help.
+    pub(crate) fn may_need_failover(&self) -> bool {
+        self.is_dial_stuck && self.has_several()
     }
 
     fn config(&self, url: &RelayUrl, origin: Origin) -> Arc<RelayConfig> {
@@ -126,7 +175,7 @@ impl RelayList {
     pub(crate) fn start_checks(&mut self) -> Vec<Arc<RelayConfig>> {
         let mut due = Vec::new();
         for (url, entry) in &mut self.entries {
-            let is_working_public = entry.origin == Origin::Public && entry.outcome == Some(Ok(()));
+            let is_working_public = entry.origin == Origin::Public && entry.works();
             let interval = if is_working_public { PUBLIC_CHECK_INTERVAL } else { CHECK_INTERVAL };
             if entry.check_started.is_none_or(|started| started.elapsed() >= interval) {
                 entry.check_started = Some(Instant::now());
@@ -139,24 +188,24 @@ impl RelayList {
     /// Records the outcome of a check, and logs when a relay fails or recovers.
     pub(crate) fn finish_check(&mut self, url: &RelayUrl, outcome: Result<(), String>) {
         let Some(entry) = self.entries.get_mut(url) else { return };
-        match (matches!(entry.outcome, Some(Err(_))), &outcome) {
+        match (entry.has_failed(), &outcome) {
             (false, Err(error)) => tracing::warn!(relay = %url, "cannot use a relay: {error}"),
             (true, Ok(())) => tracing::info!(relay = %url, "the relay works again"),
             _ => {}
         }
-        entry.is_lost = outcome.is_err() && (entry.is_lost || entry.outcome == Some(Ok(())));
         entry.outcome = Some(outcome);
     }
 
-    /// Returns true once after a relay has stopped working, as soon as another one works. A liar's
-    /// relay can fail again and again, so this happens at most once per [`FAILOVER_INTERVAL`].
+    /// Returns true if a replica is unreachable, iroh has a failed relay, and another one works. A
+    /// liar's relay can fail again and again, so the rate of failovers is limited.
     pub(crate) fn take_failover(&mut self) -> bool {
-        let is_due = self.entries.values().any(|entry| entry.is_lost)
-            && self.entries.values().any(|entry| entry.outcome == Some(Ok(())))
-            && self.last_failover.is_none_or(|last| last.elapsed() >= FAILOVER_INTERVAL);
+        self.recent_failovers.retain(|at| at.elapsed() < FAILOVER_WINDOW);
+        let is_due = self.is_dial_stuck
+            && self.entries.values().any(|entry| entry.is_given && entry.has_failed())
+            && self.entries.values().any(Entry::works)
+            && self.recent_failovers.len() < FAILOVERS_MAX;
         if is_due {
-            self.entries.values_mut().for_each(|entry| entry.is_lost = false);
-            self.last_failover = Some(Instant::now());
+            self.recent_failovers.push(Instant::now());
         }
         is_due
     }

@@ -36,7 +36,7 @@ pub(crate) enum Socket {
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) secret: SecretKey,
-    /// Only a replica accepts connections, announces itself and checks its relays.
+    /// Only a replica accepts connections, announces itself and checks its relays regularly.
     pub(crate) is_replica: bool,
     pub(crate) settings: Settings,
     pub(crate) incoming: mpsc::Sender<IncomingStream>,

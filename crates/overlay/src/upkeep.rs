@@ -1,11 +1,12 @@
 //! The periodic work of an endpoint: it follows the list of relays, checks them, and saves
 //! addresses.
 
+use crate::binding::ALPN;
 use crate::error::with_causes;
 use crate::mdns;
 use crate::peers::{Peers, rank};
 use crate::shared::{Shared, Socket};
-use iroh::{Endpoint, RelayConfig, RelayMap, SecretKey, Watcher as _};
+use iroh::{Endpoint, EndpointAddr, RelayConfig, RelayMap, RelayUrl, SecretKey, Watcher as _};
 use iroh_relay::client::ClientBuilder;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -13,6 +14,8 @@ use std::time::{Duration, Instant};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const RELAY_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
+/// Enough for a dial to queue its first packet.
+const FIRST_PACKET_TIME: Duration = Duration::from_millis(100);
 /// How many of this machine's own addresses are saved, besides loopback.
 const OWN_ADDRESSES_MAX: usize = 7;
 
@@ -36,13 +39,9 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
         shared.relays().home = home.map(|status| status.url().clone());
         let addresses = own_addresses(&endpoint);
         // The first check waits, because this replica's own relay starts after its endpoint.
-        if shared.is_replica && started.elapsed() >= INTERVAL {
+        if (shared.is_replica || shared.relays().may_need_failover()) && started.elapsed() >= INTERVAL {
             for relay in shared.relays().start_checks() {
-                let (shared, endpoint) = (Arc::clone(&shared), endpoint.clone());
-                tokio::spawn(async move {
-                    let outcome = check_relay(&endpoint, &relay).await;
-                    shared.relays().finish_check(&relay.url, outcome);
-                });
+                tokio::spawn(check_and_use(Arc::clone(&shared), endpoint.clone(), relays.clone(), relay));
             }
         }
         if shared.is_replica {
@@ -55,13 +54,32 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
 
 /// Gives iroh the relays that were added to the list, and takes away those that were removed.
 async fn follow_relays(shared: &Shared, endpoint: &Endpoint, relays: &RelayMap) {
-    let (given, wanted) = (relays.relays::<Vec<_>>(), shared.relays().configs());
+    let (given, wanted) = (relays.relays::<Vec<_>>(), shared.relays().give());
     for relay in given.iter().filter(|relay| !wanted.contains(relay)) {
         endpoint.remove_relay(&relay.url).await;
     }
     for relay in wanted.iter().filter(|relay| !given.contains(relay)) {
         endpoint.insert_relay(relay.url.clone(), Arc::clone(relay)).await;
     }
+}
+
+/// Checks a relay, and connects the endpoint to it if it is one of several and works.
+async fn check_and_use(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMap, relay: Arc<RelayConfig>) {
+    let outcome = check_relay(&endpoint, &relay).await;
+    let is_wanted = outcome.is_ok() && shared.relays().has_several();
+    shared.relays().finish_check(&relay.url, outcome);
+    follow_relays(&shared, &endpoint, &relays).await;
+    if is_wanted && relays.contains(&relay.url) {
+        listen_at(&endpoint, relay.url.clone()).await;
+    }
+}
+
+/// Makes iroh stay connected to a relay for the next minute, by dialling an unused key there.
+/// Otherwise it would listen only at its home relay, and redirect packets for other relays to that
+/// one, even if it lies.
+async fn listen_at(endpoint: &Endpoint, relay: RelayUrl) {
+    let nobody = EndpointAddr::new(SecretKey::generate().public()).with_relay_url(relay);
+    let _ = tokio::time::timeout(FIRST_PACKET_TIME, endpoint.connect(nobody, ALPN)).await;
 }
 
 /// Logs in at a relay, with a new key so that the endpoint's own connection stays in place.
