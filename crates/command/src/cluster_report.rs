@@ -5,7 +5,7 @@ use crate::address::is_loopback_address;
 use crate::failure::Failure;
 use crate::time_format::now_us;
 use crate::{evidence_report, members_report};
-use outvote::{Client, CommitteeFile, ReplicaId};
+use outvote::{Client, CommitteeFile, ConnectionState, ReplicaId};
 use outvote_node::clocks::{ClockComparison, ClockOffset, ClockReading, compare};
 use outvote_text::escape;
 use serde_json::{Value, json};
@@ -16,6 +16,9 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long to wait for the initial connections.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+const KEY_ADDRESS_DOMAIN: &str = ".outvote.alt:";
 
 /// Adds each replica's machine name from the committee file to a report.
 pub fn add_machine_names(report: &mut Value, names: &[String]) {
@@ -115,8 +118,21 @@ fn clear_stale_leaders(replicas: &mut [Value], f: usize) {
     }
 }
 
+/// Waits for the first attempt to connect to a key address, which takes several round trips through
+/// a relay. Without this, a distant replica would appear to be offline.
+async fn until_dialled(client: &Client, id: ReplicaId) {
+    let is_dialling =
+        |state: &ConnectionState| state.replica == id && !state.up && state.last_error.is_none();
+    while client.connections().await.is_ok_and(|states| states.iter().any(is_dialling)) {
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
 /// Asks a replica for its report and its clock. A replica that does not respond counts as offline.
 async fn request_status(client: &Client, id: ReplicaId) -> Option<StatusResponse> {
+    if client.committee().address(id).is_some_and(|address| address.contains(KEY_ADDRESS_DOMAIN)) {
+        tokio::time::timeout(CONNECT_TIMEOUT, until_dialled(client, id)).await.ok()?;
+    }
     let inspect = || tokio::time::timeout(RESPONSE_TIMEOUT, client.inspect(id, "status"));
     let read = |response: String| serde_json::from_str::<Value>(&response).ok();
     let first = read(inspect().await.ok()?.ok()?)?;
