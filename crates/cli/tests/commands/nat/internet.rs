@@ -39,6 +39,8 @@ pub(super) struct Internet {
     hosts: BTreeMap<String, Host>,
     segments: BTreeMap<String, Segment>,
     cables: u32,
+    /// The router's end of each host's cable.
+    cable_of: BTreeMap<String, String>,
     directory: TempDir,
 }
 
@@ -47,7 +49,8 @@ impl Internet {
     pub(super) fn create(programs: &[&str]) -> Result<Self, String> {
         check_requirements(&[&["nft", "dnsmasq", "nsenter"], programs].concat())?;
         let directory = tempfile::tempdir().unwrap();
-        let mut internet = Self { hosts: BTreeMap::new(), segments: BTreeMap::new(), cables: 0, directory };
+        let (hosts, segments, cable_of) = Default::default();
+        let mut internet = Self { hosts, segments, cables: 0, cable_of, directory };
         internet.add_unplugged(INTERNET);
         internet.add_segment(INTERNET, PUBLIC);
         let known = format!("{PUBLIC}.0/24, {HOME}.0/24, {CARRIER}.0/24, 127.0.0.0/8, 224.0.0.0/3");
@@ -109,12 +112,17 @@ impl Internet {
     /// Adds a server that runs an independent relay, and returns the relay's URL. The shell
     /// variable `relay` holds its process ID.
     pub(super) fn add_relay(&mut self, name: &str) -> String {
+        self.add_relay_with(name, "")
+    }
+
+    /// Like `add_relay`, with further arguments for the relay's program.
+    pub(super) fn add_relay_with(&mut self, name: &str, arguments: &str) -> String {
         self.add_server(name);
         let program = Path::new(PROGRAM).with_file_name("examples/relay");
         assert!(program.is_file(), "build it first: cargo build --release --workspace --example relay");
         let host = self.host(name);
         host.run(&format!(
-            "'{}' {name}.example.org certificate.pem >.background-output 2>&1 & relay=$!",
+            "'{}' {name}.example.org certificate.pem {arguments} >.background-output 2>&1 & relay=$!",
             program.display()
         ));
         let file = host.directory.join("certificate.pem");
@@ -134,6 +142,35 @@ impl Internet {
     /// The file with the certificates of all relays.
     pub(super) fn roots(&self) -> PathBuf {
         self.directory.path().join("roots.pem")
+    }
+
+    /// Returns the options with which `gather` uses these relays, or none.
+    pub(super) fn relay_options(&self, relays: &[String]) -> String {
+        match relays {
+            [] => "--relays none".into(),
+            _ => format!("--relays {} --relay-ca '{}'", relays.join(","), self.roots().display()),
+        }
+    }
+
+    /// Delays every packet to and from a public host. Not every kernel has netem, so the packets
+    /// pass through two tap devices with VDE's `wirefilter` between them.
+    pub(super) fn delay(&mut self, name: &str, milliseconds: u32) {
+        let cable = self.cable_of[name].clone();
+        let (bridge, near, far) = (format!("{cable}bridge"), format!("{cable}near"), format!("{cable}far"));
+        self.run(
+            INTERNET,
+            &format!(
+                "ip link add {bridge} up type bridge mcast_snooping 0\n\
+                 ip tuntap add {near} mode tap && ip link set {near} master {bridge} up\n\
+                 ip tuntap add {far} mode tap && ip link set {far} master lan up\n\
+                 vde_switch --daemon --hub --tap {near} --sock $PWD/{cable}\n\
+                 sleep infinity | wirefilter -v $PWD/{cable}:tap://{far} -d {milliseconds} >{cable}.log 2>&1 &"
+            ),
+        );
+        until("the delayed link is up", PATIENCE, || {
+            self.run(INTERNET, &format!("ip link show {far}")).contains("LOWER_UP").then_some(())
+        });
+        self.run(INTERNET, &format!("ip link set {cable} master {bridge}"));
     }
 
     /// Gives a public host an IPv6 address, and returns it.
@@ -183,11 +220,12 @@ impl Internet {
     }
 
     fn add_unplugged(&mut self, name: &str) {
+        let program = std::env::var("OUTVOTE_BINARY").unwrap_or_else(|_| PROGRAM.into());
         let mut host = Host::new(&self.directory.path().join(name), &HOST_NAMESPACES);
         host.run(&format!(
             "ip link set lo up\necho nameserver {PUBLIC}.254 > resolv.conf\n\
              mount --bind resolv.conf /etc/resolv.conf\n\
-             mkdir -p .cargo/bin\nln -s '{PROGRAM}' .cargo/bin/outvote"
+             mkdir -p .cargo/bin\nln -s '{program}' .cargo/bin/outvote"
         ));
         self.hosts.insert(name.into(), host);
     }
@@ -210,6 +248,7 @@ impl Internet {
         ip.args([&format!("--net=/proc/{host}/ns/net"), "ip"]).args(ends.split(' '));
         assert!(ip.status().unwrap().success());
         self.run(router, &format!("ip link set {cable} master lan up"));
+        self.cable_of.insert(name.into(), cable);
         self.run(
             name,
             &format!(

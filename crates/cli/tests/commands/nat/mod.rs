@@ -2,10 +2,15 @@
 
 mod friends;
 mod internet;
+mod liar;
+mod load;
+mod roles;
+mod speed;
 
 use crate::common::skipped::cannot_be_done_here;
-use friends::{Friends, NAMES, timed};
+use friends::{Friends, NAMES, WRITER, timed};
 use internet::{INTERNET, Internet, Nat};
+use roles::Role;
 
 const ALL_PAIRS: [(&str, &str); 6] =
     [("ada", "ben"), ("ada", "cy"), ("ada", "dee"), ("ben", "cy"), ("ben", "dee"), ("cy", "dee")];
@@ -13,6 +18,7 @@ const DROP_EVERYTHING: &str =
     "nft 'table inet lost { chain input { type filter hook input priority 0; policy drop; }; }'";
 
 fn internet(programs: &[&str]) -> Option<Internet> {
+    roles::play_if_asked();
     let test = std::thread::current();
     Internet::create(programs).map_err(|needs| cannot_be_done_here(test.name().unwrap(), &needs)).ok()
 }
@@ -30,7 +36,7 @@ fn gather_with_one_relay(mut internet: Internet) -> Friends {
 }
 
 #[test]
-fn four_homes_connect_directly_even_through_double_nat_and_outlive_the_founder() {
+fn four_homes_connect_directly_even_through_double_nat_and_survive_a_dead_or_lying_founder() {
     let Some(mut internet) = internet(&[]) else { return };
     internet.add_router("provider", INTERNET, Nat::Carrier);
     for name in NAMES {
@@ -40,19 +46,27 @@ fn four_homes_connect_directly_even_through_double_nat_and_outlive_the_founder()
     friends.until_paths("direct", &ALL_PAIRS);
     friends.kill("ada");
     friends.until_messages_commit();
+    friends.start_lying_founder();
+    friends.until_caught_lying("ada");
+    friends.until_load_commits(10);
+    friends.kill("ada");
     friends.start("ada", "start");
     friends.finish();
 }
 
-/// Relays all four replicas, and then breaks the relay that carries their traffic.
-fn check_losing_one_of_two_relays(fault: &str) {
-    let Some(mut internet) = four_homes(Nat::Symmetric) else { return };
-    let relays = ["first", "second"].map(|name| internet.add_relay(name));
-    // Only the first relay answers at first, so every pair depends on it.
+/// Four replicas whose pairs all depend on the relay `first`, although `second` works too.
+fn relayed_by_the_first_of_two(first_arguments: &str) -> Option<Friends> {
+    let mut internet = four_homes(Nat::Symmetric)?;
+    let relays = [internet.add_relay_with("first", first_arguments), internet.add_relay("second")];
     internet.run("second", DROP_EVERYTHING);
     let mut friends = Friends::gather(internet, &relays);
     friends.until_paths("relay first", &ALL_PAIRS);
     friends.internet.run("second", "nft delete table inet lost");
+    Some(friends)
+}
+
+fn check_losing_one_of_two_relays(fault: &str) {
+    let Some(mut friends) = relayed_by_the_first_of_two("") else { return };
     friends.internet.run("first", fault);
     friends.until_messages_commit();
     friends.until_paths("relay second", &ALL_PAIRS);
@@ -68,6 +82,24 @@ fn a_second_relay_takes_over_from_one_that_swallows_packets() {
 #[test]
 fn a_second_relay_takes_over_from_one_that_dies() {
     check_losing_one_of_two_relays("kill -KILL $relay");
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn a_relay_that_tampers_with_packets_falsifies_nothing() {
+    let Some(mut friends) = relayed_by_the_first_of_two("--lie percentage") else { return };
+    friends.internet.run("first", "echo 20 > percentage");
+    timed("the relay has told all four kinds of lie", || {
+        (friends.internet.host("first").background_output().lines().count() == 4).then_some(())
+    });
+    friends.until_load_commits(300);
+    friends.until_messages_commit();
+    friends.internet.run("first", "echo 100 > percentage");
+    friends.until_load_commits(100);
+    friends.until_messages_commit();
+    friends.until_paths("relay second", &ALL_PAIRS);
+    assert_eq!(friends.json(WRITER, "status").unwrap()["evidence"], serde_json::json!([]));
+    friends.finish();
 }
 
 #[test]
@@ -100,6 +132,32 @@ fn symmetric_nat_and_blocked_udp_are_relayed() {
     friends.until_messages_commit();
     friends.start("cy", "start");
     friends.until_caught_up("cy");
+    friends.finish();
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn a_distant_relay_keeps_the_leader_even_during_a_state_transfer() {
+    let Some(mut internet) = internet(&["vde_switch", "wirefilter"]) else { return };
+    NAMES.iter().for_each(|name| internet.add_home(name, INTERNET, Nat::Symmetric));
+    // Replicas discard old blocks, so that a returning one must fetch the state.
+    NAMES.iter().for_each(|name| drop(internet.run(name, "export OUTVOTE_LIMITS__RETAIN_BLOCKS=1024")));
+    let mut friends = gather_with_one_relay(internet);
+    friends.kill("cy");
+    friends.internet.run(WRITER, &Role::LongHistory.command());
+    // A round trip between two replicas crosses the relay's link four times.
+    friends.internet.delay("relay", 38);
+    friends.until_messages_commit();
+    let view = friends.view();
+    friends.until_load_commits(600);
+    friends.start("cy", "start");
+    timed("cy has fetched the state", || {
+        friends.internet.host("cy").background_output().contains("installed the fetched state").then_some(())
+    });
+    friends.until_caught_up("cy");
+    friends.until_paths("relay", &ALL_PAIRS);
+    friends.until_load_commits(300);
+    assert_eq!(friends.view(), view, "the leader was replaced");
     friends.finish();
 }
 
@@ -224,6 +282,26 @@ fn replicas_on_one_lan_find_each_other_again_without_a_relay() {
     NAMES.iter().for_each(|name| friends.internet.move_host(name, "house"));
     friends.until_messages_commit();
     friends.until_paths("direct", &ALL_PAIRS);
+    friends.finish();
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn replicas_on_one_lan_need_neither_a_relay_nor_multicast() {
+    let Some(mut internet) = internet(&[]) else { return };
+    internet.add_router("house", INTERNET, Nat::Home);
+    for name in NAMES {
+        internet.add_host(name, "house");
+        internet.run(
+            name,
+            "nft 'table inet wifi { chain input { type filter hook input priority 0; udp dport 5353 drop; }; }'",
+        );
+    }
+    let mut friends = Friends::gather(internet, &[]);
+    friends.until_paths("direct", &ALL_PAIRS);
+    friends.kill("ada");
+    friends.until_messages_commit();
+    friends.start("ada", "start");
     friends.finish();
 }
 

@@ -1,0 +1,119 @@
+//! Chat users who write from Dee's machine, with the benchmark's load generator and one long-lived
+//! client.
+
+use super::friends::WRITER;
+use super::roles::home_of;
+use outvote_bench::load::loops::{self, Schedule};
+use outvote_bench::load::recorder::Recorder;
+use outvote_bench::load::{connect, open_sessions, outcome};
+use outvote_chat::ChatOperation;
+use outvote_client::{Client, Outcome, Tunables};
+use outvote_types::limits::NONCE_WINDOW;
+use outvote_types::{Answer, Blob, Operation};
+use std::fs::File;
+use std::io::Write as _;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+use tokio::task::JoinSet;
+
+/// The steady load's acknowledged messages, one per line. Each starts with its time of sending.
+pub(super) const ACKNOWLEDGED: &str = "acknowledged-load";
+/// The steady load ends when this file exists.
+pub(super) const STOP: &str = "stop";
+/// The file into which the benchmark writes its figures.
+pub(super) const FIGURES: &str = "figures";
+
+const STEADY_WRITES_PER_SECOND: f64 = 30.0;
+/// More than two checkpoint intervals.
+const HISTORY_BLOCKS: usize = 2200;
+const HISTORY_MESSAGE_BYTES: usize = 2048;
+const BENCHMARK_WRITERS: usize = 256;
+const BENCHMARK_MESSAGE_BYTES: usize = 256;
+const WARM_UP: Duration = Duration::from_secs(2);
+const MEASURED: Duration = Duration::from_secs(8);
+
+/// The wall clock in microseconds, which all hosts share.
+pub(super) fn now_us() -> u128 {
+    SystemTime::UNIX_EPOCH.elapsed().unwrap().as_micros()
+}
+
+/// Registers users through the owner link of the replica `inviter`. Each link works only once.
+async fn users(inviter: &str, count: usize) -> Vec<Client> {
+    let home = home_of(WRITER);
+    outvote_operator::overlay::dial_from(home.root().into());
+    let committee = outvote_node::load_committee(&home.present_committee()).unwrap();
+    let client = connect(&committee, Tunables::default()).await.unwrap();
+    let sessions = open_sessions(&client, count).await.unwrap().into_iter().zip(0..);
+    let users: Vec<_> = sessions
+        .map(|((user, key), number)| (user, key.public_key(), format!("{inviter}-{number}")))
+        .collect();
+    outvote_chat::let_in(home_of(inviter).root(), &users).await.unwrap();
+    users.into_iter().map(|(user, ..)| user).collect()
+}
+
+/// Sends a message, and returns once the cluster has accepted it.
+async fn post(user: &Client, text: String) {
+    let payload = Blob::new(ChatOperation::Post { room: "lobby".into(), text }.encode()).unwrap();
+    let submission = user.start(vec![Operation { author: None, query: false, payload }]);
+    let outcome = outcome(user, submission, || ()).await.unwrap();
+    let Outcome::Committed(committed) = outcome else { panic!("{outcome:?}") };
+    assert!(matches!(committed.answer(), Some(Answer::Done(_))), "{:?}", committed.answer());
+}
+
+/// Writes at a fixed rate, however long each message takes.
+pub(super) async fn steady() {
+    let (user, file) = (&users("ada", 1).await[0], &File::create(ACKNOWLEDGED).unwrap());
+    let schedule = loops::open(1, STEADY_WRITES_PER_SECOND, |_| Path::new(STOP).exists()).unwrap().remove(0);
+    let mut number = 0;
+    let write = |_| {
+        number += 1;
+        let (text, mut file) = (format!("{} {number}", now_us()), file);
+        async move {
+            post(user, text.clone()).await;
+            file.write_all(format!("{text}\n").as_bytes())
+        }
+    };
+    loops::run(schedule, NONCE_WINDOW as usize, write).await.unwrap();
+}
+
+/// Commits one large message per block.
+pub(super) async fn long_history() {
+    let user = &users("ben", 1).await[0];
+    for _ in 0..HISTORY_BLOCKS {
+        post(user, "x".repeat(HISTORY_MESSAGE_BYTES)).await;
+    }
+}
+
+/// Measures a lone writer's latency, and then the throughput of many writers.
+pub(super) async fn benchmark() {
+    let users = users("cy", BENCHMARK_WRITERS).await;
+    let (lone, many) = (closed_loop(&users[..1]).await.latency(), closed_loop(&users).await.count());
+    let figures = format!(
+        "a lone writer waits {:.1} ms (median; p99 {:.1} ms), and {BENCHMARK_WRITERS} writers commit {} messages per second",
+        lone.p50,
+        lone.p99,
+        many / MEASURED.as_secs()
+    );
+    std::fs::write(FIGURES, figures).unwrap();
+}
+
+/// Lets each user send its next message as soon as the previous one has committed.
+async fn closed_loop(users: &[Client]) -> Arc<Recorder> {
+    let from = Instant::now() + WARM_UP;
+    let recorder = Arc::new(Recorder::new(from, from + MEASURED));
+    let writers = users.iter().cloned().map(|user| {
+        let recorder = Arc::clone(&recorder);
+        async move {
+            let (user, recorder) = (&user, &recorder);
+            let write = |started| async move {
+                post(user, "x".repeat(BENCHMARK_MESSAGE_BYTES)).await;
+                recorder.committed(0, started, Instant::now(), 1);
+                Ok::<_, ()>(())
+            };
+            loops::run(Schedule::Closed(from + MEASURED), 1, write).await.unwrap();
+        }
+    });
+    writers.collect::<JoinSet<_>>().join_all().await;
+    recorder
+}
