@@ -20,8 +20,8 @@ const URL_BYTES_MAX: usize = 280;
 /// How often a relay is checked. Public relays are checked less often, because they are shared.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const PUBLIC_CHECK_INTERVAL: Duration = Duration::from_secs(300);
-/// At most `FAILOVERS_MAX` happen in any such window. One may be needed right after the start, for a
-/// relay that is already down, and must not delay the next.
+/// At most `FAILOVERS_MAX` happen in any such window. One may be needed right after the start, for
+/// a relay that is already down, and must not delay the next.
 const FAILOVER_WINDOW: Duration = Duration::from_secs(180);
 const FAILOVERS_MAX: usize = 3;
 

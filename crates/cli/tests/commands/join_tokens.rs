@@ -119,7 +119,7 @@ fn a_machine_does_not_follow_a_handover_to_another_cluster_than_the_tokens() {
     let arguments = ["gather", "--invite", "--home", "successor/replica-0"];
     let inviter = Terminal::start(stage.folder.path(), Some((100, 400)), &arguments);
 
-    // The successor proves that it took over from the token's cluster, but nobody confirmed its keys.
+    // The successor proves that it took over, but nobody has confirmed its keys.
     let token = JoinToken { cluster, ..JoinToken::parse(&token_on(&inviter)).unwrap() };
     let ended = stage.run_once(&ben.arguments(&[&token.to_text()]));
     assert!(ended.code == 3 && ended.err.contains("now runs another cluster"), "{ended:?}");

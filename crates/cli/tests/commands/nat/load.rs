@@ -48,7 +48,7 @@ async fn users(inviter: &str, count: usize) -> Vec<Client> {
     let users: Vec<_> = sessions
         .map(|((user, key), number)| (user, key.public_key(), format!("{inviter}-{number}")))
         .collect();
-    outvote_chat::let_in(home_of(inviter).root(), &users).await.unwrap();
+    outvote_chat::register_users(home_of(inviter).root(), &users).await.unwrap();
     users.into_iter().map(|(user, ..)| user).collect()
 }
 
@@ -88,12 +88,12 @@ pub(super) async fn long_history() {
 /// Measures a lone writer's latency, and then the throughput of many writers.
 pub(super) async fn benchmark() {
     let users = users("cy", BENCHMARK_WRITERS).await;
-    let (lone, many) = (closed_loop(&users[..1]).await.latency(), closed_loop(&users).await.count());
+    let (latency, count) = (closed_loop(&users[..1]).await.latency(), closed_loop(&users).await.count());
     let figures = format!(
         "a lone writer waits {:.1} ms (median; p99 {:.1} ms), and {BENCHMARK_WRITERS} writers commit {} messages per second",
-        lone.p50,
-        lone.p99,
-        many / MEASURED.as_secs()
+        latency.p50,
+        latency.p99,
+        count / MEASURED.as_secs()
     );
     std::fs::write(FIGURES, figures).unwrap();
 }

@@ -1,4 +1,4 @@
-//! Write latency and throughput on each kind of path. `OUTVOTE_BINARY` chooses the replicas' program.
+//! Write latency and throughput on each kind of path. `OUTVOTE_BINARY` chooses the program.
 
 use super::friends::{Friends, NAMES, WRITER, show};
 use super::internet::Nat;
