@@ -1,4 +1,4 @@
-//! Running other programs.
+//! Runs other programs.
 
 use std::io;
 use std::path::Path;
@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 /// How many of the last lines of a failed program's output are shown.
 const SHOWN_LINES: usize = 60;
 
-/// What a program said and whether it succeeded.
+/// A program's output, and whether it succeeded.
 #[derive(Clone, Debug)]
 pub(crate) struct Finished {
     pub(crate) success: bool,
@@ -16,7 +16,7 @@ pub(crate) struct Finished {
 }
 
 impl Finished {
-    /// The end of what the program said, for a failure's text.
+    /// Returns the last lines of the output, for a failure message.
     pub(crate) fn tail(&self) -> String {
         let all: Vec<&str> = self.stderr.lines().chain(self.stdout.lines()).collect();
         let start = all.len().saturating_sub(SHOWN_LINES);
@@ -24,12 +24,12 @@ impl Finished {
     }
 }
 
-/// Runs a program in `folder` and collects what it says.
+/// Runs a program in `folder` and captures its output.
 pub(crate) fn run(folder: &Path, program: &str, arguments: &[&str]) -> io::Result<Finished> {
     run_with(folder, program, arguments, &[])
 }
 
-/// Runs a program in `folder` with extra environment variables and collects what it says.
+/// Runs a program in `folder` with extra environment variables and captures its output.
 pub(crate) fn run_with(
     folder: &Path,
     program: &str,
@@ -37,9 +37,7 @@ pub(crate) fn run_with(
     environment: &[(&str, &str)],
 ) -> io::Result<Finished> {
     let mut command = Command::new(program);
-    if [program].iter().chain(arguments).any(|word| *word == cargo()) {
-        remove_package_variables(&mut command);
-    }
+    remove_package_variables(&mut command);
     let output = command
         .args(arguments)
         .envs(environment.iter().copied())
@@ -53,7 +51,7 @@ pub(crate) fn run_with(
     })
 }
 
-/// The same for work that only computes: it takes what processor time others leave.
+/// Like [`run_with`], but at the lowest CPU priority, so that tests with timeouts go first.
 pub(crate) fn run_low_priority(
     folder: &Path,
     program: &str,
@@ -63,12 +61,12 @@ pub(crate) fn run_low_priority(
     run_with(folder, "nice", &[&["-n", "19", program], arguments].concat(), environment)
 }
 
-/// The Cargo that started this program, so that both are of one toolchain.
+/// Returns the path of the Cargo that started xtask, so that both use the same toolchain.
 pub(crate) fn cargo() -> String {
     std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned())
 }
 
-/// Whether this is the run whose word counts: nothing may be skipped that any host could do.
+/// Returns true in CI, where a test may be skipped only if it needs a special host.
 pub(crate) fn is_ci() -> bool {
     std::env::var("CI").is_ok_and(|value| value == "true")
 }

@@ -20,7 +20,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
     report
 }
 
-/// Clippy on what these arguments select; warnings are errors.
+/// Runs clippy on the targets that these arguments select. Warnings are errors.
 pub(crate) fn clippy(tree: &Tree, selection: &[&str]) -> Report {
     let arguments = [&["clippy", "--quiet"], selection, &["--", "-D", "warnings"]].concat();
     match run_low_priority(tree.root(), &cargo(), &arguments, &[]) {
