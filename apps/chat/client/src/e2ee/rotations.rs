@@ -178,7 +178,7 @@ impl Device {
         self.keyring.read(|data| data.secrets.iter().rev().filter_map(OwnSecret::key).collect())
     }
 
-    /// Verifies the rotations up to `newest`, and stores their keys and their names.
+    /// Verifies the rotations up to `newest`, and stores the room keys and member names in them.
     async fn fetch_rotations(&self, room: &str, newest: u64) -> Result<KeyHistory, Error> {
         let known = self.checked(room);
         let newest = newest.max(known.number());

@@ -46,7 +46,7 @@ const SECONDS_MAX: u64 = 86_400;
      \x20        outvote bench --kill-leader 5       (time from killing the leader to the next commit)\n\
      \x20        outvote bench --readers 64          (reads; add --clients for concurrent writes)\n\
      \x20        outvote bench --idle 30             (resource usage of an idle cluster)\n\
-     \x20        outvote bench --library             (automatic batching and the typed layer)\n\
+     \x20        outvote bench --library             (automatic batching, and typed commands)\n\
     \x20        outvote bench --pages 500           (time until 500 browsers see a chat message)")]
 pub(crate) struct Bench {
     /// The size of each operation in bytes.

@@ -138,8 +138,8 @@ impl Twins {
         });
         output.print(&result, |_| {
             format!(
-                "{scenario}: {} blocks committed before the end, {} accusations, {} frames; the trace \
-                 is in {}",
+                "{scenario}: {} blocks committed before the faults were repaired, {} accusations, {} \
+                 frames; the trace is in {}",
                 verdict.committed,
                 verdict.end.accusations,
                 verdict.end.frames,

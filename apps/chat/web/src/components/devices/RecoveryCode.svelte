@@ -38,7 +38,7 @@
 
 <Dialog title={isAsking ? 'Make a new recovery code?' : 'Your recovery code'} kind="recovery" step={String(isAsking)}>
   {#if isAsking}
-    <p>Your code was shown once, and is stored nowhere. A new one takes its place.</p>
+    <p>Your recovery code is not stored, so it cannot be shown again. You can make a new one.</p>
     {#if devices.lists?.hasVote(old?.key ?? '', chat.source.nowUs) === true}
       <p>The old code still works for 90 days, so that a thief cannot simply replace it. You are told if somebody uses it.</p>
     {/if}

@@ -30,7 +30,7 @@ export type ClusterFacts = {
   messageCount: number | null;
   /** The stories of lies and view changes, latest first. */
   news: readonly Story[];
-  /** The story of the votes on the user's last message. */
+  /** The replay of the votes on the user's last message. */
   own: Story | undefined;
   /**
    * `back` is a replica that has come back online, and `sent` is the replica whose behaviour this
