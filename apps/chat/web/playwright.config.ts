@@ -1,52 +1,11 @@
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { defineConfig } from '@playwright/test';
+import { fullBrowser, headlessShell, launchOptionsFor } from './tests/support/chromium.ts';
 
 /** The file from which `cargo xtask check` reads the test results. */
 const results = process.env['OUTVOTE_PAGE_RESULTS'];
-/** The system's Chromium. Without one, Playwright uses its own. */
-const fullBrowser = process.env['PLAYWRIGHT_CHROMIUM_EXECUTABLE_PATH'] ?? ['/usr/bin/chromium'].find(existsSync);
-/** Chromium without its user interface runs the same tests in less CPU time. */
-const headlessShell = ['/usr/bin/chromium-headless-shell'].find(existsSync) ?? fullBrowser;
 /** The headless shell cannot show notifications. */
 const NEED_FULL_BROWSER = ['people.spec.ts', 'service-worker.spec.ts'];
-
-/** Chromium reads only the last `--disable-features`, so this list replaces Playwright's own. */
-const DISABLED_FEATURES = [
-  // A response that a test fakes has no source address, so this check would block the page.
-  'LocalNetworkAccessChecks',
-  // Every window would load the address bar's hidden pop-ups in a renderer process of their own,
-  // which costs more CPU time than most tests do.
-  'WebUIOmniboxPopup',
-  'WebUIOmniboxAimPopup',
-  'WebUIOmniboxFullPopup',
-  'PreloadTopChromeWebUI',
-  // Browser services that the web app does not use, and that would start with every profile.
-  'AimEnabled',
-  'LensOverlay',
-  'MediaRouter',
-  'NetworkTimeServiceQuerying',
-  'OptimizationHints',
-  'PreconnectToSearch',
-  'Translate',
-];
-
-function launchOptions(path: string | undefined) {
-  return {
-    ...(path === undefined ? {} : { executablePath: path }),
-    // The browser's sandbox needs rights that test machines often lack; the pages come from this
-    // repository alone.
-    args: [
-      '--no-sandbox',
-      '--disable-gpu',
-      '--disable-quic',
-      '--no-first-run',
-      '--disable-background-networking',
-      '--disable-component-update',
-      '--disable-sync',
-      `--disable-features=${DISABLED_FEATURES.join(',')}`,
-    ],
-  };
-}
 
 const sizeOf = (name: string) => statSync(`tests/browser/${name}`).size;
 
@@ -59,7 +18,7 @@ export default defineConfig({
     .sort((one, other) => sizeOf(other) - sizeOf(one))
     .map((name) => ({
       testMatch: `**/${name}`,
-      use: { launchOptions: launchOptions(NEED_FULL_BROWSER.includes(name) ? fullBrowser : headlessShell) },
+      use: { launchOptions: launchOptionsFor(NEED_FULL_BROWSER.includes(name) ? fullBrowser : headlessShell) },
     })),
   // Each worker runs four replicas and several pages, which keep one core busy.
   workers: 2,

@@ -1,19 +1,17 @@
 /** The web app when the machine that served it fails, with real replicas and real TLS. */
 
 import { execFile } from 'node:child_process';
-import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, type Page, test } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
 import { Demo } from '../support/demo.ts';
-import { type Certificate, createCertificate, expectStored, launchBrowser } from '../support/https.ts';
+import { ADA, BEN, HttpsChat, PHONE } from '../support/https-chat.ts';
+import { createCertificate, expectStored } from '../support/https.ts';
 import { composer, expectNoProblems, lines, openPage, post, register, waiting, write } from '../support/page.ts';
 import { freePorts } from '../support/ports.ts';
 import { PrivateCluster } from '../support/private.ts';
-
-const PHONE = { viewport: { width: 390, height: 760 }, reducedMotion: 'reduce' } as const;
-const [ADA, BEN] = ['https://ada.test', 'https://ben.test'];
 
 const press = (page: Page, name: string | RegExp) => page.getByRole('button', { name }).click();
 const dialog = (page: Page) => page.locator('dialog[open]');
@@ -25,29 +23,6 @@ async function look(page: Page, state: string): Promise<void> {
   for (const colorScheme of folder === undefined ? [] : (['dark', 'light'] as const)) {
     await page.emulateMedia({ colorScheme });
     await page.screenshot({ path: `${folder}/${state}-${colorScheme}.png` });
-  }
-}
-
-/** Names a replica and restarts it with HTTPS. Returns once the other members know its address. */
-async function serveHttps(cluster: PrivateCluster, id: number, name: string, port: number, { cert, key }: Certificate) {
-  const [file, host] = [join(cluster.home(id), 'config/committee.toml'), `${name.toLowerCase()}.test`];
-  const parts = (await readFile(file, 'utf8')).split('\n[[member]]\n');
-  await writeFile(file, parts.map((part, at) => (at === id + 1 ? `name = "${name}"\n${part}` : part)).join('\n[[member]]\n'));
-  await cluster.startReplica(
-    cluster.home(id),
-    '--https',
-    host,
-    '--https-listen',
-    `127.0.0.1:${port}`,
-    '--cert',
-    cert,
-    '--key',
-    key,
-  );
-  for (const other of [0, 1, 2, 3]) {
-    await expect
-      .poll(async () => (await fetch(`${cluster.url(other)}/api/v1/cluster`)).text())
-      .toContain(`"http":"https://${host}"`);
   }
 }
 
@@ -71,13 +46,13 @@ async function admit(cluster: PrivateCluster, command: string[], members: number
 }
 
 /** Joins with a link that names no replica, so that the client must read the web app's list. */
-async function joinOverHttps(cluster: PrivateCluster, link: string, port: number, { cert }: Certificate): Promise<void> {
-  const bare = `https://127.0.0.1:${port}/${new URL(link).hash.replace(/\..*/, '')}`;
+async function joinOverHttps({ cluster, ports, certificate }: HttpsChat, link: string): Promise<void> {
+  const bare = `https://127.0.0.1:${ports.Ada}/${new URL(link).hash.replace(/\..*/, '')}`;
   const words = ['join', bare, '--as', 'Noor', '--home', join(cluster.folder, 'noor')];
   const trusting = (path: string) => promisify(execFile)(Demo.program(), words, { env: { ...process.env, SSL_CERT_FILE: path } });
   const other = await createCertificate(cluster.home(3), []);
   await expect(trusting(other.cert)).rejects.toThrow(/certificate is not trusted.*SSL_CERT_FILE/s);
-  expect((await trusting(cert)).stdout).toContain('as Noor');
+  expect((await trusting(certificate.cert)).stdout).toContain('as Noor');
 }
 
 async function withoutSecondMember(page: Page, cluster: PrivateCluster): Promise<void> {
@@ -131,16 +106,15 @@ async function move(page: Page): Promise<void> {
 }
 
 test('a phone stays connected when the machine that served its web app dies, and moves to another', async ({ launchOptions }) => {
-  const [cluster, port] = [await PrivateCluster.start(), await freePorts()];
-  const certificate = await createCertificate(cluster.folder, ['ada.test', 'ben.test']);
-  const browser = await launchBrowser(launchOptions, certificate, { 'ada.test': port, 'ben.test': port + 1 });
+  const chat = await HttpsChat.start(launchOptions);
+  const { cluster, browser } = chat;
   try {
     await cluster.run('chat', 'register', 'Cy', '--home', cluster.home(2));
-    await serveHttps(cluster, 0, 'Ada', port, certificate);
+    await chat.serveHttps(0, 'Ada');
     // Cy's own replica serves only its own machine, so the link leads to Ada's.
     const [link = ''] = (await cluster.run('chat', 'invite', 'lobby', '--home', cluster.home(2))).split('\n');
     expect(link).toContain(`${ADA}/#`);
-    await joinOverHttps(cluster, link, port, certificate);
+    await joinOverHttps(chat, link);
     const page = await (await browser.newContext(PHONE)).newPage();
     await openPage(page, link);
     await register(page, 'Mira');
@@ -149,7 +123,7 @@ test('a phone stays connected when the machine that served its web app dies, and
     await test.step('with one HTTPS member, the web app names the machine that is down', () =>
       withoutSecondMember(page, cluster));
 
-    await serveHttps(cluster, 1, 'Ben', port + 1, certificate);
+    await chat.serveHttps(1, 'Ben');
     // The link to Ben's web app will then pass through its service worker.
     await openPage(page, BEN);
     await expectStored(page);
@@ -165,8 +139,7 @@ test('a phone stays connected when the machine that served its web app dies, and
     await test.step('after the dead machine was replaced, the user moves to another', () => move(page));
     expectNoProblems();
   } finally {
-    await browser.close();
-    await cluster.stop();
+    await chat.stop();
   }
 });
 
