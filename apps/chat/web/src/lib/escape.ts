@@ -3,6 +3,8 @@
  * same.
  */
 
+import { once } from './once.ts';
+
 /**
  * Matches invisible characters, direction controls and all whitespace. The command-line client's
  * `escape_name` uses the same list.
@@ -11,15 +13,15 @@ export const UNSEEN = /[\p{Cc}\p{Default_Ignorable_Code_Point}\p{White_Space}\u2
 
 /**
  * Matches emoji, including sequences that contain invisible characters. It is `null` in browsers
- * that do not support `RGI_Emoji`.
+ * that do not support `RGI_Emoji`. Building it takes tens of milliseconds, and few names need it.
  */
-const PICTURES = ((): RegExp | null => {
+const emojiPattern = once((): RegExp | null => {
   try {
     return new RegExp('\\p{RGI_Emoji}', 'gv');
   } catch {
     return null;
   }
-})();
+});
 
 /**
  * This pattern and the next match two Arabic-script letters that would be joined without a
@@ -71,8 +73,8 @@ function escapeNonNfc(name: string): string {
  */
 export function escapeName(given: string): string {
   const name = escapeNonNfc(given);
-  const pictures =
-    PICTURES !== null && (name.includes('\u200d') || name.includes('\ufe0f')) ? Array.from(name.matchAll(PICTURES)) : [];
+  const emoji = name.includes('\u200d') || name.includes('\ufe0f') ? emojiPattern() : null;
+  const pictures = emoji === null ? [] : Array.from(name.matchAll(emoji));
   return name.replace(UNSEEN, (character, at: number) => {
     const isBetween = at > 0 && at < name.length - 1 && name[at - 1] !== ' ';
     const isInPicture = pictures.some(({ index, 0: picture }) => at >= index && at < index + picture.length);

@@ -1,12 +1,20 @@
 /** Formats dates and times for display. */
 
-const CLOCK = new Intl.DateTimeFormat(undefined, { hour: 'numeric', minute: '2-digit' });
-const WEEKDAY = new Intl.DateTimeFormat(undefined, { weekday: 'long' });
-const SHORT_WEEKDAY = new Intl.DateTimeFormat(undefined, { weekday: 'short' });
-const DATE = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'long' });
-const SHORT_DATE = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'short' });
-const YEAR = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'long', year: 'numeric' });
-const DEADLINE = new Intl.DateTimeFormat(undefined, { weekday: 'long', day: 'numeric', month: 'long' });
+import { once } from './once.ts';
+
+/** Formats are slow to build, so each is built on first use instead of delaying the startup. */
+function formatter(options: Intl.DateTimeFormatOptions): Pick<Intl.DateTimeFormat, 'format'> {
+  const built = once(() => new Intl.DateTimeFormat(undefined, options));
+  return { format: (date) => built().format(date) };
+}
+
+const CLOCK = formatter({ hour: 'numeric', minute: '2-digit' });
+const WEEKDAY = formatter({ weekday: 'long' });
+const SHORT_WEEKDAY = formatter({ weekday: 'short' });
+const DATE = formatter({ day: 'numeric', month: 'long' });
+const SHORT_DATE = formatter({ day: 'numeric', month: 'short' });
+const YEAR = formatter({ day: 'numeric', month: 'long', year: 'numeric' });
+const DEADLINE = formatter({ weekday: 'long', day: 'numeric', month: 'long' });
 const DAY_MS = 24 * 3_600 * 1_000;
 
 /**
@@ -70,7 +78,7 @@ export function shortTime(timeUs: number, nowMs = Date.now()): string {
   return (ago > 0 && ago < 7 ? SHORT_WEEKDAY : SHORT_DATE).format(moment(timeUs));
 }
 
-const ELSEWHERE = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short', timeZone: 'UTC' });
+const ELSEWHERE = formatter({ dateStyle: 'medium', timeStyle: 'short', timeZone: 'UTC' });
 
 /**
  * Formats an imported message's original time without converting it, because its time zone is
