@@ -1,4 +1,5 @@
-import { readdirSync, statSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
 import { defineConfig } from '@playwright/test';
 import { fullBrowser, headlessShell, launchOptionsFor } from './tests/support/chromium.ts';
 
@@ -6,20 +7,35 @@ import { fullBrowser, headlessShell, launchOptionsFor } from './tests/support/ch
 const results = process.env['OUTVOTE_PAGE_RESULTS'];
 /** The headless shell cannot show notifications. */
 const NEED_FULL_BROWSER = ['people.spec.ts', 'service-worker.spec.ts'];
+/** The slowest files that need a worker of their own. They start first, in this order. */
+const SLOWEST = ['cluster.spec.ts', 'sealed.spec.ts', 'proxy.spec.ts', 'routes.spec.ts', 'people.spec.ts'];
 
-const sizeOf = (name: string) => statSync(`tests/browser/${name}`).size;
+const specs = [...new Set([...SLOWEST, ...readdirSync('tests/browser').filter((name) => name.endsWith('.spec.ts'))])];
+/** These fixtures keep one chat per worker, and each file needs a chat in which no name is taken. */
+const usesDemo = (name: string) => /support\/(real|lies)\.ts/.test(readFileSync(`tests/browser/${name}`, 'utf8'));
+const needsOwnWorker = (name: string) => usesDemo(name) || NEED_FULL_BROWSER.includes(name);
+
+/** Projects never share a worker, and starting a worker costs more than two seconds of CPU time. */
+function project(names: string[]) {
+  const needsFullBrowser = names.some((name) => NEED_FULL_BROWSER.includes(name));
+  return {
+    testMatch: names.map((name) => `**/${name}`),
+    use: { launchOptions: launchOptionsFor(needsFullBrowser ? fullBrowser : headlessShell) },
+  };
+}
+
+// The tests' processes exchange thousands of small messages per second. Under Linux's batch policy,
+// which child processes inherit, a message no longer interrupts its sender, and that saves CPU time.
+// Where `chrt` is missing, this call fails and the tests run under the default policy.
+spawnSync('chrt', ['--batch', '--pid', '0', String(process.pid)]);
 
 export default defineConfig({
   testDir: 'tests/browser',
-  // Projects never share a worker, so each file gets a fresh chat in which no name is taken. The
-  // largest files start first, so that neither worker is idle for long at the end.
-  projects: readdirSync('tests/browser')
-    .filter((name) => name.endsWith('.spec.ts'))
-    .sort((one, other) => sizeOf(other) - sizeOf(one))
-    .map((name) => ({
-      testMatch: `**/${name}`,
-      use: { launchOptions: launchOptionsFor(NEED_FULL_BROWSER.includes(name) ? fullBrowser : headlessShell) },
-    })),
+  // The last project ends with the parallel tests of `scripts.spec.ts`, which keep both workers busy.
+  projects: [
+    ...specs.filter(needsOwnWorker).map((name) => project([name])),
+    project(specs.filter((name) => !needsOwnWorker(name))),
+  ],
   // Each worker runs four replicas and several pages, which keep one core busy.
   workers: 2,
   fullyParallel: false,
@@ -30,5 +46,6 @@ export default defineConfig({
   // This limit only ends a test that hangs. Slow tests take several minutes on a busy machine.
   timeout: 300_000,
   reporter: results === undefined ? 'list' : [['list'], ['json', { outputFile: results }]],
-  use: { browserName: 'chromium' },
+  // Animations are rendered in software, and clicks wait for them. Tests of motion turn them on.
+  use: { browserName: 'chromium', reducedMotion: 'reduce' },
 });

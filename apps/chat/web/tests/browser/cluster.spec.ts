@@ -35,6 +35,7 @@ test('from nothing to a first message: one name, one key, and the cursor where o
       }
     }).observe({ type: 'layout-shift', buffered: true });
   });
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
   await withoutStageNews(page);
   const from = Date.now();
   await openPage(page, demo.url(0));
@@ -220,6 +221,7 @@ test('a long history comes by itself', async ({ person }) => {
 
 test('an idle page uses next to no processor time', async ({ person }) => {
   const page = await person(0, 'idler');
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
   const session = await page.context().newCDPSession(page);
   await session.send('Performance.enable', { timeDomain: 'threadTicks' });
   const busySeconds = async () => {

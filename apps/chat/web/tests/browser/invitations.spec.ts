@@ -21,8 +21,7 @@ import { test } from '../support/real.ts';
 
 const ROOM = 'Thursday climbing';
 
-// Colours are judged once nothing fades in.
-test.use({ timezoneId: zoneOfNoon(), contextOptions: { reducedMotion: 'reduce' } });
+test.use({ timezoneId: zoneOfNoon() });
 
 /** Opens a link where somebody is already. */
 async function follow(page: Page, link: string): Promise<void> {

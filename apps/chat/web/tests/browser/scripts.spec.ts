@@ -149,6 +149,10 @@ for (const part of Array.from({ length: PARTS }, (_, at) => at)) {
     const all = payloads();
     expect(all.length).toBeGreaterThanOrEqual(FEWEST_PAYLOADS);
     await watch(page);
+    // A transparent page has the same elements, layout and events, but no pixels to compute.
+    await page.addInitScript(() => {
+      document.addEventListener('DOMContentLoaded', () => (document.documentElement.style.opacity = '0'));
+    });
     await openPage(page, gateways.url(0));
     await register(page, 'ada');
     for (let start = part * BATCH; start < all.length; start += PARTS * BATCH) {

@@ -9,6 +9,8 @@ import { composer, lines, post, texts, title } from '../support/page.ts';
 import { test } from '../support/real.ts';
 import { recording, SCENES } from '../support/traces.ts';
 
+test.use({ reducedMotion: 'no-preference' });
+
 const [DESK, PHONE] = [
   { width: 1440, height: 900 },
   { width: 390, height: 844 },
