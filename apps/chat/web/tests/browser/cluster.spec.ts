@@ -26,7 +26,7 @@ import { test } from '../support/real.ts';
 const checked = (page: Page) => page.locator('[data-check=checked]');
 const marker = (page: Page, replica: number | undefined) => page.locator(`.pop.machines [data-replica="${replica}"]`);
 
-test('from nothing to a first message: one name, one key, and the cursor where one writes', async ({ page, demo }) => {
+test('a new user picks a name and sends a first message with the keyboard alone', async ({ page, demo }) => {
   await page.addInitScript(() => {
     Object.assign(window, { shift: 0 });
     new PerformanceObserver((list) => {
@@ -61,7 +61,7 @@ test('a taken name offers a free one', async ({ person, page, demo }) => {
   await expect(page.getByRole('button', { name: 'Your profile, unique2' })).toBeVisible();
 });
 
-test('a message is agreed, checked in the browser, and its saved receipt holds for the command line', async ({
+test('a message is committed and verified in the browser, and the command line accepts its saved receipt', async ({
   person,
   demo,
 }) => {
@@ -99,7 +99,7 @@ test('pages of different replicas show the same messages in the same order, each
   expect(await texts(grace).allTextContents()).toEqual(said);
 });
 
-test('a replica that stands still is away, and agrees again once it goes on', async ({ person, demo }) => {
+test('a suspended replica is shown as offline, and as online once it resumes', async ({ person, demo }) => {
   const page = await person(0, 'watcher');
   const leader = await demo.leader();
   const follower = (await demo.replicas()).find(({ id }) => id !== leader.id && id !== 0);
@@ -141,7 +141,7 @@ test('any text is shown as text', async ({ person }) => {
   expect(await page.locator('.log img, .log script, .log style, .log a').count()).toBe(0);
 });
 
-test('a closed room reads like none, an invitation by name opens it, and who is removed is refused with the reason', async ({
+test('a private room is hidden until the user is invited, and a removed user’s message is rejected with the reason', async ({
   person,
 }) => {
   const owner = await person(0, 'owner');
@@ -204,7 +204,7 @@ test('a closed room reads like none, an invitation by name opens it, and who is 
   await expect(composer(guest)).toHaveValue('one more thing');
 });
 
-test('a long history comes by itself', async ({ person }) => {
+test('older messages load when the user scrolls up', async ({ person }) => {
   const page = await person(0, 'scribe');
   await createRoom(page, 'annals');
   const wanted = Array.from({ length: 60 }, (_, at) => `line ${at}`);
@@ -271,7 +271,7 @@ for (const [what, signal] of [
   ['killed', 'SIGKILL'],
   ['frozen', 'SIGSTOP'],
 ] as const) {
-  test(`with its own replica ${what}, which leads, a page goes on, and so does everybody`, async ({ browser }) => {
+  test(`the chat continues when the leader, which served the web app, is ${what}`, async ({ browser }) => {
     const demo = await Demo.start();
     try {
       const leader = await demo.leader();
@@ -306,7 +306,7 @@ for (const [what, signal] of [
   });
 }
 
-test('when a chat goes on with other replicas, its people go along, and what waits is sent once', async ({ browser }) => {
+test('users keep their accounts when the chat moves to new replicas, and a pending message is sent once', async ({ browser }) => {
   const old = await Demo.start();
   const page = await (await browser.newContext()).newPage();
   let next: Demo | null = null;

@@ -55,7 +55,7 @@ async function act(page: Page, text: string, name: string): Promise<void> {
   await page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
 }
 
-test('an answer quotes, a reaction is counted, and both are seen by all', async ({ page }) => {
+test('all users see a reply’s quote and a reaction’s count', async ({ page }) => {
   await post(page, 'who is in?');
   await lines(other, 'who is in?').locator('.words').hover();
   await other.getByRole('button', { name: 'Thumbs up' }).click();
@@ -85,7 +85,7 @@ test('an answer quotes, a reaction is counted, and both are seen by all', async 
   await expect(quote).toHaveText('A deleted message');
 });
 
-test('another text stays behind “edited”, and what was deleted is gone', async ({ page }) => {
+test('an edited message keeps its earlier text behind “edited”, and a deleted message is gone', async ({ page }) => {
   await post(page, 'at sevn');
   await act(page, 'at sevn', 'Edit');
   await composer(page).fill('at seven');
@@ -109,7 +109,7 @@ test('another text stays behind “edited”, and what was deleted is gone', asy
   await expect(texts(other)).toHaveCount(0);
 });
 
-test('what is deleted leaves the list of rooms and the search, at once and while the page is closed', async ({ page }) => {
+test('a deleted message leaves the room list and the search, also if the web app was closed', async ({ page }) => {
   const expectFound = async (found: number) => {
     await search(other, 'gate');
     await expect(other.getByRole('option')).toHaveCount(found);
@@ -134,7 +134,7 @@ test('what is deleted leaves the list of rooms and the search, at once and while
   await expect(other.locator('body')).not.toContainText('1111');
 });
 
-test('who is named by an edit is told, also in capitals', async ({ page }) => {
+test('a mention that an edit adds notifies the user, also in capitals', async ({ page }) => {
   await post(page, 'can you come?');
   await act(page, 'can you come?', 'Edit');
   await composer(page).fill('can you come, @GRACE?');
@@ -148,7 +148,7 @@ test('who is named by an edit is told, also in capitals', async ({ page }) => {
   expect(gateways.chat.messages.at(-1)?.notify).toHaveLength(1);
 });
 
-test('a name behind an @ is proposed, and whom it means is told', async ({ page }) => {
+test('typing @ suggests a name, and the mentioned user is notified', async ({ page }) => {
   await post(other, 'hello');
   await expect(lines(page, 'hello')).toBeVisible();
   await composer(page).pressSequentially('ask @gr');
@@ -210,7 +210,7 @@ test('a picture is scaled, sent in pieces, and seen by all; a file is saved', as
   await expect(lines(other, '.txt').getByRole('button', { name: /txt/ })).toHaveCount(3);
 });
 
-test('what was written with a file is there after a reload that came before the file had left', async ({ page }) => {
+test('a caption survives a reload during its file’s upload', async ({ page }) => {
   await post(other, 'which wall?');
   await act(page, 'which wall?', 'Reply');
   await page.route(/submit/, (route) => route.abort());
@@ -245,7 +245,7 @@ test('the Stage and the details stay open when the room changes, and Back leads 
   await expect(page.locator('.room-row')).toHaveCount(1);
 });
 
-test('a letter to one person is read by the two alone', async ({ page }) => {
+test('only its sender and its recipient can read a direct message', async ({ page }) => {
   await post(other, 'hello');
   await expect(lines(page, 'hello')).toBeVisible();
   await search(page, 'grace');

@@ -65,7 +65,7 @@ async function recover(page: Page, code: string): Promise<void> {
   await press(page, 'Recover my account');
 }
 
-test('a stranger stays outside, a machine lets its owner in once, and a friend comes by a link', async ({ cluster, visit }) => {
+test('a stranger is refused, the owner’s link works once, and a friend joins by invitation', async ({ cluster, visit }) => {
   const [seat = ''] = cluster.links;
   const mira = await visit(seat);
   await expect(heading(mira)).toHaveText('Join as this machine’s owner');
@@ -122,7 +122,7 @@ test('a stranger stays outside, a machine lets its owner in once, and a friend c
   await expect(ola.getByRole('dialog')).toContainText('can invite new people: ask Mira.');
 });
 
-test('a second device joins by a code, and a lost one is struck off', async ({ cluster, visit }) => {
+test('a second device is linked with a code, and a lost device is revoked', async ({ cluster, visit }) => {
   // Three browsers and some seventy steps: on a busy machine that takes longer than any other test.
   test.slow();
   const laptop = await visit(cluster.links[0] ?? '');
@@ -221,7 +221,10 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
   await post(laptop, 'after the loss');
 });
 
-test('the recovery code brings all back, also on other machines, and is never used unseen', async ({ cluster, visit }) => {
+test('the recovery code restores the account, also on other machines, and its use is always reported', async ({
+  cluster,
+  visit,
+}) => {
   const phone = await visit(cluster.links[0] ?? '', { ...PHONE, viewport: { width: 1_280, height: 720 } });
   await register(phone, 'Mira');
   await createRoom(phone, ROOM, 'invite-only');

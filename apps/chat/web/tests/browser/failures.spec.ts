@@ -47,7 +47,7 @@ function holdAnswers(): () => void {
   return letGo;
 }
 
-test('when its own replica dies the page says so, goes on with another one, and comes back', async ({ page, browser }) => {
+test('the web app reports that its replica died, uses another one, and returns later', async ({ page, browser }) => {
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
   await post(page, 'before');
@@ -71,7 +71,7 @@ test('when its own replica dies the page says so, goes on with another one, and 
   await expect(texts(page)).toHaveText(['before', 'after', 'seen elsewhere', 'home again']);
 });
 
-test('a page whose replica takes its time to answer starts all the same', async ({ page }) => {
+test('the web app starts even if its replica responds slowly', async ({ page }) => {
   // Longer than anything else is waited for.
   const late = () => new Promise((resolve) => setTimeout(resolve, 6_000));
   await page.route('**/api/v1/cluster', (route) => late().then(() => route.continue()), { times: 1 });
@@ -94,7 +94,7 @@ test('a replica that answers nothing while the page opens is not waited for', as
   await expect(texts(page)).toHaveText(['before', 'after']);
 });
 
-test('a message stands at once, and at its end among the others, at the same place', async ({ page }) => {
+test('a message appears at once, and keeps its position when it is committed', async ({ page }) => {
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
   await expect(page.locator('.log')).toContainText('Nobody has written here yet.');
@@ -113,7 +113,7 @@ test('a message stands at once, and at its end among the others, at the same pla
   expect(Math.abs((await bubble.boundingBox())?.x ?? 0) - (before?.x ?? 0)).toBeLessThan(1);
 });
 
-test('a message that is shown before its proof is in has one line', async ({ page }) => {
+test('a message that arrives before its receipt is shown only once', async ({ page }) => {
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
   await expect(page.locator('.log')).toContainText('Nobody has written here yet.');
@@ -128,7 +128,7 @@ test('a message that is shown before its proof is in has one line', async ({ pag
 });
 
 // Faults: F-K04
-test('what was written while nobody answers is pending, is asked again by itself, and stands once', async ({ page }) => {
+test('a message written while no replica responds is pending, is retried, and appears once', async ({ page }) => {
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
   await gateways.stop();
@@ -141,7 +141,7 @@ test('what was written while nobody answers is pending, is asked again by itself
   expect(gateways.messages.map((message) => message.text)).toEqual(['anybody there?', 'good']);
 });
 
-test('a pending message outlives the tab: the next visit asks again with the same bytes', async ({ page }) => {
+test('a pending message survives its tab, and the next visit resends the same bytes', async ({ page }) => {
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
   for (const lie of gateways.lies) {
@@ -165,7 +165,7 @@ test('a pending message outlives the tab: the next visit asks again with the sam
   expect(gateways.messages.map((message) => message.text)).toEqual(['once only', 'and on']);
 });
 
-test('what was sent long ago and is answered now does not bring all that was said since', async ({ page }) => {
+test('a late response to an old request does not load all later messages', async ({ page }) => {
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
   const letGo = holdAnswers();
@@ -186,7 +186,7 @@ test('what was sent long ago and is answered now does not bring all that was sai
   await expect(lines(page, 'since 149')).toBeVisible();
 });
 
-test('what was pending is over once it is agreed: a room opens by itself, and a message has one line', async ({ page }) => {
+test('once a pending request is committed, its room opens or its message appears once', async ({ page }) => {
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
   for (const lie of gateways.lies) {
@@ -207,7 +207,7 @@ test('what was pending is over once it is agreed: a room opens by itself, and a 
   await expect(waiting(page)).toHaveCount(0);
 });
 
-test('while one replica keeps the start waiting, each request is sent once to each replica', async ({ page }) => {
+test('while one replica delays the startup, each request is sent once to each replica', async ({ page }) => {
   let goOn: () => void = () => undefined;
   const slow = new Promise<void>((resolve) => {
     goOn = resolve;
@@ -255,10 +255,7 @@ test('two tabs share one key and never one nonce', async ({ context }) => {
 });
 
 // Faults: F-K03
-test('eight tabs of one browser all hear what is new, also once the one that held the stream is closed', async ({
-  context,
-  browser,
-}) => {
+test('eight tabs all receive new messages, also after the tab that held the stream is closed', async ({ context, browser }) => {
   const other = await (await browser.newContext()).newPage();
   await openPage(other, gateways.url(1));
   await register(other, 'grace');
@@ -303,7 +300,7 @@ function holdBack(text: string): () => boolean {
 }
 
 // Faults: F-K03
-test('what a closed tab left unsent is sent by the other one, whose messages would wait for it', async ({ context }) => {
+test('another tab sends a closed tab’s pending message, which would block its own', async ({ context }) => {
   const [one, two] = await twoTabs(context);
   holdBack('left behind');
   await one.route('**/api/v1/submit', (route) => route.abort());
@@ -316,7 +313,7 @@ test('what a closed tab left unsent is sent by the other one, whose messages wou
 });
 
 // Faults: F-K03
-test('what is given up in one tab is sent all the same where another one has written since', async ({ context }) => {
+test('a message cancelled in one tab is still sent if another tab has written since', async ({ context }) => {
   const [one, two] = await twoTabs(context);
   const isThere = holdBack('given up');
   // The second tab has no answer yet, and does not know what it waits for.
@@ -352,7 +349,7 @@ test('neither a proof nor the first room waits for a silent replica', async ({ p
   await expect(lines(page, 'hello').locator('[data-check=checked]')).toBeVisible();
 });
 
-test('a replica that hangs is left within two seconds, is not called honest, and nothing blinks before', async ({
+test('a hung replica is abandoned within two seconds and is not called honest, and the status does not flicker', async ({
   page,
   browser,
 }) => {

@@ -19,7 +19,7 @@ function unzip(archive: Buffer): Map<string, Buffer> {
   return files;
 }
 
-test('the page saves the folder that `chat export` writes, with nothing of what was deleted', async ({ person, demo }) => {
+test('the web app exports the same folder as `chat export`, without deleted content', async ({ person, demo }) => {
   const chat = (...words: string[]) => demo.run('chat', ...words, '--home', demo.home);
   const page = await person(0, 'Noor');
   await createRoom(page, 'pantry');

@@ -128,7 +128,7 @@ async function hearLiarFirst(page: Page): Promise<void> {
 const saying = (message: Shown, text: string): Shown => ({ ...message, text, content: toHex(contentOfText(text)) });
 
 // Faults: F-R20
-test('a text that a replica changed gives way to the one that is proven', async ({ page }) => {
+test('a text that a replica altered is replaced by the verified text', async ({ page }) => {
   await ada(page);
   await sayUnheard(['pay Bob']);
   const lie = gateways.lies[0] ?? {};
@@ -141,7 +141,7 @@ test('a text that a replica changed gives way to the one that is proven', async 
 });
 
 // Faults: F-R20
-test('messages that a replica swapped, or put into another’s mouth, stand as they are proven', async ({ page }) => {
+test('messages that a replica reordered or misattributed are shown as verified', async ({ page }) => {
   await ada(page);
   await sayUnheard(['one', 'two', 'three']);
   const lie = gateways.lies[0] ?? {};
@@ -156,7 +156,7 @@ test('messages that a replica swapped, or put into another’s mouth, stand as t
   await expectCaught(page, 0, 'Caught');
 });
 
-test('a page that missed more than comes at once has all of it, and accuses nobody', async ({ page }) => {
+test('the web app loads more missed messages than fit in one response, and accuses nobody', async ({ page }) => {
   await ada(page);
   await post(page, 'first');
   const missed = Array.from({ length: 120 }, (_, at) => `missed ${at}`);
@@ -170,7 +170,7 @@ test('a page that missed more than comes at once has all of it, and accuses nobo
   await expectNobodyCaught(page);
 });
 
-test('a replica that does not answer a question has withheld nothing', async ({ page }) => {
+test('a replica that ignores a query is not accused of withholding messages', async ({ page }) => {
   await ada(page);
   await post(page, 'first');
   await page.route(
@@ -183,7 +183,7 @@ test('a replica that does not answer a question has withheld nothing', async ({ 
   await expectNobodyCaught(page);
 });
 
-test('absurd numbers that a member signs of itself scare nobody', async ({ page }) => {
+test('absurd numbers in a member’s own status cause no warning', async ({ page }) => {
   gateways.lies[0] = { says: { view: 2 ** 60, committed: 2 ** 60, executed: 2 ** 60, accuses: [1, 2, 999] } };
   await ada(page);
   await gateways.say('lobby', 'one');
@@ -193,7 +193,7 @@ test('absurd numbers that a member signs of itself scare nobody', async ({ page 
   await expect((await openMachines(page)).locator('[data-facts="1"]')).toContainText('leader, view 5, up to date');
 });
 
-test('another committee at a known address is an alarm, and nothing is sent to it', async ({ page }) => {
+test('a different committee at a known address raises an alarm, and nothing is sent to it', async ({ page }) => {
   await ada(page);
   await page.goto('about:blank');
   await gateways.stop();
@@ -209,7 +209,7 @@ test('another committee at a known address is an alarm, and nothing is sent to i
   await expect(page.getByRole('textbox', { name: 'Your name' })).toBeVisible();
 });
 
-test('a page that is open while its demonstration is started over asks about the new committee, too', async ({ page }) => {
+test('an open web app also asks about the new committee when its demo is reset', async ({ page }) => {
   await ada(page);
   await gateways.stop();
   gateways = new Gateways(makeCluster('started over'), gateways.port);

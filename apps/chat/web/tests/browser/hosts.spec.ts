@@ -7,7 +7,10 @@ import { Client } from '../support/client.ts';
 import { lines, post, register, title } from '../support/page.ts';
 import { test } from '../support/private.ts';
 
-test('the page names who could read a room of before, and who could change the page', async ({ cluster, visit }) => {
+test('the web app names who could read an unencrypted private room, and who could alter the web app', async ({
+  cluster,
+  visit,
+}) => {
   const [first = '', second = ''] = cluster.links;
   const mira = await visit(first);
   await register(mira, 'Mira');

@@ -30,7 +30,10 @@ async function follow(page: Page, link: string): Promise<void> {
   }, new URL(link).hash);
 }
 
-test('a link lets in as many as it is for, new people and known ones, and tells the next one', async ({ browser, person }) => {
+test('a link admits new and existing users up to its limit, and tells the next user that it is used up', async ({
+  browser,
+  person,
+}) => {
   const host = await person(0, 'Mira');
   await createRoom(host, ROOM, 'invite-only');
   await post(host, 'who is in?');
@@ -127,7 +130,7 @@ async function inTheNameOf(page: Page, name: string, link: string): Promise<stri
   return `${link.split('#')[0] ?? ''}#${writeInvitation({ ...read, inviter })}`;
 }
 
-test('a link names who made it, and is withdrawn by a press after it was given away', async ({ browser, person }) => {
+test('a link names its creator, and can be withdrawn after it was shared', async ({ browser, person }) => {
   const guest = await person(0, 'Tove');
   const host = await person(0, 'Jonas');
   await createRoom(host, 'Hut weekend', 'invite-only');

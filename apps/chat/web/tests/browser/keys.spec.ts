@@ -18,7 +18,7 @@ test.afterEach(async ({ browser }) => {
   expectNoProblems();
 });
 
-test('who takes a name has the browser asked to keep its key', async ({ page }) => {
+test('registering asks the browser for persistent storage', async ({ page }) => {
   await page.addInitScript(() => {
     StorageManager.prototype.persist = () => {
       document.documentElement.dataset['asked'] = 'yes';
@@ -88,7 +88,7 @@ for (const [what, lose] of [
   });
 }
 
-test('who comes back to an earlier demonstration is who they were there', async ({ page }) => {
+test('a user who returns to an earlier demo has the same account there', async ({ page }) => {
   const { port } = gateways;
   const [first, second] = ['first', 'second'].map((seed) => new Gateways(makeCluster(seed, 4, true), port)) as [
     Gateways,
@@ -112,7 +112,7 @@ test('who comes back to an earlier demonstration is who they were there', async 
   await expect(page.getByRole('dialog')).toHaveCount(0);
 });
 
-test('a window that keeps nothing says so, and the chat works while it is open', async ({ page }) => {
+test('a window without storage shows a warning, and the chat works while it is open', async ({ page }) => {
   await page.addInitScript(() => {
     for (const name of ['localStorage', 'sessionStorage']) {
       Object.defineProperty(window, name, {
@@ -138,7 +138,7 @@ test('a window that keeps nothing says so, and the chat works while it is open',
   await expect(lines(page, 'hello').locator('[data-check=checked]')).toBeVisible();
 });
 
-test('a key that cannot be read today is kept, and gives its name back tomorrow', async ({ page }) => {
+test('a temporarily unreadable key is kept, and restores the account later', async ({ page }) => {
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
   // Safari has this while it cannot reach the key with which it wraps the others.
@@ -176,7 +176,7 @@ test('a browser that lost its database says whose key it lost', async ({ page })
   await expect(page.locator('.hint')).toContainText('You were ada here, but this browser has deleted your key.');
 });
 
-test('a database that the browser closed in its sleep is opened again', async ({ page }) => {
+test('a database that the browser closed during sleep is opened again', async ({ page }) => {
   await page.addInitScript(() => {
     const { transaction } = IDBDatabase.prototype;
     IDBDatabase.prototype.transaction = function (...about) {
@@ -192,7 +192,7 @@ test('a database that the browser closed in its sleep is opened again', async ({
   }
 });
 
-test('Safari is told of the home screen, whose icon opens the address with which it was added', async ({ browser }) => {
+test('Safari users see a hint about the home screen, whose icon opens the address that was added', async ({ browser }) => {
   const userAgent = 'Mozilla/5.0 (iPhone; CPU iPhone OS 18_1 like Mac OS X) AppleWebKit/605.1.15 Version/18.1 Safari/604.1';
   const page = await (await browser.newContext({ userAgent })).newPage();
   await openPage(page, `${gateways.url(0)}/#attic`);

@@ -38,7 +38,7 @@ async function expectDialog(page: Page, name: string): Promise<void> {
   expect(await complaints(page), name).toEqual([]);
 }
 
-test('people report, block, stop and leave, each after a question that says who will know', async ({ person }) => {
+test('users report, block, mute and leave, each after a confirmation that says who will know', async ({ person }) => {
   const [kim, noor, ola] = [await person(0, 'Kim'), await person(1, 'Noor'), await person(2, 'Ola')];
   await createRoom(kim, 'Garden');
   await post(kim, 'Buy my old bikes');
@@ -95,7 +95,7 @@ test('people report, block, stop and leave, each after a question that says who 
   await expect(lines(noor, 'Kim made Noor an owner')).toBeVisible();
 });
 
-test('a guest on a phone reads who invites, and the room’s new name, pulls to answer, and sees who put a sign', async ({
+test('a guest on a phone sees the inviter and the room’s new name, swipes to reply, and sees who reacted', async ({
   browser,
   person,
 }) => {
@@ -164,7 +164,7 @@ test('a guest on a phone reads who invites, and the room’s new name, pulls to 
   await expect(dialog(guest).locator('[data-replica]')).toHaveCount(4);
 });
 
-test('a sentence stays in its room through an invitation, a reload and a removal', async ({ person }) => {
+test('a draft stays in its room through an invitation, a reload and a removal', async ({ person }) => {
   const [host, guest] = [await person(0, 'Ruth'), await person(1, 'Ben')];
   await host.context().grantPermissions(['clipboard-read', 'clipboard-write']);
   await createRoom(host, 'Family', 'invite-only');
@@ -250,7 +250,7 @@ async function beside(browser: Browser, url: string): Promise<Page> {
   return page;
 }
 
-test('notifications are offered after a message, come through a service worker, and go with a deletion', async ({
+test('notifications are offered after a message, arrive through a service worker, and close on deletion', async ({
   browser,
   demo,
   person,

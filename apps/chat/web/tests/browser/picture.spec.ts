@@ -9,7 +9,7 @@ import { becomeMira, ROOM, tell } from '../support/story.ts';
 /** Where the picture is kept; without it the page is only looked at. */
 const PICTURE = process.env['OUTVOTE_PICTURE'];
 
-test('a lively evening fits into one picture', async ({ browser }) => {
+test('the sample conversation is ready for the README’s screenshot', async ({ browser }) => {
   const cluster = makeCluster('picture', 4, true);
   const gateways = new Gateways(cluster);
   await gateways.start();

@@ -56,7 +56,7 @@ async function saved(page: Page): Promise<{ name: string; bytes: Buffer; size: n
   return { name: download.suggestedFilename(), bytes: readFileSync(await download.path()), size };
 }
 
-test('a photo leaves upright and without its place in each browser, and what moves keeps moving', async ({ page }) => {
+test('a photo is sent upright and without its location in each browser, and animations are preserved', async ({ page }) => {
   const original = await photo(page);
   const sent = async (name: string) => {
     await open(page, name, original);
@@ -83,7 +83,7 @@ test('a photo leaves upright and without its place in each browser, and what mov
   expect(await sent('firefox.jpg')).toEqual(['firefox.jpg', true]);
 });
 
-test('no piece of a photo that may tell its place leaves before the visitor says so', async ({ page }) => {
+test('no part of a photo that may contain its location is sent before the user agrees', async ({ page }) => {
   const submitted: string[] = [];
   page.on('request', (request) => submitted.push(request.postData() ?? ''));
   const hasLeft = () => submitted.some((body) => body.includes(Buffer.from(PLACE).toString('hex')));
@@ -99,7 +99,7 @@ test('no piece of a photo that may tell its place leaves before the visitor says
   expect(hasLeft()).toBe(true);
 });
 
-test('an opened picture fills the screen, is enlarged, turned to the next one, and pulled away', async ({ page }) => {
+test('the picture viewer fills the screen, zooms, moves to the next picture, and closes with a swipe', async ({ page }) => {
   await page.setViewportSize({ width: 390, height: 844 });
   await open(page, 'first.gif', gif(2));
   await page.keyboard.press('Escape');

@@ -41,10 +41,7 @@ const origins = (demo: Demo) => [0, 1, 2, 3].map((id) => demo.url(id));
 const breaches = (page: Page) => page.evaluate(() => (window as unknown as { breaches: string[] }).breaches);
 
 // Faults: F-W05, F-W06
-test('the page comes with a policy that lets nothing run but its own scripts, and no way around it is found', async ({
-  page,
-  demo,
-}) => {
+test('the content security policy allows only the web app’s own scripts, and known bypasses fail', async ({ page, demo }) => {
   await page.addInitScript(() => {
     const seen: string[] = [];
     Object.assign(window, { breaches: seen, hits: 0 });
@@ -215,7 +212,7 @@ test('another site can neither read from a replica, nor listen to it, nor make i
 });
 
 // Faults: F-W07, F-W15
-test('the page asks its committee and nobody else, and keeps no session', async ({ page, context, demo }) => {
+test('the web app contacts only its committee, and keeps no session', async ({ page, context, demo }) => {
   const asked = new Set<string>();
   page.on('request', (request) => asked.add(new URL(request.url()).origin));
   await openPage(page, demo.url(2));
@@ -237,7 +234,7 @@ test('the page asks its committee and nobody else, and keeps no session', async 
 });
 
 // Faults: F-W15
-test('what is built names no other site', async () => {
+test('the build refers to no other site', async () => {
   const html = readFileSync(`${DIST}/index.html`, 'utf8');
   const sources = [...html.matchAll(/(?:src|href)="([^"]*)"/g)].map(([, source]) => source ?? '');
   expect(sources.length).toBeGreaterThanOrEqual(3);
@@ -253,7 +250,7 @@ test('what is built names no other site', async () => {
 const DIRECTORY = /\/answers\?question=09[0-9a-f]{88}0d/;
 
 // Faults: F-W11
-test('names that look alike or turn the text stand apart, each with its key', async ({ browser, demo }) => {
+test('names that look alike or reverse the text direction are told apart by their keys', async ({ browser, demo }) => {
   const names = ['alan', 'аlаn', 'al\u200ban', 'alan\u202e \u2714 Agreed', '\u2067alan\u2066'];
   const keys = new Set<string>();
   let last: Page | null = null;

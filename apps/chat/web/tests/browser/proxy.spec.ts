@@ -85,7 +85,7 @@ for (const [what, invention] of Object.entries(INVENTIONS)) {
 }
 
 // Faults: F-R20
-test('two honest machines are called neither liars nor away', async ({ page, proxies }) => {
+test('two honest replicas are reported neither as lying nor as offline', async ({ page, proxies }) => {
   const isOfTwo = ({ body }: { body: string }) => /^0[23]/.test(body);
   const told =
     (change: (one: { body: string }) => unknown[]): Filter =>
@@ -110,7 +110,7 @@ test('two honest machines are called neither liars nor away', async ({ page, pro
   }
 });
 
-test('a picture that stands still, with signs of life, is left, also when the page opens on it', async ({ page, proxies }) => {
+test('a replica that keeps sending an outdated state is abandoned, also at startup', async ({ page, proxies }) => {
   const picture = new Map<string, string>();
   lie(proxies, ({ route, text }) => {
     picture.set(route, picture.get(route) ?? text);
@@ -126,7 +126,7 @@ test('a picture that stands still, with signs of life, is left, also when the pa
   await expect(texts(page)).toHaveText(['true one', 'true two']);
 });
 
-test('a list of rooms with a made-up latest line, and rooms left out, is not believed', async ({ page, proxies }) => {
+test('a room list with an invented latest message and missing rooms is rejected', async ({ page, proxies }) => {
   const lists: Record<string, string> = {
     'my rooms': madeUp({ kind: 'my-rooms', seen: [], limit: 500 }, {}),
     rooms: madeUp({ kind: 'rooms', reader: null, after: null, limit: 500 }),
@@ -139,7 +139,7 @@ test('a list of rooms with a made-up latest line, and rooms left out, is not bel
   });
 });
 
-test('a machine that has lost its network is left, and nothing is said to wait', async ({ page, proxies }) => {
+test('a replica that has lost its network is abandoned, and no message is shown as pending', async ({ page, proxies }) => {
   lie(proxies, ({ route, text }) => {
     if (route.endsWith('statements')) {
       const { statements } = JSON.parse(text) as { statements: { body: string }[] };
@@ -173,7 +173,7 @@ test('an open invitation is not called used up', async ({ page, proxies }) => {
   await expect(page.getByRole('dialog', { name: `Join attic ${rooms}?` })).toContainText(`friend ${rooms} invites you.`);
 });
 
-test('one machine that the page reaches is enough, and cannot keep lines back unseen', async ({ page, proxies }) => {
+test('one reachable replica is enough, and it cannot withhold messages unnoticed', async ({ page, proxies }) => {
   proxies.withoutStream = [1, 2, 3];
   proxies.filter = (passing) => (passing.replica === 0 ? truthful(passing) : Promise.reject(new Busy()));
   await page.reload();

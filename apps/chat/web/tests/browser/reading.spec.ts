@@ -70,7 +70,10 @@ const scrollTo = (page: Page, top: number) =>
   }, top);
 const left = (page: Page) => page.locator('.log').evaluate((log) => log.scrollHeight - log.scrollTop - log.clientHeight);
 
-test('what is new in another room is counted until it was seen, and Back leads to the room before', async ({ page, browser }) => {
+test('unread messages in another room are counted until they are seen, and Back opens the previous room', async ({
+  page,
+  browser,
+}) => {
   const other = await visitor(browser, 'attic');
   await post(other, 'one');
   await post(other, 'two');
@@ -90,7 +93,7 @@ test('what is new in another room is counted until it was seen, and Back leads t
   await expect(row(page, 'attic')).not.toContainText('unread');
 });
 
-test('what was read in one tab is not new in another one', async ({ page, browser }) => {
+test('a message read in one tab is not unread in another', async ({ page, browser }) => {
   const other = await visitor(browser, 'attic');
   await post(other, 'one');
   await expect(row(page, 'attic')).toContainText('1 unread');
@@ -102,7 +105,7 @@ test('what was read in one tab is not new in another one', async ({ page, browse
 
 // A replica that fetched a state executes none of the blocks before it, and its stream tells of
 // none.
-test('what the stream skips is there once its replica reports that it has gone on', async ({ page }) => {
+test('messages that the stream skips are loaded once the replica reports a later block', async ({ page }) => {
   await expect(page.locator('.log')).toContainText('Nobody has written here yet.');
   gateways.lies.forEach((lie) => {
     lie.isSilent = true;
@@ -112,7 +115,7 @@ test('what the stream skips is there once its replica reports that it has gone o
   await expect(texts(page)).toHaveText('skipped');
 });
 
-test('a hundred thousand messages are read without a click, and only what is in view is in the document', async ({ page }) => {
+test('a hundred thousand messages load by scrolling, and only the visible ones are in the document', async ({ page }) => {
   const count = 100_000;
   const messages = Array.from({ length: count }, (_, index): Shown => {
     return {
@@ -144,7 +147,7 @@ test('a hundred thousand messages are read without a click, and only what is in 
   await expect.poll(async () => Math.abs(((await line.boundingBox())?.y ?? 0) - before)).toBeLessThan(2);
 });
 
-test('a room that is followed for weeks keeps the newest messages, and older ones are there for who asks', async ({ page }) => {
+test('a room that stays open for weeks keeps the newest messages, and loads older ones on demand', async ({ page }) => {
   await fill('lobby', 150);
   await expect(lines(page, 'line 149')).toBeVisible();
   // What was not read yet would be where the room begins.
@@ -160,7 +163,7 @@ test('a room that is followed for weeks keeps the newest messages, and older one
   }).toPass();
 });
 
-test('messages are read however much is done to them, before and while a page is open', async ({ page }) => {
+test('messages load despite many edits and reactions, before and while the web app is open', async ({ page }) => {
   const [said, done] = [300, 600];
   const react = toHex(encodeContent({ kind: 'reaction', index: said - 1, symbol: '👍', isOn: true }));
   const entry = (index: number): Shown => {
@@ -196,7 +199,7 @@ test('messages are read however much is done to them, before and while a page is
   await expect(latest).toBeInViewport();
 });
 
-test('under the first rules, too, a room whose name is a step between folders is reached', async ({ page }) => {
+test('a room whose name looks like a relative path opens under rules version 1, too', async ({ page }) => {
   gateways.version = 1;
   await page.reload();
   for (const name of ['.', '..']) {
@@ -207,7 +210,7 @@ test('under the first rules, too, a room whose name is a step between folders is
   }
 });
 
-test('a draft stays in its room, also when the page is loaded anew', async ({ page }) => {
+test('a draft stays in its room, also after a reload', async ({ page }) => {
   await composer(page).fill('half a thought');
   await openRoom(page, 'attic');
   await expect(composer(page)).toHaveValue('');
@@ -231,7 +234,7 @@ test('the Enter that ends a composition sends nothing', async ({ page }) => {
   await expect(texts(page)).toHaveText('日本');
 });
 
-test('who reads further up is told of new messages, and sees what they write themselves', async ({ page, browser }) => {
+test('a user who has scrolled up is told of new messages, and sees their own', async ({ page, browser }) => {
   const other = await visitor(browser, 'lobby');
   await fill('lobby', 60);
   await expect(lines(page, 'line 59')).toBeVisible();
@@ -275,7 +278,7 @@ test('a long message shows its beginning first, and its links lead out of the pa
   await expect(link).toHaveAttribute('rel', 'noopener noreferrer nofollow');
 });
 
-test('on a phone there is the list, the room, and the way back; Enter breaks the line', async ({ page }) => {
+test('a phone shows the room list or the room with a way back, and Enter inserts a line break', async ({ page }) => {
   await page.addInitScript(() => {
     const ask = window.matchMedia.bind(window);
     window.matchMedia = (query) => ask(query === '(pointer: coarse)' ? 'all' : query);
@@ -346,7 +349,7 @@ test('in a small window the newest message stays in sight', async ({ page }) => 
   }
 });
 
-test('rooms, people and what was read are found, and a message that was found is led to', async ({ page }) => {
+test('the search finds rooms, people and loaded messages, and jumps to a result', async ({ page }) => {
   await fill('attic', 120);
   await expect(row(page, 'attic')).toContainText('99+ unread');
   await openRoom(page, 'attic');

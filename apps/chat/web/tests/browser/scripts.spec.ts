@@ -186,7 +186,7 @@ test('payloads in the address run nothing', async ({ page }) => {
 });
 
 // Faults: F-W02
-test('payloads in what is typed run nothing', async ({ page }) => {
+test('payloads in typed text run nothing', async ({ page }) => {
   gateways.hasPolicy = false;
   await watch(page);
   await page.goto(`${gateways.url(0)}/#%E0%A4%A<script>hit(1)</script>`);
@@ -198,7 +198,7 @@ test('payloads in what is typed run nothing', async ({ page }) => {
 });
 
 // Faults: F-W02
-test('payloads in what a replica says of itself run nothing', async ({ page }) => {
+test('payloads in a replica’s status run nothing', async ({ page }) => {
   gateways.hasPolicy = false;
   await watch(page);
   const [behaviour = ''] = plainPayloads();

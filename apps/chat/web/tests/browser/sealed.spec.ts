@@ -55,7 +55,7 @@ async function withoutWebCrypto(browser: Browser): Promise<Page> {
   return page;
 }
 
-test('two browsers talk as ever, one without WebCrypto, and no replica’s folder has a word of it', async ({
+test('two browsers, one without WebCrypto, use encrypted rooms, and no replica stores the plain text', async ({
   browser,
   person,
   demo,
@@ -140,7 +140,7 @@ test('two browsers talk as ever, one without WebCrypto, and no replica’s folde
   expect(foundIn(demo, ['an open word', ...words, '\x04\0\0\0👍'])).toEqual(['an open word']);
 });
 
-test('what waited in a tunnel leaves once and in order, and never for somebody who was put out', async ({ person, demo }) => {
+test('messages written offline are sent once and in order, and a removed member cannot read them', async ({ person, demo }) => {
   const [ada, ben, eve] = await Promise.all([person(0, 'Ada'), person(1, 'Ben'), person(2, 'Eve')]);
   await createRoom(ada, 'Plans', 'invite-only');
   await post(ada, 'before the others');
@@ -197,7 +197,10 @@ test('what waited in a tunnel leaves once and in order, and never for somebody w
   expect(foundIn(demo, ['tunnel'])).toEqual([]);
 });
 
-test('an owner seals a room of before; when all replicas add a reader, people go on in a new one', async ({ person, demo }) => {
+test('an owner encrypts an existing room; when all replicas add a reader, its members continue in a new one', async ({
+  person,
+  demo,
+}) => {
   const [kim, ola] = [await person(0, 'Kim'), await person(1, 'Ola')];
   const [old, spy] = [await Client.register(demo.url(0), 'Old'), await Client.register(demo.url(0), 'Spy')];
   await old.act({ kind: 'create-room', room: 'Book club', access: 'invite-only' });
@@ -238,7 +241,7 @@ test('an owner seals a room of before; when all replicas add a reader, people go
   expect(foundIn(demo, ['chapter nine', 'chapter ten', 'chapter eleven'])).toEqual(['chapter nine']);
 });
 
-test('the terminal reads what the page wrote, and the page what the terminal wrote', async ({ person, demo }) => {
+test('the command-line client and the web app read each other’s encrypted messages', async ({ person, demo }) => {
   const chat = (...words: string[]) => demo.run('chat', ...words, '--home', demo.home);
   const page = await person(0, 'Tove');
   await chat('register', 'Jonas');

@@ -65,7 +65,7 @@ async function expectAccessible(page: Page): Promise<void> {
   expect(await complaints(page)).toEqual([]);
 }
 
-test('a line is replayed in a frame, and a leader’s death plays although nobody writes', async ({ person }) => {
+test('a message is replayed in a frame, and a leader’s failure plays although nobody writes', async ({ person }) => {
   const page = await person(1, 'Tove');
   const other = await person(2, 'Jonas');
   await post(page, 'Who has the rope?');
@@ -171,7 +171,7 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
   await expect(other.getByRole('textbox', { name: 'Your name' })).toHaveValue('Nora');
 });
 
-test('on a phone the tour fits its sheet, and leads through the game to the doors', async ({ person }) => {
+test('on a phone the tour fits its sheet, and leads through the game to the final panels', async ({ person }) => {
   const page = await person(3, 'Sam');
   await page.setViewportSize(PHONE);
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
