@@ -11,7 +11,7 @@ const NEED_FULL_BROWSER = ['people.spec.ts', 'service-worker.spec.ts'];
 const SLOWEST = ['cluster.spec.ts', 'sealed.spec.ts', 'proxy.spec.ts', 'routes.spec.ts', 'people.spec.ts'];
 
 const specs = [...new Set([...SLOWEST, ...readdirSync('tests/browser').filter((name) => name.endsWith('.spec.ts'))])];
-/** These fixtures keep one chat per worker, and each file needs a chat in which no name is taken. */
+/** These fixtures keep one chat per worker, and each file needs a chat with no name taken. */
 const usesDemo = (name: string) => /support\/(real|lies)\.ts/.test(readFileSync(`tests/browser/${name}`, 'utf8'));
 const needsOwnWorker = (name: string) => usesDemo(name) || NEED_FULL_BROWSER.includes(name);
 
@@ -25,13 +25,13 @@ function project(names: string[]) {
 }
 
 // The tests' processes exchange thousands of small messages per second. Under Linux's batch policy,
-// which child processes inherit, a message no longer interrupts its sender, and that saves CPU time.
+// which child processes inherit, a message no longer interrupts its sender, which saves CPU time.
 // Where `chrt` is missing, this call fails and the tests run under the default policy.
 spawnSync('chrt', ['--batch', '--pid', '0', String(process.pid)]);
 
 export default defineConfig({
   testDir: 'tests/browser',
-  // The last project ends with the parallel tests of `scripts.spec.ts`, which keep both workers busy.
+  // The last project ends with the parallel tests of `scripts.spec.ts`, which both workers share.
   projects: [
     ...specs.filter(needsOwnWorker).map((name) => project([name])),
     project(specs.filter((name) => !needsOwnWorker(name))),
