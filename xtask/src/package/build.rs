@@ -6,6 +6,10 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+/// By default, `getrandom` finds its system call with `dlsym`. That fails in a static program,
+/// which would then need `/dev/urandom`.
+const STATIC_FLAGS: &str = r#"['-Ctarget-feature=+crt-static', '--cfg=getrandom_backend="linux_getrandom"']"#;
+
 /// Returns the sources from which to build the target's standard library, or `None` if that library
 /// is installed. Fails if neither is available.
 pub(super) fn standard_library(release: &Release<'_>, target: Target) -> io::Result<Option<PathBuf>> {
@@ -61,7 +65,7 @@ pub(super) fn program(release: &Release<'_>, target: Target) -> io::Result<PathB
 fn link_statically(release: &Release<'_>, target: Target, command: &mut Command) -> io::Result<()> {
     let (triple, compiler) = (target.triple(), target.gnu_tool("gcc"));
     // Unlike RUSTFLAGS, this setting adds to the flags in .cargo/config.toml.
-    command.args(["--config", &format!("target.{triple}.rustflags=['-Ctarget-feature=+crt-static']")]);
+    command.args(["--config", &format!("target.{triple}.rustflags={STATIC_FLAGS}")]);
     command.args(["--config", &format!("target.{triple}.linker='{compiler}'")]);
     let object = release.work.join(format!("static-nss-{triple}.o"));
     let source = release.tree.path("packaging/static-nss.c");
