@@ -148,8 +148,8 @@ impl Connections {
         }
     }
 
-    /// Returns the addresses at which members see `key`. Each connection contributes at most one,
-    /// so a liar cannot displace the addresses from honest members.
+    /// Returns the addresses at which members see `key`. Each connection contributes at most one.
+    /// A liar can still make a dial fail, by naming an address at which it answers first.
     pub(crate) fn introduced(&self, key: &PublicKey) -> Vec<SocketAddr> {
         let of_members = self.open().filter(|entry| self.is_member(&entry.key));
         of_members.filter_map(|entry| entry.introductions.of(key).first().copied()).collect()

@@ -162,6 +162,10 @@ impl Driver<'_> {
         let mut direct = [hints, saved.of(remote), self.shared.peers().of(remote)].concat();
         if self.relays.is_empty() {
             direct.extend(self.shared.connections().introduced(remote));
+        } else {
+            // Many homes use the same private addresses. If the wrong replica answered first, the
+            // whole dial would fail, although the relay could have carried it.
+            direct.retain(|address| !saved.is_listed_for_another(remote, address));
         }
         let direct = direct.into_iter().filter(is_dialable).map(TransportAddr::Ip);
         let relays = self.relays.urls::<Vec<_>>().into_iter().map(TransportAddr::Relay);

@@ -11,8 +11,8 @@ const PEERS_MAX: usize = 256;
 const ADDRESSES_MAX: usize = 8;
 const FILE_BYTES_MAX: u64 = 256 << 10;
 
-/// The UDP addresses at which replicas were last seen. They are only hints: a wrong one costs a few
-/// packets, because the other side must prove its key.
+/// The UDP addresses at which replicas were last seen. They are only hints, because the other side
+/// must prove its key. A wrong one can make a dial fail, if another endpoint answers there first.
 ///
 /// Each line of the file has a key address, followed by its `IP:PORT` addresses.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -65,6 +65,12 @@ impl Peers {
     #[must_use]
     pub fn of(&self, key: &PublicKey) -> &[SocketAddr] {
         self.entries.iter().find(|(own, _)| own == key).map_or(&[], |(_, addresses)| addresses)
+    }
+
+    /// Returns true if a replica other than the one with this link key is listed at `address`.
+    #[must_use]
+    pub fn is_listed_for_another(&self, key: &PublicKey, address: &SocketAddr) -> bool {
+        self.entries.iter().any(|(other, addresses)| other != key && addresses.contains(address))
     }
 
     /// Returns the most promising address of each replica.

@@ -43,3 +43,13 @@ fn the_file_of_peers_keeps_other_entries_and_skips_invalid_ones() {
     assert_eq!(peers.of(&public(1)), [([192, 0, 2, 1], 4100).into()]);
     assert_eq!(peers.of(&public(2)).len(), 8);
 }
+
+#[test]
+fn a_private_address_that_two_homes_use_is_recognised_as_ambiguous() {
+    let (private, loopback) = (([192, 168, 1, 1], 4100).into(), ([127, 0, 0, 1], 4100).into());
+    let mut peers = Peers::default();
+    peers.set(public(1), [private, loopback]);
+    peers.set(public(2), [private]);
+    assert!(peers.is_listed_for_another(&public(2), &private));
+    assert!(!peers.is_listed_for_another(&public(1), &loopback));
+}
