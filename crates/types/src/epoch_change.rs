@@ -20,14 +20,14 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 /// Maximum number of headers in a `EpochChangeProof`. A proof grows by one header for each view
 /// that ended between the proposal of the epoch's final block and its commit.
-pub const MAX_PROOF_HEADERS: usize = 4096;
+pub const MAX_BORDER_HEADERS: usize = 4096;
 
 /// An epoch change proof: shows that the final block of an epoch (its border) was committed.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct EpochChangeProof {
     /// The header of the epoch's final block, followed by those of the empty blocks up to the
     /// certified block.
-    pub headers: BoundedVec<Header, MAX_PROOF_HEADERS>,
+    pub headers: BoundedVec<Header, MAX_BORDER_HEADERS>,
     /// The outgoing committee's commit certificate for the last header in `headers`.
     pub certificate: Certificate,
 }
