@@ -65,7 +65,7 @@ impl Report {
     }
 }
 
-/// The totals over all steps.
+/// The totals over several steps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Totals {
     /// Checks and tests that passed.
@@ -84,7 +84,7 @@ impl Totals {
         self.skipped += report.skipped.len() as u64;
     }
 
-    /// Returns the summary line that ends the output.
+    /// Formats the three counts.
     #[must_use]
     pub fn line(&self) -> String {
         format!("{} passed, {} failed, {} skipped", self.passed, self.failed, self.skipped)

@@ -41,17 +41,28 @@ pub(crate) fn quick(tree: &Tree, out: &mut impl Write) -> io::Result<bool> {
 }
 
 fn all(tree: &Tree, steps: Vec<&'static Step>, out: &mut impl Write) -> io::Result<bool> {
-    let mut totals = Totals::default();
+    let (mut checks, mut tests, mut failed) = (None::<Totals>, None::<Totals>, Vec::new());
     run_concurrently(
         steps,
         |step| (step.run)(tree),
         |name, report, seconds| {
-            totals.count(&report);
+            let totals = if steps::TESTS.contains(&name) { &mut tests } else { &mut checks };
+            totals.get_or_insert_default().count(&report);
+            if !report.is_good() {
+                failed.push(name.to_owned());
+            }
             print(out, name, &report, seconds)
         },
     )?;
-    writeln!(out, "{}", totals.line())?;
-    Ok(totals.failed == 0)
+    for (kind, totals) in [("Checks", checks), ("Tests", tests)] {
+        if let Some(totals) = totals {
+            writeln!(out, "{kind}: {}", totals.line())?;
+        }
+    }
+    if !failed.is_empty() {
+        writeln!(out, "Failed steps: {}", failed.join(", "))?;
+    }
+    Ok(failed.is_empty())
 }
 
 /// Starts each step as soon as its prerequisites have finished, and passes its name, its report and

@@ -55,6 +55,9 @@ pub(crate) const QUICK: &[Step] = &[build_step(
     &[],
 )];
 
+/// The steps that count tests. The others count checks, such as citations and solver queries.
+pub(crate) const TESTS: &[&str] = &["page", "tests", "docs", "browser", "measuring"];
+
 /// All steps. Each is listed after its prerequisites.
 pub(crate) const ALL: &[Step] = &[
     source_step("format", "the code is formatted with cargo fmt", format::run),

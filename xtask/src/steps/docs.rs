@@ -11,7 +11,7 @@ const EXAMPLES: &[&str] = &["test", "--doc", "--workspace", "--release", "--no-f
 pub(crate) fn run(tree: &Tree) -> Report {
     let mut report = match run_low_priority(tree.root(), &cargo(), PAGES, &[("RUSTDOCFLAGS", "-D warnings")])
     {
-        Ok(finished) if finished.success => Report::one_passed(),
+        Ok(finished) if finished.success => Report::default(),
         Ok(finished) => Report::one_failed(format!(
             "rustdoc reported problems; see `RUSTDOCFLAGS=\"-D warnings\" cargo doc --workspace --no-deps`\n{}",
             finished.tail()

@@ -4,7 +4,7 @@
 use super::tests::binary;
 use crate::process::{Finished, is_ci, run_with};
 use crate::report::Report;
-use crate::results::{self, Outcome, browser_results, spec_results};
+use crate::results::{self, Outcome, TestResult, browser_results, spec_results};
 use crate::system_package::SystemPackage;
 use crate::tree::Tree;
 use std::collections::BTreeMap;
@@ -50,7 +50,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
     report.add(check_build_is_current(tree));
     let tested = run_with(&tree.path(SOURCE), "npm", &["run", "test:unit"], &[]);
     if let Ok(finished) = &tested {
-        save(tree, "page", &spec_results(&finished.stdout), &mut report);
+        record(tree, "page", &spec_results(&finished.stdout), &mut report);
     }
     report.add(judge(tested, "npm run test:unit", "see `npm run test:unit`"));
     // Install it while other steps compile. The browser tests report any failure.
@@ -58,8 +58,19 @@ pub(crate) fn run(tree: &Tree) -> Report {
     report
 }
 
-/// Saves the test results.
-fn save(tree: &Tree, part: &str, tests: &[Outcome], report: &mut Report) {
+/// Counts and saves the test results.
+fn record(tree: &Tree, part: &str, tests: &[Outcome], report: &mut Report) {
+    for test in tests {
+        match test.verdict {
+            TestResult::Passed => report.passed += 1,
+            TestResult::Skipped => report.skipped.push(test.name.clone()),
+            // The test runner's exit status reports these, together with its output.
+            TestResult::Failed => {}
+        }
+    }
+    if tests.is_empty() {
+        report.failures.push("no test ran, which counts as a failure".to_owned());
+    }
     if let Err(error) = results::save(tree, part, tests) {
         report.warnings.push(format!("cannot save the test results: {error}"));
     }
@@ -74,7 +85,7 @@ fn npm(tree: &Tree, arguments: &[&str], hint: &str) -> Report {
 
 fn judge(outcome: io::Result<Finished>, what: &str, hint: &str) -> Report {
     match outcome {
-        Ok(finished) if finished.success => Report::one_passed(),
+        Ok(finished) if finished.success => Report::default(),
         Ok(finished) => Report::one_failed(format!("{what} in {SOURCE}/ fails; {hint}\n{}", finished.tail())),
         Err(error) => Report::one_failed(format!("{what} cannot be started: {error}; install Node and npm")),
     }
@@ -107,14 +118,9 @@ fn check_build_is_current(tree: &Tree) -> Report {
     if after.is_empty() {
         report.failures.push("the web app's build produced no files".to_owned());
     }
-    report.check(
-        stale
-            .iter()
-            .map(|name| {
-                format!("{name} is out of date; run `npm run build` in {SOURCE} and commit the result")
-            })
-            .collect(),
-    );
+    let describe =
+        |name| format!("{name} is out of date; run `npm run build` in {SOURCE} and commit the result");
+    report.failures.extend(stale.iter().map(describe));
     report
 }
 
@@ -156,7 +162,7 @@ pub(crate) fn tests(tree: &Tree) -> Report {
     ];
     let outcome = run_with(&tree.path(SOURCE), "npm", &["run", "test:browser"], &environment);
     let mut report = Report::default();
-    save(tree, "browser", &browser_results(&fs::read_to_string(&list).unwrap_or_default()), &mut report);
+    record(tree, "browser", &browser_results(&fs::read_to_string(&list).unwrap_or_default()), &mut report);
     report.add(judge(outcome, "npm run test:browser", "see `npm run test:browser`"));
     report
 }

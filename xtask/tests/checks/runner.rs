@@ -25,11 +25,11 @@ fn write_rules(root: &std::path::Path, protocol: &str) {
 }
 
 #[test]
-fn a_failure_fails_the_run_and_is_counted_in_the_last_line() {
+fn a_failure_fails_the_run_and_its_step_is_named_in_the_last_line() {
     let folder = tempfile::tempdir().expect("a folder");
     let (is_good, text) = run_step(&Tree::at(folder.path()), "rules");
     assert!(!is_good);
-    assert_eq!(text.lines().last(), Some("0 passed, 1 failed, 0 skipped"));
+    assert!(text.ends_with("\nChecks: 0 passed, 1 failed, 0 skipped\nFailed steps: rules\n"), "{text}");
     assert!(text.contains("docs/reference/protocol-rules.md is missing"), "{text}");
 }
 
@@ -47,7 +47,7 @@ fn rules_cited_by_code_and_tests_pass() {
     fs::write(folder.path().join("crates/a/tests/a.rs"), &citing).expect("a test");
     let (is_good, text) = run_step(&Tree::at(folder.path()), "rules");
     assert!(is_good, "{text}");
-    assert_eq!(text.lines().last(), Some("223 passed, 0 failed, 0 skipped"));
+    assert_eq!(text.lines().last(), Some("Checks: 223 passed, 0 failed, 0 skipped"));
 }
 
 #[test]
@@ -63,7 +63,7 @@ fn uncited_rules_are_counted_one_by_one_and_listed_in_one_line() {
     let (is_good, text) = run_step(&Tree::at(folder.path()), "rules");
     assert!(!is_good);
     assert!(text.contains("correct replica or client cites V89, V90\n"), "{text}");
-    assert_eq!(text.lines().last(), Some("131 passed, 92 failed, 0 skipped"));
+    assert!(text.contains("\nChecks: 131 passed, 92 failed, 0 skipped\n"), "{text}");
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn citations_in_the_simulator_do_not_count() {
     let (is_good, text) = run_step(&Tree::at(folder.path()), "rules");
     assert!(!is_good);
     assert!(text.contains("a.rs:91 cites V91"), "{text}");
-    assert_eq!(text.lines().last(), Some("132 passed, 91 failed, 0 skipped"));
+    assert!(text.contains("\nChecks: 132 passed, 91 failed, 0 skipped\n"), "{text}");
 }
 
 #[test]
