@@ -32,8 +32,9 @@ const TIMING_SENSITIVE: &[&str] = &[
 ];
 /// CI accepts a skipped test only if its reason starts with this text.
 const HOST_REASON: &str = "needs a host";
-/// The tests of the deployment guide, of service units and of HTTPS failover run these programs.
-const TEST_PACKAGES: [SystemPackage; 3] = [
+/// The tests of wrong clocks, the deployment guide, service units and HTTPS failover need these.
+const TEST_PACKAGES: [SystemPackage; 4] = [
+    SystemPackage { name: "faketime", programs: &["faketime"] },
     SystemPackage { name: "sudo", programs: &["sudo"] },
     SystemPackage { name: "systemd", programs: &["systemd-analyze"] },
     SystemPackage { name: "openssl", programs: &["openssl"] },
