@@ -104,7 +104,7 @@ impl Device {
         plain: &ChatOperation,
     ) -> Result<Sent, Error> {
         let (queue, attempts) = (session.queue()?, queued.attempts());
-        if !queue.unrejected(&attempts).is_empty() && self.reader.has_rules_v2().await? {
+        if !queue.unrejected(&attempts).is_empty() {
             self.skip_stale_replicas(session, room).await?;
         }
         if let Some(sent) = self.find_committed(room, &attempts, &queue).await? {
@@ -137,7 +137,14 @@ impl Device {
     /// earlier block. After a restart, slow replicas could otherwise hide an attempt that was
     /// committed.
     async fn skip_stale_replicas(&self, session: &ChatSession, room: &str) -> Result<(), Error> {
-        if self.reader.summary(room).await?.role.is_some() {
+        let is_member = if self.reader.has_rules_v2().await? {
+            self.reader.summary(room).await?.role.is_some()
+        } else {
+            // Rules version 1 has no summaries.
+            let me = self.person().await?;
+            self.reader.members(room).await?.0.iter().any(|member| member.key == me)
+        };
+        if is_member {
             session.submit(None, &ChatOperation::Join { room: room.into() }).await?;
         }
         Ok(())
