@@ -21,8 +21,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 /// The compatibility promise covers everything that is reachable from these crates.
-const PROMISED_CRATES: &[&str] =
-    &["outvote", "outvote_sdk", "outvote_operator", "outvote_https", "outvote_chat_client"];
+const PROMISED_CRATES: &[&str] = &["outvote", "outvote_sdk", "outvote_operator", "outvote_chat_client"];
 /// It also covers these items of internal crates, because released documents name them.
 const PROMISED_ITEMS: &[&str] =
     &["outvote_chat::Chat", "outvote_chat::routes", "outvote_chat::devices::Chain", "outvote_client::Outbox"];
