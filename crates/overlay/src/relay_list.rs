@@ -6,7 +6,7 @@
 
 use crate::error::OverlayError;
 use iroh::defaults::prod::default_relay_map;
-use iroh::{RelayConfig, RelayUrl};
+use iroh::{EndpointAddr, EndpointId, RelayConfig, RelayUrl, SecretKey};
 use outvote_transport::overlay::RelayState;
 use outvote_types::Digest;
 use std::collections::BTreeMap;
@@ -20,6 +20,8 @@ const URL_BYTES_MAX: usize = 280;
 /// How often a relay is checked. Public relays are checked less often, because they are shared.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const PUBLIC_CHECK_INTERVAL: Duration = Duration::from_secs(300);
+/// iroh leaves a relay after a minute without a packet to send.
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(30);
 /// At most `FAILOVERS_MAX` happen in any such window. One may be needed right after the start, for
 /// a relay that is already down, and must not delay the next.
 const FAILOVER_WINDOW: Duration = Duration::from_secs(180);
@@ -75,6 +77,10 @@ struct Entry {
     outcome: Option<Result<(), String>>,
     /// True if iroh's current endpoint has been given this relay.
     is_given: bool,
+    /// A key that nobody has, which is dialled to stay connected. It never changes, because iroh
+    /// remembers every key that it has dialled.
+    unused_key: EndpointId,
+    last_keep_alive: Option<Instant>,
 }
 
 impl Entry {
@@ -114,11 +120,13 @@ impl RelayList {
     }
 
     fn insert(&mut self, url: RelayUrl, origin: Origin) {
-        self.entries.entry(url).or_insert(Entry {
+        self.entries.entry(url).or_insert_with(|| Entry {
             origin,
             check_started: None,
             outcome: None,
             is_given: false,
+            unused_key: SecretKey::generate().public(),
+            last_keep_alive: None,
         });
     }
 
@@ -132,7 +140,7 @@ impl RelayList {
 
     /// Returns the relays for a new endpoint of iroh.
     pub(crate) fn give_to_new_endpoint(&mut self) -> Vec<Arc<RelayConfig>> {
-        self.entries.values_mut().for_each(|entry| entry.is_given = false);
+        self.entries.values_mut().for_each(|entry| (entry.is_given, entry.last_keep_alive) = (false, None));
         self.give()
     }
 
@@ -145,7 +153,7 @@ impl RelayList {
         wanted.map(|(url, entry)| self.config(url, entry.origin)).collect()
     }
 
-    pub(crate) fn has_several(&self) -> bool {
+    fn has_several(&self) -> bool {
         self.entries.len() > 1
     }
 
@@ -194,6 +202,19 @@ impl RelayList {
             _ => {}
         }
         entry.outcome = Some(outcome);
+        entry.last_keep_alive = None;
+    }
+
+    /// Returns the dials that are due to keep iroh connected to each of several working relays.
+    pub(crate) fn start_keep_alives(&mut self, now: Instant) -> Vec<EndpointAddr> {
+        let (has_several, mut due) = (self.has_several(), Vec::new());
+        for (url, entry) in self.entries.iter_mut().filter(|(_, entry)| has_several && entry.works()) {
+            if entry.last_keep_alive.is_none_or(|last| now - last >= KEEP_ALIVE_INTERVAL) {
+                entry.last_keep_alive = Some(now);
+                due.push(EndpointAddr::new(entry.unused_key).with_relay_url(url.clone()));
+            }
+        }
+        due
     }
 
     /// Returns true if a replica is unreachable, iroh has a failed relay, and another one works. A

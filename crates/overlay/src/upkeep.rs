@@ -6,7 +6,7 @@ use crate::error::with_causes;
 use crate::mdns;
 use crate::peers::{Peers, rank};
 use crate::shared::{Shared, Socket};
-use iroh::{Endpoint, EndpointAddr, RelayConfig, RelayMap, RelayUrl, SecretKey, Watcher as _};
+use iroh::{Endpoint, RelayConfig, RelayMap, SecretKey, Watcher as _};
 use iroh_relay::client::ClientBuilder;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -43,6 +43,7 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
             for relay in shared.relays().start_checks() {
                 tokio::spawn(check_and_use(Arc::clone(&shared), endpoint.clone(), relays.clone(), relay));
             }
+            stay_connected(&shared, &endpoint, &relays);
         }
         if shared.is_replica {
             save_addresses(&shared, &addresses, &mut saved).await;
@@ -66,20 +67,22 @@ async fn follow_relays(shared: &Shared, endpoint: &Endpoint, relays: &RelayMap) 
 /// Checks a relay, and connects the endpoint to it if it is one of several and works.
 async fn check_and_use(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMap, relay: Arc<RelayConfig>) {
     let outcome = check_relay(&endpoint, &relay).await;
-    let is_wanted = outcome.is_ok() && shared.relays().has_several();
     shared.relays().finish_check(&relay.url, outcome);
     follow_relays(&shared, &endpoint, &relays).await;
-    if is_wanted && relays.contains(&relay.url) {
-        listen_at(&endpoint, relay.url.clone()).await;
-    }
+    stay_connected(&shared, &endpoint, &relays);
 }
 
-/// Makes iroh stay connected to a relay for the next minute, by dialling an unused key there.
-/// Otherwise it would listen only at its home relay, and redirect packets for other relays to that
-/// one, even if it lies.
-async fn listen_at(endpoint: &Endpoint, relay: RelayUrl) {
-    let nobody = EndpointAddr::new(SecretKey::generate().public()).with_relay_url(relay);
-    let _ = tokio::time::timeout(FIRST_PACKET_TIME, endpoint.connect(nobody, ALPN)).await;
+/// Makes iroh stay connected to every relay in use, by dialling an unused key there. Otherwise it
+/// would listen only at its home relay, and redirect packets for other relays to that one, even if
+/// it lies.
+fn stay_connected(shared: &Shared, endpoint: &Endpoint, relays: &RelayMap) {
+    let due = shared.relays().start_keep_alives(Instant::now());
+    for nobody in due.into_iter().filter(|nobody| nobody.relay_urls().all(|url| relays.contains(url))) {
+        let endpoint = endpoint.clone();
+        tokio::spawn(async move {
+            let _ = tokio::time::timeout(FIRST_PACKET_TIME, endpoint.connect(nobody, ALPN)).await;
+        });
+    }
 }
 
 /// Logs in at a relay, with a new key so that the endpoint's own connection stays in place.

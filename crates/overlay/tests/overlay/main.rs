@@ -5,8 +5,15 @@
 #[path = "../../../transport/tests/transport/any_carrier.rs"]
 mod any_carrier;
 mod common;
+#[allow(dead_code, unreachable_pub, reason = "`relay_list` needs it")]
+#[path = "../../src/error.rs"]
+mod error;
 mod links;
 mod relay_bounds;
+#[allow(dead_code, unreachable_pub, reason = "only its schedule is tested directly")]
+#[path = "../../src/relay_list.rs"]
+mod relay_list;
+mod relay_schedule;
 mod relay_server;
 mod relays;
 mod settings;
