@@ -4,10 +4,11 @@ use crate::common::*;
 use crate::relay_server::Server;
 use iroh::SecretKey;
 use iroh_relay::quic::QuicClient;
-use outvote_overlay::{AddressDiscovery, Endpoint, Settings};
+use outvote_overlay::{AddressDiscovery, Endpoint, Peers, Settings};
 use outvote_transport::overlay::Overlay as _;
 use outvote_types::{Digest, ReplicaId};
-use std::net::SocketAddr;
+use std::io::ErrorKind;
+use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
 
 #[tokio::test]
@@ -31,6 +32,24 @@ async fn members_and_a_client_that_know_only_a_relay_connect() {
     client.open(public(2), &[]).await.unwrap();
     two.set_member_relays(&[]);
     assert_eq!(two.relays(), []);
+}
+
+#[tokio::test]
+async fn an_address_that_is_saved_for_two_replicas_is_not_dialled_if_there_is_a_relay() {
+    let (server, directory) = (Server::start().await, tempfile::tempdir().unwrap());
+    let relayed =
+        || settings().trust(server.root.path()).unwrap().relays(std::slice::from_ref(&server.url)).unwrap();
+    let member = Endpoint::for_replica(&key_pair(1), relayed());
+    member.bind().await.unwrap();
+    within(PATIENCE, member.until_settled()).await.unwrap();
+    let (other_replica, file) = (UdpSocket::bind("127.0.0.1:0").unwrap(), directory.path().join("peers"));
+    let mut peers = Peers::default();
+    [1, 2].into_iter().for_each(|seed| peers.set(public(seed), [other_replica.local_addr().unwrap()]));
+    peers.merge_into(&file).unwrap();
+
+    Endpoint::for_client(relayed().peers_file(file)).open(public(1), &[]).await.unwrap();
+    other_replica.set_nonblocking(true).unwrap();
+    assert_eq!(other_replica.recv(&mut [0]).unwrap_err().kind(), ErrorKind::WouldBlock);
 }
 
 #[tokio::test]
