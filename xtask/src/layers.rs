@@ -225,7 +225,7 @@ pub(crate) const TABLE: &[Row] = &[
     // Code that all commands share, whichever application they belong to.
     Row {
         name: COMMAND,
-        allowed_internal: &[OUTVOTE, TYPES, CRYPTO, SESSION, NODE, CLIENT_DIR, TEXT],
+        allowed_internal: &[OUTVOTE, TYPES, CRYPTO, SESSION, NODE, CLIENT_DIR, TEXT, TRANSPORT],
         allowed_external: None,
         must_not_reach: &[SIM, BENCH, CHAT],
     },

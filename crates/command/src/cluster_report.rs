@@ -8,6 +8,7 @@ use crate::{evidence_report, members_report};
 use outvote::{Client, CommitteeFile, ConnectionState, ReplicaId};
 use outvote_node::clocks::{ClockComparison, ClockOffset, ClockReading, compare};
 use outvote_text::escape;
+use outvote_transport::overlay::key_in_address;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
@@ -18,7 +19,6 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-const KEY_ADDRESS_DOMAIN: &str = ".outvote.alt:";
 
 /// Adds each replica's machine name from the committee file to a report.
 pub fn add_machine_names(report: &mut Value, names: &[String]) {
@@ -130,7 +130,7 @@ async fn until_dialled(client: &Client, id: ReplicaId) {
 
 /// Asks a replica for its report and its clock. A replica that does not respond counts as offline.
 async fn request_status(client: &Client, id: ReplicaId) -> Option<StatusResponse> {
-    if client.committee().address(id).is_some_and(|address| address.contains(KEY_ADDRESS_DOMAIN)) {
+    if client.committee().address(id).and_then(key_in_address).is_some() {
         tokio::time::timeout(CONNECT_TIMEOUT, until_dialled(client, id)).await.ok()?;
     }
     let inspect = || tokio::time::timeout(RESPONSE_TIMEOUT, client.inspect(id, "status"));
