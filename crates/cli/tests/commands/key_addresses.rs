@@ -91,7 +91,7 @@ fn relays_are_validated_and_saved() {
         json!({"relays": ["https://relay.example.org"], "mdns": false, "port_mapping": false})
     );
     assert_eq!(done(&stage, &words("init --home ada --again --relays none")), identity);
-    assert_eq!(saved()["relays"], json!([]));
+    assert_eq!((&saved()["relays"], &saved()["ignore_member_relays"]), (&json!([]), &json!(true)));
 
     let path = stage.path("ada/config/config.toml");
     let text = fs::read_to_string(&path).unwrap();

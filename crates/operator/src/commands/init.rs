@@ -153,8 +153,9 @@ impl Init {
         } else if !self.relays.is_given() {
             return Err(Failure::usage(
                 "other machines need a way to reach this replica. Pass its public address with --address \
-                 HOST:PORT. If it has none, pass --relays with a relay's URL, with `public` for the relays of \
-                 n0.computer, or with `none` if another member has a public address",
+                 HOST:PORT. If it has none, pass --relays with a relay's URL (https://HOST for a member that uses \
+                 --https HOST), with `public` for the relays of n0.computer, or with `none` if all other \
+                 members have public addresses",
             ));
         }
         Ok(Some(config))

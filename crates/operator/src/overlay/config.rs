@@ -17,6 +17,13 @@ fn check(config: &OverlayConfig) -> Result<(), String> {
     config.relays.iter().try_for_each(|relay| parse_relay(relay).map(drop))
 }
 
+/// Returns true for the settings that `--relays none` alone leaves. They need no NAT traversal.
+pub(super) fn only_refuses_relays(config: &OverlayConfig) -> bool {
+    let mut refusing = OverlayConfig::default();
+    refusing.ignore_member_relays = true;
+    *config == refusing
+}
+
 /// Reads and validates the section in a configuration file, if it has one.
 pub(crate) fn read_config(path: &Path) -> Result<Option<OverlayConfig>, Failure> {
     let config = OverlayConfig::load(path)?;
@@ -40,9 +47,10 @@ pub fn save_config(home: &Home, config: &OverlayConfig) -> Result<(), Failure> {
 // description of the command.
 #[derive(Clone, Debug, Default, Args)]
 pub struct RelayOptions {
-    /// The relays for machines that cannot connect directly: URLs separated by commas, `public` for
-    /// those of n0.computer, or `none`. Relays see addresses and traffic volume, but no content.
-    /// Members with --https are relays too. The choice is saved.
+    /// The relays for machines that cannot connect directly: URLs separated by commas, or `public`
+    /// for those of n0.computer. Members with --https are used as relays too. `none` uses no relay,
+    /// not even a member's. Relays see addresses and traffic volume, but no content. The choice is
+    /// saved.
     #[arg(long, value_name = "public|none|URL", value_delimiter = ',', value_parser = relay_or_none)]
     relays: Vec<String>,
     /// A PEM file with the root certificate of relays that have no publicly trusted one.
@@ -69,6 +77,8 @@ impl RelayOptions {
         }
         if self.is_given() {
             config.relays = self.relays.iter().filter(|relay| *relay != NO_RELAYS).cloned().collect();
+            // Naming a relay later does not undo this, because it is no consent to further ones.
+            config.ignore_member_relays |= config.relays.is_empty();
         }
         if let Some(path) = &self.relay_ca {
             require()?;

@@ -14,7 +14,10 @@ pub(crate) fn ask_for_consent(relays: &[String]) -> Result<(), Failure> {
     let names =
         relays.iter().map(|relay| if relay == PUBLIC { "the public relays of n0.computer" } else { relay });
     let names = names.collect::<Vec<_>>().join(" and ");
-    let question = format!("This group connects through {names}. {WHAT_RELAYS_SEE}. Do you agree?");
+    let question = format!(
+        "This group connects through {names}, and any member can add a relay of its own. \
+         {WHAT_RELAYS_SEE}. Do you agree?"
+    );
     if relays.is_empty() || confirm(&question) == Some(true) {
         return Ok(());
     }

@@ -1,5 +1,6 @@
 //! The overlay's interface in a program that was built without it.
 
+use super::config::only_refuses_relays;
 use super::{Contact, NOT_AVAILABLE, OverlayConfig, read_config, require};
 use outvote::{Home, NodeConfig, NodeHandle};
 use outvote_command::failure::Failure;
@@ -18,8 +19,8 @@ pub struct Endpoint(());
 impl Endpoint {
     /// Fails if the replica needs NAT traversal.
     pub async fn start(home: &Home, _: &NodeConfig) -> Result<Self, Failure> {
-        let is_configured =
-            read_config(&home.config())?.is_some_and(|config| config != OverlayConfig::default());
+        let is_configured = read_config(&home.config())?
+            .is_some_and(|config| config != OverlayConfig::default() && !only_refuses_relays(&config));
         // Another member's key address must not stop this replica, because a liar may announce one.
         // Each attempt to dial it is logged with an explanation.
         if is_configured || home.has_key_address() {

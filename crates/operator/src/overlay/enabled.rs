@@ -1,5 +1,6 @@
 //! Sets up the endpoints of `outvote-overlay` from a directory's files.
 
+use super::config::only_refuses_relays;
 use super::paths::{RelayReport, SavedPaths};
 use super::{Contact, Files, OverlayConfig, key_in_address, read_config};
 use outvote::{CommitteeFile, Home, NodeConfig, NodeHandle};
@@ -74,7 +75,8 @@ impl Endpoint {
         let (Ok(keys), Ok(file)) = (home.keys(), committee_in(home.root())) else {
             return Ok(Self::default());
         };
-        let is_required = config.is_some() || home.has_key_address();
+        let is_required =
+            config.as_ref().is_some_and(|config| !only_refuses_relays(config)) || home.has_key_address();
         let is_bound = is_required || file.addresses.iter().any(|one| key_in_address(one).is_some());
         let config = config.unwrap_or_default();
         let settings = settings(&config, node.network.listen, file.committee.cluster_id())?;

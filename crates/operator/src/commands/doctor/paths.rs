@@ -5,7 +5,7 @@ use crate::overlay::{Paths, RelayReport};
 use std::collections::BTreeSet;
 
 const ADD_A_RELAY: &str = "start a member that has a public address with --https, or restart every replica with \
-     `--relays public` or `--relays URL`";
+     `--relays public` or `--relays URL`. After `--relays none`, a member's relay must be named by its URL too";
 
 pub(super) fn examine(paths: &Paths, findings: &mut Vec<Finding>) {
     let Some(text) = paths.to_text() else { return };
