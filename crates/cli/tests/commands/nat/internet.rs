@@ -193,6 +193,18 @@ impl Internet {
         self.plug(name, router);
     }
 
+    /// Makes a router forget its mappings, and take new UDP ports from a range that starts at
+    /// `first_port`. It would otherwise choose the same ports again, and nobody would notice.
+    pub(super) fn replace_mappings(&mut self, router: &str, first_port: u16) {
+        let ports = format!("{first_port}-{}", first_port + 999);
+        // A router forgets all its mappings when its outside interface goes down.
+        let script = format!(
+            "nft insert rule inet router source oifname eth0 meta l4proto udp masquerade to :{ports}\n\
+             route=$(ip route show default)\nip link set eth0 down\nip link set eth0 up\nip route add $route"
+        );
+        self.run(router, &script);
+    }
+
     pub(super) fn stop_name_server(&mut self) {
         self.run(INTERNET, "[ -z \"$names\" ] || { kill $names; wait $names; names=; }");
     }

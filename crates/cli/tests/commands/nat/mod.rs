@@ -188,12 +188,11 @@ fn a_replica_comes_back_after_its_public_address_changes_or_its_mappings_expire(
     friends.internet.move_host("ben-router", INTERNET);
     friends.until_messages_commit();
     friends.until_paths("direct", &[("ben", "cy"), ("ben", "dee")]);
-    // A router forgets all its mappings when its outside interface goes down.
-    friends.internet.run(
-        "ben-router",
-        "route=$(ip route show default)\nip link set eth0 down\nip link set eth0 up\nip route add $route",
-    );
-    friends.until_messages_commit();
+    for first_port in [20_000, 30_000, 40_000] {
+        friends.internet.replace_mappings("ben-router", first_port);
+        friends.until_messages_commit();
+    }
+    friends.until_paths("direct", &[("ben", "cy"), ("ben", "dee")]);
     friends.start("ada", "start");
     friends.finish();
 }
@@ -265,6 +264,7 @@ fn direct_connections_outlive_the_only_relay() {
             |it: &serde_json::Value| it["ok"] == false && it.to_string().contains("relay.example.org");
         report["findings"].as_array()?.iter().any(is_relay_failure).then_some(())
     });
+    friends.until_load_commits(300);
     friends.until_paths("direct", &ALL_PAIRS);
     // Each command makes new connections, so Dee's messages need the relay again.
     friends.internet.run("relay", "nft delete table inet lost");
@@ -305,14 +305,9 @@ fn replicas_on_one_lan_need_neither_a_relay_nor_multicast() {
     friends.finish();
 }
 
-#[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
-fn a_member_with_https_is_the_relay() {
-    let Some(mut internet) = internet(&["openssl"]) else { return };
+/// Adds Ada's server with a certificate. Returns her options, and the option that trusts her relay.
+fn add_https_server(internet: &mut Internet) -> (String, String) {
     internet.add_server("ada");
-    for (name, nat) in [("ben", Nat::Symmetric), ("cy", Nat::Home), ("dee", Nat::Home)] {
-        internet.add_home(name, INTERNET, nat);
-    }
     internet.run(
         "ada",
         "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=ada \
@@ -321,11 +316,40 @@ fn a_member_with_https_is_the_relay() {
     );
     internet.trust("ada");
     let trust = format!("--relay-ca '{}'", internet.roots().display());
-    let server = format!("--https ada.example.org --cert certificate.pem --key key.pem {trust}");
+    (format!("--https ada.example.org --cert certificate.pem --key key.pem {trust}"), trust)
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn a_member_with_https_is_the_relay() {
+    let Some(mut internet) = internet(&["openssl"]) else { return };
+    let (server, trust) = add_https_server(&mut internet);
+    for (name, nat) in [("ben", Nat::Symmetric), ("cy", Nat::Home), ("dee", Nat::Home)] {
+        internet.add_home(name, INTERNET, nat);
+    }
     let home = format!("--relays https://ada.example.org {trust}");
     let mut friends = Friends::gather_with(internet, [&server, &home, &home, &home]);
     friends.until_paths("relay ada", &[("ben", "cy"), ("ben", "dee")]);
     friends.until_paths("direct", &[("cy", "dee"), ("ben", "ada")]);
+    friends.finish();
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn the_only_member_behind_nat_needs_no_relay_and_can_refuse_a_members() {
+    let Some(mut internet) = internet(&["openssl"]) else { return };
+    let (https, trust) = add_https_server(&mut internet);
+    ["ben", "cy"].iter().for_each(|name| internet.add_server(name));
+    internet.add_home("dee", INTERNET, Nat::Symmetric);
+    let [ada, ben, cy] = [("ada", &https), ("ben", &trust), ("cy", &trust)]
+        .map(|(name, more)| format!("--address {name}.example.org:4100 {more}"));
+    let mut friends = Friends::gather_with(internet, [&ada, &ben, &cy, "--relays none"]);
+    friends.until_paths("direct", &[("dee", "ada"), ("dee", "ben"), ("dee", "cy")]);
+    friends.until_paths("tcp", &[("ada", "ben"), ("ada", "cy"), ("ben", "cy")]);
+    timed("ben knows the member's relay", || {
+        (friends.json("ben", "status")?["relays"][0]["url"] == "https://ada.example.org").then_some(())
+    });
+    assert_eq!(friends.json("dee", "status").unwrap()["relays"], serde_json::json!([]));
     friends.finish();
 }
 
