@@ -5,9 +5,11 @@ use crate::binding::ALPN;
 use crate::error::with_causes;
 use crate::mdns;
 use crate::peers::{Peers, rank};
+use crate::relay::FULL;
 use crate::shared::{Shared, Socket};
 use iroh::{Endpoint, RelayConfig, RelayMap, SecretKey, Watcher as _};
-use iroh_relay::client::ClientBuilder;
+use iroh_relay::client::{ClientBuilder, ConnectError};
+use iroh_relay::protos::handshake::Error::ServerDeniedAuth;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -66,7 +68,7 @@ async fn follow_relays(shared: &Shared, endpoint: &Endpoint, relays: &RelayMap) 
 
 /// Checks a relay, and connects the endpoint to it if it is one of several and works.
 async fn check_and_use(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMap, relay: Arc<RelayConfig>) {
-    let outcome = check_relay(&endpoint, &relay).await;
+    let outcome = check_relay(&endpoint, &relay, shared.is_replica).await;
     shared.relays().finish_check(&relay.url, outcome);
     follow_relays(&shared, &endpoint, &relays).await;
     stay_connected(&shared, &endpoint, &relays);
@@ -86,7 +88,7 @@ fn stay_connected(shared: &Shared, endpoint: &Endpoint, relays: &RelayMap) {
 }
 
 /// Logs in at a relay, with a new key so that the endpoint's own connection stays in place.
-async fn check_relay(endpoint: &Endpoint, relay: &RelayConfig) -> Result<(), String> {
+async fn check_relay(endpoint: &Endpoint, relay: &RelayConfig, is_replica: bool) -> Result<(), String> {
     let resolver = endpoint.dns_resolver().map_err(|error| with_causes(&error))?.clone();
     let mut client = ClientBuilder::new(relay.url.clone(), SecretKey::generate(), resolver)
         .tls_client_config(endpoint.tls_config().clone());
@@ -94,7 +96,16 @@ async fn check_relay(endpoint: &Endpoint, relay: &RelayConfig) -> Result<(), Str
         client = client.auth_token(token);
     }
     let connected = tokio::time::timeout(RELAY_CHECK_TIMEOUT, client.connect()).await;
-    connected.map_err(|_| "it does not answer")?.map(drop).map_err(|error| with_causes(&error))
+    match connected.map_err(|_| "it does not answer")? {
+        // Members have reserved places. If this counted as a failure, a liar could fill an honest
+        // relay with non-members, and so move every replica to the liar's own relay.
+        Err(ConnectError::Handshake { source: ServerDeniedAuth { reason, .. }, .. })
+            if is_replica && reason == FULL =>
+        {
+            Ok(())
+        }
+        outcome => outcome.map(drop).map_err(|error| with_causes(&error)),
+    }
 }
 
 /// Returns this endpoint's direct addresses. Loopback comes last, for clients on this machine.

@@ -41,7 +41,8 @@ const CACHED_KEYS_MAX: usize = 256;
 /// The constant that a WebSocket server hashes with the client's key (RFC 6455).
 const WEBSOCKET_GUID: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
-const FULL: &str = "this relay has too many connections";
+/// The reason for refusing a non-member when all places for non-members are taken.
+pub(crate) const FULL: &str = "this relay has too many connections";
 const OTHER_SESSION: &str = "the login is not signed for this TLS session; if a proxy ends TLS in front of the \
      relay, its replica must be started with --behind-proxy";
 

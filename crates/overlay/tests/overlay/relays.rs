@@ -76,6 +76,13 @@ async fn strangers_that_fill_a_relay_keep_no_member_out() {
     let error = server.log_in(SecretKey::generate()).await.unwrap_err();
     assert!(format!("{error:#}").contains("too many connections"), "{error:#}");
     server.log_in(SecretKey::from_bytes(&key_pair(1).seed())).await.unwrap();
+
+    // The member checks the relay with a non-member's key, and must not give it up.
+    let relayed = settings().trust(server.root.path()).unwrap().relays(std::slice::from_ref(&server.url));
+    let member = Endpoint::for_replica(&key_pair(1), relayed.unwrap());
+    member.bind().await.unwrap();
+    let state = until(|| member.relays().pop().filter(|state| state.is_checked)).await;
+    assert_eq!(state.error, None);
 }
 
 #[tokio::test]
