@@ -48,9 +48,9 @@ pub fn save_config(home: &Home, config: &OverlayConfig) -> Result<(), Failure> {
 #[derive(Clone, Debug, Default, Args)]
 pub struct RelayOptions {
     /// The relays for machines that cannot connect directly: URLs separated by commas, or `public`
-    /// for those of n0.computer. Members with --https are used as relays too. `none` uses no relay,
-    /// not even a member's. Relays see addresses and traffic volume, but no content. The choice is
-    /// saved.
+    /// for those of n0.computer. Members with --https are used as relays too. `none` refuses those
+    /// too, and later runs then use only the relays that they name. Relays see addresses and
+    /// traffic volume, but no content. The choice is saved.
     #[arg(long, value_name = "public|none|URL", value_delimiter = ',', value_parser = relay_or_none)]
     relays: Vec<String>,
     /// A PEM file with the root certificate of relays that have no publicly trusted one.

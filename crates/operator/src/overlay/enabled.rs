@@ -8,6 +8,7 @@ use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::home_dir::HomeDir;
 use outvote_https::Server;
+use outvote_node::HttpsConfig;
 use outvote_overlay::{AddressDiscovery, DISCOVERY_PORT, Peers, Relay, Settings};
 use outvote_transport::overlay::{Overlay, RelayState, install_for_clients, install_for_replica};
 use outvote_types::{Digest, PublicKey};
@@ -30,12 +31,25 @@ fn committee_in(directory: &Path) -> Result<CommitteeFile, Failure> {
 }
 
 /// A member whose web app is on port 443 serves HTTPS, and therefore a relay.
+fn relay_at(web_address: &str) -> Option<String> {
+    parse_relay(&format!("https://{}", web_address.strip_suffix(":443")?)).ok()
+}
+
 fn member_relays(config: &OverlayConfig, file: &CommitteeFile) -> Vec<String> {
     if config.ignore_member_relays {
         return Vec::new();
     }
-    let hosts = file.http.iter().filter_map(|address| address.strip_suffix(":443"));
-    hosts.filter_map(|host| parse_relay(&format!("https://{host}")).ok()).collect()
+    file.http.iter().filter_map(|address| relay_at(address)).collect()
+}
+
+/// Refusing the members' relays does not cover the relay that this replica serves itself, so this
+/// adds that one to the settings. `path` is the configuration file.
+fn with_own_relay(mut config: OverlayConfig, path: &Path) -> Result<OverlayConfig, Failure> {
+    if config.ignore_member_relays {
+        let own = HttpsConfig::load(path)?.and_then(|https| relay_at(&https.host.address()));
+        config.relays.extend(own.filter(|own| !config.relays.contains(own)));
+    }
+    Ok(config)
 }
 
 fn settings(config: &OverlayConfig, listen: SocketAddr, cluster: Digest) -> Result<Settings, Failure> {
@@ -78,7 +92,7 @@ impl Endpoint {
         let is_required =
             config.as_ref().is_some_and(|config| !only_refuses_relays(config)) || home.has_key_address();
         let is_bound = is_required || file.addresses.iter().any(|one| key_in_address(one).is_some());
-        let config = config.unwrap_or_default();
+        let config = with_own_relay(config.unwrap_or_default(), &home.config())?;
         let settings = settings(&config, node.network.listen, file.committee.cluster_id())?;
         let settings = settings.port_mapping(config.port_mapping).peers_file(Files::of_replica(home).peers);
         let endpoint = Arc::new(outvote_overlay::Endpoint::for_replica(&keys.link, settings));
@@ -232,7 +246,8 @@ fn files_in(directory: &Path) -> Result<(Files, OverlayConfig), Failure> {
     let home = homes.find(|home| home.config().is_file());
     let files = home.map_or_else(|| Files::of_guest(directory), |home| Files::of_replica(&home));
     let config = if files.config.is_file() { read_config(&files.config)? } else { None };
-    Ok((files, config.unwrap_or_default()))
+    let config = with_own_relay(config.unwrap_or_default(), &files.config)?;
+    Ok((files, config))
 }
 
 fn client_endpoint(directory: &Path) -> Result<outvote_overlay::Endpoint, Failure> {

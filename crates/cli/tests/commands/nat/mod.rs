@@ -341,14 +341,17 @@ fn the_only_member_behind_nat_needs_no_relay_and_can_refuse_a_members() {
     let (https, trust) = add_https_server(&mut internet);
     ["ben", "cy"].iter().for_each(|name| internet.add_server(name));
     internet.add_home("dee", INTERNET, Nat::Symmetric);
-    let [ada, ben, cy] = [("ada", &https), ("ben", &trust), ("cy", &trust)]
+    let [ada, ben, cy] = [("ada", &format!("{https} --relays none")), ("ben", &trust), ("cy", &trust)]
         .map(|(name, more)| format!("--address {name}.example.org:4100 {more}"));
     let mut friends = Friends::gather_with(internet, [&ada, &ben, &cy, "--relays none"]);
     friends.until_paths("direct", &[("dee", "ada"), ("dee", "ben"), ("dee", "cy")]);
     friends.until_paths("tcp", &[("ada", "ben"), ("ada", "cy"), ("ben", "cy")]);
-    timed("ben knows the member's relay", || {
-        (friends.json("ben", "status")?["relays"][0]["url"] == "https://ada.example.org").then_some(())
-    });
+    // Ada refuses the relays of others, but not her own.
+    for name in ["ada", "ben"] {
+        timed(&format!("{name} uses Ada's relay"), || {
+            (friends.json(name, "status")?["relays"][0]["url"] == "https://ada.example.org").then_some(())
+        });
+    }
     assert_eq!(friends.json("dee", "status").unwrap()["relays"], serde_json::json!([]));
     friends.finish();
 }

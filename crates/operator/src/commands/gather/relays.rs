@@ -65,6 +65,11 @@ pub(super) fn adopt(
         if !outside.is_empty() {
             config.relays = outside;
         }
+        if config.ignore_member_relays {
+            // This replica will not learn them from the committee file, but its owner has agreed.
+            for_first_contact.retain(|relay| !config.relays.contains(relay));
+            config.relays.append(&mut for_first_contact);
+        }
     }
     if let InviterRoute::Key(addresses) = &token.route {
         let mut first_contact = config.clone();
