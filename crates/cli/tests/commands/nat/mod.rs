@@ -336,14 +336,19 @@ fn a_member_with_https_is_the_relay() {
 
 #[test]
 #[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
-fn the_only_member_behind_nat_needs_no_relay_and_can_refuse_a_members() {
+fn the_only_member_behind_nat_needs_no_relay_once_it_has_joined() {
     let Some(mut internet) = internet(&["openssl"]) else { return };
     let (https, trust) = add_https_server(&mut internet);
     ["ben", "cy"].iter().for_each(|name| internet.add_server(name));
     internet.add_home("dee", INTERNET, Nat::Symmetric);
     let [ada, ben, cy] = [("ada", &format!("{https} --relays none")), ("ben", &trust), ("cy", &trust)]
         .map(|(name, more)| format!("--address {name}.example.org:4100 {more}"));
-    let mut friends = Friends::gather_with(internet, [&ada, &ben, &cy, "--relays none"]);
+    // The members dial a new machine before it joins, which needs Ada's relay.
+    let mut friends = Friends::gather_with(internet, [&ada, &ben, &cy, &trust]);
+    friends.kill("dee");
+    friends.internet.run("dee", "rm .local/share/outvote/data/peers");
+    friends.start("dee", "start --relays none");
+    friends.until_caught_up("dee");
     friends.until_paths("direct", &[("dee", "ada"), ("dee", "ben"), ("dee", "cy")]);
     friends.until_paths("tcp", &[("ada", "ben"), ("ada", "cy"), ("ben", "cy")]);
     // Ada refuses the relays of others, but not her own.
