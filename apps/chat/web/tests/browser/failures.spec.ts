@@ -353,6 +353,9 @@ test('a hung replica is abandoned within two seconds and is not called honest, a
   page,
   browser,
 }) => {
+  // With a fixed date, `pauseAt` stops the page's timers and monotonic clock without a jump.
+  const date = new Date();
+  await page.clock.setFixedTime(date);
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
   const other = await (await browser.newContext()).newPage();
@@ -369,11 +372,13 @@ test('a hung replica is abandoned within two seconds and is not called honest, a
     new MutationObserver(look).observe(document.body, { subtree: true, childList: true, characterData: true });
     return seen;
   });
-  const from = Date.now();
   gateways.hang(0);
+  await page.clock.pauseAt(date);
   await post(other, 'during');
+  // The page gets two seconds and one periodic check by its own clock, however slow the machine is.
+  await page.clock.runFor(2_250);
   await expect(lines(page, 'during')).toBeVisible();
-  expect(Date.now() - from, 'the other one is read soon').toBeLessThan(4_000);
+  await page.clock.resume();
   await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are online, which is enough');
   await post(page, 'after');
   expect(new Set((await words.jsonValue()).map((line) => /Offline/.test(line)))).toEqual(new Set([false]));
