@@ -7,21 +7,15 @@ import { fullBrowser, headlessShell, launchOptionsFor } from './tests/support/ch
 const results = process.env['OUTVOTE_PAGE_RESULTS'];
 /** The headless shell cannot show notifications. */
 const NEED_FULL_BROWSER = ['people.spec.ts', 'service-worker.spec.ts'];
-/** The slowest files that need a worker of their own. They start first, in this order. */
-const SLOWEST = ['cluster.spec.ts', 'sealed.spec.ts', 'proxy.spec.ts', 'routes.spec.ts', 'people.spec.ts'];
 
-const specs = [...new Set([...SLOWEST, ...readdirSync('tests/browser').filter((name) => name.endsWith('.spec.ts'))])];
-/** These fixtures keep one chat per worker, and each file needs a chat with no name taken. */
+const specs = readdirSync('tests/browser').filter((name) => name.endsWith('.spec.ts'));
+const headless = specs.filter((name) => !NEED_FULL_BROWSER.includes(name));
+/** Playwright starts a new worker between files with and without these fixtures. */
 const usesDemo = (name: string) => /support\/(real|lies)\.ts/.test(readFileSync(`tests/browser/${name}`, 'utf8'));
-const needsOwnWorker = (name: string) => usesDemo(name) || NEED_FULL_BROWSER.includes(name);
 
-/** Projects never share a worker, and starting a worker costs more than two seconds of CPU time. */
-function project(names: string[]) {
-  const needsFullBrowser = names.some((name) => NEED_FULL_BROWSER.includes(name));
-  return {
-    testMatch: names.map((name) => `**/${name}`),
-    use: { launchOptions: launchOptionsFor(needsFullBrowser ? fullBrowser : headlessShell) },
-  };
+/** A project's files share their workers, because starting one costs seconds of CPU time. */
+function project(names: string[], browser: string | undefined) {
+  return { testMatch: names.map((name) => `**/${name}`), use: { launchOptions: launchOptionsFor(browser) } };
 }
 
 // The tests' processes exchange thousands of small messages per second. Under Linux's batch policy,
@@ -33,8 +27,12 @@ export default defineConfig({
   testDir: 'tests/browser',
   // The last project ends with the parallel tests of `scripts.spec.ts`, which both workers share.
   projects: [
-    ...specs.filter(needsOwnWorker).map((name) => project([name])),
-    project(specs.filter((name) => !needsOwnWorker(name))),
+    project(NEED_FULL_BROWSER, fullBrowser),
+    project(headless.filter(usesDemo), headlessShell),
+    project(
+      headless.filter((name) => !usesDemo(name)),
+      headlessShell,
+    ),
   ],
   // Each worker runs four replicas and several pages, which keep one core busy.
   workers: 2,

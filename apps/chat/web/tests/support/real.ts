@@ -1,4 +1,4 @@
-/** Tests with the real program: all of one worker share its four replicas. */
+/** Tests with the real program. The tests of one file share four replicas. */
 
 import { type Browser, type Page, test as base } from '@playwright/test';
 import { Demo } from './demo.ts';
@@ -8,17 +8,28 @@ type Person = (replica: number, name: string) => Promise<Page>;
 
 const START_MS = 120_000;
 
-export const test = base.extend<{ person: Person; tidy: undefined }, { demo: Demo }>({
-  demo: [
+/** A worker's running demo, and the test file that uses it. */
+type Running = { demo?: Demo; file?: string };
+
+export const test = base.extend<{ demo: Demo; person: Person; tidy: undefined }, { running: Running }>({
+  running: [
     // Playwright reads from the braces what a fixture needs.
     // eslint-disable-next-line no-empty-pattern
     async ({}, use) => {
-      const demo = await Demo.start();
-      await use(demo);
-      await demo.stop();
+      const running: Running = {};
+      await use(running);
+      await running.demo?.stop();
     },
     { scope: 'worker', timeout: START_MS },
   ],
+  /** Each file gets a new demo, because it needs a chat in which no name is taken. */
+  demo: async ({ running }, use, { file }) => {
+    if (running.demo === undefined || running.file !== file) {
+      await running.demo?.stop();
+      [running.demo, running.file] = [await Demo.start(), file];
+    }
+    await use(running.demo);
+  },
   /** A page of a person of their own: another browser profile, another key. */
   person: async ({ browser, demo }, use) => {
     await use((replica, name) => visit(browser, demo.url(replica), name));
