@@ -23,10 +23,10 @@ fn crash<S: Subject<Step: Sync>>(depth: &Depth) -> Count {
 }
 
 fn fail_all<S: Subject>(steps: usize, every: usize) -> Count {
-    let mut count = Count::default();
+    let (judged, mut count) = (Judged::default(), Count::default());
     for workload in workloads::<S>(steps).iter().step_by(every) {
         for fault in [Fault::Device, Fault::Full] {
-            fail_workload::<S>(workload, &fault, &mut count)
+            fail_workload::<S>(workload, &fault, &judged, &mut count)
                 .unwrap_or_else(|failure| panic!("{}", failure.0));
         }
     }

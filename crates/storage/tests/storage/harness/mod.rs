@@ -278,6 +278,7 @@ fn settle<S: Subject>(disk: SimDisk, model: &mut S::Model) -> Result<(), String>
 pub fn fail_workload<S: Subject>(
     workload: &[S::Step],
     fault: &Fault,
+    judged: &Judged,
     count: &mut Count,
 ) -> Result<(), Failure> {
     let start = SharedDisk::of(SimDisk::new());
@@ -299,7 +300,7 @@ pub fn fail_workload<S: Subject>(
                     let mut left = left.clone();
                     left.crash(crash);
                     count.points += 1;
-                    settle::<S>(left, &mut model.clone())
+                    settle_once::<S>(left, &model, judged, count)
                 },
             )
         });
