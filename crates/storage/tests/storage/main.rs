@@ -17,3 +17,7 @@ mod lying_disks;
 mod promises;
 mod state;
 mod state_file;
+
+/// These tests allocate heavily, which takes longer with the system allocator.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -26,3 +26,7 @@ mod twins;
 mod uncertified_claims;
 mod uncooperative_replicas;
 mod votes_and_views;
+
+/// These tests allocate heavily, which takes longer with the system allocator.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
