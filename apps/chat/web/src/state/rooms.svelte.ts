@@ -1,12 +1,11 @@
 /** The user's room list, sorted by latest message, and the room that is currently open. */
 
-import { toHex } from '../lib/bytes.ts';
 import type { EntryPage } from '../lib/chat/responses.ts';
-import { type Content, contentOfText, decodeContent } from '../lib/chat/content.ts';
+import { type Content, decodeContent } from '../lib/chat/content.ts';
 import type { Entry } from '../lib/chat/entries.ts';
+import { withLaterChanges, withoutLatest, withText } from '../lib/chat/previews.ts';
 import { latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
 import type { ChatSource } from '../lib/chat/source.ts';
-import { Timeline } from '../lib/chat/timeline.ts';
 import { coalesced } from '../lib/tasks.ts';
 import { Appearances } from './appearances.svelte.ts';
 import type { Reading } from './reading.svelte.ts';
@@ -32,11 +31,6 @@ const MAX_NOTIFIED = 3;
 
 const isStandalone = (content: Content) =>
   ['text', 'file'].includes(content.kind) || (content.kind === 'unknown' && !content.isNote);
-const withText = (entry: Entry, text: string): Entry => ({ ...entry, content: toHex(contentOfText(text)) });
-const withoutLatest = (room: RoomInfo): RoomInfo => ({
-  ...room,
-  latest: room.latest && { ...room.latest, content: '', isHidden: true },
-});
 
 export class Rooms {
   list = $state.raw<readonly RoomInfo[]>([]);
@@ -237,12 +231,7 @@ export class Rooms {
         }
         try {
           const { entries } = await this.#source.entries(name, { after: latest.index - 1, limit: MAX_BEHIND });
-          const timeline = new Timeline();
-          entries.forEach((entry) => timeline.take(entry));
-          const item = timeline.item(latest.index);
-          const message = item?.kind === 'message' ? item : undefined;
-          const edited = message?.isEdited && message.file === null ? { ...room, latest: withText(latest, message.text) } : room;
-          const amended = message?.isDeleted ? withoutLatest(room) : edited;
+          const amended = withLaterChanges(room, entries);
           this.#overrides.set(name, amended);
           return amended;
         } catch {

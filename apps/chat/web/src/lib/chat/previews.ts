@@ -1,0 +1,26 @@
+/** Applies edits and deletions to the newest message that the room list shows for a room. */
+
+import { toHex } from '../bytes.ts';
+import { contentOfText } from './content.ts';
+import type { Entry } from './entries.ts';
+import type { RoomInfo } from './rooms.ts';
+import { Timeline } from './timeline.ts';
+
+export const withText = (entry: Entry, text: string): Entry => ({ ...entry, content: toHex(contentOfText(text)) });
+
+export const withoutLatest = (room: RoomInfo): RoomInfo => ({
+  ...room,
+  latest: room.latest && { ...room.latest, content: '', isHidden: true },
+});
+
+/** Returns the room as changed by `entries`, which begin with its newest message. */
+export function withLaterChanges(room: RoomInfo, entries: readonly Entry[]): RoomInfo {
+  const [{ latest }, timeline] = [room, new Timeline()];
+  entries.forEach((entry) => timeline.take(entry));
+  const item = latest && timeline.item(latest.index);
+  if (latest === null || item?.kind !== 'message') {
+    return room;
+  }
+  const edited = item.isEdited && item.file === null ? { ...room, latest: withText(latest, item.text) } : room;
+  return item.isDeleted ? withoutLatest(room) : edited;
+}
