@@ -55,6 +55,11 @@
     void [rooms.list, rooms.reading.places];
     void chat.notifier.follow();
   });
+  $effect(() => {
+    if (chat.devices.isRevoked) {
+      void chat.offlineCopy.then((copy) => copy?.clear());
+    }
+  });
 
   /** Reloads stored state after another tab has changed a read position or a preference. */
   function stored() {

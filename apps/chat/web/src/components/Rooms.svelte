@@ -16,6 +16,7 @@
   import LazySignedInNotice from './devices/LazySignedInNotice.svelte';
   import Avatar from './Avatar.svelte';
   import Icon from './Icon.svelte';
+  import OfflineLabel from './OfflineLabel.svelte';
   import StatusIcon from './StatusIcon.svelte';
 
   const chat = getChat();
@@ -136,6 +137,9 @@
       {/each}
     </ul>
   </nav>
+  {#if rooms.savedMs !== null}
+    <p class="slot" role="status"><OfflineLabel savedMs={rooms.savedMs} /></p>
+  {/if}
   {#if isFullWidth && !chat.committee.demo && lazy.parts !== null}<p class="told" role="status">
       <lazy.parts.ApprovalPrompt />
     </p>{/if}

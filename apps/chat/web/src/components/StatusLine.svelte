@@ -9,6 +9,7 @@
   import { view } from '../state/view.svelte.ts';
   import LazyDeviceReminder from './devices/LazyDeviceReminder.svelte';
   import Icon from './Icon.svelte';
+  import OfflineLabel from './OfflineLabel.svelte';
 
   const chat = getChat();
 
@@ -52,7 +53,10 @@
 </script>
 
 <div class="slot" role="status">
-  {#if demo.restart !== null && lazy.parts !== null}
+  {#if room.savedMs !== null}
+    <OfflineLabel savedMs={room.savedMs} />
+    <span class="desk">What you write will be sent later.</span>
+  {:else if demo.restart !== null && lazy.parts !== null}
     <lazy.parts.Restart />
   {:else if chat.committeeFollower.fork !== null}
     <span class="desk">The machines contradict each other about which of them run the chat. Neither version is trusted.</span>

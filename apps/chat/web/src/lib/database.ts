@@ -1,11 +1,10 @@
 /**
- * The IndexedDB database for non-extractable keys, the session's nonce and unconfirmed requests. If
- * the browser provides no database, as in some private windows, the data is held in memory until
- * the tab closes.
+ * The IndexedDB database for non-extractable keys, the session's nonce, unconfirmed requests and
+ * saved rooms. If the browser provides no database, as in some private windows, the data is held in
+ * memory until the tab closes.
  */
 
 const NAME = 'outvote';
-const VERSION = 1;
 export const STORES = ['keys', 'sessions', 'outbox'] as const;
 export type StoreName = (typeof STORES)[number];
 
@@ -19,7 +18,9 @@ let connection: Promise<IDBDatabase> | null = null;
 let hasDatabase: Promise<boolean> | null = null;
 
 async function open(): Promise<IDBDatabase> {
-  const asked = indexedDB.open(NAME, VERSION);
+  // Accept any version, so that an open tab can still reach its keys after a later release has
+  // added a store. A migration must therefore never change or remove anything.
+  const asked = indexedDB.open(NAME);
   asked.onupgradeneeded = () => {
     STORES.filter((name) => !asked.result.objectStoreNames.contains(name)).forEach((name) =>
       asked.result.createObjectStore(name),

@@ -26,12 +26,15 @@ export async function registerWorker(): Promise<ServiceWorkerRegistration> {
   return registration;
 }
 
+/** The worker stores the web app only over HTTPS, so only there can it start offline. */
+export const isAppStorable = () => location.protocol === 'https:';
+
 /**
  * On HTTPS, makes the worker store the server's current version of the web app and its headers.
  */
 export async function storeApp(): Promise<void> {
   try {
-    if (location.protocol === 'https:') {
+    if (isAppStorable()) {
       const registration = await registerWorker();
       registration.active?.postMessage('store');
       await registration.update();

@@ -89,6 +89,6 @@ export function originalTime(timeUs: number): string {
 }
 
 /** Formats a time for use in a sentence, such as "today at 19:42". */
-export function fullTime(timeUs: number): string {
-  return `${dayName(timeUs).replace('Today', 'today')} at ${clock(timeUs)}`;
+export function fullTime(timeUs: number, nowMs = Date.now()): string {
+  return `${dayName(timeUs, nowMs).replace('Today', 'today')} at ${clock(timeUs)}`;
 }

@@ -23,6 +23,11 @@ export class Appearances {
     return this.encrypted(room) ?? this.#all.get(room);
   }
 
+  /** Shows saved titles until the replicas have been asked. */
+  restore(saved: ReadonlyMap<string, Appearance>): void {
+    this.#all = new Map([...saved, ...this.#all]);
+  }
+
   /**
    * Reloads the titles of rooms that may have been renamed. A rename shows up as a new entry that
    * is not a message.

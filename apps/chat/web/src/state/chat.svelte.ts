@@ -20,6 +20,7 @@ import { Receipts } from '../lib/receipts.ts';
 import { different, field, originsIn, reachableFrom, Replicas } from '../lib/replicas.ts';
 import type { Signer } from '../lib/request.ts';
 import { scoped } from '../lib/scope.ts';
+import { isAppStorable } from '../lib/service-worker.ts';
 import { Statements } from '../lib/statements.ts';
 import type { Outcome } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
@@ -33,6 +34,7 @@ import { CommitteeFollower } from './committee-follower.svelte.ts';
 import { Live } from './live.ts';
 import { namedRoom, openRoom, showRoom } from './navigation.ts';
 import { Notifier } from './notifier.ts';
+import type { OfflineCopy } from './offline-copy.ts';
 import { People } from './people.svelte.ts';
 import { Reading } from './reading.svelte.ts';
 import { Rooms } from './rooms.svelte.ts';
@@ -67,6 +69,13 @@ export class Chat {
   readonly rooms: Rooms;
   readonly sender: Sender;
   readonly encryption: EncryptedRooms;
+  /** Resolves to `null` where the web app cannot start offline. */
+  readonly offlineCopy: Promise<OfflineCopy | null> = isAppStorable()
+    ? import('./offline-copy.ts').then(
+        ({ OfflineCopy }) => new OfflineCopy(this),
+        () => null,
+      )
+    : Promise.resolve(null);
   readonly cluster = new Cluster();
   readonly invitationFlow = new InvitationFlow();
   readonly attachments = new Attachments(this);
@@ -106,12 +115,13 @@ export class Chat {
     this.#statements = new Statements(this.replicas, committee, onLie);
     const queryClient = new QueryClient(this.replicas, committee, this.#statements, onLie);
     this.source = new ChatSource(queryClient, key, committee.clientDomain, committee.demo);
-    const { replicas, source, me } = this;
+    const { replicas, source, me, offlineCopy } = this;
     const receipts = new Receipts(replicas, committee, onLie, this.blocksBefore);
     this.people = new People(source);
     this.lists = new CheckedLists(source, clustersOf(description, first));
     this.devices = new OwnDevices(this);
-    this.rooms = new Rooms({ source, receipts }, new Reading(clusterId), me, (room, entry) => this.notifier.notify(room, entry));
+    const services = { source, receipts, offlineCopy };
+    this.rooms = new Rooms(services, new Reading(clusterId), me, (room, entry) => this.notifier.notify(room, entry));
     this.encryption = source.opener = new EncryptedRooms(this);
     this.rooms.appearances.encrypted = (room) => this.encryption.marks.of(room)?.title;
     this.sender = new Sender(
@@ -135,16 +145,43 @@ export class Chat {
     void chat.#live.survey();
     void chat.committeeFollower.profiles.refresh();
     await Promise.all([chat.learnVersion(), chat.#learnName()]);
+    chat.#begin(Promise.resolve());
+    const { rooms } = chat;
+    void (chat.isOutside ? Promise.resolve() : rooms.refresh().then(() => rooms.restore())).then(() => chat.follow());
+    return chat;
+  }
+
+  /**
+   * Opens the chat with its offline copy. From then on it behaves like a tab that has lost its
+   * connection. `connected` resolves once a replica responds.
+   */
+  static async openOffline(description: Json, committee: Committee, key: SigningKey, connected: Promise<unknown>): Promise<Chat> {
+    const chat = new Chat(description, committee, key, false);
+    chat.version = chat.source.version;
+    chat.#named(localStorage.getItem(chat.#nameSlot));
+    await chat.rooms.restore();
+    void chat.#live.survey();
+    chat.#begin(connected);
+    // An iPhone's home screen icon opens the invitation with which it was added. Checking it needs
+    // the replicas.
+    const hasInvitation = chat.invitationFlow.invitation !== null;
+    showRoom(chat, hasInvitation || chat.devices.signInMethod !== null ? null : namedRoom());
+    void connected.then(() => {
+      void chat.committeeFollower.profiles.refresh();
+      return hasInvitation && chat.follow();
+    });
+    return chat;
+  }
+
+  #begin(connected: Promise<unknown>): void {
     // Read the invitation now, because a new user needs it to register.
-    chat.invitationFlow.read(committee.cluster);
-    chat.devices.begin();
-    chat.#live.start();
+    this.invitationFlow.read(this.committee.cluster);
+    this.devices.begin(connected);
+    this.#live.start();
     dropKeptTexts();
     // Resend earlier requests in the background. Awaiting them would let one silent replica keep
     // the rooms from opening.
-    void chat.sender.resume().catch(() => undefined);
-    void (chat.isOutside ? Promise.resolve() : chat.rooms.refresh()).then(() => chat.follow());
-    return chat;
+    void this.sender.resume().catch(() => undefined);
   }
 
   /** The cluster's description, with only the names and addresses that their machines signed. */

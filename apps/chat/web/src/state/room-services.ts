@@ -2,5 +2,6 @@
 
 import type { ChatSource } from '../lib/chat/source.ts';
 import type { Receipts } from '../lib/receipts.ts';
+import type { OfflineCopy } from './offline-copy.ts';
 
-export type RoomServices = { source: ChatSource; receipts: Receipts };
+export type RoomServices = { source: ChatSource; receipts: Receipts; offlineCopy: Promise<OfflineCopy | null> };

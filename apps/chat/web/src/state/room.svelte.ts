@@ -51,6 +51,8 @@ export class Room {
   isLost = $state(false);
   /** True once the room's newest messages have been loaded. */
   isLoaded = $state(false);
+  /** While entries from the offline copy are shown, the time at which they were current. */
+  savedMs = $state<number | null>(null);
   /**
    * The position of the "New" divider: the first entry that was unread when the room was opened.
    */
@@ -136,6 +138,19 @@ export class Room {
     }
   });
 
+  /** Shows the entries of the offline copy until the first response replaces them. */
+  async restore(): Promise<void> {
+    const isWanted = () => !this.#hasPage && !this.isClosed && this.savedMs === null;
+    const saved = isWanted() ? await (await this.#services.offlineCopy)?.entries(this.name) : null;
+    if (saved != null && isWanted()) {
+      this.#floor = saved.entries[0]?.index ?? 0;
+      this.entries.beginAt(this.#floor);
+      this.entries.add(saved.entries);
+      this.entries.show();
+      [this.savedMs, this.isLoaded] = [saved.savedMs, true];
+    }
+  }
+
   /** Loads one page of newer entries. Returns true if it was the last page. */
   async #loadNewer(): Promise<boolean> {
     const { source } = this.#services;
@@ -154,7 +169,7 @@ export class Room {
     this.entries.beginAt(page.entries[0]?.index ?? 0);
     const wasLoaded = this.isLoaded;
     this.#floor = page.floor ?? 0;
-    [this.#hasPage, this.hasEarlier] = [true, this.entries.first > this.#floor];
+    [this.#hasPage, this.hasEarlier, this.savedMs] = [true, this.entries.first > this.#floor, null];
     this.#take(page);
     this.isLoaded = wasLoaded && this.items.length > 0;
     return true;
@@ -204,6 +219,11 @@ export class Room {
     this.error = error instanceof Error ? error.message : String(error);
     this.isClosed = isAccessDenied(error);
     this.isLost = this.isLoaded && isAccessLost(error);
+    if (this.isClosed && this.savedMs !== null) {
+      this.savedMs = null;
+      this.entries.beginAt(0);
+      this.entries.show();
+    }
   }
 
   /** Loads the page before or after the displayed messages. Concurrent calls share one request. */
@@ -251,6 +271,9 @@ export class Room {
   async jumpTo(index: number, isWanted = () => true): Promise<void> {
     const { entries: loaded } = this;
     await (index > loaded.newest ? this.refresh() : undefined);
+    if (this.savedMs !== null && index < loaded.first) {
+      throw new Error('this message is not saved on this device');
+    }
     const target = Math.max(index, this.#floor);
     if (!isWanted()) {
       return;

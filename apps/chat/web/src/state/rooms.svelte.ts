@@ -39,12 +39,16 @@ export class Rooms {
   block = -1;
   /** True if the last attempt to load a current list failed. */
   isBehind = $state(false);
+  /** While the list comes from the offline copy, the time at which it was current. */
+  savedMs = $state<number | null>(null);
   readonly reading: Reading;
   readonly appearances: Appearances;
   readonly #services: RoomServices;
   readonly #source: ChatSource;
   readonly #me: string;
   readonly #rooms = new Map<string, Room>();
+  /** Whether the replicas have listed the rooms during this visit. */
+  #hasListed = false;
   /**
    * Caches the results of `#applyOverrides`. `list` cannot serve as the cache, because the stream
    * may have omitted an edit.
@@ -171,11 +175,26 @@ export class Rooms {
       await this.appearances.follow(listed);
       this.#take(await whole);
       [this.block, this.isBehind] = [mark, false];
+      void this.#save(listed, mark);
     } catch {
       // Keep the old list, and mark it as outdated so that it is requested again.
       [this.block, this.isBehind] = [-1, true];
     }
   });
+
+  async #save(listed: readonly RoomInfo[], block: number): Promise<void> {
+    const shown = listed.filter((room) => this.#isShown(room));
+    await (await this.#services.offlineCopy)?.update(shown, block);
+  }
+
+  /** Shows the rooms of the offline copy until the replicas have listed them. */
+  async restore(): Promise<void> {
+    const saved = this.#hasListed ? null : await (await this.#services.offlineCopy)?.list();
+    if (saved != null && !this.#hasListed) {
+      this.appearances.restore(saved.appearances);
+      [this.list, this.savedMs] = [latestFirst(saved.rooms), saved.savedMs];
+    }
+  }
 
   /**
    * Hides the user's room with themselves, which carries device synchronisation, until it has a
@@ -186,7 +205,10 @@ export class Rooms {
   }
 
   #take(listed: readonly RoomInfo[]): void {
-    const before = new Map(this.list.map((room) => [room.name, room]));
+    // Nothing of a saved list is kept, and messages that arrived since cause no notification.
+    const before = new Map(this.savedMs === null ? this.list.map((room) => [room.name, room]) : []);
+    [this.#hasListed, this.savedMs] = [true, null];
+    this.opened.filter(({ savedMs }) => savedMs !== null).forEach((room) => void room.refresh());
     const now = new Map([...before].filter(([name]) => this.#rooms.has(name)));
     for (const room of listed.filter((one) => this.#isShown(one))) {
       const known = before.get(room.name);
@@ -347,7 +369,10 @@ export class Rooms {
     const next = this.reading.next(name);
     const info = this.info(name);
     room.firstNew = info !== undefined && this.unread(info) > 0 ? next : null;
-    await Promise.all([room.refresh(), info === undefined ? this.learn(name) : undefined]);
+    // While the replicas are known to be unreachable, do not wait for another query to fail.
+    const isOffline = this.savedMs !== null || this.isBehind;
+    const loaded = room.refresh().then(() => room.restore());
+    await Promise.all([loaded, isOffline && room.restore(), info === undefined && this.learn(name)]);
   }
 
   /** Loads the details of a room that is missing from the list or has changed. */

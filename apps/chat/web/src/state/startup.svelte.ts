@@ -5,6 +5,7 @@ import { areEqual, toHex } from '../lib/bytes.ts';
 import { followHandover } from '../lib/handover.ts';
 import { baseUrl } from '../lib/base-url.ts';
 import { type Json, type JsonObject, parseJson } from '../lib/json.ts';
+import { ownKey } from '../lib/keys.ts';
 import { checkPin, COMMITTEE, DESCRIPTION, keepDescription, type PinCheck, trust } from '../lib/pinned-committee.ts';
 import { continueFrom } from '../lib/remembered-cluster.ts';
 import {
@@ -18,6 +19,7 @@ import {
   UnreachableError,
 } from '../lib/replicas.ts';
 import { Pins } from '../lib/scope.ts';
+import { isAppStorable } from '../lib/service-worker.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import { Chat } from './chat.svelte.ts';
 
@@ -33,6 +35,8 @@ const CLUSTER = '/api/v1/cluster';
 const pins = new Pins(localStorage);
 
 const storedDescription = () => parseJson(pins.getItem(DESCRIPTION) ?? 'null');
+/** The `localStorage` key of the note that a sign-out has not been completed. */
+const signOutNote = ({ cluster }: Committee) => `outvote.signing-out.${toHex(cluster)}`;
 
 /**
  * Returns the cluster description from the last visit, once another replica confirms its committee
@@ -92,11 +96,27 @@ async function enter(description: Json, committee: Committee, wasReset: boolean)
   } catch {
     // Without a stored description, the next visit has to wait for the serving replica.
   }
-  const signingOut = `outvote.signing-out.${toHex(committee.cluster)}`;
+  const signingOut = signOutNote(committee);
   if (localStorage.getItem(signingOut) !== null) {
     await (await import('../lib/devices/wipe.ts')).finishWipe(signingOut);
   }
   return { kind: 'ready', chat: await Chat.open(description, committee, wasReset) };
+}
+
+/** Opens the pinned committee's chat with its offline copy. Returns `null` if there is none. */
+async function openOffline(connected: Promise<unknown>): Promise<Chat | null> {
+  const description = storedDescription();
+  // An inherited pin may belong to a chat below another path.
+  if (!isAppStorable() || pins.isInherited || field(description, 'committee') !== pins.getItem(COMMITTEE)) {
+    return null;
+  }
+  const committee = await verifyCommitteeChain(description);
+  if (localStorage.getItem(signOutNote(committee)) !== null) {
+    return null;
+  }
+  const cluster = toHex(committee.cluster);
+  const [key, { hasOfflineCopy }] = await Promise.all([ownKey(cluster), import('./offline-copy.ts')]);
+  return (await hasOfflineCopy(cluster, toHex(key.publicKey))) ? Chat.openOffline(description, committee, key, connected) : null;
 }
 
 export type Phase =
@@ -117,7 +137,7 @@ export class Startup {
   async start(): Promise<void> {
     this.phase = { kind: 'starting' };
     try {
-      const description = await this.#waitForReplica((this.#attempt += 1));
+      const description = await this.#describeOrOpenOffline((this.#attempt += 1));
       if (description === undefined) {
         return;
       }
@@ -148,14 +168,33 @@ export class Startup {
   }
 
   /**
-   * Returns the cluster's description, or `undefined` if a later attempt has begun. A browser that
-   * knows the cluster keeps trying while no replica responds, and tells the user meanwhile.
+   * Returns the cluster's description, or `undefined` if a later attempt has begun or the chat was
+   * opened offline.
    */
-  async #waitForReplica(attempt: number): Promise<Json | undefined> {
+  async #describeOrOpenOffline(attempt: number): Promise<Json | undefined> {
+    let onSilence: () => void = () => undefined;
+    const silence = new Promise<boolean>((resolve) => (onSilence = () => resolve(true)));
+    const described = this.#waitForReplica(attempt, onSilence);
+    if (await Promise.race([described.then(() => false), silence])) {
+      const chat = await openOffline(described.catch(() => undefined)).catch(() => null);
+      if (chat !== null) {
+        this.phase = { kind: 'ready', chat };
+        return undefined;
+      }
+      this.phase = { kind: 'unreachable', description: storedDescription() };
+    }
+    return described;
+  }
+
+  /**
+   * Returns the cluster's description, or `undefined` if a later attempt has begun. A browser that
+   * knows the cluster keeps trying while no replica responds, and calls `onSilence` meanwhile.
+   */
+  async #waitForReplica(attempt: number, onSilence: () => void): Promise<Json | undefined> {
     const isKnown = pins.getItem(DESCRIPTION) !== null;
     const report = () => {
       if (isKnown && attempt === this.#attempt) {
-        this.phase = { kind: 'unreachable', description: storedDescription() };
+        onSilence();
       }
     };
     while (attempt === this.#attempt) {

@@ -61,8 +61,8 @@ export class OwnDevices {
     return `outvote.${what}.${toHex(this.#chat.committee.cluster)}.${device}`;
   }
 
-  /** Restores the state from the last visit and resumes unfinished work. */
-  begin(): void {
+  /** Restores the state from the last visit, and resumes unfinished work once `connected`. */
+  begin(connected: Promise<unknown>): void {
     this.read();
     this.readAddress();
     this.signInRecord = readSetting(this.place('came')) as SignInRecord | null;
@@ -72,6 +72,10 @@ export class OwnDevices {
       () => undefined,
     );
     void this.refresh();
+    void connected.then(() => this.#resume());
+  }
+
+  #resume(): void {
     // Failures are retried on the next visit. An expired recovery secret gets this last attempt
     // before it is deleted, even if the attempt needs a reload.
     void this.#finish()

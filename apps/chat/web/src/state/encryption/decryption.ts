@@ -10,6 +10,7 @@ import { listIn } from '../../lib/encryption/roster.ts';
 import { readTitle, shownOf } from '../../lib/encryption/title.ts';
 import { nextTask } from '../../lib/tasks.ts';
 import type { People } from '../people.svelte.ts';
+import type { Devices } from './devices.ts';
 import type { EncryptedRooms } from './encrypted-rooms.svelte.ts';
 import type { EncryptedRoom } from './room.svelte.ts';
 
@@ -25,9 +26,13 @@ const NOTHING = 'ff';
 /** The content kind of a system note about a member. */
 const CHANGED = FIRST_NOTE + 1;
 
+/** What decryption needs besides the room. */
+type Context = Pick<EncryptedRooms, 'marks' | 'noteReport'> & { devices: Pick<Devices, 'vouches'> };
+
 const kindOf = ({ content }: Entry) => Number.parseInt(content.slice(0, 2) || '0', 16);
 const idOf = ({ content }: Entry) => content.slice(2, 66);
 const isSealedLine = (entry: Entry) => [SEALED, SEALED_ASIDE].includes(kindOf(entry));
+const numbersOf = ({ checked }: EncryptedRoom) => new Map(checked.rotations.map(({ id }, at) => [id, at + 1]));
 const ignored = (entry: Entry): Entry => ({ ...entry, content: NOTHING, isHidden: false });
 
 /** Returns true for an entry that can only occur in an encrypted room. */
@@ -62,15 +67,22 @@ export function withVerifiedNames(people: People, entries: readonly Entry[], roo
 
 /** Returns the entries with their encrypted content replaced by plaintext where possible. */
 export async function decryptAll(encryption: EncryptedRooms, room: EncryptedRoom, entries: readonly Entry[]): Promise<Entry[]> {
-  const numbers = () => new Map(room.checked.rotations.map(({ id }, at) => [id, at + 1]));
-  let known = numbers();
+  const known = numbersOf(room);
   const isNew = (entry: Entry) => isSealedLine(entry) && idOf(entry).length === 64 && !known.has(idOf(entry));
   if (room.seal === null || (!room.isHalted && entries.some(isNew))) {
     await room.refresh();
   }
+  return decryptWithKnownKeys(encryption, room, entries);
+}
+
+/** Like `decryptAll`, but does not ask the replicas for new key rotations. */
+export async function decryptWithKnownKeys(
+  encryption: Context,
+  room: EncryptedRoom,
+  entries: readonly Entry[],
+): Promise<Entry[]> {
   for (;;) {
-    const [count, opened] = [room.keys.size, [] as Entry[]];
-    known = numbers();
+    const [count, known, opened] = [room.keys.size, numbersOf(room), [] as Entry[]];
     while (opened.length < entries.length) {
       await (opened.length > 0 ? nextTask() : undefined);
       const some = entries.slice(opened.length, opened.length + atOnce());
@@ -89,7 +101,7 @@ export async function decryptAll(encryption: EncryptedRooms, room: EncryptedRoom
  * must be forged. The first rotation's position is unsigned, but a valid encrypted message also
  * proves that encryption had begun.
  */
-function withoutForged({ marks }: EncryptedRooms, { name, checked }: EncryptedRoom, opened: readonly Entry[]): Entry[] {
+function withoutForged({ marks }: Context, { name, checked }: EncryptedRoom, opened: readonly Entry[]): Entry[] {
   const before = hasRandomName(name) ? 0 : (marks.of(name)?.since ?? Infinity);
   const since = Math.min(before, ...opened.flatMap(({ index, secret }) => (secret === undefined ? [] : index)));
   if (since < before) {
@@ -101,12 +113,7 @@ function withoutForged({ marks }: EncryptedRooms, { name, checked }: EncryptedRo
   return opened.map((entry) => (isPlain(entry) && entry.index >= from ? ignored(entry) : entry));
 }
 
-async function openOne(
-  encryption: EncryptedRooms,
-  room: EncryptedRoom,
-  entry: Entry,
-  number: number | undefined,
-): Promise<Entry> {
+async function openOne(encryption: Context, room: EncryptedRoom, entry: Entry, number: number | undefined): Promise<Entry> {
   const kind = kindOf(entry);
   if (kind >= FIRST_NOTE) {
     // Hide the "room is now encrypted" note if the room was encrypted from the start.

@@ -108,8 +108,12 @@ export class EncryptedRooms implements Decryptor {
     return this.isRoomEncrypted(name) ? this.#rooms.get(name) : undefined;
   }
 
+  needsDecryption(room: string, entries: readonly Entry[]): boolean {
+    return this.isRoomEncrypted(room) || (this.mayBeEncrypted(room) && entries.some(showsEncryption));
+  }
+
   async open(name: string, page: EntryPage): Promise<EntryPage> {
-    if (!this.isRoomEncrypted(name) && !(this.mayBeEncrypted(name) && page.entries.some(showsEncryption))) {
+    if (!this.needsDecryption(name, page.entries)) {
       return { ...page, entries: withVerifiedNames(this.#chat.people, page.entries) };
     }
     const room = this.room(name);

@@ -1,0 +1,17 @@
+<script lang="ts">
+  import { OFFLINE } from '../lib/trust.ts';
+  import { fullTime } from '../lib/times.ts';
+  import { getChat } from '../state/context.ts';
+  import { now } from '../state/now.svelte.ts';
+  import Icon from './Icon.svelte';
+
+  /** Says why the offline copy is shown, and how old it is. */
+  let { savedMs }: { savedMs: number } = $props();
+  const { cluster } = getChat();
+  let reason = $derived.by(() => {
+    const { shown } = cluster;
+    return shown?.isServerDown ? shown.trust.ariaLabel : shown?.trust === OFFLINE ? OFFLINE.label : 'Connecting';
+  });
+</script>
+
+<Icon name="off" small /><span>{reason}. Last updated {fullTime(savedMs * 1_000, now.ms)}.</span>
