@@ -1,5 +1,6 @@
-/** Stores each room's draft for this tab only, so that a reload does not lose unsent text. */
+/** Stores each room's draft, so that a reload does not lose unsent text. */
 
+import { isInstalled } from './home-screen.ts';
 import { scoped } from './scope.ts';
 
 type Drafts = Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>;
@@ -14,6 +15,34 @@ export type Edit = { index: number; text: string; isOpen: boolean };
 const textPlace = (room: string) => scoped(`outvote.draft.${room}`);
 const replyPlace = (room: string) => scoped(`outvote.reply.${room}`);
 const editPlace = (room: string) => scoped(`outvote.edit.${room}`);
+
+const KINDS = ['draft', 'draft-told', 'reply', 'edit', 'open-room'];
+
+const draftNamesIn = (store: Storage) =>
+  Object.keys(store).filter((name) => KINDS.some((kind) => name.startsWith(scoped(`outvote.${kind}.`))));
+
+/**
+ * Each tab has its own drafts. Those of the installed app must outlive its window, which a phone
+ * closes without asking.
+ */
+export const draftStore = (): Storage => (isInstalled() ? localStorage : sessionStorage);
+
+/** Deletes this tab's state and the installed app's drafts, when the browser changes its user. */
+export function clearDrafts(): void {
+  draftNamesIn(localStorage).forEach((name) => localStorage.removeItem(name));
+  sessionStorage.clear();
+}
+
+/**
+ * Moves a window's drafts to the installed app's storage. They were typed in an earlier version, or
+ * in the tab that became the app's window.
+ */
+export function moveDraftsToInstalledApp(): void {
+  for (const name of isInstalled() ? draftNamesIn(sessionStorage) : []) {
+    localStorage.setItem(name, sessionStorage.getItem(name) ?? '');
+    sessionStorage.removeItem(name);
+  }
+}
 
 export function readDraft(room: string, store: Drafts): Written {
   const reply = store.getItem(replyPlace(room));

@@ -3,7 +3,16 @@
  * Safari's engine. Web apps on the home screen or in a Mac's Dock are exempt.
  */
 
+import { once } from './once.ts';
+
 type Browser = Pick<Navigator, 'userAgent' | 'maxTouchPoints'> & { standalone?: boolean };
+
+/** Whether the web app was started from a home screen or a dock. */
+export const isInstalled = once(
+  () =>
+    'matchMedia' in globalThis &&
+    (matchMedia('(display-mode: standalone)').matches || (navigator as Browser).standalone === true),
+);
 
 /**
  * Returns the browser's name if it will delete the user's key, and whether to suggest the Dock

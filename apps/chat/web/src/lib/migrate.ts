@@ -3,10 +3,12 @@
  * reads settings.
  */
 
+import { moveDraftsToInstalledApp } from './drafts.ts';
 import { inheritSettings } from './scope.ts';
 
 try {
   inheritSettings(localStorage, sessionStorage);
+  moveDraftsToInstalledApp();
 } catch {
   // The storage is full, so the settings start from their defaults.
 }

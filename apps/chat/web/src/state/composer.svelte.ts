@@ -3,7 +3,7 @@
  * not discard the others.
  */
 
-import { type Edit, saveDraft, saveEdit, readDraft, readEdit, type Written } from '../lib/drafts.ts';
+import { draftStore, type Edit, saveDraft, saveEdit, readDraft, readEdit, type Written } from '../lib/drafts.ts';
 import type { Upload } from './upload.svelte.ts';
 
 export class ComposerState {
@@ -19,8 +19,8 @@ export class ComposerState {
 
   constructor(room: string) {
     this.#room = room;
-    ({ text: this.#draft, reply: this.#reply } = readDraft(room, sessionStorage));
-    this.#edit = readEdit(room, sessionStorage);
+    ({ text: this.#draft, reply: this.#reply } = readDraft(room, draftStore()));
+    this.#edit = readEdit(room, draftStore());
   }
 
   /** The text in the input field: the edit if one is open, and otherwise the draft. */
@@ -134,7 +134,7 @@ export class ComposerState {
       .map((one) => one.text)
       .filter(Boolean)
       .join('\n');
-    saveDraft(this.#room, { text, reply: all.find((one) => one.reply !== null)?.reply ?? null }, sessionStorage);
-    saveEdit(this.#room, this.#edit, sessionStorage);
+    saveDraft(this.#room, { text, reply: all.find((one) => one.reply !== null)?.reply ?? null }, draftStore());
+    saveEdit(this.#room, this.#edit, draftStore());
   }
 }

@@ -3,7 +3,7 @@
  * the sentence would be sent to the other room, possibly without encryption.
  */
 
-import { saveOpenRoom, readOpenRoom } from '../lib/drafts.ts';
+import { draftStore, saveOpenRoom, readOpenRoom } from '../lib/drafts.ts';
 import type { Chat } from './chat.svelte.ts';
 import { view } from './view.svelte.ts';
 
@@ -42,7 +42,7 @@ export function showRoom(chat: Chat, name: string | null): void {
   const { rooms, sender } = chat;
   view.isAtList = name === null && !view.isTyping;
   const previous = rooms.current;
-  const wanted = name ?? previous?.name ?? readOpenRoom(chat.me, sessionStorage) ?? rooms.list[0]?.name;
+  const wanted = name ?? previous?.name ?? readOpenRoom(chat.me, draftStore()) ?? rooms.list[0]?.name;
   if (wanted === undefined || wanted === previous?.name) {
     return;
   }
@@ -50,7 +50,7 @@ export function showRoom(chat: Chat, name: string | null): void {
   if (previous?.isLost && previous.composer.text === '' && !sender.waiting.some(({ room }) => room === previous.name)) {
     rooms.forget(previous.name);
   }
-  saveOpenRoom(chat.me, wanted, sessionStorage);
+  saveOpenRoom(chat.me, wanted, draftStore());
   void rooms.open(wanted);
 }
 
@@ -59,7 +59,7 @@ export function closeRoom(chat: Chat, name: string): void {
   const wasOpen = chat.rooms.current?.name === name;
   chat.rooms.forget(name);
   if (wasOpen) {
-    saveOpenRoom(chat.me, '', sessionStorage);
+    saveOpenRoom(chat.me, '', draftStore());
     [view.panel, view.isTyping] = [null, false];
     view.go(location.pathname + location.search);
     chat.follow();

@@ -5,6 +5,7 @@
 
 import { toHex } from '../bytes.ts';
 import { STORES, transact } from '../database.ts';
+import { clearDrafts } from '../drafts.ts';
 import { readSetting } from '../settings.ts';
 import { scoped } from '../scope.ts';
 
@@ -49,7 +50,7 @@ export async function wipe(owner: Owner): Promise<void> {
     name.startsWith('outvote.replaced.') && mentions(name, owner.clusters) && mentions(name, others);
   const names = Object.keys(localStorage).filter((name) => (isOwned(name) && !NEEDED.test(name)) || isRestored(name));
   [...names, ...SETTINGS.map((name) => scoped(`outvote.${name}`))].forEach((name) => localStorage.removeItem(name));
-  sessionStorage.clear();
+  clearDrafts();
 }
 
 /** Repeats the wipe that is noted under this name in `localStorage`, and removes the note. */

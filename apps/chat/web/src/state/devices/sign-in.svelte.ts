@@ -15,6 +15,7 @@ import { bytesOf, MAX_DEVICES } from '../../lib/devices/list.ts';
 import type { DeviceRecord, DeviceChain } from '../../lib/devices/lists.ts';
 import { nextList } from '../../lib/devices/plans.ts';
 import { saveSetting, readSetting } from '../../lib/settings.ts';
+import { clearDrafts } from '../../lib/drafts.ts';
 import { makeNextKey, nextKey, type SigningKey, settleNextKey } from '../../lib/keys.ts';
 import type { Signer } from '../../lib/request.ts';
 import { pairOf } from '../../lib/encryption/hpke.ts';
@@ -85,7 +86,7 @@ async function adopt(chat: Chat, key: SigningKey): Promise<boolean> {
   // counts as read.
   clearReadPositions(clusterOf(chat), localStorage, record?.by === 'device');
   if (key.person !== chat.me) {
-    sessionStorage.clear();
+    clearDrafts();
   }
   // The handshake has authenticated the name. After a recovery only the replicas know it.
   if (record?.by === 'device') {

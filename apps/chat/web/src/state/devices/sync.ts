@@ -5,7 +5,7 @@
  */
 
 import { linesOf, type Note, notesIn } from '../../lib/devices/notes.ts';
-import { saveDraft, readDraft, type Written } from '../../lib/drafts.ts';
+import { draftStore, saveDraft, readDraft, type Written } from '../../lib/drafts.ts';
 import { saveSetting, readSetting } from '../../lib/settings.ts';
 import { scoped } from '../../lib/scope.ts';
 import { coalesced } from '../../lib/tasks.ts';
@@ -67,15 +67,15 @@ export class DeviceSync {
   }
 
   /**
-   * Returns the `sessionStorage` key for the draft that this tab last sent or received. Each tab
-   * has its own drafts.
+   * Returns the storage key for the draft that this tab last sent or received. It is stored with
+   * the drafts.
    */
   #agreedPlace(room: string): string {
     return scoped(`outvote.draft-told.${room}`);
   }
 
   #agreed(room: string): string {
-    return sessionStorage.getItem(this.#agreedPlace(room)) ?? spelled(NO_DRAFT);
+    return draftStore().getItem(this.#agreedPlace(room)) ?? spelled(NO_DRAFT);
   }
 
   readonly #poll = coalesced(async () => {
@@ -136,12 +136,12 @@ export class DeviceSync {
       if (note.kind !== 'draft' || spelled(note) === agreed) {
         continue;
       }
-      if (spelled(readDraft(note.room, sessionStorage)) === agreed) {
-        saveDraft(note.room, note, sessionStorage);
+      if (spelled(readDraft(note.room, draftStore())) === agreed) {
+        saveDraft(note.room, note, draftStore());
         rooms.opened.find(({ name }) => name === note.room)?.composer.takeDraft(note);
         void rooms.refresh();
       }
-      sessionStorage.setItem(this.#agreedPlace(note.room), spelled(note));
+      draftStore().setItem(this.#agreedPlace(note.room), spelled(note));
     }
   }
 
@@ -150,7 +150,7 @@ export class DeviceSync {
     const { rooms, encryption } = this.#chat;
     const published = this.#load();
     return rooms.list.flatMap(({ name: room }): Note[] => {
-      const [next, level, draft] = [rooms.reading.next(room), levelIn(room), readDraft(room, sessionStorage)];
+      const [next, level, draft] = [rooms.reading.next(room), levelIn(room), readDraft(room, draftStore())];
       // Skip the notebook's own read position, because every update would move it again.
       const isFurther = room !== encryption.notebook && next > (all ? 0 : valueOf(published, 'read', room));
       return [
@@ -180,7 +180,7 @@ export class DeviceSync {
     for (const note of notes) {
       published.notes.set(nameOf(note.kind, note.room), note);
       if (note.kind === 'draft') {
-        sessionStorage.setItem(this.#agreedPlace(note.room), spelled(note));
+        draftStore().setItem(this.#agreedPlace(note.room), spelled(note));
       }
     }
     this.#save(published);
