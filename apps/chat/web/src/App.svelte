@@ -1,21 +1,27 @@
 <script lang="ts">
   import ChatPage from './components/ChatPage.svelte';
   import { escapeName } from './lib/escape.ts';
+  import { isInstalled } from './lib/home-screen.ts';
   import { storeApp } from './lib/service-worker.ts';
   import { lazy } from './state/lazy.svelte.ts';
   import { Startup } from './state/startup.svelte.ts';
+  import { view } from './state/view.svelte.ts';
 
   const startup = new Startup();
   let { phase } = $derived(startup);
 
   void startup.start();
   lazy.loadWhenIdle();
+  // A browser that refused persistent storage at registration may grant it to an installed app.
+  if (isInstalled()) {
+    void navigator.storage?.persist().catch(() => false);
+  }
 
   // Store the web app after it has loaded, and check for updates whenever the user returns to it.
   let visibility = $state<DocumentVisibilityState>('visible');
   $effect(() => {
     if (phase.kind === 'ready' && visibility === 'visible') {
-      void storeApp();
+      void storeApp().then((hasUpdate) => (view.hasUpdate ||= hasUpdate));
     }
   });
 </script>

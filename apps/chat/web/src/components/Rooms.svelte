@@ -2,7 +2,7 @@
   import { decodeContent } from '../lib/chat/content.ts';
   import type { RoomInfo } from '../lib/chat/rooms.ts';
   import { previewOf } from '../lib/chat/titles.ts';
-  import { readDraft } from '../lib/drafts.ts';
+  import { draftStore, readDraft } from '../lib/drafts.ts';
   import { escapeName } from '../lib/escape.ts';
   import { machineTime, shortTime } from '../lib/times.ts';
   import { blocked } from '../state/blocked.svelte.ts';
@@ -18,6 +18,7 @@
   import Icon from './Icon.svelte';
   import OfflineLabel from './OfflineLabel.svelte';
   import StatusIcon from './StatusIcon.svelte';
+  import UpdateOffer from './UpdateOffer.svelte';
 
   const chat = getChat();
 
@@ -39,7 +40,7 @@
 
   function preview(room: RoomInfo): string {
     const opened = rooms.opened.find((other) => other.name === room.name);
-    const draft = (opened?.composer.draft ?? readDraft(room.name, sessionStorage).text).trim();
+    const draft = (opened?.composer.draft ?? readDraft(room.name, draftStore()).text).trim();
     if (draft !== '' && opened !== rooms.current) {
       return `Draft: ${draft.slice(0, 80)}`;
     }
@@ -139,6 +140,8 @@
   </nav>
   {#if rooms.savedMs !== null}
     <p class="slot" role="status"><OfflineLabel savedMs={rooms.savedMs} /></p>
+  {:else if isFullWidth && view.hasUpdate}
+    <p class="slot" role="status"><UpdateOffer /></p>
   {/if}
   {#if isFullWidth && !chat.committee.demo && lazy.parts !== null}<p class="told" role="status">
       <lazy.parts.ApprovalPrompt />

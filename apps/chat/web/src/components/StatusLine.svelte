@@ -10,6 +10,7 @@
   import LazyDeviceReminder from './devices/LazyDeviceReminder.svelte';
   import Icon from './Icon.svelte';
   import OfflineLabel from './OfflineLabel.svelte';
+  import UpdateOffer from './UpdateOffer.svelte';
 
   const chat = getChat();
 
@@ -53,7 +54,7 @@
 </script>
 
 <div class="slot" role="status">
-  {#if room.savedMs !== null}
+  {#if room.savedMs !== null && chat.committeeFollower.fork === null}
     <OfflineLabel savedMs={room.savedMs} />
     <span class="desk">What you write will be sent later.</span>
   {:else if demo.restart !== null && lazy.parts !== null}
@@ -124,7 +125,9 @@
 </div>
 
 {#snippet normalStatus()}
-  {#if notificationSettings.isRefused && notificationSettings.permission === 'denied'}
+  {#if view.hasUpdate}
+    <UpdateOffer />
+  {:else if notificationSettings.isRefused && notificationSettings.permission === 'denied'}
     <span>Your browser blocks notifications.</span>
     <button class="link" onclick={() => (view.dialog = { kind: 'notices' })}>What to do</button>
   {:else if chat.agreed !== null && notificationSettings.isUndecided && !notificationSettings.isRefused}

@@ -1,6 +1,8 @@
 /** Registers the service worker, whose source is in `src/worker`. */
 
+import { BUILD_LOCK } from '../worker/locks.ts';
 import { baseUrl } from './base-url.ts';
+import { once } from './once.ts';
 
 /** The Trusted Types policy that the content security policy allows for the worker's URL. */
 const POLICY = 'outvote-worker';
@@ -19,27 +21,59 @@ export async function registerWorker(): Promise<ServiceWorkerRegistration> {
   script ??= trustedTypes?.createPolicy(POLICY, { createScriptURL: () => url }).createScriptURL(url) ?? url;
   const registration = await navigator.serviceWorker.register(script);
   // `serviceWorker.ready` would accept the worker of another chat, served from a parent path.
-  const worker = registration.installing ?? registration.waiting;
-  while (registration.active === null && worker !== null && worker.state !== 'redundant') {
-    await new Promise((resolve) => worker.addEventListener('statechange', resolve, { once: true }));
+  if (registration.active === null) {
+    await installation(registration);
   }
   return registration;
+}
+
+/** Waits until a new version of the worker, if there is one, is active or has failed. */
+async function installation({ installing, waiting }: ServiceWorkerRegistration): Promise<void> {
+  const worker = installing ?? waiting;
+  while (worker !== null && ['parsed', 'installing', 'installed'].includes(worker.state)) {
+    await new Promise((resolve) => worker.addEventListener('statechange', resolve, { once: true }));
+  }
 }
 
 /** The worker stores the web app only over HTTPS, so only there can it start offline. */
 export const isAppStorable = () => location.protocol === 'https:';
 
 /**
- * On HTTPS, makes the worker store the server's current version of the web app and its headers.
+ * Returns the URLs of this tab's script and styles, which identify its build. The worker keeps that
+ * build for as long as the tab holds their locks.
  */
-export async function storeApp(): Promise<void> {
+const claimOwnFiles = once(() => {
+  const elements = document.querySelectorAll<HTMLScriptElement | HTMLLinkElement>('script[src], link[rel=stylesheet]');
+  const urls = [...elements]
+    .map((one) => ('src' in one ? one.src : one.href))
+    .filter((url) => url.startsWith(`${baseUrl()}/assets/`));
+  for (const url of urls) {
+    navigator.locks?.request(BUILD_LOCK + url, { mode: 'shared' }, () => new Promise(() => undefined)).catch(() => undefined);
+  }
+  return urls;
+});
+
+/**
+ * On HTTPS, makes the worker store the server's current version of the web app and its headers.
+ * Returns true if that version is completely stored and is not the one that this tab runs.
+ */
+export async function storeApp(): Promise<boolean> {
+  if (!isAppStorable()) {
+    return false;
+  }
   try {
-    if (isAppStorable()) {
-      const registration = await registerWorker();
-      registration.active?.postMessage('store');
-      await registration.update();
-    }
+    const ownFiles = claimOwnFiles();
+    const registration = await registerWorker();
+    await registration.update();
+    await installation(registration);
+    const stored = await new Promise<string[] | null>((resolve) => {
+      const { port1, port2 } = new MessageChannel();
+      port1.onmessage = ({ data }: MessageEvent<string[] | null>) => resolve(data);
+      registration.active?.postMessage('store', [port2]);
+    });
+    return stored !== null && ownFiles.some((url) => !stored.includes(url));
   } catch {
     // The server is down, or the browser has no service workers. The web app works without a copy.
+    return false;
   }
 }

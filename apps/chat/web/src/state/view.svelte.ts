@@ -40,6 +40,8 @@ export class View {
   line = $state.raw<MessageAddress | null>(null);
   /** Whether the list of replicas under the status chip is open. */
   isAskingMachines = $state(false);
+  /** Whether another version of the web app is stored, and a reload would switch to it. */
+  hasUpdate = $state(false);
   /** The message to scroll to once its room is open, for example a search result. */
   target = $state.raw<MessageAddress | null>(null);
   /** On a phone, whether the room list is shown instead of a room. */

@@ -18,7 +18,11 @@ if (self.location.protocol === 'https:') {
   const app = new StoredApp(self.registration.scope, BUILD);
   self.addEventListener('install', (event) => event.waitUntil(app.store()));
   self.addEventListener('activate', (event) => event.waitUntil(self.clients.claim()));
-  self.addEventListener('message', (event) => event.data === 'store' && event.waitUntil(app.store()));
+  self.addEventListener('message', (event) => {
+    if (event.data === 'store') {
+      event.waitUntil(app.store().then((files) => event.ports[0]?.postMessage(files)));
+    }
+  });
   self.addEventListener('fetch', (event) => {
     const response = app.respond(event.request);
     if (response !== null) {

@@ -5,6 +5,8 @@
  * Each build has its own cache. Its start page is stored last, and so marks it as complete.
  */
 
+import { BUILD_LOCK } from './locks.ts';
+
 /** A build's ID, and the Subresource Integrity digest of each file by its relative path. */
 export type Build = { id: string; files: Record<string, string> };
 
@@ -26,7 +28,7 @@ export class StoredApp {
   /** Caches belong to the origin, which may serve several chats below different paths. */
   readonly #prefix: string;
   readonly #cacheName: string;
-  #storing: Promise<void> | null = null;
+  #storing: Promise<string[] | null> | null = null;
 
   constructor(scope: string, build: Build) {
     [this.#scope, this.#build, this.#prefix] = [scope, build, `outvote.app ${scope} `];
@@ -35,12 +37,13 @@ export class StoredApp {
 
   /**
    * Downloads this build's missing files, and refreshes the start page's headers, whose content
-   * security policy lists the current members. It never rejects: after a failure the previous build
-   * stays in use, notifications keep working, and the next call continues the download.
+   * security policy lists the current members. Returns the files' URLs, or `null` after a failure.
+   * The previous build then stays in use, and the next call continues the download.
    */
-  store(): Promise<void> {
+  store(): Promise<string[] | null> {
     return (this.#storing ??= this.#download()
-      .catch(() => undefined)
+      .then(() => Object.keys(this.#build.files).map((path) => this.#urlOf(path)))
+      .catch(() => null)
       .finally(() => (this.#storing = null)));
   }
 
@@ -107,16 +110,28 @@ export class StoredApp {
     return new Response(await response.blob(), response);
   }
 
-  /** Keeps the previous complete build, because open tabs still load its files on demand. */
+  /**
+   * Keeps the builds that open tabs have locked, because they still load files on demand. The
+   * previous complete build always stays, because a tab takes its locks only after it has started.
+   */
   async #deleteOldBuilds(): Promise<void> {
+    const locks = (await navigator.locks?.query())?.held ?? [];
+    const urls = locks.flatMap(({ name }) => (name?.startsWith(BUILD_LOCK) ? name.slice(BUILD_LOCK.length) : []));
+    let needed = await this.#missingIn(this.#cacheName, urls);
     let hasKeptOne = false;
     for (const name of await this.#otherCaches()) {
-      if (!hasKeptOne && (await this.#isComplete(name))) {
-        hasKeptOne = true;
+      const missing = await this.#missingIn(name, needed);
+      if ((!hasKeptOne || missing.length < needed.length) && (await this.#isComplete(name))) {
+        [hasKeptOne, needed] = [true, missing];
       } else {
         await caches.delete(name);
       }
     }
+  }
+
+  async #missingIn(cacheName: string, urls: readonly string[]): Promise<string[]> {
+    const found = await Promise.all(urls.map((url) => caches.match(url, { ...MATCH, cacheName })));
+    return urls.filter((_, at) => found[at] === undefined);
   }
 
   async #isComplete(cacheName: string): Promise<boolean> {
