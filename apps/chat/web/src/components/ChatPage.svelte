@@ -24,6 +24,8 @@
   const unreadIn = (list: readonly RoomInfo[]) =>
     list.reduce((sum, room) => sum + (notificationSettings.level(room) === 'never' ? 0 : rooms.unread(room)), 0);
   let unread = $derived(unreadIn(rooms.list));
+  /** The number on the app's icon counts only the messages that cause a notification. */
+  let badge = $derived(rooms.list.reduce((sum, room) => sum + notificationSettings.countWanted(room, rooms.unread(room)), 0));
   let unreadElsewhere = $derived(unreadIn(rooms.list.filter(({ name }) => name !== rooms.current?.name)));
   let at = $derived(view.isAtList ? 'list' : view.panel === 'stage' ? 'sheet' : view.panel === 'details' ? 'details' : 'room');
 
@@ -54,6 +56,9 @@
   $effect(() => {
     void [rooms.list, rooms.reading.places];
     void chat.notifier.follow();
+  });
+  $effect(() => {
+    void navigator.setAppBadge?.(chat.isOutside ? 0 : badge).catch(() => undefined);
   });
   $effect(() => {
     if (chat.devices.isRevoked) {

@@ -62,6 +62,11 @@ export class NotificationSettings {
     return !blocked.has(key) && (level === 'always' || (level === 'mentions' && notify.includes(me)));
   }
 
+  /** Returns how many of a room's unread messages qualify for a notification. */
+  countWanted(room: Room & Pick<RoomInfo, 'mentions'>, unread: number): number {
+    return { always: unread, mentions: Math.min(room.mentions, unread), never: 0 }[this.level(room)];
+  }
+
   /** True if neither the user nor the browser has decided yet whether to allow notifications. */
   get isUndecided(): boolean {
     return this.permission === 'default' && !this.#isDeclined;

@@ -1,7 +1,7 @@
 /**
  * Keeps a copy of the user's rooms, and reads it while no replica responds. The copy is only
- * displayed: no decision about keys, devices or sending uses it. The public methods never reject,
- * because the chat works without a copy.
+ * displayed: key rotation and encryption never use its encryption states or device lists. The
+ * public methods never reject, because the chat works without a copy.
  */
 
 import { toHex } from '../lib/bytes.ts';
@@ -86,6 +86,8 @@ export class OfflineCopy {
         if (error instanceof UnreachableError) {
           return;
         }
+        // The saved entries may include one that has since been deleted.
+        await this.#store.deletePage(info.name).catch(() => undefined);
       }
     }
   });

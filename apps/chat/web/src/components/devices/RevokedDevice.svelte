@@ -10,7 +10,7 @@
   import { changeList } from '../../state/devices/changes.ts';
 
   /**
-   * The screen of a revoked device. It deletes no data, because a thief with one phone could
+   * The screen of a revoked device. It deletes no keys, because a thief with one phone could
    * otherwise wipe all the other devices.
    */
   const chat = getChat();
@@ -52,8 +52,8 @@
 <h1>This device was removed</h1>
 <p class="lead">
   {#if by?.isCode === true}Your recovery code{:else}<bdi>{deviceName(by ?? { label: '' })}</bdi>{/if} removed it
-  {fullTime(own?.revocation?.timeUs ?? 0)}. This device can no longer read or write as <bdi>{name}</bdi>. Nothing was deleted
-  here.
+  {fullTime(own?.revocation?.timeUs ?? 0)}. This device can no longer read or write as <bdi>{name}</bdi>. Its keys were not
+  deleted.
   {#if use !== undefined}Your recovery code was used by <bdi>{user}</bdi>, {fullTime(use.timeUs)}.{/if}
 </p>
 <div class="ways">
