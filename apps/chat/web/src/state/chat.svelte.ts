@@ -162,13 +162,19 @@ export class Chat {
     await chat.rooms.restore();
     void chat.#live.survey();
     chat.#begin(connected);
-    // An iPhone's home screen icon opens the invitation with which it was added. Checking it needs
-    // the replicas.
-    const hasInvitation = chat.invitationFlow.invitation !== null;
-    showRoom(chat, hasInvitation || chat.devices.signInMethod !== null ? null : namedRoom());
+    // A home screen icon opens the invitation with which it was added. Checking that needs the
+    // replicas, so it stays out of the address until they respond.
+    const invitation = chat.invitationFlow.invitation === null ? null : location.hash;
+    if (invitation !== null) {
+      chat.invitationFlow.end();
+    }
+    chat.follow();
     void connected.then(() => {
       void chat.committeeFollower.profiles.refresh();
-      return hasInvitation && chat.follow();
+      if (invitation !== null && location.hash === '') {
+        history.replaceState(history.state, '', invitation);
+        chat.follow();
+      }
     });
     return chat;
   }
