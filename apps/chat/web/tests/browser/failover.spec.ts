@@ -5,26 +5,16 @@ import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, type Page, test } from '@playwright/test';
-import { complaints } from '../support/axe.ts';
 import { Demo } from '../support/demo.ts';
 import { ADA, BEN, HttpsChat, PHONE } from '../support/https-chat.ts';
-import { createCertificate, expectStored } from '../support/https.ts';
+import { createCertificate, expectStored, savedText } from '../support/https.ts';
+import { look } from '../support/look.ts';
 import { composer, expectNoProblems, lines, openPage, post, register, waiting, write } from '../support/page.ts';
 import { freePorts } from '../support/ports.ts';
 import { PrivateCluster } from '../support/private.ts';
 
 const press = (page: Page, name: string | RegExp) => page.getByRole('button', { name }).click();
 const dialog = (page: Page) => page.locator('dialog[open]');
-
-/** Checks a screen's accessibility, and saves it in both colour schemes if a folder is given. */
-async function look(page: Page, state: string): Promise<void> {
-  expect.soft(await complaints(page), state).toEqual([]);
-  const folder = process.env['OUTVOTE_PICTURES'];
-  for (const colorScheme of folder === undefined ? [] : (['dark', 'light'] as const)) {
-    await page.emulateMedia({ colorScheme });
-    await page.screenshot({ path: `${folder}/${state}-${colorScheme}.png` });
-  }
-}
 
 /** Starts a new replica, has the given members approve it, and waits until it is a member. */
 async function admit(cluster: PrivateCluster, command: string[], members: number[]): Promise<void> {
@@ -56,13 +46,15 @@ async function joinOverHttps({ cluster, ports, certificate }: HttpsChat, link: s
 }
 
 async function withoutSecondMember(page: Page, cluster: PrivateCluster): Promise<void> {
+  await expect.poll(() => savedText(page)).toContain('hello');
   cluster.signal(0, 'SIGSTOP');
   await write(page, 'anybody there?');
   await expect(page.locator('.slot')).toContainText('Ada’s machine is not responding');
   await expect(waiting(page)).toContainText('Will be sent when the machine is back');
   await look(page, 'down');
   await page.reload({ waitUntil: 'commit' });
-  await expect(page.getByRole('heading')).toHaveText('Ada’s machine is not responding');
+  await expect(page.locator('main .slot')).toContainText('Ada’s machine is not responding. Last updated');
+  await expect(lines(page, 'hello')).toBeVisible();
   await look(page, 'down-reloaded');
   cluster.signal(0, 'SIGCONT');
   await expect(lines(page, 'anybody there?')).toHaveCount(1);
@@ -84,7 +76,7 @@ async function withSecondMember(page: Page, cluster: PrivateCluster): Promise<vo
   await exchange('after a reload');
 }
 
-async function move(page: Page): Promise<void> {
+async function move(page: Page): Promise<Page> {
   await expect(page.locator('.slot')).toContainText('has left the chat');
   await post(page, 'from a removed address');
   await look(page, 'left');
@@ -103,6 +95,23 @@ async function move(page: Page): Promise<void> {
   await expect(dialog(page)).toContainText(`open the chat at ${BEN}`);
   await look(page, 'move-done');
   await expect(moved.getByRole('button', { name: 'Your profile, Mira' })).toBeVisible();
+  return moved;
+}
+
+async function revoke(page: Page, from: Page): Promise<void> {
+  expect(await savedText(page)).toContain('hello');
+  await press(from, /^Your profile/);
+  await dialog(from)
+    .getByRole('button', { name: /^Remove / })
+    .click();
+  await expect(dialog(from)).toContainText('Lost your');
+  await dialog(from)
+    .getByRole('button', { name: /^Remove / })
+    .click();
+  await page.bringToFront();
+  await expect(page.getByRole('heading', { name: 'This device was removed' })).toBeVisible();
+  await expect.poll(() => savedText(page)).toBe('[]');
+  await look(page, 'revoked');
 }
 
 test('a phone stays connected when the machine that served its web app dies, and moves to another', async ({ launchOptions }) => {
@@ -136,7 +145,8 @@ test('a phone stays connected when the machine that served its web app dies, and
     await page.goto('about:blank');
     await admit(cluster, ['replace', '0'], [1, 2, 3]);
     await openPage(page, `${ADA}/#lobby`);
-    await test.step('after the dead machine was replaced, the user moves to another', () => move(page));
+    const moved = await test.step('after the dead machine was replaced, the user moves to another', () => move(page));
+    await test.step('a revoked device deletes its offline copy', () => revoke(page, moved));
     expectNoProblems();
   } finally {
     await chat.stop();

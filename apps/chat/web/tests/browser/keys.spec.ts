@@ -1,8 +1,11 @@
 /** The visitor's key, in browsers that keep it well, badly, or not at all. */
 
+import * as ed25519 from '@noble/ed25519';
 import { expect, type Page, test } from '@playwright/test';
+import { toHex } from '../../src/lib/bytes.ts';
 import { makeCluster } from '../support/cluster.ts';
 import { Gateways } from '../support/gateway.ts';
+import { look } from '../support/look.ts';
 import { closePages, expectNoProblems, lines, openPage, post, register, title, write } from '../support/page.ts';
 
 let gateways: Gateways;
@@ -192,11 +195,57 @@ test('a database that the browser closed during sleep is opened again', async ({
   }
 });
 
+test('the released database is used as it is, while a tab of that version holds it open', async ({ page, context }) => {
+  const old = await context.newPage();
+  await old.goto(`${gateways.url(0)}/licences.txt`);
+  const secret = new Uint8Array(32).fill(7);
+  const key = { kind: 'secret', publicKey: ed25519.getPublicKey(secret), secret };
+  const cluster = toHex(makeCluster('keys').committee.cluster);
+  // All released versions open version 1. The first one does not close it for an upgrade.
+  const openReleased = () =>
+    old.evaluateHandle(
+      ([key, cluster]) => {
+        const request = indexedDB.open('outvote', 1);
+        request.onupgradeneeded = () => {
+          request.result.createObjectStore('keys').put(key, cluster);
+          ['sessions', 'outbox'].forEach((name) => request.result.createObjectStore(name));
+        };
+        return new Promise<IDBDatabase>((resolve, reject) => {
+          [request.onsuccess, request.onerror] = [() => resolve(request.result), () => reject(request.error)];
+        });
+      },
+      [key, cluster] as const,
+    );
+  await openReleased();
+  await openPage(page, gateways.url(0));
+  await register(page, 'ada');
+  await post(page, 'hello');
+  expect(await page.evaluate((name) => localStorage.getItem(name), `outvote.name.${cluster}.${toHex(key.publicKey)}`)).toBe(
+    'ada',
+  );
+  expect(await (await openReleased()).evaluate(({ version }) => version)).toBe(1);
+});
+
+test('the keys stay readable after a later version has added a store to the database', async ({ page }) => {
+  await openPage(page, gateways.url(0));
+  await register(page, 'ada');
+  await page.evaluate(async () => {
+    const upgrade = indexedDB.open('outvote', 2);
+    upgrade.onupgradeneeded = () => upgrade.result.createObjectStore('later');
+    await new Promise((resolve) => (upgrade.onsuccess = resolve));
+  });
+  await post(page, 'in the open tab');
+  await page.reload();
+  await post(page, 'after a reload');
+});
+
 test('Safari users see a hint about the home screen, whose icon opens the address that was added', async ({ browser }) => {
   const userAgent = 'Mozilla/5.0 (iPhone; CPU iPhone OS 18_1 like Mac OS X) AppleWebKit/605.1.15 Version/18.1 Safari/604.1';
-  const page = await (await browser.newContext({ userAgent })).newPage();
+  const page = await (await browser.newContext({ userAgent, viewport: { width: 390, height: 760 } })).newPage();
   await openPage(page, `${gateways.url(0)}/#attic`);
   await expect(page.locator('.hint')).toContainText('Safari signs you out and deletes your key if you do not visit for a week.');
+  await expect(page.locator('.hint')).toContainText('Do that first, and continue there.');
+  await look(page, 'home-screen');
   const { errors, manifest } = await (await page.context().newCDPSession(page)).send('Page.getAppManifest');
   expect([errors, manifest.display, manifest.startUrl]).toEqual([[], 'kStandalone', page.url()]);
 });

@@ -1,64 +1,8 @@
 /** The service worker's updates and fallbacks, with the built web app below a path over HTTPS. */
 
-import { createHash } from 'node:crypto';
-import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { createServer } from 'node:https';
-import type { AddressInfo, Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { extname, join } from 'node:path';
 import { expect, type Page, test } from '@playwright/test';
-import { createCertificate, expectStored, launchBrowser, storedBuilds } from '../support/https.ts';
-
-const [DIST, PATH] = ['../dist', '/family/'];
-const TYPES: Record<string, string> = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css' };
-const integrityOf = (text: string) => `sha256-${createHash('sha256').update(text).digest('base64')}`;
-
-/** Serves the built files as a replica behind a proxy would, and fails as a test instructs. */
-class Site {
-  /** The build's ID, which is also its page's title. `released` has the released worker. */
-  version = 'released';
-  failure: number | 'silence' | 'reset' | null = null;
-  /** A file that is served with the wrong content. */
-  damaged = '';
-  /** Stands for the headers that change with the committee. */
-  header = 'first';
-  /** The connections that got no response. */
-  readonly silent: Socket[] = [];
-
-  respond({ url = '', socket }: IncomingMessage, response: ServerResponse): void {
-    const path = url.slice(PATH.length) || 'index.html';
-    if (this.failure === 'reset') {
-      socket.destroy();
-    } else if (this.failure === 'silence') {
-      this.silent.push(socket);
-    } else if (typeof this.failure === 'number' || !/\.\w+$/.test(path) || !url.startsWith(PATH)) {
-      response.writeHead(Number(this.failure) || 404).end('an error page');
-    } else {
-      const headers = {
-        'content-type': TYPES[extname(path)] ?? 'image/png',
-        'cache-control': 'no-store',
-        'x-members': this.header,
-      };
-      response.writeHead(200, headers).end(path === this.damaged ? 'damaged' : this.#content(path));
-    }
-  }
-
-  #content(path: string): string | Buffer {
-    const original = readFileSync(`${DIST}/index.html`, 'utf8');
-    const page = original.replace('<title>Outvote', `<title>${this.version}`);
-    if (path !== 'notifications.js') {
-      return path === 'index.html' ? page : readFileSync(`${DIST}/${path}`);
-    }
-    if (this.version === 'released') {
-      return readFileSync('tests/support/released-worker.js');
-    }
-    const worker = readFileSync(`${DIST}/${path}`, 'utf8');
-    return worker.replace(integrityOf(original), integrityOf(page)).replace(/"id":"\w+"/, `"id":"${this.version}"`);
-  }
-}
+import { expectStored, storedBuilds } from '../support/https.ts';
+import { Site, SITE } from '../support/site.ts';
 
 /** Installs the server's worker, as the web app does, and waits until it is active. */
 function update(page: Page): Promise<void> {
@@ -128,19 +72,9 @@ async function check(page: Page, site: Site): Promise<void> {
 test('the service worker stores the web app, updates it safely, and serves it while its server is down', async ({
   launchOptions,
 }) => {
-  const [site, folder] = [new Site(), await mkdtemp(join(tmpdir(), 'outvote-page-'))];
-  const certificate = await createCertificate(folder, ['chat.test']);
-  const tls = { cert: readFileSync(certificate.cert), key: readFileSync(certificate.key) };
-  const server = createServer(tls, (request, response) => site.respond(request, response)).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const browser = await launchBrowser(launchOptions, certificate, { 'chat.test': (server.address() as AddressInfo).port });
-  try {
+  await Site.run(launchOptions, async (site, browser) => {
     const page = await (await browser.newContext({ permissions: ['notifications'] })).newPage();
-    await page.goto(`https://chat.test${PATH}`);
+    await page.goto(SITE);
     await check(page, site);
-  } finally {
-    await browser.close();
-    server.close().closeAllConnections();
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 });

@@ -54,3 +54,18 @@ export async function expectStored(page: Page): Promise<void> {
   await expect.poll(() => storedBuilds(page)).not.toEqual([]);
   await expect.poll(() => page.evaluate(() => navigator.serviceWorker.controller?.state)).toBe('activated');
 }
+
+/** Returns the offline copy as JSON, with the hexadecimal content of its entries decoded. */
+export async function savedText(page: Page): Promise<string> {
+  const json = await page.evaluate(async () => {
+    const result = <T>(request: IDBRequest<T>) =>
+      new Promise<T>((resolve) => (request.onsuccess = () => resolve(request.result)));
+    const database = await result(indexedDB.open('outvote'));
+    const rows = await result(
+      database.transaction('sessions').objectStore('sessions').getAll(IDBKeyRange.bound('saved/', 'saved0')),
+    );
+    database.close();
+    return JSON.stringify(rows);
+  });
+  return json.replace(/(?<="content":")\w+/g, (hex) => Buffer.from(hex, 'hex').toString('latin1'));
+}
