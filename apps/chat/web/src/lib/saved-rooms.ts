@@ -25,8 +25,6 @@ export type SavedList = { rooms: SavedRoom[]; block: number; savedMs: number };
 
 export type SavedPage = EntryPage & {
   savedMs: number;
-  /** The index of the message that the room list shows. */
-  latestIndex: number | null;
   encryption: EncryptionState | null;
   /** For each author in an encrypted room, the devices on each of their verified device lists. */
   devices: Record<string, string[][]>;

@@ -5,8 +5,9 @@
  */
 
 import { toHex } from '../lib/bytes.ts';
+import { decodeContent } from '../lib/chat/content.ts';
 import type { Entry } from '../lib/chat/entries.ts';
-import { withLaterChanges } from '../lib/chat/previews.ts';
+import { isStandalone, withLaterChanges } from '../lib/chat/previews.ts';
 import type { Appearance, RoomInfo } from '../lib/chat/rooms.ts';
 import type { DeviceChain } from '../lib/devices/lists.ts';
 import { listOf } from '../lib/encryption/roster.ts';
@@ -20,6 +21,7 @@ import { EncryptedRoom } from './encryption/room.svelte.ts';
 /** An unchanged room list is saved again at most this often, to update its age. */
 const REFRESH_MS = 60_000;
 
+const isMessage = ({ isHidden, content }: Entry) => !isHidden && isStandalone(decodeContent(content));
 const devicesByList = (chain: DeviceChain) =>
   Array.from({ length: chain.number + 1 }, (_, number) => listOf(chain, number)?.devices ?? []);
 
@@ -106,7 +108,6 @@ export class OfflineCopy {
       entries,
       nextIndex,
       savedMs: Date.now(),
-      latestIndex: info.latest?.index ?? null,
       encryption: encryption.known(name)?.seal ?? null,
       devices: Object.fromEntries(Object.entries(devices).filter(([author]) => entries.some(({ key }) => key === author))),
     };
@@ -143,12 +144,12 @@ export class OfflineCopy {
 
   async #withPreview(info: RoomInfo): Promise<RoomInfo> {
     const page = await this.#store.page(info.name);
-    const at = page?.entries.findIndex(({ index }) => index === page.latestIndex) ?? -1;
+    const at = page?.entries.findLastIndex(isMessage) ?? -1;
     if (page === undefined || at < 0) {
       return info;
     }
     const entries = await this.#decrypt(info.name, { ...page, entries: page.entries.slice(at) });
-    return withLaterChanges({ ...info, latest: entries[0] ?? null }, entries);
+    return withLaterChanges({ ...info, latest: entries.find(isMessage) ?? null }, entries);
   }
 
   /** Returns a room's saved entries, decrypted, or `null` if there are none. */

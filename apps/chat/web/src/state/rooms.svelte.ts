@@ -1,9 +1,9 @@
 /** The user's room list, sorted by latest message, and the room that is currently open. */
 
 import type { EntryPage } from '../lib/chat/responses.ts';
-import { type Content, decodeContent } from '../lib/chat/content.ts';
+import { decodeContent } from '../lib/chat/content.ts';
 import type { Entry } from '../lib/chat/entries.ts';
-import { withLaterChanges, withoutLatest, withText } from '../lib/chat/previews.ts';
+import { isStandalone, withLaterChanges, withoutLatest, withText } from '../lib/chat/previews.ts';
 import { latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
 import type { ChatSource } from '../lib/chat/source.ts';
 import { coalesced } from '../lib/tasks.ts';
@@ -28,9 +28,6 @@ const MAX_BEHIND = 100;
  * one that mentions the user.
  */
 const MAX_NOTIFIED = 3;
-
-const isStandalone = (content: Content) =>
-  ['text', 'file'].includes(content.kind) || (content.kind === 'unknown' && !content.isNote);
 
 export class Rooms {
   list = $state.raw<readonly RoomInfo[]>([]);

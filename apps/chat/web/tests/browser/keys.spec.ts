@@ -195,7 +195,10 @@ test('a database that the browser closed during sleep is opened again', async ({
   }
 });
 
-test('the released database is used as it is, while a tab of that version holds it open', async ({ page, context }) => {
+test('the database is shared with open tabs of released versions, and of versions that add a store', async ({
+  page,
+  context,
+}) => {
   const old = await context.newPage();
   await old.goto(`${gateways.url(0)}/licences.txt`);
   const secret = new Uint8Array(32).fill(7);
@@ -224,19 +227,14 @@ test('the released database is used as it is, while a tab of that version holds 
     'ada',
   );
   expect(await (await openReleased()).evaluate(({ version }) => version)).toBe(1);
-});
+  await old.close();
 
-test('the keys stay readable after a later version has added a store to the database', async ({ page }) => {
-  await openPage(page, gateways.url(0));
-  await register(page, 'ada');
   await page.evaluate(async () => {
     const upgrade = indexedDB.open('outvote', 2);
     upgrade.onupgradeneeded = () => upgrade.result.createObjectStore('later');
     await new Promise((resolve) => (upgrade.onsuccess = resolve));
   });
-  await post(page, 'in the open tab');
-  await page.reload();
-  await post(page, 'after a reload');
+  await post(page, 'after the upgrade');
 });
 
 test('Safari users see a hint about the home screen, whose icon opens the address that was added', async ({ browser }) => {

@@ -61,8 +61,10 @@ async function firstVisit(world: World): Promise<void> {
   }
   await composer(page).fill('half a thought');
   await expect(row(page, 'Attic')).toContainText('welcome to Attic');
-  // The two encrypted rooms were never opened.
-  await expect.poll(async () => (await savedText(page)).match(/"latestIndex":\d+,"encryption":\{/g)).toHaveLength(2);
+  // The two encrypted rooms were never opened. Each has one unread message, of content kind 4.
+  for (const part of ['"unread":1', '"content":"\x04']) {
+    await expect.poll(async () => (await savedText(page)).split(part).length - 1, part).toBe(2);
+  }
   expect(await savedText(page)).toContain('2468');
   expect(await savedText(page)).not.toMatch(/welcome|Climbing|Attic/);
 }
@@ -112,7 +114,7 @@ async function reconnect(world: World, page: Page): Promise<void> {
   await expect(texts(page).filter({ hasText: /hello|2468|public/ })).toHaveText(['hello', 'public one', 'public two']);
   await expect.poll(() => savedText(page)).toContain('public two');
   expect(await savedText(page)).not.toMatch(/2468|private /);
-  expect((await savedText(page)).match(/"latestIndex"/g)).toHaveLength(2);
+  expect((await savedText(page)).match(/"entries"/g)).toHaveLength(2);
 }
 
 async function update({ site }: World, page: Page): Promise<void> {

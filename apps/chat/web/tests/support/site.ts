@@ -74,7 +74,7 @@ export class Site {
     }
   }
 
-  /** Each version has its own title, and its own name for the main style sheet. */
+  /** Each version has its own title, and its own copy of the main style sheet. */
   #content(path: string): string | Buffer {
     const original = readFileSync(`${DIST}/index.html`, 'utf8');
     const [styles = ''] = /assets\/[\w-]+\.css/.exec(original) ?? [];
@@ -88,7 +88,7 @@ export class Site {
     }
     return readFileSync(`${DIST}/${path}`, 'utf8')
       .replace(integrityOf(original), integrityOf(page))
-      .replace(styles, renamed)
+      .replace(new RegExp(`"${styles}"(:"[^"]+")`), `$&,"${renamed}"$1`)
       .replace(/"id":"\w+"/, `"id":"${this.version}"`);
   }
 }

@@ -127,6 +127,14 @@ test('the latest 100 entries are saved, and only new ones are downloaded', async
   assert.deepEqual([saved.length, saved[0], saved.at(-1), world.downloads], [100, 'line 51', 'new', [100, 1]]);
 });
 
+test('the preview is the newest saved message, even if that arrived after the room list', async () => {
+  const world = new World(3);
+  const [{ copy }, { listed }] = [world.visit(), world];
+  world.write('after the list');
+  await copy.update(listed, world.block);
+  assert.deepEqual(textsOf((await copy.list())?.rooms.flatMap(({ latest }) => latest ?? [])), ['after the list']);
+});
+
 test('an unchanged chat causes no writes', async (context) => {
   const { save } = new World(3).visit();
   await save();
@@ -256,7 +264,7 @@ test('K10: a saved encrypted message is shown only if a device of its author sig
   await world.store.saveList({ rooms: [{ info: { name, nextIndex: 3 } } as never], block: 1, savedMs: 1 });
   await world.store.savePage(name, {
     entries: contents.map((content, index) => entryAt(index, content, name)),
-    ...{ nextIndex: 3, savedMs: 1, latestIndex: 0, encryption: null },
+    ...{ nextIndex: 3, savedMs: 1, encryption: null },
     devices: { [BOB]: [[BOB], [BOB, toHex(phone.publicKey)]] },
   });
   const { chat, copy } = world.visit();

@@ -1,10 +1,14 @@
 /** Applies edits and deletions to the newest message that the room list shows for a room. */
 
 import { toHex } from '../bytes.ts';
-import { contentOfText } from './content.ts';
+import { type Content, contentOfText } from './content.ts';
 import type { Entry } from './entries.ts';
 import type { RoomInfo } from './rooms.ts';
 import { Timeline } from './timeline.ts';
+
+/** Returns true for a message, as opposed to an edit, a reaction or a note. */
+export const isStandalone = (content: Content) =>
+  ['text', 'file'].includes(content.kind) || (content.kind === 'unknown' && !content.isNote);
 
 export const withText = (entry: Entry, text: string): Entry => ({ ...entry, content: toHex(contentOfText(text)) });
 
