@@ -7,6 +7,7 @@
   import Rooms from './Rooms.svelte';
   import Welcome from './Welcome.svelte';
   import type { RoomInfo } from '../lib/chat/rooms.ts';
+  import { clearInstalledDrafts } from '../lib/drafts.ts';
   import { loadStage } from '../stage/panel.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import type { Chat } from '../state/chat.svelte.ts';
@@ -63,6 +64,7 @@
   $effect(() => {
     if (chat.devices.isRevoked) {
       void chat.offlineCopy.then((copy) => copy?.clear());
+      clearInstalledDrafts();
     }
   });
 

@@ -21,9 +21,11 @@
   let role = $derived(chat.rooms.info(room.name)?.role);
   let isAsking = $state(false);
   let isInCharge = $derived(role === 'owner' || role === 'moderator');
+  /** Deleting needs all of the message's edits, and reporting needs the current moderators. */
+  let isCurrent = $derived(isNew && room.savedMs === null);
   /** A user who is the room's only moderator has nobody to report a message to. */
   let mayReport = $derived(
-    isNew &&
+    isCurrent &&
       !isOwn &&
       chat.rooms.info(room.name)?.direct === null &&
       (!isInCharge || reportRecipients(chat, room, item).length > 0),
@@ -70,7 +72,7 @@
         </button>
       </li>
     {/if}
-    {#if isNew && (isOwn || isInCharge)}
+    {#if isCurrent && (isOwn || isInCharge)}
       <li>
         {#if isAsking}
           <span class="grow">Delete for everyone? You cannot undo this.</span><button

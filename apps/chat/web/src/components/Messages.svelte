@@ -213,7 +213,8 @@
   let hasStarted = false;
   $effect(() => {
     if (!hasStarted && room.isLoaded && items.length > 0) {
-      hasStarted = true;
+      // The first unread message may arrive only when the offline copy is replaced.
+      hasStarted = room.savedMs === null || room.firstNew !== null;
       untrack(() => firstNew !== undefined && viewport.keep(firstNew, BELOW));
     }
   });

@@ -140,7 +140,7 @@
   </nav>
   {#if rooms.savedMs !== null}
     <p class="slot" role="status"><OfflineLabel savedMs={rooms.savedMs} /></p>
-  {:else if isFullWidth && view.hasUpdate}
+  {:else if isFullWidth && view.hasUpdate && !rooms.hasUnsentFiles}
     <p class="slot" role="status"><UpdateOffer /></p>
   {/if}
   {#if isFullWidth && !chat.committee.demo && lazy.parts !== null}<p class="told" role="status">

@@ -125,7 +125,7 @@
 </div>
 
 {#snippet normalStatus()}
-  {#if view.hasUpdate}
+  {#if view.hasUpdate && !chat.rooms.hasUnsentFiles}
     <UpdateOffer />
   {:else if notificationSettings.isRefused && notificationSettings.permission === 'denied'}
     <span>Your browser blocks notifications.</span>

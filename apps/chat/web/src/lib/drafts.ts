@@ -16,20 +16,24 @@ const textPlace = (room: string) => scoped(`outvote.draft.${room}`);
 const replyPlace = (room: string) => scoped(`outvote.reply.${room}`);
 const editPlace = (room: string) => scoped(`outvote.edit.${room}`);
 
-const KINDS = ['draft', 'draft-told', 'reply', 'edit', 'open-room'];
+const KINDS = ['draft', 'draft-told', 'reply', 'open-room'];
 
 const draftNamesIn = (store: Storage) =>
   Object.keys(store).filter((name) => KINDS.some((kind) => name.startsWith(scoped(`outvote.${kind}.`))));
 
 /**
  * Each tab has its own drafts. Those of the installed app must outlive its window, which a phone
- * closes without asking.
+ * closes without asking. Edits never do, because they contain the decrypted text of a sent message.
  */
 export const draftStore = (): Storage => (isInstalled() ? localStorage : sessionStorage);
 
+export function clearInstalledDrafts(): void {
+  draftNamesIn(localStorage).forEach((name) => localStorage.removeItem(name));
+}
+
 /** Deletes this tab's state and the installed app's drafts, when the browser changes its user. */
 export function clearDrafts(): void {
-  draftNamesIn(localStorage).forEach((name) => localStorage.removeItem(name));
+  clearInstalledDrafts();
   sessionStorage.clear();
 }
 

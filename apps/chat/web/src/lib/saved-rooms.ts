@@ -2,8 +2,8 @@
  * Stores the room list and each room's newest entries for an offline start. Only verified responses
  * are stored, and entries are stored before they are decrypted.
  *
- * The rows share the `sessions` store and have the device's key in their names. Released versions
- * can therefore still open the database, and they delete the rows when the user signs out.
+ * The rows share the `sessions` store, so that released versions can still open the database. Their
+ * names contain the device's key, so that signing out deletes them.
  */
 
 import { decodeContent } from './chat/content.ts';
@@ -14,8 +14,8 @@ import type { ChatSource } from './chat/source.ts';
 import { type Table, transact } from './database.ts';
 import type { EncryptionState } from './encryption/responses.ts';
 
-/** The number of entries that are saved per room. */
-export const SAVED_ENTRIES = 100;
+/** The most entries, and the most bytes of content, that are saved per room. */
+const [SAVED_ENTRIES, SAVED_BYTES] = [100, 256 * 1_024];
 
 /** A room without its preview, which could be decrypted text. */
 export type SavedRoom = { info: RoomInfo & { latest: null }; appearance: Appearance | undefined };
@@ -113,22 +113,34 @@ export class SavedRooms {
 
 type Rows = { table: Table; wait: <T>(request: IDBRequest<T>) => Promise<T> };
 
+type Source = Pick<ChatSource, 'storedEntries'>;
+
 const isDeletion = ({ content }: Entry) => decodeContent(content).kind === 'hidden';
 
+/** Drops the oldest entries beyond the limits. Other users choose the entries' sizes. */
+function withinLimits({ entries, nextIndex }: EntryPage): EntryPage {
+  const newest = entries.slice(-SAVED_ENTRIES);
+  let bytes = 0;
+  const lastDropped = newest.findLastIndex(({ content }) => (bytes += content.length / 2) > SAVED_BYTES);
+  return { entries: newest.slice(lastDropped + 1), nextIndex };
+}
+
 /**
- * Returns a room's newest entries, still encrypted. It downloads only those after `saved`, unless
- * one of them is a deletion: the replicas have then erased earlier entries.
+ * Returns `saved` with the entries that follow it, still encrypted. Returns `null` if a deletion
+ * may be among those, because the replicas have then erased earlier entries.
  */
-export async function fetchNewest(
-  source: Pick<ChatSource, 'storedEntries'>,
-  { name, nextIndex }: Pick<RoomInfo, 'name' | 'nextIndex'>,
-  saved: EntryPage | undefined,
-): Promise<EntryPage> {
-  if (saved !== undefined && nextIndex - saved.nextIndex < SAVED_ENTRIES) {
-    const added = await source.storedEntries(name, { after: saved.nextIndex - 1, limit: SAVED_ENTRIES });
-    if (saved.nextIndex + added.entries.length === added.nextIndex && !added.entries.some(isDeletion)) {
-      return { entries: [...saved.entries, ...added.entries].slice(-SAVED_ENTRIES), nextIndex: added.nextIndex };
-    }
+export async function fetchAdded(source: Source, { name, nextIndex }: RoomInfo, saved: EntryPage): Promise<EntryPage | null> {
+  if (nextIndex - saved.nextIndex >= SAVED_ENTRIES) {
+    return null;
   }
-  return source.storedEntries(name, { limit: SAVED_ENTRIES });
+  const added = await source.storedEntries(name, { after: saved.nextIndex - 1, limit: SAVED_ENTRIES });
+  const isComplete = saved.nextIndex + added.entries.length === added.nextIndex;
+  return isComplete && !added.entries.some(isDeletion)
+    ? withinLimits({ ...added, entries: [...saved.entries, ...added.entries] })
+    : null;
+}
+
+/** Returns a room's newest entries, still encrypted. */
+export async function fetchNewest(source: Source, room: string): Promise<EntryPage> {
+  return withinLimits(await source.storedEntries(room, { limit: SAVED_ENTRIES }));
 }

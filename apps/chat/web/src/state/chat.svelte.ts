@@ -170,6 +170,7 @@ export class Chat {
     }
     chat.follow();
     void connected.then(() => {
+      void chat.learnVersion();
       void chat.committeeFollower.profiles.refresh();
       if (invitation !== null && location.hash === '') {
         history.replaceState(history.state, '', invitation);

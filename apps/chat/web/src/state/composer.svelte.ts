@@ -20,7 +20,7 @@ export class ComposerState {
   constructor(room: string) {
     this.#room = room;
     ({ text: this.#draft, reply: this.#reply } = readDraft(room, draftStore()));
-    this.#edit = readEdit(room, draftStore());
+    this.#edit = readEdit(room, sessionStorage);
   }
 
   /** The text in the input field: the edit if one is open, and otherwise the draft. */
@@ -135,6 +135,6 @@ export class ComposerState {
       .filter(Boolean)
       .join('\n');
     saveDraft(this.#room, { text, reply: all.find((one) => one.reply !== null)?.reply ?? null }, draftStore());
-    saveEdit(this.#room, this.#edit, draftStore());
+    saveEdit(this.#room, this.#edit, sessionStorage);
   }
 }

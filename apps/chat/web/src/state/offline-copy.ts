@@ -12,7 +12,7 @@ import type { Appearance, RoomInfo } from '../lib/chat/rooms.ts';
 import type { DeviceChain } from '../lib/devices/lists.ts';
 import { listOf } from '../lib/encryption/roster.ts';
 import { UnreachableError } from '../lib/replicas.ts';
-import { fetchNewest, type SavedPage, type SavedRoom, SavedRooms } from '../lib/saved-rooms.ts';
+import { fetchAdded, fetchNewest, type SavedPage, type SavedRoom, SavedRooms } from '../lib/saved-rooms.ts';
 import { coalesced } from '../lib/tasks.ts';
 import type { Chat } from './chat.svelte.ts';
 import { decryptWithKnownKeys, showsEncryption, withVerifiedNames } from './encryption/decryption.ts';
@@ -20,6 +20,8 @@ import { EncryptedRoom } from './encryption/room.svelte.ts';
 
 /** An unchanged room list is saved again at most this often, to update its age. */
 const REFRESH_MS = 60_000;
+/** The pause before a room whose entries could not be loaded is tried again. */
+const RETRY_MS = 60_000;
 
 const isMessage = ({ isHidden, content }: Entry) => !isHidden && isStandalone(decodeContent(content));
 const devicesByList = (chain: DeviceChain) =>
@@ -37,6 +39,8 @@ export class OfflineCopy {
   #written = { content: '', savedMs: 0 };
   /** For each room, the `nextIndex` up to which nothing is left to save. */
   readonly #done = new Map<string, number>();
+  /** The rooms that are skipped until the next retry, so that they do not delay the others. */
+  readonly #failed = new Set<string>();
 
   constructor(chat: Chat) {
     this.#chat = chat;
@@ -78,21 +82,29 @@ export class OfflineCopy {
 
   readonly #savePages = coalesced(async () => {
     for (const info of this.#listed.rooms) {
+      const isDue = this.#done.get(info.name) !== info.nextIndex && !this.#failed.has(info.name);
       try {
-        if (this.#maySave && this.#written.content !== '' && this.#done.get(info.name) !== info.nextIndex) {
+        if (this.#maySave && this.#written.content !== '' && isDue) {
           await this.#savePage(info);
           this.#done.set(info.name, info.nextIndex);
         }
       } catch (error) {
-        // The next room list causes another attempt.
-        if (error instanceof UnreachableError) {
-          return;
+        if (!(error instanceof UnreachableError)) {
+          // The saved entries may include one that has since been deleted.
+          await this.#store.deletePage(info.name).catch(() => undefined);
         }
-        // The saved entries may include one that has since been deleted.
-        await this.#store.deletePage(info.name).catch(() => undefined);
+        this.#retryLater(info.name);
       }
     }
   });
+
+  #retryLater(room: string): void {
+    this.#failed.add(room);
+    setTimeout(() => {
+      this.#failed.delete(room);
+      void this.#savePages();
+    }, RETRY_MS);
+  }
 
   async #savePage(info: RoomInfo): Promise<void> {
     const { source, encryption } = this.#chat;
@@ -101,7 +113,12 @@ export class OfflineCopy {
     if (before !== undefined && before.nextIndex >= info.nextIndex) {
       return;
     }
-    const { entries, nextIndex } = await fetchNewest(source, info, before);
+    const extended = before && (await fetchAdded(source, info, before));
+    if (extended === null) {
+      // Delete first, because the download may fail.
+      await this.#store.deletePage(name);
+    }
+    const { entries, nextIndex } = extended ?? (await fetchNewest(source, name));
     const added = entries.filter(({ index }) => index >= (before?.nextIndex ?? 0));
     const devices = { ...before?.devices, ...(await this.#prepareDecryption(name, added, nextIndex)) };
     const page: SavedPage = {

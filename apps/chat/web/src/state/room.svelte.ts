@@ -166,8 +166,12 @@ export class Room {
     if (this.entries.window !== null) {
       return false; // The user has jumped meanwhile, and the window depends on the loaded entries.
     }
+    const hasUnsaved = this.savedMs !== null && page.nextIndex > this.entries.newest + 1;
+    if (hasUnsaved) {
+      this.firstNew ??= this.entries.newest + 1;
+    }
     this.entries.beginAt(page.entries[0]?.index ?? 0);
-    const wasLoaded = this.isLoaded;
+    const wasLoaded = this.isLoaded && !hasUnsaved;
     this.#floor = page.floor ?? 0;
     [this.#hasPage, this.hasEarlier, this.savedMs] = [true, this.entries.first > this.#floor, null];
     this.#take(page);

@@ -75,6 +75,14 @@ export class Rooms {
     return [...this.#rooms.values()];
   }
 
+  /** True while a file waits to be sent. A reload would lose it, because it is only in memory. */
+  get hasUnsentFiles(): boolean {
+    // `opened` is not reactive, but `current` changes whenever it grows.
+    return [this.current, ...this.opened].some(
+      (room) => room && room.composer.attached.length + room.composer.leaving.length > 0,
+    );
+  }
+
   room(name: string): Room {
     const room = this.#rooms.get(name) ?? new Room(name, this.#services);
     this.#rooms.set(name, room);

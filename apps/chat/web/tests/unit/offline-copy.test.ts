@@ -159,7 +159,8 @@ test('a deleted message leaves the storage, even if that is full', async (contex
   assert.deepEqual(await world.saved(), []);
 });
 
-test('entries that the replicas refuse to update leave the storage', async () => {
+test('entries that the replicas refuse to update leave the storage', async (context) => {
+  context.mock.timers.enable({ apis: ['setTimeout'] });
   const world = new World(3);
   const { copy, save } = world.visit();
   await save();
@@ -168,6 +169,33 @@ test('entries that the replicas refuse to update leave the storage', async () =>
   world.isMember = false;
   await copy.update(listed, world.block);
   assert.deepEqual(await world.saved(), []);
+});
+
+test('a failed download keeps no deleted message, delays no other room, and is retried', async (context) => {
+  context.mock.timers.enable({ apis: ['setTimeout'] });
+  const world = new World(3);
+  const { chat, copy, save } = world.visit();
+  await save();
+  world.delete(1);
+  const { storedEntries } = chat.source;
+  const failing = context.mock.method(chat.source, 'storedEntries', (room: string, range: Range) =>
+    room === 'lobby' && range.after === undefined ? Promise.reject(new UnreachableError('slow')) : storedEntries(room, range),
+  );
+  const listed = world.listed.flatMap((info) => [info, { ...info, name: 'attic' }]);
+  await copy.update(listed, world.block);
+  assert.deepEqual([await world.saved(), (await world.store.page('attic'))?.nextIndex], [[], 4]);
+  failing.mock.restore();
+  context.mock.timers.tick(60_000);
+  await new Promise((resolve) => setImmediate(resolve));
+  assert.deepEqual(await world.saved(), ['line 0', 'line 2']);
+});
+
+test('long messages take at most 256 KiB per room', async () => {
+  const world = new World(0);
+  Array.from({ length: 20 }, (_, index) => world.write(String(index).padEnd(16_000)));
+  await world.visit().save();
+  const saved = await world.saved();
+  assert.deepEqual([saved.length, saved.at(-1)?.trim()], [16, '19']);
 });
 
 test('broken storage leaves the chat working', async (context) => {
@@ -205,7 +233,7 @@ test('the copy of an earlier cluster is neither shown nor kept', async () => {
 });
 
 test('entries that are behind the saved list keep their own age', async (context) => {
-  context.mock.timers.enable({ apis: ['Date'], now: 1_000 });
+  context.mock.timers.enable({ apis: ['Date', 'setTimeout'], now: 1_000 });
   const world = new World(3);
   const { save } = world.visit();
   const ageAfter = async (ms: number) => {
@@ -230,6 +258,7 @@ test('the copy is labelled, never counts as current, and is replaced completely'
   world.isOnline = true;
   await Promise.all([rooms.refresh(), room.refresh()]);
   assert.deepEqual([rooms.savedMs, room.savedMs, room.entries.at(1)?.entry.content, world.notified], [null, null, '00', []]);
+  assert.deepEqual([room.firstNew, room.isLoaded], [3, true], 'the entries after the copy are unread');
 });
 
 test('a user who was removed meanwhile sees neither the room nor its saved messages', async () => {

@@ -94,6 +94,7 @@ async function adopt(chat: Chat, key: SigningKey): Promise<boolean> {
   }
   localStorage.setItem(chat.nameSlotOf(key.person), chat.people.verifiedName(key.person) ?? mine.name);
   saveSetting(chat.devices.place('replaced'), true);
+  await (await chat.offlineCopy)?.clear();
   history.replaceState(null, '', location.pathname + location.search);
   location.reload();
   return true;
