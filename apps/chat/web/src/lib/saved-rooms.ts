@@ -27,7 +27,7 @@ export type SavedPage = EntryPage & {
   savedMs: number;
   encryption: EncryptionState | null;
   /** For each author in an encrypted room, the devices on each of their verified device lists. */
-  devices: Record<string, string[][]>;
+  devices: Record<string, (readonly string[])[]>;
 };
 
 type ListRow = SavedList & { cluster: string };
