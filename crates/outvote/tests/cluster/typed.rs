@@ -182,7 +182,9 @@ async fn subscriptions_have_no_gaps_or_duplicates() {
     let mixed = [(post(0), false), (post("query"), true), (Command::PostAndFail, false), (post(1), false)];
     in_one_request(&board, mixed.iter().map(|(command, query)| operation(command, *query)).collect()).await;
     let first = next(&mut live).await.unwrap();
-    assert_eq!((&first.command, first.output, Some(first.author)), (&post(0), 0, board.untyped().session()));
+    assert_eq!((&first.command, first.output, first.author), (&post(0), 0, board.public_key().unwrap()));
+    let anonymous = Client::builder(cluster.committee().clone()).connect().await.unwrap();
+    assert!(matches!(anonymous.typed::<Board>().public_key(), Err(outvote::ClientError::NoIdentity)));
     let before_change = board.latest_cursor().await.unwrap();
 
     let (_, learner) = cluster.add_machine().await.unwrap();

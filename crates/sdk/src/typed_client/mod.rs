@@ -17,6 +17,7 @@ pub use subscription::{Event, Subscription, SubscriptionError};
 use crate::codec::Codec;
 use crate::state_machine::StateMachine;
 use outvote_client::{Client, ClientError, Executed, Receipt};
+use outvote_types::PublicKey;
 use std::fmt;
 use std::marker::PhantomData;
 
@@ -42,6 +43,14 @@ pub struct TypedClient<M> {
 }
 
 impl<M: StateMachine> TypedClient<M> {
+    /// Returns the key that identifies this client. The state machine sees it as `context.author`.
+    ///
+    /// # Errors
+    /// Fails if the client was built without an identity, and can therefore only read.
+    pub fn public_key(&self) -> Result<PublicKey, ClientError> {
+        self.client.session().ok_or(ClientError::NoIdentity)
+    }
+
     /// Executes a command exactly once. Await the result to get its output or a [`CallError`].
     ///
     /// The client retries by itself until the timeout, which is 30 seconds by default. Commands are
