@@ -194,7 +194,7 @@ impl fmt::Debug for RecoveryCode {
 
 impl super::OfferView {
     /// Returns the six confirmation digits that older programs show. Replicas can forge them,
-    /// because they know every input: use [`super::Link::digits`] instead.
+    /// because they know every input: use [`super::PairingSecret::digits`] instead.
     #[doc(hidden)]
     #[must_use]
     pub fn digits(&self, key: &PublicKey) -> Option<String> {

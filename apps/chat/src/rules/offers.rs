@@ -41,7 +41,7 @@ pub(super) fn offer(
 
 /// G42: records a new device's response to an offer. The offer's key is the author, and the new
 /// device is the session. An offer accepts only one response, which clients authenticate
-/// themselves; see [`crate::devices::Link`].
+/// themselves; see [`crate::devices::PairingSecret`].
 pub(super) fn propose(
     context: &Context,
     encryption_key: [u8; 32],

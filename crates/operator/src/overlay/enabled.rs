@@ -123,7 +123,7 @@ impl Endpoint {
         }
     }
 
-    /// Waits a few seconds at most until [`contact`] has this replica's public address.
+    /// Waits a few seconds at most until [`super::contact`] has this replica's public address.
     pub async fn until_reachable(&self) {
         if let Some(endpoint) = self.inner.as_ref().filter(|_| self.is_bound) {
             // Without a relay, the local addresses are all there is.

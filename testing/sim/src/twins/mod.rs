@@ -5,7 +5,7 @@
 //! attacks on agreement (Bano et al., "Twins: BFT systems made robust"). A [`Scenario`] gives the
 //! leader and the partition for each round. Short scenarios are enumerated exhaustively, running
 //! one from each class of scenarios that differ only in replica names ([`Orbits`]). Longer and less
-//! regular scenarios are generated from seeds ([`sample`]). [`run_scenario()`] runs a scenario on
+//! regular scenarios are generated from seeds ([`sample()`]). [`run_scenario()`] runs a scenario on
 //! a [`crate::scenario_cluster`], and [`campaign()`] runs many on several threads. [`timed`] runs a
 //! few scenarios in which time passes and views time out.
 //!
