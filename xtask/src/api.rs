@@ -2,7 +2,7 @@
 //!
 //! [`list`] turns rustdoc's JSON into a listing with one fact per line, such as a function's
 //! signature or the variants of an exhaustive enum. `xtask/released-api/` holds the listing of
-//! each release, and [`compare`] requires that each of its lines still holds.
+//! each release, and [`compare()`] requires that each of its lines still holds.
 
 mod compare;
 mod index;
@@ -13,23 +13,26 @@ pub use compare::compare;
 pub use index::Index;
 pub use listing::list;
 
-use crate::process::{cargo, run_low_priority};
 use crate::report::Report;
+use crate::steps::docs::document;
 use crate::tree::Tree;
-use std::fs;
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// The compatibility promise covers everything that is reachable from these crates.
 const PROMISED_CRATES: &[&str] = &["outvote", "outvote_sdk", "outvote_operator", "outvote_chat_client"];
-/// It also covers these items of internal crates, because released documents name them.
-const PROMISED_ITEMS: &[&str] =
-    &["outvote_chat::Chat", "outvote_chat::routes", "outvote_chat::devices::Chain", "outvote_client::Outbox"];
+/// It also covers these items of internal crates, because the manual names them.
+const PROMISED_ITEMS: &[&str] = &[
+    "outvote_https::enable",
+    "outvote_chat::Chat",
+    "outvote_chat::routes",
+    "outvote_chat::devices::Chain",
+    "outvote_client::Outbox",
+];
 /// The chat's wire formats are older than the chat client, which exposes some of them.
 const CHAT_FORMATS: &str = "«outvote_chat::";
 /// The directory with the listing of each release.
 const LISTINGS: &str = "xtask/released-api/";
-const RUSTDOC_JSON: &str = "xtask/scripts/rustdoc-json";
 
 /// The CI step.
 pub(crate) fn run(tree: &Tree) -> Report {
@@ -67,19 +70,4 @@ pub(crate) fn print(tree: &Tree, directory: Option<&str>, out: &mut impl Write) 
     let directory = directory.map_or_else(|| document(tree), |directory| Ok(directory.into()));
     let index = directory.and_then(|directory| Index::read(&directory)).map_err(io::Error::other)?;
     out.write_all(list(&index, PROMISED_CRATES, PROMISED_ITEMS).as_bytes())
-}
-
-/// Writes rustdoc's JSON for every library, and returns the directory that holds it.
-fn document(tree: &Tree) -> Result<PathBuf, String> {
-    let directory = tree.target().join("doc");
-    // Cargo does not know the JSON files, so it would neither remove nor refresh them.
-    let _ = fs::remove_dir_all(&directory);
-    let rustdoc = tree.path(RUSTDOC_JSON);
-    // Selecting the whole workspace reuses the dependencies that the other steps have checked.
-    let arguments = ["doc", "--quiet", "--workspace", "--lib", "--no-deps", "--release"];
-    match run_low_priority(tree.root(), &cargo(), &arguments, &[("RUSTDOC", &rustdoc.to_string_lossy())]) {
-        Ok(finished) if finished.success => Ok(directory),
-        Ok(finished) => Err(format!("rustdoc could not write JSON\n{}", finished.tail())),
-        Err(error) => Err(format!("cannot start cargo doc: {error}")),
-    }
 }

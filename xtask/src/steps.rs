@@ -2,7 +2,7 @@
 //! compilers can use the CPU while tests wait.
 
 pub(crate) mod clippy;
-mod docs;
+pub(crate) mod docs;
 pub(crate) mod faults;
 mod format;
 mod glossary;

@@ -1,10 +1,12 @@
 //! Runs clippy on every target of every crate, and on the packaged build, which lacks the `demo`
 //! feature.
 
-use crate::process::{cargo, run_low_priority};
+use crate::process::{Finished, cargo, run_low_priority};
 use crate::report::Report;
 use crate::tree::Tree;
+use std::io;
 
+const WRAPPER: &str = "xtask/scripts/clippy";
 /// All code. `--all-targets` would check every library a second time, as an empty benchmark. The
 /// release profile lets clippy share build scripts and macros with the tests.
 const EVERYTHING: &[&str] = &["--workspace", "--lib", "--bins", "--tests", "--examples", "--release"];
@@ -22,14 +24,24 @@ pub(crate) fn run(tree: &Tree) -> Report {
 
 /// Runs clippy on the targets that these arguments select. Warnings are errors.
 pub(crate) fn clippy(tree: &Tree, selection: &[&str]) -> Report {
-    let arguments = [&["clippy", "--quiet"], selection, &["--", "-D", "warnings"]].concat();
-    match run_low_priority(tree.root(), &cargo(), &arguments, &[]) {
+    match cargo_with_clippy(tree, &[&["check", "--quiet"], selection].concat(), &[]) {
         Ok(finished) if finished.success => Report::one_passed(),
         Ok(finished) => Report::one_failed(format!(
             "clippy reported problems; see `cargo clippy {}`\n{}",
             selection.join(" "),
             finished.tail()
         )),
-        Err(error) => Report::one_failed(format!("cargo clippy cannot be started: {error}; install clippy")),
+        Err(error) => Report::one_failed(format!("cannot start cargo: {error}")),
     }
+}
+
+/// Runs Cargo at low priority, with clippy in place of the compiler for the workspace's crates.
+pub(crate) fn cargo_with_clippy(
+    tree: &Tree,
+    arguments: &[&str],
+    environment: &[(&str, &str)],
+) -> io::Result<Finished> {
+    let wrapper = tree.path(WRAPPER);
+    let wrapper = [("RUSTC_WORKSPACE_WRAPPER", &*wrapper.to_string_lossy())];
+    run_low_priority(tree.root(), &cargo(), arguments, &[environment, &wrapper].concat())
 }

@@ -1,23 +1,43 @@
 //! Checks that every crate's documentation builds without warnings, and runs its examples.
 
+use super::clippy::cargo_with_clippy;
 use super::tests::judge;
 use crate::process::{cargo, run_low_priority};
 use crate::report::Report;
 use crate::tree::Tree;
+use std::fs;
+use std::path::PathBuf;
+use std::sync::OnceLock;
 
-const PAGES: &[&str] = &["doc", "--quiet", "--workspace", "--no-deps", "--release"];
+const RUSTDOC_JSON: &str = "xtask/scripts/rustdoc-json";
+/// Selecting the whole workspace reuses the dependencies that clippy has checked.
+const DOCUMENT: &[&str] = &["doc", "--quiet", "--workspace", "--no-deps", "--release", "--keep-going"];
 const EXAMPLES: &[&str] = &["test", "--doc", "--workspace", "--release", "--no-fail-fast"];
 
-pub(crate) fn run(tree: &Tree) -> Report {
-    let mut report = match run_low_priority(tree.root(), &cargo(), PAGES, &[("RUSTDOCFLAGS", "-D warnings")])
-    {
-        Ok(finished) if finished.success => Report::default(),
-        Ok(finished) => Report::one_failed(format!(
-            "rustdoc reported problems; see `RUSTDOCFLAGS=\"-D warnings\" cargo doc --workspace --no-deps`\n{}",
-            finished.tail()
-        )),
-        Err(error) => return Report::one_failed(format!("cargo doc cannot be started: {error}")),
+/// Writes rustdoc's JSON for every crate, and returns the directory that holds it. Warnings are
+/// errors. This step and the API check share a single run.
+pub(crate) fn document(tree: &Tree) -> Result<PathBuf, String> {
+    static DOCUMENTED: OnceLock<Result<PathBuf, String>> = OnceLock::new();
+    let run = || {
+        let (directory, rustdoc) = (tree.target().join("doc"), tree.path(RUSTDOC_JSON));
+        // Cargo does not know the JSON files, so it would neither remove nor refresh them.
+        let _ = fs::remove_dir_all(&directory);
+        let environment = [("RUSTDOC", &*rustdoc.to_string_lossy()), ("RUSTDOCFLAGS", "-D warnings")];
+        match cargo_with_clippy(tree, DOCUMENT, &environment) {
+            Ok(finished) if finished.success => Ok(directory),
+            Ok(finished) => Err(format!(
+                "rustdoc or clippy reported problems; see `cargo doc --workspace --no-deps \
+                 --document-private-items`\n{}",
+                finished.tail()
+            )),
+            Err(error) => Err(format!("cannot start cargo doc: {error}")),
+        }
     };
+    DOCUMENTED.get_or_init(run).clone()
+}
+
+pub(crate) fn run(tree: &Tree) -> Report {
+    let mut report = document(tree).err().map(Report::one_failed).unwrap_or_default();
     match run_low_priority(tree.root(), &cargo(), EXAMPLES, &[]) {
         Ok(finished) => {
             let examples = judge(&finished.stdout, &[]);
