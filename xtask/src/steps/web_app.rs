@@ -1,7 +1,8 @@
 //! Checks the web app: type checks it, builds it, verifies that the committed build is up to date,
 //! and runs its unit tests. A separate step runs the browser tests.
 
-use super::tests::binary;
+use super::tests::{binary, not_run};
+use crate::libtest::Ignored;
 use crate::process::{Finished, is_ci, run_with};
 use crate::report::Report;
 use crate::results::{self, Outcome, TestResult, browser_results, spec_results};
@@ -60,14 +61,16 @@ pub(crate) fn run(tree: &Tree) -> Report {
 
 /// Counts and saves the test results.
 fn record(tree: &Tree, part: &str, tests: &[Outcome], report: &mut Report) {
+    let mut skipped = Vec::new();
     for test in tests {
         match test.verdict {
             TestResult::Passed => report.passed += 1,
-            TestResult::Skipped => report.skipped.push(test.name.clone()),
+            TestResult::Skipped => skipped.push(Ignored { name: test.name.clone(), reason: String::new() }),
             // The test runner's exit status reports these, together with its output.
             TestResult::Failed => {}
         }
     }
+    report.add(not_run(&skipped, is_ci()));
     if tests.is_empty() {
         report.failures.push("no test ran, which counts as a failure".to_owned());
     }
