@@ -98,6 +98,9 @@ pub(crate) struct Bench {
     /// Clients are not limited. Requires permission to create Linux cgroups.
     #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u16).range(10..=6400))]
     share: Option<u16>,
+    /// Runs the replicas with this `outvote` program, to compare two builds under the same load.
+    #[arg(long, value_name = "PATH", conflicts_with = "library")]
+    program: Option<PathBuf>,
     /// The first replica's HTTP port. The others use the following ports, and each replica's peer
     /// port is 100 higher.
     #[arg(long, default_value_t = 24_000)]
@@ -275,7 +278,7 @@ impl Bench {
         if !is_default {
             files.set_all(&options.settings()).map_err(failure_of)?;
         }
-        let program = std::env::current_exe().map_err(Failure::failed)?;
+        let program = self.program.clone().map_or_else(std::env::current_exe, Ok).map_err(Failure::failed)?;
         let app = if self.pages.is_some() { "chat" } else { "kv" };
         let mut cluster =
             Cluster::start_with_cpu_limit(&program, app, files, self.share).map_err(failure_of)?;
