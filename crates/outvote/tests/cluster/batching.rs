@@ -2,8 +2,8 @@
 
 use crate::support::{count_of, leader, until};
 use outvote::{
-    Answer, Application, Client, ClientError, Cluster, Context, ExecuteError, Executed, Execution, KeyPair,
-    Nonce, Outcome, ReplicaId, StateReader, StateWriter, Tunables,
+    Answer, Application, Client, ClientBuilder, ClientError, Cluster, Context, ExecuteError, Executed,
+    Execution, KeyPair, Nonce, Outcome, ReplicaId, StateReader, StateWriter, Tunables,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -72,9 +72,13 @@ async fn expect_in_order(issued: Vec<(String, Execution)>, before: u64) -> Vec<E
     results
 }
 
-async fn client_with(cluster: &Cluster, key: &Arc<KeyPair>, tunables: Tunables) -> Client {
+fn builder_with(cluster: &Cluster, key: &Arc<KeyPair>, tunables: Tunables) -> ClientBuilder {
     let builder = Client::builder(cluster.committee().clone()).tunables(tunables);
-    builder.identity_at(key.clone(), Nonce(1)).patience(Duration::from_secs(120)).connect().await.unwrap()
+    builder.identity_at(key.clone(), Nonce(1)).patience(Duration::from_secs(120))
+}
+
+async fn client_with(cluster: &Cluster, key: &Arc<KeyPair>, tunables: Tunables) -> Client {
+    builder_with(cluster, key, tunables).connect().await.unwrap()
 }
 
 fn new_key() -> Arc<KeyPair> {
@@ -203,13 +207,15 @@ async fn commands_are_batched_in_order_and_do_not_affect_each_other() {
 async fn commands_wait_during_an_outage_and_resume_without_executing_twice() {
     let mut cluster = Cluster::start(4, || Echo).await.unwrap();
     let tunables = Tunables { deadline_ms: 1, in_flight: 2, ..Tunables::default() };
-    let client = client_with(&cluster, &new_key(), tunables).await;
+    let builder = builder_with(&cluster, &new_key(), tunables).execute_timeout(Duration::ZERO);
+    let client = builder.connect().await.unwrap();
     assert_eq!(next_count(&client).await, 1);
     for id in [2, 3] {
         cluster.stop_replica(ReplicaId(id)).await.unwrap();
     }
 
-    let timed_out = client.execute("resumed").timeout(Duration::ZERO).await;
+    // This limit is below the default timeout, so only the client's own setting can end the call.
+    let timed_out = tokio::time::timeout(Duration::from_secs(25), client.execute("resumed")).await.unwrap();
     let Err(ExecuteError::TimedOut(pending)) = timed_out else { panic!("{timed_out:?}") };
     // The first response shows that the driver has handled the command, and the second that the
     // command has been signed.

@@ -209,6 +209,7 @@ async fn subscriptions_have_no_gaps_or_duplicates() {
     assert_eq!(next(&mut board.subscribe(before_change)).await.unwrap(), events[2]);
     assert_eq!(board.query(post("")).await.unwrap(), 6);
 
+    mismatched_types_are_reported(&board).await;
     concealed_commands_are_reported(&cluster, &board, events[5].cursor).await;
     operations_that_bypass_apply_are_concealed(&cluster, &board).await;
     let mut foreign = board.subscribe("1-0-0000000000000001".parse().unwrap());
@@ -229,6 +230,40 @@ async fn operations_that_bypass_apply_are_concealed(cluster: &Cluster, board: &T
     }
     assert!(payloads[0].is_empty(), "{payloads:?}");
     assert_eq!(payloads[1], operation(&post("public"), false).payload);
+}
+
+/// A client's view of `Board` that expects four strings where the replicas return a number.
+struct Mismatched;
+
+impl StateMachine for Mismatched {
+    type Command = Command;
+    type Output = [String; 4];
+    type Query = Command;
+    type Response = [String; 4];
+    type Error = BoardError;
+
+    fn apply(&self, _: &Context, _: Command, _: &mut StateWriter<'_>) -> Result<Self::Output, BoardError> {
+        unreachable!("no replica runs this state machine")
+    }
+
+    fn query(&self, _: Command, _: &StateReader<'_>) -> Result<Self::Response, BoardError> {
+        unreachable!("no replica runs this state machine")
+    }
+}
+
+async fn mismatched_types_are_reported(board: &TypedClient<Board>) {
+    let client = board.untyped().typed::<Mismatched>();
+    let response = client.query(post("")).await;
+    assert!(matches!(response, Err(CallError::Decode(_))), "{response:?}");
+
+    // The subscription continues after each event that it cannot decode.
+    let mut events = client.subscribe(Cursor::START);
+    for _ in 0..2 {
+        let before = events.cursor();
+        let event = tokio::time::timeout(PATIENCE, events.next()).await.unwrap();
+        assert!(matches!(event, Some(Err(SubscriptionError::Decode(_)))), "{event:?}");
+        assert!(events.cursor() > before);
+    }
 }
 
 async fn concealed_commands_are_reported(cluster: &Cluster, board: &TypedClient<Board>, from: Cursor) {

@@ -32,7 +32,7 @@ fn a_bot_survives_a_failing_room_and_a_storage_error_and_learns_of_its_revocatio
     let mut events = chat.events();
     let checks = async {
         let message = a_failing_room_does_not_starve_the_others(&replicas, &chat, &mut events).await;
-        a_repeated_reply_or_message_is_posted_once(&directory, &chat, &message).await;
+        a_repeated_reply_or_message_is_posted_once(&replicas, &directory, &chat, &message).await;
         a_committed_message_is_not_reported_as_failed(&replicas, &directory, &chat).await;
         a_message_in_an_unreadable_outbox_is_reported_as_queued(&directory).await;
         let error = chat.send("nowhere", "hello").await.unwrap_err();
@@ -88,13 +88,33 @@ async fn texts(chat: &ChatClient, room: &str) -> Vec<String> {
 
 /// A directory in place of the reply's record makes the call fail after the reply is committed. The
 /// reply then stays queued, and holds up the next message.
-async fn a_repeated_reply_or_message_is_posted_once(directory: &Path, chat: &ChatClient, message: &Message) {
+async fn a_repeated_reply_or_message_is_posted_once(
+    replicas: &LyingReplicas<'_>,
+    directory: &Path,
+    chat: &ChatClient,
+    message: &Message,
+) {
     let room = message.room_id();
     let record = format!("{}-{}-0.sent", Digest::of(room.as_bytes()).to_hex(), message.index());
     let record = bot_file(directory, "unsent").join(record);
     fs::create_dir_all(&record).unwrap();
     assert_eq!(message.reply("first").await.unwrap_err().kind(), ErrorKind::Storage);
     assert_eq!(chat.send(room, "held up").await.unwrap_err().kind(), ErrorKind::Storage);
+
+    // Under rules version 1 too, a retry first commits a `Join`, so slow replicas cannot hide the
+    // committed reply.
+    let joins =
+        || replicas.operations().iter().filter(|sent| matches!(sent, ChatOperation::Join { .. })).count();
+    let earlier_joins = joins();
+    replicas.lie(|query, answer| match (query, answer) {
+        (_, ChatAnswer::Rules { version, .. }) => *version = 1,
+        (ChatQuestion::Summary { .. }, answer) => *answer = ChatAnswer::Titles { titles: Vec::new() },
+        _ => {}
+    });
+    assert_eq!(chat.send(room, "held up").await.unwrap_err().kind(), ErrorKind::Storage);
+    replicas.stop_lying();
+    assert!(joins() > earlier_joins);
+
     fs::remove_dir(&record).unwrap();
     chat.send(room, "held up").await.unwrap();
     message.reply("first").await.unwrap();
