@@ -106,7 +106,8 @@ impl Client {
         self.committees.latest()
     }
 
-    /// Returns this handle's session key, or `None` if it has no identity.
+    /// Returns the public key of this handle's identity, or `None` if it has none. Applications see
+    /// this key as the author of its requests.
     #[must_use]
     pub const fn session(&self) -> Option<PublicKey> {
         self.session
