@@ -1,10 +1,12 @@
 //! The options that make a replica serve its web app over HTTPS.
 
 use crate::overlay::Endpoint;
+use crate::service::system_install_command;
 use clap::Args;
 use outvote::{Home, Node};
 use outvote_command::failure::Failure;
 use outvote_command::output::confirm;
+use outvote_crypto::shell::shell_word;
 use outvote_https::{Error, Server};
 use outvote_node::{HttpsConfig, HttpsHost};
 use std::net::SocketAddr;
@@ -112,10 +114,28 @@ fn accept_terms(home: &Home, config: &mut HttpsConfig) -> Result<(), Failure> {
 /// Opens the HTTPS port if the replica directory has HTTPS settings, and makes the node serve it,
 /// together with a relay for the cluster.
 pub(crate) fn attach(node: Node, home: &Home, endpoint: &mut Endpoint) -> Result<Node, Failure> {
-    let Some(mut server) = Server::open(home).map_err(failure)? else { return Ok(node) };
+    let opened = Server::open(home).map_err(|error| match error {
+        Error::PortNotPermitted(address) if cfg!(target_os = "linux") => not_permitted(address.port(), home),
+        _ => failure(error),
+    });
+    let Some(mut server) = opened? else { return Ok(node) };
     tracing::info!("the public address is {}", server.host().url());
     endpoint.mount_relay(&mut server, home);
     Ok(server.attach(node))
+}
+
+/// Suggests `setcap` first, because `gather` has to run the replica itself while it joins.
+fn not_permitted(port: u16, home: &Home) -> Failure {
+    let program = std::env::current_exe().unwrap_or_else(|_| "PROGRAM".into());
+    Failure::usage(format!(
+        "this user is not permitted to listen on port {port}. Grant that permission to the program, and \
+         then run the same command again:\n  sudo setcap cap_net_bind_service=+ep {}\nOnce this machine \
+         is a member, a system service can run the replica without setcap:\n  {}\nIf your router or \
+         firewall forwards the port, add `--https-listen 0.0.0.0:8443` to --https instead. To turn HTTPS \
+         off, pass --no-https in place of --https",
+        shell_word(&program),
+        system_install_command(home.root())
+    ))
 }
 
 fn failure(error: Error) -> Failure {

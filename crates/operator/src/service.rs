@@ -8,6 +8,7 @@ use outvote::{Home, NodeConfig};
 use outvote_command::failure::Failure;
 use outvote_command::files::{self, CONFIG_BYTES_MAX};
 use outvote_crypto::shell::shell_word;
+use outvote_node::HttpsConfig;
 use rustix::process::geteuid;
 use serde::Serialize;
 use std::os::unix::fs::MetadataExt as _;
@@ -66,6 +67,30 @@ fn manager() -> &'static dyn Manager {
 /// Returns true if the current user can install a service on this machine.
 pub fn is_available() -> bool {
     manager().check_running(Scope::of_this_user()).is_ok()
+}
+
+/// Formats the command that installs a system service for a replica directory.
+pub(crate) fn system_install_command(home: &Path) -> String {
+    format!("{} --home {}", Scope::System.command("install"), shell_word(home))
+}
+
+/// Fails if a service of this scope could not open the replica's HTTPS port. A user unit gets no
+/// capabilities, and `NoNewPrivileges` makes it ignore those that `setcap` gave to the program.
+pub(crate) fn check_https_port(home: &Path, scope: Scope) -> Result<(), Failure> {
+    if scope == Scope::System || geteuid().is_root() || !cfg!(target_os = "linux") {
+        return Ok(());
+    }
+    let setting = fs::read_to_string("/proc/sys/net/ipv4/ip_unprivileged_port_start").unwrap_or_default();
+    let first_unprivileged = setting.trim().parse().unwrap_or(1024);
+    let https = HttpsConfig::load(&Home::new(home).config())?.filter(|https| !https.behind_proxy);
+    match https.map(|https| https.listen.map_or(https.host.port(), |listen| listen.port())) {
+        Some(port) if port < first_unprivileged => Err(Failure::usage(format!(
+            "a user service is not permitted to listen on port {port}, even after setcap. To start the \
+             replica at boot, stop it and install a system service:\n  {}",
+            system_install_command(home)
+        ))),
+        _ => Ok(()),
+    }
 }
 
 /// A service that runs `start --home DIRECTORY` with the current executable.
@@ -145,16 +170,15 @@ impl Service {
         if geteuid().as_raw() != allowed_user {
             return Err(Failure::usage(format!(
                 "only root can install a system service, or a service for another user's replica \
-                 directory. Run `{} --home {}`",
-                Scope::System.command("install"),
-                shell_word(&self.home)
+                 directory. Run `{}`",
+                system_install_command(self.home.as_ref())
             )));
         }
         let home = Home::new(&self.home);
         // The service does not inherit this process's environment variables.
         NodeConfig::load_with(&home.config(), [])?;
         home.load_committee()?;
-        Ok(())
+        check_https_port(home.root(), self.scope)
     }
 
     /// Returns the owner's user name, or the numeric ID if the name is unknown.

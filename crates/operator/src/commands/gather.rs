@@ -139,7 +139,8 @@ impl Context<'_> {
     async fn beside_running_replica(&self, role: &Role) -> Result<(), Failure> {
         match role {
             Role::Joiner(_) => Err(Failure::usage(format!(
-                "the replica in {} is already running. Stop it, and run this command again",
+                "the replica in {} is already running, but this command has to run it while it joins. Stop \
+                 it, and run this command again. If it is a service, stop it with `outvote service remove`",
                 self.options.home.display()
             ))),
             Role::Inviter => Inviter::open(self).await?.run().await.map(drop),

@@ -4,6 +4,7 @@ use super::{Context, POLL_INTERVAL};
 use crate::commands::start::{StartedReplica, report_membership_changes};
 use crate::hooks::Hooks;
 use crate::membership::short;
+use crate::service::{Scope, Service, check_https_port};
 use outvote::{ChangeReport, CommitteeFile, Digest, NodeHandle};
 use outvote_command::failure::Failure;
 use outvote_command::output::note;
@@ -111,13 +112,16 @@ pub(super) async fn offer_service(context: &Context<'_>) -> bool {
     if options.service || !options.expect.is_empty() || !crate::service::is_available() {
         return options.service;
     }
+    if let Err(advice) = check_https_port(&options.home, Scope::of_this_user()) {
+        note(&format!("warning: {advice}"));
+        return false;
+    }
     let question = "Keep the replica running after you log out, and start it at boot?";
     context.terminal.confirm(question, Some(true)).await == Some(true)
 }
 
 /// Installs and starts the service. This process's own replica must have stopped.
 pub(super) fn install_service(home: &Path) -> Result<(), Failure> {
-    use crate::service::{Scope, Service};
     let installed = Service::for_home(home, Scope::of_this_user()).and_then(|service| service.install());
     let installed = installed.inspect_err(|_| {
         note("This machine is a member, but its replica is not running now. Start it with `outvote start`.");
