@@ -3,6 +3,7 @@
 use crate::common::running::PATIENCE;
 use crate::common::terminal::Terminal;
 use crate::common::{Stage, free_ports, until};
+use outvote_operator::overlay::IS_AVAILABLE;
 use serde_json::Value;
 
 const FOUR_CODES: &str = "Did 4 different people read out exactly these codes? [y/n]";
@@ -110,6 +111,18 @@ fn check_that_swaps_get_no_consent(founder: &Machine<'_>, friends: [&Machine<'_>
     assert!(newcomers.iter().all(|new| new["consented"] == false), "{newcomers:?}");
 }
 
+/// Members with host addresses may run a program that cannot dial a key address.
+fn check_that_a_key_address_asks_for_an_upgrade(inviter: &Machine<'_>) {
+    let inviting = inviter.terminal(&["gather", "--invite", "--home", inviter.name]);
+    let (token, eve) = (token_on(&inviting), Machine::new(inviter.stage, "eve"));
+    let arguments = format!(
+        "gather {token} --home eve --listen {} --http {} --relays none --no-mdns --no-port-mapping",
+        eve.address, eve.http
+    );
+    let _joining = eve.terminal(&arguments.split(' ').collect::<Vec<_>>());
+    inviting.until_shown("ask the members to upgrade first");
+}
+
 // H26, H27, H28, H29
 #[test]
 fn four_commands_give_a_byzantine_cluster_that_outlives_its_founder() {
@@ -195,7 +208,11 @@ fn enter_starts_three_crash_tolerant_replicas_and_a_fourth_makes_them_byzantine(
     }
     let late = stage.run_once(&dee.arguments(&[&token]));
     assert_eq!(late.code, 3, "{late:?}");
-    invite(&cy, &[], &dee, &[&ben]);
+    let _at_dee = invite(&cy, &[], &dee, &[&ben]);
+    if IS_AVAILABLE {
+        at_cy.until_shown("The membership has changed.");
+        check_that_a_key_address_asks_for_an_upgrade(&cy);
+    }
 }
 
 #[test]

@@ -23,6 +23,7 @@ mod federated;
 mod first_process;
 mod folders;
 mod gather;
+mod gather_service;
 mod greetings;
 mod guides;
 mod help;

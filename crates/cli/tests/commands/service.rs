@@ -10,10 +10,10 @@ use std::process::Command;
 
 /// A directory name with every character that is special in a unit file or a property list.
 const AWKWARD: &str = r#"my "net" 100%h $HOME \ <&>"#;
-const UNIT: &str = ".config/systemd/user/outvote.service";
+pub(crate) const UNIT: &str = ".config/systemd/user/outvote.service";
 
 /// Creates a test network in `net`, and recording scripts with the given names.
-fn machine(net: &str, programs: &[&str]) -> Stage {
+pub(crate) fn machine(net: &str, programs: &[&str]) -> Stage {
     let stage = Stage::new();
     stage.testnet_at(net, 4000);
     fs::create_dir(stage.path("bin")).unwrap();
