@@ -50,10 +50,12 @@
 //!
 //! With the Cargo feature `overlay`, replicas need no public address: leave out `--address`, and
 //! pass `--relays` to `init`. The machines then connect through their home routers or a relay.
+//! Your own clients reach them after calling [`enable_nat_traversal`].
 //!
 //! The exit code is 0 on success, 1 if the command failed, and 2 for wrong arguments or settings.
 
 mod command;
+mod nat_traversal;
 mod program;
 
 mod fork;
@@ -89,4 +91,5 @@ pub mod service;
 pub mod snapshot_source;
 
 pub use command::Command;
+pub use nat_traversal::enable_nat_traversal;
 pub use program::{Program, main};

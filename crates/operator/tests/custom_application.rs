@@ -147,6 +147,27 @@ fn a_custom_application_gathers_from_a_script() {
     assert!(run(directories[2], "sign Hello", 0).0.contains("You wrote entry 1."));
 }
 
+#[cfg(feature = "overlay")]
+#[test]
+fn a_custom_client_reaches_a_key_address_with_only_the_committee_file_and_a_relay() {
+    let (ada, guest, [port, http]) =
+        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), free_ports());
+    let relays = format!("--relays http://127.0.0.1:{http}");
+    let arguments = format!(
+        "gather --listen 127.0.0.1:{port} --http 127.0.0.1:{http} --https 127.0.0.1:{http} --behind-proxy \
+         {relays} --no-mdns --no-port-mapping --output json"
+    );
+    let mut gather = guestbook(ada.path(), &arguments);
+    let mut founder = Gathering(gather.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap());
+    founder.event("invited");
+    let committee = std::fs::read_to_string(ada.path().join("guestbook-data/config/committee.toml")).unwrap();
+    assert!(committee.contains(".outvote.alt:4100"), "{committee}");
+    std::fs::write(guest.path().join("committee.toml"), committee).unwrap();
+
+    assert!(run(guest.path(), "sign Hello --relays junk", 1).1.contains("is not a relay"));
+    assert!(run(guest.path(), &format!("sign Hello {relays}"), 0).0.contains("You wrote entry 1."));
+}
+
 #[test]
 fn the_help_names_the_users_program() {
     fn check(command: &mut clap::Command) {

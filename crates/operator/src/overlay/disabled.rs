@@ -2,7 +2,7 @@
 
 use super::config::only_refuses_relays;
 use super::{Contact, NOT_AVAILABLE, OverlayConfig, read_config, require};
-use outvote::{Home, NodeConfig, NodeHandle};
+use outvote::{CommitteeFile, Home, NodeConfig, NodeHandle};
 use outvote_command::failure::Failure;
 use outvote_https::Server;
 use outvote_types::{Digest, PublicKey};
@@ -61,6 +61,11 @@ pub(super) fn save_addresses(_: &Path, _: PublicKey, _: &[SocketAddr]) -> Result
 /// Fails, because no key address can be dialled.
 pub fn dial_with(_: &OverlayConfig, _: Digest, _: PublicKey, _: &[SocketAddr]) -> Result<(), Failure> {
     require()
+}
+
+/// Fails if there is a relay, because none can be used.
+pub(crate) fn dial_committee(_: &CommitteeFile, relays: &[String]) -> Result<(), Failure> {
+    if relays.is_empty() { Ok(()) } else { require() }
 }
 
 /// Does nothing. Dialling a key address then fails with an explanation.

@@ -230,6 +230,23 @@ pub fn dial_with(
     Ok(())
 }
 
+/// Lets this process's clients dial key addresses through `relays` and the members' relays, or on
+/// the local network if there are none.
+pub(crate) fn dial_committee(file: &CommitteeFile, relays: &[String]) -> Result<(), Failure> {
+    let mut config = OverlayConfig::default();
+    let of_members = member_relays(&config, file);
+    (config.relays, config.mdns) = (relays.into(), relays.is_empty() && of_members.is_empty());
+    // A cluster whose relays are all on loopback runs on this machine.
+    let address_of = |relay: &String| relay.split_once("://")?.1.parse().ok();
+    let addresses: Option<Vec<_>> = relays.iter().chain(&of_members).map(address_of).collect();
+    let listen = client_listen(addresses.unwrap_or_default());
+    let endpoint =
+        outvote_overlay::Endpoint::for_client(settings(&config, listen, file.committee.cluster_id())?);
+    endpoint.set_member_relays(&of_members);
+    install_for_clients(Arc::new(endpoint));
+    Ok(())
+}
+
 /// Lets this process's clients dial key addresses with the relays and addresses that `directory`
 /// knows. Nothing is read or opened until a client dials one.
 pub fn dial_from(directory: PathBuf) {

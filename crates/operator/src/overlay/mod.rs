@@ -21,6 +21,7 @@ use std::path::{Path, PathBuf};
 pub(crate) use config::read_config;
 pub use config::{RelayOptions, load_config, save_config};
 pub use guest::GuestRoutes;
+pub(crate) use implementation::dial_committee;
 pub use implementation::{Endpoint, IS_AVAILABLE, contact_of, dial_from, dial_with, parse_relay};
 pub use outvote_node::OverlayConfig;
 pub use outvote_transport::overlay::{key_address, key_in_address};
