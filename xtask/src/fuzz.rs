@@ -22,6 +22,9 @@ const SLOWER: &[(&str, u64)] = &[
     ("text_files", 20),
     ("https", 20),
     ("join_tokens", 20),
+    ("overlay_frames", 20),
+    ("overlay_upgrade", 20),
+    ("overlay_peers", 20),
     ("chat_import", 20),
     ("applications", 100),
     ("log", 50),
@@ -74,7 +77,7 @@ pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::
     let tests = tree.read(TESTS).unwrap_or_default();
     let targets = targets(&tests);
     if let Some((target, file)) = &options.replay {
-        return match prepare(tree, &BTreeSet::from([program_of(target)]), out)? {
+        return match prepare(tree, &[target], out)? {
             Ok(()) => replay(tree, target, file),
             Err(reason) => writeln!(out, "{reason}").map(|()| false),
         };
@@ -90,8 +93,8 @@ pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::
         let names: Vec<&str> = targets.iter().map(|target| target.name.as_str()).collect();
         return writeln!(out, "there is no such target; there are {}", names.join(", ")).map(|()| false);
     }
-    let programs = chosen.iter().map(|target| program_of(&target.name)).collect();
-    if let Err(reason) = prepare(tree, &programs, out)? {
+    let names: Vec<&str> = chosen.iter().map(|target| target.name.as_str()).collect();
+    if let Err(reason) = prepare(tree, &names, out)? {
         return writeln!(out, "{reason}").map(|()| false);
     }
     let mut outcomes = BTreeMap::new();
@@ -152,7 +155,7 @@ fn execution_divisor(target: &str) -> u64 {
 }
 
 /// Checks for a nightly compiler, installs cargo-fuzz if necessary, and builds the fuzzer binaries.
-fn prepare(tree: &Tree, programs: &BTreeSet<&str>, out: &mut impl Write) -> io::Result<Result<(), String>> {
+fn prepare(tree: &Tree, targets: &[&str], out: &mut impl Write) -> io::Result<Result<(), String>> {
     let toolchains = Command::new("rustup").args(["toolchain", "list"]).output()?;
     if !String::from_utf8_lossy(&toolchains.stdout).contains("nightly") {
         return Ok(Err("a fuzzer needs a nightly compiler: `rustup toolchain install nightly`".to_owned()));
@@ -164,12 +167,14 @@ fn prepare(tree: &Tree, programs: &BTreeSet<&str>, out: &mut impl Write) -> io::
             return Ok(Err("cargo-fuzz cannot be installed: `cargo install --locked cargo-fuzz`".to_owned()));
         }
     }
-    for program in programs {
+    let features = targets.iter().any(|name| name.starts_with("overlay_")).then_some("--features=overlay");
+    for program in targets.iter().map(|name| program_of(name)).collect::<BTreeSet<_>>() {
         writeln!(out, "building the fuzzer's program `{program}`")?;
         out.flush()?;
         // Our code has nothing unsafe for a sanitizer to check, and runs five times faster without
         // one.
         if !nightly(tree, &["fuzz", "build", "--fuzz-dir", "testing/fuzz", "--sanitizer", "none", program])
+            .args(features)
             .status()?
             .success()
         {

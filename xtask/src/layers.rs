@@ -282,7 +282,7 @@ pub(crate) const TABLE: &[Row] = &[
         name: "outvote-fuzzing",
         allowed_internal: &[
             TYPES, CRYPTO, PROTOCOL, REPLICA, LEDGER, SESSION, ADVERSARY, STORAGE, TRANSPORT, NODE, SIM,
-            CHAT, KV, HTTPS, SDK,
+            CHAT, KV, HTTPS, SDK, OVERLAY,
         ],
         allowed_external: None,
         must_not_reach: &[],

@@ -25,6 +25,9 @@ mod shared;
 mod stream;
 mod upkeep;
 
+#[doc(hidden)]
+pub mod probes;
+
 pub use endpoint::Endpoint;
 pub use error::OverlayError;
 pub use peers::Peers;

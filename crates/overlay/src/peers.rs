@@ -28,7 +28,9 @@ impl Peers {
         Self::parse(&text_file::read(path, FILE_BYTES_MAX).unwrap_or_default())
     }
 
-    pub(crate) fn parse(text: &str) -> Self {
+    /// Parses the file's format, and skips whatever is invalid.
+    #[must_use]
+    pub fn parse(text: &str) -> Self {
         let mut peers = Self::default();
         for mut words in text.lines().rev().map(str::split_whitespace) {
             if let Some(key) = words.next().and_then(key_in_address) {
@@ -53,7 +55,9 @@ impl Peers {
             .map_err(|source| OverlayError::Peers { path: path.into(), source })
     }
 
-    pub(crate) fn to_text(&self) -> String {
+    /// Returns the entries in the file's format.
+    #[must_use]
+    pub fn to_text(&self) -> String {
         let line = |(key, addresses): &(PublicKey, Vec<SocketAddr>)| {
             let addresses: Vec<_> = addresses.iter().map(ToString::to_string).collect();
             format!("{} {}\n", key_address(key), addresses.join(" "))

@@ -1,5 +1,7 @@
 //! The list of all fuzz targets.
 
+#[cfg(feature = "overlay")]
+use crate::targets::overlay;
 use crate::targets::{
     applications, archive, certificates, client_messages, committee, frames, handshake, http, https, import,
     join_tokens, log, messages, operations, peer, receipts, records, requests, snapshots, state, text_files,
@@ -79,6 +81,12 @@ const OTHERS: &[Target] = &[
     decoder("text_files", text_files::run, text_files::seeds),
     decoder("https", https::run, https::seeds),
     decoder("join_tokens", join_tokens::run, join_tokens::seeds),
+    #[cfg(feature = "overlay")]
+    decoder("overlay_frames", overlay::run_frame, overlay::frame_seeds),
+    #[cfg(feature = "overlay")]
+    decoder("overlay_upgrade", overlay::run_upgrade, overlay::upgrade_seeds),
+    #[cfg(feature = "overlay")]
+    decoder("overlay_peers", overlay::run_peers, overlay::peers_seeds),
     decoder("chat_import", import::run, import::seeds),
     machine("applications", &["F-M01", "F-M07"], applications::run, applications::seeds),
     machine("log", &["F-M01", "F-M10"], log::run, log::seeds),

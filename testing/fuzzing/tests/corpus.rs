@@ -237,6 +237,24 @@ fn table_keys_have_one_encoding_that_sorts_like_the_keys() {
     try_out("table_keys");
 }
 
+#[cfg(feature = "overlay")]
+#[test]
+fn a_relay_passes_on_only_packets_that_can_be_forwarded() {
+    try_out("overlay_frames");
+}
+
+#[cfg(feature = "overlay")]
+#[test]
+fn a_relay_chooses_only_an_offered_protocol() {
+    try_out("overlay_upgrade");
+}
+
+#[cfg(feature = "overlay")]
+#[test]
+fn a_list_of_peers_is_bounded_and_survives_saving() {
+    try_out("overlay_peers");
+}
+
 #[test]
 fn every_target_is_tried_out_here() {
     let source = include_str!("corpus.rs");

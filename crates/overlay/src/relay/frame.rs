@@ -15,7 +15,8 @@ const LONG_TYPE_MIN: u8 = 0x40;
 const DATAGRAM_HEADER_BYTES: usize = 1;
 const BATCH_HEADER_BYTES: usize = 3;
 
-pub(super) enum Frame {
+/// The kind of a frame that may be passed on.
+pub enum Frame {
     /// Data for the endpoint with this key.
     Packet(PublicKey),
     /// A frame for the relay itself.
@@ -24,7 +25,7 @@ pub(super) enum Frame {
 
 impl Frame {
     /// Returns `None` for a frame that iroh's client never sends.
-    pub(super) fn parse(bytes: &[u8]) -> Option<Self> {
+    pub fn parse(bytes: &[u8]) -> Option<Self> {
         let (kind, rest) = bytes.split_first().filter(|_| bytes.len() <= MAX_PACKET_SIZE)?;
         let header_bytes = match *kind {
             DATAGRAM => DATAGRAM_HEADER_BYTES,

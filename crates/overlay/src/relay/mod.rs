@@ -2,7 +2,7 @@
 //! packets between endpoints that cannot reach each other.
 
 mod discovery;
-mod frame;
+pub(crate) mod frame;
 mod slots;
 mod socket;
 
@@ -144,7 +144,7 @@ async fn upgrade(State(relay): State<Relay>, mut request: Request) -> Response {
 }
 
 /// Returns the value of `Sec-WebSocket-Accept`, and the newest protocol that both sides speak.
-fn negotiate(headers: &HeaderMap) -> Option<(String, ProtocolVersion)> {
+pub fn negotiate(headers: &HeaderMap) -> Option<(String, ProtocolVersion)> {
     let text = |name| headers.get(name)?.to_str().ok();
     if !text(header::UPGRADE)?.eq_ignore_ascii_case("websocket")
         || text(header::SEC_WEBSOCKET_VERSION)? != "13"

@@ -14,6 +14,8 @@ pub(crate) mod join_tokens;
 pub(crate) mod log;
 pub(crate) mod messages;
 pub(crate) mod operations;
+#[cfg(feature = "overlay")]
+pub(crate) mod overlay;
 pub(crate) mod peer;
 pub(crate) mod receipts;
 pub(crate) mod records;
