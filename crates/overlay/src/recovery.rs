@@ -21,11 +21,11 @@ thread_local! {
 #[derive(Debug)]
 pub(crate) struct Watchdog {
     /// The monotonic clock stops during sleep on some systems, and the wall clock can be set back.
-    last_tick: (Instant, SystemTime),
+    pub(crate) last_tick: (Instant, SystemTime),
     /// The first and the latest failed dial since there was a link.
-    failures: Option<(Instant, Instant)>,
+    pub(crate) failures: Option<(Instant, Instant)>,
     /// The latest failed dial, even if there are links to other replicas.
-    last_failure: Option<Instant>,
+    pub(crate) last_failure: Option<Instant>,
 }
 
 impl Watchdog {

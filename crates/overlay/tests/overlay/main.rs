@@ -8,7 +8,12 @@ mod common;
 #[allow(dead_code, unreachable_pub, reason = "`relay_list` needs it")]
 #[path = "../../src/error.rs"]
 mod error;
+#[path = "../../../../testing/fuzzing/src/targets/overlay.rs"]
+mod fuzz_targets;
 mod links;
+mod parsers;
+#[path = "../../src/recovery.rs"]
+mod recovery;
 mod relay_bounds;
 #[allow(dead_code, unreachable_pub, reason = "only its schedule is tested directly")]
 #[path = "../../src/relay_list.rs"]
@@ -19,3 +24,4 @@ mod relays;
 mod settings;
 #[path = "../../../transport/tests/transport/common/mod.rs"]
 mod tcp;
+mod watchdog;
