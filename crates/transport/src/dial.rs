@@ -24,7 +24,8 @@ pub(crate) const CLIENT_READ_BYTES: usize = 16 * 1024;
 
 /// Why a key address cannot be dialled without an overlay.
 const NO_OVERLAY: &str = "a key address needs NAT traversal, which this program does not have (install a \
-     package, or build it with `--features overlay`)";
+     package, or build it with `--features overlay`; your own client must also call \
+     `outvote_operator::enable_nat_traversal`)";
 
 /// Connects to `address` as a client and authenticates the server. The caller must apply a timeout.
 pub(crate) async fn dial(
