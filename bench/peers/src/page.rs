@@ -81,20 +81,27 @@ pub fn section(report: &PeersReport, table: Table) -> String {
         }
         _ => [figures].into_iter().chain(images).collect(),
     };
-    blocks.push(paragraph(&provenance(report, table, &loads)));
+    blocks.extend([paragraph(&method(report, table)), paragraph(&provenance(report, &loads))]);
     blocks.extend([paragraph(SETTINGS_INTRODUCTION), settings(report, &loads), gaps(report, &loads)]);
     blocks.retain(|block| !block.is_empty());
     blocks.join("\n")
 }
 
-/// Describes the machine, the rounds and the command.
-fn provenance(report: &PeersReport, table: Table, loads: &[Load]) -> String {
+/// States the date and the command. The documentation checks accept a date only on a line with
+/// "Made on", so this text starts its own paragraph, where wrapping cannot separate the two.
+fn provenance(report: &PeersReport, loads: &[Load]) -> String {
     let samples = loads.iter().flat_map(|load| report.samples.samples(*load));
     let dates: BTreeSet<&str> = samples.map(|sample| sample.date.as_str()).collect();
     let dates = match (dates.first(), dates.last()) {
-        (Some(first), Some(last)) if first != last => format!("from {first} to {last}"),
-        (first, _) => format!("on {}", first.unwrap_or(&report.date.as_str())),
+        (Some(first), Some(last)) if first != last => format!("{first} through {last}"),
+        (first, _) => first.copied().unwrap_or(&report.date).to_owned(),
     };
+    let parts = if report.in_parts { ", in several parts" } else { "" };
+    format!("Made on {dates} by `{}`{parts}.", report.command)
+}
+
+/// Describes the machine and the rounds.
+fn method(report: &PeersReport, table: Table) -> String {
     let rounds = match report.rounds {
         1 => format!("Each figure comes from one round of {:.0} s.", report.seconds),
         rounds => format!(
@@ -110,12 +117,10 @@ fn provenance(report: &PeersReport, table: Table, loads: &[Load]) -> String {
         _ => format!(" Equal CPU limits give each replica {} of a core.", shares.join(" or ")),
     };
     format!(
-        "**This run.** {}. {} bytes an operation.{limits} {rounds}{} Measured {dates} by `{}`{}.",
+        "**This run.** {}. {} bytes an operation.{limits} {rounds}{}",
         report.host,
         report.payload_bytes,
         if report.quick { " A quick run: its figures are rough." } else { "" },
-        report.command,
-        if report.in_parts { ", in several parts" } else { "" }
     )
 }
 

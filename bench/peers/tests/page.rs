@@ -97,7 +97,7 @@ fn a_section_names_its_rounds_and_the_settings_that_won() {
     for words in [
         "| etcd (3) | 6,000 | 2.00 ms (1.80 to 2.20 ms) | 20 ms (18 to 22 ms) |",
         "the median of 3 rounds of 10 s",
-        "from 2026-01-01 to 2026-01-03",
+        "Made on 2026-01-01 through 2026-01-03",
         "`tuned`, best for 5 of 5 loads",
         "`one-thread`, best for 0 of 5 loads: like `tuned`, with `GOMAXPROCS=1`",
     ] {
