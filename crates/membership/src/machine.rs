@@ -245,7 +245,8 @@ impl Membership {
     }
 
     /// Removes expired data, signs a new machine's address (H25), and returns the node's duties.
-    pub fn maintain(&mut self) -> Duties {
+    /// `oldest_block` is the lowest block that the node can serve.
+    pub fn maintain(&mut self, oldest_block: Sequence) -> Duties {
         self.state.prune();
         let mut duties = Duties { submit: None, keep_blocks_from: None, retires_previous_epoch: false };
         let Self { state, runtime: Some(Runtime { node, lineage, role, .. }), .. } = self else {
@@ -261,6 +262,11 @@ impl Membership {
             let margin = lineage.present().parameters.checkpoint_interval.saturating_mul(RESTART_INTERVALS);
             let margin = if planted::is_on(Bug::ChangeIgnoresDiscardedBlocks) { 0 } else { margin };
             duties.keep_blocks_from = self.slowest.map(|at| Sequence(at.0.saturating_sub(margin)).next());
+        }
+        if *role == Role::Member && !planted::is_on(Bug::ChangeForgetsEarlierGaps) {
+            // H6: blocks may also be missing since before a restart, or because of a state transfer.
+            let missing_up_to = Sequence(oldest_block.0.saturating_sub(1));
+            state.required_position = state.required_position.max(missing_up_to);
         }
         if *role == Role::Member {
             // H6, H7: every member passes the change on, so that all learn of it at the same time

@@ -125,6 +125,7 @@ pub const ROWS: &[Row] = &[
     campaign("ConsentsUnreached", 60),
     campaign("UnreachableCountsAsReady", 60),
     test("ChangeIgnoresDiscardedBlocks", "sim", "changes", "a_change_waits_for_a_member_that_needs_discarded_blocks"),
+    test("ChangeForgetsEarlierGaps", "sim", "changes", "a_restarted_member_remembers_which_blocks_it_lacks"),
     test("LongJobsUndivided", "schedules", "workers", "no_member_waits_for_all_of_anothers_long_job"),
     test("EndHeardByOne", "schedules", "workers", "an_end_at_any_moment_ends_every_thread_and_keeps_no_job"),
     test("WokenTooEarly", "schedules", "workers", "every_job_of_either_kind_is_judged_once_and_no_thread_ends_before_it_is_told_to"),

@@ -8,7 +8,7 @@ use super::web_announcement::WebAnnouncement;
 use super::{evidence_files, former_key};
 use crate::ordering::CoreEvent;
 use crate::process::{Clock, Identity, NodeError, Report};
-use outvote_membership::{Input, Membership, Role};
+use outvote_membership::{Input, Role};
 use outvote_replica::Event;
 use outvote_session::CommitteeFile;
 use outvote_types::{ReplicaId, WallTime};
@@ -81,7 +81,8 @@ impl MembershipMaintenance {
         if self.role == Role::Member && resources.state.status.read(is_observer) {
             membership.handle(Input::BecameObserver);
         }
-        let duties = membership.update(Membership::maintain);
+        let oldest_block = resources.archive.oldest();
+        let duties = membership.update(|membership| membership.maintain(oldest_block));
         if let Some((change, core)) = duties.submit.zip(resources.shutdown.core()) {
             // Sending fails only if the node is stopping.
             let _ = core.send(CoreEvent::replica(Event::Change(change)));

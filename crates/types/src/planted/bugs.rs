@@ -102,6 +102,7 @@ bugs! {
     ConsentsUnreached: "H3", "A new machine consents although no quorum has reached it";
     UnreachableCountsAsReady: "H6", "A new machine that no longer answers counts as ready";
     ChangeIgnoresDiscardedBlocks: "H6", "A change is submitted although the next committee needs discarded blocks";
+    ChangeForgetsEarlierGaps: "H6", "A member forgets which blocks it lacked when it started";
     // Bugs in handling the work that peers cause a replica (`crates/node`).
     LongJobsUndivided: "B3", "A frame with thousands of signatures is verified in one job, which delays all others";
     // Bugs in thread synchronisation (`crates/node` and `crates/transport`).

@@ -343,7 +343,8 @@ impl Epochs {
         {
             membership.handle(Input::BecameObserver);
         }
-        let duties = membership.maintain();
+        let ledger = process.ledger.as_ref().or_else(|| self.machine(home)?.ledger.as_ref());
+        let duties = membership.maintain(ledger.map_or(Sequence(1), |ledger| ledger.archive().oldest()));
         if let Some((epoch, place)) = placement {
             self.worlds[epoch].machines[place].retention.needed_from = duties.keep_blocks_from;
         }

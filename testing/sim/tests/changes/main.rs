@@ -41,6 +41,12 @@ fn a_change_waits_for_a_member_that_needs_discarded_blocks() {
     assert_eq!(run_seed(66).failures, []);
 }
 
+// H6
+#[test]
+fn a_restarted_member_remembers_which_blocks_it_lacks() {
+    assert_eq!(run_seed(16_637).failures, []);
+}
+
 #[test]
 fn a_seed_of_changes_is_the_same_each_time() {
     assert_eq!(run_seed(4), run_seed(4));
