@@ -42,7 +42,7 @@ pub(crate) fn get(port: u16, path: &str) -> (u16, String) {
 
 /// Runs `outvote chat` in this home until it succeeds: replicas that lag may not know the speaker.
 pub(crate) fn chat(stage: &Stage, home: &str, words: &[&str]) -> String {
-    stage.done_at_last(&[&["chat"], words, &["--home", home]].concat()).out
+    stage.done(&[&["chat"], words, &["--home", home]].concat()).out
 }
 
 /// The link that a replica prints, once it works.

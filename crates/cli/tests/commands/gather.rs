@@ -167,8 +167,8 @@ fn four_commands_give_a_byzantine_cluster_that_outlives_its_founder() {
     // That message promises that the friends no longer need any block from the founder.
     drop(at_ada);
     let link = word_on(&at_ben, BYZANTINE, "http://");
-    stage.done_at_last(&["join", &link, "--as", "ben", "--home", "bens-phone"]);
-    stage.done_at_last(&["chat", "send", "lobby", "Ada is gone", "--home", "bens-phone"]);
+    stage.done(&["join", &link, "--as", "ben", "--home", "bens-phone"]);
+    stage.done(&["chat", "send", "lobby", "Ada is gone", "--home", "bens-phone"]);
     assert_eq!(ben.json(&["gather", &token])["mode"], "byzantine", "a finished command only reports");
 
     let at_eve = invite(&ben, &["--replace", "0"], &eve, &[&cy, &dee]);

@@ -61,16 +61,9 @@ impl Demo {
         self.stage.run_once(&[arguments, &["--home", "demo"]].concat())
     }
 
-    /// Runs and expects success.
+    /// Like [`Stage::done`], in the demo's directory.
     pub(crate) fn done(&self, arguments: &[&str]) -> Ended {
-        let done = self.run(arguments);
-        assert_eq!(done.code, 0, "{arguments:?}: {done:?}");
-        done
-    }
-
-    /// The same for what may be said twice.
-    pub(crate) fn done_at_last(&self, arguments: &[&str]) -> Ended {
-        self.stage.done_at_last(&[arguments, &["--home", "demo"]].concat())
+        self.stage.done(&[arguments, &["--home", "demo"]].concat())
     }
 
     /// Sends what waits, until nothing does.
@@ -129,7 +122,7 @@ impl Demo {
         let verdict = self.stage.json(&offline);
         assert_eq!((&verdict["valid"], &verdict["accused"]), (&Value::Bool(true), accused));
         // Whoever keeps what is shown to people has a proof as well.
-        let words = self.done_at_last(&["evidence", "show", shown["id"].as_str().unwrap()]).out;
+        let words = self.done(&["evidence", "show", shown["id"].as_str().unwrap()]).out;
         fs::write(self.stage.path("proof.json"), words).unwrap();
         assert_eq!(self.stage.json(&offline), verdict);
     }

@@ -27,6 +27,10 @@ pub(crate) const PROGRAM: &str =
 pub(crate) const PENDING: i32 = 4;
 /// That of `chat send` when all is sent.
 pub(crate) const NOTHING_WAITS: i32 = 2;
+/// Part of the error of a command that could not connect to enough replicas.
+const UNREACHABLE: &str = " can be reached";
+/// Part of that error if a replica is running, but did not finish the handshake in time.
+const NO_RESPONSE: &str = ": no response yet";
 /// What somebody has whom it was given before, so that the command can be run again.
 const REPEATABLE: [&str; 3] = ["register", "create", "join"];
 
@@ -81,8 +85,7 @@ impl Stage {
         let end = Instant::now() + running::PATIENCE;
         loop {
             let done = self.run_once(arguments);
-            // Replicas that run, and did not answer the first word in time.
-            let is_late = done.code == PENDING || done.err.contains(": no answer yet");
+            let is_late = done.code == PENDING || done.err.contains(NO_RESPONSE);
             if !is_late || Instant::now() >= end {
                 return done;
             }
@@ -110,16 +113,16 @@ impl Stage {
         serde_json::from_str(&done.out).unwrap_or_else(|error| panic!("{arguments:?}: {error}: {}", done.out))
     }
 
-    /// Runs what may be said twice, and says it again where no answer came in time.
-    pub(crate) fn done_at_last(&self, arguments: &[&str]) -> Ended {
+    /// Runs a command and expects success. It waits for replicas that are still starting, and fails
+    /// on every other error.
+    pub(crate) fn done(&self, arguments: &[&str]) -> Ended {
         let end = Instant::now() + running::PATIENCE;
         loop {
             let done = self.run(arguments);
             if done.code == 0 {
                 return done;
             }
-            assert!(Instant::now() < end, "{arguments:?}: {done:?}");
-            std::thread::sleep(Duration::from_millis(100));
+            assert!(done.err.contains(UNREACHABLE) && Instant::now() < end, "{arguments:?}: {done:?}");
         }
     }
 
