@@ -36,4 +36,4 @@ pub use machine::{Duties, LocalNode, Membership, Role, Runtime, Transition};
 pub use readiness::newcomer_code;
 pub use report::{ChangeReport, ForkReport, NewcomerReport};
 pub use signing::{ChangeRefusal, Newcomer, Proposal, Wish};
-pub use state::{Forged, Fork, MembershipState};
+pub use state::{Forged, Fork, LedgerStatus, MembershipState};

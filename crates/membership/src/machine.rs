@@ -5,7 +5,7 @@ use crate::copy::Copier;
 use crate::gossip::Gossip;
 use crate::interface::{Channel, Completion, Input, Outbox, Outcome, Output};
 use crate::state::NodeStatus;
-use crate::{MembershipState, SavedAddress};
+use crate::{LedgerStatus, MembershipState, SavedAddress};
 use outvote_crypto::{Lineage, Scheme, check_signed_change};
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Instant, Member, PublicKey, Sequence, SignedChange, Verified};
@@ -149,6 +149,7 @@ impl Membership {
     pub fn start_runtime(&mut self, runtime: Runtime) {
         let entered = (runtime.role == Role::Member).then(|| runtime.lineage.epoch());
         self.state.own = NodeStatus { may_vote: runtime.may_vote, entered };
+        self.state.is_newcomer = runtime.role == Role::Newcomer;
         (self.runtime, self.submitted, self.has_retired_previous_epoch) = (Some(runtime), None, false);
         self.slowest = None;
     }
@@ -245,8 +246,8 @@ impl Membership {
     }
 
     /// Removes expired data, signs a new machine's address (H25), and returns the node's duties.
-    /// `oldest_block` is the lowest block that the node can serve.
-    pub fn maintain(&mut self, oldest_block: Sequence) -> Duties {
+    pub fn maintain(&mut self, ledger: LedgerStatus) -> Duties {
+        self.state.is_repairing = ledger.is_repairing;
         self.state.prune();
         let mut duties = Duties { submit: None, keep_blocks_from: None, retires_previous_epoch: false };
         let Self { state, runtime: Some(Runtime { node, lineage, role, .. }), .. } = self else {
@@ -265,7 +266,7 @@ impl Membership {
         }
         if *role == Role::Member && !planted::is_on(Bug::ChangeForgetsEarlierGaps) {
             // H6: blocks may also be missing since before a restart, or because of a state transfer.
-            let missing_up_to = Sequence(oldest_block.0.saturating_sub(1));
+            let missing_up_to = Sequence(ledger.oldest_block.0.saturating_sub(1));
             state.required_position = state.required_position.max(missing_up_to);
         }
         if *role == Role::Member {

@@ -77,6 +77,12 @@ impl MembershipState {
         running.filter(|heard| heard.node_status.may_vote).map(|heard| heard.executed).min()
     }
 
+    /// H6: returns true if the next committee can rely on this node's vote. A new machine's state is
+    /// checked before it consents instead (H3).
+    pub(crate) const fn counts_for_next_quorum(&self, is_repairing: bool) -> bool {
+        self.own.may_vote && (self.is_newcomer || !is_repairing)
+    }
+
     /// H6: returns true if a peer is close behind this node, and needs no discarded block.
     fn has_caught_up(&self, heard: &ReceivedStatus) -> bool {
         heard.has_caught_up
@@ -142,7 +148,7 @@ impl MembershipState {
             return Some(ClusterObstacle::Forbidden.explain());
         };
         let is_ready = |member: &Member| match member.consensus_key == *me {
-            true => self.own.may_vote,
+            true => self.counts_for_next_quorum(self.is_repairing),
             false => self
                 .heard(member)
                 .is_some_and(|heard| heard.node_status.may_vote && self.has_caught_up(heard)),

@@ -1,20 +1,19 @@
 //! Decides how to respond to other nodes' requests.
 
-use crate::MembershipState;
+use crate::{LedgerStatus, MembershipState};
 use outvote_crypto::Check;
 use outvote_types::news::{CopyRequest, GossipResponse, MembershipStatement};
-use outvote_types::{Domain, Epoch, PublicKey, Sequence};
+use outvote_types::{Domain, Epoch, PublicKey};
 
 impl MembershipState {
     /// Builds the response to a request for gossip with the proofs from epoch `from` onwards.
-    /// `executed` is this node's last executed block.
     #[must_use]
-    pub fn gossip_response(&self, from: Epoch, executed: Sequence) -> GossipResponse {
+    pub fn gossip_response(&self, from: Epoch, ledger: LedgerStatus) -> GossipResponse {
         let epoch = self.lineage.epoch();
         GossipResponse {
             epoch,
-            executed,
-            may_vote: self.own.may_vote,
+            executed: ledger.executed,
+            may_vote: self.counts_for_next_quorum(ledger.is_repairing),
             is_in_epoch: self.own.entered == Some(epoch),
             first: (from.0 == 0).then(|| self.lineage.first().clone()),
             gossip: self.gossip(from),

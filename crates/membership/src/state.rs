@@ -35,6 +35,18 @@ pub(crate) struct NodeStatus {
     pub(crate) entered: Option<Epoch>,
 }
 
+/// The condition of a node's own ledger.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct LedgerStatus {
+    /// The last executed block.
+    pub executed: Sequence,
+    /// The lowest block that the node can serve.
+    pub oldest_block: Sequence,
+    /// Whether the state is wrong or lacks the cluster's initial snapshot. The node then needs a
+    /// checkpoint from its peers, however high `executed` is.
+    pub is_repairing: bool,
+}
+
 /// The latest status received from a member or new machine, authenticated by its link key.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ReceivedStatus {
@@ -72,6 +84,9 @@ pub struct MembershipState {
     /// H6: this node may have discarded blocks that a replica below this position needs.
     pub(crate) required_position: Sequence,
     pub(crate) own: NodeStatus,
+    pub(crate) is_newcomer: bool,
+    /// Whether the ledger was being repaired at the last maintenance.
+    pub(crate) is_repairing: bool,
     /// The progress of this node's own copy, if it is a new machine.
     pub(crate) copy: CopyProgress,
     pub(crate) contacts: Contacts,
@@ -98,6 +113,8 @@ impl MembershipState {
             stable: None,
             required_position: Sequence(0),
             own: NodeStatus::default(),
+            is_newcomer: false,
+            is_repairing: false,
             copy: CopyProgress::default(),
             contacts: Contacts::default(),
             heard: BTreeMap::new(),

@@ -103,6 +103,7 @@ pub struct GossipResponse {
     /// The node's last executed sequence number.
     pub executed: Sequence,
     /// Whether the node's persisted voting state is intact, which it must be for the node to vote.
+    /// A member also reports false while its application state needs repair (H6).
     pub may_vote: bool,
     /// Whether the node is a member and has entered `epoch`.
     pub is_in_epoch: bool,

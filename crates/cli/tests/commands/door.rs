@@ -40,7 +40,7 @@ pub(crate) fn get(port: u16, path: &str) -> (u16, String) {
     answer(request(port, &format!("GET {path}"), "", ""))
 }
 
-/// Runs `outvote chat` in this home until it succeeds: replicas that lag may not know the speaker.
+/// Runs `outvote chat` in this directory, expects success, and returns the output.
 pub(crate) fn chat(stage: &Stage, home: &str, words: &[&str]) -> String {
     stage.done(&[&["chat"], words, &["--home", home]].concat()).out
 }
@@ -48,13 +48,18 @@ pub(crate) fn chat(stage: &Stage, home: &str, words: &[&str]) -> String {
 /// The link that a replica prints, once it works.
 fn printed_link(replica: &Running, port: u16) -> String {
     let link = replica.says(&["http://", "/#"]).trim().to_string();
-    let key = outvote_chat::Invitation::parse(&link).unwrap().ticket.public_key().to_hex();
-    for port in port..port + 4 {
-        until("the replica has signed its link", PATIENCE, || {
+    until_link_is_open(&link, port..port + 4);
+    link
+}
+
+/// Waits until the replicas with these HTTP ports have executed the registration of an owner link.
+pub(crate) fn until_link_is_open(link: &str, ports: impl IntoIterator<Item = u16>) {
+    let key = outvote_chat::Invitation::parse(link).unwrap().ticket.public_key().to_hex();
+    for port in ports {
+        until("the owner link is registered", PATIENCE, || {
             get(port, &format!("/api/v1/invitations/{key}")).1.contains("\"open\"").then_some(())
         });
     }
-    link
 }
 
 // G31, G32

@@ -3,6 +3,7 @@
 use crate::common::running::PATIENCE;
 use crate::common::terminal::Terminal;
 use crate::common::{Stage, free_ports, until};
+use crate::door::until_link_is_open;
 use outvote_operator::overlay::IS_AVAILABLE;
 use serde_json::Value;
 
@@ -167,6 +168,8 @@ fn four_commands_give_a_byzantine_cluster_that_outlives_its_founder() {
     // That message promises that the friends no longer need any block from the founder.
     drop(at_ada);
     let link = word_on(&at_ben, BYZANTINE, "http://");
+    let http_port = |machine: &Machine<'_>| machine.http.rsplit(':').next().unwrap().parse().unwrap();
+    until_link_is_open(&link, [&ben, &cy, &dee].map(http_port));
     stage.done(&["join", &link, "--as", "ben", "--home", "bens-phone"]);
     stage.done(&["chat", "send", "lobby", "Ada is gone", "--home", "bens-phone"]);
     assert_eq!(ben.json(&["gather", &token])["mode"], "byzantine", "a finished command only reports");

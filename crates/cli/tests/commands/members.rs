@@ -232,15 +232,50 @@ fn others_find_the_way(stage: &Stage) {
     });
 }
 
-/// A single replica `net` that began from a snapshot, and a running new machine `eve`.
-fn cluster_from_snapshot_with_newcomer(stage: &Stage) -> [Running; 2] {
-    let port = free_ports();
+/// Saves `first.snapshot` from a single replica `old`, on which `ada` has registered.
+fn save_first_snapshot(stage: &Stage, port: u16) {
     let size = format!("--mode federated -n 1 --starting-port {port}");
     says(stage, &format!("testnet -o old {size}"), 0, &[]);
     let old = Running::start(stage, "old/replica-0");
     stage.done(&["chat", "register", "ada", "--home", "old/replica-0"]);
     old.stop();
     says(stage, "snapshot save --home old -o first.snapshot", 0, &[]);
+}
+
+// H6
+#[test]
+fn a_change_waits_for_a_member_that_lacks_the_first_state() {
+    let (stage, port) = (&Stage::new(), free_ports());
+    save_first_snapshot(stage, port);
+    let create = format!("testnet -o net --from first.snapshot --mode federated --starting-port {port}");
+    says(stage, &create, 0, &[]);
+    let database = stage.path("net/replica-2/data/state.redb");
+    fs::remove_file(&database).unwrap();
+    let [_stays, _leaves, lost] = [0, 1, 2].map(|id| Running::start(stage, &format!("net/replica-{id}")));
+    lost.says(&["lacks the snapshot from which its cluster started"]);
+
+    let proposed = json(stage, "committee remove 1 --yes --home net/replica-0");
+    let id = proposed["id"].as_str().unwrap();
+    comes_to_say(stage, "committee show --home net/replica-1", &[0], &[&id[..8]]);
+    says(stage, &format!("committee approve {id} --yes --home net/replica-1"), 0, &[]);
+    for replica in [2, 1, 0] {
+        let line = format!("committee show --home net/replica-{replica}");
+        comes_to_say(stage, &line, &[0], &["behind or unable to vote: replica 2)"]);
+    }
+
+    lost.stop();
+    fs::remove_file(&database).unwrap();
+    says(stage, "snapshot restore first.snapshot --home net/replica-2", 0, &[]);
+    let restored = Running::start(stage, "net/replica-2");
+    restored.says(&["This machine is now replica 1"]);
+    stage.done(&["chat", "register", "ben", "--home", "net/replica-0"]);
+}
+
+/// A single replica `net` that began from a snapshot, and a running new machine `eve`.
+fn cluster_from_snapshot_with_newcomer(stage: &Stage) -> [Running; 2] {
+    let port = free_ports();
+    save_first_snapshot(stage, port);
+    let size = format!("--mode federated -n 1 --starting-port {port}");
     says(stage, &format!("testnet -o net --from first.snapshot {size}"), 0, &[]);
     let keys = ["old/replica-0/client", "net/replica-0"].map(|name| stage.path(name));
     assert!(Command::new("cp").arg("-r").args(keys).status().unwrap().success());

@@ -122,7 +122,10 @@ impl Demo {
         let verdict = self.stage.json(&offline);
         assert_eq!((&verdict["valid"], &verdict["accused"]), (&Value::Bool(true), accused));
         // Whoever keeps what is shown to people has a proof as well.
-        let words = self.done(&["evidence", "show", shown["id"].as_str().unwrap()]).out;
+        let words = until("the proof's holder responds", PATIENCE, || {
+            let shown = self.run(&["evidence", "show", shown["id"].as_str().unwrap()]);
+            (shown.code == 0).then_some(shown.out)
+        });
         fs::write(self.stage.path("proof.json"), words).unwrap();
         assert_eq!(self.stage.json(&offline), verdict);
     }

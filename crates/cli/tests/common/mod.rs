@@ -27,9 +27,15 @@ pub(crate) const PROGRAM: &str =
 pub(crate) const PENDING: i32 = 4;
 /// That of `chat send` when all is sent.
 pub(crate) const NOTHING_WAITS: i32 = 2;
-/// Part of the error of a command that could not connect to enough replicas.
-const UNREACHABLE: &str = " can be reached";
-/// Part of that error if a replica is running, but did not finish the handshake in time.
+/// Parts of the errors of commands that did nothing, because the cluster is starting or slow.
+const NOT_READY: [&str; 5] = [
+    " be reached",
+    " does not respond: ",
+    "did not report this session's next nonce",
+    "not answering: replica",
+    "this feature is not yet available",
+];
+/// Part of the error if a replica is running, but did not finish the handshake in time.
 const NO_RESPONSE: &str = ": no response yet";
 /// What somebody has whom it was given before, so that the command can be run again.
 const REPEATABLE: [&str; 3] = ["register", "create", "join"];
@@ -113,8 +119,8 @@ impl Stage {
         serde_json::from_str(&done.out).unwrap_or_else(|error| panic!("{arguments:?}: {error}: {}", done.out))
     }
 
-    /// Runs a command and expects success. It waits for replicas that are still starting, and fails
-    /// on every other error.
+    /// Runs a command and expects success. It waits while the cluster is not ready, and fails on
+    /// every other error.
     pub(crate) fn done(&self, arguments: &[&str]) -> Ended {
         let end = Instant::now() + running::PATIENCE;
         loop {
@@ -122,7 +128,9 @@ impl Stage {
             if done.code == 0 {
                 return done;
             }
-            assert!(done.err.contains(UNREACHABLE) && Instant::now() < end, "{arguments:?}: {done:?}");
+            let is_not_ready = NOT_READY.iter().any(|part| done.err.contains(part));
+            assert!(is_not_ready && Instant::now() < end, "{arguments:?}: {done:?}");
+            std::thread::sleep(Duration::from_millis(100));
         }
     }
 

@@ -81,8 +81,8 @@ impl MembershipMaintenance {
         if self.role == Role::Member && resources.state.status.read(is_observer) {
             membership.handle(Input::BecameObserver);
         }
-        let oldest_block = resources.archive.oldest();
-        let duties = membership.update(|membership| membership.maintain(oldest_block));
+        let ledger = resources.service.ledger_status();
+        let duties = membership.update(|membership| membership.maintain(ledger));
         if let Some((change, core)) = duties.submit.zip(resources.shutdown.core()) {
             // Sending fails only if the node is stopping.
             let _ = core.send(CoreEvent::replica(Event::Change(change)));

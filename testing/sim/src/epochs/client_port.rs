@@ -6,7 +6,7 @@ use crate::keys;
 use crate::machine::wall_clock_at;
 use outvote_crypto::sign_body;
 use outvote_ledger::Ledger;
-use outvote_membership::{MembershipState, Request};
+use outvote_membership::{LedgerStatus, MembershipState, Request};
 use outvote_types::news::{CopyRequest, CopyResponse, GossipResponse, OpenChange};
 use outvote_types::{
     Blob, BoundedVec, Change, Data, Digest, Fetch, Instant, Member, Mode, PublicKey, ReplicaId, Sequence,
@@ -46,9 +46,16 @@ impl Epochs {
         })
     }
 
-    pub(super) fn executed_by(&self, home: usize, process: &Process) -> Sequence {
+    pub(super) fn ledger_status(&self, home: usize, process: &Process) -> LedgerStatus {
         let ledger = process.ledger.as_ref().or_else(|| self.machine(home)?.ledger.as_ref());
-        ledger.map_or(Sequence(0), |ledger| ledger.executor().executed())
+        ledger.map_or_else(LedgerStatus::default, |ledger| {
+            let executor = ledger.executor();
+            LedgerStatus {
+                executed: executor.executed(),
+                oldest_block: ledger.archive().oldest(),
+                is_repairing: executor.interrupted_transfer().is_some() && executor.outvoted().is_some(),
+            }
+        })
     }
 
     /// Lets the other nodes respond to the requests that have arrived.
@@ -102,17 +109,18 @@ impl Epochs {
             }
         }
         let lies = self.lies(server) && self.timing.chance(LIE_PPM);
-        let (state, executed) = (&process.membership.state, self.executed_by(server, process));
+        let (state, ledger) = (&process.membership.state, self.ledger_status(server, process));
         match last {
             ToReplica::GetGossip { from } => {
-                let mut news = state.gossip_response(*from, executed);
+                let mut news = state.gossip_response(*from, ledger);
                 if lies {
                     self.falsify_gossip(server, state, &mut news);
                 }
                 Some(ToClient::News(Box::new(news)))
             }
             ToReplica::Inspect { id, .. } => {
-                let mut changes = state.change_reports(&self.homes[server].member.consensus_key, executed);
+                let mut changes =
+                    state.change_reports(&self.homes[server].member.consensus_key, ledger.executed);
                 for newcomer in changes.iter_mut().flat_map(|change| &mut change.come).filter(|_| lies) {
                     newcomer.reached = !newcomer.reached;
                     self.count_event("lie_about_reach");

@@ -259,7 +259,7 @@ impl Epochs {
                 process.membership.handle(input);
             }
             self.check_signatures(home, process);
-            let executed = self.executed_by(home, process);
+            let executed = self.ledger_status(home, process).executed;
             let outputs = process.membership.poll(executed, |key| self.is_linked(home, key));
             if outputs.is_empty() {
                 break;
@@ -329,7 +329,7 @@ impl Epochs {
 
     /// Performs the node's duties. Returns false if a former member is no longer needed.
     fn maintain(&mut self, home: usize, process: &mut Process) -> bool {
-        let (membership, now_us) = (&mut process.membership, self.now_us());
+        let (membership, now_us) = (&process.membership, self.now_us());
         let seen = (membership.state.version(), membership.revision());
         if process
             .maintained
@@ -338,13 +338,13 @@ impl Epochs {
             return true;
         }
         process.maintained = Some((seen, now_us));
-        let placement = self.homes[home].placement;
+        let (placement, ledger) = (self.homes[home].placement, self.ledger_status(home, process));
+        let membership = &mut process.membership;
         if placement.and_then(|(epoch, place)| self.worlds[epoch].status(place)).is_some_and(|it| it.observer)
         {
             membership.handle(Input::BecameObserver);
         }
-        let ledger = process.ledger.as_ref().or_else(|| self.machine(home)?.ledger.as_ref());
-        let duties = membership.maintain(ledger.map_or(Sequence(1), |ledger| ledger.archive().oldest()));
+        let duties = membership.maintain(ledger);
         if let Some((epoch, place)) = placement {
             self.worlds[epoch].machines[place].retention.needed_from = duties.keep_blocks_from;
         }

@@ -98,7 +98,7 @@ impl Epochs {
     pub(super) fn describe_obstacles(&self) -> impl Iterator<Item = String> {
         self.homes.iter().enumerate().filter_map(|(home, one)| {
             let process = one.node.process.as_ref()?;
-            let executed = self.executed_by(home, process);
+            let executed = self.ledger_status(home, process).executed;
             let changes = process.membership.state.change_reports(&one.member.consensus_key, executed);
             let reasons: Vec<_> =
                 changes.iter().map(|change| (&change.approved_by, change.obstacle)).collect();

@@ -5,7 +5,7 @@ use crate::execution::{ExecutionJob, with_ledger};
 use crate::serving::ServingState;
 use outvote_bounds::Budget;
 use outvote_ledger::{Archive, ExecutionError};
-use outvote_membership::Forged;
+use outvote_membership::{Forged, LedgerStatus};
 use outvote_types::news::{CopyRequest, CopyResponse};
 use outvote_types::{Data, Fetch, PublicKey, ToClient, ToReplica, encode};
 use std::collections::BTreeMap;
@@ -68,6 +68,12 @@ impl MembershipService {
         }
     }
 
+    pub(crate) fn ledger_status(&self) -> LedgerStatus {
+        let (status, oldest_block) = (&self.state.status, self.archive.oldest());
+        let executed = *status.executed().borrow();
+        LedgerStatus { executed, oldest_block, is_repairing: status.is_repairing() }
+    }
+
     /// Returns true if the message concerns membership.
     pub(crate) const fn handles(message: &ToReplica) -> bool {
         matches!(
@@ -81,8 +87,8 @@ impl MembershipService {
     pub(crate) async fn answer(&self, message: ToReplica, bytes: usize) -> Result<Option<ToClient>, Forged> {
         match message {
             ToReplica::GetGossip { from } => {
-                let executed = *self.state.status.executed().borrow();
-                Ok(Some(ToClient::News(Box::new(self.state.changes.known().gossip_response(from, executed)))))
+                let ledger = self.ledger_status();
+                Ok(Some(ToClient::News(Box::new(self.state.changes.known().gossip_response(from, ledger)))))
             }
             ToReplica::Gossip(received) => {
                 // Drop a large message if the budget is exhausted. Members repeat their gossip for
