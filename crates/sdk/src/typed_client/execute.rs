@@ -2,8 +2,8 @@
 
 use crate::codec::CodecError;
 use crate::state_machine::StateMachine;
+use crate::typed_client::decode_output;
 use crate::typed_client::error::CallError;
-use crate::typed_client::results::decode_output;
 use outvote_client::{Executed, Execution, PendingExecution};
 use std::fmt;
 use std::marker::PhantomData;
