@@ -4,7 +4,7 @@
 use crate::canonical::read;
 use crate::samples;
 use outvote_crypto::check_committee;
-use outvote_types::{Committee, View, encode};
+use outvote_types::{Committee, Mode, View, encode};
 
 pub(crate) fn run(input: &[u8]) {
     let Some(committee) = read::<Committee>(input) else { return };
@@ -12,7 +12,8 @@ pub(crate) fn run(input: &[u8]) {
     let leader = committee.leader(View(u64::MAX));
     assert!(leader.is_none_or(|id| id.index() < committee.members.len()));
     if check_committee(&committee).is_ok() {
-        assert!(committee.duplicates().is_empty() && committee.members.len() >= 4);
+        let fewest = if committee.mode == Mode::Byzantine { 4 } else { 1 };
+        assert!(committee.duplicates().is_empty() && committee.members.len() >= fewest);
     }
 }
 
