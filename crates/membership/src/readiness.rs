@@ -73,8 +73,12 @@ impl MembershipState {
         let members = members.filter(|member| {
             !planted::is_on(Bug::ChangeIgnoresDiscardedBlocks) || !present.members.contains(member)
         });
-        let running = members.filter_map(|member| self.heard(&member));
-        running.filter(|heard| heard.node_status.may_vote).map(|heard| heard.executed).min()
+        let running = members.filter_map(|member| {
+            // A member that cannot vote may only be repairing its state, and then needs the blocks.
+            self.heard(&member)
+                .filter(|heard| heard.node_status.may_vote || present.members.contains(&member))
+        });
+        running.map(|heard| heard.executed).min()
     }
 
     /// H6: returns true if the next committee can rely on this node's vote. A new machine's state is
