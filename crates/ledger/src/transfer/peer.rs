@@ -2,6 +2,7 @@
 
 use super::bucket::{Assembly, Piece};
 use outvote_types::limits::MAX_KEY_BYTES;
+use outvote_types::planted::{self, Bug};
 use outvote_types::{Blob, CheckpointCertificate, Instant, ReplicaId};
 
 /// The initial timeout for one chunk, in microseconds.
@@ -65,6 +66,8 @@ pub(crate) struct Peer {
     pub(crate) strikes: u32,
     /// The number of timeouts since the peer last delivered a manifest or a complete piece.
     pub(crate) misses: u32,
+    /// Whether the peer has sent any response during this transfer.
+    pub(crate) has_responded: bool,
     /// The number of times that this peer's manifest was accepted.
     pub(crate) offers: u32,
     /// The peer's current timeout for one chunk, in microseconds.
@@ -87,6 +90,7 @@ impl Peer {
             older: None,
             strikes: 0,
             misses: 0,
+            has_responded: false,
             offers: 0,
             chunk_us: CHUNK_TIMEOUT_US,
             is_overdue: false,
@@ -226,7 +230,10 @@ impl Peer {
     pub(crate) fn start_over(&mut self) {
         self.is_gone = false;
         self.has_none = false;
-        self.misses = 0;
+        // C11: a liar's every offer would otherwise renew the wait for an offline peer.
+        if self.has_responded || planted::is_on(Bug::SilentPeerAwaitedAgain) {
+            self.misses = 0;
+        }
         self.task = None;
     }
 

@@ -61,6 +61,14 @@ fn seeds_that_failed_once_fail_no_more() {
     }
 }
 
+/// One liar keeps offering a state that it never sends, and the other liar is silent.
+// C11
+#[test]
+fn a_state_transfer_waits_only_once_for_a_silent_peer() {
+    let outcome = Run::of(39_595, Mode::default(), Some(Trust::Byzantine), Some(7)).simulate(false);
+    assert!(outcome.passed(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
+}
+
 /// Seed 1006144. A request is ordered while one of three correct replicas is cut off, and another
 /// later loses its state. Both fetch a later state, so only the third can report the request's
 /// outcome, and the liar's answers match nothing. This is reported as a known limitation and does
