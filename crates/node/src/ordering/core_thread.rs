@@ -135,6 +135,7 @@ impl CoreThread {
     pub(super) async fn run(mut self, mut inbox: Inbox, first: Vec<Action>) -> Result<(), NodeError> {
         let now = self.clock.now();
         self.act(now, first);
+        self.renew_report();
         let mut reported_at = Instant(0);
         let mut round = Round::default();
         let mut alarm = pin!(tokio::time::sleep(LONGEST_SLEEP));
