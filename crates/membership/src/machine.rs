@@ -265,7 +265,7 @@ impl Membership {
             duties.keep_blocks_from = self.slowest.map(|at| Sequence(at.0.saturating_sub(margin)).next());
         }
         if *role == Role::Member && !planted::is_on(Bug::ChangeForgetsEarlierGaps) {
-            // H6: blocks may also be missing since before a restart, or because of a state transfer.
+            // H6: blocks may also be missing since before a restart, or after a state transfer.
             let missing_up_to = Sequence(ledger.oldest_block.0.saturating_sub(1));
             state.required_position = state.required_position.max(missing_up_to);
         }

@@ -81,8 +81,8 @@ impl MembershipState {
         running.map(|heard| heard.executed).min()
     }
 
-    /// H6: returns true if the next committee can rely on this node's vote. A new machine's state is
-    /// checked before it consents instead (H3).
+    /// H6: returns true if the next committee can rely on this node's vote. A new machine's state
+    /// is checked before it consents instead (H3).
     pub(crate) const fn counts_for_next_quorum(&self, is_repairing: bool) -> bool {
         self.own.may_vote && (self.is_newcomer || !is_repairing)
     }
