@@ -2,7 +2,6 @@
 
 use super::{CoreThread, Inbox};
 use crate::process::NodeError;
-use outvote_replica::Action;
 use tokio::runtime::{Handle, Runtime};
 
 /// A single-threaded runtime for the core and the urgent peer connections. A message is read and
@@ -25,8 +24,8 @@ impl CoreRuntime {
     ///
     /// # Errors
     /// Fails if the process must stop, because another process is running with the same keys.
-    pub(crate) fn run(self, core: CoreThread, inbox: Inbox, first: Vec<Action>) -> Result<(), NodeError> {
-        self.0.as_ref().map_or(Ok(()), |runtime| runtime.block_on(core.run(inbox, first)))
+    pub(crate) fn run(self, core: CoreThread, inbox: Inbox) -> Result<(), NodeError> {
+        self.0.as_ref().map_or(Ok(()), |runtime| runtime.block_on(core.run(inbox)))
     }
 }
 

@@ -130,12 +130,16 @@ impl CoreThread {
         (core, first)
     }
 
+    /// Performs the initial actions. They fill the execution queue (E10) with the committed blocks
+    /// in the log, so a later query is answered only after those blocks have been replayed.
+    pub(crate) fn begin(&mut self, first: Vec<Action>) {
+        self.act(self.clock.now(), first);
+        self.renew_report();
+    }
+
     /// Runs until told to stop. The connections that share this thread perform their I/O between
     /// rounds.
-    pub(super) async fn run(mut self, mut inbox: Inbox, first: Vec<Action>) -> Result<(), NodeError> {
-        let now = self.clock.now();
-        self.act(now, first);
-        self.renew_report();
+    pub(super) async fn run(mut self, mut inbox: Inbox) -> Result<(), NodeError> {
         let mut reported_at = Instant(0);
         let mut round = Round::default();
         let mut alarm = pin!(tokio::time::sleep(LONGEST_SLEEP));

@@ -179,7 +179,8 @@ impl NodeResources {
             pace,
         );
         let parts = self.core_parts(&ports, links, epoch);
-        let (core_thread, first) = CoreThread::recover(tunables(&self.config), log.recovered, scheme, parts);
+        let (mut core_thread, first) =
+            CoreThread::recover(tunables(&self.config), log.recovered, scheme, parts);
         let Ports { core, log: log_jobs, gateway, lookups, questions } = ports;
         let log_thread = LogThread::new(log.log, core.clone(), Arc::clone(&self.watch));
         let sinks = LedgerOutputs::new(Replies::new(state, scheme, gateway.clone()), core.clone(), log_jobs);
@@ -207,7 +208,8 @@ impl NodeResources {
         })?);
         // Start the core last, so that peers hear from this replica only after everything it needs
         // is running.
-        epoch_runtime.core = Some(supervisor.thread("core", move || runtime.run(core_thread, inbox, first))?);
+        core_thread.begin(first);
+        epoch_runtime.core = Some(supervisor.thread("core", move || runtime.run(core_thread, inbox))?);
         epoch_runtime.add_task(shutdown, gateway_task.run(gateway));
         epoch_runtime.add_task(shutdown, accept(clients, context));
         epoch_runtime.add_task(shutdown, forward_seen(Arc::clone(state)));

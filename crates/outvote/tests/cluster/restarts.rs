@@ -1,13 +1,13 @@
 //! Tests what a replica still knows and serves after a restart.
 
-use crate::support::{Counter, count_of, count_up, own, until, until_caught_up};
+use crate::support::{Counter, PATIENCE, count_of, count_up, own, until, until_caught_up};
 use crate::wire::{connect_to, receive, say};
 use outvote::{Blob, Cluster, KeyPair, Nonce, Operation, ReplicaId, ResultKind, Sequence};
 use outvote_crypto::sign_request;
 use outvote_transport::{FrameReader, FrameWriter};
 use outvote_types::client::OperationOutcome;
 use outvote_types::{BoundedVec, Domain, Request, RequestBody, ToClient, ToReplica};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const FOLLOWER: ReplicaId = ReplicaId(2);
 const LAST: ReplicaId = ReplicaId(3);
@@ -177,5 +177,32 @@ async fn the_last_checkpoint_is_served_after_all_replicas_that_have_it_restart()
     assert_eq!(own(&cluster, LAST).stable_checkpoint, INTERVAL, "no later checkpoint was made");
     let client = cluster.client().await.expect("connected");
     assert_eq!(count_up(&client).await, LAST_COUNT + 1);
+    cluster.stop().await;
+}
+
+// The state is not flushed after every block, so a restart replays the latest blocks from the log.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_first_local_query_after_a_restart_sees_the_replayed_blocks() {
+    const RESTARTS: usize = 20;
+    let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
+    let client = cluster.client().await.expect("connected");
+    for expected in 1..=3 {
+        assert_eq!(count_up(&client).await, expected);
+    }
+    drop(client);
+    let local_count = async |cluster: &Cluster| {
+        let (_, answer) = cluster.handle(FOLLOWER).unwrap().query(Vec::new()).await.expect("an answer");
+        count_of(&answer)
+    };
+    let deadline = Instant::now() + PATIENCE;
+    while local_count(&cluster).await < 3 {
+        assert!(Instant::now() < deadline, "the replica did not execute the operations");
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    for _ in 0..RESTARTS {
+        cluster.stop_replica(FOLLOWER).await.expect("stopped");
+        cluster.start_replica(FOLLOWER).await.expect("started");
+        assert_eq!(local_count(&cluster).await, 3);
+    }
     cluster.stop().await;
 }
