@@ -306,12 +306,22 @@
   function over(event: PointerEvent) {
     if (event.pointerType === 'mouse' && viewport.isMoving) {
       pointed = indexOf(event.target);
-    } else if (event.pointerType === 'mouse') {
-      active = indexOf(event.target);
     }
   }
 
   const gestures = untrack(() => new Gestures(room));
+  /**
+   * A row that a new message pushes under a resting mouse does not become active. Otherwise the
+   * next click or key would act on a message that the user has not chosen.
+   */
+  function moved(event: PointerEvent) {
+    if (event.pointerType === 'mouse' && !viewport.isMoving) {
+      active = indexOf(event.target);
+    }
+    over(event);
+    gestures.move(event);
+  }
+
   function pressed(event: PointerEvent) {
     wanted = undefined;
     gestures.press(event, indexOf(event.target), chat.version > 1);
@@ -336,7 +346,7 @@
   onpointerleave={() => ([active, pointed] = [null, undefined])}
   onfocusin={(event) => (active = indexOf(event.target))}
   onpointerdown={pressed}
-  onpointermove={(event) => gestures.move(event)}
+  onpointermove={moved}
   onpointerup={() => gestures.lift()}
   onpointercancel={() => gestures.cancel()}
 >

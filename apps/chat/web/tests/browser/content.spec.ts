@@ -55,6 +55,21 @@ async function act(page: Page, text: string, name: string): Promise<void> {
   await page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
 }
 
+test('a message keeps its buttons when a new message moves it away from a resting mouse', async ({ page }) => {
+  await post(page, 'first');
+  await post(other, 'second');
+  const first = lines(other, 'first');
+  await first.locator('.words').hover();
+  await expect(first.getByRole('toolbar')).toBeVisible();
+  await post(page, 'third\nwith a second line');
+  await expect(lines(other, 'third')).toBeVisible();
+  // The browser updates the hovered element some time after the layout has changed.
+  await expect(other.locator('li[data-index]:hover')).not.toContainText('first');
+  await expect(first.getByRole('toolbar')).toBeVisible();
+  await lines(other, 'third').locator('.words').hover();
+  await expect(lines(other, 'third').getByRole('toolbar')).toBeVisible();
+});
+
 test('all users see a reply’s quote and a reaction’s count', async ({ page }) => {
   await post(page, 'who is in?');
   await lines(other, 'who is in?').locator('.words').hover();

@@ -63,6 +63,7 @@ test('users report, block, mute and leave, each after a confirmation that says w
   await kim.getByRole('radio', { name: /^Moderator/ }).check();
   await expectDialog(kim, 'Noor’s role');
   await press(kim, 'Save');
+  await expect(lines(ola, 'Kim made Noor a moderator')).toBeVisible();
   await report(ola, 'Buy my old bikes');
   await expectDialog(ola, 'Report to Noor');
   await ola.getByLabel('What is wrong?').fill('this is spam');
