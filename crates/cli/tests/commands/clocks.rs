@@ -87,7 +87,7 @@ fn dates_that_run_ahead_are_explained() {
     stage.testnet("net");
     let ahead: Vec<Running> = (0..4).map(|id| start_off(&stage, id, &library, "+400d")).collect();
     for words in [&["register", "ada"][..], &["create", "lobby"], &["send", "lobby", "from next year"]] {
-        stage.done(&[&["chat"], words, &["--home", "net"]].concat());
+        stage.done_when_ready(&[&["chat"], words, &["--home", "net"]].concat());
     }
     drop(ahead);
     let running: Vec<Running> = (0..4).map(|id| start(&stage, id)).collect();
@@ -95,6 +95,6 @@ fn dates_that_run_ahead_are_explained() {
     let agree = "clocks: the clocks of replica 0 and 1 and 2 and 3 agree";
     says(&stage, "doctor", &["note  dates: new messages are dated 20", agree]);
     running[0].says(&["WARN", "a timestamp in the future"]);
-    let history = stage.done(&["chat", "history", "lobby", "--home", "net"]).err;
+    let history = stage.done_when_ready(&["chat", "history", "lobby", "--home", "net"]).err;
     assert!(history.contains("some messages are dated in the future"), "{history}");
 }

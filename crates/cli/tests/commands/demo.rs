@@ -122,7 +122,7 @@ fn a_demo_whose_port_is_taken_says_so_and_which_else_to_take() {
 fn a_liar_is_convicted_and_follows_from_then_on(demo: &mut Demo) {
     let accused = demo.some_leader()["id"].clone();
     let liar = accused.to_string();
-    demo.done(&["traitor", &liar, "equivocate"]);
+    demo.done_when_ready(&["traitor", &liar, "equivocate"]);
     for count in 0..5 {
         send(demo, &format!("m{count}"), &[]);
     }
@@ -137,7 +137,7 @@ fn a_liar_is_convicted_and_follows_from_then_on(demo: &mut Demo) {
     });
     demo.proof_holds_against(&accused);
 
-    demo.done(&["traitor", &liar, "honest"]);
+    demo.done_when_ready(&["traitor", &liar, "honest"]);
     let entry = |all: Vec<Value>| all.into_iter().find(|one| one["id"] == accused);
     let observer = || {
         let own = demo.replicas().and_then(entry)?;

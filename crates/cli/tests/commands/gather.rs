@@ -170,8 +170,8 @@ fn four_commands_give_a_byzantine_cluster_that_outlives_its_founder() {
     let link = word_on(&at_ben, BYZANTINE, "http://");
     let http_port = |machine: &Machine<'_>| machine.http.rsplit(':').next().unwrap().parse().unwrap();
     until_link_is_open(&link, [&ben, &cy, &dee].map(http_port));
-    stage.done(&["join", &link, "--as", "ben", "--home", "bens-phone"]);
-    stage.done(&["chat", "send", "lobby", "Ada is gone", "--home", "bens-phone"]);
+    stage.done_when_ready(&["join", &link, "--as", "ben", "--home", "bens-phone"]);
+    stage.done_when_ready(&["chat", "send", "lobby", "Ada is gone", "--home", "bens-phone"]);
     assert_eq!(ben.json(&["gather", &token])["mode"], "byzantine", "a finished command only reports");
 
     let at_eve = invite(&ben, &["--replace", "0"], &eve, &[&cy, &dee]);

@@ -110,7 +110,7 @@ fn a_machine_does_not_follow_a_handover_to_another_cluster_than_the_tokens() {
     let [ada, ben] = ["ada", "ben"].map(|name| Machine::new(&stage, name));
     let at_ada = ada.gather(&[]);
     let cluster = JoinToken::parse(&token_on(&at_ada)).unwrap().cluster;
-    stage.done(&["chat", "register", "ada", "--home", "ada"]);
+    stage.done_when_ready(&["chat", "register", "ada", "--home", "ada"]);
     drop(at_ada);
     stage.json(&["snapshot", "save", "--home", "ada", "-o", "saved"]);
     let port = free_ports().to_string();

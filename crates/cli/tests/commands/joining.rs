@@ -47,7 +47,7 @@ fn a_link_is_enough_to_join_whatever_happens_to_it_and_to_the_members() {
     let _newcomer = replace_first_member(&stage);
     let _restarted = a_removed_members_web_app_stays_allowed_for_90_days(&stage, port, running.remove(1));
     running.remove(0).stop();
-    stage.done(&["join", &link, "--as", "gus", "--home", "gus"]);
+    stage.done_when_ready(&["join", &link, "--as", "gus", "--home", "gus"]);
     assert_eq!(committee_in(&stage, "gus").committee.epoch().0, 1);
     chat(&stage, "gus", &["send", "lobby", "late"]);
     until_is(&["hello", "late"], || texts(&stage, "lobby", "gus"));

@@ -47,7 +47,7 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
     until_is(&direct, || stage.json(&words("status --home dee"))["paths"].clone());
     until_doctor_says(&stage, "dee", &[&format!("relay {relay}: it works"), "only one independent relay"]);
 
-    stage.done(&words("chat register ben --home ben"));
+    stage.done_when_ready(&words("chat register ben --home ben"));
     let invitation = stage.json(&words("chat invite lobby --home ben"));
     let link = invitation["link"].as_str().unwrap();
     assert_eq!(Invitation::replicas_in(link).len(), 3);
@@ -59,15 +59,15 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
     let link = &link[link.find('#').unwrap()..];
     let join = format!("join {link} --as eve --home eve");
     assert_refused(&stage, &join, &format!("To agree, add --relays {relay}"));
-    stage.done(&words(&format!("{join} --relays {relay}")));
-    stage.done(&words("chat send lobby hello --home eve"));
+    stage.done_when_ready(&words(&format!("{join} --relays {relay}")));
+    stage.done_when_ready(&words("chat send lobby hello --home eve"));
 
     // Without the relay, a restarted replica finds the others at the addresses that it saved.
     until_is(&4, || fs::read_to_string(stage.path("dee/data/peers")).unwrap().lines().count());
     ada.stop();
     others.pop().unwrap().stop();
     let _dee = Running::start(&stage, "dee");
-    stage.done(&words("chat send lobby again --home ben"));
+    stage.done_when_ready(&words("chat send lobby again --home ben"));
     until_is(&["hello", "again"], || texts(&stage, "lobby", "dee"));
     until_doctor_says(&stage, "dee", &["the relay is unreachable", "replica 0: path", "to 1: direct"]);
 }

@@ -66,7 +66,7 @@ fn write(stage: &Stage, going_on: &Receiver<()>) -> Vec<String> {
 #[test]
 fn a_dead_machine_is_replaced_while_people_write() {
     let mut demo = Demo::start_in(unpacked(&second_release(), "demo"), &[]);
-    demo.done(&["chat", "send", "lobby", "first", "--as", "ben", "--receipt", "first.json"]);
+    demo.done_when_ready(&["chat", "send", "lobby", "first", "--as", "ben", "--receipt", "first.json"]);
     // Replica 2 of that release was caught, and has lost its vote. Now it loses its disk.
     demo.proof_holds_against(&json!(2));
     assert_eq!(demo.stop(), Some(0));
@@ -97,7 +97,7 @@ fn a_dead_machine_is_replaced_while_people_write() {
 
     // The new machine's vote is the third.
     drop(running.remove(0));
-    stage.done(&["chat", "register", "eve", "--home", NEW]);
+    stage.done_when_ready(&["chat", "register", "eve", "--home", NEW]);
     says(stage, "chat send lobby last --as ada --home laptop --receipt last.json", 0, &[]);
     assert!(stage.path("laptop/client/committee.toml").is_file(), "what a command has learned is kept");
     let history = json(stage, "chat history lobby --limit 1000 --home laptop");
@@ -237,7 +237,7 @@ fn save_first_snapshot(stage: &Stage, port: u16) {
     let size = format!("--mode federated -n 1 --starting-port {port}");
     says(stage, &format!("testnet -o old {size}"), 0, &[]);
     let old = Running::start(stage, "old/replica-0");
-    stage.done(&["chat", "register", "ada", "--home", "old/replica-0"]);
+    stage.done_when_ready(&["chat", "register", "ada", "--home", "old/replica-0"]);
     old.stop();
     says(stage, "snapshot save --home old -o first.snapshot", 0, &[]);
 }
@@ -268,7 +268,7 @@ fn a_change_waits_for_a_member_that_lacks_the_first_state() {
     says(stage, "snapshot restore first.snapshot --home net/replica-2", 0, &[]);
     let restored = Running::start(stage, "net/replica-2");
     restored.says(&["This machine is now replica 1"]);
-    stage.done(&["chat", "register", "ben", "--home", "net/replica-0"]);
+    stage.done_when_ready(&["chat", "register", "ben", "--home", "net/replica-0"]);
 }
 
 /// A single replica `net` that began from a snapshot, and a running new machine `eve`.
@@ -293,7 +293,7 @@ fn the_advice_around_a_replacement_is_true_and_can_be_followed() {
     let stage = &Stage::new();
     let [old, new] = cluster_from_snapshot_with_newcomer(stage);
     let ada = "--home net/replica-0";
-    stage.done(&["chat", "rooms", "--home", "net/replica-0"]);
+    stage.done_when_ready(&["chat", "rooms", "--home", "net/replica-0"]);
     let id_of =
         |done: Ended| serde_json::from_str::<Value>(&done.out).unwrap()["id"].as_str().unwrap().to_owned();
     let other = id_of(says(
@@ -372,7 +372,7 @@ fn a_member_that_lacks_the_previous_epoch_is_reported_as_syncing_instead_of_offl
     );
 
     let [old, new] = ["net/replica-0", "eve"].map(|home| Running::start(stage, home));
-    stage.done(&["chat", "register", "ada", "--home", "net/replica-0"]);
+    stage.done_when_ready(&["chat", "register", "ada", "--home", "net/replica-0"]);
     says(stage, "committee add eve.json --yes --home net/replica-0", 0, &[]);
     new.says(&["This machine is now replica 1"]);
     drop((old, new));

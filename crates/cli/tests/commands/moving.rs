@@ -12,7 +12,7 @@ use std::process::Command;
 fn stopped_chat(stage: &Stage) {
     agree_on_a_committee(stage, &public_parts(stage, free_ports()));
     let running: Vec<Running> = PEOPLE.iter().map(|name| Running::start(stage, name)).collect();
-    stage.done(&["chat", "register", "ada", "--home", "ada"]);
+    stage.done_when_ready(&["chat", "register", "ada", "--home", "ada"]);
     done(stage, &["chat", "create", "garden", "--home", "ada"]);
     done(stage, &["chat", "send", "garden", "before", "--home", "ada"]);
     stop_leader_last(stage, running);
@@ -103,7 +103,7 @@ fn three_friends_sign_at_home_and_the_chat_goes_on_with_its_names() {
             .success()
     );
     let _running: Vec<Running> = PEOPLE.iter().map(|name| Running::start(&new, name)).collect();
-    new.done(&["chat", "send", "garden", "after", "--home", "ada"]);
+    new.done_when_ready(&["chat", "send", "garden", "after", "--home", "ada"]);
     until_is(&["before", "after"], || texts(&new, "garden", "dee"));
     assert_eq!(new.run(&["chat", "register", "ada", "--home", "dee"]).code, 3, "her name is still hers");
 }
@@ -118,7 +118,7 @@ fn signatures_that_do_not_count_are_named_and_a_quorum_does_without_them() {
 
     // They start again, and talk on.
     let running = start_anyway(&stage);
-    stage.done(&["chat", "send", "garden", "one more", "--home", "ada"]);
+    stage.done_when_ready(&["chat", "send", "garden", "one more", "--home", "ada"]);
     stop_leader_last(&stage, running);
 
     sign(&stage, &asked, "ben", "ben.signed");

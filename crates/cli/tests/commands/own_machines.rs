@@ -150,13 +150,13 @@ fn a_chat_has_all_of_its_rules_while_one_of_four_is_away_from_the_first_second()
     let stage = Stage::new();
     agree_on_a_committee(&stage, &public_parts(&stage, free_ports()));
     let _running: Vec<Running> = PEOPLE[..3].iter().map(|name| Running::start(&stage, name)).collect();
-    let rooms = stage.done(&["chat", "rooms", "--home", "ada"]).out;
+    let rooms = stage.done_when_ready(&["chat", "rooms", "--home", "ada"]).out;
     assert!(rooms.starts_with("lobby "), "{rooms}");
     for words in
         ["register ada", "send lobby hello", "react lobby 0 👍", "create plans --invite-only", "invite plans"]
     {
         let words = ["chat"].into_iter().chain(words.split(' ')).chain(["--home", "ada"]);
-        stage.done(&words.collect::<Vec<_>>());
+        stage.done_when_ready(&words.collect::<Vec<_>>());
     }
 }
 

@@ -54,7 +54,7 @@ fn a_receipt_of_a_message_that_had_to_wait_leaves_open_whether_it_was_said() {
         (client, waiting, place)
     });
     let (block, position) = (block.to_string(), position.to_string());
-    demo.done(&["receipt", "get", &block, &position, "-o", "held.json"]);
+    demo.done_when_ready(&["receipt", "get", &block, &position, "-o", "held.json"]);
     let verdict = verify(&demo, "held.json");
     assert_eq!((&verdict["kind"], &verdict["conclusion"]), (&"held".into(), &"open".into()), "{verdict}");
     assert_eq!((&verdict["applied"], &verdict["message"]["text"]), (&false.into(), &"I said it".into()));

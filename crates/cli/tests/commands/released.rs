@@ -96,7 +96,7 @@ fn rooms_are_as_before(demo: &Demo, release: &Path) {
 }
 
 fn writes(demo: &Demo, person: &str) {
-    demo.done(&["chat", "send", "lobby", person, "--as", person]);
+    demo.done_when_ready(&["chat", "send", "lobby", person, "--as", person]);
     until("it is said", PATIENCE, || history(demo, "lobby").contains(&person.into()).then_some(()));
 }
 

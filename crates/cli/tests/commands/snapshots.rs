@@ -83,8 +83,8 @@ fn a_message_has_one_number_and_no_advice_that_fails(demo: &Demo, messages: &Val
 #[test]
 fn the_chat_moves_from_four_to_three_to_one_and_back() {
     let mut demo = Demo::start(&[]);
-    demo.done(&["chat", "register", "ada"]);
-    demo.done(&["chat", "send", "lobby", "four", "--receipt", "four.json"]);
+    demo.done_when_ready(&["chat", "register", "ada"]);
+    demo.done_when_ready(&["chat", "send", "lobby", "four", "--receipt", "four.json"]);
     let first_committee = demo.stage.path("demo/committee.toml");
     let verify = ["receipt", "verify", "four.json", "--committee", word(&first_committee)];
     let executed = demo.stage.json(&verify);
@@ -100,7 +100,7 @@ fn the_chat_moves_from_four_to_three_to_one_and_back() {
         let next = gone_on(&demo, &file, &saved, mode, replicas);
         earlier.push(std::mem::replace(&mut demo, next));
         // What was asked before the move is asked again with it.
-        demo.done(&["chat", "send", "lobby", text, "--receipt", "new.json"]);
+        demo.done_when_ready(&["chat", "send", "lobby", text, "--receipt", "new.json"]);
         expected.push(text.into());
         until("each was said once", PATIENCE, || (history(&demo, "lobby") == expected).then_some(()));
         let receipt = ["receipt", "verify", "new.json", "--committee", "demo/committee.toml"];
@@ -212,7 +212,7 @@ fn what_cannot_be_saved_or_gone_on_from_says_why_and_leaves_nothing() {
 #[test]
 fn a_replica_that_lost_the_first_state_says_so_and_gets_it_back() {
     let mut demo = Demo::start(&["--mode", "federated", "--replicas", "1"]);
-    demo.done(&["chat", "register", "ada"]);
+    demo.done_when_ready(&["chat", "register", "ada"]);
     let (file, saved) = saved(&mut demo);
     let stage = Stage::new();
     let port = crate::common::free_ports().to_string();

@@ -11,7 +11,7 @@ fn every_behaviour_is_taken_up_and_given_up_again() {
     a_second_liar_is_refused(&demo);
     of_two_at_the_same_instant_one_is_refused(&demo);
     for behaviour in Behaviour::ALL.map(Behaviour::name).into_iter().filter(|name| *name != "honest") {
-        let told = demo.done(&["traitor", "3", behaviour]).out;
+        let told = demo.done_when_ready(&["traitor", "3", behaviour]).out;
         assert!(told.contains(&format!("({behaviour})")), "{told}");
         // Whoever says nothing to anybody is away to all who ask.
         let is_seen = |all: Vec<serde_json::Value>| match behaviour {
@@ -21,14 +21,14 @@ fn every_behaviour_is_taken_up_and_given_up_again() {
         until(behaviour, PATIENCE, || {
             demo.replicas().filter(|all| all.len() == 4).filter(|all| is_seen(all.clone()))
         });
-        assert!(demo.done(&["traitor", "3", "honest"]).out.contains("is now honest"));
+        assert!(demo.done_when_ready(&["traitor", "3", "honest"]).out.contains("is now honest"));
     }
     demo.all_are_there();
 }
 
 /// Nobody decides while two of four are silent: the second one is refused, with what to do instead.
 fn a_second_liar_is_refused(demo: &Demo) {
-    demo.done(&["traitor", "1", "mute"]);
+    demo.done_when_ready(&["traitor", "1", "mute"]);
     // On a busy machine others may be silent as well for a moment.
     let refusal = |words: [&str; 2]| {
         until(words[0], PATIENCE, || {
@@ -40,9 +40,9 @@ fn a_second_liar_is_refused(demo: &Demo) {
     let refused = refusal(["one liar too many", "if you made it mute, run `outvote traitor 1 honest`"]);
     assert!(refused.code == 1 && refused.out.is_empty(), "{refused:?}");
     // Another lie of the same one is no second liar.
-    demo.done(&["traitor", "1", "omit"]);
+    demo.done_when_ready(&["traitor", "1", "omit"]);
     refusal(["already lying", "`outvote traitor 1 honest` first"]);
-    demo.done(&["traitor", "1", "honest"]);
+    demo.done_when_ready(&["traitor", "1", "honest"]);
     demo.all_are_there();
 }
 
@@ -58,7 +58,7 @@ fn of_two_at_the_same_instant_one_is_refused(demo: &Demo) {
         });
         assert!(told.iter().any(|done| done.code == 1 && !done.err.is_empty()), "{told:?}");
         for id in ["1", "2"] {
-            demo.done(&["traitor", id, "honest"]);
+            demo.done_when_ready(&["traitor", id, "honest"]);
         }
     }
     demo.all_are_there();

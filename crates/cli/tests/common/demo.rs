@@ -61,9 +61,16 @@ impl Demo {
         self.stage.run_once(&[arguments, &["--home", "demo"]].concat())
     }
 
-    /// Like [`Stage::done`], in the demo's directory.
+    /// Runs a command and expects success.
     pub(crate) fn done(&self, arguments: &[&str]) -> Ended {
-        self.stage.done(&[arguments, &["--home", "demo"]].concat())
+        let done = self.run(arguments);
+        assert_eq!(done.code, 0, "{arguments:?}: {done:?}");
+        done
+    }
+
+    /// Like [`Stage::done_when_ready`], in the demo's directory.
+    pub(crate) fn done_when_ready(&self, arguments: &[&str]) -> Ended {
+        self.stage.done_when_ready(&[arguments, &["--home", "demo"]].concat())
     }
 
     /// Sends what waits, until nothing does.

@@ -121,7 +121,7 @@ impl Stage {
 
     /// Runs a command and expects success. It waits while the cluster is not ready, and fails on
     /// every other error.
-    pub(crate) fn done(&self, arguments: &[&str]) -> Ended {
+    pub(crate) fn done_when_ready(&self, arguments: &[&str]) -> Ended {
         let end = Instant::now() + running::PATIENCE;
         loop {
             let done = self.run(arguments);

@@ -60,7 +60,7 @@ impl Drop for Running {
 
 /// Somebody can still speak: the others have a quorum.
 pub(crate) fn chat_goes_on(stage: &Stage, home: &str, name: &str) {
-    stage.done(&["chat", "register", name, "--home", home]);
+    stage.done_when_ready(&["chat", "register", name, "--home", home]);
 }
 
 /// Waits until all four answer and have executed the same; their entries.

@@ -25,7 +25,7 @@ fn reads(demo: &Demo, name: &str, text: &str) -> String {
 fn access_to_an_encrypted_room_is_given_and_ended_as_the_commands_say() {
     let demo = Demo::start(&[]);
     for name in ["ada", "ben", "cy"] {
-        demo.done(&["chat", "register", name]);
+        demo.done_when_ready(&["chat", "register", name]);
     }
     done(&demo, "ada", &["create", "plans", "--invite-only"]);
     done(&demo, "ada", &["send", "plans", "before anybody"]);

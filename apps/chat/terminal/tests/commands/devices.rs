@@ -104,7 +104,7 @@ fn a_user_links_a_second_device_and_recovers_with_a_recovery_code() {
     friends.0.testnet("net");
     let _replicas = [LAPTOP, PHONE, FINDER, BEN].map(|home| Running::start(&friends.0, home));
     for (home, name) in [(LAPTOP, "ada"), (BEN, "ben")] {
-        friends.0.done(&["chat", "register", name, "--home", home]);
+        friends.0.done_when_ready(&["chat", "register", name, "--home", home]);
     }
     friends.done(LAPTOP, &["create", "attic", "--invite-only"]);
     friends.done(LAPTOP, &["send", "attic", "an old line"]);

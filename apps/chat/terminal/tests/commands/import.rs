@@ -33,7 +33,7 @@ static ONE_CLUSTER: Mutex<()> = Mutex::new(());
 /// Starts a cluster in which one replica lies.
 fn with_a_liar() -> Demo {
     let cluster = Demo::start(&[]);
-    cluster.done(&["traitor", &LIAR.to_string(), "equivocate"]);
+    cluster.done_when_ready(&["traitor", &LIAR.to_string(), "equivocate"]);
     cluster
 }
 
@@ -227,7 +227,7 @@ fn import_and_judge(files: &[PathBuf], more: &[&str]) {
             cluster.done(&arguments);
         }
         // Original times need the newer rules version, which is active once the lobby exists.
-        cluster.done(&["chat", "join", "lobby"]);
+        cluster.done_when_ready(&["chat", "join", "lobby"]);
         import_while_leaders_die(&cluster, files, more).map(|report| (cluster, report))
     };
     let played = (0..SCENES_MAX).find_map(|_| scene());

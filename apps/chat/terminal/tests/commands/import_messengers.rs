@@ -44,7 +44,7 @@ fn private_conversations_are_imported_whole_and_stay_private() {
     for name in ["ben", "ada"] {
         demo.done(&["chat", "register", name]);
     }
-    demo.done(&["chat", "join", "lobby"]);
+    demo.done_when_ready(&["chat", "join", "lobby"]);
     whatsapp_creates_an_encrypted_room(&demo);
     exports_of_an_encrypted_room_stay_private(&demo);
     one_chat_of_a_telegram_account_is_imported(&demo);

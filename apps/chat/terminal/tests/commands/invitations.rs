@@ -9,7 +9,8 @@ use serde_json::Value;
 /// support links.
 fn invite(demo: &Demo, more: &[&str]) -> String {
     let command = ["chat", "invite", "attic", "--page", "https://chat.example.org/", "--output", "json"];
-    let made: Value = serde_json::from_str(&demo.done(&[&command, more].concat()).out).expect("one value");
+    let made: Value =
+        serde_json::from_str(&demo.done_when_ready(&[&command, more].concat()).out).expect("one value");
     made["link"].as_str().expect("a link").into()
 }
 
@@ -70,5 +71,5 @@ fn a_link_admits_a_limited_number_of_people_until_it_is_revoked() {
     assert!(early.code == 4 && early.err.contains("still pending"), "{early:?}");
     demo.all_is_sent();
     let link = early.out.lines().next().expect("a link");
-    demo.done(&["chat", "join", link, "--as", "eve"]);
+    demo.done_when_ready(&["chat", "join", link, "--as", "eve"]);
 }

@@ -24,7 +24,7 @@ impl Friends {
     fn new(names: &[&str]) -> Self {
         let friends = Self(Demo::start(&[]));
         for name in names {
-            friends.0.done(&["chat", "register", name]);
+            friends.0.done_when_ready(&["chat", "register", name]);
         }
         friends
     }
@@ -244,7 +244,16 @@ fn a_room_is_exported_and_imported(friends: &Friends, all: &[&str]) {
 
     friends.done("ada", &["create", "second-copy", "--invite-only"]);
     for _ in 0..2 {
-        friends.0.done(&["chat", "import", "kept", "--room", "second-copy", "--yes", "--as", "ada"]);
+        friends.0.done_when_ready(&[
+            "chat",
+            "import",
+            "kept",
+            "--room",
+            "second-copy",
+            "--yes",
+            "--as",
+            "ada",
+        ]);
         friends.reads("ada", "second-copy", all, None);
     }
     let file = friends.message("ada", "second-copy", "with-a-file");
@@ -489,7 +498,7 @@ fn a_year_old_message_comes_back_by_the_recovery_code() {
     let _replicas = start("+0");
     let secrets = || keyring(&own_file(&stage.path(ben), "ben", "keyring").unwrap())["secrets"].clone();
     let old = secrets();
-    let back = stage.done(&["chat", "send", "attic", "today", "--home", ben]);
+    let back = stage.done_when_ready(&["chat", "send", "attic", "today", "--home", ben]);
     assert!(!back.err.contains("Tell the people") && !back.err.contains("backup"), "{back:?}");
     until("the old secret is gone", PATIENCE, || {
         stage.run(&["chat", "rooms", "--home", ben]);
@@ -502,12 +511,13 @@ fn a_year_old_message_comes_back_by_the_recovery_code() {
     writeln!(recovery.stdin.take().unwrap(), "{}", code["code"].as_str().unwrap()).unwrap();
     let recovered = ended(recovery.wait_with_output().unwrap());
     assert_eq!(recovered.code, 0, "{recovered:?}");
-    let mut texts = texts_in(&stage.done(&["chat", "history", "attic", "--output", "json", "--home", new]));
+    let mut texts =
+        texts_in(&stage.done_when_ready(&["chat", "history", "attic", "--output", "json", "--home", new]));
     texts.dedup();
     assert_eq!(texts, ["before the code", "a year ago", "today"]);
 
     // A notification level reaches the lost device if that device is used again.
-    stage.done(&["chat", "notify", "attic", "never", "--home", new]);
+    stage.done_when_ready(&["chat", "notify", "attic", "never", "--home", new]);
     until_is(&"never", || {
         stage.run(&["chat", "rooms", "--home", new]);
         stage.json(&["chat", "notify", "attic", "--home", ada])["level"].clone()
