@@ -223,7 +223,8 @@ impl ClusterObstacle {
                     "the next committee would have no quorum (offline, behind or unable to vote: {})",
                     named(unready)
                 ),
-                "Start those replicas and let them catch up, or replace them first. `outvote doctor` shows the state of each",
+                "Start those replicas and let them catch up, or replace them first. `outvote doctor` shows the state of \
+                 each. A replica that lacks the snapshot from which the cluster began needs `outvote snapshot restore FILE`",
             ),
             Self::Ordering => ("ordering", "the leader has not put the change into a block yet".into(), ""),
         };
