@@ -7,6 +7,7 @@ use crate::plan::Table;
 use crate::plots::{bars, ratios};
 use crate::report::{PeersReport, Row};
 use crate::results::THROUGHPUT;
+use crate::systems::System;
 use crate::workload::{Load, machine};
 use crate::{latency_plot, tables};
 use outvote_bench::document::{cell, group_digits, replace_section, wrap_text};
@@ -50,6 +51,9 @@ const SETTINGS_INTRODUCTION: &str = "Outvote runs with its defaults, and the oth
     setting for each load. The first round tries all settings, the second repeats those within 10 % of the \
     best, and later rounds measure only the winner. All systems write to the same number of keys.";
 
+const SETTINGS_REFERENCE: &str = "The [comparison with other systems](#comparison-with-other-systems) describes \
+    each system's clients and settings. This run used these versions, and these settings were the best:";
+
 /// Returns the markers around a table's section.
 #[must_use]
 pub const fn markers(table: Table) -> (&'static str, &'static str) {
@@ -82,7 +86,11 @@ pub fn section(report: &PeersReport, table: Table) -> String {
         _ => [figures].into_iter().chain(images).collect(),
     };
     blocks.extend([paragraph(&method(report, table)), paragraph(&provenance(report, &loads))]);
-    blocks.extend([paragraph(SETTINGS_INTRODUCTION), settings(report, &loads), gaps(report, &loads)]);
+    blocks.extend(match table {
+        Table::Systems => [paragraph(SETTINGS_INTRODUCTION), settings(report, &loads)],
+        _ => [paragraph(SETTINGS_REFERENCE), best_settings(report, &loads)],
+    });
+    blocks.push(gaps(report, &loads));
     blocks.retain(|block| !block.is_empty());
     blocks.join("\n")
 }
@@ -124,14 +132,41 @@ fn method(report: &PeersReport, table: Table) -> String {
     )
 }
 
+/// Returns each system that was measured, with its row and the best setting for each of its loads.
+fn measured_systems<'a>(
+    report: &'a PeersReport,
+    loads: &'a [Load],
+) -> impl Iterator<Item = (&'a System, &'a Row, Vec<&'a str>)> {
+    report.plan.systems.iter().filter_map(|system| {
+        let own = loads.iter().filter(|load| load.system == system.about.name);
+        let winners: Vec<&str> = own.filter_map(|load| report.samples.best_setting(*load)).collect();
+        let row = report.rows.iter().find(|row| row.name == system.about.name && !winners.is_empty())?;
+        Some((system, row, winners))
+    })
+}
+
+/// Lists each system's version, and the settings that were the best for at least one load.
+fn best_settings(report: &PeersReport, loads: &[Load]) -> String {
+    let mut lines: Vec<String> = Vec::new();
+    for (system, row, winners) in measured_systems(report, loads) {
+        let choices = system.settings().iter().filter(|_| system.settings().len() > 1);
+        let scores = choices.filter_map(|setting| {
+            let wins = winners.iter().filter(|winner| **winner == setting.name).count();
+            (wins > 0).then(|| format!("; `{}` for {wins} of {} loads", setting.name, winners.len()))
+        });
+        let line = item("", &format!("{} {}{}.", row.system, row.version, scores.collect::<String>()));
+        // Outvote is measured with several kinds of client, but has only one version.
+        if !lines.contains(&line) {
+            lines.push(line);
+        }
+    }
+    lines.concat()
+}
+
 /// Lists each system's version and clients, and how often each of its settings was the best.
 fn settings(report: &PeersReport, loads: &[Load]) -> String {
     let mut text = String::new();
-    for system in &report.plan.systems {
-        let own = loads.iter().filter(|load| load.system == system.about.name);
-        let winners: Vec<&str> = own.filter_map(|load| report.samples.best_setting(*load)).collect();
-        let row = report.rows.iter().find(|row| row.name == system.about.name && !winners.is_empty());
-        let Some(row) = row else { continue };
+    for (system, row, winners) in measured_systems(report, loads) {
         text += &item("", &format!("`{}`, {} {}: {}.", row.name, row.system, row.version, row.client));
         for setting in system.settings().iter().filter(|_| system.settings().len() > 1) {
             let wins = winners.iter().filter(|winner| **winner == setting.name).count();

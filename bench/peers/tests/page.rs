@@ -98,10 +98,20 @@ fn a_section_names_its_rounds_and_the_settings_that_won() {
         "| etcd (3) | 6,000 | 2.00 ms (1.80 to 2.20 ms) | 20 ms (18 to 22 ms) |",
         "the median of 3 rounds of 10 s",
         "Made on 2026-01-01 through 2026-01-03",
-        "`tuned`, best for 5 of 5 loads",
-        "`one-thread`, best for 0 of 5 loads: like `tuned`, with `GOMAXPROCS=1`",
+        "- etcd 1.2.3; `tuned` for 5 of 5 loads.",
     ] {
         assert!(text.contains(words), "{words} in {text}");
+    }
+    assert_eq!(text.matches("- Outvote 1.2.3.").count(), 1, "{text}");
+}
+
+#[test]
+fn only_the_table_of_systems_describes_the_settings() {
+    for table in TABLES {
+        let text = words_of(&report(), table);
+        let is_described =
+            text.contains("`one-thread`, best for 0 of 3 loads: like `tuned`, with `GOMAXPROCS=1`");
+        assert_eq!([is_described, text.contains("GOMAXPROCS")], [table == Table::Systems; 2], "{text}");
     }
 }
 
@@ -149,7 +159,8 @@ fn every_drawing_that_the_section_shows_is_written() {
     ] {
         assert!(page.contains(&line), "{line} in {page}");
     }
-    let shown: Vec<&str> = page.split("](").skip(1).filter_map(|rest| rest.split(')').next()).collect();
+    let images = page.lines().filter(|line| line.starts_with("!["));
+    let shown: Vec<&str> = images.filter_map(|line| line.split_once("](")?.1.strip_suffix(')')).collect();
     assert_eq!(shown.len(), 6, "{page}");
     for drawing in shown {
         assert!(
