@@ -130,8 +130,9 @@ impl CoreThread {
         (core, first)
     }
 
-    /// Performs the initial actions. They fill the execution queue (E10) with the committed blocks
-    /// in the log, so a later query is answered only after those blocks have been replayed.
+    /// Performs the initial actions. They queue the log's committed blocks for replay, ahead of any
+    /// query. Blocks that do not fit into the execution queue (E10) follow later, so a query can
+    /// still overtake those.
     pub(crate) fn begin(&mut self, first: Vec<Action>) {
         self.act(self.clock.now(), first);
         self.renew_report();

@@ -99,11 +99,11 @@
       // A list that is too short to scroll counts as scrolled to the end.
       viewport.isAtEnd ||= !room.hasLater && scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight < NEAR;
     }
+    if (viewport.isMoving) {
+      activatePointed();
+    }
     viewport.isMoving = false;
     room.isFollowed = viewport.isAtEnd;
-    if (pointed !== undefined) {
-      [active, pointed] = [pointed, undefined];
-    }
     updateVisible();
   }
 
@@ -301,24 +301,28 @@
     return row === null ? null : Number(row.dataset['index']);
   }
 
-  /** The row that moved under the mouse pointer during scrolling. */
+  /**
+   * The row that has come under the mouse. It becomes active when the mouse moves or the user stops
+   * scrolling. If a new message pushed it there, a click or key is still meant for the active row.
+   */
   let pointed: number | null | undefined;
   function over(event: PointerEvent) {
-    if (event.pointerType === 'mouse' && viewport.isMoving) {
+    if (event.pointerType === 'mouse') {
       pointed = indexOf(event.target);
     }
   }
 
+  function activatePointed() {
+    if (pointed !== undefined) {
+      [active, pointed] = [pointed, undefined];
+    }
+  }
+
   const gestures = untrack(() => new Gestures(room));
-  /**
-   * A row that a new message pushes under a resting mouse does not become active. Otherwise the
-   * next click or key would act on a message that the user has not chosen.
-   */
   function moved(event: PointerEvent) {
     if (event.pointerType === 'mouse' && !viewport.isMoving) {
-      active = indexOf(event.target);
+      activatePointed();
     }
-    over(event);
     gestures.move(event);
   }
 

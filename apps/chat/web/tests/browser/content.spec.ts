@@ -66,8 +66,16 @@ test('a message keeps its buttons when a new message moves it away from a restin
   // The browser updates the hovered element some time after the layout has changed.
   await expect(other.locator('li[data-index]:hover')).not.toContainText('first');
   await expect(first.getByRole('toolbar')).toBeVisible();
-  await lines(other, 'third').locator('.words').hover();
-  await expect(lines(other, 'third').getByRole('toolbar')).toBeVisible();
+  const third = lines(other, 'third');
+  await third.locator('.words').hover({ position: { x: 5, y: 5 } });
+  await expect(third.getByRole('toolbar')).toBeVisible();
+
+  // A small movement within the same row does not undo a choice made with the keyboard.
+  await third.focus();
+  await other.keyboard.press('ArrowUp');
+  await third.locator('.words').hover({ position: { x: 6, y: 5 } });
+  await other.keyboard.press('Enter');
+  await expect(other.getByRole('dialog')).toContainText('second');
 });
 
 test('all users see a reply’s quote and a reaction’s count', async ({ page }) => {

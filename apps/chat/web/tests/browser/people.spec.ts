@@ -27,7 +27,7 @@ async function meet(page: Page, name: string): Promise<void> {
 
 async function report(page: Page, text: string): Promise<void> {
   await lines(page, text).locator('.words').hover();
-  await page.getByRole('button', { name: 'More' }).click();
+  await lines(page, text).getByRole('button', { name: 'More' }).click();
   await press(page, 'Report');
 }
 
