@@ -94,6 +94,7 @@ impl Replica {
             Input::Durable(ticket) => {
                 self.disk.on_durable(ticket);
                 self.report_logged_checkpoints();
+                self.send_checkpoint_votes();
             }
             Input::Ledger(event) => self.on_ledger(event),
             Input::Link { peer, up } => self.on_link(peer, up),

@@ -111,7 +111,7 @@ pub enum FromLedger {
     /// Requests from executed blocks that came too early and could not be held. Their turn has now
     /// come, so they should be ordered again (P13).
     Resubmit(Vec<Request>),
-    /// A checkpoint's snapshot is durable, so the replica may now vote for the checkpoint (D5).
+    /// A checkpoint's snapshot is durable. The replica votes for it once its log is, too (D5).
     CheckpointTaken {
         /// The sequence number of the checkpoint's block.
         sequence: Sequence,

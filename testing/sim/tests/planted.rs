@@ -188,6 +188,13 @@ fn a_savepoint_above_the_stable_checkpoint_is_caught() {
     is_caught_on(Bug::SavepointPassesStable, the_holders_restart_late);
 }
 
+#[test]
+fn a_checkpoint_vote_that_overtakes_the_log_is_caught() {
+    is_caught_on(Bug::CheckpointBeforeLog, || {
+        verdict(&mut stalls::the_holders_lose_power_right_after_a_checkpoint(), 1, 120 * SECOND)
+    });
+}
+
 fn the_space_for_held_requests_is_full() -> Option<String> {
     let (mut world, early) = stalls::a_request_is_early_while_the_space_for_held_requests_is_full();
     (!stalls::is_executed_everywhere(&mut world, &early)).then(|| String::from("stall"))

@@ -111,6 +111,7 @@ pub const ROWS: &[Row] = &[
     campaign("OldValueStaysInSum", 60),
     campaign("ExecutedMarkForgotten", 60),
     campaign("SnapshotBeforeFlush", 60),
+    scenario("CheckpointBeforeLog", "a_checkpoint_vote_that_overtakes_the_log_is_caught"),
     campaign("CheckpointToldEarly", 60),
     campaign("BytesSinceCheckpointKept", 60),
     scenario("LateCheckpointReplacesServed", "a_late_checkpoint_that_leaves_nothing_to_serve_is_caught"),

@@ -1,6 +1,6 @@
-//! Buffers the core's records for the log thread. Records that no message waits for are held until
-//! an urgent record arrives, and are then written with it. The log thread therefore wakes once per
-//! block instead of three times.
+//! Buffers the core's records for the log thread. Records that no urgent message waits for are held
+//! until an urgent record arrives, and are then written with it. The log thread therefore wakes
+//! once per block instead of three times.
 
 use super::log_thread::{Group, LogJob, can_wait};
 use outvote_replica::{Record, WriteId};

@@ -12,14 +12,14 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
-/// The maximum delay before an fsync for records that no message is waiting for.
+/// The maximum delay before an fsync for records that only a CHECKPOINT vote may wait for (D5).
 const SYNC_DELAY_MAX: Duration = Duration::from_millis(20);
 /// The maximum number of buffered bytes before an fsync.
 const UNSYNCED_BYTES_MAX: usize = 4 << 20;
 /// How long the thread sleeps when nothing is pending.
 const LONGEST_SLEEP: Duration = Duration::from_secs(5);
 
-/// Returns true if no message ever waits for this record alone, so that its fsync can be deferred.
+/// Returns true if no urgent message waits for this record alone, so its fsync can be deferred.
 /// A block is fsynced together with its PREPARE certificate and the voting state. A COMMIT
 /// certificate is already backed by its voters' disks. Committing a block therefore takes one fsync
 /// instead of three.

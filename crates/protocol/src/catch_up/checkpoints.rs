@@ -9,8 +9,9 @@ use crate::output::{Draft, Note, Output, Recipients, WriteId};
 use crate::record::{Justification, Record};
 use crate::replica::Replica;
 use crate::sizes::Sizes;
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
+use outvote_types::planted::{self, Bug};
 use outvote_types::{
     BoundedVec, CheckpointCertificate, CheckpointVote, Digest, Instant, Message, ReplicaId, Sequence,
     Signature, Signed,
@@ -27,6 +28,9 @@ pub(crate) struct Checkpoints {
     /// The oldest stable checkpoint whose certificate is not durable yet, and the write that it is
     /// waiting for.
     unlogged: Option<(Sequence, WriteId)>,
+    /// This replica's latest votes that wait for a log write (D5). They do not wait with the other
+    /// outgoing messages, because those may be dropped, and a checkpoint is reported only once.
+    unsent: VecDeque<(WriteId, CheckpointVote)>,
     /// Each replica's latest votes, indexed by replica, at most [`CHECKPOINT_VOTES_PER_PEER`] each.
     votes: Vec<SequentialMap<Sequence, Signed<CheckpointVote>>>,
     /// This replica's own state roots at the latest checkpoints.
@@ -171,9 +175,26 @@ impl Replica {
             && self.chain.border.as_ref().is_none_or(|border| sequence < border.sequence);
         if self.may_vote() && is_ours && sequence > self.checkpoints.stable_sequence() {
             let vote = CheckpointVote { sequence, id, state_root, replica: self.config.me };
-            self.send(Recipients::Others, Draft::Checkpoint(vote), None);
+            self.checkpoints.unsent.push_back((self.disk.last, vote));
+            if self.checkpoints.unsent.len() > CHECKPOINT_VOTES_PER_PEER {
+                self.checkpoints.unsent.pop_front();
+            }
+            self.send_checkpoint_votes();
         }
         self.keep_root(sequence, state_root);
+    }
+
+    /// D5: sends the votes whose commit certificates are durable. A restart from a savepoint (C15)
+    /// could not reach the checkpoint again without its certificate.
+    pub(crate) fn send_checkpoint_votes(&mut self) {
+        let durable =
+            if planted::is_on(Bug::CheckpointBeforeLog) { self.disk.last } else { self.disk.durable };
+        while let Some(&(_, vote)) = self.checkpoints.unsent.front().filter(|(write, _)| *write <= durable) {
+            self.checkpoints.unsent.pop_front();
+            if self.may_vote() {
+                self.send(Recipients::Others, Draft::Checkpoint(vote), None);
+            }
+        }
     }
 
     pub(crate) fn on_checkpoint(&mut self, vote: Signed<CheckpointVote>) {

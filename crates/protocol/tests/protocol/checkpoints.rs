@@ -40,6 +40,27 @@ fn checkpoints_become_stable() {
     }
 }
 
+// D5, C15: without the commit certificate, a restart from a savepoint stops short of the checkpoint.
+#[test]
+fn a_checkpoint_vote_waits_for_the_log() {
+    let mut cluster = Cluster::with(4, 4, Tunables::default());
+    cluster.start_all();
+    run(&mut cluster, 1, 1);
+    cluster.nodes[3].holds_disk = true;
+    run(&mut cluster, 2, 23);
+    let votes = |cluster: &Cluster| -> Vec<u64> {
+        let own = cluster.nodes[3].sent.iter().filter_map(|message| match message {
+            Message::Checkpoint(vote) if vote.body.replica.0 == 3 => Some(vote.body.sequence.0),
+            _ => None,
+        });
+        own.collect()
+    };
+    assert_eq!((cluster.nodes[3].executed.0, votes(&cluster)), (Sequence(24), Vec::new()));
+    cluster.nodes[3].holds_disk = false;
+    cluster.sync(3);
+    assert_eq!(votes(&cluster), [12, 16, 20, 24], "only the latest votes are kept");
+}
+
 // D5: whose database is still at it votes for nothing, and is not missed. C4: that its state is
 // wrong it knows all the same.
 #[test]

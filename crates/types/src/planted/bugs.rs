@@ -86,6 +86,7 @@ bugs! {
     OldValueStaysInSum: "E11", "The state digest still includes overwritten values";
     ExecutedMarkForgotten: "E11", "A flush omits the last executed block, so blocks run again";
     SnapshotBeforeFlush: "D5", "A checkpoint's snapshot is taken before the state is flushed";
+    CheckpointBeforeLog: "D5", "A checkpoint is voted for before its commit certificate is durable";
     CheckpointToldEarly: "D5", "A checkpoint is voted for while the database is still writing it";
     BytesSinceCheckpointKept: "C1", "The byte count is not reset at a checkpoint";
     LateCheckpointReplacesServed: "C13", "A stable checkpoint without a snapshot replaces the one that is served";

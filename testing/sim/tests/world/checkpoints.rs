@@ -92,6 +92,15 @@ fn replicas_that_once_fetched_a_state_can_serve_one_after_a_restart() {
     converges(&mut world);
 }
 
+/// Scenario 71. D5, C15
+#[test]
+fn a_power_loss_right_after_a_checkpoint_does_not_lose_its_state() {
+    let mut world = stalls::the_holders_lose_power_right_after_a_checkpoint();
+    commits_within(&mut world, 10, 60 * SECOND);
+    assert!(world.faults.contains_key("state_transfer"), "{:?}", world.faults);
+    converges(&mut world);
+}
+
 /// C5: a fetched range ends with a block's own certificate, so a restart must not lose the
 /// certificates of replayed blocks.
 #[test]

@@ -238,7 +238,7 @@ fn a_committed_block_that_is_lost_everywhere_halts_the_cluster_and_is_named() {
 // Faults: F-S24, F-S25
 #[test]
 fn beyond_the_bound_all_is_repaired_or_named_and_nothing_diverges() {
-    let options = Options { seeds: 60, mode: Mode::BeyondBound, replicas: Some(4), ..Options::default() };
+    let options = Options { seeds: 200, mode: Mode::BeyondBound, replicas: Some(4), ..Options::default() };
     let report = campaign(&options, |_, _| ());
     let failing: Vec<_> =
         report.failures.iter().map(|outcome| (outcome.command(), outcome.failure())).collect();

@@ -5,7 +5,7 @@ use super::{SECOND, crash, id, restart, status, try_commits, with};
 use outvote_adversary::Behaviour;
 use outvote_crypto::sign_request;
 use outvote_replica::Event;
-use outvote_sim::{Kind, Plan, RuleEffect, World, keys};
+use outvote_sim::{Fault, Kind, Plan, RuleEffect, World, keys};
 use outvote_types::{
     Blob, BoundedVec, Domain, Message, Nonce, Operation, Request, RequestBody, Sequence, encode,
 };
@@ -73,6 +73,41 @@ pub fn the_holders_restart_long_after_the_last_stable_checkpoint() -> World {
         restart(&mut world, at);
     }
     world.machines[LAGGARD].wipe_state();
+    restart(&mut world, LAGGARD);
+    world
+}
+
+/// The holders' logs are slower than their databases. They lose power as soon as their votes have
+/// made a checkpoint stable on the liar, which passes the certificate on and then goes silent.
+/// Nothing can commit until the laggard has that checkpoint's state.
+pub fn the_holders_lose_power_right_after_a_checkpoint() -> World {
+    const INTERVAL: u64 = 4;
+    const SLOW_FLUSH_US: u64 = 50_000;
+    let mut plan = Plan::with_checkpoints(7, 4, INTERVAL);
+    (plan.flush_blocks, plan.gives_up_blocks, plan.window) = (1, true, 1);
+    plan.liars = vec![(id(LIAR), Behaviour::Honest)];
+    let mut world = with(plan);
+    try_commits(&mut world, 3);
+    crash(&mut world, LAGGARD);
+    try_commits(&mut world, 30);
+    while !status(&world, 0).executed.next().0.is_multiple_of(INTERVAL) {
+        try_commits(&mut world, 1);
+    }
+    world.run_for(SECOND);
+    let checkpoint = status(&world, 0).executed.next();
+    HOLDERS.into_iter().for_each(|at| world.inject_fault(&Fault::Disk(id(at), SLOW_FLUSH_US)));
+    world.clients[0].add_requests(1);
+    world.wake(0);
+    let stable =
+        |world: &World| world.machines[LIAR].disk.stable().filter(|it| it.sequence == checkpoint).cloned();
+    world.run_until(SECOND, |world| stable(world).is_some());
+    let bytes = encode(&Message::Stable(stable(&world).expect("the liar has every vote")));
+    (0..LAGGARD).for_each(|at| crash(&mut world, at));
+    for at in HOLDERS {
+        restart(&mut world, at);
+        world.feed(id(at), Event::Frame { from: id(LIAR), bytes: bytes.clone() });
+    }
+    world.run_for(SECOND);
     restart(&mut world, LAGGARD);
     world
 }
