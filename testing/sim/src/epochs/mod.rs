@@ -84,6 +84,15 @@ impl Epochs {
         }
     }
 
+    /// Like [`Self::new`], but every machine runs the membership state machine, and later epochs
+    /// have random faults.
+    #[must_use]
+    pub fn with_nodes(plan: Plan) -> Self {
+        let mut epochs = Self { is_random: true, ..Self::new(plan) };
+        (0..epochs.homes.len()).for_each(|home| epochs.install_committee_file(home));
+        epochs
+    }
+
     /// The latest epoch.
     #[must_use]
     pub const fn epoch(&self) -> usize {

@@ -49,6 +49,15 @@ impl Epochs {
         self.homes[home].node.addresses.file(&CommitteeFile { committee, addresses, http: Vec::new() }, &[]);
     }
 
+    /// Lets the operators propose and approve the removal of a member. Unlike [`Self::change`],
+    /// this lets the nodes decide when the change is ready (H6), so it needs [`Self::with_nodes`].
+    ///
+    /// # Errors
+    /// Fails if the rules do not allow the change.
+    pub fn propose_removal(&mut self, mode: Mode, place: usize) -> Result<(), ChangeRefusal> {
+        self.propose((mode, vec![place], 0), None)
+    }
+
     /// Sets up `come` new machines, of which the first has the defect, and lets an honest member's
     /// operator propose the change. All honest operators approve it, and some others.
     pub(super) fn propose(

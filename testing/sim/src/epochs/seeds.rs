@@ -108,7 +108,6 @@ impl Epochs {
     }
 
     fn live(&mut self) -> Option<String> {
-        (0..self.homes.len()).for_each(|home| self.install_committee_file(home));
         let planned = self.random.between(1, 3) as usize;
         let mut changes = planned;
         for epoch in 0..planned {
@@ -169,7 +168,7 @@ pub fn run_seed(seed: u64) -> SeedSummary {
     plan.requests_per_client = plan.requests_per_client.min(REQUESTS);
     let mut story = SeedSummary::default();
     let failure = caught(|| {
-        let mut epochs = Epochs { is_random: true, ..Epochs::new(plan) };
+        let mut epochs = Epochs::with_nodes(plan);
         let failure = epochs.live();
         epochs.count(&mut story.counts);
         failure

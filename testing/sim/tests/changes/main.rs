@@ -2,6 +2,7 @@
 //! `OUTVOTE_CHANGE_SEEDS=FIRST..END` for a longer campaign.
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a test stops at the first surprise")]
 
+mod readiness;
 mod scenarios;
 
 use outvote_sim::campaign::cores;
@@ -35,16 +36,10 @@ fn blocks_are_kept_for_a_new_machine_that_the_next_quorum_needs() {
     assert_eq!(run_seed(179).failures, []);
 }
 
-// H6, H18
-#[test]
-fn a_change_waits_for_a_member_that_needs_discarded_blocks() {
-    assert_eq!(run_seed(66).failures, []);
-}
-
 // H6
 #[test]
-fn a_restarted_member_remembers_which_blocks_it_lacks() {
-    assert_eq!(run_seed(16_637).failures, []);
+fn a_change_waits_for_a_member_that_needs_missing_blocks() {
+    readiness::the_next_quorum_needs_a_member_behind_a_gap().unwrap();
 }
 
 #[test]

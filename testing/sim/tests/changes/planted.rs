@@ -1,6 +1,8 @@
 //! Tests that injected bugs in membership changes are detected. Each has a scenario that passes
 //! without the bug and fails with it. `cargo xtask bugs` runs these tests.
 
+#[path = "readiness.rs"]
+mod readiness;
 #[allow(dead_code, reason = "only some scenarios are used here")]
 #[path = "scenarios.rs"]
 mod scenarios;
@@ -8,6 +10,7 @@ mod scenarios;
 use super::SWITCH;
 use outvote_types::Mode;
 use outvote_types::planted::{Bug, plant};
+use readiness::the_next_quorum_needs_a_member_behind_a_gap;
 use scenarios::*;
 use std::sync::PoisonError;
 
@@ -51,4 +54,6 @@ caught! {
     an_old_log_that_stays_open_is_caught: OldLogStaysOpen, the_new_log_is_lost, "entry";
     a_lost_disk_that_a_border_heals_is_caught: BorderHealsLostDisk, a_wiped_member_meets_a_border, "entry";
     entering_without_reminders_is_caught: EntersUnreminded, a_copy_from_before_the_border_is_put_back, "equivocation";
+    ignoring_missing_blocks_is_caught: ChangeIgnoresDiscardedBlocks, the_next_quorum_needs_a_member_behind_a_gap, "not so: the change waits";
+    forgetting_an_earlier_gap_is_caught: ChangeForgetsEarlierGaps, the_next_quorum_needs_a_member_behind_a_gap, "not so: the change waits";
 }

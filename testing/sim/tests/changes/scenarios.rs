@@ -13,11 +13,11 @@ use outvote_types::{
     Signature, SignedChange, Suspect, TimeoutCertificate, Verified, View, Vote, encode,
 };
 
-const SECOND: u64 = 1_000_000;
+pub(crate) const SECOND: u64 = 1_000_000;
 
 pub(crate) type Verdict = Result<(), String>;
 
-fn require(epochs: &Epochs, holds: bool, what: &str) -> Verdict {
+pub(crate) fn require(epochs: &Epochs, holds: bool, what: &str) -> Verdict {
     match epochs.violation() {
         Some(violation) => Err(format!("{}: {}", violation.name, violation.detail)),
         None if holds => Ok(()),
@@ -25,16 +25,16 @@ fn require(epochs: &Epochs, holds: bool, what: &str) -> Verdict {
     }
 }
 
-fn reach(epochs: &mut Epochs, what: &str, condition: impl FnMut(&Epochs) -> bool) -> Verdict {
+pub(crate) fn reach(epochs: &mut Epochs, what: &str, condition: impl FnMut(&Epochs) -> bool) -> Verdict {
     let holds = epochs.run_until(30 * SECOND, condition);
     require(epochs, holds, what)
 }
 
-fn settle(epochs: &mut Epochs, epoch: usize) -> Verdict {
+pub(crate) fn settle(epochs: &mut Epochs, epoch: usize) -> Verdict {
     epochs.settle(epoch).map_or(Ok(()), Err)
 }
 
-fn ask(epochs: &mut Epochs, requests: u64) {
+pub(crate) fn ask(epochs: &mut Epochs, requests: u64) {
     epochs.present().clients[0].add_requests(requests);
     epochs.present().wake(0);
 }

@@ -84,7 +84,7 @@ pub fn the_holders_lose_power_right_after_a_checkpoint() -> World {
     const INTERVAL: u64 = 4;
     const SLOW_FLUSH_US: u64 = 50_000;
     let mut plan = Plan::with_checkpoints(7, 4, INTERVAL);
-    (plan.flush_blocks, plan.gives_up_blocks, plan.window) = (1, true, 1);
+    (plan.flush_blocks, plan.torn_writes, plan.window) = (1, false, 1);
     plan.liars = vec![(id(LIAR), Behaviour::Honest)];
     let mut world = with(plan);
     try_commits(&mut world, 3);

@@ -1,0 +1,43 @@
+//! Scenarios in which operators approve a change that must wait for a member (H6).
+
+use super::scenarios::{SECOND, Verdict, ask, reach, require, settle};
+use outvote_sim::epochs::Epochs;
+use outvote_sim::{Fault, Plan, RuleEffect};
+use outvote_types::Mode::Federated;
+use outvote_types::ReplicaId;
+
+const LAGGARD: usize = 2;
+
+fn commit(epochs: &mut Epochs, requests: u64) -> Verdict {
+    ask(epochs, requests);
+    reach(epochs, "the requests are committed", |it| it.worlds[0].clients[0].is_done())
+}
+
+/// No member prunes blocks, but two of three have fetched a state and so lack the blocks that the
+/// third needs next. That member is only a few blocks behind, and the next quorum would need it.
+pub(crate) fn the_next_quorum_needs_a_member_behind_a_gap() -> Verdict {
+    let plan = Plan::with_checkpoints(1, 3, 4);
+    let mut epochs =
+        Epochs::with_nodes(Plan { trust: Federated, clients: 1, window: 1, gives_up_blocks: false, ..plan });
+    // Go on until the logs have dropped the first blocks.
+    commit(&mut epochs, 70)?;
+    epochs.present().rule(None, Some(LAGGARD), None, RuleEffect::Drop);
+    commit(&mut epochs, 12)?;
+    let behind = epochs.worlds[0].status(LAGGARD).ok_or("the laggard runs")?.executed;
+    for place in [1, 0] {
+        epochs.within(0, |world| {
+            world.inject_fault(&Fault::Crash(ReplicaId(place)));
+            world.machines[usize::from(place)].wipe_state();
+            world.inject_fault(&Fault::Restart(ReplicaId(place)));
+        });
+        let has_gap =
+            |it: &Epochs| it.worlds[0].machines[usize::from(place)].archive.oldest() > behind.next();
+        commit(&mut epochs, 8)?;
+        reach(&mut epochs, "a state is fetched", has_gap)?;
+    }
+    epochs.propose_removal(Federated, 0).map_err(|refusal| refusal.to_string())?;
+    let has_changed = epochs.run_until(10 * SECOND, |it| it.epoch() > 0);
+    require(&epochs, !has_changed, "the change waits")?;
+    epochs.within(0, |world| world.clear_rules());
+    settle(&mut epochs, 1)
+}
