@@ -40,7 +40,7 @@ fn checkpoints_become_stable() {
     }
 }
 
-// D5, C15: without the commit certificate, a restart from a savepoint stops short of the checkpoint.
+// D5, C15: without the commit certificate, a restart from a savepoint cannot reach the checkpoint.
 #[test]
 fn a_checkpoint_vote_waits_for_the_log() {
     let mut cluster = Cluster::with(4, 4, Tunables::default());
