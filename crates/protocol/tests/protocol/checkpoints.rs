@@ -25,6 +25,15 @@ fn stable(cluster: &Cluster, i: usize) -> Vec<(CheckpointCertificate, Sequence)>
     stable.collect()
 }
 
+/// Returns the sequence number of each CHECKPOINT vote that this replica has signed and sent.
+fn checkpoint_votes(cluster: &Cluster, i: usize) -> Vec<u64> {
+    let own = cluster.nodes[i].sent.iter().filter_map(|message| match message {
+        Message::Checkpoint(vote) if vote.body.replica.index() == i => Some(vote.body.sequence.0),
+        _ => None,
+    });
+    own.collect()
+}
+
 // C1, C2, C3, D5: q equal roots make a checkpoint stable; two intervals stay for laggards.
 #[test]
 fn checkpoints_become_stable() {
@@ -48,13 +57,7 @@ fn a_checkpoint_vote_waits_for_the_log() {
     run(&mut cluster, 1, 1);
     cluster.nodes[3].holds_disk = true;
     run(&mut cluster, 2, 23);
-    let votes = |cluster: &Cluster| -> Vec<u64> {
-        let own = cluster.nodes[3].sent.iter().filter_map(|message| match message {
-            Message::Checkpoint(vote) if vote.body.replica.0 == 3 => Some(vote.body.sequence.0),
-            _ => None,
-        });
-        own.collect()
-    };
+    let votes = |cluster: &Cluster| checkpoint_votes(cluster, 3);
     assert_eq!((cluster.nodes[3].executed.0, votes(&cluster)), (Sequence(24), Vec::new()));
     cluster.nodes[3].holds_disk = false;
     cluster.sync(3);
@@ -69,11 +72,7 @@ fn a_checkpoint_is_voted_for_once_it_is_durable_and_judged_before() {
     cluster.start_all();
     cluster.nodes[3].saves = false;
     run(&mut cluster, 1, 6);
-    let votes = |cluster: &Cluster| {
-        let sent = cluster.nodes[3].sent.iter();
-        sent.filter(|message| matches!(message, Message::Checkpoint(vote) if vote.body.replica.0 == 3))
-            .count()
-    };
+    let votes = |cluster: &Cluster| checkpoint_votes(cluster, 3).len();
     assert_eq!((votes(&cluster), cluster.replica(3).status().stable), (0, Sequence(4)));
     cluster.nodes[3].lies_about_state = true;
     run(&mut cluster, 7, 9);
