@@ -287,6 +287,9 @@ async function twoTabs(context: BrowserContext): Promise<[Page, Page]> {
   await register(one, 'ada');
   await openPage(two, gateways.url(0));
   await openRoom(two, 'lobby');
+  // A starting tab submits all stored requests, including the other tab's. Its own message waits
+  // for that startup, so afterwards it leaves the other tab's requests alone.
+  await post(two, 'started');
   return [one, two];
 }
 
