@@ -203,7 +203,7 @@ impl Transfer {
         }
         let now = self.own(now);
         let mut out = Vec::new();
-        self.peers[at].has_responded = true;
+        self.peers[at].on_response();
         match data {
             Data::Manifest(manifest) => self.on_manifest(executor, at, *manifest, now, &mut out)?,
             Data::Bucket { checkpoint, bucket, after, pairs, last } => {

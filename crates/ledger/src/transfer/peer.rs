@@ -67,7 +67,9 @@ pub(crate) struct Peer {
     /// The number of timeouts since the peer last delivered a manifest or a complete piece.
     pub(crate) misses: u32,
     /// Whether the peer has sent any response during this transfer.
-    pub(crate) has_responded: bool,
+    has_responded: bool,
+    /// The number of timeouts since the peer last sent anything, even a late response.
+    unanswered: u32,
     /// The number of times that this peer's manifest was accepted.
     pub(crate) offers: u32,
     /// The peer's current timeout for one chunk, in microseconds.
@@ -91,6 +93,7 @@ impl Peer {
             strikes: 0,
             misses: 0,
             has_responded: false,
+            unanswered: 0,
             offers: 0,
             chunk_us: CHUNK_TIMEOUT_US,
             is_overdue: false,
@@ -135,6 +138,7 @@ impl Peer {
         if is_late {
             self.strikes = self.strikes.saturating_add(1);
             self.misses = self.misses.saturating_add(1);
+            self.unanswered = self.unanswered.saturating_add(1);
             self.is_overdue = self.piece().is_some();
             self.is_manifest_pending |= !self.is_overdue;
             self.rest(now);
@@ -142,6 +146,12 @@ impl Peer {
         if self.rest_until.is_some_and(|until| until <= now) {
             self.rest_until = None;
         }
+    }
+
+    /// Records that the peer has sent a response of any kind.
+    pub(crate) const fn on_response(&mut self) {
+        self.has_responded = true;
+        self.unanswered = 0;
     }
 
     /// Assigns `piece` to this peer.
@@ -218,7 +228,11 @@ impl Peer {
 
     /// Returns true if the peer is unlikely to help with any checkpoint.
     pub(crate) fn is_unhelpful(&self) -> bool {
-        self.has_none || self.is_liar || self.misses >= MISSES_MAX || self.has_failed_repeatedly()
+        // C11: starting over resets `misses`, but a peer that has fallen silent gets only one more
+        // timeout.
+        let is_silent = self.unanswered > MISSES_MAX && !planted::is_on(Bug::SilenceForgiven);
+        let is_late = self.misses >= MISSES_MAX;
+        self.has_none || self.is_liar || is_late || is_silent || self.has_failed_repeatedly()
     }
 
     /// Returns true if the peer is unlikely to help with the current checkpoint. Repeated timeouts

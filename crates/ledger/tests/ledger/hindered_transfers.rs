@@ -56,7 +56,26 @@ fn a_liar_that_sends_nothing_but_manifests_is_waited_for_in_vain_and_not_for_lon
     assert_eq!(laggard.executor.executed(), Sequence(4));
 }
 
-// C11: the same with a liar that sends the state, one pair at a time and each just before it is
+// C11
+#[test]
+fn a_silent_peer_gets_one_more_timeout_after_the_transfer_starts_over() {
+    let (source, certificate) = honest(16);
+    // The only peer with the state sends its manifest, and then ignores this many requests.
+    for (ignored, expected) in [(3, Some(Sequence(16))), (4, None)] {
+        let (mut laggard, _) = honest(4);
+        let mut requests = 0;
+        let interrupted = move |_: &Fetch, data: Data| {
+            requests += 1;
+            (requests == 1 || requests > 1 + ignored).then_some(data)
+        };
+        let others = Network::new(&source.executor).with(0, has_lost_it).with(1, has_lost_it);
+        let mut network = others.with(2, interrupted);
+        let mut transfer = transfer(&laggard.executor, &certificate);
+        assert_eq!(network.run(&mut transfer, &mut laggard.executor, STEPS_MAX), expected, "{ignored}");
+    }
+}
+
+// C11: a liar sends the state, one pair at a time and each just before it is
 // given up. An honest peer that is the only one left sends it at its own pace.
 // Faults: F-S23
 #[test]

@@ -80,6 +80,7 @@ bugs! {
     CheckpointBytesForgotten: "C1", "The byte count since the last checkpoint is reset at a restart";
     StuckTransferKept: "C11", "A state transfer that no peer can complete is never abandoned";
     SilentPeerAwaitedAgain: "C11", "A state transfer waits for a silent peer again whenever it starts over";
+    SilenceForgiven: "C11", "A peer that has fallen silent is given three more timeouts when a state transfer starts over";
     SnapshotDiesWithProcess: "C6", "A restart does not roll back to the last stable checkpoint, so its snapshot is lost";
     HeldNotReleased: "E3", "A request that waited for its predecessor is never executed";
     SessionsNotFlushed: "E8", "A flush omits the sessions, so requests run twice after a restart";

@@ -39,8 +39,9 @@ const PAST_FAILURES: [(u64, usize); 27] = [
 ];
 
 /// The same for federated mode.
-const PAST_FEDERATED_FAILURES: [(u64, usize); 9] = [
+const PAST_FEDERATED_FAILURES: [(u64, usize); 10] = [
     (854, 5),
+    (156_044, 5),
     (421, 1),
     (5_019, 1),
     (5_481, 1),
@@ -66,6 +67,14 @@ fn seeds_that_failed_once_fail_no_more() {
 #[test]
 fn a_state_transfer_waits_only_once_for_a_silent_peer() {
     let outcome = Run::of(39_595, Mode::default(), Some(Trust::Byzantine), Some(7)).simulate(false);
+    assert!(outcome.passed(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
+}
+
+/// A liar offers a state and then falls silent, and no honest peer can serve that state.
+// C11
+#[test]
+fn a_peer_that_falls_silent_gets_only_one_more_attempt() {
+    let outcome = Run::of(69_853, Mode::default(), None, None).simulate(false);
     assert!(outcome.passed(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
 }
 
