@@ -92,21 +92,20 @@ impl MonotonicityChecker {
         }
         let lock = match disk.voting() {
             // D13: the voting state after a gap in the log was never acted on, and its lock may be
-            // lost. The one before the gap counts.
-            Voting::AllowedAfterGap { before } if before.epoch == promise.epoch => before.high_rank,
-            _ => promise.high_rank,
+            // lost. The one before the gap counts, unless it holds a higher lock: an earlier
+            // recovery dropped that lock for the same reason, and the later record is its rewrite.
+            Voting::AllowedAfterGap { before } if before.epoch == promise.epoch => {
+                fields(before.high_rank).min(fields(promise.high_rank))
+            }
+            _ => fields(promise.high_rank),
         };
         // D1: no COMMIT leaves before a lock at least as high is durable.
         let committed = Some(*place_of(&mut self.committed, replica)).filter(|_| !is_old);
-        let is_lower = fields(status.high_rank) < committed.unwrap_or_default().max(fields(lock));
+        let is_lower = fields(status.high_rank) < committed.unwrap_or_default().max(lock);
         if status.view < promise.view || is_lower {
-            let held = (status.view, status.high_rank);
-            return Err((
-                "restart",
-                format!(
-                    "{replica} starts with {held:?} below its promise {promise:?} or its COMMIT {committed:?}"
-                ),
-            ));
+            let (held, voting) = ((status.view, status.high_rank), disk.voting());
+            let required = format!("its promise {promise:?} ({voting:?}) or its COMMIT {committed:?}");
+            return Err(("restart", format!("{replica} starts with {held:?} below {required}")));
         }
         Ok(())
     }
