@@ -156,7 +156,6 @@ impl Replica {
             id: self.lock.id,
             replica: self.config.me,
         };
-        self.view_change.resend_at = self.now.plus(self.view_timeout_us() / 2);
         let to = self.leader();
         let to = if self.quorum.n() <= VIEW_CHANGE_TO_ALL {
             Recipients::Others

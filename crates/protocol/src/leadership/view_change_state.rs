@@ -20,8 +20,6 @@ pub(crate) struct ViewChangeState {
     pub(crate) my_suspect: Option<Signed<Suspect>>,
     /// When to repeat SUSPECT.
     pub(super) suspect_at: Instant,
-    /// When to repeat VIEWCHANGE.
-    pub(crate) resend_at: Instant,
     /// The time since which work has been pending without a commit.
     pub(super) busy_since: Option<Instant>,
     /// When each peer last sent a SUSPECT for this view. A peer repeats it every half view timeout
@@ -49,7 +47,6 @@ impl ViewChangeState {
         self.reason = None;
         self.my_suspect = None;
         self.suspect_at = now;
-        self.resend_at = now;
         self.busy_since = None;
         // Peers that entered this view earlier may already have suspected its leader.
         self.heard = self
