@@ -2,13 +2,14 @@
 //! block.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
+use crate::certificates::certificate;
 use crate::cluster::{Cluster, EPOCH_US, block, promises, propose, request};
 use outvote_crypto::{Check, Verify, check_signed_change};
 use outvote_protocol::{
     Input, Output, Record, Recovered, StartupFacts, StartupStep, Suspicion, Voting, closing, entry, may_vote,
 };
 use outvote_types::{
-    BoundedVec, Change, Epoch, EpochBase, EpochChangeProof, FromLedger, Member, Message, PublicKey,
+    BoundedVec, Change, Epoch, EpochBase, EpochChangeProof, FromLedger, Member, Message, Phase, PublicKey,
     ReplicaId, Sequence, Signature, SignedChange, WallTime,
 };
 
@@ -178,6 +179,49 @@ fn a_leader_that_holds_back_a_change_is_replaced_and_each_has_its_own_ten_second
     assert_eq!((cluster.view(3), cluster.suspicions(3)), (1, vec![Suspicion::ChangeHeldBack]));
     cluster.run_ms(200);
     assert_eq!(proof(&cluster, 0).unwrap().border().unwrap().leader, ReplicaId(2));
+}
+
+// H5
+#[test]
+fn an_invalid_change_counts_against_the_leader_only_if_the_leader_sent_it() {
+    let mut cluster = settled(false);
+    cluster.input(2, Input::InvalidChange { from: ReplicaId(1) });
+    assert_eq!(cluster.suspicions(2), []);
+    cluster.input(2, Input::InvalidChange { from: ReplicaId(0) });
+    assert_eq!(cluster.suspicions(2), [Suspicion::LeaderMisbehaved]);
+}
+
+// H8
+#[test]
+fn a_change_that_was_proposed_but_never_certified_does_not_end_the_epoch() {
+    let mut cluster = settled(false);
+    cluster.loses = Box::new(|_, _, message| matches!(message, Message::Prepare(_)));
+    let control = replacing(&cluster, 9);
+    show(&mut cluster, &control, 0..1);
+    cluster.run_ms(5);
+    assert_eq!(prepared(&cluster, 2).len(), 3);
+    cluster.kill(0);
+    cluster.loses =
+        Box::new(|_, _, message| matches!(message, Message::Prepare(p) if p.vote.body.view.0 == 0));
+    cluster.run_ms(600);
+    cluster.request(1, request(1, 2, b"after"));
+    cluster.run_ms(50);
+    assert_eq!((cluster.ordered(2), proof(&cluster, 2)), (vec![(1, 1), (1, 2)], None));
+}
+
+// H9, C11
+#[test]
+fn a_replica_that_resumes_from_its_state_at_the_border_commits_nothing_above_it() {
+    let mut cluster = settled(false);
+    let control = replacing(&cluster, 9);
+    show(&mut cluster, &control, 0..1);
+    cluster.run_ms(50);
+    let border = cluster.nodes[2].executed_header.clone().unwrap();
+    let (child, _) = cluster.block_at((0, 4), border.body.id(), &[]);
+    cluster.input(2, Input::Ledger(FromLedger::StateKept { header: Some(border.into()) }));
+    cluster.give(0, 2, propose(&child, &[]));
+    cluster.give(0, 2, Message::Certificate(certificate(Phase::Commit, &child.body, &[0, 1, 3])));
+    assert_eq!(cluster.committed(2), 3);
 }
 
 // H2, H7

@@ -73,6 +73,18 @@ fn nothing_more_is_piled_on_a_heap_of_blocks_that_are_not_agreed_on() {
     }
 }
 
+// N7, B2
+#[test]
+fn the_next_block_is_stored_beyond_the_memory_budget_but_a_block_of_the_next_view_is_not() {
+    for view in [1, 2] {
+        let (mut cluster, base) = opened_on(130, &half_a_mebibyte());
+        let before = cluster.replica(3).sizes().uncommitted_bytes;
+        let (header, batches) = cluster.block_at((view, 131), base, &[request(2, 1, b"x")]);
+        cluster.give(view as usize, 3, propose(&header, &batches));
+        assert_eq!(cluster.replica(3).sizes().uncommitted_bytes > before, view == 1, "view {view}");
+    }
+}
+
 // N7, B2: however far above the committed block a view begins, votes are kept there for its base
 // and for the block on top of it, and for no other slot.
 #[test]
@@ -88,8 +100,20 @@ fn far_above_the_committed_block_votes_are_kept_where_the_view_begins() {
 // which brings all of it to an end.
 #[test]
 fn a_leader_begins_on_such_a_heap_with_an_empty_block() {
+    assert!(is_first_block_empty_after_restart(&half_a_mebibyte()));
+}
+
+// N7
+#[test]
+fn the_first_block_above_many_small_uncommitted_blocks_may_carry_requests() {
+    assert!(!is_first_block_empty_after_restart(&[request(1, 1, b"small")]));
+}
+
+/// Restarts a cluster that is locked on 130 uncommitted blocks, each with these requests, and
+/// submits a new request. Returns true if the first new block is empty.
+fn is_first_block_empty_after_restart(requests: &[Request]) -> bool {
     let mut cluster = Cluster::new(4);
-    let blocks = heap(&cluster, 130, &half_a_mebibyte());
+    let blocks = heap(&cluster, 130, requests);
     let last = blocks[129].header.body.clone();
     let promise = VotingState {
         counter: 1,
@@ -111,8 +135,19 @@ fn a_leader_begins_on_such_a_heap_with_an_empty_block() {
     cluster.run_ms(2_000);
     for i in 0..4 {
         assert!(cluster.ordered(i).contains(&(2, 1)), "replica {i}");
-        assert!(cluster.nodes[i].archive[&Sequence(131)].block.batches.is_empty(), "replica {i}");
     }
+    cluster.nodes[0].archive[&Sequence(131)].block.batches.is_empty()
+}
+
+// E10
+#[test]
+fn a_replay_that_is_far_longer_than_the_execution_queue_finishes_without_any_peer() {
+    let mut cluster = Cluster::with(4, 1024, Tunables { execution_lag_max: 8, ..Tunables::default() });
+    let blocks = heap(&cluster, 400, &[]);
+    let proof = Record::Certificate(certificate(Phase::Commit, &blocks[399].header.body, &[0, 1, 2]));
+    cluster.nodes[3].disk = blocks.into_iter().map(Record::Block).chain([proof]).collect();
+    cluster.start(3, false);
+    assert_eq!(cluster.replica(3).status().executed, Sequence(400));
 }
 
 // T6: votes that a liar casts for other slots take no places among one's own that are sent again.

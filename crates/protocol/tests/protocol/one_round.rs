@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, EPOCH_US, HOP_US, block, propose, request, vote};
-use outvote_types::{Message, Phase};
+use outvote_types::{Message, Mode, Phase};
 
 fn trusting(n: u8) -> Cluster {
     let mut cluster = Cluster::new(n);
@@ -52,6 +52,18 @@ fn followers_hear_only_the_commits_that_they_need() {
     assert!(sent[0] >= 38 && sent[1] <= 21 && sent[2] <= 21, "{sent:?}");
     cluster.run_ms(50);
     assert!([1, 2].iter().all(|i| cluster.committed(*i) == cluster.committed(0)));
+}
+
+// N19, N12
+#[test]
+fn a_follower_sends_only_its_highest_delayed_commit_to_the_other_follower() {
+    let mut cluster = Cluster::isolated(3, Mode::Federated, 100);
+    for header in cluster.next_headers::<2>() {
+        cluster.give(0, 1, propose(&header, &[]));
+    }
+    cluster.nodes[1].sent.clear();
+    cluster.run_ms(20);
+    assert_eq!(cluster.commits_sent(1), [3]);
 }
 
 // N18, D1: what decides is on the disk before it is said.

@@ -5,6 +5,7 @@
 
 mod findings;
 mod making;
+mod scripted;
 mod starts;
 
 pub use findings::promises;

@@ -1,0 +1,75 @@
+//! Tests the exact moments at which a leader proposes a block.
+
+use crate::cluster::{Cluster, HOP_US, request};
+use outvote_protocol::Tunables;
+use outvote_types::{BoundedVec, Message};
+
+fn proposals(cluster: &Cluster) -> usize {
+    cluster.count_sent(0, |message| matches!(message, Message::Propose(_)))
+}
+
+/// Returns a cluster whose leader has proposed a second block, which never commits.
+fn with_block_in_flight(tunables: Tunables) -> Cluster {
+    let mut cluster = Cluster::with(4, 1024, tunables);
+    cluster.start_all();
+    cluster.run_ms(50);
+    cluster.loses = Box::new(|_, _, _| true);
+    cluster.request(0, request(1, 1, b"x"));
+    assert_eq!(proposals(&cluster), 2);
+    cluster
+}
+
+// N1
+#[test]
+fn a_leader_that_reaches_less_than_a_quorum_proposes_after_one_view_timeout() {
+    let mut cluster = Cluster::new(4);
+    (0..2).for_each(|i| cluster.start(i, true));
+    cluster.connect();
+    cluster.run_ms(499);
+    assert_eq!(proposals(&cluster), 0);
+    cluster.run_ms(200);
+    assert_eq!(proposals(&cluster), 1);
+}
+
+// N2
+#[test]
+fn a_batch_that_is_full_by_count_or_by_size_is_proposed_at_once() {
+    let by_count = Tunables { batch_count_max: 2, batch_growth: 1, ..Tunables::default() };
+    for tunables in [by_count, Tunables { batch_bytes_max: 4_000, ..Tunables::default() }] {
+        let mut cluster = with_block_in_flight(tunables);
+        cluster.request(0, request(2, 1, &[7; 2_500]));
+        assert_eq!(proposals(&cluster), 2);
+        cluster.request(0, request(3, 1, &[7; 2_500]));
+        assert_eq!(proposals(&cluster), 3);
+    }
+}
+
+// N2
+#[test]
+fn a_batch_lingers_for_an_additional_commit_time_only_if_batches_may_grow() {
+    for (batch_growth, expected) in [(1, 3), (16, 2)] {
+        let mut cluster = with_block_in_flight(Tunables { batch_growth, ..Tunables::default() });
+        cluster.request(0, request(2, 1, b"x"));
+        cluster.run_us(Tunables::default().linger_us);
+        assert_eq!(proposals(&cluster), expected, "growth {batch_growth}");
+        cluster.run_ms(32);
+        assert_eq!(proposals(&cluster), 3, "growth {batch_growth}");
+    }
+}
+
+// N2, P10
+#[test]
+fn a_relayed_request_does_not_wait_for_clients_that_may_send_again() {
+    for is_relayed in [false, true] {
+        let mut cluster = Cluster::started(4);
+        cluster.run_ms(20);
+        cluster.request(0, request(8, 1, b"x"));
+        cluster.run_us(3 * HOP_US);
+        if is_relayed {
+            cluster.give(1, 0, Message::Relay(BoundedVec::truncated(vec![request(9, 1, b"x")])));
+        } else {
+            cluster.request(0, request(9, 1, b"x"));
+        }
+        assert_eq!(proposals(&cluster), 2 + usize::from(is_relayed));
+    }
+}
