@@ -47,6 +47,7 @@ fn is_signed_query(bytes: &[u8]) -> bool {
 }
 
 /// G56: returns true for a payload that the newest rules conceal whatever rooms exist.
+#[cfg(feature = "routes")]
 pub(crate) fn is_personal(payload: &[u8], is_query: bool) -> bool {
     ChatOperation::is_set_push(payload)
         || if is_query {

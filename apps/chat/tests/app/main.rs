@@ -5,6 +5,7 @@ mod answer_vectors;
 mod anything;
 #[cfg(feature = "routes")]
 mod changed_members;
+#[cfg(feature = "routes")]
 mod closed;
 #[cfg(feature = "routes")]
 #[path = "common/cluster.rs"]
@@ -15,6 +16,7 @@ mod devices;
 mod imported;
 #[cfg(feature = "routes")]
 mod links;
+#[cfg(feature = "routes")]
 mod openapi;
 #[cfg(feature = "routes")]
 mod page;

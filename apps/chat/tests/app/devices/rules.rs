@@ -105,6 +105,15 @@ fn an_offer_ends_after_ten_minutes_when_withdrawn_and_with_its_device() {
     assert_eq!(refused(propose(&mut home, orphan, tablet)), "revoked");
 }
 
+#[test]
+fn nobody_added_the_first_key_and_a_stranger_cannot_sign_an_override() {
+    let (home, [laptop, phone, paper]) = settled();
+    let mut added = [phone.public_key(), paper.public_key()];
+    added.sort_unstable();
+    assert_eq!(home.chain.let_in_by(&laptop.public_key()), added);
+    assert!(!home.chain.has_vote(&person(2).public_key(), home.town.sandbox.context.time));
+}
+
 /// G38.
 #[test]
 fn no_key_changes_its_person() {

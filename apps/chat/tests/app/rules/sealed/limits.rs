@@ -1,6 +1,6 @@
 //! Tests the limits on an encrypted room's size and activity (G54).
 
-use super::client::{den, drawn, refusal, submit};
+use super::client::{Device, Trouble, den, drawn, refusal, submit};
 use crate::rules::town::{DAY_US, person};
 use outvote_chat::sealed::{FROM_NOW_ON, MAX_READERS, MAX_SHARE_BYTES};
 use outvote_chat::{Access, ChatOperation, ChatQuestion, direct_name};
@@ -57,6 +57,33 @@ fn a_person_has_256_sealed_rooms() {
     ben.in_room(&direct_name(&ada.person, &ben.person)).rotate(&mut town).unwrap();
     ada.act(&mut town, &ChatOperation::Leave { room: "den".into() }).unwrap();
     ben.admit(&mut town, &ada, FROM_NOW_ON).unwrap();
+}
+
+#[test]
+fn other_users_can_start_only_half_of_a_users_direct_rooms() {
+    let (mut town, [ada, ben, _]) = den();
+    for number in 0..=1_000 {
+        let guest = KeyPair::from_seed(drawn("guest", number));
+        town.register(&guest, &format!("guest {number}")).unwrap();
+        town.act(&guest, &ChatOperation::OpenDirect { person: ada.person }).unwrap();
+        let rotated = Device::first(&guest, &direct_name(&ada.person, &guest.public_key())).rotate(&mut town);
+        assert_eq!(rotated.err(), (number == 1_000).then(|| Trouble::Refused("too-many".into())));
+    }
+    town.act(&person(1), &ChatOperation::OpenDirect { person: ben.person }).unwrap();
+    ada.in_room(&direct_name(&ada.person, &ben.person)).rotate(&mut town).unwrap();
+}
+
+#[test]
+fn a_room_with_more_than_800_members_cannot_be_encrypted() {
+    let (mut town, [ada, _, _]) = den();
+    town.create(&person(1), "hall", Access::InviteOnly).unwrap();
+    for number in 1..=MAX_READERS as u64 {
+        let guest = KeyPair::from_seed(drawn("guest", number));
+        town.register(&guest, &format!("guest {number}")).unwrap();
+        town.act(&person(1), &ChatOperation::Invite { room: "hall".into(), member: guest.public_key() })
+            .unwrap();
+    }
+    assert_eq!(refusal(ada.in_room("hall").next_roster(&town)), "too-many");
 }
 
 #[test]

@@ -7,6 +7,7 @@ mod forgeries;
 
 mod attacks;
 pub(super) mod blobs_and_push;
+mod history;
 mod limits;
 mod model;
 mod replicas;
