@@ -100,18 +100,18 @@ fn far_above_the_committed_block_votes_are_kept_where_the_view_begins() {
 // which brings all of it to an end.
 #[test]
 fn a_leader_begins_on_such_a_heap_with_an_empty_block() {
-    assert!(is_first_block_empty_after_restart(&half_a_mebibyte()));
+    assert_eq!(is_first_block_empty_after_restart(&half_a_mebibyte()), [true; 4]);
 }
 
 // N7
 #[test]
 fn the_first_block_above_many_small_uncommitted_blocks_may_carry_requests() {
-    assert!(!is_first_block_empty_after_restart(&[request(1, 1, b"small")]));
+    assert_eq!(is_first_block_empty_after_restart(&[request(1, 1, b"small")]), [false; 4]);
 }
 
 /// Restarts a cluster that is locked on 130 uncommitted blocks, each with these requests, and
-/// submits a new request. Returns true if the first new block is empty.
-fn is_first_block_empty_after_restart(requests: &[Request]) -> bool {
+/// submits a new request. Returns for each replica whether its first new block is empty.
+fn is_first_block_empty_after_restart(requests: &[Request]) -> [bool; 4] {
     let mut cluster = Cluster::new(4);
     let blocks = heap(&cluster, 130, requests);
     let last = blocks[129].header.body.clone();
@@ -136,7 +136,7 @@ fn is_first_block_empty_after_restart(requests: &[Request]) -> bool {
     for i in 0..4 {
         assert!(cluster.ordered(i).contains(&(2, 1)), "replica {i}");
     }
-    cluster.nodes[0].archive[&Sequence(131)].block.batches.is_empty()
+    std::array::from_fn(|i| cluster.nodes[i].archive[&Sequence(131)].block.batches.is_empty())
 }
 
 // E10
