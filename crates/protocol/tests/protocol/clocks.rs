@@ -168,7 +168,7 @@ fn suspect_of(replica: u16) -> Message {
     suspect_in(0, replica)
 }
 
-fn suspect_in(view: u64, replica: u16) -> Message {
+pub(crate) fn suspect_in(view: u64, replica: u16) -> Message {
     let suspect = outvote_types::Suspect {
         view: outvote_types::View(view),
         replica: outvote_types::ReplicaId(replica),

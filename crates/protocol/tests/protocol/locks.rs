@@ -41,7 +41,10 @@ fn a_replica_that_lost_the_certificate_of_its_lock_joins_the_view_change_when_it
     assert_eq!(cluster.count_sent(2, |message| matches!(message, Message::ViewChange(_))), 0);
 
     certify(&mut cluster, Phase::Prepare, &header);
-    let names_lock = |message: &Message| matches!(message, Message::ViewChange(change) if change.head.body.id == header.body.id());
+    let names_lock = |message: &Message| match message {
+        Message::ViewChange(change) => change.head.body.id == header.body.id(),
+        _ => false,
+    };
     assert_eq!(cluster.count_sent(2, names_lock), 1);
     assert!(cluster.nodes[2].disk.iter().any(is_lock));
     assert!(!cluster.replica(2).status().normal, "a certificate from view 0 does not start view 1");

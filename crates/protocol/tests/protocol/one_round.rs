@@ -15,7 +15,7 @@ fn trusting(n: u8) -> Cluster {
 
 /// How often a replica has said where it stands.
 fn statuses(cluster: &Cluster, i: usize) -> usize {
-    cluster.nodes[i].sent.iter().filter(|message| matches!(message, Message::Status(_))).count()
+    cluster.count_sent(i, |message| matches!(message, Message::Status(_)))
 }
 
 // N18, Q1: proposal and COMMIT: two message delays, and none for one alone.

@@ -2,11 +2,11 @@
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::certificates::{certificate, head, opening_on, timeout};
+use crate::clocks::suspect_in;
 use crate::cluster::{Cluster, request, signed, vote};
 use outvote_protocol::{Justification, Record, Suspicion};
 use outvote_types::{
-    BoundedVec, Digest, Message, Mode, Phase, ReplicaId, Signature, Suspect, TimeoutCertificate, View,
-    ViewChange,
+    BoundedVec, Digest, Message, Mode, Phase, ReplicaId, Signature, TimeoutCertificate, View, ViewChange,
 };
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -34,10 +34,6 @@ fn give_view_changes(cluster: &mut Cluster, to: u16) {
 
 fn view_changes_sent(cluster: &Cluster) -> usize {
     cluster.count_sent(2, |message| matches!(message, Message::ViewChange(_)))
-}
-
-fn suspect(view: u64, replica: u16) -> Message {
-    Message::Suspect(signed(Suspect { view: View(view), replica: ReplicaId(replica) }))
 }
 
 // V19
@@ -122,12 +118,12 @@ fn view_change_messages_are_stored_only_by_the_leader_of_a_view_that_has_not_end
 fn suspicions_count_for_later_views_but_not_for_earlier_views_or_from_strangers() {
     let mut cluster = byzantine();
     for from in [0, 1, 3] {
-        cluster.give(usize::from(from), 2, suspect(2, from));
+        cluster.give(usize::from(from), 2, suspect_in(2, from));
     }
     assert_eq!(cluster.view(2), 3);
     let before = cluster.replica(2).sizes().suspects;
-    cluster.give(3, 2, suspect(1, 3));
-    cluster.give(3, 2, suspect(3, 9));
+    cluster.give(3, 2, suspect_in(1, 3));
+    cluster.give(3, 2, suspect_in(3, 9));
     assert_eq!(cluster.replica(2).sizes().suspects, before);
 }
 
