@@ -3,7 +3,7 @@
 import type { EntryPage } from '../lib/chat/responses.ts';
 import { decodeContent } from '../lib/chat/content.ts';
 import type { Entry } from '../lib/chat/entries.ts';
-import { countsAsNew, isStandalone, withLaterChanges, withoutLatest, withText } from '../lib/chat/previews.ts';
+import { countsAsNew, isStandalone, withLaterChanges, withNewerEntries, withoutLatest, withText } from '../lib/chat/previews.ts';
 import { latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
 import type { ChatSource } from '../lib/chat/source.ts';
 import { coalesced } from '../lib/tasks.ts';
@@ -217,14 +217,7 @@ export class Rooms {
     const now = new Map([...before].filter(([name]) => this.#rooms.has(name)));
     for (const room of listed.filter((one) => this.#isShown(one))) {
       const known = before.get(room.name);
-      // The stream may have delivered newer entries while the list was in flight.
-      const isOvertaken = known !== undefined && known.nextIndex > room.nextIndex;
-      now.set(
-        room.name,
-        isOvertaken
-          ? { ...room, nextIndex: known.nextIndex, latest: known.latest, unread: known.unread, mentions: known.mentions }
-          : room,
-      );
+      now.set(room.name, withNewerEntries(room, known));
       if (before.size > 0 && room.latest !== null && room.latest.index > (known?.latest?.index ?? -1)) {
         this.#notify(room, room.latest);
       }
@@ -380,7 +373,8 @@ export class Rooms {
       if (info.name === name) {
         // After rules version 1, a missing `latest` means that all messages were deleted.
         const latest = info.latest ?? (this.#source.version === 1 ? (this.info(name)?.latest ?? null) : null);
-        this.list = latestFirst([...this.list.filter((room) => room.name !== name), { ...info, latest }]);
+        const loaded = withNewerEntries({ ...info, latest }, this.savedMs === null ? this.info(name) : undefined);
+        this.list = latestFirst([...this.list.filter((room) => room.name !== name), loaded]);
       }
     } catch {
       // The room view itself reports a room that does not exist.

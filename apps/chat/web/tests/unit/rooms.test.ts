@@ -116,3 +116,12 @@ test('the "New" line follows what another device has read', async () => {
   rooms.readElsewhere('lobby', 4);
   assert.equal(room.firstNew, null);
 });
+
+test('a message that arrives while the details of its room are loading stays in the list', async () => {
+  const { rooms, append, unread } = await readRoom('member');
+  const loading = rooms.learn('lobby');
+  append(0);
+  await loading;
+  const { nextIndex, latest } = rooms.info('lobby') ?? assert.fail();
+  assert.deepEqual([nextIndex, latest?.index, unread()], [4, 3, 1]);
+});

@@ -34,3 +34,12 @@ export function withLaterChanges(room: RoomInfo, entries: readonly Entry[]): Roo
   const edited = item.isEdited && item.file === null ? { ...room, latest: withText(latest, item.text) } : room;
   return item.isDeleted ? withoutLatest(room) : edited;
 }
+
+/** Keeps the entries in `known` that the event stream delivered while `loaded` was in flight. */
+export function withNewerEntries(loaded: RoomInfo, known: RoomInfo | undefined): RoomInfo {
+  if (known === undefined || known.nextIndex <= loaded.nextIndex) {
+    return loaded;
+  }
+  const { nextIndex, latest, unread, mentions } = known;
+  return { ...loaded, nextIndex, latest, unread, mentions };
+}
