@@ -181,6 +181,20 @@ fn a_leader_that_holds_back_a_change_is_replaced_and_each_has_its_own_ten_second
     assert_eq!(proof(&cluster, 0).unwrap().border().unwrap().leader, ReplicaId(2));
 }
 
+// H7, H8
+#[test]
+fn a_leader_that_proposes_a_change_just_in_time_is_not_suspected_while_it_commits() {
+    let mut cluster = Cluster::started(4);
+    let control = replacing(&cluster, 9);
+    show(&mut cluster, &control, 1..4);
+    cluster.run_ms(9_950);
+    let before = cluster.committed(2);
+    cluster.loses = Box::new(|_, _, message| matches!(message, Message::Commit(_)));
+    show(&mut cluster, &control, 0..1);
+    cluster.run_ms(100);
+    assert_eq!((cluster.committed(2), cluster.all_suspicions()), (before, vec![]));
+}
+
 // H5
 #[test]
 fn an_invalid_change_counts_against_the_leader_only_if_the_leader_sent_it() {

@@ -164,7 +164,7 @@ fn a_replica_that_was_away_learns_the_view() {
     assert_eq!(cluster.ordered(3), vec![(9, 1)]);
 }
 
-fn suspect_of(replica: u16) -> Message {
+pub(crate) fn suspect_of(replica: u16) -> Message {
     suspect_in(0, replica)
 }
 

@@ -1,8 +1,9 @@
 //! Tests the exact moments at which a leader proposes a block.
 
+use crate::certificates::certificate;
 use crate::cluster::{Cluster, HOP_US, request};
 use outvote_protocol::Tunables;
-use outvote_types::{BoundedVec, Message};
+use outvote_types::{BoundedVec, Message, Phase};
 
 fn proposals(cluster: &Cluster) -> usize {
     cluster.count_sent(0, |message| matches!(message, Message::Propose(_)))
@@ -71,5 +72,34 @@ fn a_relayed_request_does_not_wait_for_clients_that_may_send_again() {
             cluster.request(0, request(9, 1, b"x"));
         }
         assert_eq!(proposals(&cluster), 2 + usize::from(is_relayed));
+    }
+}
+
+/// Lets 100 ms pass, and then gives the leader a commit certificate for its latest proposal.
+fn commit_slowly(cluster: &mut Cluster) {
+    cluster.run_ms(100);
+    let proof = cluster.nodes[0].sent.iter().rev().find_map(|message| match message {
+        Message::Propose(propose) => Some(certificate(Phase::Commit, &propose.header.body, &[1, 2, 3])),
+        _ => None,
+    });
+    proof.into_iter().for_each(|proof| cluster.give(1, 0, Message::Certificate(proof)));
+}
+
+// N2
+#[test]
+fn slow_commits_delay_a_batch_by_at_most_a_sixteenth_of_the_view_timeout() {
+    let mut cluster = Cluster::new(4);
+    cluster.loses = Box::new(|_, _, message| matches!(message, Message::Commit(_)));
+    cluster.start_all();
+    commit_slowly(&mut cluster);
+    cluster.request(0, request(1, 1, b"x"));
+    // Client 2 waits behind a block in flight, and client 3 waits for the first two to send again.
+    for client in [2, 3] {
+        cluster.request(0, request(client, 1, b"x"));
+        cluster.run_ms(31);
+        assert_eq!(proposals(&cluster), usize::from(client));
+        cluster.run_us(250 + Tunables::default().linger_us);
+        assert_eq!(proposals(&cluster), usize::from(client) + 1);
+        commit_slowly(&mut cluster);
     }
 }

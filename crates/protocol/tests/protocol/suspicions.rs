@@ -1,13 +1,10 @@
 //! Tests each reason for suspecting the leader in isolation.
 #![allow(clippy::unwrap_used)]
 
-use crate::cluster::{Cluster, EPOCH_US, block, propose, request, signed};
+use crate::clocks::suspect_of;
+use crate::cluster::{Cluster, EPOCH_US, block, propose, request};
 use outvote_protocol::{Input, Note, Suspicion};
-use outvote_types::{BoundedVec, Message, ReplicaId, Suspect, View};
-
-fn suspect_of(replica: u16) -> Message {
-    Message::Suspect(signed(Suspect { view: View(0), replica: ReplicaId(replica) }))
-}
+use outvote_types::{BoundedVec, Message, View};
 
 /// Why a replica suspected in this view, in order.
 pub(crate) fn reasons_in(cluster: &Cluster, i: usize, wanted: u64) -> Vec<Suspicion> {
@@ -350,4 +347,20 @@ fn a_view_in_which_nothing_is_committed_within_a_window_is_a_reason() {
     for i in 1..4 {
         assert_eq!(reasons_in(&cluster, i, 1), vec![Suspicion::ViewStuck], "replica {i}");
     }
+}
+
+// V9
+#[test]
+fn a_lost_connection_to_a_distant_leader_is_tolerated_for_three_round_trips() {
+    let mut cluster = settled();
+    cluster.hop_us = 30_000;
+    for nonce in 1..=50 {
+        cluster.request(0, request(9, nonce, b"x"));
+        cluster.run_ms(100);
+    }
+    cluster.link(2, 0, false);
+    cluster.run_ms(179);
+    assert_eq!(cluster.suspicions(2), []);
+    cluster.run_ms(2);
+    assert_eq!(cluster.suspicions(2), [Suspicion::LinkDown]);
 }

@@ -89,6 +89,23 @@ fn a_new_leader_waits_for_its_own_view_change_message() {
     assert_eq!(heads.collect::<Vec<_>>(), [4]);
 }
 
+// V17
+#[test]
+fn a_new_leader_does_not_count_a_lock_that_conflicts_with_a_committed_block() {
+    let mut cluster = byzantine();
+    let first = cluster.first_header().body;
+    let conflicting = cluster.block_at((1, 1), cluster.committee.genesis_id(), &[]).0.body;
+    for (from, lock, new_views) in [(1, &first, 0), (3, &conflicting, 0), (0, &first, 1)] {
+        let change = ViewChange {
+            head: signed(head(2, from, (lock.view.0, 1), lock.id())),
+            certificate: Some(certificate(Phase::Prepare, lock, &[0, 1, 3])),
+            timeout: timeout(1),
+        };
+        cluster.give(usize::from(from), 2, Message::ViewChange(Box::new(change)));
+        assert_eq!(cluster.count_sent(2, |message| matches!(message, Message::NewView(_))), new_views);
+    }
+}
+
 // V18, D7
 #[test]
 fn a_leader_that_restarted_in_its_view_sends_no_new_view() {

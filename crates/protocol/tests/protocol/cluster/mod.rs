@@ -91,6 +91,8 @@ pub struct Cluster {
     pub tunables: Tunables,
     pub nodes: Vec<Node>,
     pub now: u64,
+    /// The one-way network delay, in microseconds.
+    pub hop_us: u64,
     queue: BTreeMap<(u64, u64), (usize, usize, Message)>,
     counter: u64,
     /// Says whether a message is lost: from, to, what.
@@ -136,6 +138,7 @@ impl Cluster {
             tunables,
             nodes: nodes.collect(),
             now: 0,
+            hop_us: HOP_US,
             queue: BTreeMap::new(),
             counter: 0,
             loses: Box::new(|_, _, _| false),
@@ -326,7 +329,7 @@ impl Cluster {
     }
 
     pub fn post(&mut self, from: usize, to: usize, message: Message) {
-        self.post_for(HOP_US, from, to, message);
+        self.post_for(self.hop_us, from, to, message);
     }
 
     fn post_for(&mut self, travels: u64, from: usize, to: usize, message: Message) {
