@@ -221,6 +221,24 @@ fn who_finds_the_code_is_seen_and_two_older_devices_end_it() {
     assert_eq!(refused(home.list(&paper, &[again], &[&paper])), "not-allowed");
 }
 
+/// G40.
+#[test]
+fn a_recovery_override_still_counts_after_later_routine_lists() {
+    let (mut home, [laptop, phone, paper]) = settled();
+    let [tablet, thief] = &[12, 21].map(person);
+    // The first list revokes the code, and the other two are the override that confirms it.
+    for signer in [&laptop, &laptop, &phone] {
+        home.list(signer, &[&laptop, &phone], &[]).unwrap();
+    }
+    home.wait_days(30);
+    assert_eq!(home.list(&laptop, &[&laptop, &phone, tablet], &[]), Ok(true));
+    assert_eq!(refused(home.list(&paper, &[thief], &[&paper])), "not-allowed");
+
+    let can_override =
+        |keys: &KeyPair| home.chain.has_vote(&keys.public_key(), home.town.sandbox.context.time);
+    assert_eq!([&phone, &paper, tablet].map(can_override), [true, false, false]);
+}
+
 /// G43, K6: an old copy of one's own data is restored.
 #[test]
 fn a_device_sets_its_next_encryption_key_four_times_a_day() {

@@ -84,6 +84,8 @@ fn a_room_with_more_than_800_members_cannot_be_encrypted() {
             .unwrap();
     }
     assert_eq!(refusal(ada.in_room("hall").next_roster(&town)), "too-many");
+    town.remove(&person(1), "hall", &KeyPair::from_seed(drawn("guest", 1))).unwrap();
+    ada.in_room("hall").rotate(&mut town).unwrap();
 }
 
 #[test]

@@ -5,9 +5,11 @@
 mod client;
 mod forgeries;
 
+mod admissions;
 mod attacks;
 pub(super) mod blobs_and_push;
 mod history;
+mod key_requests;
 mod limits;
 mod model;
 mod replicas;
