@@ -54,8 +54,8 @@ impl Measured {
     pub(crate) fn served(self) -> Result<Self, String> {
         match &self.first_failure {
             _ if self.ops_per_s > 0.0 => Ok(self),
-            Some(why) => Err(format!("nothing was done: {why}")),
-            None => Err("nothing was done in the measured time".to_owned()),
+            Some(why) => Err(format!("no operation completed: {why}")),
+            None => Err("no operation completed in the measured time".to_owned()),
         }
     }
 }
@@ -124,7 +124,7 @@ where
     tokio::time::sleep_until(until.into()).await;
     let all = async { while tasks.join_next().await.is_some() {} };
     if tokio::time::timeout(DRAIN_TIMEOUT, all).await.is_err() {
-        recorder.refused("the last operations did not end");
+        recorder.refused("the last operations timed out");
     }
     let (committed_ops, (failed_ops, first_failure)) = (recorder.count(), recorder.refusals());
     if failed_ops > FAILURES_MAX {

@@ -28,6 +28,8 @@ const OVERHEAD: Duration = Duration::from_secs(2);
 const FAILURES_MAX: usize = 6;
 /// The typical number of points in a system's latency curve.
 const POINTS_PER_CURVE: usize = 5;
+/// Describes a failed open loop in the report. The progress messages have the system's own error.
+const OVERLOADED: &str = "the load ended with an error, so this round counts as overloaded";
 
 /// The programs and files that a run uses.
 #[derive(Clone, Debug)]
@@ -219,6 +221,7 @@ impl Campaign<'_> {
         if let Err(reason) = &measured
             && self.outcome.skipped.iter().all(|skipped| skipped.name != system)
         {
+            let reason = if is_open(&load) { OVERLOADED.to_owned() } else { reason.to_string() };
             self.outcome.skipped.push(Skipped::new(&one.system, format!("{what}: {reason}")));
             // Keep the files of the system's first failure for debugging.
             let _ = std::fs::rename(&folder, self.environment.folder.join(system));

@@ -54,6 +54,9 @@ const SETTINGS_INTRODUCTION: &str = "Outvote runs with its defaults, and the oth
 const SETTINGS_REFERENCE: &str = "The [comparison with other systems](#comparison-with-other-systems) describes \
     each system's clients and settings. This run used these versions, and these settings were the best:";
 
+const GAPS_INTRODUCTION: &str =
+    "These measurements failed or are incomplete. Only the first failure of each system is listed:";
+
 /// Returns the markers around a table's section.
 #[must_use]
 pub const fn markers(table: Table) -> (&'static str, &'static str) {
@@ -192,7 +195,7 @@ fn gaps(report: &PeersReport, loads: &[Load]) -> String {
             text += &item("", &format!("{what}: only {rounds} of {} rounds", report.rounds));
         }
     }
-    if text.is_empty() { text } else { format!("Not run, or not to the end:\n\n{text}") }
+    if text.is_empty() { text } else { format!("{GAPS_INTRODUCTION}\n\n{text}") }
 }
 
 /// Formats an item of a Markdown list.

@@ -186,11 +186,11 @@ fn without_cpu_limits_the_ladder_has_the_shared_machine_alone_and_says_so() {
     assert!(text.contains("Equal CPU limits were not measured"), "{text}");
 }
 
-/// Writes a script that stands in for `outvote`. It fails the load with 16 clients, and reports
-/// `rate` for the others.
+/// Writes a script that stands in for `outvote`. It fails the load with 16 clients and the open
+/// loop of 6,000 writes a second, and reports `rate` for the others.
 fn write_program(folder: &Path, rate: u32) {
     let script = format!(
-        r#"case "$*" in *"--clients=16 "*) echo broken; exit 1;; esac
+        r#"case "$*" in *"--clients=16 "* | *"--rate=6000"*) echo broken; exit 1;; esac
         echo '{{"ops_per_s": {rate}, "latency_ms": {{"p50": 1, "p99": 2}}}}'"#
     );
     // Write the script from another process: a file cannot be executed while one of our threads has
@@ -221,6 +221,20 @@ fn a_load_that_fails_loses_no_other_figure() {
         assert!(page.contains(words) && !page.contains("| 16 |"), "{words} in {page}: {done:?}");
     }
     assert!(String::from_utf8_lossy(&done.stderr).contains("[0:00 left]"), "{done:?}");
+}
+
+#[test]
+fn a_failed_open_loop_is_reported_as_an_overload() {
+    let folder = tempfile::tempdir().unwrap();
+    write_program(folder.path(), 12_000);
+    create_page(folder.path());
+    let done = run_in(folder.path(), &["--latency", "--rounds", "1"]);
+    let page = std::fs::read_to_string(folder.path().join("reference/benchmarks.md")).unwrap();
+    let page = page.split_whitespace().collect::<Vec<_>>().join(" ");
+    for words in ["| 6,000 | overloaded", "so this round counts as overloaded"] {
+        assert!(page.contains(words) && !page.contains("broken"), "{words} in {page}: {done:?}");
+    }
+    assert!(String::from_utf8_lossy(&done.stderr).contains("broken"), "{done:?}");
 }
 
 #[test]

@@ -130,6 +130,12 @@ fn lines_are_wrapped_and_commands_stay_whole() {
 }
 
 #[test]
+fn a_percent_sign_stays_with_its_number() {
+    let words = "x".repeat(97);
+    assert_eq!(wrap_text(&format!("{words} 50 %, or less"), ""), format!("{words}\n50 %, or less"));
+}
+
+#[test]
 fn numbers_are_grouped_by_thousands() {
     assert_eq!(
         [0.0, 12.0, 999.6, 1_234.0, 10_000_000.0].map(group_digits).join(" "),
