@@ -64,6 +64,8 @@ const GROUPS: &[Group] = &[
     (0x6c6f_7374_2d77_7269, 300_000, lost_writes),
     // Faults: F-R31, F-R32
     (0x686f_6d65_636f_6d65, 50_000, long_absence),
+    // Faults: F-N18
+    (0x736c_6f77_6261_636b, 10_000, asynchronous_state_transfer),
 ];
 
 impl Plan {
@@ -158,14 +160,32 @@ fn mailboxes(plan: &mut Plan, _: &mut Random) {
 
 /// Makes message delays long and unpredictable until the faults are repaired.
 fn asynchrony(plan: &mut Plan, random: &mut Random) {
-    plan.network = Network {
+    plan.network = asynchronous_network(random);
+}
+
+fn asynchronous_network(random: &mut Random) -> Network {
+    Network {
         delay_min_us: 1_000,
         delay_max_us: random.between(500_000, 4_000_000),
         loss: 0,
         duplication: 0,
         straggling: 50_000,
         reordering: true,
-    };
+    }
+}
+
+/// Takes an honest replica offline until its peers have pruned the blocks that it needs, and makes
+/// the network asynchronous when it returns. With `asynchrony` alone, too few blocks commit for any
+/// replica to need a state transfer.
+fn asynchronous_state_transfer(plan: &mut Plan, random: &mut Random) {
+    let absent = plan.any_honest_replica(random);
+    let away_us = START_US + random.between(20_000, 500_000);
+    let back_us = away_us + random.between(3_000_000, 6_000_000);
+    plan.both(away_us, Fault::Crash(absent), back_us, Fault::Restart(absent));
+    plan.faults.push((back_us, Fault::Mood(asynchronous_network(random))));
+    plan.heal_us = plan.heal_us.max(back_us + random.between(5_000_000, 40_000_000));
+    (plan.gives_up_blocks, plan.parameters.checkpoint_interval) = (true, 4);
+    (plan.tunables.batch_count_max, plan.tunables.batch_growth) = (1, 1);
 }
 
 fn blip(plan: &mut Plan, random: &mut Random) {
