@@ -1,4 +1,4 @@
-//! Holds back outgoing messages until the log records that they depend on are durable (D1 to D5).
+//! Holds back outgoing messages until the log records that they depend on are durable (D1 to D3).
 
 use outvote_protocol::{Draft, Recipients, WriteId};
 use outvote_types::Vote;
@@ -42,7 +42,7 @@ pub(crate) enum GateDecision {
 impl Gate {
     /// Passes a message through, or holds it until the write `after` is durable.
     pub(crate) fn admit(&mut self, outgoing: Outgoing, after: Option<WriteId>) -> GateDecision {
-        // D1, D2, D3, D5: a message with a ticket waits for that write. D6: all others are sent
+        // D1, D2, D3: a message with a ticket waits for that write. D6: all others are sent
         // immediately, so that a replica with a slow disk is not mistaken for a liar.
         let Some(ticket) = after.filter(|ticket| Some(*ticket) > self.durable) else {
             return GateDecision::Free(outgoing);
