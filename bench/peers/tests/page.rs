@@ -208,13 +208,18 @@ fn run_in(folder: &Path, options: &[&str]) -> Output {
     run.env("PATH", folder.join("nowhere")).env_remove("CARGO").output().unwrap()
 }
 
+/// Measures one round of a table on that script, and returns the run's output and its page.
+fn run_table(option: &str, rate: u32) -> (Output, String) {
+    let folder = tempfile::tempdir().unwrap();
+    write_program(folder.path(), rate);
+    create_page(folder.path());
+    let done = run_in(folder.path(), &[option, "--rounds", "1"]);
+    (done, std::fs::read_to_string(folder.path().join("reference/benchmarks.md")).unwrap())
+}
+
 #[test]
 fn a_load_that_fails_loses_no_other_figure() {
-    let folder = tempfile::tempdir().unwrap();
-    write_program(folder.path(), 77);
-    create_page(folder.path());
-    let done = run_in(folder.path(), &["--ladder", "--rounds", "1"]);
-    let page = std::fs::read_to_string(folder.path().join("reference/benchmarks.md")).unwrap();
+    let (done, page) = run_table("--ladder", 77);
     for words in
         ["| 1 | 77 / not measured |", "| 256 | 77 / not measured |", "16 writing", "broken", "`etcd-3`"]
     {
@@ -225,11 +230,7 @@ fn a_load_that_fails_loses_no_other_figure() {
 
 #[test]
 fn a_failed_open_loop_is_reported_as_an_overload() {
-    let folder = tempfile::tempdir().unwrap();
-    write_program(folder.path(), 12_000);
-    create_page(folder.path());
-    let done = run_in(folder.path(), &["--latency", "--rounds", "1"]);
-    let page = std::fs::read_to_string(folder.path().join("reference/benchmarks.md")).unwrap();
+    let (done, page) = run_table("--latency", 12_000);
     let page = page.split_whitespace().collect::<Vec<_>>().join(" ");
     for words in ["| 6,000 | overloaded", "so this round counts as overloaded"] {
         assert!(page.contains(words) && !page.contains("broken"), "{words} in {page}: {done:?}");
