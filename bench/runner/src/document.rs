@@ -69,10 +69,10 @@ pub fn wrap_text(words: &str, indent: &str) -> String {
     let mut whole: Vec<String> = Vec::new();
     for word in words.split(' ') {
         match whole.last_mut() {
-            // Never break a line inside backticks.
-            Some(last) if last.matches('`').count() % 2 == 1 => *last += &format!(" {word}"),
-            // Keep a percent sign on the line of its number.
-            Some(last) if word.starts_with('%') => *last += &format!(" {word}"),
+            // Never break a line inside backticks, or between a number and its percent sign.
+            Some(last) if last.matches('`').count() % 2 == 1 || word.starts_with('%') => {
+                *last += &format!(" {word}");
+            }
             _ => whole.push(word.to_owned()),
         }
     }
