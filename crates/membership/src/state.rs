@@ -85,8 +85,8 @@ pub struct MembershipState {
     pub(crate) required_position: Sequence,
     pub(crate) own: NodeStatus,
     pub(crate) is_newcomer: bool,
-    /// Whether the ledger was being repaired at the last maintenance.
-    pub(crate) is_repairing: bool,
+    /// The condition of the ledger at the last maintenance.
+    pub(crate) ledger: LedgerStatus,
     /// The progress of this node's own copy, if it is a new machine.
     pub(crate) copy: CopyProgress,
     pub(crate) contacts: Contacts,
@@ -114,7 +114,7 @@ impl MembershipState {
             required_position: Sequence(0),
             own: NodeStatus::default(),
             is_newcomer: false,
-            is_repairing: false,
+            ledger: LedgerStatus::default(),
             copy: CopyProgress::default(),
             contacts: Contacts::default(),
             heard: BTreeMap::new(),

@@ -8,7 +8,7 @@ use crate::frame::Frame;
 use crate::gate::{Gate, Outgoing};
 use crate::intake::{Arrival, Filter, Intake, UNKNOWN_JOB};
 use crate::signer::Signer;
-use crate::state_fetches::StateFetches;
+use crate::state_fetches::{Refusal, StateFetches};
 use outvote_crypto::{Checker, Rejected, Scheme};
 use outvote_protocol::{Config, Draft, Input, Note, Output, Recipients, Recovered, Status};
 use outvote_types::{
@@ -355,8 +355,12 @@ impl Replica {
                 self.feed(at, Input::Message { from, message }, actions);
             }
             Message::Data(data @ Data::Gone { .. }) => {
-                if self.fetches.gone(from) {
-                    actions.push(Action::ToLedger(ToLedger::StateData { from, data: data.clone() }));
+                match self.fetches.gone(from) {
+                    Refusal::Unrelated => {}
+                    Refusal::OfState => {
+                        actions.push(Action::ToLedger(ToLedger::StateData { from, data: data.clone() }));
+                    }
+                    Refusal::Ambiguous(fetch) => self.send_to(at, from, Draft::Fetch(fetch), actions),
                 }
                 self.feed(at, Input::Message { from, message }, actions);
             }

@@ -1,5 +1,6 @@
 //! Tracks outstanding state transfer requests, so that unrequested responses can be dropped.
 
+use outvote_types::planted::{self, Bug};
 use outvote_types::{Data, Fetch, ReplicaId};
 use std::collections::BTreeSet;
 
@@ -7,10 +8,22 @@ use std::collections::BTreeSet;
 /// others are ones that it never answered.
 const OPEN_PER_PEER_MAX: usize = 4;
 
+/// The meaning of a "gone" response for the state transfer.
+#[derive(Debug)]
+pub(crate) enum Refusal {
+    /// No state was requested from this peer.
+    Unrelated,
+    /// The peer does not have the requested state.
+    OfState,
+    /// The response refuses either a request for blocks or this request, which must be repeated.
+    Ambiguous(Fetch),
+}
+
 /// The outstanding state transfer requests, each with the peer that was asked.
 #[derive(Debug, Default)]
 pub(crate) struct StateFetches {
-    open: BTreeSet<(ReplicaId, Fetch)>,
+    /// The requests in the order in which they were last sent.
+    open: Vec<(ReplicaId, Fetch)>,
     /// The peers that have not yet answered a request for blocks from the protocol.
     blocks: BTreeSet<ReplicaId>,
 }
@@ -26,19 +39,26 @@ impl StateFetches {
         if self.open.iter().filter(|(peer, _)| *peer == to).count() >= OPEN_PER_PEER_MAX {
             self.open.retain(|(peer, _)| *peer != to);
         }
-        self.open.insert((to, fetch));
+        let request = (to, fetch);
+        self.open.retain(|earlier| *earlier != request);
+        self.open.push(request);
     }
 
     /// Returns true if `data` answers an outstanding request to `from`, without closing that
     /// request.
     pub(crate) fn is_answer(&self, from: ReplicaId, data: &Data, me: ReplicaId) -> bool {
-        question(data, me).is_some_and(|fetch| self.open.contains(&(from, fetch)))
+        self.position(from, data, me).is_some()
+    }
+
+    fn position(&self, from: ReplicaId, data: &Data, me: ReplicaId) -> Option<usize> {
+        let request = (from, question(data, me)?);
+        self.open.iter().position(|open| *open == request)
     }
 
     /// Closes the request to `from` that `data` answers. Returns false if there is none.
     pub(crate) fn close(&mut self, from: ReplicaId, data: &Data, me: ReplicaId) -> bool {
         // C10: drop responses that were not requested.
-        question(data, me).is_some_and(|fetch| self.open.remove(&(from, fetch)))
+        self.position(from, data, me).map(|at| self.open.remove(at)).is_some()
     }
 
     /// Returns true if any state transfer request to `from` is outstanding.
@@ -56,18 +76,21 @@ impl StateFetches {
         self.blocks.remove(&from);
     }
 
-    /// Handles a "gone" response, and returns true if it applies to the state transfer.
+    /// C10: handles a "gone" response, which does not say which data is gone.
     ///
-    /// The response does not say which data is gone. If blocks were requested too, it is applied to
-    /// them, because a peer discards the blocks below its checkpoint. If it meant the state, that
-    /// request is retried after a timeout.
-    pub(crate) fn gone(&mut self, from: ReplicaId) -> bool {
-        if self.blocks.remove(&from) {
-            return false;
+    /// If blocks were requested too, the response is applied to them, because a peer discards the
+    /// blocks below its checkpoint. Each request for blocks causes at most one repeated request.
+    pub(crate) fn gone(&mut self, from: ReplicaId) -> Refusal {
+        let awaits_blocks = self.blocks.remove(&from);
+        match self.open.iter().rfind(|(peer, _)| *peer == from) {
+            None => Refusal::Unrelated,
+            Some(_) if awaits_blocks && planted::is_on(Bug::AmbiguousGoneForgotten) => Refusal::Unrelated,
+            Some((_, latest)) if awaits_blocks => Refusal::Ambiguous(latest.clone()),
+            Some(_) => {
+                self.open.retain(|(peer, _)| *peer != from);
+                Refusal::OfState
+            }
         }
-        let is_expected = self.has_outstanding(from);
-        self.open.retain(|(peer, _)| *peer != from);
-        is_expected
     }
 
     /// Discards all outstanding requests when a transfer starts or ends.

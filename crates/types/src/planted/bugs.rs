@@ -81,6 +81,7 @@ bugs! {
     StuckTransferKept: "C11", "A state transfer that no peer can complete is never abandoned";
     SilentPeerAwaitedAgain: "C11", "A state transfer waits for a silent peer again whenever it starts over";
     SilenceForgiven: "C11", "A peer that has fallen silent is given three more timeouts when a state transfer starts over";
+    AmbiguousGoneForgotten: "C10", "A request for a state is not repeated after a response that may have refused it";
     SnapshotDiesWithProcess: "C6", "A restart does not roll back to the last stable checkpoint, so its snapshot is lost";
     HeldNotReleased: "E3", "A request that waited for its predecessor is never executed";
     SessionsNotFlushed: "E8", "A flush omits the sessions, so requests run twice after a restart";
@@ -106,6 +107,7 @@ bugs! {
     UnreachableCountsAsReady: "H6", "A new machine that no longer answers counts as ready";
     ChangeIgnoresDiscardedBlocks: "H6", "A change is submitted although the next committee needs discarded blocks";
     ChangeForgetsEarlierGaps: "H6", "A member forgets which blocks it lacked when it started";
+    LaggardCountsItself: "H6", "A member that is still fetching a state counts itself for the next quorum";
     // Bugs in handling the work that peers cause a replica (`crates/node`).
     LongJobsUndivided: "B3", "A frame with thousands of signatures is verified in one job, which delays all others";
     // Bugs in thread synchronisation (`crates/node` and `crates/transport`).

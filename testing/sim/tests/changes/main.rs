@@ -42,6 +42,13 @@ fn a_change_waits_for_a_member_that_needs_missing_blocks() {
     readiness::the_next_quorum_needs_a_member_behind_a_gap().unwrap();
 }
 
+// H6
+#[test]
+fn a_member_that_is_fetching_a_state_does_not_count_itself() {
+    readiness::a_lagging_member_leads().unwrap();
+    assert_eq!(run_seed(15_270).failures, []);
+}
+
 #[test]
 fn a_seed_of_changes_is_the_same_each_time() {
     assert_eq!(run_seed(4), run_seed(4));

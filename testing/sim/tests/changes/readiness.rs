@@ -2,7 +2,7 @@
 
 use super::scenarios::{SECOND, Verdict, ask, reach, require, settle};
 use outvote_sim::epochs::Epochs;
-use outvote_sim::{Fault, Plan, RuleEffect};
+use outvote_sim::{Fault, Kind, Plan, RuleEffect};
 use outvote_types::Mode::Federated;
 use outvote_types::ReplicaId;
 
@@ -37,6 +37,26 @@ pub(crate) fn the_next_quorum_needs_a_member_behind_a_gap() -> Verdict {
     }
     epochs.propose_removal(Federated, 0).map_err(|refusal| refusal.to_string())?;
     let has_changed = epochs.run_until(10 * SECOND, |it| it.epoch() > 0);
+    require(&epochs, !has_changed, "the change waits")?;
+    epochs.within(0, |world| world.clear_rules());
+    settle(&mut epochs, 1)
+}
+
+/// The next quorum would need a member that is behind the discarded blocks. That member cannot
+/// fetch a state yet, but follows the latest blocks and can therefore lead a view.
+pub(crate) fn a_lagging_member_leads() -> Verdict {
+    let plan = Plan::with_checkpoints(1, 3, 4);
+    let mut epochs =
+        Epochs::with_nodes(Plan { trust: Federated, clients: 1, window: 1, gives_up_blocks: true, ..plan });
+    commit(&mut epochs, 70)?;
+    epochs.present().rule(None, Some(LAGGARD), None, RuleEffect::Drop);
+    commit(&mut epochs, 72)?;
+    epochs.within(0, |world| world.clear_rules());
+    epochs.present().rule(None, Some(LAGGARD), Some(Kind::Data), RuleEffect::Drop);
+    commit(&mut epochs, 12)?;
+    epochs.propose_removal(Federated, 0).map_err(|refusal| refusal.to_string())?;
+    // A member that has submitted the change replaces a leader every ten seconds (H7).
+    let has_changed = epochs.run_until(30 * SECOND, |it| it.epoch() > 0);
     require(&epochs, !has_changed, "the change waits")?;
     epochs.within(0, |world| world.clear_rules());
     settle(&mut epochs, 1)

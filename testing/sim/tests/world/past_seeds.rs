@@ -4,7 +4,7 @@
 use crate::common::*;
 use outvote_adversary::Behaviour;
 use outvote_sim::outcome::heal_and_check_liveness;
-use outvote_sim::{Fault, Mode, Plan, Run, World};
+use outvote_sim::{Fault, Mode, Plan, Run};
 use outvote_types::Mode as Trust;
 
 /// Pairs of seed and replica count.
@@ -90,16 +90,12 @@ fn a_state_transfer_survives_an_asynchronous_network() {
     }
 }
 
-/// Several peers report that a state is gone, and the replica applies each response to an older
-/// request for blocks. It then exceeds the campaign's limit for catching up, which is a known
-/// limitation. This test checks that the delay ends.
+/// Several peers report that a state is gone, after each has left a request for blocks unanswered.
 // C10
 #[test]
-fn a_state_transfer_ends_after_ambiguous_gone_responses() {
-    let mut world = World::new(Run::of(47_246, Mode::default(), None, None).plan());
-    world.run_for(world.plan.heal_us - world.now_us);
-    assert!(heal_and_check_liveness(&mut world).is_some_and(|stall| stall.starts_with("a replica lags")));
-    converges(&mut world);
+fn a_state_transfer_does_not_wait_after_an_ambiguous_refusal() {
+    let outcome = Run::of(47_246, Mode::default(), None, None).simulate(false);
+    assert!(outcome.passed(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
 }
 
 /// Seed 1006144. A request is ordered while one of three correct replicas is cut off, and another
