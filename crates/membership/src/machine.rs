@@ -247,17 +247,23 @@ impl Membership {
 
     /// Removes expired data, signs a new machine's address (H25), and returns the node's duties.
     pub fn maintain(&mut self, ledger: LedgerStatus) -> Duties {
-        self.state.ledger = ledger;
+        self.state.is_repairing = ledger.is_repairing;
         self.state.prune();
         let mut duties = Duties { submit: None, keep_blocks_from: None, retires_previous_epoch: false };
         let Self { state, runtime: Some(Runtime { node, lineage, role, .. }), .. } = self else {
             return duties;
         };
         let is_current = state.lineage.epoch() == lineage.epoch();
+        let stable = state.stable.as_ref().map_or(Sequence(0), |stable| stable.sequence);
+        // H6: peers may have discarded the blocks below the stable checkpoint. A submitted change
+        // is not withdrawn for this reason, because a liar could then keep restarting H7's timer.
+        state.is_behind = *role == Role::Member
+            && ledger.executed < stable
+            && self.submitted.is_none()
+            && !planted::is_on(Bug::LaggardCountsItself);
         if *role == Role::Member && node.retain_blocks > 0 {
             // H6: until the hold expires (H18), discarded blocks are below both the stable
             // checkpoint and the slowest replica.
-            let stable = state.stable.as_ref().map_or(Sequence(0), |stable| stable.sequence);
             state.required_position = state.required_position.max(stable.min(self.slowest.unwrap_or(stable)));
             self.slowest = state.slowest_next_member();
             let margin = lineage.present().parameters.checkpoint_interval.saturating_mul(RESTART_INTERVALS);

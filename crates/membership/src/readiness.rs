@@ -87,13 +87,6 @@ impl MembershipState {
         self.own.may_vote && (self.is_newcomer || !is_repairing)
     }
 
-    /// H6: returns true if this node has executed the latest stable checkpoint. Otherwise its peers
-    /// may have discarded the blocks that it needs.
-    fn has_stable_state(&self) -> bool {
-        self.stable.as_ref().is_none_or(|stable| self.ledger.executed >= stable.sequence)
-            || planted::is_on(Bug::LaggardCountsItself)
-    }
-
     /// H6: returns true if a peer is close behind this node, and needs no discarded block.
     fn has_caught_up(&self, heard: &ReceivedStatus) -> bool {
         heard.has_caught_up
@@ -159,7 +152,7 @@ impl MembershipState {
             return Some(ClusterObstacle::Forbidden.explain());
         };
         let is_ready = |member: &Member| match member.consensus_key == *me {
-            true => self.counts_for_next_quorum(self.ledger.is_repairing) && self.has_stable_state(),
+            true => self.counts_for_next_quorum(self.is_repairing) && !self.is_behind,
             false => self
                 .heard(member)
                 .is_some_and(|heard| heard.node_status.may_vote && self.has_caught_up(heard)),

@@ -85,8 +85,10 @@ pub struct MembershipState {
     pub(crate) required_position: Sequence,
     pub(crate) own: NodeStatus,
     pub(crate) is_newcomer: bool,
-    /// The condition of the ledger at the last maintenance.
-    pub(crate) ledger: LedgerStatus,
+    /// Whether the ledger was being repaired at the last maintenance.
+    pub(crate) is_repairing: bool,
+    /// H6: whether this member was too far behind to count itself at the last maintenance.
+    pub(crate) is_behind: bool,
     /// The progress of this node's own copy, if it is a new machine.
     pub(crate) copy: CopyProgress,
     pub(crate) contacts: Contacts,
@@ -114,7 +116,8 @@ impl MembershipState {
             required_position: Sequence(0),
             own: NodeStatus::default(),
             is_newcomer: false,
-            ledger: LedgerStatus::default(),
+            is_repairing: false,
+            is_behind: false,
             copy: CopyProgress::default(),
             contacts: Contacts::default(),
             heard: BTreeMap::new(),

@@ -4,8 +4,8 @@ use outvote_types::planted::{self, Bug};
 use outvote_types::{Data, Fetch, ReplicaId};
 use std::collections::BTreeSet;
 
-/// The maximum number of outstanding requests per peer. A peer gets one request at a time, so any
-/// others are ones that it never answered.
+/// The maximum number of outstanding requests per peer. The transfer asks a peer for one piece at a
+/// time, so the peer never answered the other requests.
 const OPEN_PER_PEER_MAX: usize = 4;
 
 /// The meaning of a "gone" response for the state transfer.
