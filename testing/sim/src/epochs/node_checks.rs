@@ -94,6 +94,17 @@ impl Epochs {
         }
     }
 
+    /// Returns true if a running node reports that an open change waits for this reason.
+    #[must_use]
+    pub fn reports_obstacle(&self, home: usize, obstacle: &str) -> bool {
+        let one = &self.homes[home];
+        one.node.process.as_ref().is_some_and(|process| {
+            let executed = self.ledger_status(home, process).executed;
+            let changes = process.membership.state.change_reports(&one.member.consensus_key, executed);
+            changes.iter().any(|change| change.obstacle == obstacle)
+        })
+    }
+
     /// Describes what each open change is waiting for, according to each running node.
     pub(super) fn describe_obstacles(&self) -> impl Iterator<Item = String> {
         self.homes.iter().enumerate().filter_map(|(home, one)| {

@@ -49,6 +49,12 @@ fn a_member_that_is_fetching_a_state_does_not_count_itself() {
     assert_eq!(run_seed(15_270).failures, []);
 }
 
+// H6, H7
+#[test]
+fn a_member_that_falls_behind_keeps_its_submitted_change() {
+    readiness::a_member_falls_behind_after_submitting().unwrap();
+}
+
 #[test]
 fn a_seed_of_changes_is_the_same_each_time() {
     assert_eq!(run_seed(4), run_seed(4));

@@ -1,6 +1,7 @@
 //! Tests that injected bugs in membership changes are detected. Each has a scenario that passes
 //! without the bug and fails with it. `cargo xtask bugs` runs these tests.
 
+#[allow(dead_code, reason = "only some scenarios are used here")]
 #[path = "readiness.rs"]
 mod readiness;
 #[allow(dead_code, reason = "only some scenarios are used here")]

@@ -61,3 +61,26 @@ pub(crate) fn a_lagging_member_leads() -> Verdict {
     epochs.within(0, |world| world.clear_rules());
     settle(&mut epochs, 1)
 }
+
+/// The leader does not propose a change, because it cannot hear a member that the next quorum
+/// needs. That member submits the change, and then falls behind the stable checkpoint.
+pub(crate) fn a_member_falls_behind_after_submitting() -> Verdict {
+    let plan = Plan::with_checkpoints(1, 3, 4);
+    let mut epochs = Epochs::with_nodes(Plan { trust: Federated, clients: 1, window: 1, ..plan });
+    commit(&mut epochs, 70)?;
+    epochs.present().inject_fault(&Fault::OneWay(ReplicaId(LAGGARD as u16), ReplicaId(0)));
+    // Let the leader's last status of that member expire.
+    epochs.run_for(10 * SECOND);
+    epochs.propose_removal(Federated, 0).map_err(|refusal| refusal.to_string())?;
+    reach(&mut epochs, "the member submits", |it| it.reports_obstacle(LAGGARD, "ordering"))?;
+    // Maintenance runs at least once a second.
+    epochs.run_for(SECOND);
+    for kind in [Kind::Propose, Kind::Data] {
+        epochs.present().rule(None, Some(LAGGARD), Some(kind), RuleEffect::Drop);
+    }
+    commit(&mut epochs, 8)?;
+    let is_behind = |it: &Epochs| it.worlds[0].status(LAGGARD).is_some_and(|it| it.executed < it.stable);
+    reach(&mut epochs, "the member falls behind", is_behind)?;
+    epochs.run_for(2 * SECOND);
+    require(&epochs, epochs.reports_obstacle(LAGGARD, "ordering"), "the change stays submitted")
+}
