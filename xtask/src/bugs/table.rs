@@ -105,7 +105,7 @@ pub const ROWS: &[Row] = &[
     campaign("CheckpointBytesForgotten", 60),
     scenario("StuckTransferKept", "a_transfer_that_is_waited_for_in_vain_is_caught"),
     test("SilentPeerAwaitedAgain", "sim", "world", "past_seeds::a_state_transfer_waits_only_once_for_a_silent_peer"),
-    test("SilenceForgiven", "sim", "world", "past_seeds::a_peer_that_falls_silent_gets_only_one_more_attempt"),
+    test("SilenceForgiven", "ledger", "ledger", "transfers::a_peer_that_falls_silent_is_asked_only_once_after_starting_over"),
     test("AmbiguousGoneForgotten", "sim", "world", "past_seeds::a_state_transfer_does_not_wait_after_an_ambiguous_refusal"),
     scenario("SnapshotDiesWithProcess", "a_snapshot_that_dies_with_its_process_is_caught"),
     campaign("HeldNotReleased", 60),

@@ -3,7 +3,8 @@
 
 use crate::common::{Bench, Words, config, keys_in, open, request};
 use crate::network::{
-    INTERVAL, ME, Network, agreed, assert_same, bend, certificate, certificate_of, honest, repair, transfer,
+    INTERVAL, ME, Network, agreed, assert_same, bend, certificate, certificate_of, has_lost_it, honest,
+    repair, transfer,
 };
 use outvote_ledger::transfer::{CHUNK_TIMEOUT_US, RETRY_AFTER_US};
 use outvote_ledger::{ExecutionError, Executor, ExecutorConfig, MemoryBackend};
@@ -317,4 +318,19 @@ fn a_snapshot_that_is_being_read_stays_a_while() {
     }
     assert_eq!(kept, BTreeSet::from([true]));
     assert_eq!(certificate.sequence, Sequence(8));
+}
+
+// C11
+#[test]
+fn a_peer_that_falls_silent_is_asked_only_once_after_starting_over() {
+    let (source, certificate) = honest(8);
+    let mut executor = open(&MemoryBackend::new(), config(INTERVAL));
+    let mut has_offered = false;
+    let offers_once = move |_: &Fetch, data| (!std::mem::replace(&mut has_offered, true)).then_some(data);
+    let mut network =
+        Network::new(&source.executor).with(0, offers_once).with(1, has_lost_it).with(2, has_lost_it);
+    let mut transfer = transfer(&executor, &certificate);
+    assert_eq!(network.run(&mut transfer, &mut executor, usize::MAX), None);
+    // The requests are for the manifest, three times for a bucket, and for the manifest again.
+    assert_eq!(network.asked[&ReplicaId(0)], 5);
 }

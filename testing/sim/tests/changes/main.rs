@@ -45,7 +45,7 @@ fn a_change_waits_for_a_member_that_needs_missing_blocks() {
 // H6
 #[test]
 fn a_member_that_is_fetching_a_state_does_not_count_itself() {
-    readiness::a_lagging_member_leads().unwrap();
+    readiness::a_lagging_member_judges_itself().unwrap();
     assert_eq!(run_seed(15_270).failures, []);
 }
 

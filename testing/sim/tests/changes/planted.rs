@@ -11,7 +11,7 @@ mod scenarios;
 use super::SWITCH;
 use outvote_types::Mode;
 use outvote_types::planted::{Bug, plant};
-use readiness::{a_lagging_member_leads, the_next_quorum_needs_a_member_behind_a_gap};
+use readiness::{a_lagging_member_judges_itself, the_next_quorum_needs_a_member_behind_a_gap};
 use scenarios::*;
 use std::sync::PoisonError;
 
@@ -57,5 +57,5 @@ caught! {
     entering_without_reminders_is_caught: EntersUnreminded, a_copy_from_before_the_border_is_put_back, "equivocation";
     ignoring_missing_blocks_is_caught: ChangeIgnoresDiscardedBlocks, the_next_quorum_needs_a_member_behind_a_gap, "not so: the change waits";
     forgetting_an_earlier_gap_is_caught: ChangeForgetsEarlierGaps, the_next_quorum_needs_a_member_behind_a_gap, "not so: the change waits";
-    a_laggard_that_counts_itself_is_caught: LaggardCountsItself, a_lagging_member_leads, "not so: the change waits";
+    a_laggard_that_counts_itself_is_caught: LaggardCountsItself, a_lagging_member_judges_itself, "not so: the change waits";
 }

@@ -43,8 +43,8 @@ pub(crate) fn the_next_quorum_needs_a_member_behind_a_gap() -> Verdict {
 }
 
 /// The next quorum would need a member that is behind the discarded blocks. That member cannot
-/// fetch a state yet, but follows the latest blocks and can therefore lead a view.
-pub(crate) fn a_lagging_member_leads() -> Verdict {
+/// fetch a state yet, so it must not submit the change, which it would propose as leader.
+pub(crate) fn a_lagging_member_judges_itself() -> Verdict {
     let plan = Plan::with_checkpoints(1, 3, 4);
     let mut epochs =
         Epochs::with_nodes(Plan { trust: Federated, clients: 1, window: 1, gives_up_blocks: true, ..plan });
@@ -55,9 +55,9 @@ pub(crate) fn a_lagging_member_leads() -> Verdict {
     epochs.present().rule(None, Some(LAGGARD), Some(Kind::Data), RuleEffect::Drop);
     commit(&mut epochs, 12)?;
     epochs.propose_removal(Federated, 0).map_err(|refusal| refusal.to_string())?;
-    // A member that has submitted the change replaces a leader every ten seconds (H7).
-    let has_changed = epochs.run_until(30 * SECOND, |it| it.epoch() > 0);
-    require(&epochs, !has_changed, "the change waits")?;
+    let submits = epochs.run_until(10 * SECOND, |it| it.reports_obstacle(LAGGARD, "ordering"));
+    let waits = epochs.reports_obstacle(LAGGARD, "next-members-not-ready");
+    require(&epochs, waits && !submits, "the change waits")?;
     epochs.within(0, |world| world.clear_rules());
     settle(&mut epochs, 1)
 }
