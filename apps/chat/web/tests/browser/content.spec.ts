@@ -142,19 +142,19 @@ test('a deleted message leaves the room list and the search, also if the web app
     await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
     await expect(lines(page, text)).toHaveCount(0);
   };
-  await post(page, 'the gate opens with 1111');
-  await post(page, 'the gate opens with 2468');
+  await post(page, 'the gate opens with walnut');
+  await post(page, 'the gate opens with sesame');
   await expectFound(2);
-  await remove('2468');
-  await expect(other.getByRole('option')).toHaveText([/1111/]);
-  await expect(other.locator('.room-row')).not.toContainText('2468');
+  await remove('sesame');
+  await expect(other.getByRole('option')).toHaveText([/walnut/]);
+  await expect(other.locator('.room-row')).not.toContainText('sesame');
   await other.goto('about:blank');
-  await remove('1111');
+  await remove('walnut');
   await other.goto(`${gateways.url(1)}/#elsewhere`);
   await expect(other.locator('.room-row', { hasText: 'Lobby' })).toBeVisible();
   await expectFound(0);
   await expect(other.getByRole('dialog')).toContainText('No messages found.');
-  await expect(other.locator('body')).not.toContainText('1111');
+  await expect(other.locator('body')).not.toContainText('walnut');
 });
 
 test('a mention that an edit adds notifies the user, also in capitals', async ({ page }) => {

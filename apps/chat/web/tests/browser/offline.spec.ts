@@ -67,7 +67,7 @@ async function firstVisit(world: World): Promise<void> {
   await title(page).click();
   await expect(page.locator('fieldset .help'), 'it has no address bar').toContainText('Open your device’s settings');
   await press(page, /^Back to the room$/);
-  await noor('send', 'lobby', 'the gate opens with 2468');
+  await noor('send', 'lobby', 'the gate opens with sesame');
   for (const room of ['Climbing', 'Attic']) {
     await noor('create', room, '--invite-only');
     await noor('invite', room, 'Mira');
@@ -79,7 +79,7 @@ async function firstVisit(world: World): Promise<void> {
   for (const part of ['"unread":1', '"content":"\x04']) {
     await expect.poll(async () => (await savedText(page)).split(part).length - 1, part).toBe(2);
   }
-  expect(await savedText(page)).toContain('2468');
+  expect(await savedText(page)).toContain('sesame');
   expect(await savedText(page)).not.toMatch(/welcome|Climbing|Attic/);
 }
 
@@ -87,14 +87,14 @@ async function startOffline(world: World): Promise<Page> {
   await setOffline(world, true);
   let page = await restart(world);
   await expect(page.locator('.rooms .slot')).toContainText(/Offline\. Last updated \w+ at/);
-  await expect(page.locator('.room-row p')).toHaveText([/welcome to Attic/, /welcome to Climbing/, /2468/]);
+  await expect(page.locator('.room-row p')).toHaveText([/welcome to Attic/, /welcome to Climbing/, /sesame/]);
   await expect(page.locator('html')).toHaveAttribute('data-badge', '2');
   await look(page, 'offline-rooms');
   await enter(page, 'Attic');
   await page.goBack();
   await expect(page, 'the icon’s invitation is not offered again').toHaveURL(SITE);
   await enter(page, 'Lobby');
-  await expect(texts(page)).toHaveText(['hello', 'the gate opens with 2468']);
+  await expect(texts(page)).toHaveText(['hello', 'the gate opens with sesame']);
   await expect(composer(page)).toHaveValue('half a thought');
   await write(page, 'public one');
   await write(page, 'public two');
@@ -113,7 +113,7 @@ async function startOffline(world: World): Promise<Page> {
 
 async function reconnect(world: World, page: Page): Promise<void> {
   const { noor } = world;
-  const [, index = ''] = /"index":(\d+)[^}]*2468/.exec(await savedText(page)) ?? [];
+  const [, index = ''] = /"index":(\d+)[^}]*sesame/.exec(await savedText(page)) ?? [];
   await noor('delete', 'lobby', index);
   await noor('remove', 'Attic', 'Mira');
   await noor('send', 'Climbing', 'meanwhile');
@@ -125,9 +125,9 @@ async function reconnect(world: World, page: Page): Promise<void> {
   await expect(row(page, 'Attic')).toHaveCount(0);
   await enter(page, 'Lobby');
   await expectAnswers(page);
-  await expect(texts(page).filter({ hasText: /hello|2468|public/ })).toHaveText(['hello', 'public one', 'public two']);
+  await expect(texts(page).filter({ hasText: /hello|sesame|public/ })).toHaveText(['hello', 'public one', 'public two']);
   await expect.poll(() => savedText(page)).toContain('public two');
-  expect(await savedText(page)).not.toMatch(/2468|private /);
+  expect(await savedText(page)).not.toMatch(/sesame|private /);
   expect((await savedText(page)).match(/"entries"/g)).toHaveLength(2);
 }
 
