@@ -4,8 +4,9 @@
 use super::Epochs;
 use super::node::Process;
 use outvote_ledger::ArchivedBlock;
+use outvote_membership::ChangeReport;
 use outvote_types::news::OpenChange;
-use outvote_types::{Change, Committee};
+use outvote_types::{Change, Committee, Sequence};
 
 /// H6: a member must have reached a new machine this recently, in microseconds. A status is valid
 /// for five seconds, and its delivery takes time too.
@@ -94,23 +95,25 @@ impl Epochs {
         }
     }
 
+    /// Returns a node's last executed block and its reports on open changes, if the node is running.
+    fn change_reports(&self, home: usize) -> Option<(Sequence, Vec<ChangeReport>)> {
+        let machine = &self.homes[home];
+        let process = machine.node.process.as_ref()?;
+        let executed = self.ledger_status(home, process).executed;
+        Some((executed, process.membership.state.change_reports(&machine.member.consensus_key, executed)))
+    }
+
     /// Returns true if a running node reports that an open change waits for this reason.
     #[must_use]
     pub fn reports_obstacle(&self, home: usize, obstacle: &str) -> bool {
-        let one = &self.homes[home];
-        one.node.process.as_ref().is_some_and(|process| {
-            let executed = self.ledger_status(home, process).executed;
-            let changes = process.membership.state.change_reports(&one.member.consensus_key, executed);
-            changes.iter().any(|change| change.obstacle == obstacle)
-        })
+        self.change_reports(home)
+            .is_some_and(|(_, changes)| changes.iter().any(|change| change.obstacle == obstacle))
     }
 
     /// Describes what each open change is waiting for, according to each running node.
     pub(super) fn describe_obstacles(&self) -> impl Iterator<Item = String> {
-        self.homes.iter().enumerate().filter_map(|(home, one)| {
-            let process = one.node.process.as_ref()?;
-            let executed = self.ledger_status(home, process).executed;
-            let changes = process.membership.state.change_reports(&one.member.consensus_key, executed);
+        (0..self.homes.len()).filter_map(|home| {
+            let (executed, changes) = self.change_reports(home)?;
             let reasons: Vec<_> =
                 changes.iter().map(|change| (&change.approved_by, change.obstacle)).collect();
             Some(format!("home {home} at {executed} waits for {reasons:?}"))

@@ -9,15 +9,26 @@ use outvote_sim::campaign::cores;
 use outvote_sim::epochs::{run_seed, search};
 use outvote_types::Mode;
 
+/// The length of the default campaign. A shorter run, such as one failing seed, cannot be expected
+/// to contain every kind of fault.
+const DEFAULT_SEEDS: u64 = 20;
+
 // H2, H3, H6, H18
 #[test]
 fn changes_under_all_faults_break_no_rule_and_come_to_an_end() {
-    let seeds = std::env::var("OUTVOTE_CHANGE_SEEDS").unwrap_or_else(|_| "0..20".into());
-    let (first, end) = seeds.split_once("..").unwrap();
-    let story = search(first.parse().unwrap()..end.parse().unwrap(), cores(), 20);
+    let seeds = std::env::var("OUTVOTE_CHANGE_SEEDS").unwrap_or_else(|_| format!("0..{DEFAULT_SEEDS}"));
+    let (first, end) = seeds
+        .split_once("..")
+        .and_then(|(first, end)| Some((first.parse::<u64>().ok()?, end.parse::<u64>().ok()?)))
+        .filter(|(first, end)| first < end)
+        .expect("OUTVOTE_CHANGE_SEEDS must be a range that is not empty, such as 179..180");
+    let story = search(first..end, cores(), 20);
     println!("{:?}", story.counts);
     story.failures.iter().for_each(|(seed, failure)| println!("seed {seed}: {failure}"));
     assert!(story.failures.is_empty());
+    if end - first < DEFAULT_SEEDS {
+        return;
+    }
     let borders = ["byzantine", "federated", "to_byzantine", "to_federated"];
     let others = [
         ["killed_entering", "killed_outside", "crash", "partition"],
@@ -30,10 +41,14 @@ fn changes_under_all_faults_break_no_rule_and_come_to_an_end() {
     }
 }
 
-// H18
+/// Both seeds once stalled, because the next quorum needed a replica that lagged behind. Changes to
+/// the replicas alter what a seed does, so the scripted scenarios check that situation directly.
+// H6, H18
 #[test]
-fn blocks_are_kept_for_a_new_machine_that_the_next_quorum_needs() {
-    assert_eq!(run_seed(179).failures, []);
+fn seeds_that_once_stalled_pass() {
+    for seed in [179, 15_270] {
+        assert_eq!(run_seed(seed).failures, [], "seed {seed}");
+    }
 }
 
 // H6
@@ -46,7 +61,6 @@ fn a_change_waits_for_a_member_that_needs_missing_blocks() {
 #[test]
 fn a_member_that_is_fetching_a_state_does_not_count_itself() {
     readiness::a_lagging_member_judges_itself().unwrap();
-    assert_eq!(run_seed(15_270).failures, []);
 }
 
 // H6, H7

@@ -13,14 +13,20 @@ fn commit(epochs: &mut Epochs, requests: u64) -> Verdict {
     reach(epochs, "the requests are committed", |it| it.worlds[0].clients[0].is_done())
 }
 
+/// Starts three crash-tolerant members and one client, and runs them until their logs have dropped
+/// the first blocks.
+fn cluster_with_history(gives_up_blocks: bool) -> Result<Epochs, String> {
+    let plan = Plan::with_checkpoints(1, 3, 4);
+    let mut epochs =
+        Epochs::with_nodes(Plan { trust: Federated, clients: 1, window: 1, gives_up_blocks, ..plan });
+    commit(&mut epochs, 70)?;
+    Ok(epochs)
+}
+
 /// No member prunes blocks, but two of three have fetched a state and so lack the blocks that the
 /// third needs next. That member is only a few blocks behind, and the next quorum would need it.
 pub(crate) fn the_next_quorum_needs_a_member_behind_a_gap() -> Verdict {
-    let plan = Plan::with_checkpoints(1, 3, 4);
-    let mut epochs =
-        Epochs::with_nodes(Plan { trust: Federated, clients: 1, window: 1, gives_up_blocks: false, ..plan });
-    // Go on until the logs have dropped the first blocks.
-    commit(&mut epochs, 70)?;
+    let mut epochs = cluster_with_history(false)?;
     epochs.present().rule(None, Some(LAGGARD), None, RuleEffect::Drop);
     commit(&mut epochs, 12)?;
     let behind = epochs.worlds[0].status(LAGGARD).ok_or("the laggard runs")?.executed;
@@ -45,10 +51,7 @@ pub(crate) fn the_next_quorum_needs_a_member_behind_a_gap() -> Verdict {
 /// The next quorum would need a member that is behind the discarded blocks. That member cannot
 /// fetch a state yet, so it must not submit the change, which it would propose as leader.
 pub(crate) fn a_lagging_member_judges_itself() -> Verdict {
-    let plan = Plan::with_checkpoints(1, 3, 4);
-    let mut epochs =
-        Epochs::with_nodes(Plan { trust: Federated, clients: 1, window: 1, gives_up_blocks: true, ..plan });
-    commit(&mut epochs, 70)?;
+    let mut epochs = cluster_with_history(true)?;
     epochs.present().rule(None, Some(LAGGARD), None, RuleEffect::Drop);
     commit(&mut epochs, 72)?;
     epochs.within(0, |world| world.clear_rules());
@@ -65,9 +68,7 @@ pub(crate) fn a_lagging_member_judges_itself() -> Verdict {
 /// The leader does not propose a change, because it cannot hear a member that the next quorum
 /// needs. That member submits the change, and then falls behind the stable checkpoint.
 pub(crate) fn a_member_falls_behind_after_submitting() -> Verdict {
-    let plan = Plan::with_checkpoints(1, 3, 4);
-    let mut epochs = Epochs::with_nodes(Plan { trust: Federated, clients: 1, window: 1, ..plan });
-    commit(&mut epochs, 70)?;
+    let mut epochs = cluster_with_history(true)?;
     epochs.present().inject_fault(&Fault::OneWay(ReplicaId(LAGGARD as u16), ReplicaId(0)));
     // Let the leader's last status of that member expire.
     epochs.run_for(10 * SECOND);

@@ -52,11 +52,15 @@ const PAST_FEDERATED_FAILURES: [(u64, usize); 10] = [
     (11_411, 3),
 ];
 
+/// Seeds that choose their own mode and replica count.
+const PAST_MIXED_FAILURES: [u64; 1] = [69_853];
+
 #[test]
 fn seeds_that_failed_once_fail_no_more() {
     let of = |trust| move |(seed, replicas)| Run::of(seed, Mode::default(), Some(trust), Some(replicas));
     let in_trust = PAST_FEDERATED_FAILURES.into_iter().map(of(Trust::Federated));
-    for run in PAST_FAILURES.into_iter().map(of(Trust::Byzantine)).chain(in_trust) {
+    let mixed = PAST_MIXED_FAILURES.into_iter().map(|seed| Run::of(seed, Mode::default(), None, None));
+    for run in PAST_FAILURES.into_iter().map(of(Trust::Byzantine)).chain(in_trust).chain(mixed) {
         let outcome = run.simulate(false);
         assert!(outcome.passed(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
     }
@@ -67,14 +71,6 @@ fn seeds_that_failed_once_fail_no_more() {
 #[test]
 fn a_state_transfer_waits_only_once_for_a_silent_peer() {
     let outcome = Run::of(39_595, Mode::default(), Some(Trust::Byzantine), Some(7)).simulate(false);
-    assert!(outcome.passed(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
-}
-
-/// A liar offers a state and then falls silent, and no honest peer can serve that state.
-// C11
-#[test]
-fn a_peer_that_falls_silent_gets_only_one_more_attempt() {
-    let outcome = Run::of(69_853, Mode::default(), None, None).simulate(false);
     assert!(outcome.passed(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
 }
 
