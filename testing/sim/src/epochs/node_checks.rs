@@ -95,7 +95,7 @@ impl Epochs {
         }
     }
 
-    /// Returns a node's last executed block and its reports on open changes, if the node is running.
+    /// Returns the last executed block of a running node, and its reports on open changes.
     fn change_reports(&self, home: usize) -> Option<(Sequence, Vec<ChangeReport>)> {
         let machine = &self.homes[home];
         let process = machine.node.process.as_ref()?;
