@@ -41,14 +41,10 @@ fn changes_under_all_faults_break_no_rule_and_come_to_an_end() {
     }
 }
 
-/// Both seeds once stalled, because the next quorum needed a replica that lagged behind. Changes to
-/// the replicas alter what a seed does, so the scripted scenarios check that situation directly.
-// H6, H18
+// H18
 #[test]
-fn seeds_that_once_stalled_pass() {
-    for seed in [179, 15_270] {
-        assert_eq!(run_seed(seed).failures, [], "seed {seed}");
-    }
+fn blocks_are_kept_for_a_new_machine_that_the_next_quorum_needs() {
+    assert_eq!(run_seed(179).failures, []);
 }
 
 // H6
@@ -61,6 +57,7 @@ fn a_change_waits_for_a_member_that_needs_missing_blocks() {
 #[test]
 fn a_member_that_is_fetching_a_state_does_not_count_itself() {
     readiness::a_lagging_member_judges_itself().unwrap();
+    assert_eq!(run_seed(15_270).failures, []);
 }
 
 // H6, H7
