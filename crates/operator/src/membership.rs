@@ -170,7 +170,10 @@ pub(crate) fn warnings(report: &Value) -> Vec<String> {
             Some(offline_text) if is_offline(replica) => (offline_text, "If it will not come back"),
             None if is_offline(replica) && can_change => ("is offline".into(), "If it will not come back"),
             _ if replica["observer"] == true => {
-                ("can no longer vote".into(), "Unless you can restore its latest data")
+                let has_lied = list(report, "evidence").any(|proof| proof["accused"] == replica["id"]);
+                let when =
+                    if has_lied { "Because it has lied" } else { "Unless you can restore its latest data" };
+                ("can no longer vote".into(), when)
             }
             _ => continue,
         };
