@@ -79,7 +79,8 @@ async function firstVisit(world: World): Promise<void> {
   for (const part of ['"unread":1', '"content":"\x04']) {
     await expect.poll(async () => (await savedText(page)).split(part).length - 1, part).toBe(2);
   }
-  expect(await savedText(page)).toContain('sesame');
+  // Rooms are saved one after another, so the lobby may come after those two.
+  await expect.poll(() => savedText(page)).toContain('sesame');
   expect(await savedText(page)).not.toMatch(/welcome|Climbing|Attic/);
 }
 
