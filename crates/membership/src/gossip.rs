@@ -157,7 +157,7 @@ impl Peer {
         if std::mem::replace(&mut self.version, state.version()) != state.version() {
             self.news_at = state.now;
         }
-        let is_changing = state.own.entered != Some(state.lineage.epoch()) || !state.is_flush_done();
+        let is_changing = state.own.entered != Some(state.lineage.epoch()) || !state.has_taken_over();
         // A consensus connection implies that both nodes are in the same epoch.
         let is_needed = is_changing
             || state.open.wanted().next().is_some()

@@ -290,7 +290,7 @@ impl Membership {
         if *role == Role::Newcomer {
             state.confirm_address(&*node.key, node.address.as_ref());
         }
-        if lineage.epoch().0 > 0 && is_current && state.is_flush_done() {
+        if lineage.epoch().0 > 0 && is_current && state.has_taken_over() {
             duties.retires_previous_epoch = !std::mem::replace(&mut self.has_retired_previous_epoch, true);
         }
         duties

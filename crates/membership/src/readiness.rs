@@ -144,7 +144,7 @@ impl MembershipState {
         if let Some(obstacle) = newcomers.min_by_key(|obstacle| obstacle.remedy.is_empty()) {
             return Some(obstacle);
         }
-        if !self.is_flush_done() {
+        if !self.has_taken_over() {
             return Some(ClusterObstacle::PreviousChange.explain());
         }
         let Some((next, members)) = change.quorum_after(quorum).ok().zip(change.members_after(present).ok())

@@ -3,7 +3,7 @@
 use crate::{LedgerStatus, MembershipState};
 use outvote_crypto::Check;
 use outvote_types::news::{CopyRequest, GossipResponse, MembershipStatement};
-use outvote_types::{Domain, Epoch, PublicKey};
+use outvote_types::{CheckpointCertificate, Domain, Epoch, PublicKey};
 
 impl MembershipState {
     /// Builds the response to a request for gossip with the proofs from epoch `from` onwards.
@@ -20,6 +20,13 @@ impl MembershipState {
         }
     }
 
+    /// C17: returns the current committee's latest stable checkpoint, which this node may know only
+    /// from gossip.
+    #[must_use]
+    pub const fn stable_checkpoint(&self) -> Option<&CheckpointCertificate> {
+        self.stable.as_ref()
+    }
+
     /// H18: returns the signature that must be valid before the node with link key `link_key`
     /// serves a copy request, or `None` if it must refuse. Blocks contain private rooms' messages,
     /// so only members and the new machines of an open change may fetch them.
@@ -30,7 +37,7 @@ impl MembershipState {
         let may_ask = allowed.any(|member| member.consensus_key == request.requester);
         // H21: a former member keeps serving until the next committee has the state.
         let may_answer =
-            present.members.iter().any(|member| member.link_key == link_key) || !self.is_flush_done();
+            present.members.iter().any(|member| member.link_key == link_key) || !self.has_taken_over();
         (may_ask && may_answer).then(|| {
             let statement = MembershipStatement::Question { to: link_key, fetch: request.fetch.clone() };
             let bytes = statement.signing_bytes(&Domain::clients(&present.cluster_id()));

@@ -170,7 +170,7 @@ impl MembershipState {
 
     /// H17: returns true if the current committee has a stable checkpoint, and has therefore taken
     /// over the previous epoch's state. Always true in epoch 0.
-    pub(crate) fn is_flush_done(&self) -> bool {
+    pub(crate) fn has_taken_over(&self) -> bool {
         self.lineage.epoch() == Epoch(0) || self.stable.is_some()
     }
 
@@ -182,7 +182,7 @@ impl MembershipState {
     /// Returns the nodes to gossip with, by consensus key: the members, the proposed new machines,
     /// and the previous committee's members for as long as they may be needed (H21).
     pub(crate) fn peers(&self) -> BTreeMap<PublicKey, Member> {
-        let previous = self.previous().filter(|_| !self.is_flush_done());
+        let previous = self.previous().filter(|_| !self.has_taken_over());
         let committees = [Some(self.lineage.present()), self.lineage.committee(self.followed), previous];
         let members = committees.into_iter().flatten().flat_map(|committee| committee.members.iter());
         self.newcomers().chain(members).map(|member| (member.consensus_key, *member)).collect()
@@ -358,7 +358,7 @@ impl MembershipState {
     /// Stores a stable checkpoint. Returns true if it is the committee's first, which other nodes
     /// are waiting to hear about.
     fn set_stable(&mut self, stable: CheckpointCertificate) -> bool {
-        let has_changed = !self.is_flush_done();
+        let has_changed = !self.has_taken_over();
         self.stable = Some(stable);
         has_changed
     }

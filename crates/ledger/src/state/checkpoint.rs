@@ -16,7 +16,8 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 pub const MAX_CHUNK_BYTES: usize = 1024 * 1024;
 /// Maximum number of snapshots kept: the checkpoint that is served, four that follow it, and two
 /// that peers are still reading. Large blocks can cause any number of checkpoints above the stable
-/// one, so a checkpoint may become stable after its snapshot was discarded (C13).
+/// one, so a checkpoint may become stable after its snapshot was discarded (C13). The limit does
+/// not apply while a replica waits for the first stable checkpoint of an epoch (C16).
 pub const MAX_SNAPSHOTS: usize = 7;
 /// The number of latest snapshots that are kept even if no peer reads them.
 const SNAPSHOTS_KEPT: usize = 2;
@@ -163,6 +164,11 @@ impl Checkpoints {
         let newest = state.sequence();
         self.kept.retain(|kept| kept.sequence() < newest);
         self.kept.push(Arc::new(state));
+    }
+
+    /// Discards the snapshots that peers are unlikely to need. Call this once per new checkpoint,
+    /// because it also ages the snapshots.
+    pub(crate) fn discard_surplus(&mut self) {
         let stable = self.stable.as_ref().map(|stable| stable.sequence);
         let served = self.served().map(|served| served.sequence);
         let surplus = self.kept.len().saturating_sub(SNAPSHOTS_KEPT);
@@ -225,7 +231,7 @@ impl Checkpoints {
     /// served.
     pub(crate) fn serve(&self, fetch: &Fetch) -> Result<Option<Data>, BackendError> {
         match fetch {
-            Fetch::Manifest { .. } => Ok(self.manifest()),
+            Fetch::Manifest { .. } => Ok(self.served().and_then(|served| self.manifest(served))),
             Fetch::Bucket { checkpoint, bucket, after, .. } => {
                 let state = self.snapshot(*checkpoint);
                 let bucket = u8::try_from(*bucket).ok().filter(|bucket| usize::from(*bucket) < STATE_BUCKETS);
@@ -236,8 +242,8 @@ impl Checkpoints {
         }
     }
 
-    fn manifest(&self) -> Option<Data> {
-        let certificate = self.served()?;
+    /// Returns the manifest of a stable checkpoint, or `None` if it has no snapshot.
+    pub(crate) fn manifest(&self, certificate: &CheckpointCertificate) -> Option<Data> {
         let state = self.snapshot(certificate.sequence)?;
         // Serve nothing if our state has diverged from the certified one.
         (state.state_root() == certificate.state_root)

@@ -27,6 +27,12 @@ fn member(seed: u8) -> Member {
     Member { consensus_key: PublicKey([seed; 32]), link_key: PublicKey([seed + 100; 32]) }
 }
 
+pub(crate) fn first_committee() -> Committee {
+    let (genesis_salt, epoch, parameters) = ([7; 32], Epoch(0), Parameters::default());
+    let members = BoundedVec::truncated(vec![member(1)]);
+    Committee { genesis_salt, epoch, mode: Mode::Federated, demo: false, parameters, members }
+}
+
 /// One member takes in two more.
 fn border(chain: &mut Chain) -> Block {
     let come = BoundedVec::truncated(vec![member(2), member(3)]);
@@ -44,15 +50,12 @@ fn border(chain: &mut Chain) -> Block {
 // H9, H13, H17
 #[test]
 fn a_checkpoint_follows_the_border_and_no_restart_goes_back_before_it() {
-    let (genesis_salt, epoch, parameters) = ([7; 32], Epoch(0), Parameters::default());
-    let members = BoundedVec::truncated(vec![member(1)]);
-    let first = Committee { genesis_salt, epoch, mode: Mode::Federated, demo: false, parameters, members };
     let backend = MemoryBackend::default();
     let open = || {
         let config = ExecutorConfig { restarts_at_checkpoint: true, ..config(4) };
         let mut executor = Executor::open(Box::new(backend.clone()), Box::new(Census), config).unwrap();
         // No proof was kept.
-        executor.set_committees(vec![(Sequence(0), first.clone())]);
+        executor.set_committees(vec![(Sequence(0), first_committee())]);
         executor
     };
     let (mut executor, mut chain) = (open(), Chain::new());

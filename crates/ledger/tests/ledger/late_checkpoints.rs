@@ -5,7 +5,7 @@ use crate::common::{Bench, Chain, config, open, request};
 use crate::network::{INTERVAL, ME, Network, certificate, has_lost_it, honest, repair, transfer};
 use outvote_ledger::state::MAX_SNAPSHOTS;
 use outvote_ledger::{ExecutorConfig, MemoryBackend};
-use outvote_types::{CheckpointCertificate, Data, Fetch, Sequence};
+use outvote_types::{CheckpointCertificate, Data, Digest, Fetch, Sequence};
 
 /// The last checkpoint that becomes stable in time.
 const TIMELY: u64 = 2 * INTERVAL;
@@ -57,22 +57,68 @@ fn a_checkpoint_is_served_until_a_later_one_is_stable_in_time() {
     assert_eq!(source.executor.snapshots()[0].sequence(), timely.sequence, "the old snapshot is freed");
 }
 
-// C13, C15: the remedy if there is no earlier stable checkpoint to serve.
+/// Returns a replica whose peers could not rebuild its state from its blocks alone.
+fn without_full_history() -> Bench {
+    Bench::with(ExecutorConfig { restarts_at_checkpoint: true, ..config(INTERVAL) })
+}
+
+// C16
 #[test]
-fn a_restart_recreates_the_snapshot_of_a_late_first_checkpoint() {
-    let config = ExecutorConfig { restarts_at_checkpoint: true, ..config(INTERVAL) };
-    let mut source = Bench::with(config);
+fn any_checkpoint_can_be_served_as_the_first_stable_one() {
+    let count = 2 * MAX_SNAPSHOTS;
+    for chosen in 0..count {
+        let mut source = without_full_history();
+        let late = withhold(&mut source, count).swap_remove(chosen);
+        source.executor.on_stable(&late);
+        assert_eq!(served(&source), Some(late.sequence));
+        withhold(&mut source, 1);
+        assert!(source.executor.snapshots().len() <= MAX_SNAPSHOTS);
+        assert_eq!(served(&source), Some(late.sequence));
+    }
+}
+
+// C16: peers can execute the blocks instead.
+#[test]
+fn a_replica_with_all_blocks_keeps_few_snapshots() {
+    let mut source = Bench::with(config(INTERVAL));
+    withhold(&mut source, 2 * MAX_SNAPSHOTS);
+    assert!(source.executor.snapshots().len() <= MAX_SNAPSHOTS);
+}
+
+// C17
+#[test]
+fn a_gossiped_checkpoint_is_served_until_consensus_has_a_stable_one() {
+    let mut source = without_full_history();
+    let certificates = withhold(&mut source, 3);
+    let offer = |source: &Bench, gossiped: &CheckpointCertificate| match source.executor.serve_copy(
+        &Fetch::Manifest { replica: ME },
+        Sequence(1),
+        Some(gossiped),
+    ) {
+        Ok(Data::Manifest(manifest)) => Some(manifest.certificate),
+        _ => None,
+    };
+    assert_eq!(offer(&source, &certificates[1]).as_ref(), Some(&certificates[1]));
+    let other_state = CheckpointCertificate { state_root: Digest::ZERO, ..certificates[1].clone() };
+    assert_eq!(offer(&source, &other_state), None);
+    source.executor.on_stable(&certificates[0]);
+    assert_eq!(offer(&source, &certificates[1]).as_ref(), Some(&certificates[0]));
+}
+
+// C15, C16: the votes from before a restart can still complete a certificate.
+#[test]
+fn a_restart_recreates_the_snapshots_of_unstable_checkpoints() {
+    let mut source = without_full_history();
     let late = withhold(&mut source, 2 * MAX_SNAPSHOTS).swap_remove(3);
-    source.executor.on_stable(&late);
-    assert_eq!(served(&source), None);
-    source.executor = open(&source.backend, config);
-    source.executor.on_stable(&late);
+    source.executor =
+        open(&source.backend, ExecutorConfig { restarts_at_checkpoint: true, ..config(INTERVAL) });
     // Replay the same blocks.
     source.chain = Chain::new();
     for nonce in 1..=source.executor.executed().0 {
         source.chain.block(vec![request(1, nonce, &["put later 1"])]);
     }
     withhold(&mut source, 2 * MAX_SNAPSHOTS - 1);
+    source.executor.on_stable(&late);
     assert_eq!(served(&source), Some(late.sequence));
 }
 

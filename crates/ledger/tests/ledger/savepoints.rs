@@ -3,6 +3,7 @@
 
 use crate::common::{Chain, Words, config, open, request};
 use crate::network::{INTERVAL, ME, Network, certificate, honest, transfer};
+use outvote_ledger::state::MAX_SNAPSHOTS;
 use outvote_ledger::{Archive, Executor, ExecutorConfig, Input, Ledger, LedgerConfig, MemoryBackend};
 use outvote_types::{Instant, Mode, OrderedBlock, Quorum, ReplicaId, Sequence, ToLedger};
 use std::sync::Arc;
@@ -62,6 +63,19 @@ fn the_savepoint_waits_until_the_certificate_is_in_the_log() {
 fn a_node_that_is_only_copying_keeps_its_progress() {
     let mut node = Node::new(pruning(), ReplicaId(u16::MAX), four());
     assert_eq!(node.run_to(6 * INTERVAL), 5 * INTERVAL);
+}
+
+// C16, H18: neither node votes for the checkpoints that it copies.
+#[test]
+fn copying_a_long_history_keeps_few_snapshots() {
+    let last = 2 * MAX_SNAPSHOTS as u64 * INTERVAL;
+    let newcomer = Node::new(pruning(), ReplicaId(u16::MAX), four());
+    let mut member = Node::new(pruning(), ME, four());
+    member.0.enter(ME, four(), vec![(Sequence(last + 1), crate::borders::first_committee())]).unwrap();
+    for mut node in [newcomer, member] {
+        node.run_to(last);
+        assert!(node.0.executor().snapshots().len() <= MAX_SNAPSHOTS);
+    }
 }
 
 // C15

@@ -281,7 +281,7 @@ impl Copier {
     pub(crate) fn on_answer(&mut self, (state, outbox): Context<'_>, member: PublicKey, answer: Answer) {
         let answer = match answer {
             Answer::Copy(CopyAnswer::Other(Data::Manifest(manifest)))
-                if !self.verifier.is_manifest(&manifest, state.is_flush_done()) =>
+                if !self.verifier.is_manifest(&manifest, state.has_taken_over()) =>
             {
                 CopyAnswer::None
             }

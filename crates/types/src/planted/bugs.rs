@@ -94,6 +94,8 @@ bugs! {
     LateCheckpointReplacesServed: "C13", "A stable checkpoint without a snapshot replaces the one that is served";
     OlderStateRefused: "C14", "A lagging replica accepts no state below the latest stable checkpoint";
     SavepointPassesStable: "C15", "The savepoint moves to a checkpoint that is not stable";
+    FirstSnapshotsDiscarded: "C16", "Snapshots are discarded before an epoch has a stable checkpoint";
+    GossipedCheckpointIgnored: "C17", "A checkpoint whose certificate came only by gossip is not served";
     EarlyRequestsDropped: "P13", "An early request that finds no room among the held ones is forgotten";
     // Bugs in the client's logic (`crates/session`).
     OneWordIsEnough: "R2", "A client accepts a result from a single replica";

@@ -165,9 +165,10 @@ impl Epochs {
                     .state_digest()
                     .map(|(sequence, digest)| CopyResponse::Digest(sequence, digest));
             }
-            Some(fetch @ (Fetch::Manifest { .. } | Fetch::Bucket { .. })) => {
-                ledger.executor().serve(fetch, oldest).ok()?
-            }
+            Some(fetch @ (Fetch::Manifest { .. } | Fetch::Bucket { .. })) => ledger
+                .executor()
+                .serve_copy(fetch, oldest, process.membership.state.stable_checkpoint())
+                .ok()?,
             Some(fetch) => ledger.archive().serve(fetch, || true).ok()?.unwrap_or(Data::Gone { oldest }),
         };
         Some(CopyResponse::Data(data))

@@ -43,7 +43,7 @@ impl Epochs {
         if self.machine(home).is_some_and(|machine| machine.is_away) {
             self.stop_replica(home, false);
         }
-        if self.is_random {
+        if self.runs_nodes {
             return self.advance_node(home);
         }
         if !self.is_awake(home) {
@@ -180,7 +180,7 @@ impl Epochs {
         let epoch = present.epoch();
         match entry(present, &base, &one.member.consensus_key, one.found()) {
             StartupStep::Outside => return false,
-            StartupStep::Copy if self.is_random => return false,
+            StartupStep::Copy if self.runs_nodes => return false,
             StartupStep::LacksProofs => unreachable!("proofs are durable before the log that follows them"),
             StartupStep::Copy => {
                 let Some(store) = self.source_for(home) else { return false };

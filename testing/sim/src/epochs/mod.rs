@@ -41,9 +41,11 @@ pub struct Epochs {
     pub worlds: Vec<World>,
     /// The founding members in order, followed by new members in the order they were proposed.
     pub homes: Vec<Home>,
-    /// True for a random seed. Each epoch then has its own random faults, members crash while
-    /// entering it, and the membership state machine replaces the shortcuts.
+    /// True for a random seed. Each epoch then has its own random faults, and members crash while
+    /// entering it.
     is_random: bool,
+    /// Whether the membership state machine replaces the shortcuts of the scripted scenarios.
+    runs_nodes: bool,
     /// The changes that operators have proposed to that state machine.
     intents: Vec<operators::Intent>,
     /// The lineage built from the first accepted proof of each epoch.
@@ -74,6 +76,7 @@ impl Epochs {
             worlds: vec![world],
             homes,
             is_random: false,
+            runs_nodes: false,
             intents: Vec::new(),
             lineage,
             complete: vec![Vec::new()],
@@ -84,13 +87,18 @@ impl Epochs {
         }
     }
 
-    /// Like [`Self::new`], but every machine runs the membership state machine, and later epochs
-    /// have random faults.
+    /// Like [`Self::new`], but every machine runs the membership state machine.
     #[must_use]
-    pub fn with_nodes(plan: Plan) -> Self {
-        let mut epochs = Self { is_random: true, ..Self::new(plan) };
+    pub fn with_quiet_nodes(plan: Plan) -> Self {
+        let mut epochs = Self { runs_nodes: true, ..Self::new(plan) };
         (0..epochs.homes.len()).for_each(|home| epochs.install_committee_file(home));
         epochs
+    }
+
+    /// Like [`Self::with_quiet_nodes`], but later epochs have random faults.
+    #[must_use]
+    pub fn with_nodes(plan: Plan) -> Self {
+        Self { is_random: true, ..Self::with_quiet_nodes(plan) }
     }
 
     /// The latest epoch.

@@ -2,6 +2,7 @@
 //! `OUTVOTE_CHANGE_SEEDS=FIRST..END` for a longer campaign.
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a test stops at the first surprise")]
 
+mod first_checkpoint;
 mod readiness;
 mod scenarios;
 
@@ -64,6 +65,22 @@ fn a_member_that_is_fetching_a_state_does_not_count_itself() {
 #[test]
 fn a_member_that_falls_behind_keeps_its_submitted_change() {
     readiness::a_member_falls_behind_after_submitting().unwrap();
+}
+
+// C16, Scenario 72
+#[test]
+fn a_laggard_gets_a_state_although_a_liar_chose_the_first_stable_checkpoint() {
+    for holders_restart in [false, true] {
+        first_checkpoint::a_liar_completes_the_first_checkpoint_late(holders_restart).unwrap();
+    }
+}
+
+// C17, Scenario 73
+#[test]
+fn a_laggard_gets_a_state_although_the_first_stable_checkpoint_is_only_gossiped() {
+    for holders_restart in [false, true] {
+        first_checkpoint::a_liar_only_gossips_the_first_checkpoint(holders_restart).unwrap();
+    }
 }
 
 #[test]

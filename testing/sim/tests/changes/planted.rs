@@ -1,6 +1,8 @@
 //! Tests that injected bugs in membership changes are detected. Each has a scenario that passes
 //! without the bug and fails with it. `cargo xtask bugs` runs these tests.
 
+#[path = "first_checkpoint.rs"]
+mod first_checkpoint;
 #[allow(dead_code, reason = "only some scenarios are used here")]
 #[path = "readiness.rs"]
 mod readiness;
@@ -9,6 +11,9 @@ mod readiness;
 mod scenarios;
 
 use super::SWITCH;
+use first_checkpoint::{
+    a_liar_completes_the_first_checkpoint_late, a_liar_only_gossips_the_first_checkpoint,
+};
 use outvote_types::Mode;
 use outvote_types::planted::{Bug, plant};
 use readiness::{a_lagging_member_judges_itself, the_next_quorum_needs_a_member_behind_a_gap};
@@ -58,4 +63,6 @@ caught! {
     ignoring_missing_blocks_is_caught: ChangeIgnoresDiscardedBlocks, the_next_quorum_needs_a_member_behind_a_gap, "not so: the change waits";
     forgetting_an_earlier_gap_is_caught: ChangeForgetsEarlierGaps, the_next_quorum_needs_a_member_behind_a_gap, "not so: the change waits";
     a_laggard_that_counts_itself_is_caught: LaggardCountsItself, a_lagging_member_judges_itself, "not so: the change waits";
+    discarding_the_first_snapshots_is_caught: FirstSnapshotsDiscarded, || a_liar_completes_the_first_checkpoint_late(true), "not so: the laggard gets a state";
+    ignoring_a_gossiped_checkpoint_is_caught: GossipedCheckpointIgnored, || a_liar_only_gossips_the_first_checkpoint(false), "not so: the laggard gets a state";
 }

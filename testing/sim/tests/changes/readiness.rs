@@ -1,17 +1,12 @@
 //! Scenarios in which operators approve a change that must wait for a member (H6).
 
-use super::scenarios::{SECOND, Verdict, ask, reach, require, settle};
+use super::scenarios::{SECOND, Verdict, commit, reach, require, settle};
 use outvote_sim::epochs::Epochs;
 use outvote_sim::{Fault, Kind, Plan, RuleEffect};
 use outvote_types::Mode::Federated;
 use outvote_types::ReplicaId;
 
 const LAGGARD: usize = 2;
-
-fn commit(epochs: &mut Epochs, requests: u64) -> Verdict {
-    ask(epochs, requests);
-    reach(epochs, "the requests are committed", |it| it.worlds[0].clients[0].is_done())
-}
 
 /// Starts three crash-tolerant members and one client, and runs them until their logs have dropped
 /// the first blocks.

@@ -39,6 +39,11 @@ pub(crate) fn ask(epochs: &mut Epochs, requests: u64) {
     epochs.present().wake(0);
 }
 
+pub(crate) fn commit(epochs: &mut Epochs, requests: u64) -> Verdict {
+    ask(epochs, requests);
+    reach(epochs, "the requests are committed", |it| it.worlds[it.epoch()].clients[0].is_done())
+}
+
 /// Starts a cluster that has done some work, and whose client keeps submitting for a while.
 fn cluster(trust: Mode, n: usize, liar: Option<(u16, Behaviour)>) -> Epochs {
     let liars = liar.map(|(id, behaviour)| (ReplicaId(id), behaviour)).into_iter().collect();

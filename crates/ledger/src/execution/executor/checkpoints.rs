@@ -1,10 +1,10 @@
-//! Flushing checkpoints to disk and taking their snapshots (C1, D5).
+//! Flushing checkpoints to disk, and taking and keeping their snapshots (C1, C16, D5).
 
 use super::Executor;
 use crate::error::ExecutionError;
 use crate::state::{CheckpointState, MAX_SNAPSHOTS, PendingCheckpoint};
 use outvote_types::planted::{self, Bug};
-use outvote_types::{Digest, Sequence};
+use outvote_types::{CheckpointCertificate, Data, Digest, Fetch, Sequence};
 use std::sync::Arc;
 
 impl Executor {
@@ -75,8 +75,48 @@ impl Executor {
         self.unreported_checkpoints.push((due.sequence(), due.state_root));
         let surplus = self.unreported_checkpoints.len().saturating_sub(MAX_SNAPSHOTS);
         self.unreported_checkpoints.drain(..surplus);
+        let sequence = due.sequence();
         self.checkpoints.add(due.with(snapshot));
+        if !self.keeps_all_snapshots(sequence) {
+            self.checkpoints.discard_surplus();
+        }
         Ok(())
+    }
+
+    /// C16: returns true if `latest` is a checkpoint of this member's current epoch, and no stable
+    /// one can be served yet. A liar can make any of those checkpoints the first stable one, and a
+    /// lagging peer may have no other source of a state.
+    fn keeps_all_snapshots(&self, latest: Sequence) -> bool {
+        self.config.restarts_at_checkpoint
+            && self.is_member
+            && !self.is_in_past_epoch(latest)
+            && !self.serves_current_epoch()
+            && !planted::is_on(Bug::FirstSnapshotsDiscarded)
+    }
+
+    fn serves_current_epoch(&self) -> bool {
+        self.checkpoints.served().is_some_and(|served| !self.is_in_past_epoch(served.sequence))
+    }
+
+    /// Like [`serve`](Self::serve), but for a node that copies the state outside of consensus.
+    /// `gossiped` is the latest verified checkpoint certificate of the current committee.
+    ///
+    /// C17: that node refuses the previous epoch's state once it has seen such a certificate, even
+    /// if a liar has kept the certificate from consensus.
+    ///
+    /// # Errors
+    /// Fails if the database cannot be read.
+    pub fn serve_copy(
+        &self,
+        fetch: &Fetch,
+        oldest: Sequence,
+        gossiped: Option<&CheckpointCertificate>,
+    ) -> Result<Data, ExecutionError> {
+        let needs_gossip = matches!(fetch, Fetch::Manifest { .. })
+            && !self.serves_current_epoch()
+            && !planted::is_on(Bug::GossipedCheckpointIgnored);
+        let manifest = gossiped.filter(|_| needs_gossip).and_then(|stable| self.checkpoints.manifest(stable));
+        manifest.map_or_else(|| self.serve(fetch, oldest), Ok)
     }
 
     /// D5: returns the sequence number and state root of each checkpoint whose snapshot has become

@@ -159,7 +159,11 @@ impl MembershipService {
                 return Some(CopyResponse::Digest(sequence, digest));
             }
             Some(fetch @ Fetch::Manifest { .. }) => {
-                with_ledger(&self.execution, move |ledger| ledger.executor().serve(&fetch, oldest)).await
+                let gossiped = self.state.changes.known().stable_checkpoint().cloned();
+                with_ledger(&self.execution, move |ledger| {
+                    ledger.executor().serve_copy(&fetch, oldest, gossiped.as_ref())
+                })
+                .await
             }
             Some(Fetch::Bucket { checkpoint, bucket, after, .. }) => {
                 let state = with_ledger(&self.execution, move |ledger| {

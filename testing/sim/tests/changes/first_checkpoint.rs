@@ -1,0 +1,105 @@
+//! Scenarios in which a liar controls the first stable checkpoint after a membership change (C16,
+//! C17).
+
+use super::scenarios::{SECOND, Verdict, commit, reach, require};
+use outvote_adversary::Behaviour;
+use outvote_ledger::state::MAX_SNAPSHOTS;
+use outvote_replica::Event;
+use outvote_sim::epochs::Epochs;
+use outvote_sim::{Kind, Plan, RuleEffect};
+use outvote_types::{CheckpointCertificate, Message, Mode, ReplicaId, Sequence, encode};
+
+/// The honest members that have the state.
+const HOLDERS: [usize; 2] = [0, 2];
+const LIAR: ReplicaId = ReplicaId(1);
+const LAGGARD: usize = 3;
+const LEAVER: usize = 4;
+/// A downtime that outlasts the scenario.
+const FOR_GOOD_US: u64 = 3_600 * SECOND;
+
+/// Removes one of five members while another is offline and behind the discarded blocks. The change
+/// is handed to the replicas directly, because an honest leader would wait for the laggard (H6). In
+/// the new epoch, checkpoints become stable only on the liar.
+fn change_without_the_laggard() -> Result<Epochs, String> {
+    let mut plan = Plan {
+        clients: 1,
+        window: 1,
+        liars: vec![(LIAR, Behaviour::Honest)],
+        ..Plan::with_checkpoints(7, 5, 64)
+    };
+    // A checkpoint is due every few blocks because of their size.
+    (plan.parameters.checkpoint_bytes, plan.flush_blocks) = (1_000, 1);
+    let mut epochs = Epochs::with_quiet_nodes(plan);
+    commit(&mut epochs, 3)?;
+    epochs.kill(LAGGARD, FOR_GOOD_US);
+    commit(&mut epochs, 70)?;
+    let is_pruned = HOLDERS.iter().all(|at| epochs.worlds[0].machines[*at].archive.oldest() > Sequence(8));
+    require(&epochs, is_pruned, "the laggard's next blocks are discarded")?;
+    // The liar learns of the change late, so that it enters the epoch after its links are filtered.
+    for kind in [Kind::Commit, Kind::Certificate] {
+        epochs.present().rule(None, Some(LIAR.index()), Some(kind), RuleEffect::Drop);
+    }
+    epochs.change(Mode::Byzantine, &[LEAVER], 0).map_err(|error| error.to_string())?;
+    reach(&mut epochs, "the epoch ends", |it| it.epoch() == 1)?;
+    for kind in [Kind::Checkpoint, Kind::Stable] {
+        epochs.present().rule(Some(LIAR.index()), None, Some(kind), RuleEffect::Drop);
+    }
+    commit(&mut epochs, 1)?;
+    epochs.kill(LEAVER, FOR_GOOD_US);
+    Ok(epochs)
+}
+
+fn holders_are_stable_at(epochs: &Epochs, checkpoint: Sequence) -> bool {
+    HOLDERS.iter().all(|at| epochs.worlds[1].status(*at).is_some_and(|it| it.stable == checkpoint))
+}
+
+/// Runs the new epoch for many checkpoints, and then stops the liar. Nothing can commit until the
+/// laggard has a state. Unless the holders restart, they still have the previous epoch's last
+/// stable checkpoint. Also returns an early certificate that consensus has never seen.
+fn withhold_checkpoints(holders_restart: bool) -> Result<(Epochs, CheckpointCertificate), String> {
+    let mut epochs = change_without_the_laggard()?;
+    if holders_restart {
+        HOLDERS.into_iter().for_each(|home| epochs.kill(home, 0));
+    }
+    commit(&mut epochs, 10)?;
+    let early = epochs.present().machines[LIAR.index()].disk.stable().cloned();
+    // The liar would gossip any later certificate.
+    epochs.present().rule(None, Some(LIAR.index()), Some(Kind::Checkpoint), RuleEffect::Drop);
+    // Each round contains at least one checkpoint.
+    for _ in 0..=MAX_SNAPSHOTS {
+        commit(&mut epochs, 5)?;
+    }
+    require(&epochs, holders_are_stable_at(&epochs, Sequence(0)), "the epoch has no stable checkpoint")?;
+    epochs.kill(LIAR.index(), FOR_GOOD_US);
+    Ok((epochs, early.ok_or("the liar has every vote")?))
+}
+
+/// Starts the laggard, and checks that the cluster recovers without the liar.
+fn the_laggard_returns(mut epochs: Epochs) -> Verdict {
+    epochs.kill(LAGGARD, 0);
+    let has_state = epochs.run_until(120 * SECOND, |it| it.worlds[1].status(LAGGARD).is_some());
+    require(&epochs, has_state, "the laggard gets a state")?;
+    commit(&mut epochs, 10)?;
+    let are_freed = HOLDERS.iter().all(|at| {
+        let ledger = epochs.worlds[1].machines[*at].ledger.as_ref();
+        ledger.is_some_and(|ledger| ledger.executor().snapshots().len() <= MAX_SNAPSHOTS)
+    });
+    require(&epochs, are_freed, "the surplus snapshots are discarded")
+}
+
+/// Scenario 72. The liar's last act is to pass an early certificate to consensus.
+pub(crate) fn a_liar_completes_the_first_checkpoint_late(holders_restart: bool) -> Verdict {
+    let (mut epochs, early) = withhold_checkpoints(holders_restart)?;
+    let bytes = encode(&Message::Stable(early.clone()));
+    for at in HOLDERS {
+        epochs.present().feed(ReplicaId(at as u16), Event::Frame { from: LIAR, bytes: bytes.clone() });
+    }
+    reach(&mut epochs, "the liar's checkpoint is stable", |it| holders_are_stable_at(it, early.sequence))?;
+    the_laggard_returns(epochs)
+}
+
+/// Scenario 73. The liar's certificates spread only through the client port, which the filters on
+/// its links do not affect. The laggard therefore refuses the previous epoch's state (H20).
+pub(crate) fn a_liar_only_gossips_the_first_checkpoint(holders_restart: bool) -> Verdict {
+    the_laggard_returns(withhold_checkpoints(holders_restart)?.0)
+}
