@@ -3,6 +3,7 @@
 use crate::{LedgerStatus, MembershipState};
 use outvote_crypto::Check;
 use outvote_types::news::{CopyRequest, GossipResponse, MembershipStatement};
+use outvote_types::planted::{self, Bug};
 use outvote_types::{CheckpointCertificate, Domain, Epoch, PublicKey};
 
 impl MembershipState {
@@ -20,11 +21,12 @@ impl MembershipState {
         }
     }
 
-    /// C17: returns the current committee's latest stable checkpoint, which this node may know only
+    /// C17: returns the latest stable checkpoint of any committee, which this node may know only
     /// from gossip.
     #[must_use]
-    pub const fn stable_checkpoint(&self) -> Option<&CheckpointCertificate> {
-        self.stable.as_ref()
+    pub fn stable_checkpoint(&self) -> Option<&CheckpointCertificate> {
+        let earlier = self.earlier_stable.as_ref().filter(|_| !planted::is_on(Bug::ChangeForgetsCheckpoint));
+        self.stable.as_ref().or(earlier)
     }
 
     /// H18: returns the signature that must be valid before the node with link key `link_key`

@@ -81,6 +81,8 @@ pub struct MembershipState {
     pub addresses: AddressBook,
     /// The current committee's latest stable checkpoint.
     pub(crate) stable: Option<CheckpointCertificate>,
+    /// C17: the latest stable checkpoint of an earlier committee that this process has seen.
+    pub(crate) earlier_stable: Option<CheckpointCertificate>,
     /// H6: this node may have discarded blocks that a replica below this position needs.
     pub(crate) required_position: Sequence,
     pub(crate) own: NodeStatus,
@@ -113,6 +115,7 @@ impl MembershipState {
             open: OpenChanges::default(),
             addresses,
             stable: None,
+            earlier_stable: None,
             required_position: Sequence(0),
             own: NodeStatus::default(),
             is_newcomer: false,
@@ -345,7 +348,8 @@ impl MembershipState {
     }
 
     fn switch_to(&mut self, lineage: Lineage) {
-        (self.lineage, self.open, self.stable) = (Arc::new(lineage), OpenChanges::default(), None);
+        self.earlier_stable = self.stable.take().or_else(|| self.earlier_stable.take());
+        (self.lineage, self.open) = (Arc::new(lineage), OpenChanges::default());
     }
 
     fn is_later(&self, stable: &CheckpointCertificate) -> bool {

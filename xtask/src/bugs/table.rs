@@ -133,6 +133,7 @@ pub const ROWS: &[Row] = &[
     scenario("LaggardCountsItself", "changes::a_laggard_that_counts_itself_is_caught"),
     scenario("FirstSnapshotsDiscarded", "changes::discarding_the_first_snapshots_is_caught"),
     scenario("GossipedCheckpointIgnored", "changes::ignoring_a_gossiped_checkpoint_is_caught"),
+    scenario("ChangeForgetsCheckpoint", "changes::forgetting_a_gossiped_checkpoint_is_caught"),
     test("LongJobsUndivided", "schedules", "workers", "no_member_waits_for_all_of_anothers_long_job"),
     test("EndHeardByOne", "schedules", "workers", "an_end_at_any_moment_ends_every_thread_and_keeps_no_job"),
     test("WokenTooEarly", "schedules", "workers", "every_job_of_either_kind_is_judged_once_and_no_thread_ends_before_it_is_told_to"),

@@ -96,6 +96,7 @@ bugs! {
     SavepointPassesStable: "C15", "The savepoint moves to a checkpoint that is not stable";
     FirstSnapshotsDiscarded: "C16", "Snapshots are discarded before an epoch has a stable checkpoint";
     GossipedCheckpointIgnored: "C17", "A checkpoint whose certificate came only by gossip is not served";
+    ChangeForgetsCheckpoint: "C17", "A gossiped checkpoint is no longer served after the next change";
     EarlyRequestsDropped: "P13", "An early request that finds no room among the held ones is forgotten";
     // Bugs in the client's logic (`crates/session`).
     OneWordIsEnough: "R2", "A client accepts a result from a single replica";

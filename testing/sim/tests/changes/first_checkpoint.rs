@@ -13,20 +13,13 @@ use outvote_types::{CheckpointCertificate, Message, Mode, ReplicaId, Sequence, e
 const HOLDERS: [usize; 2] = [0, 2];
 const LIAR: ReplicaId = ReplicaId(1);
 const LAGGARD: usize = 3;
-const LEAVER: usize = 4;
 /// A downtime that outlasts the scenario.
 const FOR_GOOD_US: u64 = 3_600 * SECOND;
 
-/// Removes one of five members while another is offline and behind the discarded blocks. The change
-/// is handed to the replicas directly, because an honest leader would wait for the laggard (H6). In
-/// the new epoch, checkpoints become stable only on the liar.
-fn change_without_the_laggard() -> Result<Epochs, String> {
-    let mut plan = Plan {
-        clients: 1,
-        window: 1,
-        liars: vec![(LIAR, Behaviour::Honest)],
-        ..Plan::with_checkpoints(7, 5, 64)
-    };
+/// Starts a cluster in which the laggard is offline and behind the discarded blocks.
+fn cluster_with_a_laggard(replicas: usize) -> Result<Epochs, String> {
+    let liars = vec![(LIAR, Behaviour::Honest)];
+    let mut plan = Plan { clients: 1, window: 1, liars, ..Plan::with_checkpoints(7, replicas, 64) };
     // A checkpoint is due every few blocks because of their size.
     (plan.parameters.checkpoint_bytes, plan.flush_blocks) = (1_000, 1);
     let mut epochs = Epochs::with_quiet_nodes(plan);
@@ -35,18 +28,29 @@ fn change_without_the_laggard() -> Result<Epochs, String> {
     commit(&mut epochs, 70)?;
     let is_pruned = HOLDERS.iter().all(|at| epochs.worlds[0].machines[*at].archive.oldest() > Sequence(8));
     require(&epochs, is_pruned, "the laggard's next blocks are discarded")?;
+    Ok(epochs)
+}
+
+/// Removes the last member. The change is handed to the replicas directly, without the conditions
+/// of H6. In the new epoch, the liar sends no CHECKPOINT votes or certificates to its peers.
+fn remove_a_member(epochs: &mut Epochs) -> Verdict {
+    let (epoch, leaver) = (epochs.epoch(), epochs.present().machines.len() - 1);
     // The liar learns of the change late, so that it enters the epoch after its links are filtered.
     for kind in [Kind::Commit, Kind::Certificate] {
         epochs.present().rule(None, Some(LIAR.index()), Some(kind), RuleEffect::Drop);
     }
-    epochs.change(Mode::Byzantine, &[LEAVER], 0).map_err(|error| error.to_string())?;
-    reach(&mut epochs, "the epoch ends", |it| it.epoch() == 1)?;
+    epochs.change(Mode::Byzantine, &[leaver], 0).map_err(|error| error.to_string())?;
+    reach(epochs, "the epoch ends", |it| it.epoch() > epoch)?;
     for kind in [Kind::Checkpoint, Kind::Stable] {
         epochs.present().rule(Some(LIAR.index()), None, Some(kind), RuleEffect::Drop);
     }
-    commit(&mut epochs, 1)?;
-    epochs.kill(LEAVER, FOR_GOOD_US);
-    Ok(epochs)
+    epochs.kill(leaver, FOR_GOOD_US);
+    Ok(())
+}
+
+/// Keeps the liar from completing further certificates, which its node would gossip.
+fn stop_certificates(epochs: &mut Epochs) {
+    epochs.present().rule(None, Some(LIAR.index()), Some(Kind::Checkpoint), RuleEffect::Drop);
 }
 
 fn holders_are_stable_at(epochs: &Epochs, checkpoint: Sequence) -> bool {
@@ -57,14 +61,15 @@ fn holders_are_stable_at(epochs: &Epochs, checkpoint: Sequence) -> bool {
 /// laggard has a state. Unless the holders restart, they still have the previous epoch's last
 /// stable checkpoint. Also returns an early certificate that consensus has never seen.
 fn withhold_checkpoints(holders_restart: bool) -> Result<(Epochs, CheckpointCertificate), String> {
-    let mut epochs = change_without_the_laggard()?;
+    let mut epochs = cluster_with_a_laggard(5)?;
+    remove_a_member(&mut epochs)?;
+    commit(&mut epochs, 1)?;
     if holders_restart {
         HOLDERS.into_iter().for_each(|home| epochs.kill(home, 0));
     }
     commit(&mut epochs, 10)?;
     let early = epochs.present().machines[LIAR.index()].disk.stable().cloned();
-    // The liar would gossip any later certificate.
-    epochs.present().rule(None, Some(LIAR.index()), Some(Kind::Checkpoint), RuleEffect::Drop);
+    stop_certificates(&mut epochs);
     // Each round contains at least one checkpoint.
     for _ in 0..=MAX_SNAPSHOTS {
         commit(&mut epochs, 5)?;
@@ -77,11 +82,13 @@ fn withhold_checkpoints(holders_restart: bool) -> Result<(Epochs, CheckpointCert
 /// Starts the laggard, and checks that the cluster recovers without the liar.
 fn the_laggard_returns(mut epochs: Epochs) -> Verdict {
     epochs.kill(LAGGARD, 0);
-    let has_state = epochs.run_until(120 * SECOND, |it| it.worlds[1].status(LAGGARD).is_some());
+    let has_state = epochs.run_until(120 * SECOND, |it| it.worlds[it.epoch()].status(LAGGARD).is_some());
     require(&epochs, has_state, "the laggard gets a state")?;
+    // The fetched state survives a restart, although its certificate is not in the laggard's log.
+    epochs.kill(LAGGARD, 0);
     commit(&mut epochs, 10)?;
     let are_freed = HOLDERS.iter().all(|at| {
-        let ledger = epochs.worlds[1].machines[*at].ledger.as_ref();
+        let ledger = epochs.worlds[epochs.epoch()].machines[*at].ledger.as_ref();
         ledger.is_some_and(|ledger| ledger.executor().snapshots().len() <= MAX_SNAPSHOTS)
     });
     require(&epochs, are_freed, "the surplus snapshots are discarded")
@@ -102,4 +109,20 @@ pub(crate) fn a_liar_completes_the_first_checkpoint_late(holders_restart: bool) 
 /// its links do not affect. The laggard therefore refuses the previous epoch's state (H20).
 pub(crate) fn a_liar_only_gossips_the_first_checkpoint(holders_restart: bool) -> Verdict {
     the_laggard_returns(withhold_checkpoints(holders_restart)?.0)
+}
+
+/// Scenario 74. A gossiped certificate is enough for the next change (H6), after which the laggard
+/// refuses the only checkpoint that consensus has seen. The liar then completes no certificate.
+pub(crate) fn another_change_follows_a_gossiped_checkpoint() -> Verdict {
+    let mut epochs = cluster_with_a_laggard(6)?;
+    remove_a_member(&mut epochs)?;
+    commit(&mut epochs, 10)?;
+    // Give the gossip time to spread.
+    epochs.run_for(5 * SECOND);
+    require(&epochs, holders_are_stable_at(&epochs, Sequence(0)), "the epoch has no stable checkpoint")?;
+    remove_a_member(&mut epochs)?;
+    stop_certificates(&mut epochs);
+    commit(&mut epochs, 10)?;
+    epochs.kill(LIAR.index(), FOR_GOOD_US);
+    the_laggard_returns(epochs)
 }

@@ -83,6 +83,12 @@ fn a_laggard_gets_a_state_although_the_first_stable_checkpoint_is_only_gossiped(
     }
 }
 
+// C17, Scenario 74
+#[test]
+fn a_gossiped_checkpoint_is_still_served_after_the_next_change() {
+    first_checkpoint::another_change_follows_a_gossiped_checkpoint().unwrap();
+}
+
 #[test]
 fn a_seed_of_changes_is_the_same_each_time() {
     assert_eq!(run_seed(4), run_seed(4));

@@ -11,9 +11,7 @@ mod readiness;
 mod scenarios;
 
 use super::SWITCH;
-use first_checkpoint::{
-    a_liar_completes_the_first_checkpoint_late, a_liar_only_gossips_the_first_checkpoint,
-};
+use first_checkpoint::*;
 use outvote_types::Mode;
 use outvote_types::planted::{Bug, plant};
 use readiness::{a_lagging_member_judges_itself, the_next_quorum_needs_a_member_behind_a_gap};
@@ -65,4 +63,5 @@ caught! {
     a_laggard_that_counts_itself_is_caught: LaggardCountsItself, a_lagging_member_judges_itself, "not so: the change waits";
     discarding_the_first_snapshots_is_caught: FirstSnapshotsDiscarded, || a_liar_completes_the_first_checkpoint_late(true), "not so: the laggard gets a state";
     ignoring_a_gossiped_checkpoint_is_caught: GossipedCheckpointIgnored, || a_liar_only_gossips_the_first_checkpoint(false), "not so: the laggard gets a state";
+    forgetting_a_gossiped_checkpoint_is_caught: ChangeForgetsCheckpoint, another_change_follows_a_gossiped_checkpoint, "not so: the laggard gets a state";
 }

@@ -99,10 +99,10 @@ impl Executor {
     }
 
     /// Like [`serve`](Self::serve), but for a node that copies the state outside of consensus.
-    /// `gossiped` is the latest verified checkpoint certificate of the current committee.
+    /// `gossiped` is the latest verified checkpoint certificate that this node has seen.
     ///
-    /// C17: that node refuses the previous epoch's state once it has seen such a certificate, even
-    /// if a liar has kept the certificate from consensus.
+    /// C17: that node may refuse the states of earlier epochs, even if a liar has kept the
+    /// certificate from consensus.
     ///
     /// # Errors
     /// Fails if the database cannot be read.
@@ -115,7 +115,9 @@ impl Executor {
         let needs_gossip = matches!(fetch, Fetch::Manifest { .. })
             && !self.serves_current_epoch()
             && !planted::is_on(Bug::GossipedCheckpointIgnored);
-        let manifest = gossiped.filter(|_| needs_gossip).and_then(|stable| self.checkpoints.manifest(stable));
+        let served = self.checkpoints.served().map(|served| served.sequence);
+        let later = gossiped.filter(|stable| needs_gossip && Some(stable.sequence) > served);
+        let manifest = later.and_then(|stable| self.checkpoints.manifest(stable));
         manifest.map_or_else(|| self.serve(fetch, oldest), Ok)
     }
 
