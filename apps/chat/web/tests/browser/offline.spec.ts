@@ -137,6 +137,7 @@ async function update({ site }: World, page: Page): Promise<void> {
   for (site.version of ['two', 'three']) {
     await returnToForeground(page);
     await expect.poll(() => storedBuilds(page)).toContain(site.version);
+    await expectStored(page);
     await expect(status(page)).toContainText('A new version is ready.');
   }
   expect(await storedBuilds(page), 'the open tab’s build is kept').toEqual(['one', 'two', 'three']);

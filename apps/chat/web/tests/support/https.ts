@@ -54,10 +54,18 @@ export function storedBuilds(page: Page): Promise<string[]> {
   });
 }
 
-/** Waits until the service worker has stored the web app and controls this page. */
+/**
+ * Waits until the newest service worker has stored the web app and controls this page. In Chromium,
+ * a reload can hang if it starts while a new worker is about to replace the previous one.
+ */
 export async function expectStored(page: Page): Promise<void> {
   await expect.poll(() => storedBuilds(page)).not.toEqual([]);
-  await expect.poll(() => page.evaluate(() => navigator.serviceWorker.controller?.state)).toBe('activated');
+  const newestState = () =>
+    page.evaluate(async () => {
+      const registration = await navigator.serviceWorker.getRegistration();
+      return (registration?.installing ?? registration?.waiting ?? navigator.serviceWorker.controller)?.state;
+    });
+  await expect.poll(newestState).toBe('activated');
 }
 
 /** Returns the offline copy as JSON, with the hexadecimal content of its entries decoded. */
