@@ -3,8 +3,9 @@
 
 use crate::common::{Bench, Chain, config, open, request};
 use crate::network::{INTERVAL, ME, Network, certificate, has_lost_it, honest, repair, transfer};
+use crate::savepoints::pruning;
+use outvote_ledger::MemoryBackend;
 use outvote_ledger::state::MAX_SNAPSHOTS;
-use outvote_ledger::{ExecutorConfig, MemoryBackend};
 use outvote_types::{CheckpointCertificate, Data, Digest, Fetch, Sequence};
 
 /// The last checkpoint that becomes stable in time.
@@ -57,17 +58,12 @@ fn a_checkpoint_is_served_until_a_later_one_is_stable_in_time() {
     assert_eq!(source.executor.snapshots()[0].sequence(), timely.sequence, "the old snapshot is freed");
 }
 
-/// Returns a replica whose peers could not rebuild its state from its blocks alone.
-fn without_full_history() -> Bench {
-    Bench::with(ExecutorConfig { restarts_at_checkpoint: true, ..config(INTERVAL) })
-}
-
 // C16
 #[test]
 fn any_checkpoint_can_be_served_as_the_first_stable_one() {
     let count = 2 * MAX_SNAPSHOTS;
     for chosen in 0..count {
-        let mut source = without_full_history();
+        let mut source = Bench::with(pruning());
         let late = withhold(&mut source, count).swap_remove(chosen);
         source.executor.on_stable(&late);
         assert_eq!(served(&source), Some(late.sequence));
@@ -88,7 +84,7 @@ fn a_replica_with_all_blocks_keeps_few_snapshots() {
 // C17
 #[test]
 fn a_gossiped_checkpoint_is_served_until_consensus_has_a_stable_one() {
-    let mut source = without_full_history();
+    let mut source = Bench::with(pruning());
     let certificates = withhold(&mut source, 3);
     let offer = |source: &Bench, gossiped: &CheckpointCertificate| match source.executor.serve_copy(
         &Fetch::Manifest { replica: ME },
@@ -108,10 +104,9 @@ fn a_gossiped_checkpoint_is_served_until_consensus_has_a_stable_one() {
 // C15, C16: the votes from before a restart can still complete a certificate.
 #[test]
 fn a_restart_recreates_the_snapshots_of_unstable_checkpoints() {
-    let mut source = without_full_history();
+    let mut source = Bench::with(pruning());
     let late = withhold(&mut source, 2 * MAX_SNAPSHOTS).swap_remove(3);
-    source.executor =
-        open(&source.backend, ExecutorConfig { restarts_at_checkpoint: true, ..config(INTERVAL) });
+    source.executor = open(&source.backend, pruning());
     // Replay the same blocks.
     source.chain = Chain::new();
     for nonce in 1..=source.executor.executed().0 {

@@ -8,7 +8,7 @@ use outvote_ledger::{Archive, Executor, ExecutorConfig, Input, Ledger, LedgerCon
 use outvote_types::{Instant, Mode, OrderedBlock, Quorum, ReplicaId, Sequence, ToLedger};
 use std::sync::Arc;
 
-fn pruning() -> ExecutorConfig {
+pub(crate) fn pruning() -> ExecutorConfig {
     ExecutorConfig { restarts_at_checkpoint: true, ..config(INTERVAL) }
 }
 
