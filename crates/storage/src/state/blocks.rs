@@ -7,7 +7,8 @@
 //! The file starts with a header page. Each following group has a page of checksums and then its
 //! [`GROUP`] blocks, which keeps blocks page-aligned. A checksum is updated in place within one
 //! disk sector. redb's first page has no checksum here, because redb updates parts of it in place
-//! and protects its root pointers itself.
+//! and checksums its root pointers itself. The page and region sizes on that page have no checksum
+//! at all, so they are compared with their known values.
 
 use redb::{BackendError, StorageBackend};
 use std::io;
@@ -25,6 +26,16 @@ const TAG: [u8; 4] = *b"blk1";
 const START: &[u8] = b"outvote state, blocks with checksums, 1\n";
 /// redb's own magic bytes. A file that starts with them predates block checksums.
 const REDB_MAGIC: &[u8] = b"redb";
+/// The offset of the file format version in redb's header.
+const REDB_VERSION_OFFSET: usize = 64;
+/// The redb file format that [`REDB_SIZES`] applies to.
+const REDB_VERSION: u8 = 3;
+/// The byte range of three fields in redb's header: the page size, and the numbers of header pages
+/// and data pages per region. redb divides its file into regions of 4 GiB.
+const REDB_SIZES_RANGE: Range<usize> = 12..24;
+/// The values that redb writes to [`REDB_SIZES_RANGE`] when it creates a file, and never changes.
+/// If a new version of redb has other defaults, both sets of values must be accepted.
+const REDB_SIZES: [[u8; 4]; 3] = [4096u32.to_le_bytes(), 0u32.to_le_bytes(), (1u32 << 20).to_le_bytes()];
 /// The error message of [`ChecksummedBlocks::open`] for a file without block checksums. `Guard`
 /// recognises it.
 pub(crate) const NO_CHECKSUMS: &str = "a state file without block checksums";
@@ -105,6 +116,9 @@ impl<B: StorageBackend> ChecksummedBlocks<B> {
                 if number > 0 && !is_sealed {
                     return Err(damaged(format!("{BLOCK_PREFIX}{number} has the wrong checksum")));
                 }
+                if number == 0 && has_wrong_sizes(content) {
+                    return Err(damaged(format!("{BLOCK_PREFIX}0 has a wrong page or region size")));
+                }
             }
         }
         Ok(())
@@ -118,6 +132,14 @@ impl<B: StorageBackend> ChecksummedBlocks<B> {
             if is_gone { damaged(format!("{BLOCK_PREFIX}{block} cannot be read: {error}")) } else { error }
         })
     }
+}
+
+/// Returns true if the sizes in redb's first page are corrupt, which could make redb panic. redb
+/// itself rejects a page without its magic bytes or in another format, before it uses the sizes.
+fn has_wrong_sizes(first_page: &[u8]) -> bool {
+    first_page.starts_with(REDB_MAGIC)
+        && first_page[REDB_VERSION_OFFSET] == REDB_VERSION
+        && first_page[REDB_SIZES_RANGE] != *REDB_SIZES.as_flattened()
 }
 
 /// Splits `length` bytes of blocks from `first` on at group boundaries. Yields each part's first

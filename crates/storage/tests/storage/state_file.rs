@@ -11,6 +11,13 @@ const ROWS: u16 = 20_000;
 /// What each row holds in the end.
 const VALUE: [u8; 100] = [2; 100];
 
+// The offsets of fields in redb's header, which is block 0.
+const FLAGS: usize = 9;
+const PAGE_SIZE: usize = 12;
+const REGION_HEADER_PAGES: usize = 16;
+const REGION_DATA_PAGES: usize = 20;
+const FORMAT_VERSIONS: [usize; 2] = [64, 192];
+
 /// Options of a database that counts as large: nothing is looked at before it is read.
 fn large() -> StateOptions {
     StateOptions { check_max_bytes: 0, ..StateOptions::default() }
@@ -185,6 +192,52 @@ fn a_file_that_is_cut_short_is_damaged_wherever_it_ends() {
         let _ = std::fs::remove_file(suspect(&path));
         assert!(is_found(&path, &format!("{length} bytes")), "{length} bytes");
     }
+}
+
+// Faults: F-M10
+#[test]
+fn corrupt_sizes_in_the_database_header_are_reported_until_the_file_is_restored() {
+    const RECOVERY_REQUIRED: u8 = 2;
+    let folder = tempfile::tempdir().unwrap();
+    let path = filled(folder.path());
+    let intact = std::fs::read(&path).unwrap();
+    // Without the check, 2 pages per region make redb panic, and half the right number goes unnoticed.
+    let cases =
+        [(PAGE_SIZE, 512u32), (REGION_HEADER_PAGES, 1), (REGION_DATA_PAGES, 2), (REGION_DATA_PAGES, 1 << 19)];
+    for (offset, value) in cases {
+        for flags in [0, RECOVERY_REQUIRED] {
+            let mut corrupt = intact.clone();
+            let header = &mut corrupt[place(0)];
+            header[FLAGS] |= flags;
+            header[offset..offset + 4].copy_from_slice(&value.to_le_bytes());
+            std::fs::write(&path, corrupt).unwrap();
+            let _ = std::fs::remove_file(suspect(&path));
+            let case = format!("{value} at offset {offset} with flags {flags}");
+            let error = found_in(&path, &case).unwrap_or_default();
+            assert!(error.contains("block 0 has a wrong page or region size"), "{case}: {error}");
+        }
+    }
+    assert!(suspect(&path).exists());
+    std::fs::write(&path, intact).unwrap();
+    assert!(!is_found(&path, "the restored file") && !suspect(&path).exists());
+}
+
+// Faults: F-M10
+#[test]
+fn a_newer_format_with_other_sizes_is_not_reported_as_damage() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = filled(folder.path());
+    let mut newer = std::fs::read(&path).unwrap();
+    let header = &mut newer[place(0)];
+    for offset in FORMAT_VERSIONS {
+        header[offset] += 1;
+    }
+    header[REGION_DATA_PAGES..REGION_DATA_PAGES + 4].copy_from_slice(&(1u32 << 19).to_le_bytes());
+    std::fs::write(&path, &newer).unwrap();
+    let error = StateStore::open(&path, large()).unwrap_err();
+    assert!(matches!(error, StorageError::OtherFormat { .. }), "{error}");
+    assert!(!suspect(&path).exists());
+    assert!(std::fs::read(&path).unwrap() == newer, "the file was changed");
 }
 
 // Faults: F-M10
