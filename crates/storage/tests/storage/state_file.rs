@@ -201,7 +201,8 @@ fn corrupt_sizes_in_the_database_header_are_reported_until_the_file_is_restored(
     let folder = tempfile::tempdir().unwrap();
     let path = filled(folder.path());
     let intact = std::fs::read(&path).unwrap();
-    // Without the check, 2 pages per region make redb panic, and half the right number goes unnoticed.
+    // Without the check, 2 pages per region make redb panic, and half the right number of pages
+    // goes unnoticed.
     let cases =
         [(PAGE_SIZE, 512u32), (REGION_HEADER_PAGES, 1), (REGION_DATA_PAGES, 2), (REGION_DATA_PAGES, 1 << 19)];
     for (offset, value) in cases {
