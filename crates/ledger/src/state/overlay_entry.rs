@@ -28,8 +28,6 @@ pub(crate) struct OverlayEntry {
     pub(crate) is_written: bool,
     /// Whether the entry is queued in [`Change::unfolded`].
     pub(crate) is_listed: bool,
-    /// Whether the entry has been written again since it was queued.
-    pub(crate) is_busy: bool,
     /// The key's bucket.
     pub(crate) bucket: u8,
 }
@@ -39,9 +37,9 @@ impl OverlayEntry {
     pub(crate) fn of(key: &Key, current: Option<Value>) -> Self {
         let stored = FormerValue::of(key, current.as_ref());
         let (folded, bucket) = (stored.clone(), bucket_of(key));
-        let (is_written, is_listed, is_busy) = (false, false, false);
+        let (is_written, is_listed) = (false, false);
         let (seed, element) = (None, None);
-        Self { current, folded, seed, element, stored, is_written, is_listed, is_busy, bucket }
+        Self { current, folded, seed, element, stored, is_written, is_listed, bucket }
     }
 
     /// Returns the entry's approximate memory use in bytes.
@@ -56,13 +54,13 @@ impl OverlayEntry {
 pub(crate) struct Change {
     /// The total size of the written entries in bytes.
     pub(crate) bytes: usize,
-    /// The entries whose current value may be missing from the bucket hashes, oldest first. Each is
-    /// given as the write count at which it was queued and its position in the overlay.
-    pub(crate) unfolded: VecDeque<(u64, usize)>,
+    /// The overlay positions of the entries whose current value may be missing from the bucket
+    /// hashes, oldest first.
+    pub(crate) unfolded: VecDeque<usize>,
     /// The overlay positions of the written entries.
     pub(crate) written: Vec<usize>,
-    /// The number of writes since the last flush.
-    pub(crate) writes: u64,
+    /// The number of writes since the last block or flush.
+    pub(crate) writes: usize,
     /// The key ranges that are known to be empty. They remain valid across flushes.
     pub(crate) empty_ranges: DeletedRanges,
 }
@@ -79,10 +77,9 @@ impl Change {
             self.empty_ranges.fill(key);
         }
         self.writes += 1;
-        entry.is_busy = entry.is_listed;
         if !entry.is_listed {
             entry.is_listed = true;
-            self.unfolded.push_back((self.writes, at));
+            self.unfolded.push_back(at);
         }
         let counted = if std::mem::replace(&mut entry.is_written, true) {
             entry.bytes(key)
@@ -100,8 +97,7 @@ impl Change {
     /// flush are now gone entirely.
     pub(crate) fn follow(&mut self, moved: &[usize]) {
         self.empty_ranges.clear();
-        let listed = self.unfolded.iter_mut().map(|(_, at)| at);
-        for at in listed.chain(&mut self.written) {
+        for at in self.unfolded.iter_mut().chain(&mut self.written) {
             *at = moved.get(*at).copied().unwrap_or(*at);
         }
     }

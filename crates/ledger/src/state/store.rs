@@ -32,15 +32,13 @@ const KEPT_BYTES_MAX: usize = 16 << 20;
 const SPARSE: usize = 16;
 /// Up to this many written entries always count as sparse.
 const FEW: usize = 64;
-/// A written key is added to its bucket's hash once it has stayed unchanged for this many other
-/// writes. Hashing all keys at the flush would pause execution for a tenth of a second. This way,
-/// the flush only hashes the keys from the last `2 * RESTS_WRITES` writes or so, and a frequently
-/// written key is not hashed on every write. The age is measured in writes because a block may have
-/// one write or thousands.
-const IDLE_WRITES: u64 = 1 << 15;
 /// The number of keys that can be hashed in a few milliseconds, which is the longest acceptable
 /// pause between two blocks or at a flush.
 const SUMMED_MAX: usize = 1 << 12;
+/// The number of keys that are hashed after each of the last blocks before a checkpoint, however
+/// small those blocks are. This takes less than a millisecond.
+const SUMMED_MIN: usize = 1 << 8;
+
 /// The state: the backend, the overlay of recent writes, and the digest.
 pub(crate) struct Store {
     backend: Box<dyn Backend>,
@@ -52,6 +50,8 @@ pub(crate) struct Store {
     /// eviction.
     kept_bytes: usize,
     change: Change,
+    /// The number of writes in the last block.
+    last_block_writes: usize,
     buckets: Buckets,
     /// The buckets whose hash differs from the one stored in the backend.
     changed: BucketSet,
@@ -81,6 +81,7 @@ impl Store {
             overlay,
             kept_bytes,
             change,
+            last_block_writes: 0,
             buckets,
             changed,
             memo,
@@ -213,34 +214,36 @@ impl Store {
     /// Brings all bucket hashes up to date. A key is hashed only once, however often it was written
     /// since the last call.
     fn fold(&mut self) {
-        self.fold_listed_before(u64::MAX, usize::MAX);
+        self.fold_oldest(usize::MAX);
     }
 
     /// Hashes some of the pending keys, oldest first. Returns true if few remain.
     pub(crate) fn fold_some(&mut self) -> bool {
         let surplus = self.change.unfolded.len().saturating_sub(SUMMED_MAX);
-        self.fold_listed_before(u64::MAX, surplus.min(SUMMED_MAX));
+        self.fold_oldest(surplus.min(SUMMED_MAX));
         surplus <= SUMMED_MAX
     }
 
-    /// Hashes the keys that have not been written for a while, which leaves less work for the next
-    /// flush. Called after each block.
-    pub(crate) fn end_block(&mut self) {
-        self.undo.end_block();
-        self.fold_listed_before(self.change.writes.saturating_sub(IDLE_WRITES), usize::MAX);
+    /// Hashes a portion of the pending keys if the `blocks_left` blocks until the next checkpoint
+    /// could not hash them all. Hashing starts as late as possible, because a key that is written
+    /// afterwards must be hashed again.
+    pub(crate) fn fold_for_checkpoint(&mut self, blocks_left: usize) {
+        // Each block may add as many keys as the last one wrote, so hash twice that many.
+        let portion = SUMMED_MIN + 2 * self.last_block_writes;
+        let surplus = self.change.unfolded.len().saturating_sub(portion.saturating_mul(blocks_left));
+        self.fold_oldest(surplus.min(portion));
     }
 
-    fn fold_listed_before(&mut self, writes: u64, keys_max: usize) {
+    /// Called after each block.
+    pub(crate) fn end_block(&mut self) {
+        self.undo.end_block();
+        self.last_block_writes = std::mem::take(&mut self.change.writes);
+    }
+
+    fn fold_oldest(&mut self, keys_max: usize) {
         for _ in 0..keys_max {
-            let next = self.change.unfolded.pop_front_if(|(listed, _)| *listed < writes);
-            let Some((_, at)) = next else { return };
+            let Some(at) = self.change.unfolded.pop_front() else { return };
             let Some((key, entry)) = self.overlay.at(at) else { continue };
-            let is_all = writes > self.change.writes;
-            if std::mem::take(&mut entry.is_busy) && !is_all {
-                // The key was written again recently, so requeue it and check again later.
-                self.change.unfolded.push_back((self.change.writes, at));
-                continue;
-            }
             entry.is_listed = false;
             let new = FormerValue::of(key, entry.current.as_ref());
             let old = std::mem::replace(&mut entry.folded, new);

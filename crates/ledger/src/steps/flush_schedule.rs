@@ -1,6 +1,7 @@
-//! Decides when to flush the state, or only the archived blocks. A flush starts when enough data
-//! has accumulated. Flushes are staggered between replicas, and timed so that none is in progress
-//! when a checkpoint is due.
+//! Decides when to flush the state, or only the archived blocks. Between checkpoints, the state is
+//! flushed only if its changes take too much memory or would take too long to replay, because each
+//! flush hashes and writes the frequently changed keys once more. Flushes are staggered between
+//! replicas, and timed so that none is in progress when a checkpoint is due.
 
 use crate::error::ExecutionError;
 use crate::execution::Executor;
@@ -15,20 +16,17 @@ use outvote_types::Sequence;
 /// portion of blocks.
 const FLUSH_BYTES: usize = 8 << 20;
 /// The size of the blocks executed since the last flush is divided by this factor before it is
-/// compared with `FLUSH_BYTES`, so 32 MiB of blocks trigger a flush. Re-executing that much after a
-/// restart takes a fraction of a second.
-const REPLAYED_SHARE: u64 = 4;
-/// The default number of blocks after which a flush starts, however little has changed. This
-/// reduces what is left for the checkpoint, at which all replicas flush simultaneously.
-pub const FLUSH_BLOCKS: u64 = 512;
+/// compared with `FLUSH_BYTES`, so 64 MiB of blocks trigger a flush. By default, a checkpoint comes
+/// first. Re-executing that much after a restart takes about a second.
+const REPLAYED_SHARE: u64 = 8;
+/// The default number of blocks after which a flush starts, however little has changed. It limits
+/// the work of a restart in a cluster whose checkpoints are further apart than by default.
+pub const FLUSH_BLOCKS: u64 = 8192;
 /// The number of bytes of state or of archived blocks that may accumulate while a flush is delayed.
 /// It is delayed while the previous flush is in progress, or while the durable state is a
 /// checkpoint that may soon become stable and get the savepoint (C6). Beyond this limit, execution
 /// waits.
 const WAIT_BYTES: usize = 3 * FLUSH_BYTES;
-/// Hashing for a checkpoint starts this many blocks, or [`FLUSH_BYTES`] of blocks, before it is
-/// due.
-const SUMMED_BLOCKS: u64 = 64;
 
 /// The thresholds at which a flush starts.
 #[derive(Clone, Copy)]
@@ -81,6 +79,7 @@ pub(super) struct FlushSchedule {
     done_before: ExecutedAmount,
     /// The amount executed during the most recent flush that was not for a checkpoint.
     last_flush: ExecutedAmount,
+    last_block_bytes: u64,
 }
 
 impl FlushSchedule {
@@ -100,23 +99,26 @@ impl FlushSchedule {
             done: ExecutedAmount::default(),
             done_before: ExecutedAmount::default(),
             last_flush: ExecutedAmount::default(),
+            last_block_bytes: 0,
         };
         schedule.reset_thresholds();
         schedule
     }
 
     /// Resets the thresholds after a checkpoint, scaled by this replica's position so that the
-    /// replicas' first flushes are staggered.
+    /// replicas' first flushes are staggered. Staggering only ever delays the state's flush, so
+    /// that changes which fit in memory stay there until the next checkpoint.
     fn reset_thresholds(&mut self) {
         let (turn, turns) = self.turns;
         let blocks = self.flush_blocks / turns as u64 * turn as u64;
-        self.at = FlushThresholds { bytes: FLUSH_BYTES / turns * turn, blocks: blocks.max(1) };
-        self.archive_at = self.at.bytes;
+        self.archive_at = FLUSH_BYTES / turns * turn;
+        self.at = FlushThresholds { bytes: FLUSH_BYTES + self.archive_at, blocks: blocks.max(1) };
     }
 
     /// Records an executed block of size `bytes`. At a checkpoint, a flush has started with it.
     pub(super) const fn on_executed(&mut self, bytes: u64, is_checkpoint: bool) {
         self.done = ExecutedAmount { blocks: self.done.blocks + 1, bytes: self.done.bytes + bytes };
+        self.last_block_bytes = bytes;
         if is_checkpoint {
             self.done_before = self.done;
         }
@@ -149,7 +151,9 @@ impl FlushSchedule {
         let is_due = bytes >= at.bytes || blocks >= at.blocks;
         // A flush pauses execution while it hashes the remaining changes, so do part of that
         // hashing after each of the preceding blocks.
-        let is_summed = !(is_due || is_soon(executor.until_checkpoint())) || executor.hash_ahead();
+        let is_summed = !is_due || executor.hash_ahead();
+        let blocks_left = self.blocks_until_checkpoint(executor);
+        executor.store.fold_for_checkpoint(blocks_left);
         let archive_at = if is_settled { self.archive_at } else { WAIT_BYTES };
         let is_archive_due = archived_bytes >= archive_at;
         let has_room = bytes.max(archived_bytes) < WAIT_BYTES;
@@ -194,16 +198,16 @@ impl FlushSchedule {
         ExecutedAmount { blocks: now.blocks - before.blocks, bytes: now.bytes - before.bytes }
     }
 
+    /// Estimates the number of blocks up to and including the next checkpoint's.
+    fn blocks_until_checkpoint(&self, executor: &Executor) -> usize {
+        let (blocks, bytes) = executor.until_checkpoint();
+        usize::try_from(blocks.min(bytes.div_ceil(self.last_block_bytes.max(1)))).unwrap_or(usize::MAX)
+    }
+
     /// Returns true if a flush started now might still be running at the next checkpoint. The
     /// checkpoint would have to wait for it, and flushes everything anyway.
     const fn is_checkpoint_near(&self, executor: &Executor) -> bool {
         let (blocks, bytes) = executor.until_checkpoint();
         blocks <= 2 * self.last_flush.blocks || bytes <= 2 * self.last_flush.bytes
     }
-}
-
-/// Returns true if the given distance to the next checkpoint, in blocks and bytes, is short enough
-/// to start hashing for it.
-const fn is_soon((blocks, bytes): (u64, u64)) -> bool {
-    blocks <= SUMMED_BLOCKS || bytes <= FLUSH_BYTES as u64
 }

@@ -207,14 +207,13 @@ fn many_writes_of_one_key_cost_the_digest_one_element() {
     assert_eq!(many.get("a"), one.get("a"));
 }
 
-// E11: frequently written keys are hashed later than idle ones, and both are hashed before the root
-// is requested.
+// E11: a key is hashed with its last value, however often it was written since the last root.
 #[test]
 fn roots_do_not_depend_on_how_often_a_key_is_written() {
     let (mut seldom, mut always) = (Bench::new(), Bench::new());
     for at in 1..=200u64 {
-        // One key in each block, one in every second, and so on. Beside them so much is written
-        // that the last ones rest for long enough.
+        // One key in each block, one in every second, and so on. Beside them, many keys are
+        // written in every block.
         let some = (1..100).filter(|every| at % every == 0).map(|every| format!("put k{every} {at}"));
         let texts: Vec<String> = some.chain((0..500).map(|one| format!("put b{one} {at}"))).collect();
         let block = seldom.chain.block(vec![request(1, at, &texts)]);

@@ -1,7 +1,7 @@
 //! Tests the whole ledger step by step: its outputs to consensus and to clients, and its state
 //! after a crash.
 
-use crate::common::{Chain, Words, config, request};
+use crate::common::{Bench, Chain, Words, config, request};
 use crate::network::honest;
 use outvote_ledger::steps::FLUSH_BLOCKS;
 use outvote_ledger::{
@@ -27,9 +27,13 @@ struct Node {
 type Outputs = Vec<Output<Rc<str>>>;
 
 fn opened(backend: &MemoryBackend) -> Ledger<Rc<str>> {
+    opened_with(backend, INTERVAL)
+}
+
+fn opened_with(backend: &MemoryBackend, interval: u64) -> Ledger<Rc<str>> {
     let opening = backend.clone();
     let (pending, store) = (opening.pending_blocks(), opening.archive_store());
-    let executor = Executor::open(Box::new(opening), Box::new(Words), config(INTERVAL)).unwrap();
+    let executor = Executor::open(Box::new(opening), Box::new(Words), config(interval)).unwrap();
     let archive = Archive::open(pending, store, executor.executed()).unwrap();
     let (me, quorum) = (ReplicaId(3), Quorum::of(Mode::Byzantine, 4).unwrap());
     let config = LedgerConfig { me, quorum, retain_blocks: 0, flush_blocks: FLUSH_BLOCKS };
@@ -165,6 +169,40 @@ fn a_crash_between_reply_and_flush_does_not_change_the_reply() {
             assert_eq!((kept.id(), kept.result_root), (block.id, *root));
         }
     }
+}
+
+/// Executes a block whose request has these operations, in a ledger and in `straight`.
+fn execute_in_both(node: &mut Node, straight: &mut Bench, texts: &[String]) {
+    let block = straight.chain.block(vec![request(1, node.executed() + 1, texts)]);
+    straight.executor.execute(&block).unwrap();
+    let ordered = OrderedBlock { id: block.header.body.id(), block: block.into(), certificate: None };
+    node.step(ToLedger::Ordered(Arc::new(ordered)));
+    node.step(Input::Tick);
+}
+
+// E11: the state is flushed at checkpoints, and earlier only if its changes take too much memory.
+// Hashing some keys ahead of the checkpoint does not change the root, even if they change again.
+#[test]
+fn changes_that_fit_in_memory_are_flushed_only_at_the_checkpoint() {
+    let backend = MemoryBackend::new();
+    let mut node = Node { ledger: opened_with(&backend, 12), backend, now: Instant(0) };
+    let mut straight = Bench::with(config(12));
+    for at in 1..=12 {
+        assert_eq!(node.ledger.executor().flushed(), Sequence(0), "before block {at}");
+        let texts: Vec<String> = match at {
+            1 => vec!["heap a b c d e f g h i".to_owned()],
+            2..=4 => (0..400).map(|key| format!("put {at}-{key} {at}")).collect(),
+            _ => (0..20).map(|key| format!("put 2-{} {at}", key * at)).collect(),
+        };
+        execute_in_both(&mut node, &mut straight, &texts);
+    }
+    assert_eq!(node.ledger.executor().flushed(), Sequence(12));
+    let root = straight.executor.snapshots()[0].state_root();
+    assert_eq!(node.ledger.executor().snapshots()[0].state_root(), root);
+    let large = ["heap j k l m n o p q r", "heap s t u v w x y z"].map(String::from);
+    execute_in_both(&mut node, &mut straight, &large);
+    node.step(Input::Tick);
+    assert_eq!(node.ledger.executor().flushed(), Sequence(13));
 }
 
 /// Answers of an honest peer to what a ledger asks for; so many of them, if it asks for as many.

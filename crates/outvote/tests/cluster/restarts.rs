@@ -203,7 +203,7 @@ async fn the_first_local_query_after_a_restart_sees_the_replayed_blocks() {
     cluster.stop().await;
 }
 
-// E11: the execution queue takes only 264 blocks at once, and the state is flushed after 512.
+// E11: the execution queue takes only 264 blocks at once, and no checkpoint flushes the state.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_local_query_does_not_overtake_a_replay_that_is_longer_than_the_execution_queue() {
     const BLOCKS: u64 = 300;
