@@ -117,6 +117,19 @@ impl ArchivedBlock {
         Self { ordered, result_root, results, bytes, tree, queries: None }
     }
 
+    /// Decodes a block, and calls `read_results` to decode its results.
+    pub(super) fn read_with<R: Read>(
+        reader: &mut R,
+        read_results: impl FnOnce(&mut R) -> Result<Vec<ArchivedResult>>,
+    ) -> Result<Self> {
+        let id = Digest::deserialize_reader(reader)?;
+        let block = Block::deserialize_reader(reader)?;
+        // Certificates are stored in a separate table, because one may arrive after its block.
+        let ordered = Arc::new(OrderedBlock { id, block: block.into(), certificate: None });
+        let result_root = Digest::deserialize_reader(reader)?;
+        Ok(Self::of(ordered, result_root, read_results(reader)?, OnceLock::new()))
+    }
+
     /// Decodes only the block from an encoded `ArchivedBlock`, and skips the results.
     pub(super) fn ordered_in(mut bytes: &[u8]) -> Result<Block> {
         Digest::deserialize(&mut bytes)?;
@@ -181,11 +194,6 @@ impl BorshSerialize for ArchivedBlock {
 
 impl BorshDeserialize for ArchivedBlock {
     fn deserialize_reader<R: Read>(reader: &mut R) -> Result<Self> {
-        let id = Digest::deserialize_reader(reader)?;
-        let block = Block::deserialize_reader(reader)?;
-        // Certificates are stored in a separate table, because one may arrive after its block.
-        let ordered = Arc::new(OrderedBlock { id, block: block.into(), certificate: None });
-        let result_root = Digest::deserialize_reader(reader)?;
-        Ok(Self::of(ordered, result_root, Vec::deserialize_reader(reader)?, OnceLock::new()))
+        Self::read_with(reader, Vec::deserialize_reader)
     }
 }

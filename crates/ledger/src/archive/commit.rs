@@ -3,8 +3,9 @@
 use super::block::ArchivedBlock;
 use super::finished::FinishedRequests;
 use super::retention::PruneBounds;
-use super::{CERTIFICATES, FLOOR, FLOOR_KEY, IDS, Row, key, rows};
-use outvote_types::codec::encode_into;
+use super::{CERTIFICATES, FLOOR, FLOOR_KEY, IDS, Row, key, rows, stored};
+use crate::execution::COMPACT_FORMAT;
+use crate::state::layout;
 use outvote_types::{Certificate, Sequence, encode};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -29,6 +30,14 @@ impl ArchiveCommit {
         self.bytes
     }
 
+    /// Returns a key and a value that must be written to the state together with these blocks, if
+    /// older programs cannot read them. Those programs then refuse to open the database.
+    #[must_use]
+    pub fn format_row(&self) -> Option<(&'static [u8], Vec<u8>)> {
+        let is_compact = self.blocks.iter().any(|block| stored::is_compact(block));
+        is_compact.then(|| (layout::FORMAT, encode(&COMPACT_FORMAT)))
+    }
+
     /// Calls `change` with the table, key and new value of each change, where `None` is a deletion.
     /// If a key changes several times, the last change wins.
     ///
@@ -41,7 +50,7 @@ impl ArchiveCommit {
         for block in &self.blocks {
             let sequence = block.sequence();
             let mut set = |table, key: &[u8], value: &[u8]| change(table, key, Some(value));
-            rows::write(sequence, &mut room, |bytes| encode_into(&**block, bytes), &mut set);
+            rows::write(sequence, &mut room, |bytes| stored::write(block, bytes), &mut set);
             set(IDS, &block.id().0, &key(sequence));
         }
         let mut rows = Vec::new();

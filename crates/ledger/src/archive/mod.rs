@@ -16,6 +16,7 @@ mod retention;
 mod rows;
 mod serving;
 mod store;
+mod stored;
 mod withheld;
 
 pub use block::{ArchivedBlock, ArchivedResult};
@@ -29,6 +30,7 @@ use borsh::BorshDeserialize;
 use outvote_types::{Block, Certificate, Digest, Nonce, PublicKey, Sequence, decode};
 use retention::PruneBounds;
 use std::sync::Arc;
+use stored::StoredBlock;
 
 const BLOCKS: &str = "blocks";
 const PARTS: &str = "parts";
@@ -192,7 +194,7 @@ impl Archive {
     pub fn block(&self, sequence: Sequence) -> Result<Option<Arc<ArchivedBlock>>, ExecutionError> {
         Ok(match self.find(sequence)? {
             Some(BlockLocation::Waiting(block)) => Some(block),
-            Some(BlockLocation::Stored(bytes)) => Some(Arc::new(decoded(BLOCKS, &bytes)?)),
+            Some(BlockLocation::Stored(bytes)) => Some(Arc::new(decoded::<StoredBlock>(BLOCKS, &bytes)?.0)),
             None => None,
         })
     }

@@ -1,6 +1,6 @@
 //! Deletes pruned blocks from the database, a portion with each commit.
 
-use super::block::ArchivedBlock;
+use super::stored::StoredBlock;
 use super::{
     ArchiveSnapshot, ArchiveStore, BLOCKS, CERTIFICATES, IDS, PAGE_ROWS, REQUESTS, Row, finished, key, place,
     rows,
@@ -89,7 +89,7 @@ fn forget(
     changes.push((CERTIFICATES, key(sequence).into(), None));
     // Delete an undecodable block too. Its index entries stay behind, but lookups through them
     // correctly find nothing.
-    let Ok(block) = decode::<ArchivedBlock>(&bytes) else { return Ok(bytes.len()) };
+    let Ok(StoredBlock(block)) = decode(&bytes) else { return Ok(bytes.len()) };
     // Also delete a malformed index entry, which points to no block.
     if now.get(IDS, &block.id().0)?.is_some_and(|at| at.len() != 8 || at == key(sequence)) {
         changes.push((IDS, block.id().0.into(), None));

@@ -24,4 +24,4 @@ pub use outvote_application::{Application, Context};
 pub use sandbox::Sandbox;
 pub use session::SessionState;
 
-pub(crate) use executor::{Executed, FORMAT};
+pub(crate) use executor::{COMPACT_FORMAT, Executed, FORMAT};

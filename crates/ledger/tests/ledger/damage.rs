@@ -134,15 +134,25 @@ fn a_session_with_impossible_counters_is_treated_as_corrupt() {
 fn an_unsupported_state_format_is_rejected_with_a_fix_and_left_unchanged() {
     // Where an older one is taken away everywhere, nobody has the state any more.
     let older = "move data/state.redb away on one replica at a time";
-    for (format, cure) in [(4u32, "newer program"), (u32::MAX, "newer program"), (2, older)] {
+    for (format, cure) in [(5u32, "newer program"), (u32::MAX, "newer program"), (2, older)] {
         let bench = used();
         put(&bench.backend, FORMAT, Some(&encode(&format)));
         let before = all(&bench.backend);
         let error = open(&bench).err().unwrap();
-        assert_eq!(error, ExecutionError::NewerFormat { found: format, known: 3 });
+        assert_eq!(error, ExecutionError::NewerFormat { found: format, known: 4 });
         let text = error.to_string();
         assert!(text.contains(&format!("format {format}")) && text.contains(cure), "{text}");
         assert!(all(&bench.backend) == before, "a refused start writes nothing");
+    }
+}
+
+#[test]
+fn a_state_opens_with_or_without_compact_blocks() {
+    for format in [3u32, 4] {
+        let bench = used();
+        put(&bench.backend, FORMAT, Some(&encode(&format)));
+        let before = all(&bench.backend);
+        assert!(open(&bench).is_ok() && all(&bench.backend) == before, "format {format}");
     }
 }
 

@@ -145,6 +145,9 @@ impl Commit<StateStore> for Changes {
         }
         let add_blocks = |batch: &mut Batch<'_>| {
             self.archived.write(|table, key, value| batch.add(Change { table, key, value }));
+            if let Some((key, value)) = self.archived.format_row() {
+                batch.add(Change { table: STATE, key, value: Some(&value) });
+            }
         };
         let add_state = |batch: &mut Batch<'_>| {
             let rows = self.writes.rows().map(|(key, value)| Change { table: STATE, key, value });

@@ -7,7 +7,7 @@ use outvote_node::probes::{TestArchive, archive_store};
 use outvote_storage::{Change, StateOptions, StateReader, StateStore};
 use outvote_types::{
     Answer, BatchRef, Block, BoundedVec, Certificate, Data, Digest, Fetch, Nonce, Phase, PublicKey,
-    ReplicaId, ResultKind, ResultLeaf, Sequence,
+    ReplicaId, ResultKind, ResultLeaf, Sequence, encode,
 };
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
@@ -180,6 +180,64 @@ fn a_deferred_request_of_a_new_session_is_not_recorded_as_finished() {
     archive.add(block(1), None, results);
     let ended = [1, 2].map(|nonce| archive.archive.executed_at(&session, Nonce(nonce)).unwrap());
     assert_eq!(ended, [None, Some(Sequence(1))]);
+}
+
+/// Returns the results of two requests, some of which differ from their predecessor in each field.
+fn varied_results(operations: u32) -> Vec<ExecutedOperation> {
+    let result = |nonce: u8, index: u32| {
+        let answer = if index % 7 < 6 { Answer::done(vec![1]) } else { Answer::refused("no", "no") };
+        let kind = if index % 7 < 6 { ResultKind::Applied } else { ResultKind::Refused };
+        ExecutedOperation {
+            session: PublicKey([1; 32]),
+            nonce: Nonce(nonce.into()),
+            leaf: ResultLeaf { request: Digest([nonce; 32]), index, kind, answer: answer.digest() },
+            answer,
+            author: PublicKey([u8::from(index % 11 == 6); 32]),
+            query: false,
+            ordered_at: Sequence(u64::from(index == 40)),
+            held_payload: (20..23).contains(&index).then(outvote_types::Blob::default),
+        }
+    };
+    (1..=2).flat_map(|nonce| (0..operations).map(move |index| result(nonce, index))).collect()
+}
+
+// E11: older programs can read a database until it has a compact block, and refuse it from then on.
+#[test]
+fn the_results_of_long_requests_are_stored_compactly_and_read_back_unchanged() {
+    let store = store();
+    let reader = store.reader();
+    let (tables, mut archive) = (archive_store(reader.clone()), TestArchive::open(store).unwrap());
+    for (at, operations, format) in [(1, 1, None), (2, 16, None), (3, 100, Some(encode(&4u32)))] {
+        archive.add(block(at), None, varied_results(operations));
+        let added = archive.archive.block(Sequence(at)).unwrap().unwrap();
+        archive.flush(Writes::default()).unwrap();
+        let (plain, stored) = (encode(&*added), read_rows(&*tables, Sequence(at)).unwrap().unwrap());
+        assert!(if format.is_some() { stored.len() < plain.len() / 4 } else { stored == plain });
+        assert_eq!(reader.get("state", b"\x00mformat").unwrap(), format);
+        assert_eq!(encode(&*archive.archive.block(Sequence(at)).unwrap().unwrap()), plain);
+    }
+    archive.archive.give_up(Sequence(4));
+    archive.flush(Writes::default()).unwrap();
+    assert_eq!(ended_at(&*tables, &PublicKey([1; 32]), Nonce(2)).unwrap(), None);
+}
+
+// B4: a compact block that this program would never write is reported as damage.
+#[test]
+fn a_malformed_compact_block_is_reported() {
+    let first = store();
+    let (tables, mut archive) = (archive_store(first.reader()), TestArchive::open(first).unwrap());
+    archive.add(block(1), None, varied_results(20));
+    archive.flush(Writes::default()).unwrap();
+    let good = read_rows(&*tables, Sequence(1)).unwrap().unwrap();
+    let first_tag = encode(&(Digest::ZERO, block(1), Digest::ZERO, 0u32, 0u32)).len();
+    let tagged = |tag| [&good[..first_tag], &[tag], &good[first_tag + 1..]].concat();
+    assert_eq!(tagged(4), good);
+    for bad in [good[..good.len() - 1].to_vec(), [&good[..], &[0]].concat(), tagged(0), tagged(5)] {
+        let mut store = store();
+        commit(&mut store, &block_rows(Sequence(1), &bad));
+        let error = TestArchive::open(store).unwrap().archive.block(Sequence(1)).unwrap_err();
+        assert!(error.to_string().contains("table blocks is damaged"), "{error}");
+    }
 }
 
 // A block has many rows. One commit deletes them while another thread may be reading them one by
