@@ -5,10 +5,13 @@ use super::{ArchiveSnapshot, BLOCKS, PARTS, Row, key};
 use crate::error::ExecutionError;
 use outvote_types::Sequence;
 
-/// Maximum number of block bytes per row, chosen to fit in 16 KiB together with the row's overhead.
+/// Maximum number of block bytes in a small row, which fits in 16 KiB together with its overhead.
 /// The database rounds a large value up to a power of two, so a 34 KB block in a single row would
 /// occupy and write 64 KiB.
 const ROW_BYTES_MAX: usize = 16_000;
+/// The number of bytes in a large row, which fits in 64 KiB. Each row costs an update of the tree
+/// and two system calls, so a long block is stored in large rows as far as it fills them.
+const LARGE_ROW_BYTES: usize = 65_000;
 /// The size of the first row's prefix, which holds the number of further rows.
 const COUNT_BYTES: usize = 4;
 
@@ -29,8 +32,9 @@ pub(super) fn write(
     encode(room);
     let first_ends = room.len().min(COUNT_BYTES + ROW_BYTES_MAX);
     let (first, rest) = room.split_at_mut(first_ends);
-    let parts = rest.chunks(ROW_BYTES_MAX);
-    let more = u32::try_from(parts.len()).unwrap_or(u32::MAX);
+    let (large, small) = rest.split_at(rest.len() - rest.len() % LARGE_ROW_BYTES);
+    let parts = large.chunks(LARGE_ROW_BYTES).chain(small.chunks(ROW_BYTES_MAX));
+    let more = u32::try_from(parts.clone().count()).unwrap_or(u32::MAX);
     first[..COUNT_BYTES].copy_from_slice(&more.to_le_bytes());
     show(BLOCKS, &key(sequence), first);
     for (part, number) in parts.zip(0u32..) {

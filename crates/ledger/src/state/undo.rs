@@ -10,40 +10,50 @@ const WRITES_KEPT_MAX: usize = 1 << 12;
 
 /// The size of a CPU cache line in bytes.
 const LINE_BYTES: usize = 64;
-/// Maximum number of cache lines of a value to prefetch before overwriting it.
-const FETCHED_LINES_MAX: usize = 16;
+/// Maximum size of a value whose allocation is reused.
+const REUSED_BYTES_MAX: usize = 2048;
+/// The number of overwritten values that are prefetched together, so that the CPU waits for all of
+/// them at once.
+const FETCHED_TOGETHER: usize = 16;
 
 /// The undo log of one operation.
 #[derive(Default)]
 pub(crate) struct UndoLog {
     /// The overlay position and previous value for each write, in the order of the writes.
     pub(crate) writes: Vec<(usize, Option<Value>)>,
-    /// An overwritten value whose allocation can be reused if nothing else references it.
-    spare: Option<Value>,
+    /// The overwritten values that have not been prefetched yet.
+    overwritten: Vec<Value>,
+    /// Prefetched values whose allocations can be reused if nothing else references them.
+    spares: Vec<Value>,
 }
 
 impl UndoLog {
-    /// Discards the log, which makes the operation's writes final. The next operation reuses the
-    /// allocation.
+    /// Discards the log, which makes the operation's writes final. Later operations reuse the
+    /// allocations.
     pub(crate) fn clear(&mut self) {
-        self.spare = self.writes.pop().and_then(|(_, before)| before);
-        self.writes.clear();
-        self.writes.shrink_to(WRITES_KEPT_MAX);
-        if let Some(spare) = &self.spare {
-            fetch(spare);
+        while let Some((_, before)) = self.writes.pop() {
+            let Some(before) = before.filter(|before| before.len() <= REUSED_BYTES_MAX) else { continue };
+            self.overwritten.push(before);
+            if self.overwritten.len() == FETCHED_TOGETHER {
+                fetch(&self.overwritten);
+                self.spares.clear();
+                std::mem::swap(&mut self.spares, &mut self.overwritten);
+            }
         }
+        self.writes.shrink_to(WRITES_KEPT_MAX);
     }
 
-    /// Frees the spare value at the end of a block, because the next block may be a long time away.
+    /// Frees the spare values at the end of a block, because the next block may be far away.
     pub(crate) fn end_block(&mut self) {
-        self.spare = None;
+        self.overwritten.clear();
+        self.spares.clear();
     }
 
-    /// Returns a `Value` that contains `bytes`, reusing the spare allocation if it has the same
+    /// Returns a `Value` that contains `bytes`, reusing a spare allocation if it has the same
     /// length, as it often does. Freeing the old value would touch its memory anyway, and a new
     /// allocation would be just as cold in the CPU cache.
     pub(crate) fn value(&mut self, bytes: &[u8]) -> Value {
-        if let Some(mut spare) = self.spare.take()
+        if let Some(mut spare) = self.spares.pop()
             && spare.len() == bytes.len()
             && let Some(place) = Arc::get_mut(&mut spare)
         {
@@ -54,10 +64,11 @@ impl UndoLog {
     }
 }
 
-/// Prefetches a value by reading one byte from each cache line. The value was written long ago, and
-/// the CPU can load it while doing other work. Otherwise the reference count check and the
-/// overwrite in `UndoLog::value` would stall.
-fn fetch(value: &Value) {
-    let lines = value.iter().step_by(LINE_BYTES).take(FETCHED_LINES_MAX);
-    black_box((Arc::strong_count(value), lines.fold(0, |all, byte| all ^ byte)));
+/// Prefetches values by reading one byte from each cache line. They were written long ago, so the
+/// reference count check and the overwrite in `UndoLog::value` would otherwise stall for each.
+fn fetch(values: &[Value]) {
+    // Read the reference counts first. That loop is short enough for all its loads to overlap.
+    black_box(values.iter().fold(0, |all, value| all ^ Arc::strong_count(value)));
+    let line_ends = |value: &Value| value.chunks(LINE_BYTES).fold(0, |all, line| all ^ line[line.len() - 1]);
+    black_box(values.iter().fold(0, |all, value| all ^ line_ends(value)));
 }

@@ -1,6 +1,6 @@
 //! Builds one atomic commit to the state database.
 
-use super::error_guard::{CHECKSUM_BYTES, checksum};
+use super::error_guard::checksum;
 use super::{Change, KEY_MAX_BYTES, Table, VALUE_MAX_BYTES, check_size};
 use crate::error::StorageError;
 use redb::{Database, Durability, TableHandle as _, WriteTransaction};
@@ -16,6 +16,8 @@ pub struct Batch<'commit> {
     /// The tables opened so far.
     tables: Vec<redb::Table<'commit, &'static [u8], &'static [u8]>>,
     applied: Applied,
+    /// A reusable buffer for a value and its checksum.
+    stored: Vec<u8>,
 }
 
 impl Batch<'_> {
@@ -42,10 +44,11 @@ impl Batch<'_> {
         let table = &mut self.tables[at];
         match value {
             Some(value) => {
-                let mut stored = table.insert_reserve(key, value.len() + CHECKSUM_BYTES)?;
-                let (head, tail) = stored.as_mut().split_at_mut(value.len());
-                head.copy_from_slice(value);
-                tail.copy_from_slice(&checksum(name, key, value));
+                // `insert_reserve` would allocate, clear and copy a placeholder for each value.
+                self.stored.clear();
+                self.stored.extend_from_slice(value);
+                self.stored.extend_from_slice(&checksum(name, key, value));
+                table.insert(key, &self.stored[..])?;
             }
             None => drop(table.remove(key)?),
         }
@@ -69,7 +72,8 @@ pub(super) fn write(database: &Database, add: impl FnOnce(&mut Batch<'_>)) -> Ap
     transaction.set_durability(Durability::Immediate)?;
     // With quick repair, opening after a crash does not have to scan the whole file.
     transaction.set_quick_repair(true);
-    let mut batch = Batch { transaction: &transaction, tables: Vec::new(), applied: Ok(Ok(())) };
+    let mut batch =
+        Batch { transaction: &transaction, tables: Vec::new(), applied: Ok(Ok(())), stored: Vec::new() };
     add(&mut batch);
     let applied = batch.end()?;
     if applied.is_ok() {

@@ -10,7 +10,7 @@ use super::blocks::{BLOCK_PREFIX, NO_CHECKSUMS};
 use crate::error::StorageError;
 
 /// The size of the checksum at the end of each stored value.
-pub(crate) const CHECKSUM_BYTES: usize = 4;
+const CHECKSUM_BYTES: usize = 4;
 const REMEDY: &str = "move the file away and keep it; the state will be rebuilt from the log and the other \
     replicas. If there are no other replicas, restore the whole data/ directory from the latest backup";
 
