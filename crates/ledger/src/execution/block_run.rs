@@ -424,7 +424,13 @@ fn bounded(answer: Answer) -> Answer {
         Answer::Refused { code, message } if code.len() + message.len() > MAX_REFUSAL_BYTES => {
             Answer::refused("answer-too-long", "the application's reason exceeds 4 KiB")
         }
-        answer => answer,
+        Answer::Done(bytes) => {
+            // Encoders reserve hundreds of bytes, and results stay in memory until they are stored.
+            let mut bytes = bytes.into_inner();
+            bytes.shrink_to_fit();
+            Answer::done(bytes)
+        }
+        answer @ Answer::Refused { .. } => answer,
     }
 }
 
