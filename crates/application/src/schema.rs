@@ -105,6 +105,9 @@ pub enum WriteCheck {
     Off,
     /// Rejects the command. This is only safe if every replica does the same.
     Reject,
-    /// Stops the replica, because other replicas may have stored the value.
+    /// Stores the value as release builds do, and logs a warning.
+    Warn,
+    /// Stops the replica, because other replicas may have stored the value. An application that
+    /// lists no tables gets [`Warn`](Self::Warn) instead, because it may have relied on the write.
     Stop,
 }

@@ -2,7 +2,7 @@
 
 use crate::codec::{Codec, CodecError};
 use crate::state_machine::StateMachine;
-use crate::table::Checking;
+use crate::table::{Checking, TableList};
 use outvote_application::schema::{Schema, WriteCheck};
 use outvote_application::{Answer, Application, BlobAccess, Context, KeptBlob, StateReader, StateWriter};
 use outvote_types::{BlobId, Operation};
@@ -16,8 +16,12 @@ pub(crate) const APPLICATION_ERROR: &str = "application-error";
 pub struct TypedApplication<M>(M, WriteCheck);
 
 impl<M: StateMachine> TypedApplication<M> {
-    pub(crate) const fn new(machine: M) -> Self {
-        Self(machine, if cfg!(debug_assertions) { WriteCheck::Stop } else { WriteCheck::Off })
+    pub(crate) fn new(machine: M) -> Self {
+        let mut application = Self(machine, WriteCheck::Off);
+        if cfg!(debug_assertions) {
+            application.set_write_check(WriteCheck::Stop);
+        }
+        application
     }
 }
 
@@ -63,7 +67,8 @@ impl<M: StateMachine> Application for TypedApplication<M> {
     }
 
     fn set_write_check(&mut self, check: WriteCheck) {
-        self.1 = check;
+        let is_exempt = check == WriteCheck::Stop && TableList::of(&self.0).tables.is_empty();
+        self.1 = if is_exempt { WriteCheck::Warn } else { check };
     }
 
     fn newest_rules(&self) -> Option<u16> {

@@ -34,8 +34,10 @@
 //! them when it encodes but not when it decodes, so later variants would be confused.
 //!
 //! Some of those types can be written but never read back. The sandbox rejects such a write to a
-//! table, and so does a test `Cluster` in a debug build. Any other replica in a debug build stops
-//! with the same message, because release builds store the value and replicas must not disagree.
+//! table, and so does a test `Cluster` in a debug build. Release builds store the value, and
+//! replicas must not disagree, so any other replica in a debug build stops with the same message.
+//! If the application [lists no tables](crate::StateMachine::tables), that replica stores the value
+//! and logs a warning instead.
 //!
 //! Serde handles a `Vec<u8>` one byte at a time. For fields of many kilobytes, the `serde_bytes`
 //! crate is faster and gives the same encoding.

@@ -12,8 +12,7 @@ use crate::table::TableList;
 use outvote_application::schema::Schema;
 
 pub(crate) fn schema_of<M: StateMachine>(machine: &M) -> Schema {
-    let (mut tracer, mut list) = (Tracer::default(), TableList::new());
-    machine.tables(&mut list);
+    let mut tracer = Tracer::default();
     let interface = [
         ("command", tracer.trace(M::Command::shape_probe())),
         ("output", tracer.trace(M::Output::shape_probe())),
@@ -21,5 +20,5 @@ pub(crate) fn schema_of<M: StateMachine>(machine: &M) -> Schema {
         ("response", tracer.trace(M::Response::shape_probe())),
         ("error", tracer.trace(M::Error::shape_probe())),
     ];
-    Schema::new(interface, tracer.types, list.tables)
+    Schema::new(interface, tracer.types, TableList::of(machine).tables)
 }

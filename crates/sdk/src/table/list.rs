@@ -2,6 +2,7 @@
 
 use crate::codec::Codec;
 use crate::schema::Tracer;
+use crate::state_machine::StateMachine;
 use crate::table::{Key, Table};
 use outvote_application::schema::{Shape, TableShape};
 
@@ -12,8 +13,10 @@ pub struct TableList {
 }
 
 impl TableList {
-    pub(crate) const fn new() -> Self {
-        Self { tables: Vec::new() }
+    pub(crate) fn of(machine: &impl StateMachine) -> Self {
+        let mut list = Self { tables: Vec::new() };
+        machine.tables(&mut list);
+        list
     }
 
     /// Adds a table to the list.

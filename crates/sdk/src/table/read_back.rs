@@ -6,9 +6,12 @@ use crate::codec::{Codec, CodecError};
 use outvote_application::StateReader;
 use outvote_application::schema::WriteCheck;
 use std::cell::Cell;
+use std::panic::catch_unwind;
 
 thread_local! {
     static CHECK: Cell<WriteCheck> = const { Cell::new(WriteCheck::Off) };
+    /// The table that the last warning named. Warning about every write would flood the log.
+    static WARNED_ABOUT: Cell<Option<&'static str>> = const { Cell::new(None) };
 }
 
 /// Applies a check to this thread's writes until it is dropped. It holds the previous check.
@@ -28,9 +31,16 @@ impl Drop for Checking {
 
 /// Checks the outcome of encoding a value for `table`.
 #[inline]
-pub(super) fn check<V: Codec>(state: StateReader<'_>, table: &str, encoded: Result<&[u8], &CodecError>) {
+pub(super) fn check<V: Codec>(
+    state: StateReader<'_>,
+    table: &'static str,
+    encoded: Result<&[u8], &CodecError>,
+) {
     let error = match (CHECK.get(), encoded) {
-        (WriteCheck::Reject | WriteCheck::Stop, Ok(bytes)) => V::from_bytes(bytes).err(),
+        (WriteCheck::Off, _) => None,
+        // A panic must not reject the command, because a release build never runs this decoder.
+        (_, Ok(bytes)) => catch_unwind(|| V::from_bytes(bytes).err())
+            .unwrap_or_else(|_| Some(CodecError::invalid("decoding the value panics"))),
         // Every build rejects this write, but the replicated text cannot be given a remedy.
         (WriteCheck::Reject, Err(CodecError::Unsupported)) => Some(CodecError::Unsupported),
         _ => None,
@@ -41,7 +51,7 @@ pub(super) fn check<V: Codec>(state: StateReader<'_>, table: &str, encoded: Resu
 }
 
 #[cold]
-fn report(state: StateReader<'_>, table: &str, error: &CodecError) {
+fn report(state: StateReader<'_>, table: &'static str, error: &CodecError) {
     let remedy = if *error == CodecError::Unsupported {
         "Remove the attribute, or store the JSON as a `String`"
     } else {
@@ -50,11 +60,13 @@ fn report(state: StateReader<'_>, table: &str, error: &CodecError) {
     };
     let reason = error.replicated_reason();
     let message = format!("a value for table `{table}` could never be read back, because {reason}. {remedy}");
-    if CHECK.get() == WriteCheck::Reject {
-        return state.reject("unwritable-table", &message);
+    match CHECK.get() {
+        WriteCheck::Reject => state.reject("unwritable-table", &message),
+        WriteCheck::Stop => state.stop_replica(format!(
+            "{message}. The database is intact. This debug build stopped instead of rejecting the command, \
+             because release builds store the value. If any replica runs a release build, run one here too"
+        )),
+        _ if WARNED_ABOUT.replace(Some(table)) == Some(table) => {}
+        _ => tracing::warn!("{message}. The value was stored, as in a release build"),
     }
-    state.stop_replica(format!(
-        "{message}. The database is intact. This debug build stopped instead of rejecting the command, \
-         because release builds store the value. If any replica runs a release build, run one here too"
-    ));
 }
