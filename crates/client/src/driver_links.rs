@@ -6,7 +6,7 @@ use crate::error::ClientError;
 use crate::link::LinkEvent;
 use crate::send_queue::{Frame, SendQueue};
 use outvote_session::{Output, SubscriberOutput};
-use outvote_types::client::{FEATURES_ID, ToClient, ToReplica};
+use outvote_types::client::{FEATURES_ID, NO_BLOCK_STREAM, ToClient, ToReplica};
 use outvote_types::{Blob, Instant, ReplicaId, Sequence, encode};
 
 impl Driver {
@@ -205,7 +205,7 @@ impl Driver {
 
 /// Returns the error for a block stream whose replicas serve no block before `oldest`.
 fn stream_error(oldest: Sequence) -> ClientError {
-    if oldest.0 < u64::MAX {
+    if oldest != NO_BLOCK_STREAM {
         return ClientError::StreamGone { oldest };
     }
     let reason = "the application is private, so no replica streams its blocks. Watch a query instead";

@@ -14,7 +14,7 @@ pub fn from_client(error: &ClientError) -> ApiError {
             "sign the request with its session's next nonce",
         ),
         ClientError::Refused { reason, .. } => {
-            ApiError::new(StatusCode::BAD_REQUEST, "refused", reason.clone(), "see `outvote traitor --help`")
+            ApiError::new(StatusCode::BAD_REQUEST, "refused", reason.clone(), "use another replica")
         }
         other => ApiError::unavailable(other.to_string(), "try again, or use another replica"),
     }

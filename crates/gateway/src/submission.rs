@@ -3,7 +3,7 @@
 use crate::extract::Json;
 use crate::gateway::Gateway;
 use axum::extract::State;
-use outvote_client::Outcome;
+use outvote_client::{Client, Outcome, Receipt};
 use outvote_node::schema::{bytes, hexadecimal, maybe, object, one_of, open_object, text};
 use outvote_node::{ApiError, Route};
 use outvote_types::limits::MAX_REQUEST_BYTES;
@@ -16,9 +16,6 @@ use tokio::time::timeout;
 /// How long to wait for the receipt of a committed operation. Some replicas may still be executing
 /// its block.
 pub const RECEIPT_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long to wait for the receipt of a rejected operation. It is short, because a request that
-/// was never executed has no receipt.
-pub const REJECTED_RECEIPT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns the schema of a receipt.
 pub fn receipt_schema() -> Value {
@@ -76,7 +73,11 @@ pub(crate) async fn submit(
         Outcome::Rejected(_) => "rejected",
         Outcome::Pending => return Ok(axum::Json(json!({"outcome": "pending", "receipt": null}))),
     };
-    let receipt =
-        timeout(RECEIPT_TIMEOUT, client.receipt_for_request(&request, 0)).await.ok().and_then(Result::ok);
+    let receipt = receipt_of(&client, &request, RECEIPT_TIMEOUT).await;
     Ok(axum::Json(json!({"outcome": outcome, "receipt": receipt})))
+}
+
+/// Fetches the receipt of a request's first operation, unless that fails or times out.
+pub async fn receipt_of(client: &Client, request: &Request, time_limit: Duration) -> Option<Receipt> {
+    timeout(time_limit, client.receipt_for_request(request, 0)).await.ok()?.ok()
 }

@@ -2,6 +2,7 @@
 
 use crate::callers::{Callers, now};
 use crate::extract::{Json, query_bytes};
+use crate::gateway::locked;
 use crate::listener_slots::{Caller, LISTENERS_MAX, UNBUFFERED, address_of};
 use axum::body::Body;
 use axum::extract::State;
@@ -15,7 +16,6 @@ use outvote_node::{ApiError, Route};
 use outvote_types::caller::CallerQuery;
 use serde::Deserialize;
 use std::convert::Infallible;
-use std::sync::PoisonError;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -64,8 +64,7 @@ pub(crate) async fn watch(
     let client = callers.gateway.broadcast_client().await?;
     let handles = queries.iter().map(|query| callers.admit(&client, query)).collect::<Result<Vec<_>, _>>()?;
     let slots = {
-        // The slots stay consistent even if a holder of the lock panicked.
-        let mut slots = callers.watches.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slots = locked(&callers.watches);
         queries.iter().map(|_| slots.take(address_of(caller))).collect::<Option<Vec<_>>>().ok_or_else(busy)?
     };
     let expiries = queries.iter().filter_map(|query| Some(CallerQuery::parse(query)?.delegation?.expires.0));

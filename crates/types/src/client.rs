@@ -42,6 +42,8 @@ pub const MAX_WATCHED_QUERY_BYTES: usize = 4096;
 pub const FEATURES_REPORT: &[u8] = b"features";
 /// The ID with which that report is requested and sent.
 pub const FEATURES_ID: u64 = u64::MAX;
+/// R16: the oldest block that a private application's replica names, because it streams none.
+pub const NO_BLOCK_STREAM: Sequence = Sequence(u64::MAX);
 
 /// Maximum lead of a query, in blocks (R11). See `id_with_lead`.
 pub const MAX_LEAD: u16 = 256;
@@ -402,8 +404,7 @@ pub enum ToClient {
     },
     /// The replica has pruned the next blocks of the stream.
     StreamGone {
-        /// The lowest sequence number that the replica can still serve, or `u64::MAX` if the
-        /// application is private (R16).
+        /// The lowest sequence number that the replica can still serve, or [`NO_BLOCK_STREAM`].
         oldest: Sequence,
     },
     /// The JSON report requested by `Inspect`.

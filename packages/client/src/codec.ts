@@ -1,6 +1,8 @@
 // Encodes and decodes an application's values, guided by the shapes that `generate typescript`
 // writes. The documentation of the Rust module `outvote::codec` specifies the format.
 
+import { bytesOf, toHex, utf8 } from './encoding/bytes.ts';
+
 /** The types of an application's values. */
 export type Values = { command: unknown; output: unknown; query: unknown; response: unknown; error: unknown };
 
@@ -37,7 +39,6 @@ const MAX_DATE_MS = 8_640_000_000_000_000n;
 const exactTimes = new WeakMap<Date, bigint>();
 
 const toMilliseconds = (micros: bigint) => Number(micros / 1000n < MAX_DATE_MS ? micros / 1000n : MAX_DATE_MS);
-const toHex = (bytes: Uint8Array) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 const isSurrogate = (code: number) => code >= 0xd800 && code <= 0xdfff;
 
 function isRecord(value: unknown): value is Record<string, unknown> {
@@ -166,7 +167,7 @@ class Encoder extends Walker {
       this.bytes.push(typeof value === 'boolean' ? Number(value) : this.expected('a boolean', value));
     } else if (shape === 'string') {
       // Half of a surrogate pair, as left by cutting a text inside an emoji, becomes U+FFFD.
-      this.scalar('bytes', new TextEncoder().encode(typeof value === 'string' ? value : this.expected('a string', value)));
+      this.scalar('bytes', utf8(typeof value === 'string' ? value : this.expected('a string', value)));
     } else if (shape === 'bytes') {
       if (!(value instanceof Uint8Array)) this.expected('a Uint8Array', value);
       this.leb128(value.length);
@@ -192,7 +193,7 @@ class Encoder extends Walker {
     if (typeof value !== 'string' || value.length !== digits || /[^0-9a-f]/i.test(value)) {
       this.expected(`${digits} hexadecimal digits`, value);
     }
-    return Uint8Array.from(value.match(/../g) ?? [], (pair) => parseInt(pair, 16));
+    return bytesOf(value.toLowerCase());
   }
 
   private integer(shape: string, value: unknown): void {

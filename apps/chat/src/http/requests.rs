@@ -5,13 +5,17 @@ use super::extract::Json;
 use super::gateway::Gateway;
 use axum::extract::State;
 use outvote_chat_core::{ChatAnswer, ChatError, ChatOperation};
-use outvote_client::{Client, Outcome, Receipt, Ticket};
-use outvote_gateway::submission::{RECEIPT_TIMEOUT, REJECTED_RECEIPT_TIMEOUT, Submission, receipt_schema};
+use outvote_client::Outcome;
+use outvote_gateway::submission::{RECEIPT_TIMEOUT, Submission, receipt_of, receipt_schema};
 use outvote_node::schema::{count, list, maybe, object, one_of, open_object, text};
 use outvote_node::{ApiError, Route};
 use outvote_types::Answer;
 use serde_json::{Value, json};
 use std::time::Duration;
+
+/// How long to wait for the receipt of a rejected operation. It is short, because a request that
+/// was never executed has no receipt.
+const REJECTED_RECEIPT_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(crate) fn about_submit() -> Route {
     let result = open_object(
@@ -48,8 +52,6 @@ pub(crate) async fn submit(
         let hint = "to join, open the whole link instead; names are stored in blocks that everyone can read";
         return Err(ApiError::bad_input("a name in this request contains part of an invitation link", hint));
     }
-    let parsed: Vec<Vec<u8>> =
-        request.body.operations.iter().take(1).map(|first| first.payload.to_vec()).collect();
     let (client, finished) = gateway.submit(request.clone()).await?;
     let (asked, session) = (&request.body.operations, request.body.session);
     let opens_direct = asked.iter().any(|operation| {
@@ -64,7 +66,7 @@ pub(crate) async fn submit(
     };
     Ok(axum::Json(match finished.outcome {
         Outcome::Committed(committed) => {
-            let receipt = receipt_of(&client, finished.ticket, parsed, RECEIPT_TIMEOUT).await;
+            let receipt = receipt_of(&client, &request, RECEIPT_TIMEOUT).await;
             let results: Vec<Value> = committed
                 .results
                 .iter()
@@ -80,7 +82,7 @@ pub(crate) async fn submit(
             })
         }
         Outcome::Rejected(rejected) => {
-            let receipt = receipt_of(&client, finished.ticket, parsed, REJECTED_RECEIPT_TIMEOUT).await;
+            let receipt = receipt_of(&client, &request, REJECTED_RECEIPT_TIMEOUT).await;
             let reason = match completed(0, &Answer::refused(&rejected.code, &rejected.reason)) {
                 Answer::Refused { message, .. } => message,
                 Answer::Done(_) => rejected.reason,
@@ -89,17 +91,6 @@ pub(crate) async fn submit(
         }
         Outcome::Pending => json!({"outcome": "pending"}),
     }))
-}
-
-/// Fetches the receipt of a request's first operation, or returns `None` if that fails or times
-/// out.
-async fn receipt_of(
-    client: &Client,
-    ticket: Ticket,
-    result: Vec<Vec<u8>>,
-    time_limit: Duration,
-) -> Option<Receipt> {
-    tokio::time::timeout(time_limit, client.receipt_knowing(ticket, 0, result)).await.ok()?.ok()
 }
 
 /// Converts a result to JSON. A rejection becomes `{"kind":"refused","code","message"}`.

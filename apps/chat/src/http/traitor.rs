@@ -6,7 +6,7 @@ use super::gateway::Gateway;
 use axum::extract::State;
 use axum::http::StatusCode;
 use futures_util::future::join_all;
-use outvote_client::Client;
+use outvote_client::{Client, ClientError};
 use outvote_node::schema::{behaviour, object, up_to};
 use outvote_node::{ApiError, LiarRefusal, NodeHandle, Route, liar_refusal, lock_liar_changes};
 use outvote_types::ReplicaId;
@@ -18,6 +18,8 @@ const MAX_BEHAVIOUR_BYTES: usize = 64;
 
 /// The behaviour that makes a replica stop lying.
 const HONEST: &str = "honest";
+
+const HELP: &str = "see `outvote traitor --help`";
 
 /// The request body: a replica, and the behaviour that it should adopt.
 #[derive(Deserialize)]
@@ -55,7 +57,7 @@ pub(crate) async fn traitor(
         return Err(ApiError::bad_input(message, "replicas are numbered from 0"));
     }
     if request.behaviour.len() > MAX_BEHAVIOUR_BYTES {
-        return Err(ApiError::bad_input("the behaviour's name is too long", "see `outvote traitor --help`"));
+        return Err(ApiError::bad_input("the behaviour's name is too long", HELP));
     }
     check_name(&request.behaviour)?;
     let client = gateway.client().await?;
@@ -67,7 +69,12 @@ pub(crate) async fn traitor(
             return Err(liar_limit_error(refusal));
         }
     }
-    client.behave(replica, &request.behaviour).await.map_err(|error| from_client(&error))?;
+    client.behave(replica, &request.behaviour).await.map_err(|error| match error {
+        ClientError::Refused { reason, .. } => {
+            ApiError::new(StatusCode::BAD_REQUEST, "refused", reason, HELP)
+        }
+        other => from_client(&other),
+    })?;
     drop(turn);
     Ok(axum::Json(json!({"replica": request.replica, "behaviour": request.behaviour})))
 }
@@ -86,7 +93,7 @@ fn check_name(name: &str) -> Result<(), ApiError> {
         return Ok(());
     }
     let message = format!("unknown behaviour `{name}`: choose one of {}", words.join(", "));
-    Err(ApiError::bad_input(message, "see `outvote traitor --help`"))
+    Err(ApiError::bad_input(message, HELP))
 }
 
 /// Builds a cluster report from each replica's current report on itself, plus the evidence that

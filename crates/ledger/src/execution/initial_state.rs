@@ -28,7 +28,7 @@ const DIGEST_AT: Range<usize> = 16..20;
 pub struct InitialState {
     rows: Vec<(Vec<u8>, Value)>,
     /// The reason why `init` failed, if it did.
-    failure: Option<String>,
+    pub(super) failure: Option<String>,
 }
 
 impl InitialState {
@@ -69,10 +69,6 @@ impl InitialState {
         *self == Self::default()
     }
 
-    pub(super) fn failure(&self) -> Option<&str> {
-        self.failure.as_deref()
-    }
-
     pub(super) fn write_to(self, store: &mut Store) -> Result<(), BackendError> {
         store.forget_earliest_timer();
         self.rows.into_iter().try_for_each(|(key, value)| store.write(&Key::of(&[&key]), Some(value)))
@@ -98,7 +94,7 @@ impl Executor {
     pub fn check_initial_state(&self) -> Result<(), String> {
         let Some(salt) = self.salt_to_initialize() else { return Ok(()) };
         let state = InitialState::of(&*self.application);
-        if let Some(failure) = state.failure() {
+        if let Some(failure) = &state.failure {
             return Err(format!(
                 "the application's `init` failed ({failure}). Fix it, and create the cluster again"
             ));

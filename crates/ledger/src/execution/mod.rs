@@ -23,5 +23,6 @@ pub use monitor::{LoggedCommand, Monitor};
 pub use outvote_application::{Application, Context};
 pub use sandbox::Sandbox;
 pub use session::SessionState;
+pub use timers::FIRST_TIMER_POSITION;
 
 pub(crate) use executor::{COMPACT_FORMAT, Executed, FORMAT};

@@ -58,7 +58,7 @@ impl<A: Application> Sandbox<A> {
     pub fn new(mut application: A) -> Self {
         application.set_write_check(crate::schema::WriteCheck::Reject);
         let (mut store, initial) = (empty_store(), InitialState::of(&application));
-        if let Some(failure) = initial.failure() {
+        if let Some(failure) = &initial.failure {
             panic!("the application's `init` failed ({failure})");
         }
         assert!(initial == InitialState::of(&application), "the application's `init` is not deterministic");

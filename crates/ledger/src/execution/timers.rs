@@ -14,7 +14,7 @@ const TIMERS_PER_BLOCK: usize = 1024;
 const BYTES_PER_BLOCK: usize = 4 << 20;
 /// The position of a block's first timer. No block has this many results, so the pair of block and
 /// position still identifies each call of `apply`.
-const FIRST_POSITION: u32 = 1 << 31;
+pub const FIRST_TIMER_POSITION: u32 = 1 << 31;
 
 /// Takes the timers that one block fires from the store, one at a time, because a timer may cancel
 /// a later one.
@@ -28,7 +28,7 @@ impl DueTimers {
     /// `sequence` and `time` are the block's, as the application sees them.
     pub(super) const fn of_block(sequence: Sequence, time: WallTime, operations: usize) -> Self {
         let (session, author) = (Context::SCHEDULER, Context::SCHEDULER);
-        let next = Context { time, sequence, position: FIRST_POSITION, session, author };
+        let next = Context { time, sequence, position: FIRST_TIMER_POSITION, session, author };
         Self { next, timers_left: TIMERS_PER_BLOCK + operations, bytes_left: BYTES_PER_BLOCK }
     }
 

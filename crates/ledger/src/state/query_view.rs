@@ -41,7 +41,7 @@ impl ReadStorage for QueryView<'_> {
 
     fn members(&self) -> Option<&Members> {
         // R17: an epoch's final block changes the committee without writing to any key.
-        self.record(|reads| reads.has_time = true);
+        self.record(|reads| reads.changes_with_any_block = true);
         self.store.committee()
     }
 
@@ -50,7 +50,7 @@ impl ReadStorage for QueryView<'_> {
     }
 
     fn time(&self) -> WallTime {
-        self.record(|reads| reads.has_time = true);
+        self.record(|reads| reads.changes_with_any_block = true);
         self.time
     }
 }

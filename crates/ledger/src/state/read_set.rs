@@ -13,34 +13,23 @@ const WRITES_MAX: usize = 1 << 18;
 
 /// Key prefixes that cover everything that a query has read. They may cover more: if there are too
 /// many, they are shortened until enough of them coincide.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReadSet {
-    prefixes: BTreeSet<Vec<u8>>,
-    /// The length to which prefixes are cut.
-    length: usize,
+    /// The prefixes.
+    pub prefixes: BTreeSet<Vec<u8>>,
+    /// The number of bytes by which the limit on a prefix's length has been lowered.
+    shortened: usize,
     /// Whether the query read the agreed time or the committee, which any block may change.
-    pub has_time: bool,
-}
-
-impl Default for ReadSet {
-    fn default() -> Self {
-        Self { prefixes: BTreeSet::new(), length: PREFIX_BYTES_MAX, has_time: false }
-    }
+    pub changes_with_any_block: bool,
 }
 
 impl ReadSet {
-    /// Returns the prefixes.
-    #[must_use]
-    pub fn into_prefixes(self) -> BTreeSet<Vec<u8>> {
-        self.prefixes
-    }
-
     pub(crate) fn add(&mut self, prefix: &[u8]) {
-        let cut = |prefix: &[u8], length: usize| prefix[..prefix.len().min(length)].to_vec();
-        self.prefixes.insert(cut(prefix, self.length));
+        let cut = |prefix: &[u8], by: usize| prefix[..prefix.len().min(PREFIX_BYTES_MAX - by)].to_vec();
+        self.prefixes.insert(cut(prefix, self.shortened));
         while self.prefixes.len() > PREFIXES_MAX {
-            self.length -= 1;
-            self.prefixes = self.prefixes.iter().map(|prefix| cut(prefix, self.length)).collect();
+            self.shortened += 1;
+            self.prefixes = self.prefixes.iter().map(|prefix| cut(prefix, self.shortened)).collect();
         }
     }
 

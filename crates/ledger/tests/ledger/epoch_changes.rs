@@ -83,5 +83,5 @@ fn a_watched_query_that_reads_the_committee_runs_again_after_every_block() {
     executor.set_committees(vec![(Sequence(0), first_committee())]);
     let (answer, reads) = executor.answer(&[], &Reading::Watched(None)).unwrap();
     assert_eq!(answer, Answer::done(vec![1]));
-    assert!(reads.unwrap().has_time);
+    assert!(reads.unwrap().changes_with_any_block);
 }

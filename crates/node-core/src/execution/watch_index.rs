@@ -4,14 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Included, Unbounded};
 
 /// For each key prefix, the watches whose queries have read a key that starts with it.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct WatchIndex<W>(BTreeMap<Vec<u8>, BTreeSet<W>>);
-
-impl<W> Default for WatchIndex<W> {
-    fn default() -> Self {
-        Self(BTreeMap::new())
-    }
-}
 
 impl<W: Copy + Ord> WatchIndex<W> {
     pub(super) fn insert(&mut self, prefix: &[u8], watch: W) {

@@ -7,12 +7,13 @@
 
 use super::LookupCallback;
 use super::watch_index::WatchIndex;
+use crate::process::locked;
 use outvote_ledger::{Input, LookupResult, ReadSet, Reading, WrittenKeys};
 use outvote_types::client::MAX_WATCHES;
 use outvote_types::{Digest, Sequence};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 /// Once a replica has this many watches, connections get only their guaranteed ones.
 const WATCHES_MAX: usize = 16_384;
@@ -51,7 +52,7 @@ struct Table {
     count: usize,
     index: WatchIndex<WatchId>,
     /// The watches whose queries read the agreed time or the committee.
-    timed: BTreeSet<WatchId>,
+    after_every_block: BTreeSet<WatchId>,
     /// The new watches, by the block that they wait for.
     early: BTreeSet<(Sequence, WatchId)>,
     /// The IDs of the watches that must run, by connection and ticket.
@@ -76,14 +77,9 @@ impl std::fmt::Debug for Watches {
 }
 
 impl Watches {
-    fn table(&self) -> MutexGuard<'_, Table> {
-        // No application code runs under this lock, so a panic elsewhere leaves the table valid.
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// B1: adds or replaces a watch. Returns false if a limit does not allow it.
     pub(crate) fn add(&self, id: WatchId, request: WatchRequest) -> bool {
-        let mut table = self.table();
+        let mut table = locked(&self.table);
         table.remove(id);
         let own = table.by_connection.get(&id.0).map_or(0, BTreeMap::len);
         if own >= MAX_WATCHES || (own >= WATCHES_GUARANTEED && table.count >= WATCHES_MAX) {
@@ -103,11 +99,11 @@ impl Watches {
     }
 
     pub(crate) fn remove(&self, id: WatchId) {
-        self.table().remove(id);
+        locked(&self.table).remove(id);
     }
 
     pub(crate) fn close(&self, connection: u64) {
-        let mut table = self.table();
+        let mut table = locked(&self.table);
         let ids: Vec<u64> =
             table.by_connection.get(&connection).into_iter().flat_map(BTreeMap::keys).copied().collect();
         for id in ids {
@@ -117,24 +113,24 @@ impl Watches {
 
     /// Queues the watches that a block may have changed. `take_written` learns whether any exist.
     pub(super) fn on_block(&self, take_written: impl FnOnce(bool) -> WrittenKeys) {
-        let mut table = self.table();
+        let mut table = locked(&self.table);
         let written = take_written(table.count > 0);
         let Some(keys) = written.keys() else { return table.queue_all() };
         for key in keys {
             table.index.matching(key).into_iter().for_each(|id| table.queue(id));
         }
-        std::mem::take(&mut table.timed).into_iter().for_each(|id| table.queue(id));
+        std::mem::take(&mut table.after_every_block).into_iter().for_each(|id| table.queue(id));
     }
 
     /// Queues all watches, because a state transfer has replaced the state.
     pub(super) fn on_new_state(&self) {
-        self.table().queue_all();
+        locked(&self.table).queue_all();
     }
 
     /// Returns the next watched query to run. B3: connections take turns.
     pub(super) fn next_query(self: &Arc<Self>, executed: Sequence) -> Option<Input<LookupCallback>> {
         self.is_wake_requested.store(false, Ordering::SeqCst);
-        let mut table = self.table();
+        let mut table = locked(&self.table);
         while let Some((_, id)) = table.early.first().copied().filter(|(at, _)| *at <= executed) {
             table.queue(id);
         }
@@ -166,7 +162,7 @@ impl Table {
         for prefix in std::mem::take(&mut watch.prefixes) {
             self.index.remove(&prefix, id);
         }
-        self.timed.remove(&id);
+        self.after_every_block.remove(&id);
         self.early.remove(&(min_sequence, id));
         self.queued.remove(&(id.0, ticket));
     }
@@ -183,7 +179,7 @@ impl Table {
 
     /// Queues every watch that is listed in the index. The others will run anyway.
     fn queue_all(&mut self) {
-        let mut listed: Vec<WatchId> = self.timed.iter().copied().collect();
+        let mut listed: Vec<WatchId> = self.after_every_block.iter().copied().collect();
         for (connection, watches) in &self.by_connection {
             let idle = watches.iter().filter(|(_, watch)| !watch.prefixes.is_empty());
             listed.extend(idle.map(|(id, _)| (*connection, *id)));
@@ -223,7 +219,7 @@ impl Run {
 
 impl Drop for Run {
     fn drop(&mut self) {
-        let mut table = self.watches.table();
+        let mut table = locked(&self.watches.table);
         table.running -= 1;
         let Some(watch) = table.get(self.id).filter(|watch| watch.ticket == self.ticket) else { return };
         // A query that was dropped without a response also causes a hint, so nothing is missed.
@@ -233,12 +229,10 @@ impl Drop for Run {
             }
             return;
         };
-        let has_time = reads.has_time;
-        let prefixes = reads.into_prefixes();
-        watch.prefixes.clone_from(&prefixes);
-        prefixes.iter().for_each(|prefix| table.index.insert(prefix, self.id));
-        if has_time {
-            table.timed.insert(self.id);
+        watch.prefixes.clone_from(&reads.prefixes);
+        reads.prefixes.iter().for_each(|prefix| table.index.insert(prefix, self.id));
+        if reads.changes_with_any_block {
+            table.after_every_block.insert(self.id);
         }
     }
 }

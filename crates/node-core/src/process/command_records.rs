@@ -4,6 +4,7 @@
 use super::NodeError;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_ledger::LoggedCommand;
+use outvote_ledger::execution::FIRST_TIMER_POSITION;
 use outvote_types::Sequence;
 use outvote_util::fs::atomic_file;
 use serde::{Deserialize, Serialize};
@@ -14,8 +15,6 @@ pub(super) const PROGRESS_FILE: &str = "data/execution";
 const REJECTED_FILE: &str = "data/rejected-commands";
 /// The number of hexadecimal digits of the block's ID in a command's ID.
 const ID_DIGITS: usize = 16;
-/// A block's timers have the positions from this one on.
-const FIRST_TIMER: u32 = 1 << 31;
 
 /// Identifies a command to operators.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,7 +48,7 @@ impl CommandName {
 impl fmt::Display for CommandName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { block, position, .. } = self;
-        if let Some(timer) = position.checked_sub(FIRST_TIMER) {
+        if let Some(timer) = position.checked_sub(FIRST_TIMER_POSITION) {
             return write!(f, "the scheduled command at position {timer} of the timers of block {block}");
         }
         write!(f, "the command at position {position} of block {block}")?;

@@ -1,9 +1,9 @@
 //! A simulated network partition, for tests with an in-process cluster.
 
-use super::Identity;
+use super::{Identity, locked};
 use outvote_types::{PublicKey, ReplicaId};
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 /// The peers whose messages this replica drops. They are named by consensus key, because replica
 /// numbers change with the membership.
@@ -16,15 +16,17 @@ pub(crate) struct Partition {
 
 impl Partition {
     pub(crate) fn set(&self, cut_off: Vec<PublicKey>) {
-        let mut current = self.cut_off.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut current = locked(&self.cut_off);
         self.is_active.store(!cut_off.is_empty(), Ordering::Release);
         *current = cut_off;
     }
 
     pub(crate) fn is_cut_off(&self, identity: &Identity, peer: ReplicaId) -> bool {
         self.is_active.load(Ordering::Acquire)
-            && identity.committee.committee.member(peer).is_some_and(|member| {
-                self.cut_off.lock().unwrap_or_else(PoisonError::into_inner).contains(&member.consensus_key)
-            })
+            && identity
+                .committee
+                .committee
+                .member(peer)
+                .is_some_and(|member| locked(&self.cut_off).contains(&member.consensus_key))
     }
 }

@@ -115,7 +115,7 @@ impl Stranger {
 // R15, R16
 async fn a_stranger_learns_nothing(delay: Duration) {
     let cluster = Cluster::start(4, || Messenger.into_application()).await.unwrap();
-    let (file, _proxies) = behind_delay(&cluster, delay).await;
+    let file = behind_delay(&cluster, delay).await;
     let keys = [key(), key(), key()];
     let [a, b, _] = [0, 1, 2].map(|index| keys[index].public_key());
     let mut stranger = Stranger { connection: connect_to(&cluster, FIRST).await, author: a };

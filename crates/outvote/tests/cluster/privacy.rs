@@ -7,7 +7,6 @@ use outvote::{
     ReplicaId, Sequence, StateReader, StateWriter, Tunables,
 };
 use outvote_crypto::sign_request;
-use outvote_testkit::proxy::{Conditions, Delay, Link, Proxy};
 use outvote_transport::FrameReader;
 use outvote_types::client::Bundle;
 use outvote_types::{BoundedVec, Domain, RequestBody, ToClient, ToReplica, encode};
@@ -36,16 +35,10 @@ fn operation(payload: &[u8], query: bool) -> Operation {
 }
 
 /// Returns a committee file whose addresses delay the traffic in both directions.
-pub(crate) async fn behind_delay(cluster: &Cluster, delay: Duration) -> (CommitteeFile, Vec<Proxy>) {
-    let (mut file, mut proxies) = (cluster.committee().clone(), Vec::new());
-    for address in &mut file.addresses {
-        let link = Link::to(address.parse().unwrap());
-        let proxy = Proxy::start(([127, 0, 0, 1], 0).into(), link, 1).await.unwrap();
-        proxy.control().set_both(Conditions::with_delay(Delay::Fixed(delay)));
-        *address = proxy.address().to_string();
-        proxies.push(proxy);
-    }
-    (file, proxies)
+pub(crate) async fn behind_delay(cluster: &Cluster, delay: Duration) -> CommitteeFile {
+    let file = cluster.client_with_delay(delay).await.unwrap().committee().clone();
+    assert_ne!(file.addresses, cluster.committee().addresses);
+    file
 }
 
 /// Reads messages up to the first that satisfies `is_last`, and checks that none has a secret.
@@ -109,7 +102,7 @@ async fn pry(cluster: &Cluster, key: &KeyPair, (sequence, last): (Sequence, Sequ
 // R7, R14
 async fn queries_stay_private(delay: Duration) {
     let mut cluster = Cluster::of(4).checkpoint_interval(2).start(|| Vault).await.unwrap();
-    let (file, _proxies) = behind_delay(&cluster, delay).await;
+    let file = behind_delay(&cluster, delay).await;
     let key = Arc::new(KeyPair::generate().unwrap());
     let (mut watcher, mut writer) = connect_to(&cluster, FIRST).await;
     assert!(say(&mut writer, &ToReplica::Watch(BoundedVec::truncated(vec![key.public_key()]))).await);

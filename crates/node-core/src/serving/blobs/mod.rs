@@ -34,6 +34,7 @@ pub(crate) use upkeep::BlobCounts;
 pub use workers::BlobWorkers;
 
 use crate::execution::ExecutionJob;
+use crate::process::locked;
 use crate::serving::ServingState;
 use catalog::Catalog;
 use fetch_table::FetchTable;
@@ -46,7 +47,7 @@ use outvote_types::PublicKey;
 use peers::Peers;
 use pieces::ChunkAssembler;
 use std::sync::mpsc::Sender;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use tokio::sync::Notify;
 use uploads::Uploads;
 
@@ -111,10 +112,4 @@ impl Drop for StopOnDrop {
     fn drop(&mut self) {
         self.0.workers.stop();
     }
-}
-
-/// Locks one of the service's tables. Each is updated in single steps, so it is valid even if the
-/// mutex is poisoned.
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

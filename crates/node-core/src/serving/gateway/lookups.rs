@@ -17,6 +17,7 @@ use crate::serving::{ServingState, reply_on};
 use outvote_crypto::Scheme;
 use outvote_ledger::{Archive, ArchivedBlock};
 use outvote_replica::ReplySigner;
+use outvote_types::client::NO_BLOCK_STREAM;
 use outvote_types::{Blob, Nonce, PublicKey, Reply, Sequence, Signed, ToClient};
 use outvote_util::bounds::FairQueue;
 use std::collections::{BTreeMap, BTreeSet};
@@ -206,7 +207,7 @@ impl Lookups {
             }
             // R16: a private application has no block stream.
             LookupRequest::Follow { .. } if self.state.proven_keys.is_private => {
-                self.send(id, ToClient::StreamGone { oldest: Sequence(u64::MAX) });
+                self.send(id, ToClient::StreamGone { oldest: NO_BLOCK_STREAM });
             }
             LookupRequest::Follow { from } => {
                 self.followers.start(id, from);

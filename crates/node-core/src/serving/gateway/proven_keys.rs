@@ -1,10 +1,11 @@
 //! R15, R16: records what each connection has proven, and decides whose results it may see.
 
 use super::ConnectionId;
+use crate::process::locked;
 use outvote_types::{Nonce, PublicKey};
 use outvote_util::bounds::RecentMap;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 
 /// The maximum number of keys that one connection may prove.
 const KEYS_PER_CONNECTION_MAX: usize = 16_384;
@@ -43,14 +44,9 @@ impl Default for ProvenKeys {
 }
 
 impl ProvenKeys {
-    fn table(&self) -> MutexGuard<'_, Table> {
-        // Entries are added in single steps, so the table is valid even if the mutex is poisoned.
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// B1: records that the connection has proven `key`, unless that exceeds a limit.
     pub(super) fn add(&self, id: ConnectionId, key: PublicKey) {
-        let table = &mut *self.table();
+        let table = &mut *locked(&self.table);
         let keys = table.keys.entry(id).or_default();
         let limit = if table.count < KEYS_MAX { KEYS_PER_CONNECTION_MAX } else { KEYS_GUARANTEED };
         if keys.len() < limit && keys.insert(key) {
@@ -59,19 +55,19 @@ impl ProvenKeys {
     }
 
     pub(super) fn close(&self, id: ConnectionId) {
-        let mut table = self.table();
+        let mut table = locked(&self.table);
         let closed = table.keys.remove(&id).unwrap_or_default();
         table.count -= closed.len();
     }
 
     pub(super) fn has(&self, id: ConnectionId, key: &PublicKey) -> bool {
-        self.table().has(id, key)
+        locked(&self.table).has(id, key)
     }
 
     /// Records that the connection has presented a request whose signatures are valid.
     pub(super) fn note_request(&self, id: ConnectionId, session: PublicKey, nonce: Nonce) {
         if self.is_private {
-            let mut table = self.table();
+            let mut table = locked(&self.table);
             if !table.has(id, &session) {
                 table.requests.insert((id, session, nonce), ());
             }
@@ -81,7 +77,7 @@ impl ProvenKeys {
     /// R16: returns true if the connection may learn anything about this request.
     pub(super) fn may_see(&self, id: ConnectionId, session: &PublicKey, nonce: Nonce) -> bool {
         !self.is_private || {
-            let table = self.table();
+            let table = locked(&self.table);
             table.has(id, session) || table.requests.get(&(id, *session, nonce)).is_some()
         }
     }
