@@ -11,6 +11,8 @@ use std::collections::BTreeMap;
 
 const QUERY_FIX: &str = "restart the replica, which does not repeat the query. Correct the application, \
     because a client can send the query again";
+const INEXACT_FIX: &str = "start the replica. If it ends again, `outvote doctor` names the exact command and \
+    shows how to reject it";
 
 /// What became of a command on the other replicas. Each finding needs `f + 1` replicas, so that
 /// liars cannot cause it.
@@ -55,15 +57,15 @@ pub(crate) fn add_local_records(report: &mut Value, home_dir: &HomeDir, file: &C
 
 /// Returns a description and a remedy for each command or query that keeps replicas from running.
 pub(crate) fn problems(report: &Value) -> Vec<(String, String)> {
-    let mut found: BTreeMap<(String, String), Vec<String>> = BTreeMap::new();
+    let mut by_fix: BTreeMap<String, BTreeMap<String, Vec<String>>> = BTreeMap::new();
     for replica in list(report, "replicas") {
-        if let Some(problem) = problem(&replica["execution"], report) {
-            found.entry(problem).or_default().push(replica["id"].to_string());
+        if let Some((what, fix)) = problem(&replica["execution"], report) {
+            by_fix.entry(fix).or_default().entry(what).or_default().push(replica["id"].to_string());
         }
     }
-    let named =
-        |((what, fix), ids): (_, Vec<String>)| (format!("on replica {}, {what}", ids.join(" and ")), fix);
-    found.into_iter().map::<(String, String), _>(named).collect()
+    let line = |(what, ids): (String, Vec<String>)| format!("{what} (replicas: {})", ids.join(", "));
+    let lines = |found: BTreeMap<_, _>| found.into_iter().map(line).collect::<Vec<_>>().join("; ");
+    by_fix.into_iter().map(|(fix, found)| (lines(found), fix)).collect()
 }
 
 fn problem(execution: &Value, report: &Value) -> Option<(String, String)> {
@@ -81,14 +83,7 @@ fn problem(execution: &Value, report: &Value) -> Option<(String, String)> {
         // A process that is killed under load is often in the middle of a harmless command.
         return None;
     }
-    let fix = match stage {
-        CommandStage::StartedOrLater => {
-            "start the replica. If it ends again, `outvote doctor` names the exact \
-                                         command and shows how to reject it"
-                .into()
-        }
-        CommandStage::Started | CommandStage::Stalled => fix(&command, report),
-    };
+    let fix = if stage == CommandStage::StartedOrLater { INEXACT_FIX.into() } else { fix(&command, report) };
     Some((format!("the process {}", stage.describe_exit(&command)), fix))
 }
 
@@ -102,12 +97,13 @@ fn command_in(entry: &Value) -> Option<CommandName> {
 }
 
 fn fix(command: &CommandName, report: &Value) -> String {
-    let reject = format!("stop the replica, run `outvote reject {}`, and start it again", command.id);
+    let reject =
+        format!("stop the replica, run `outvote reject {}` with its --home, and start it", command.id);
     match Outcome::of(report, &command.id, command.block) {
         Outcome::Rejected => format!("other operators have rejected this command. To do the same, {reject}"),
         Outcome::Executed => {
             "other replicas have executed this command, so do not reject it. Let it run, and \
-                              check this replica's program version, memory and disk"
+            check this replica's program version, memory and disk"
                 .into()
         }
         Outcome::Unknown => format!(

@@ -251,8 +251,9 @@ impl BlockRun<'_> {
     pub(super) fn apply(&mut self, call: Call<'_>) -> Result<(Answer, bool), ExecutionError> {
         let (application, room, context) = (self.application, self.room, call.context);
         let (block, position, author) = (self.sequence, context.position, context.author);
+        let first_byte = call.operation.payload.first().copied().filter(|_| !call.operation.query);
         if let Some((monitor, block_id)) = self.monitor
-            && !monitor.begin_command(&LoggedCommand { block, block_id, position, author })
+            && !monitor.begin_command(&LoggedCommand { block, block_id, position, author, first_byte })
         {
             // The application had no chance to conceal the operation, so conceal it to be safe.
             self.store.end_operation();

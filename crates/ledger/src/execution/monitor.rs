@@ -15,6 +15,8 @@ pub struct LoggedCommand {
     pub position: u32,
     /// The command's author.
     pub author: PublicKey,
+    /// The command's first byte, or `None` for a query. It selects the variant of a typed command.
+    pub first_byte: Option<u8>,
 }
 
 /// Observes the calls into the application. The thread that executes blocks calls every method.

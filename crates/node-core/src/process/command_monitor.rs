@@ -7,8 +7,8 @@
 //! first two are recorded. If the process ends in a block, the next process records all of that
 //! block's commands.
 
-use super::NodeError;
 use super::command_records::{CommandName, CommandRecords, CommandStage, PROGRESS_FILE, Progress};
+use super::{NodeError, locked};
 use outvote_ledger::{LoggedCommand, Monitor};
 use outvote_types::{Sequence, encode};
 use serde::Serialize;
@@ -16,7 +16,7 @@ use std::fs::{File, OpenOptions};
 use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
@@ -57,6 +57,9 @@ pub struct CommandMonitor {
     records: CommandRecords,
     /// Whether strangers must not learn the authors of commands.
     is_private: bool,
+    /// The variants of a typed application's `Command`. Only the log names them, because strangers
+    /// must not learn what a concealed command does.
+    variants: Vec<String>,
     /// Counts the starts and the ends of calls, so it is odd during a call.
     calls: AtomicU64,
     recorder: Mutex<Recorder>,
@@ -90,29 +93,33 @@ impl Recorder {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    // No code that holds these locks can leave their data half updated.
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl CommandMonitor {
     /// Creates the monitor for the replica directory `home`, which the caller has locked.
     ///
     /// # Errors
     /// Fails if the list of rejected commands is unreadable or invalid.
-    pub fn open(home: &Path, is_private: bool) -> Result<Arc<Self>, NodeError> {
+    pub fn open(home: &Path, is_private: bool, variants: Vec<String>) -> Result<Arc<Self>, NodeError> {
         let (records, path) = (CommandRecords::read(home)?, home.join(PROGRESS_FILE));
         let recorder =
             Recorder { path, file: None, idle: records.progress, current: None, started_in_block: 0 };
         let (calls, recorder, stall) = (AtomicU64::new(0), Mutex::new(recorder), Mutex::new(None));
-        Ok(Arc::new(Self { records, is_private, calls, recorder, stall }))
+        Ok(Arc::new(Self { records, is_private, variants, calls, recorder, stall }))
+    }
+
+    /// Returns a command's variant in parentheses, or nothing if it is unknown.
+    fn variant_of(&self, command: Option<LoggedCommand>) -> String {
+        // An index from 128 on has several bytes.
+        let index = command.and_then(|command| command.first_byte).filter(|byte| *byte < 0x80);
+        let name = index.and_then(|index| self.variants.get(usize::from(index)));
+        name.map(|name| format!(" (`{name}`)")).unwrap_or_default()
     }
 
     /// Logs the command during which the previous process ended, if there is one.
     pub async fn log_previous_exit(&self) {
         let Some((stage, command)) = self.records.unfinished() else { return };
+        let variant = self.variant_of(self.records.progress.running.map(|(_, command)| command));
         tracing::warn!(
-            "the previous process {}. The command now runs again. If it hangs or ends the process, as a \
+            "the previous process {}{variant}. The command now runs again. If it hangs or ends the process, as a \
              stack overflow or an abort does, `outvote doctor` shows how to reject it",
             stage.describe_exit(&command)
         );
@@ -148,7 +155,7 @@ impl CommandMonitor {
 
     fn record_stall(&self, call: u64) {
         // The lock keeps the next call from starting, and the block from ending.
-        let mut recorder = lock(&self.recorder);
+        let mut recorder = locked(&self.recorder);
         if self.calls.load(Ordering::Acquire) != call {
             return;
         }
@@ -156,19 +163,17 @@ impl CommandMonitor {
             recorder.write(Some((CommandStage::Stalled, command)));
         }
         let mut stall = Stall { command: recorder.current.as_ref().map(CommandName::of) };
-        tracing::error!(
-            "{}, so this replica executes nothing else. Run `outvote doctor` for the remedy",
-            stall.describe()
-        );
+        let (stuck, variant) = (stall.describe(), self.variant_of(recorder.current));
+        tracing::error!("{stuck}{variant}, so nothing else runs here. Run `outvote doctor` for the remedy");
         if let Some(command) = stall.command.as_mut().filter(|_| self.is_private) {
             command.author = None;
         }
-        *lock(&self.stall) = Some((call, stall));
+        *locked(&self.stall) = Some((call, stall));
     }
 
     /// Returns the current stall, as strangers may see it.
     pub(crate) fn stall(&self) -> Option<Stall> {
-        let (call, stall) = lock(&self.stall).clone()?;
+        let (call, stall) = locked(&self.stall).clone()?;
         (call == self.calls.load(Ordering::Acquire)).then_some(stall)
     }
 
@@ -195,7 +200,7 @@ impl Monitor for CommandMonitor {
                 return false;
             }
         }
-        let mut recorder = lock(&self.recorder);
+        let mut recorder = locked(&self.recorder);
         recorder.current = Some(*command);
         recorder.started_in_block += 1;
         let is_suspect = recorder.idle.running.is_some_and(|(_, last)| last.block == command.block);
@@ -209,7 +214,7 @@ impl Monitor for CommandMonitor {
     }
 
     fn begin_query(&self) {
-        let mut recorder = lock(&self.recorder);
+        let mut recorder = locked(&self.recorder);
         recorder.current = None;
         self.count();
     }
@@ -219,7 +224,7 @@ impl Monitor for CommandMonitor {
     }
 
     fn end_block(&self, block: Sequence) {
-        let mut recorder = lock(&self.recorder);
+        let mut recorder = locked(&self.recorder);
         if std::mem::take(&mut recorder.started_in_block) == 0 && recorder.idle.running.is_none() {
             return;
         }

@@ -3,7 +3,7 @@
 use super::config::NodeConfig;
 use super::home::{Home, HomeKeys};
 use super::{initial_state, new_directory, single_replica, succession};
-use crate::start::shapes::Upgrade;
+use crate::start::shapes::{Upgrade, command_variants};
 use outvote_ledger::{Application, Ledger};
 use outvote_node_core::execution::{LedgerSettings, LookupCallback, open_state};
 use outvote_node_core::ordering::{Logs, OpenLog, executed_in};
@@ -43,9 +43,11 @@ impl Disk {
         let (directory, released) = DataLock::open(home.root())?;
         let directory = Arc::new(directory);
         home.claim(application.application_name())?;
-        let upgrade = Upgrade::of(home, application.schema())?;
+        let schema = application.schema();
+        let variants = schema.as_ref().map(command_variants).unwrap_or_default();
+        let upgrade = Upgrade::of(home, schema)?;
         upgrade.as_ref().map_or(Ok(()), Upgrade::check)?;
-        let monitor = CommandMonitor::open(home.root(), application.is_private())?;
+        let monitor = CommandMonitor::open(home.root(), application.is_private(), variants)?;
         let logs = Logs::new(&directory, keys.consensus.public_key(), config.limits.log_segment_mib << 20);
         let epoch = logs.newest()?;
         let log = logs.open(epoch)?;

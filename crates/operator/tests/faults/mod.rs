@@ -32,6 +32,18 @@ const HOLD: &str = "hold";
 const COUNT: Table<(), u64> = Table::new("count");
 const STAMPS: Table<(), String> = Table::new("stamp");
 
+#[derive(Serialize, Deserialize)]
+enum Order {
+    Rest,
+    Obey(String),
+}
+
+impl From<&str> for Order {
+    fn from(text: &str) -> Self {
+        Self::Obey(text.into())
+    }
+}
+
 /// Counts every command, after doing what the command's text says.
 struct Fragile<const IS_PRIVATE: bool>(String);
 
@@ -47,14 +59,15 @@ fn recurse(depth: u64) -> u64 {
 }
 
 impl<const IS_PRIVATE: bool> StateMachine for Fragile<IS_PRIVATE> {
-    type Command = String;
+    type Command = Order;
     type Output = u64;
     type Query = bool;
     type Response = u64;
     type Error = ();
     const PRIVATE: bool = IS_PRIVATE;
 
-    fn apply(&self, context: &Context, command: String, state: &mut StateWriter<'_>) -> Result<u64, ()> {
+    fn apply(&self, context: &Context, order: Order, state: &mut StateWriter<'_>) -> Result<u64, ()> {
+        let Order::Obey(command) = order else { return Err(()) };
         let count = COUNT.get(state, &()).unwrap_or(0) + if self.0 == OTHER_RULES { 2 } else { 1 };
         COUNT.insert(state, &(), &count);
         if command == "hang" || self.0 == ALWAYS_HANGS {
@@ -62,7 +75,7 @@ impl<const IS_PRIVATE: bool> StateMachine for Fragile<IS_PRIVATE> {
         }
         match command.as_str() {
             "stamp" => STAMPS.insert(state, &(), &self.0),
-            "abort later" => _ = state.schedule(context.time, &"abort".to_owned()),
+            "abort later" => _ = state.schedule(context.time, &Order::from("abort")),
             "overflow" | "abort" => {
                 until("the test lets the process end", TIMEOUT, || (!Path::new(HOLD).exists()).then_some(()));
                 if command == "abort" {

@@ -1,6 +1,6 @@
 //! Commands and queries that hang the application or end its process.
 
-use super::{Fragile, HANGING, HOLD, Net};
+use super::{Fragile, HANGING, HOLD, Net, Order};
 use crate::TIMEOUT;
 use outvote::codec::Codec as _;
 use outvote::prelude::*;
@@ -25,14 +25,13 @@ fn a_command_that_hangs_is_named_and_the_operators_reject_it() {
     let hanging = net.runtime.spawn(async move { (client.execute("hang".into()).await, client) });
 
     (0..4).for_each(|id| drop(net.until_served(id, "/readyz", &format!("by author {author}"))));
-    let doctor =
-        net.until_printed("doctor --home net", "on replica 0 and 1 and 2 and 3, the application is stuck");
+    let doctor = net.until_printed("doctor --home net", "(replicas: 0, 1, 2, 3)");
     let id = suggested_id(&doctor);
     let name =
         format!("the command at position 0 of block {} by author {author}", id.split('-').next().unwrap());
     assert!(doctor.contains(&name), "{doctor}");
     net.until_printed("status --home net", &name);
-    net.until_logged(0, &name);
+    net.until_logged(0, &format!("{name} for several seconds (`Obey`)"));
 
     let reject = |id: &str, replica: usize| format!("reject {id} --home net/replica-{replica}");
     assert!(net.run(&reject(&id, 0), "", 2).contains("Stop the replica first"));
@@ -93,7 +92,7 @@ fn a_stalled_query_is_reported_and_a_private_author_is_shown_only_to_the_operato
     fs::copy(writing.path("net/committee.toml"), writing.path("stranger/config/committee.toml")).unwrap();
     let status = writing.until_printed("status --home stranger --output json", "\"stalled\":{");
     for public in [readyz, status, writing.until_served(0, "/status", "cluster")] {
-        assert!(!public.contains(&author), "{public}");
+        assert!(!public.contains(&author) && !public.contains("Obey"), "{public}");
     }
     writing.until_logged(0, &author);
     writing.until_printed("doctor --home net/replica-0", &author);
@@ -118,7 +117,7 @@ fn the_next_start_names_a_command_that_ended_the_process() {
     net.start(0, "");
     for (commands, first_name, exact_name) in cases {
         let (client, author) = net.client();
-        let payloads = commands.iter().map(|text| Blob::new((*text).to_owned().to_bytes().unwrap()).unwrap());
+        let payloads = commands.iter().map(|text| Blob::new(Order::from(*text).to_bytes().unwrap()).unwrap());
         let request =
             client.start(payloads.map(|payload| Operation { author: None, query: false, payload }).collect());
         assert!(!net.until_exit(0).success());
@@ -129,6 +128,7 @@ fn the_next_start_names_a_command_that_ended_the_process() {
             0,
             &format!("previous process ended while the application was executing {first_name}"),
         );
+        net.until_logged(0, "(`Obey`). The command now runs again");
         fs::remove_file(net.path(HOLD)).unwrap();
         assert!(!net.until_exit(0).success());
         let doctor = net.run("doctor --home net/replica-0", "", 1);

@@ -105,6 +105,7 @@ async fn a_changed_type_is_refused_and_the_guides_migration_works() {
     replica.stop().await;
     let refusal = Embedded::open(&home, Broken.into_application()).await.unwrap_err().to_string();
     assert!(refusal.contains(problem), "{refusal}");
+    assert!(run("broken start", 2).1.contains(problem));
 
     // Reading with the new program does not count as an upgrade, but starting it does.
     assert_eq!(dump("notes").len(), 20);
@@ -112,7 +113,7 @@ async fn a_changed_type_is_refused_and_the_guides_migration_works() {
     Embedded::open(&home, Notes.into_application()).await.unwrap().stop().await;
     let refusal = Embedded::open(&home, Old::<false>.into_application()).await.unwrap_err().to_string();
     assert!(
-        refusal.contains("`Command.Star` was removed") && refusal.contains("delete this file"),
+        refusal.contains("`Command.Star` was removed") && refusal.contains("how to go back"),
         "{refusal}"
     );
     std::fs::remove_file(home.join("data/types.json")).unwrap();

@@ -32,3 +32,9 @@ pub fn undescribed(place: &str, shape: &Shape, types: &Definitions) -> Vec<Strin
     comparison.compare(place, shape, shape);
     comparison.undescribed
 }
+
+/// Returns the names of the variants of `Command`, or none if it is not an enum.
+pub(crate) fn command_variants(Schema { interface: [(_, command), ..], types, .. }: &Schema) -> Vec<String> {
+    let Shape::Enum(variants) = resolved(command, types) else { return Vec::new() };
+    variants.iter().map(|(name, _)| name.clone()).collect()
+}

@@ -128,9 +128,10 @@ impl Upgrade {
         let message = format!(
             "this program's types do not match the data that the replica has stored:\n- {}\n\
              Undo these changes. To change a table's type, keep the old table and add one with a new name. \
-             To change an enum or a command, append a variant. See \"Change your types\" in the guide.\n\
-             If no stored value or logged command is affected, as when you go back to an older program \
-             before its successor's variants were used, delete this file and start again",
+             To change an enum or a command, append a variant. See \"Change your types\" in \
+             docs/your-application.md, which also explains how to go back to an older program.\n\
+             To discard the data of a test network instead, delete its directory, and run `testnet` and \
+             `generate typescript` again",
             self.problems.join("\n- ")
         );
         Err(NodeError::Config { path: self.path.clone(), line: 0, message })
