@@ -23,7 +23,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// The offset from a replica's HTTP port to its peer port.
-const PEER_PORT_OFFSET: u16 = 100;
+pub(crate) const PEER_PORT_OFFSET: u16 = 100;
 /// The default machine names of a demo, used unless its committee file has names.
 const DEMO_NAMES: [&str; 4] = ["Mira", "Tove", "Jonas", "Sam"];
 /// The file that records the path of the latest snapshot.

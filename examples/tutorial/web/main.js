@@ -1,8 +1,8 @@
-import { cluster } from './cluster.js';
 import { connect } from './outvote-client.js';
-import { app } from './types.js';
+import { app, cluster } from './types.js';
 
 const report = (text) => (document.querySelector('#status').textContent = text);
+const reportFailure = (failure) => report(failure.error ?? failure.message);
 const chat = await connect({ app, cluster });
 report('Connected.');
 
@@ -10,7 +10,7 @@ function onSubmit(id, action) {
   const form = document.getElementById(id);
   form.onsubmit = (event) => {
     event.preventDefault();
-    action(Object.fromEntries(new FormData(form))).then(report, report);
+    action(Object.fromEntries(new FormData(form))).then(report, reportFailure);
   };
 }
 
@@ -23,7 +23,7 @@ let to = '';
 let stop = () => {};
 
 onSubmit('join', async ({ user }) => {
-  await chat.execute({ Join: { name: user } });
+  await chat.execute({ Join: user });
   return `Welcome, ${user}.`;
 });
 
@@ -31,7 +31,7 @@ onSubmit('open', async ({ other }) => {
   stop();
   show([]);
   to = other;
-  stop = chat.watch(to, show, report);
+  stop = chat.watch(to, show, reportFailure);
   return `Talking to ${to}.`;
 });
 

@@ -1,6 +1,6 @@
 //! `outvote testnet`: creates the replica directories of a whole cluster on one machine.
 
-use crate::cluster_dir::{ClusterDir, ClusterSettings};
+use crate::cluster_dir::{ClusterDir, ClusterSettings, PEER_PORT_OFFSET};
 use crate::common::address::PublicAddress;
 use crate::common::failure::Failure;
 use crate::common::output::Output;
@@ -81,7 +81,10 @@ impl Testnet {
                 format!("  outvote start --home {}{host}", shell_word(home))
             };
             let starts: Vec<String> = homes.iter().enumerate().map(start).collect();
-            format!("cluster {cluster}\nstart each replica:\n{}", starts.join("\n"))
+            let (http, peer) = (self.starting_port, self.starting_port + PEER_PORT_OFFSET);
+            let others = if self.hosts.is_empty() { "the following ports" } else { "the same ports" };
+            let ports = format!("replica 0 uses http://127.0.0.1:{http} and port {peer}, and the others use");
+            format!("cluster {cluster}\n{ports} {others}\nstart each replica:\n{}", starts.join("\n"))
         })?;
         created.keep();
         Ok(())

@@ -27,12 +27,15 @@ pub(crate) enum Generate {
         /// The module to write. Its name must end in .js or .mjs.
         #[arg(short = 'o', long, default_value = "types.js")]
         file: PathBuf,
+        /// Also exports the ID of the cluster in this committee file, as `cluster`.
+        #[arg(long, value_name = "FILE")]
+        committee: Option<PathBuf>,
     },
 }
 
 impl Generate {
     pub(super) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        let Self::Typescript { file } = self;
+        let Self::Typescript { file, committee } = self;
         let declarations_file = match file.extension().and_then(OsStr::to_str) {
             Some("js") => file.with_extension("d.ts"),
             Some("mjs") => file.with_extension("d.mts"),
@@ -50,7 +53,12 @@ impl Generate {
         {
             note(&format!("warning: {part}. JavaScript clients cannot send or receive it"));
         }
-        let files = [(&file, module(&schema)), (&declarations_file, declarations(&schema))];
+        let mut files = [(&file, module(&schema)), (&declarations_file, declarations(&schema))];
+        if let Some(path) = committee {
+            let id = outvote::load_committee(&path)?.committee.cluster_id().to_hex();
+            files[0].1 += &["\nexport const cluster = '", &id, "';\n"].concat();
+            files[1].1 += "\nexport declare const cluster: string;\n";
+        }
         for (path, _) in &files {
             if fs::read(path).is_ok_and(|old| !old.starts_with(HEADER.trim_end().as_bytes())) {
                 let path = path.display();

@@ -94,6 +94,8 @@ fn the_commands_explain_wrong_arguments() {
     let directory = directory.path();
     assert!(run(directory, "old check-upgrade", 2).1.contains("is not a replica directory"));
     assert!(run(directory, "old generate typescript -o types.ts", 2).1.contains("must end in .js"));
+    assert!(run(directory, "old generate typescript --committee none.toml", 2).1.contains("none.toml"));
+    assert!(!directory.join("types.js").exists());
     std::fs::write(directory.join("app.js"), "my own code").unwrap();
     assert!(run(directory, "old generate typescript -o app.js", 2).1.contains("was not written by this"));
     assert_eq!(std::fs::read_to_string(directory.join("app.js")).unwrap(), "my own code");

@@ -12,6 +12,7 @@ import { resolve } from 'node:path';
 import { expect, type Page, test } from '@playwright/test';
 import type * as Package from 'outvote-client/index';
 import { ApplicationCluster, CLIENT, run } from '../support/application.ts';
+import { type DistantGateway, distantGateway } from '../support/distant-gateway.ts';
 import { faultyGateways } from '../support/faulty-gateway.ts';
 
 type Scene = (server: string, user: string, secretKey: Uint8Array) => Promise<void>;
@@ -20,16 +21,18 @@ let cluster: ApplicationCluster;
 test.beforeAll(async () => void (cluster = await ApplicationCluster.start('my-chat')));
 test.afterAll(() => cluster.stop());
 
+const hex = (text: string) => Buffer.from(text).toString('hex');
+
 /** Node closes each connection, because a replica may close an idle one just as it is reused. */
-const post = (route: string, body: unknown) =>
-  fetch(`${cluster.url(0)}/api/v1/${route}`, {
+const post = (route: string, body: unknown, url = cluster.url(0)) =>
+  fetch(`${url}/api/v1/${route}`, {
     method: 'POST',
     headers: { 'content-type': 'application/json', connection: 'close' },
     body: JSON.stringify(body),
   });
 
-async function refusal(route: string, body: unknown): Promise<string> {
-  const response = await post(route, body);
+async function refusal(route: string, body: unknown, url?: string): Promise<string> {
+  const response = await post(route, body, url);
   const { error } = (await response.json()) as { error?: { code: string; message: string } };
   return `${response.status} ${error?.code}: ${error?.message}`;
 }
@@ -53,26 +56,72 @@ test('in Node, the client outlasts a gateway that lies, stalls and dies', async 
   }
 });
 
-test('a stranger cannot read a conversation, even with a copy of a signed query', async () => {
-  const [cy, eve] = [await cluster.connect(), await cluster.connect()];
-  await Promise.all([cy.execute({ Join: { name: 'cy' } }), eve.execute({ Join: { name: 'eve' } })]);
-  await cy.execute({ Send: { to: 'cy', text: 'a secret', seconds: 3600 } });
-  const [realFetch, bodies] = [fetch, [] as string[]];
-  globalThis.fetch = (url, init) => (bodies.push(String(init?.body)), realFetch(url, init));
-  const read = await cy.query('cy').finally(() => (globalThis.fetch = realFetch));
-  expect(read).toEqual([{ sender: 'cy', text: 'a secret' }]);
-  expect(await eve.query('cy')).toEqual([]);
+/** Sends a stranger's own requests, and copies of `question`, which the key `author` has signed. */
+async function pry(url: string, question: string, author: string, stranger: string): Promise<void> {
+  const read = (path: string) => fetch(url + path, { headers: { connection: 'close' } });
+  const readEveryRoute = async () => {
+    const { paths } = (await (await read('/openapi.json')).json()) as { paths: Record<string, object> };
+    expect(Object.keys(paths)).toEqual(expect.arrayContaining(['/status', '/metrics', '/api/v1/cluster']));
+    await Promise.all(Object.keys(paths).map(async (path) => (await read(path)).text()));
+  };
+  // Unlike `answers`, a watch waits for the replicas without a time limit.
+  const watchAnonymously = async () => {
+    let text = '';
+    for await (const bytes of (await post('watch', { questions: ['026379'] }, url)).body as AsyncIterable<Uint8Array>) {
+      text += Buffer.from(bytes).toString();
+      if (/"answer":\s*"\w+"/.test(text)) break;
+    }
+    expect(text, 'a query without a caller is rejected').toContain(hex('application-error'));
+  };
+  const chatRoutes = [`nonces/${author}`, `sessions/${author}`, 'receipts?sequence=1&position=0', 'events'];
+  await Promise.all([
+    readEveryRoute(),
+    watchAnonymously(),
+    post('answers', { question: '026379' }, url).then((response) => response.text()),
+    expect(refusal('answers', { question }, url)).resolves.toMatch(/^400 replayed/),
+    expect(refusal('watch', { questions: [question] }, url)).resolves.toMatch(/^400 replayed/),
+    expect(refusal('answers', { question: question.replace(author, stranger) }, url)).resolves.toMatch(/^400 /),
+    ...chatRoutes.map((route) => expect(statusOf(cluster.url(1), `/api/v1/${route}`), route).resolves.toBe(404)),
+  ]);
+}
 
-  const { question } = JSON.parse(bodies.findLast((body) => body.includes('question')) ?? '') as { question: string };
-  expect(await refusal('answers', { question })).toMatch(/^400 replayed/);
-  expect(await refusal('watch', { questions: [question] })).toMatch(/^400 replayed/);
-  expect(await refusal('answers', { question: question.replace(cy.publicKey, eve.publicKey) })).toMatch(/^400 /);
-  const { answer } = (await (await post('answers', { question: '026379' })).json()) as { answer: string };
-  expect(Buffer.from(answer, 'hex').toString(), 'a query without a caller is rejected').toContain('application-error');
-  for (const route of [`nonces/${cy.publicKey}`, `sessions/${cy.publicKey}`, 'receipts?sequence=1&position=0', 'events']) {
-    expect(await statusOf(cluster.url(0), `/api/v1/${route}`), route).toBe(404);
+/** Both users have the same gateway, so its caches and its connections serve both of them. */
+async function keepSecret(own: DistantGateway, strangers: DistantGateway, [cyName, eveName]: [string, string]): Promise<void> {
+  const [cy, eve] = await Promise.all([cluster.connect({ gateways: [own.url] }), cluster.connect({ gateways: [strangers.url] })]);
+  try {
+    const [secret, watched] = ['meet me at the lighthouse', [] as unknown[]];
+    await Promise.all([cy.execute({ Join: cyName }), eve.execute({ Join: eveName })]);
+    eve.watch(cyName, (messages) => watched.push(messages));
+    const expire = { Expire: [[cyName, cyName], new Date(), 0] };
+    await Promise.all([
+      cy.execute({ Send: { to: cyName, text: secret, seconds: 3600 } }),
+      expect(eve.execute(expire)).rejects.toMatchObject({ error: 'NotAllowed' }),
+      expect.poll(() => watched.length).toBe(1),
+    ]);
+    expect(await Promise.all([cy.query(cyName), eve.query(cyName)])).toEqual([[{ sender: cyName, text: secret }], []]);
+
+    const question = [...own.traffic.sent.matchAll(/"question":"(\w+)"/g)].at(-1)?.[1] ?? '';
+    await Promise.all([
+      pry(strangers.url, question, cy.publicKey, eve.publicKey),
+      eve.execute({ Send: { to: cyName, text: 'hello', seconds: 3600 } }),
+    ]);
+    await expect.poll(() => watched).toEqual([[], [{ sender: eveName, text: 'hello' }]]);
+    for (const hidden of [hex(secret), cy.publicKey]) {
+      expect(own.traffic.received).toContain(hidden);
+      expect(strangers.traffic.received).not.toContain(hidden);
+    }
+    expect(strangers.traffic.received).not.toContain(secret);
+  } finally {
+    [cy, eve].forEach((client) => client.close());
   }
-  await expect(eve.execute({ Expire: { conversation: 'cy cy', number: 1 } })).rejects.toMatchObject({ error: 'NotAllowed' });
+}
+
+test('a stranger learns nothing through any route, also with 200 ms of delay each way', async () => {
+  const withDelay = async (delayMs: number) => {
+    const gateways = [await distantGateway(cluster.url(1), delayMs), await distantGateway(cluster.url(1), delayMs)] as const;
+    await keepSecret(...gateways, [`cy ${delayMs}`, `eve ${delayMs}`]).finally(() => gateways.forEach((one) => one.close()));
+  };
+  await Promise.all([0, 200].map(withDelay));
 });
 
 test('the routes and the client refuse bad input, and say why', async () => {
@@ -90,8 +139,8 @@ test('the routes and the client refuse bad input, and say why', async () => {
   await expect(cluster.connect({ cluster: 'my cluster' })).rejects.toThrow('64 hexadecimal digits');
   await expect(cluster.connect({ gateways: ['localhost:4000'] })).rejects.toThrow('gateways must list');
   const client = await cluster.connect();
-  await expect(client.execute({ Join: { name: 5 } })).rejects.toThrow('command.Join.name');
-  await expect(client.execute({ Join: { name: 'x'.repeat(70_000) } })).rejects.toThrow('at most 69632 bytes');
+  await expect(client.execute({ Send: { to: 5, text: '', seconds: 1 } })).rejects.toThrow('command.Send.to');
+  await expect(client.execute({ Join: 'x'.repeat(70_000) })).rejects.toThrow('at most 69632 bytes');
   await expect(client.query('ada')).rejects.toMatchObject({ error: 'NotJoined' });
 });
 
@@ -118,12 +167,11 @@ test('the packed archive works outside the checkout, with types and a key from a
   await writeFile(`${project}/package.json`, '{"type": "module"}');
   await run('sh', ['-c', 'npm install --offline --no-audit --no-fund ./outvote-client-*.tgz'], project);
   await writeFile(`${project}/user.key`, randomBytes(32));
-  const { cluster: id } = await cluster.load<{ cluster: string }>('cluster.js');
   const program = `import { readFileSync } from 'node:fs';
     import { connect } from 'outvote-client';
-    import { app } from '../web/types.js';
-    const chat = await connect({ app, cluster: '${id}', gateways: ['${cluster.url(3)}'], secretKey: readFileSync('user.key') });
-    await chat.execute({ Join: { name: 'dee' } }).catch(() => undefined);
+    import { app, cluster } from '../web/types.js';
+    const chat = await connect({ app, cluster, gateways: ['${cluster.url(3)}'], secretKey: readFileSync('user.key') });
+    await chat.execute({ Join: 'dee' }).catch(() => undefined);
     await chat.execute({ Send: { to: 'dee', text: 'again', seconds: 3600 } });
     console.log((await chat.query('dee')).map(({ text }) => text).join());
     // @ts-expect-error: the query is a string.
@@ -178,6 +226,7 @@ test('the tutorial’s page chats live, lets a message disappear, and outlives i
     await submit(page, { user }, 'Join', `Welcome, ${user}.`);
     await submit(page, { other }, 'Open', `Talking to ${other}.`);
   }
+  await submit(ben, { user: 'ada' }, 'Join', 'NameTaken');
   await submit(ben, { text: 'Soon gone.', seconds: '1' }, 'Send', 'Sent.');
   await submit(ada, { text: '<b>Hello</b>' }, 'Send', 'Sent.');
   await expect(ben.locator('li')).toHaveText(['ada: <b>Hello</b>']);

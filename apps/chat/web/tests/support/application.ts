@@ -52,7 +52,7 @@ export class ApplicationCluster {
     return cluster;
   }
 
-  /** Runs the tutorial's own commands for the generated modules. */
+  /** Runs the tutorial's own command for the generated module. */
   async #writePage(): Promise<void> {
     await cp('../../../examples/tutorial/web', this.path('web'), { recursive: true });
     await copyFile('tests/support/client-scenes.js', this.path('web/scenes.js'));
@@ -85,8 +85,7 @@ export class ApplicationCluster {
   /** Connects from Node, by default as a new user. */
   async connect(options: Partial<Package.ConnectOptions<Package.Values>> = {}): Promise<Package.Client> {
     const { connect } = await this.load<typeof Package>('outvote-client.js');
-    const { app } = await this.load<{ app: Package.App }>('types.js');
-    const { cluster } = await this.load<{ cluster: string }>('cluster.js');
+    const { app, cluster } = await this.load<{ app: Package.App; cluster: string }>('types.js');
     return connect({ app, cluster, gateways: [this.url(0)], secretKey: crypto.getRandomValues(new Uint8Array(32)), ...options });
   }
 

@@ -3,9 +3,8 @@
  * which the tests copy next to the tutorial's page. `faulty-gateway.ts` describes the gateways.
  */
 
-import { cluster } from './cluster.js';
 import { connect, OutcomeUnknownError } from './outvote-client.js';
-import { app } from './types.js';
+import { app, cluster } from './types.js';
 
 const FAULTS = ['lies', 'stalls', 'dies', 'withholds'];
 /** Every genuine message starts with "true", which the lying gateway changes. */
@@ -76,7 +75,7 @@ export async function beforeReload(server, user, secretKey) {
   const scene = world(server, user, secretKey);
   const [one, other] = await Promise.all([scene.open('good'), scene.open('good')]);
   check(one.publicKey === other.publicKey, 'two tabs got different keys');
-  await one.execute({ Join: { name: user } });
+  await one.execute({ Join: user });
   await scene.send(one, 'start');
   for (const fault of FAULTS) {
     await survive(scene, user, fault);
