@@ -158,7 +158,8 @@ fn after_prefix(prefix: &[u8]) -> Vec<u8> {
 ///
 /// After such a rejection your code keeps running, but its writes may be ignored. If it uses the
 /// state more than 256 further times, the replica stops it by unwinding, as a panic would. A loop
-/// that waits for one of its own writes therefore cannot hang the replicas.
+/// that waits for one of its own writes therefore cannot hang the replicas. The replica reports the
+/// first rejection, and [conceals](Self::conceal) an operation that it has stopped.
 pub struct StateWriter<'a> {
     // The `'static` bound keeps this type covariant in `'a`.
     pub(crate) storage: &'a mut (dyn WriteStorage + 'static),
@@ -182,7 +183,15 @@ impl<'a> StateWriter<'a> {
     ///
     /// This is not encryption: replicas still see the payload, and the operation's result stays
     /// visible to everyone. The setting is not part of the state, so it applies even if the
-    /// operation is rejected.
+    /// operation is rejected. Call this before any early return. To hide everything, including
+    /// authors and results, make the application [private](crate::Application::is_private).
+    ///
+    /// A block can also contain operations that never reach `apply`, because they arrived twice or
+    /// ahead of an earlier one. A `StateMachine` always conceals those. An `Application` must
+    /// return true from [`conceals`](crate::Application::conceals), **or other clients can read
+    /// them.** A command that a `StateMachine` cannot decode or has not enabled stays visible.
+    ///
+    /// Typed clients subscribe to such an application with `subscribe_outputs`.
     pub fn conceal(&mut self) {
         self.is_concealed.set(true);
     }

@@ -19,6 +19,9 @@
 //! outvote = { path = "../outvote/crates/outvote", features = ["demo"] }
 //! ```
 //!
+//! The `evidence` field of [`Cluster::report`] lists the liars that a replica has caught signing
+//! conflicting messages. [`Cluster::behave`] offers further lies by name.
+//!
 //! [`Cluster::partition`] splits the network, and [`Cluster::client_with_delay`] connects a client
 //! that is far away.
 //!

@@ -35,6 +35,7 @@ const RESPONSE_TAG: u8 = 1;
 ///
 /// | Code | Cause |
 /// | --- | --- |
+/// | `application-error` | Your own error. A client on bytes gets it encoded, in hexadecimal |
 /// | `malformed-input` | The bytes do not decode as a `Command` or `Query` |
 /// | `application-panicked` | Your code panicked. Each replica logs the panic's message |
 /// | `unencodable-result` | The output, response or error cannot be encoded |

@@ -23,6 +23,10 @@ impl Client {
     /// flight, so a single command is as fast as with [`Client::submit`]. A command that is
     /// rejected, too large or cancelled does not affect the others.
     ///
+    /// A batch has at most 256 commands or 256 KiB, and fewer commands while results are long. At
+    /// most 64 batches are in flight. Beyond 16, a new batch waits until it is full, or has an
+    /// eighth as many commands as are in flight.
+    ///
     /// The client keeps retrying, also across leader changes, until the timeout. The default is 30
     /// seconds. Change it with [`Execution::timeout`] for one command, or with
     /// [`execute_timeout`](crate::ClientBuilder::execute_timeout) for the client.
@@ -48,6 +52,8 @@ impl Client {
     /// 16 MiB per block. If a command's result does not fit, the command has no effect and the
     /// client sends it again, so commands that were issued later may be executed first. If long
     /// results are possible and the order matters, await each command before issuing the next.
+    /// After 16 retries, the result is the rejection `answers-too-long` or `no-room-for-answer`.
+    /// Block streams show each rejected attempt.
     ///
     /// # Cancellation and memory
     /// Dropping the future removes the command if it has not been sent yet. Otherwise it is still

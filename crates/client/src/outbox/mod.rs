@@ -62,6 +62,8 @@ type Substitute = fn(&[u8]) -> Option<Vec<u8>>;
 ///
 /// - A file belongs to one key and one cluster, and holds at most 1,000 requests. Do not submit
 ///   other requests with that key. The client does not need an identity of its own.
+/// - An outbox stores bytes. Encode a typed command with `Codec::to_bytes`, and decode its output
+///   with `StateMachine::decode_output`. `KeyFile` saves the key.
 /// - Tasks may share an outbox, and processes may share its file. A lock on `PATH.lock` serialises
 ///   access. If the file system does not support locks, only one process may use the file at a
 ///   time.

@@ -7,6 +7,9 @@ use outvote_client::{AnswerError, ClientError, ExecuteError, Rejected, WatchErro
 use std::fmt;
 
 /// The reason why a command or query of the state machine `M` returned no result.
+///
+/// After `Application`, `Rejected`, `Encode` or `TooLarge`, the command has changed nothing. After
+/// any other variant, it may have been executed.
 #[derive(thiserror::Error)]
 #[non_exhaustive]
 pub enum CallError<M: StateMachine> {
