@@ -9,7 +9,7 @@ pub use contents::{missing_files, unpublished_dependencies};
 pub(crate) use verify::verify;
 
 use crate::metadata::metadata;
-use crate::process::{cargo, run};
+use crate::process::{cargo_path, run};
 use crate::report::Report;
 use crate::tree::Tree;
 use serde_json::Value;
@@ -50,7 +50,7 @@ fn package(tree: &Tree, metadata: &Value, directory: &Path) -> Result<Vec<Unpack
     let target = directory.to_string_lossy();
     let mut arguments = vec!["package", "--quiet", "--no-verify", "--allow-dirty", "--target-dir", &target];
     arguments.extend(published.iter().flat_map(|(name, _)| ["--package", name]));
-    succeed(tree.root(), &cargo(), &arguments)?;
+    succeed(tree.root(), &cargo_path(), &arguments)?;
     let unpack = |(name, version): (&str, &str)| {
         succeed(&directory, "tar", &["-xmzf", &format!("package/{name}-{version}.crate")])?;
         Ok(Unpacked { name: name.to_owned(), directory: directory.join(format!("{name}-{version}")) })
@@ -60,9 +60,5 @@ fn package(tree: &Tree, metadata: &Value, directory: &Path) -> Result<Vec<Unpack
 
 /// Runs a program that must succeed, and returns its standard output.
 fn succeed(directory: &Path, program: &str, arguments: &[&str]) -> Result<String, String> {
-    match run(directory, program, arguments) {
-        Ok(finished) if finished.success => Ok(finished.stdout),
-        Ok(finished) => Err(format!("`{program} {}` failed\n{}", arguments.join(" "), finished.tail())),
-        Err(error) => Err(format!("cannot start {program}: {error}")),
-    }
+    run(directory, program, arguments)?.stdout_or(&format!("`{program} {}` failed", arguments.join(" ")))
 }

@@ -49,7 +49,7 @@ pub use layers::{Directory, LayeredCrate, Row};
 pub use libtest::{Counts, Ignored, counts, failures, ignored, skipped};
 pub use nightly::requires_coverage;
 pub use programs::{Program, programs_in, sort_longest_first};
-pub use report::{Report, Totals};
+pub use report::Report;
 pub use rule_citations::{Citations, RuleSet, cited_in, coverage, read_rules, unknown};
 pub use runner::{prerequisites, run};
 pub use rust_source::{Split, split};

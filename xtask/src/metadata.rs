@@ -1,7 +1,7 @@
 //! Reads the dependency graph from `cargo metadata`.
 
 use crate::crate_graph::Package;
-use crate::process::{cargo, run};
+use crate::process::{cargo, output};
 use crate::tree::Tree;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -26,18 +26,14 @@ pub(crate) fn default_members(tree: &Tree) -> Result<Vec<String>, String> {
 
 /// Runs `cargo metadata` with these further options.
 pub(crate) fn metadata(tree: &Tree, options: &[&str]) -> Result<Value, String> {
-    let arguments = [&["metadata", "--format-version", "1", "--locked"], options].concat();
-    let finished =
-        run(tree.root(), &cargo(), &arguments).map_err(|error| format!("cargo metadata: {error}"))?;
-    if !finished.success {
-        return Err(format!("cargo metadata failed\n{}", finished.tail()));
-    }
-    finished.stdout.parse().map_err(|error| format!("cannot parse the output of cargo metadata: {error}"))
+    let mut metadata = cargo(tree, &["metadata", "--format-version", "1", "--locked"]);
+    let text = output(metadata.args(options), "cargo metadata failed")?;
+    text.parse().map_err(|error| format!("cannot parse the output of cargo metadata: {error}"))
 }
 
 fn host(tree: &Tree) -> Result<String, String> {
-    let finished = run(tree.root(), &cargo(), &["-vV"]).map_err(|error| format!("cargo -vV: {error}"))?;
-    let host = finished.stdout.lines().find_map(|line| line.strip_prefix("host: "));
+    let version = output(&mut cargo(tree, &["-vV"]), "cargo -vV failed")?;
+    let host = version.lines().find_map(|line| line.strip_prefix("host: "));
     host.map(str::to_owned).ok_or_else(|| "cargo -vV names no host".to_owned())
 }
 

@@ -2,7 +2,7 @@
 //! two of these networks, because all of them take several minutes.
 
 use crate::command_tests;
-use crate::process::cargo_command;
+use crate::process::{cargo, succeeds};
 use crate::system_package::SystemPackage;
 use crate::tree::Tree;
 use std::io;
@@ -23,11 +23,8 @@ pub(crate) fn run(tree: &Tree, prefix: &str) -> io::Result<bool> {
     for package in PACKAGES {
         package.find_or_install(tree).map_err(io::Error::other)?;
     }
-    let mut relay = cargo_command();
-    relay.args(["build", "--workspace", "--release", "--test", "networks", "--example", "relay"]);
-    if !relay.current_dir(tree.root()).status()?.success() {
-        return Ok(false);
-    }
+    let mut relay =
+        cargo(tree, &["build", "--workspace", "--release", "--test", "networks", "--example", "relay"]);
     let arguments = ["--include-ignored", "--nocapture", "--test-threads", "1", &format!("nat::{prefix}")];
-    Ok(command_tests::command(tree, "networks", &arguments).status()?.success())
+    Ok(succeeds(&mut relay)? && succeeds(&mut command_tests::command(tree, "networks", &arguments))?)
 }

@@ -1,11 +1,10 @@
 //! Long-running tests and benchmarks that are not part of the CI checks. Each builds a program and
 //! runs it.
 
-use crate::process::{cargo, cargo_command};
+use crate::process::{cargo, cargo_path, command, succeeds};
 use crate::tree::Tree;
 use std::io;
 use std::path::PathBuf;
-use std::process::Command;
 
 /// A nightly command: the name of the program's subcommand, and its help text.
 pub(crate) struct Nightly {
@@ -50,24 +49,17 @@ pub fn requires_coverage(arguments: &[&str]) -> bool {
 
 /// Builds all binaries with the same features as the tests, so that no dependency is rebuilt.
 /// Returns their directory, or `None` if the build failed.
-///
-/// # Errors
-/// Fails if Cargo cannot be started.
 pub(crate) fn build(tree: &Tree) -> io::Result<Option<PathBuf>> {
-    let arguments = ["build", "--quiet", "--release", "--workspace", "--bins"];
-    let is_built = cargo_command().args(arguments).current_dir(tree.root()).status()?.success();
+    let is_built = succeeds(&mut cargo(tree, &["build", "--quiet", "--release", "--workspace", "--bins"]))?;
     Ok(is_built.then(|| tree.target().join("release")))
 }
 
 /// Builds `outvote-laboratory` with the `dist` profile that releases use. Returns its path, or
 /// `None` if the build failed.
-///
-/// # Errors
-/// Fails if Cargo cannot be started.
 pub(crate) fn build_program(tree: &Tree) -> io::Result<Option<PathBuf>> {
     // The build takes minutes, so show Cargo's progress.
-    let arguments = ["build", "--profile", "dist", "--package", "outvote-laboratory"];
-    let is_built = cargo_command().args(arguments).current_dir(tree.root()).status()?.success();
+    let is_built =
+        succeeds(&mut cargo(tree, &["build", "--profile", "dist", "--package", "outvote-laboratory"]))?;
     let program = format!("outvote-laboratory{}", std::env::consts::EXE_SUFFIX);
     Ok(is_built.then(|| tree.target().join("dist").join(program)))
 }
@@ -76,22 +68,14 @@ pub(crate) fn build_program(tree: &Tree) -> io::Result<Option<PathBuf>> {
 pub(crate) fn run(tree: &Tree, nightly: &Nightly, more: &[&str]) -> io::Result<bool> {
     let Some(program) = build_program(tree)? else { return Ok(false) };
     let coverage_flag = (nightly.name == "sim" && requires_coverage(more)).then_some("--require-coverage");
-    let arguments = [nightly.name].into_iter().chain(more.iter().copied()).chain(coverage_flag);
-    let status = Command::new(program).args(arguments).current_dir(tree.root()).status()?;
-    Ok(status.success())
+    succeeds(command(tree.root(), program, &[nightly.name]).args(more).args(coverage_flag))
 }
 
 /// `cargo xtask torture`: injects faults into real processes, and returns true if the tests pass.
 pub(crate) fn torture(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
-    let root = tree.root();
     let Some(release) = build(tree)? else { return Ok(false) };
-    let done = Command::new(release.join("outvote-torture"))
-        .arg("--program")
-        .arg(release.join("outvote"))
-        .args(arguments)
-        .current_dir(root)
-        .status()?;
-    Ok(done.success())
+    let mut torture = command(tree.root(), release.join("outvote-torture"), &["--program"]);
+    succeeds(torture.arg(release.join("outvote")).args(arguments))
 }
 
 /// The directory of the recorded measurements, relative to the target directory.
@@ -103,16 +87,8 @@ const RECORDS: &str = "growth";
 /// series without a recorded run keeps its published figures.
 pub(crate) fn growth(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
     let Some(program) = build_program(tree)? else { return Ok(false) };
-    let done = Command::new(program)
-        .arg("growth")
-        .arg("--record")
-        .arg(tree.target().join(RECORDS))
-        .arg("--write")
-        .arg(tree.path("docs"))
-        .args(arguments)
-        .current_dir(tree.root())
-        .status()?;
-    Ok(done.success())
+    let mut growth = command(tree.root(), program, &["growth", "--record"]);
+    succeeds(growth.arg(tree.target().join(RECORDS)).arg("--write").arg(tree.path("docs")).args(arguments))
 }
 
 /// The drivers for the other systems. They are a separate workspace, which keeps their dependencies
@@ -126,18 +102,8 @@ const TOOLS: &str = "peers";
 pub(crate) fn peers(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
     let Some(release) = build(tree)? else { return Ok(false) };
     let Some(program) = build_program(tree)? else { return Ok(false) };
-    let done = Command::new(release.join("outvote-peers"))
-        .arg("--program")
-        .arg(program)
-        .arg("--tools")
-        .arg(tree.target().join(TOOLS))
-        .arg("--sources")
-        .arg(tree.path(SOURCES))
-        .arg("--docs")
-        .arg(tree.path("docs"))
-        .args(arguments)
-        .env("CARGO", cargo())
-        .current_dir(tree.root())
-        .status()?;
-    Ok(done.success())
+    let mut peers = command(tree.root(), release.join("outvote-peers"), &["--program"]);
+    peers.arg(program).arg("--tools").arg(tree.target().join(TOOLS));
+    peers.arg("--sources").arg(tree.path(SOURCES)).arg("--docs").arg(tree.path("docs"));
+    succeeds(peers.args(arguments).env("CARGO", cargo_path()))
 }

@@ -12,12 +12,13 @@ pub use notices::licence_files;
 pub use options::Options;
 pub use target::Target;
 
+use crate::process::output;
 use crate::system_package::SystemPackage;
 use crate::tree::Tree;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::Instant;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -145,14 +146,8 @@ impl Release<'_> {
 
 /// Runs a program that must succeed, and returns its standard output.
 fn output_of(command: &mut Command) -> io::Result<String> {
-    let name = command.get_program().display().to_string();
-    let output = command.stdin(Stdio::null()).output();
-    let output = output.map_err(|error| io::Error::other(format!("cannot start {name}: {error}")))?;
-    if !output.status.success() {
-        let problem = String::from_utf8_lossy(&output.stderr);
-        return Err(io::Error::other(format!("{command:?} failed ({})\n{problem}", output.status)));
-    }
-    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+    let problem = format!("{command:?} failed");
+    output(command, &problem).map_err(io::Error::other)
 }
 
 /// Adds the path to an error.

@@ -1,10 +1,9 @@
 //! Builds all test programs with one Cargo command and then runs them directly, so that programs
 //! that mostly wait can share the CPU with others.
 
-use crate::process::{Finished, cargo, run, run_with};
+use crate::process::{Finished, capture, cargo, command};
 use crate::tree::Tree;
 use serde_json::Value;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError, mpsc};
 use std::thread;
@@ -42,20 +41,19 @@ impl Program {
 /// The output and duration of one test program.
 pub(crate) struct ProgramRun {
     pub(crate) program: Program,
-    pub(crate) output: io::Result<Finished>,
+    pub(crate) output: Result<Finished, String>,
     pub(crate) seconds: f64,
 }
 
 /// Builds the test programs that these arguments of `cargo test` select, with the binaries that
 /// they start.
 pub(crate) fn build(tree: &Tree, selection: &[&str]) -> Result<Vec<Program>, String> {
-    let messages = ["--no-run", "--message-format", "json-render-diagnostics"];
-    let arguments = [&["test", "--workspace", "--release"], &messages[..], selection].concat();
-    match run(tree.root(), &cargo(), &arguments) {
-        Ok(finished) if finished.success => Ok(programs_in(&finished.stdout)),
-        Ok(finished) => Err(format!("the tests cannot be built\n{}", finished.stderr)),
-        Err(error) => Err(format!("cargo cannot be started: {error}")),
+    let mut build = cargo(tree, &["test", "--workspace", "--release", "--no-run"]);
+    let finished = capture(build.args(["--message-format", "json-render-diagnostics"]).args(selection))?;
+    if !finished.success {
+        return Err(format!("the tests cannot be built\n{}", finished.stderr));
     }
+    Ok(programs_in(&finished.stdout))
 }
 
 /// Extracts the test programs from Cargo's JSON output.
@@ -83,9 +81,10 @@ pub fn sort_longest_first(programs: &mut [Program]) {
 pub(crate) fn run_programs(
     mut programs: Vec<Program>,
     concurrency: usize,
-    environment: &[(&str, &str)],
     on_finished: impl FnMut(ProgramRun),
 ) {
+    // These programs share the machine or measure time, so they get only one thread per core.
+    let threads = thread::available_parallelism().map_or(1, usize::from);
     sort_longest_first(&mut programs);
     let waiting = Mutex::new(programs.into_iter());
     let next = || waiting.lock().unwrap_or_else(PoisonError::into_inner).next();
@@ -96,13 +95,11 @@ pub(crate) fn run_programs(
             scope.spawn(move || {
                 while let Some(program) = next() {
                     let start = Instant::now();
-                    let path = program.path.to_string_lossy().into_owned();
-                    // Set this as Cargo would. Otherwise the test would inherit xtask's value.
-                    let folder = program.folder.to_string_lossy().into_owned();
-                    let environment = [environment, &[("CARGO_MANIFEST_DIR", folder.as_str())]].concat();
-                    let ignored = (!program.filters.is_empty()).then_some("--include-ignored");
-                    let arguments: Vec<&str> = program.filters.iter().copied().chain(ignored).collect();
-                    let output = run_with(&program.folder, &path, &arguments, &environment);
+                    let mut tests = command(&program.folder, &program.path, program.filters);
+                    tests.args((!program.filters.is_empty()).then_some("--include-ignored"));
+                    tests.env("RUST_TEST_THREADS", threads.to_string());
+                    // Cargo would set this variable too.
+                    let output = capture(tests.env("CARGO_MANIFEST_DIR", &program.folder));
                     // The receiver outlives all workers.
                     let _ = done.send(ProgramRun { program, output, seconds: start.elapsed().as_secs_f64() });
                 }

@@ -29,6 +29,11 @@ impl Report {
         Self { failures: vec![what.into()], ..Self::default() }
     }
 
+    /// A report of one check, which failed if `outcome` is an error.
+    pub(crate) fn of<T>(outcome: Result<T, String>) -> Self {
+        outcome.map_or_else(Self::one_failed, |_| Self::one_passed())
+    }
+
     /// A report of one check that could not be made here.
     #[must_use]
     pub fn one_skipped(reason: impl Into<String>) -> Self {
@@ -63,30 +68,9 @@ impl Report {
     pub fn failed(&self) -> u64 {
         self.failures.len() as u64 + self.more_failed
     }
-}
 
-/// The totals over several steps.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Totals {
-    /// Checks and tests that passed.
-    pub passed: u64,
-    /// Checks and tests that failed.
-    pub failed: u64,
-    /// Checks and tests that were skipped.
-    pub skipped: u64,
-}
-
-impl Totals {
-    /// Adds a report to the totals.
-    pub fn count(&mut self, report: &Report) {
-        self.passed += report.passed;
-        self.failed += report.failed();
-        self.skipped += report.skipped.len() as u64;
-    }
-
-    /// Formats the three counts.
-    #[must_use]
-    pub fn line(&self) -> String {
-        format!("{} passed, {} failed, {} skipped", self.passed, self.failed, self.skipped)
+    /// Formats the numbers of passed, failed and skipped checks.
+    pub(crate) fn counts(&self) -> String {
+        format!("{} passed, {} failed, {} skipped", self.passed, self.failed(), self.skipped.len())
     }
 }

@@ -1,6 +1,6 @@
 //! Runs the CI check steps concurrently, and prints one line per step followed by the totals.
 
-use crate::report::{Report, Totals};
+use crate::report::Report;
 use crate::steps::{self, Step};
 use crate::tree::Tree;
 use std::io::{self, Write};
@@ -32,17 +32,13 @@ pub fn run(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> io::Result<
         list(out)?;
         return Ok(false);
     }
-    all(tree, steps, out)
-}
-
-fn all(tree: &Tree, steps: Vec<&'static Step>, out: &mut impl Write) -> io::Result<bool> {
-    let (mut checks, mut tests, mut failed) = (None::<Totals>, None::<Totals>, Vec::new());
+    let (mut checks, mut tests, mut failed) = (None::<Report>, None::<Report>, Vec::new());
     run_concurrently(
         steps,
         |step| (step.run)(tree),
         |name, report, seconds| {
             let totals = if steps::TESTS.contains(&name) { &mut tests } else { &mut checks };
-            totals.get_or_insert_default().count(&report);
+            totals.get_or_insert_default().add(report.clone());
             if !report.is_good() {
                 failed.push(name.to_owned());
             }
@@ -51,7 +47,7 @@ fn all(tree: &Tree, steps: Vec<&'static Step>, out: &mut impl Write) -> io::Resu
     )?;
     for (kind, totals) in [("Checks", checks), ("Tests", tests)] {
         if let Some(totals) = totals {
-            writeln!(out, "{kind}: {}", totals.line())?;
+            writeln!(out, "{kind}: {}", totals.counts())?;
         }
     }
     if !failed.is_empty() {
@@ -104,25 +100,13 @@ pub(crate) fn print(out: &mut impl Write, name: &str, report: &Report, seconds: 
         (true, 0, 1..) => "skipped",
         (true, ..) => "ok",
     };
-    writeln!(
-        out,
-        "{name:<10} {verdict:<8} {seconds:>7.1} s   {} passed, {} failed, {} skipped",
-        report.passed,
-        report.failed(),
-        report.skipped.len()
-    )?;
-    for warning in &report.warnings {
-        writeln!(out, "    warning: {}", indented(warning))?;
-    }
-    for reason in &report.skipped {
-        writeln!(out, "    skipped: {}", indented(reason))?;
-    }
-    for failure in &report.failures {
-        writeln!(out, "    failed: {}", indented(failure))?;
+    writeln!(out, "{name:<10} {verdict:<8} {seconds:>7.1} s   {}", report.counts())?;
+    for (kind, texts) in
+        [("warning", &report.warnings), ("skipped", &report.skipped), ("failed", &report.failures)]
+    {
+        for text in texts {
+            writeln!(out, "    {kind}: {}", text.trim_end().replace('\n', "\n        "))?;
+        }
     }
     out.flush()
-}
-
-fn indented(text: &str) -> String {
-    text.trim_end().replace('\n', "\n        ")
 }

@@ -1,7 +1,7 @@
 //! `cargo xtask schedules`: runs each test of `testing/schedules` under a million thread schedules,
 //! or the requested number.
 
-use crate::process::cargo_command;
+use crate::process::cargo;
 use crate::tree::Tree;
 use std::io::{self, BufRead, BufReader, Write};
 use std::process::Stdio;
@@ -37,8 +37,7 @@ pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::
         return writeln!(out, "{USAGE}").map(|()| false);
     }
     // Selecting the whole workspace avoids rebuilding dependencies with different features.
-    let mut command = cargo_command();
-    command.args(["test", "--workspace", "--release", "--no-fail-fast"]).current_dir(tree.root());
+    let mut command = cargo(tree, &["test", "--workspace", "--release", "--no-fail-fast"]);
     command.args(programs(tree).iter().flat_map(|name| ["--test", name]));
     command.arg("--").args(only).args(["--nocapture", "--test-threads", "1"]);
     command.env("OUTVOTE_SCHEDULES", count).env("OUTVOTE_SCHEDULES_SEED", seed);

@@ -1,6 +1,6 @@
 //! Programs that tests need from the operating system. Missing ones are installed with `apt-get`.
 
-use crate::process::{run, run_with};
+use crate::process::{command, output, run};
 use crate::tree::Tree;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
@@ -51,13 +51,12 @@ pub(crate) fn install_missing(tree: &Tree, packages: &[SystemPackage]) -> Result
     let _turn = INSTALLING.lock().unwrap_or_else(PoisonError::into_inner);
     let install = [&["install", "--yes", "--no-install-recommends"][..], missing.as_slice()].concat();
     for arguments in [&["update"][..], install.as_slice()] {
-        match run_with(tree.root(), "apt-get", arguments, &[("DEBIAN_FRONTEND", "noninteractive")]) {
-            Ok(finished) if finished.success => {}
-            Ok(finished) => {
-                return Err(format!("apt-get {} failed\n{}", arguments.join(" "), finished.tail()));
-            }
-            Err(error) => return Err(format!("cannot start apt-get: {error}; install {names} manually")),
-        }
+        let mut apt = command(tree.root(), "apt-get", arguments);
+        output(
+            apt.env("DEBIAN_FRONTEND", "noninteractive"),
+            &format!("apt-get {} failed", arguments.join(" ")),
+        )
+        .map_err(|error| format!("{error}\nInstall {names} manually"))?;
     }
     Ok(())
 }

@@ -2,10 +2,9 @@
 //! cluster of it under load. It is not part of CI, because that build takes several minutes.
 
 use crate::command_tests;
-use crate::process::cargo_command;
+use crate::process::{cargo, command, succeeds};
 use crate::tree::Tree;
 use std::io;
-use std::process::Command;
 
 const LAST_RELEASE: &str = "86cc97e4";
 
@@ -14,19 +13,17 @@ pub(crate) fn run(tree: &Tree) -> io::Result<bool> {
     let directory = tree.target().join("tools").join(format!("release-{LAST_RELEASE}"));
     let archive = directory.join("source.tar");
     std::fs::create_dir_all(&directory)?;
-    let mut export = Command::new("git");
-    export.args(["archive", LAST_RELEASE, "--output"]).arg(&archive).current_dir(tree.root());
-    if !export.status()?.success() {
+    if !succeeds(command(tree.root(), "git", &["archive", LAST_RELEASE, "--output"]).arg(&archive))? {
         let message = format!("cannot read commit {LAST_RELEASE}. Run `git fetch --unshallow` first");
         return Err(io::Error::other(message));
     }
-    let mut unpack = Command::new("tar");
-    unpack.arg("-xf").arg(&archive).current_dir(&directory);
-    let mut build = cargo_command();
-    build.args(["build", "--locked", "--release", "--bin", "outvote", "--target-dir", "target"]);
-    if !unpack.status()?.success() || !build.current_dir(&directory).status()?.success() {
+    let mut build =
+        cargo(tree, &["build", "--locked", "--release", "--bin", "outvote", "--target-dir", "target"]);
+    if !succeeds(command(&directory, "tar", &["-xf"]).arg(&archive))?
+        || !succeeds(build.current_dir(&directory))?
+    {
         return Err(io::Error::other(format!("cannot build {LAST_RELEASE}; see the messages above")));
     }
     let mut tests = command_tests::command(tree, "commands", &["--ignored", "rolling_upgrade::"]);
-    Ok(tests.env("OUTVOTE_RELEASED_PROGRAM", directory.join("target/release/outvote")).status()?.success())
+    succeeds(tests.env("OUTVOTE_RELEASED_PROGRAM", directory.join("target/release/outvote")))
 }

@@ -4,7 +4,7 @@
 //! every package. All builds share one target directory, so third-party crates are compiled once.
 
 use super::{Unpacked, metadata, package, succeed};
-use crate::process::cargo;
+use crate::process::cargo_path;
 use crate::tree::Tree;
 use std::fs;
 use std::io::{self, Write};
@@ -26,7 +26,7 @@ pub(crate) fn verify(tree: &Tree, project: &str, out: &mut impl Write) -> io::Re
     let target = scratch.join("target").to_string_lossy().into_owned();
     let mut timed = |what: &str, directory: &Path, arguments: &[&str]| {
         let start = Instant::now();
-        succeed(directory, &cargo(), &[arguments, &["--target-dir", &target]].concat())
+        succeed(directory, &cargo_path(), &[arguments, &["--target-dir", &target]].concat())
             .map_err(|error| io::Error::other(format!("{what}: {error}")))?;
         writeln!(out, "{what:<44} ok {:>7.1} s", start.elapsed().as_secs_f64())
     };
@@ -35,7 +35,7 @@ pub(crate) fn verify(tree: &Tree, project: &str, out: &mut impl Write) -> io::Re
     let mut manifest = copy_project(tree, project, &copy, None)?;
     manifest.insert("patch".into(), patch(&packages));
     fs::write(copy.join("Cargo.toml"), manifest.to_string())?;
-    succeed(&copy, &cargo(), &["fetch"]).map_err(io::Error::other)?;
+    succeed(&copy, &cargo_path(), &["fetch"]).map_err(io::Error::other)?;
     timed("first build of the project, after downloads", &copy, &["build"])?;
     timed("tests of the project, from the packages", &copy, &["test"])?;
 

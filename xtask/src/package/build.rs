@@ -1,7 +1,7 @@
 //! Compiles the `outvote` program for one target. Linux programs are linked statically.
 
 use super::{Release, Target, output_of};
-use crate::process::cargo_command;
+use crate::process::cargo;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -31,17 +31,8 @@ pub(super) fn standard_library(release: &Release<'_>, target: Target) -> io::Res
 /// Builds the program, and returns its path.
 pub(super) fn program(release: &Release<'_>, target: Target) -> io::Result<PathBuf> {
     let (options, triple) = (&release.options, target.triple());
-    let mut command = cargo_command();
-    command.current_dir(release.tree.root());
-    command.args([
-        "rustc",
-        "--locked",
-        "--package",
-        "outvote-cli",
-        "--bin",
-        "outvote",
-        "--no-default-features",
-    ]);
+    let mut command = cargo(release.tree, &["rustc", "--locked", "--package", "outvote-cli"]);
+    command.args(["--bin", "outvote", "--no-default-features"]);
     command.args(["--features", &options.features, "--profile", &options.profile, "--target", &triple]);
     command.args(options.config.iter().flat_map(|setting| ["--config", setting]));
     if let Some(sources) = standard_library(release, target)? {

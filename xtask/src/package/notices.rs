@@ -1,7 +1,7 @@
 //! Collects the licences of all third-party code in a released program.
 
 use super::{Release, Target, VERSION, output_of, read};
-use crate::process::cargo_command;
+use crate::process::cargo;
 use crate::tree::walk;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -61,14 +61,7 @@ fn glibc(target: Target) -> io::Result<String> {
 /// Lists the crates that are linked into the program, followed by each distinct licence text.
 fn crates(release: &Release<'_>, target: Target) -> io::Result<String> {
     let run = |arguments: &str, more: &[&str]| {
-        let mut command = cargo_command();
-        output_of(
-            command
-                .current_dir(release.tree.root())
-                .args(arguments.split(' '))
-                .args(more)
-                .arg(target.triple()),
-        )
+        output_of(cargo(release.tree, &[]).args(arguments.split(' ')).args(more).arg(target.triple()))
     };
     let linked = run(
         "tree --locked --package outvote-cli --no-default-features --edges normal,no-proc-macro --prefix none",

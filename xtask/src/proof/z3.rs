@@ -1,7 +1,7 @@
 //! Installs the Z3 solver from its official PyPI package, and runs it.
 
 use super::term::{Term, read};
-use crate::process::run;
+use crate::process::{capture, command, output};
 use crate::tree::Tree;
 use std::path::PathBuf;
 
@@ -16,27 +16,13 @@ impl Z3 {
     /// Installs Z3 in the target directory, unless it is already there.
     pub(crate) fn install(tree: &Tree) -> Result<Self, String> {
         let z3 = Self { folder: tree.target().join("tools").join(format!("z3-{VERSION}")) };
-        if z3.program().is_file() {
-            return Ok(z3);
+        if !z3.program().is_file() {
+            let package = format!("z3-solver=={VERSION}");
+            let mut pip = command(tree.root(), "python3", &["-m", "pip", "install", "--quiet", "--no-deps"]);
+            pip.args(["--only-binary", ":all:", &package, "-t"]).arg(&z3.folder);
+            output(&mut pip, &format!("pip cannot install {package}:"))?;
         }
-        let (package, folder) = (format!("z3-solver=={VERSION}"), z3.folder.to_string_lossy());
-        let arguments = [
-            "-m",
-            "pip",
-            "install",
-            "--quiet",
-            "--only-binary",
-            ":all:",
-            "--no-deps",
-            "-t",
-            &folder,
-            &package,
-        ];
-        match run(tree.root(), "python3", &arguments) {
-            Ok(finished) if finished.success => Ok(z3),
-            Ok(finished) => Err(format!("pip cannot install {package}:\n{}", finished.tail())),
-            Err(error) => Err(format!("Z3 is installed with python3 and pip, which are missing: {error}")),
-        }
+        Ok(z3)
     }
 
     fn program(&self) -> PathBuf {
@@ -47,8 +33,7 @@ impl Z3 {
     pub(crate) fn ask(&self, script: &str) -> Result<Vec<Term>, String> {
         let file = self.folder.join("last.smt2");
         std::fs::write(&file, script).map_err(|error| format!("{}: {error}", file.display()))?;
-        let finished = run(&self.folder, &self.program().to_string_lossy(), &["last.smt2"])
-            .map_err(|error| format!("Z3 cannot be started: {error}"))?;
+        let finished = capture(&mut command(&self.folder, self.program(), &["last.smt2"]))?;
         if !finished.success {
             let first = finished.stdout.lines().find(|line| line.contains("error"));
             return Err(format!("Z3 refuses {}: {}", file.display(), first.unwrap_or(&finished.stderr)));

@@ -1,10 +1,10 @@
 //! Runs clippy on every target of every crate, and on the packaged build, which lacks the `demo`
 //! feature.
 
-use crate::process::{Finished, cargo, run_low_priority};
+use crate::process::{low_priority_cargo, output};
 use crate::report::Report;
 use crate::tree::Tree;
-use std::io;
+use std::process::Command;
 
 const WRAPPER: &str = "xtask/scripts/clippy";
 /// All code. `--all-targets` would check every library a second time, as an empty benchmark. The
@@ -17,31 +17,19 @@ const WITHOUT_DEMO: &[&str] = &["--workspace", "--lib", "--bins", "--no-default-
 pub(crate) fn run(tree: &Tree) -> Report {
     let mut report = Report::default();
     for selection in [EVERYTHING, WITHOUT_DEMO] {
-        report.add(clippy(tree, selection));
+        let problem = format!("clippy reported problems; see `cargo clippy {}`", selection.join(" "));
+        report.add(Report::of(output(
+            cargo_with_clippy(tree, &["check", "--quiet"]).args(selection),
+            &problem,
+        )));
     }
     report
 }
 
-/// Runs clippy on the targets that these arguments select. Warnings are errors.
-fn clippy(tree: &Tree, selection: &[&str]) -> Report {
-    match cargo_with_clippy(tree, &[&["check", "--quiet"], selection].concat(), &[]) {
-        Ok(finished) if finished.success => Report::one_passed(),
-        Ok(finished) => Report::one_failed(format!(
-            "clippy reported problems; see `cargo clippy {}`\n{}",
-            selection.join(" "),
-            finished.tail()
-        )),
-        Err(error) => Report::one_failed(format!("cannot start cargo: {error}")),
-    }
-}
-
-/// Runs Cargo at low priority, with clippy in place of the compiler for the workspace's crates.
-pub(crate) fn cargo_with_clippy(
-    tree: &Tree,
-    arguments: &[&str],
-    environment: &[(&str, &str)],
-) -> io::Result<Finished> {
-    let wrapper = tree.path(WRAPPER);
-    let wrapper = [("RUSTC_WORKSPACE_WRAPPER", &*wrapper.to_string_lossy())];
-    run_low_priority(tree.root(), &cargo(), arguments, &[environment, &wrapper].concat())
+/// Returns a command that runs Cargo at low priority, with clippy in place of the compiler for the
+/// workspace's crates. Warnings are errors.
+pub(crate) fn cargo_with_clippy(tree: &Tree, arguments: &[&str]) -> Command {
+    let mut command = low_priority_cargo(tree, arguments);
+    command.env("RUSTC_WORKSPACE_WRAPPER", tree.path(WRAPPER));
+    command
 }

@@ -3,7 +3,7 @@
 
 use super::clippy::cargo_with_clippy;
 use super::tests::{exclusions, judge};
-use crate::process::{cargo, run_low_priority};
+use crate::process::{capture, low_priority_cargo, output};
 use crate::report::Report;
 use crate::tree::Tree;
 use std::fs;
@@ -20,42 +20,28 @@ const EXAMPLES: &[&str] = &["test", "--doc", "--workspace", "--release", "--no-f
 pub(crate) fn document(tree: &Tree) -> Result<PathBuf, String> {
     static DOCUMENTED: OnceLock<Result<PathBuf, String>> = OnceLock::new();
     let run = || {
-        let (directory, rustdoc) = (tree.target().join("doc"), tree.path(RUSTDOC_JSON));
+        let directory = tree.target().join("doc");
         // Cargo does not know the JSON files, so it would neither remove nor refresh them.
         let _ = fs::remove_dir_all(&directory);
-        let environment = [("RUSTDOC", &*rustdoc.to_string_lossy()), ("RUSTDOCFLAGS", "-D warnings")];
-        match cargo_with_clippy(tree, DOCUMENT, &environment) {
-            Ok(finished) if finished.success => Ok(directory),
-            Ok(finished) => Err(format!(
-                "rustdoc or clippy reported problems; see `cargo doc --workspace --no-deps \
-                 --document-private-items`\n{}",
-                finished.tail()
-            )),
-            Err(error) => Err(format!("cannot start cargo doc: {error}")),
-        }
+        let mut rustdoc = cargo_with_clippy(tree, DOCUMENT);
+        rustdoc.env("RUSTDOC", tree.path(RUSTDOC_JSON)).env("RUSTDOCFLAGS", "-D warnings");
+        let hint = "see `cargo doc --workspace --no-deps --document-private-items`";
+        output(&mut rustdoc, &format!("rustdoc or clippy reported problems; {hint}")).map(|_| directory)
     };
     DOCUMENTED.get_or_init(run).clone()
 }
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let mut report = document(tree).err().map(Report::one_failed).unwrap_or_default();
-    let exclusions = match exclusions(tree) {
-        Ok(exclusions) => exclusions,
-        Err(reason) => return Report::one_failed(reason),
-    };
-    let arguments: Vec<&str> =
-        EXAMPLES.iter().copied().chain(exclusions.iter().map(String::as_str)).collect();
-    match run_low_priority(tree.root(), &cargo(), &arguments, &[]) {
-        Ok(finished) => {
-            let examples = judge(&finished.stdout, &[]);
-            if !finished.success && examples.is_good() {
-                report
-                    .failures
-                    .push(format!("the documentation examples exited with an error\n{}", finished.tail()));
-            }
-            report.add(examples);
-        }
-        Err(error) => report.failures.push(format!("cargo test cannot be started: {error}")),
-    }
+    report.add(examples(tree).unwrap_or_else(Report::one_failed));
     report
+}
+
+fn examples(tree: &Tree) -> Result<Report, String> {
+    let finished = capture(low_priority_cargo(tree, EXAMPLES).args(exclusions(tree)?))?;
+    let mut report = judge(&finished.stdout, &[]);
+    if report.is_good() {
+        report.failures.extend(finished.stdout_or("the documentation examples exited with an error").err());
+    }
+    Ok(report)
 }

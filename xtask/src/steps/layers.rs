@@ -5,7 +5,7 @@ use crate::crate_graph::violations;
 use crate::imports::forbidden_imports;
 use crate::layers::{LAYERED_CRATES, LayeredCrate, TABLE};
 use crate::metadata::packages;
-use crate::process::{self, cargo};
+use crate::process::{cargo, output};
 use crate::report::Report;
 use crate::tree::Tree;
 use std::collections::BTreeSet;
@@ -29,14 +29,10 @@ pub(crate) fn run(tree: &Tree) -> Report {
 /// Counts with `cargo tree`, because `cargo metadata` enables the features of the whole workspace.
 fn check_client_crates(tree: &Tree) -> Result<(), String> {
     let command = "tree --locked -e normal -p outvote-sdk --prefix none --target x86_64-unknown-linux-gnu";
-    let arguments: Vec<&str> = command.split(' ').collect();
-    let only_this_package = [("CARGO_RESOLVER_FEATURE_UNIFICATION", "selected")];
-    let finished = process::run_with(tree.root(), &cargo(), &arguments, &only_this_package)
-        .map_err(|error| format!("cannot start cargo tree: {error}"))?;
-    if !finished.success {
-        return Err(format!("cargo tree failed\n{}", finished.tail()));
-    }
-    let crates: BTreeSet<&str> = finished.stdout.lines().map(|line| line.trim_end_matches(" (*)")).collect();
+    let mut list = cargo(tree, &[]);
+    list.args(command.split(' ')).env("CARGO_RESOLVER_FEATURE_UNIFICATION", "selected");
+    let listed = output(&mut list, "cargo tree failed")?;
+    let crates: BTreeSet<&str> = listed.lines().map(|line| line.trim_end_matches(" (*)")).collect();
     match crates.len() {
         0..=MAX_CLIENT_CRATES => Ok(()),
         count => Err(format!(

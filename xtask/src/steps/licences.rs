@@ -3,7 +3,7 @@
 //! takes minutes to build, so it is skipped on other hosts.
 
 use crate::dependencies::{Dependency, Rules, any_version, foreign_sources, read_dependencies};
-use crate::process::{cargo, run as run_program};
+use crate::process::{cargo, command, output, run as run_program};
 use crate::report::Report;
 use crate::tools::tool;
 use crate::tree::Tree;
@@ -54,13 +54,9 @@ pub(crate) fn run(tree: &Tree) -> Report {
 
 /// What the workspace's crates depend on in one build.
 fn dependencies(tree: &Tree, build: &[&str], edges: &str) -> Result<Vec<Dependency>, String> {
-    let selection = ["tree", "--locked", "--workspace", "--edges", edges];
-    let arguments = [&selection[..], build, &["--prefix", "none", "--format", "{p}|{l}"]].concat();
-    match run_program(tree.root(), &cargo(), &arguments) {
-        Ok(finished) if finished.success => Ok(read_dependencies(&finished.stdout)),
-        Ok(finished) => Err(format!("cargo tree failed\n{}", finished.tail())),
-        Err(error) => Err(format!("cargo tree cannot be started: {error}")),
-    }
+    let mut list = cargo(tree, &["tree", "--locked", "--workspace", "--edges", edges]);
+    list.args(build).args(["--prefix", "none", "--format", "{p}|{l}"]);
+    Ok(read_dependencies(&output(&mut list, "cargo tree failed")?))
 }
 
 fn advisories(tree: &Tree) -> Report {
@@ -70,17 +66,8 @@ fn advisories(tree: &Tree) -> Report {
             "advisories: needs a host that reaches {ADVISORY_DATABASE}; this one does not"
         ));
     }
-    let tool = match tool(tree, "cargo-deny", VERSION) {
-        Ok(tool) => tool,
-        Err(reason) => return Report::one_failed(reason),
-    };
     let arguments = ["--log-level", "error", "check", "--hide-inclusion-graph", "advisories"];
-    match run_program(tree.root(), &tool.to_string_lossy(), &arguments) {
-        Ok(finished) if finished.success => Report::one_passed(),
-        Ok(finished) => Report::one_failed(format!(
-            "advisories: update the crate; `cargo update -p NAME`\n{}",
-            finished.tail()
-        )),
-        Err(error) => Report::one_failed(format!("{} cannot be started: {error}", tool.display())),
-    }
+    let problem = "advisories: update the crate; `cargo update -p NAME`";
+    let deny = tool(tree, "cargo-deny", VERSION);
+    Report::of(deny.and_then(|deny| output(&mut command(tree.root(), deny, &arguments), problem)))
 }

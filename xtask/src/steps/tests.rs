@@ -3,12 +3,11 @@
 
 use crate::libtest::{self, Ignored};
 use crate::metadata;
-use crate::process::{cargo, is_ci, run as run_program};
+use crate::process::is_ci;
 use crate::programs::{self, Program, ProgramRun};
 use crate::report::Report;
 use crate::tree::Tree;
 use std::fs;
-use std::path::PathBuf;
 use std::sync::OnceLock;
 
 /// How many lines of one failed test are shown; the rest is in the log.
@@ -83,19 +82,6 @@ pub(crate) fn build(tree: &Tree) -> Report {
     }
 }
 
-/// Returns the path of the `outvote` program, and builds it if necessary.
-pub(crate) fn binary(tree: &Tree) -> Result<PathBuf, String> {
-    if BUILT.get().is_none() {
-        let arguments = ["build", "--quiet", "--release"];
-        match run_program(tree.root(), &cargo(), &arguments) {
-            Ok(finished) if finished.success => {}
-            Ok(finished) => return Err(format!("the binary does not build\n{}", finished.tail())),
-            Err(error) => return Err(format!("cargo cannot be started: {error}")),
-        }
-    }
-    Ok(tree.target().join("release").join("outvote"))
-}
-
 /// Runs all tests except the timing-sensitive ones.
 pub(crate) fn run(tree: &Tree) -> Report {
     selected(tree, "tests", CONCURRENCY, |program| !TIMING_SENSITIVE.contains(&program.name().as_str()))
@@ -117,11 +103,8 @@ fn selected(tree: &Tree, part: &str, concurrency: usize, is_wanted: impl Fn(&Pro
 
 /// Runs the test programs, and saves their output.
 pub(crate) fn run_programs(tree: &Tree, part: &str, programs: Vec<Program>, concurrency: usize) -> Report {
-    // These programs share the machine or measure time, so they get only one thread per core.
-    let threads = std::thread::available_parallelism().map_or(1, usize::from).to_string();
-    let environment = [("RUST_TEST_THREADS", threads.as_str())];
     let (mut report, mut output) = (Report::default(), Output::default());
-    programs::run_programs(programs, concurrency, &environment, |program_run| {
+    programs::run_programs(programs, concurrency, |program_run| {
         report.failures.extend(output.take(program_run));
     });
     let skipped = libtest::skipped(&output.log);
@@ -151,7 +134,7 @@ impl Output {
         let name = program_run.program.name();
         let finished = match program_run.output {
             Ok(finished) => finished,
-            Err(error) => return Some(format!("{name} cannot be started: {error}")),
+            Err(error) => return Some(format!("{name}: {error}")),
         };
         let heading =
             format!("Running {} ({name}, {:.1} s)", program_run.program.source, program_run.seconds);

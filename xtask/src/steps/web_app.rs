@@ -1,17 +1,17 @@
 //! Checks the web app: type checks it, builds it, verifies that the committed build is up to date,
 //! and runs its unit tests. A separate step runs the browser tests.
 
-use super::tests::{binary, not_run};
+use super::tests::not_run;
 use crate::libtest::Ignored;
-use crate::process::{Finished, is_ci, run_with};
+use crate::process::{capture, command, is_ci, output};
 use crate::report::Report;
 use crate::system_package::{SystemPackage, install_missing};
-use crate::tree::Tree;
+use crate::tree::{Tree, walk};
 use crate::web_tests::{WebTests, browser_results, spec_results};
 use std::collections::BTreeMap;
 use std::fs;
-use std::io;
 use std::path::Path;
+use std::process::Command;
 
 /// The web app's source.
 const SOURCE: &str = "apps/chat/web";
@@ -52,22 +52,15 @@ pub(crate) fn run(tree: &Tree) -> Report {
             "{SOURCE}/package.json is missing, so the web app cannot be checked"
         ));
     }
-    let mut report = Report::default();
-    for (arguments, hint) in [
-        (&["ci", "--no-audit", "--no-fund"][..], "make package-lock.json match package.json: `npm install`"),
-        (&["run", "check"][..], "see `npm run check`"),
-    ] {
-        report.add(npm(tree, arguments, hint));
-        if !report.is_good() {
-            return report;
-        }
-    }
-    report.add(check_build_is_current(tree));
-    let tested = run_with(&tree.path(SOURCE), "npm", &["run", "test:unit"], &[]);
+    let mut report = match lint(tree) {
+        Ok(()) => check_build_is_current(tree).unwrap_or_else(Report::one_failed),
+        Err(reason) => return Report::one_failed(reason),
+    };
+    let tested = capture(&mut npm(tree, &["run", "test:unit"]));
     if let Ok(finished) = &tested {
         report.add(count(spec_results(&finished.stdout)));
     }
-    report.add(judge(tested, "npm run test:unit", "see `npm run test:unit`"));
+    report.failures.extend(tested.and_then(|finished| finished.stdout_or(&failure_of("test:unit"))).err());
     // Install the browsers while other steps compile. The browser tests report any failure.
     let _ = BROWSER.find_or_install(tree).and_then(|_| install_missing(tree, &MORE_BROWSERS));
     report
@@ -83,33 +76,35 @@ fn count(tests: WebTests) -> Report {
     Report { passed: tests.passed, ..not_run(&skipped, is_ci()) }
 }
 
-fn npm(tree: &Tree, arguments: &[&str], hint: &str) -> Report {
-    // The tests use the system's browser, so Playwright must not download its own.
-    let environment = [("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")];
-    let outcome = run_with(&tree.path(SOURCE), "npm", arguments, &environment);
-    judge(outcome, &format!("npm {}", arguments.join(" ")), hint)
+fn npm(tree: &Tree, arguments: &[&str]) -> Command {
+    command(&tree.path(SOURCE), "npm", arguments)
 }
 
-fn judge(outcome: io::Result<Finished>, what: &str, hint: &str) -> Report {
-    match outcome {
-        Ok(finished) if finished.success => Report::default(),
-        Ok(finished) => Report::one_failed(format!("{what} in {SOURCE}/ fails; {hint}\n{}", finished.tail())),
-        Err(error) => Report::one_failed(format!("{what} cannot be started: {error}; install Node and npm")),
-    }
+fn failure_of(script: &str) -> String {
+    format!("`npm run {script}` fails in {SOURCE}/")
+}
+
+/// Installs the web app's dependencies, and checks its format, lints and types.
+fn lint(tree: &Tree) -> Result<(), String> {
+    let mut install = npm(tree, &["ci", "--no-audit", "--no-fund"]);
+    // The tests use the system's browser, so Playwright must not download its own.
+    install.env("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1");
+    output(
+        &mut install,
+        &format!("`npm ci` fails in {SOURCE}/; update package-lock.json with `npm install`"),
+    )?;
+    output(&mut npm(tree, &["run", "check"]), &failure_of("check")).map(drop)
 }
 
 /// Checks that a fresh build equals the committed one byte for byte. It builds into another
 /// directory, because a compiler may be reading the committed files.
-fn check_build_is_current(tree: &Tree) -> Report {
-    let folder = match std::path::absolute(tree.target().join(REBUILT)) {
-        Ok(folder) => folder,
-        Err(error) => return Report::one_failed(format!("{REBUILT}: {error}")),
-    };
-    let arguments = ["run", "build", "--", "--emptyOutDir", "--outDir", &folder.to_string_lossy()];
-    let mut report = npm(tree, &arguments, "see `npm run build`");
-    if !report.is_good() {
-        return report;
-    }
+fn check_build_is_current(tree: &Tree) -> Result<Report, String> {
+    let folder =
+        std::path::absolute(tree.target().join(REBUILT)).map_err(|error| format!("{REBUILT}: {error}"))?;
+    output(
+        npm(tree, &["run", "build", "--", "--emptyOutDir", "--outDir"]).arg(&folder),
+        &failure_of("build"),
+    )?;
     let (before, after) = (contents(&tree.path(BUILT)), contents(&folder));
     let names = before.keys().chain(after.keys());
     let mut stale: Vec<String> = names
@@ -123,29 +118,21 @@ fn check_build_is_current(tree: &Tree) -> Report {
     stale.sort();
     stale.dedup();
     if after.is_empty() {
-        report.failures.push("the web app's build produced no files".to_owned());
+        return Err("the web app's build produced no files".to_owned());
     }
     let describe =
         |name| format!("{name} is out of date; run `npm run build` in {SOURCE} and commit the result");
-    report.failures.extend(stale.iter().map(describe));
-    report
+    Ok(Report { failures: stale.iter().map(describe).collect(), ..Report::default() })
 }
 
 /// Reads every file below a directory, keyed by its relative path.
 fn contents(folder: &Path) -> BTreeMap<String, Vec<u8>> {
-    let mut found = BTreeMap::new();
-    let mut folders = vec![folder.to_path_buf()];
-    while let Some(next) = folders.pop() {
-        for entry in fs::read_dir(&next).into_iter().flatten().flatten() {
-            let path = entry.path();
-            if path.is_dir() {
-                folders.push(path);
-            } else if let (Ok(name), Ok(bytes)) = (path.strip_prefix(folder), fs::read(&path)) {
-                found.insert(name.to_string_lossy().into_owned(), bytes);
-            }
-        }
-    }
-    found
+    let mut names = Vec::new();
+    walk(folder, folder, &mut names);
+    names
+        .into_iter()
+        .filter_map(|name| fs::read(folder.join(&name)).ok().map(|bytes| (name, bytes)))
+        .collect()
 }
 
 /// Runs the browser tests, which start the real `outvote` program.
@@ -164,21 +151,14 @@ pub(crate) fn tests(tree: &Tree) -> Report {
     if !built.is_good() {
         return built;
     }
-    let program = match binary(tree) {
-        Ok(program) => program,
-        Err(reason) => return Report::one_failed(reason),
-    };
     let list = tree.target().join(RESULTS);
     // What an earlier run left there; that there was none is fine.
     let _ = fs::remove_file(&list);
-    let environment = [
-        (BROWSER_VARIABLE, browser.as_str()),
-        ("OUTVOTE_BINARY", &program.to_string_lossy()),
-        (RESULTS_VARIABLE, &list.to_string_lossy()),
-    ];
-    let outcome = run_with(&tree.path(SOURCE), "npm", &["run", "test:browser"], &environment);
+    let mut tests = npm(tree, &["run", "test:browser"]);
+    tests.env(BROWSER_VARIABLE, browser).env("OUTVOTE_BINARY", tree.target().join("release/outvote"));
+    let outcome = output(tests.env(RESULTS_VARIABLE, &list), &failure_of("test:browser"));
     let mut report = count(browser_results(&fs::read_to_string(&list).unwrap_or_default()));
-    report.add(judge(outcome, "npm run test:browser", "see `npm run test:browser`"));
+    report.failures.extend(outcome.err());
     report.warnings.extend(missing);
     report
 }
