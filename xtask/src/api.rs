@@ -13,6 +13,7 @@ pub use compare::compare;
 pub use index::Index;
 pub use listing::list;
 
+use crate::priority::use_idle_time;
 use crate::report::Report;
 use crate::steps::docs::document;
 use crate::tree::Tree;
@@ -34,6 +35,7 @@ const LISTINGS: &str = "xtask/released-api/";
 
 /// The CI step.
 pub(crate) fn run(tree: &Tree) -> Report {
+    use_idle_time();
     document(tree).map_or_else(Report::one_failed, |directory| check(tree, &directory))
 }
 

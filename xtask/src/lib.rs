@@ -22,6 +22,7 @@ mod metadata;
 mod nat;
 mod nightly;
 pub mod package;
+mod priority;
 mod process;
 mod programs;
 mod proof;

@@ -7,6 +7,7 @@ mod script;
 mod term;
 mod z3;
 
+use crate::priority::use_idle_time;
 use crate::report::Report;
 use crate::rule_citations::{PROTOCOL_RULES, read_rules};
 use crate::tree::Tree;
@@ -21,7 +22,11 @@ const QUORUMS: &str = "testing/proof/quorums.smt2";
 /// The CI step.
 pub(crate) fn run(tree: &Tree) -> Report {
     match Z3::install(tree) {
-        Ok(z3) => check(tree, &z3).unwrap_or_else(Report::one_failed),
+        Ok(z3) => {
+            // The download must not be slowed down, because it could time out.
+            use_idle_time();
+            check(tree, &z3).unwrap_or_else(Report::one_failed)
+        }
         Err(reason) => Report::one_skipped(reason),
     }
 }

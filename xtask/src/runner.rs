@@ -1,5 +1,6 @@
 //! Runs the CI check steps concurrently, and prints one line per step followed by the totals.
 
+use crate::priority::can_use_idle_time;
 use crate::report::Report;
 use crate::steps::{self, Step};
 use crate::tree::Tree;
@@ -14,9 +15,10 @@ pub(crate) fn list(out: &mut impl Write) -> io::Result<()> {
     steps::ALL.iter().try_for_each(|step| writeln!(out, "{:<10} {}", step.name, step.about))
 }
 
-/// Returns the name of each step with the names of its prerequisites.
-pub fn prerequisites() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
-    steps::ALL.iter().map(|step| (step.name, step.after))
+/// Returns the name of each step with the names of its prerequisites, on a system that can or
+/// cannot restrict a step to idle CPU time.
+pub fn prerequisites(can_use_idle_time: bool) -> impl Iterator<Item = (&'static str, Vec<&'static str>)> {
+    steps::ALL.iter().map(move |step| (step.name, step.prerequisites(can_use_idle_time)))
 }
 
 /// Runs every step, or only the named one. Prints a line as each step finishes, and then the
@@ -65,12 +67,14 @@ fn run_concurrently(
 ) -> io::Result<()> {
     let (done, all) = mpsc::channel();
     let mut running: Vec<&str> = Vec::new();
+    let can_use_idle_time = can_use_idle_time();
     thread::scope(|scope| {
         loop {
             let unfinished: Vec<&str> =
                 waiting.iter().map(|step| step.name).chain(running.iter().copied()).collect();
-            let (later, ready): (Vec<_>, Vec<_>) =
-                waiting.into_iter().partition(|step| step.after.iter().any(|name| unfinished.contains(name)));
+            let (later, ready): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|step| {
+                step.prerequisites(can_use_idle_time).iter().any(|name| unfinished.contains(name))
+            });
             waiting = later;
             for step in ready {
                 running.push(step.name);

@@ -25,8 +25,8 @@ pub(crate) struct Step {
     pub(crate) name: &'static str,
     pub(crate) about: &'static str,
     pub(crate) run: fn(&Tree) -> Report,
-    /// The steps that must finish before this one starts.
-    pub(crate) after: &'static [&'static str],
+    /// The steps that must finish before this one starts, apart from those in `BACKGROUND`.
+    after: &'static [&'static str],
 }
 
 const fn source_step(name: &'static str, about: &'static str, run: fn(&Tree) -> Report) -> Step {
@@ -44,6 +44,19 @@ const fn build_step(
 
 /// The steps that count tests. The others count checks, such as citations and solver queries.
 pub(crate) const TESTS: &[&str] = &["page", "tests", "docs", "browser", "measuring"];
+
+/// The long steps that only compute, and have no timeout that a busy machine could miss. They call
+/// `use_idle_time`, and run while the real-time tests wait.
+const BACKGROUND: &[&str] = &["proof", "api", "mistakes"];
+
+impl Step {
+    /// Returns the steps that must finish first. The browser tests run in real time. Next to a
+    /// compiler of equal priority, replicas stall for seconds and appear to be offline.
+    pub(crate) fn prerequisites(&self, can_use_idle_time: bool) -> Vec<&'static str> {
+        let must_wait = self.name == "browser" && !can_use_idle_time;
+        [self.after, if must_wait { BACKGROUND } else { &[] }].concat()
+    }
+}
 
 /// All steps. Each is listed after its prerequisites.
 pub(crate) const ALL: &[Step] = &[
@@ -86,23 +99,22 @@ pub(crate) const ALL: &[Step] = &[
     ),
     build_step("docs", "rustdoc has no warnings, and the examples pass", docs::run, &["clippy"]),
     build_step("api", "the released API is unchanged, and new public types can grow", api::run, &["docs"]),
+    // This step starts last, because it holds Cargo's lock for minutes.
     build_step(
         "mistakes",
         "the tests detect the injected bugs that take seconds to find",
         injected_bugs::run,
-        &["clippy"],
+        &["docs"],
     ),
-    // These tests run in real time. Next to a compiler, replicas stall for seconds, which causes
-    // view changes and makes the web app report replicas as offline.
     build_step(
         "browser",
         "the web app's tests in Chromium, and its main scenes in Firefox and WebKit",
         web_app::tests,
-        &["page", "tests", "api", "mistakes"],
+        &["crates", "page", "tests", "docs"],
     ),
     build_step(
         "measuring",
-        "the timing-sensitive tests, with no other step running",
+        "the timing-sensitive tests, one program at a time",
         tests::measuring,
         &["browser"],
     ),

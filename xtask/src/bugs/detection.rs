@@ -9,8 +9,9 @@ use std::io;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// A test that runs for longer than this is killed, and the bug counts as undetected.
-const TIMEOUT: Duration = Duration::from_secs(600);
+/// A test that runs for longer than this is killed, and the bug counts as undetected. In CI it may
+/// get almost no CPU time until the browser tests end.
+const TIMEOUT: Duration = Duration::from_secs(3_600);
 /// How often to check whether the test has exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The environment variable that selects the bug to enable.

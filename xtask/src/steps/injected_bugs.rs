@@ -3,6 +3,7 @@
 
 use super::tests::run_programs;
 use crate::bugs::{self, INJECTED_BUG_FEATURES, Selection};
+use crate::priority::use_idle_time;
 use crate::programs;
 use crate::report::Report;
 use crate::tree::Tree;
@@ -11,6 +12,7 @@ use crate::tree::Tree;
 const SELF_INJECTING_TESTS: &[&str] = &["--test", "shrink", "--test", "injected_bug_searches"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
+    use_idle_time();
     let selection = [SELF_INJECTING_TESTS, &["--features", INJECTED_BUG_FEATURES]].concat();
     let mut report = match programs::build(tree, &selection) {
         Ok(programs) => run_programs(tree, "injected_bugs", programs, 1),

@@ -17,7 +17,7 @@ const LOG: &str = "xtask-tests.log";
 /// The number of test programs that run concurrently. Most of them spend much of their time
 /// waiting.
 const CONCURRENCY: usize = 2;
-/// The test programs that measure time. They run while nothing else does.
+/// The test programs that measure time. Other steps get only the CPU time that they leave.
 const TIMING_SENSITIVE: &[&str] = &[
     "laboratory tests/attack.rs",
     "laboratory tests/bench.rs",

@@ -1,6 +1,6 @@
 //! Tests finding the test programs, and their order and that of the CI steps.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use xtask::{Program, prerequisites, programs_in, sort_longest_first};
 
 const MESSAGES: &str = r#"{"reason":"compiler-artifact","manifest_path":"/x/crates/cli/Cargo.toml","target":{"src_path":"/x/crates/cli/src/main.rs"},"profile":{"test":false},"executable":"/x/outvote"}
@@ -35,9 +35,27 @@ fn the_longest_programs_start_first() {
 #[test]
 fn a_step_depends_only_on_earlier_steps() {
     let mut above = BTreeSet::new();
-    for (name, after) in prerequisites() {
+    for (name, after) in prerequisites(false) {
         assert!(after.iter().all(|other| above.contains(other)), "{name} waits for {after:?}");
         assert!(above.insert(name), "{name} is there twice");
     }
     assert!(above.contains("browser") && above.contains("tests"));
+}
+
+#[test]
+fn only_steps_that_use_idle_time_run_beside_the_real_time_tests() {
+    let long = ["crates", "proof", "build", "page", "tests", "clippy", "docs", "api", "mistakes"];
+    for (can_use_idle_time, expected) in [(true, &["proof", "api", "mistakes"][..]), (false, &[])] {
+        let mut earlier = BTreeMap::<&str, BTreeSet<&str>>::new();
+        for (name, after) in prerequisites(can_use_idle_time) {
+            let indirect = after.iter().flat_map(|other| &earlier[other]);
+            let all = indirect.chain(&after).copied().collect();
+            earlier.insert(name, all);
+        }
+        let beside = |step: &str| -> Vec<&str> {
+            long.into_iter().filter(|other| !earlier[step].contains(other)).collect()
+        };
+        assert_eq!(beside("browser"), expected);
+        assert_eq!(beside("measuring"), expected);
+    }
 }
