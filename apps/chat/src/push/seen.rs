@@ -1,4 +1,9 @@
 //! `Seen`, a device's signed acknowledgement of messages, and its rate limit.
+//!
+//! A replica forwards an acknowledgement's bytes to the client port of every other member. An older
+//! replica closes that connection, which carries nothing else. A liar gains nothing by forging or
+//! replaying an acknowledgement: a forgery fails the signature check, and a replay acknowledges no
+//! new block.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_chat_core::VERIFIER;

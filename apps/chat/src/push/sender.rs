@@ -1,4 +1,11 @@
 //! Makes one request to a push service (RFC 8030), and interprets the response.
+//!
+//! An endpoint is user input. The sender resolves its name once, discards every address that is not
+//! globally routable, and connects to a remaining address. It follows no redirects and uses no
+//! proxy.
+//!
+//! A push replaces a waiting one with the same topic. The topic is a hash of the endpoint and of a
+//! secret that the replica draws when it starts, so a liar cannot replace another replica's push.
 
 use super::endpoint::{Endpoint, is_global};
 use super::failures::Failure;

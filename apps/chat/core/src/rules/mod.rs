@@ -3,6 +3,29 @@
 //!
 //! A rule that differs between rules versions tests a named predicate, such as
 //! [`Rules::has_links`]. Only version 1 (release 0.1.0) has separate, frozen code, in `first`.
+//!
+//! # Add an operation
+//!
+//! A new operation must belong to a rules version that has not been released yet. If the newest
+//! version has been released, increase `NEWEST_RULES` in `formats/version.rs` and in the web app.
+//! `OwnerOperation` is an example to copy.
+//!
+//! First write the rule in `docs/reference/chat.md`, with the next free number. `ChatOperation` and
+//! `ChatAnswer` are released and cannot grow, so add a variant to a non-exhaustive type such as
+//! `OwnerOperation`, with a number that no other operation has ever had. Do not put a room or a
+//! user in the result, because results are stored in blocks, where anybody can read them.
+//!
+//! Add a file to this directory, and call it from `chat.rs` only under the new version. If the
+//! operation stores a new kind of data, allocate a tag in `keys/mod.rs` and add a record type. If
+//! it depends on existing data, add the conversion to `migration.rs`. If it changes an existing
+//! rule or query, add a named condition to `Rules`, and test that condition at the point of the
+//! change. The bytes of released records, results and rejections must not change.
+//!
+//! Test the operation in `apps/chat/tests/app/rules/`, and cite the rule's number in a comment. Add
+//! it to the randomly generated operations in `upgrade.rs` there, and add a test vector for other
+//! clients to `apps/chat/vectors/`. `released.rs` in the same test directory fails if a released
+//! version returns or stores anything different from what it did at its release. Each release adds
+//! a digest of its version there.
 
 // Helpers that several rules use.
 mod acting;

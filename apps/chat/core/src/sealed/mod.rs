@@ -2,6 +2,29 @@
 //!
 //! The web app has the same logic in `apps/chat/web/src/lib/encryption`, and both are tested
 //! against `vectors/sealed.json`.
+//!
+//! # Attacks that the checks stop
+//!
+//! `docs/reference/encryption.md` specifies the checks, and lists the attacks that remain possible.
+//!
+//! One replica cannot withhold a rotation or a removal, because the client asks others too (K4). It
+//! cannot present an old rotation, device list or encryption key, because IDs form a chain, version
+//! numbers only increase, and replicas reject operations that build on an old version. It cannot
+//! withhold or replace a wrapped key, because a response needs `f + 1` signatures, and a key must
+//! match its commitment (K9). Nor can it help a removed member to use an old invitation link,
+//! because the removal made the room key outdated and cancelled all of the room's links.
+//!
+//! If all replicas add a reader or restore a stolen device, clients stop writing (K1, K2). If they
+//! swap names, or give a stranger's key for a known name, clients use the verified name and key,
+//! and warn (K13). If they alter the keys of a device that is being linked, or name another owner
+//! for a recovery code, the handshake or the code's owner tag fails to verify. If they show a new
+//! device an invented room, or an old state of a real one, the device refuses a room that
+//! contradicts its pin, and asks about a room without one (K14).
+//!
+//! If a member rotates to a key that nobody can decrypt, the next writer rotates again, and clients
+//! name the author of the bad rotation (K9). A device that was switched off for a year, or is
+//! restored from a backup, processes all rotations in order. It reuses no nonce, because each
+//! message has its own key.
 
 mod check;
 mod names;

@@ -5,6 +5,10 @@
 //! every key that he has obtained or created, sees her device lists before they are ordered, and
 //! makes all replicas show clients lists that honest replicas refused. The expected outcome is
 //! computed from Ada's actions, independently of the rules under test.
+//!
+//! For a longer search, run `OUTVOTE_LIVES=1000 cargo test --release -p outvote-chat --test app
+//! devices::model`. With `--features injected-bugs`, the test also disables each rule in turn, and
+//! fails unless the search detects the missing rule.
 
 mod thief;
 

@@ -1,5 +1,5 @@
-//! Tests the attacks on encrypted rooms in `docs/reference/encryption.md`, and checks that normal
-//! use raises no false alarm. Forged rosters are tested in `vectors`.
+//! Tests the attacks on encrypted rooms that `outvote_chat::sealed` describes, and checks that
+//! normal use raises no false alarm. Forged rosters are tested in `vectors`.
 
 use super::client::{Device, Trouble, den, drawn, refusal, submit};
 use super::forgeries::Forgery;

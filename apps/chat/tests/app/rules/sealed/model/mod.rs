@@ -3,6 +3,10 @@
 //! `world` has honest replicas, and members who are slow, misbehave or get removed. `liars`
 //! occasionally makes all replicas lie to one member. `OUTVOTE_ROOM_SEEDS` sets the number of
 //! seeds.
+//!
+//! Operations are delayed, and devices are lost and restored. The test checks that a committed
+//! message can be decrypted only by people whom members admitted, and that honest replicas never
+//! cause a warning.
 
 mod liars;
 mod world;
