@@ -3,6 +3,9 @@
 //! [`list`] turns rustdoc's JSON into a listing with one fact per line, such as a function's
 //! signature or the variants of an exhaustive enum. `xtask/released-api/` holds the listing of
 //! each release, and [`compare()`] requires that each of its lines still holds.
+//!
+//! The JSON format is unstable, so a new compiler can require a change here. The comparison rejects
+//! even a parameter type that became more general.
 
 mod compare;
 mod index;

@@ -11,6 +11,10 @@
 //!
 //! [`Membership`] is the state machine, and [`MembershipState`] is the part of it that operators'
 //! commands also use. Both `outvote-node` and the simulator drive it.
+//!
+//! The node keeps the state machine behind one mutex, and verifies copied blocks outside that lock.
+//! The waiting list, the rate limits for serving copies, and the delay in discarding blocks stay in
+//! the node, because they consist mostly of files, sockets and locks.
 
 mod addresses;
 mod contacts;

@@ -1,6 +1,8 @@
 //! Keeps withdrawals even after their change has been evicted. Otherwise, anyone who kept an
 //! approval could reopen the change, and a member that was offline would never learn of the
 //! withdrawal.
+//!
+//! Each member's last 32 withdrawals are kept.
 
 use crate::Forged;
 use crate::open::check_withdrawal;

@@ -1,4 +1,7 @@
 //! Creates iroh's endpoint. Every default that would contact an outside service is off here.
+//!
+//! Those defaults are address publishing, public relays, fallback name servers, the captive-portal
+//! check, mDNS and port mapping.
 
 use crate::error::with_causes;
 use crate::shared::Shared;

@@ -6,6 +6,12 @@
 //! iroh, which dials by Ed25519 key, punches holes through NAT with QUIC, and falls back to a
 //! relay. It contacts only the relays and addresses in its [`Settings`], those that a connected
 //! peer tells it, and the system's name servers. A member with an HTTPS listener runs a [`Relay`].
+//!
+//! `outvote-operator` owns the endpoint, so that it outlives epochs and the node does not depend on
+//! iroh. The transport still admits connections by IP address. Each member's key therefore maps to
+//! a stand-in address with reserved capacity, and all relayed strangers share one such address.
+//!
+//! iroh links `ring` beside AWS-LC, so every TLS configuration must name its provider.
 
 mod binding;
 mod connections;

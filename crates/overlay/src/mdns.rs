@@ -1,4 +1,6 @@
 //! Finds replicas on the local network with multicast DNS.
+//!
+//! A relay that an announcement names is ignored.
 
 use crate::error::with_causes;
 use futures_util::stream::{BoxStream, StreamExt as _};

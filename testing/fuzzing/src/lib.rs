@@ -9,6 +9,11 @@
 //! [`target`] lists the targets. [`canonical`] and [`allocation`] check the decoders' invariants.
 //! [`samples`] and [`client_samples`] provide valid values for building inputs, and [`mutation`]
 //! mutates inputs. `targets` has one file per target.
+//!
+//! The saved inputs are also the formats' golden files. Private parsers are exposed through hidden
+//! `probes` modules. The decoders have their own fuzzer program, which runs seven times as fast
+//! without a node linked in. The targets for NAT traversal are behind a feature because of their
+//! build time, so that crate's own tests run them in CI.
 
 pub mod allocation;
 pub mod canonical;

@@ -12,6 +12,8 @@
 //! The tests do not cover time, or memory orderings weaker than sequential consistency (each file
 //! that uses those justifies them in comments). Each call to tokio's queues, semaphores and
 //! notifications counts as one atomic step.
+//!
+//! An explored file may use only a few other modules, and must name them as `crate::...`.
 
 mod explore;
 

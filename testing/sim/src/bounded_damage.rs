@@ -5,6 +5,11 @@
 //! replicas that count among the `f` faulty ones. Within the limit, every record is repaired from
 //! peers. Beyond the limit ([`Plan::beyond_bound`](crate::Plan::beyond_bound)), a replica may stop
 //! permanently, but it must report which data is missing, and replicas must never diverge.
+//!
+//! A block that was only proposed to an honest replica counts as a copy (C9). Corruption in a log's
+//! last write looks like an unfinished write (D13), so it happens only to the faulty replicas.
+//!
+//! Each fault is tried on a copy of the disk first, to check that it stays within the limit.
 
 use crate::disk::CorruptedDisk;
 use crate::machine::Machine;

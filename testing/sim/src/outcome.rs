@@ -1,5 +1,9 @@
 //! Runs one seed and reports its outcome: builds the plan, injects the faults, repairs them, and
 //! waits for all requests to complete.
+//!
+//! A request that was executed may stay pending if too few replicas still know its result, for
+//! example because the others fetched a later state. Such requests are counted as
+//! `outcomes_untold`.
 
 use crate::campaign::cluster_mode_for_seed;
 use crate::checkers::Violation;

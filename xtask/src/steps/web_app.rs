@@ -23,7 +23,9 @@ const REBUILT: &str = "xtask-page";
 const BROWSER: SystemPackage =
     SystemPackage { name: "chromium", programs: &["chromium", "chromium-browser", "google-chrome"] };
 /// A lighter build of that browser, which most tests prefer, and the packages for the test that
-/// also runs in Firefox and WebKit. `docs/testing.md` says why each is needed.
+/// also runs in Firefox and WebKit. WebKit's window needs a screen (`xvfb`) and icons (`librsvg2`).
+/// Its audio recorder, codecs and video output come from the `gstreamer` packages. Firefox plays no
+/// audio without an output, so `pulseaudio` provides a silent one.
 const MORE_BROWSERS: [SystemPackage; 10] = [
     SystemPackage { name: "chromium-headless-shell", programs: &["chromium-headless-shell"] },
     SystemPackage { name: "chromium-driver", programs: &["chromedriver"] },

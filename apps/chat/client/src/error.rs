@@ -1,4 +1,7 @@
 //! The library's error type.
+//!
+//! The library prints nothing. An error can name a `Remedy`, which the command-line client turns
+//! into a command or a flag.
 
 use outvote_chat_core::devices::DeviceRefusal;
 use outvote_chat_core::{Refusal, explain_rejection};

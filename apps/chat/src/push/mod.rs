@@ -4,6 +4,11 @@
 //! `backlog`, `schedule`, `seen` and `failures` are state machines without I/O, which receive the
 //! time as an argument. `endpoint`, `vapid`, `network` and `sender` make the HTTP request.
 //! `notifier` connects all of them to the node. The exports exist only for tests.
+//!
+//! The sender reads subscriptions directly from the state, because one faulty access check in a
+//! query would publish their keys. `NodeHandle::read_state` is hidden, because it blocks execution.
+//! The sender uses no pooled HTTP client, because it must check each address itself, and pushes are
+//! rare.
 
 mod backlog;
 mod failures;

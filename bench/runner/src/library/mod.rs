@@ -4,6 +4,11 @@
 //!
 //! `applications` implements one messaging application twice. `clusters` runs it, `callers`
 //! generates the load, and `report` computes the ratios.
+//!
+//! The benchmark runs in one process. Replica processes can run only the applications in the
+//! `outvote` program, where two applications that exist only to be measured do not belong. The
+//! replicas still use TLS, fsync and their own Tokio runtime. CPU time cannot be split between
+//! replicas and clients, which is why the results are ratios.
 
 mod applications;
 mod clusters;

@@ -7,6 +7,8 @@
 //! not match the manifest, so both simply count as missing. No record of the received chunks is
 //! written, which keeps the cost at one sync per chunk. After a restart, the store recovers that
 //! information by verifying the partial file.
+//!
+//! Older programs ignore `data/blobs/`, so the data directory keeps its format number.
 
 mod error;
 mod files;

@@ -1,5 +1,10 @@
 //! Flushing the state to disk in the background, and maintaining the savepoint to which a restart
 //! rolls back (C15).
+//!
+//! A database can set a savepoint only at its current contents, before it is known whether that
+//! checkpoint will become stable. A second savepoint therefore holds the newer checkpoint until
+//! then. Pausing execution instead would let one slow replica delay all clients. An older program
+//! restores the later savepoint and deletes both.
 
 use crate::error::ExecutionError;
 use crate::execution::executor::Executor;

@@ -1,5 +1,8 @@
 //! Decides when to compute a new state digest for status reports. Computing one requires hashing
 //! everything that has changed since the last.
+//!
+//! Before a checkpoint, the execution thread hashes the changes in portions during the last few
+//! blocks.
 
 use crate::execution::Executor;
 use outvote_types::{Instant, Sequence};

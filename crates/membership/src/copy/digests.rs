@@ -1,5 +1,7 @@
 //! H3: compares the members' state digests with this node's. Under load each member is at a
 //! different block, so each digest is compared at its own block.
+//!
+//! This node keeps its own digests until the members have responded.
 
 use super::ledger::QueryKind;
 use outvote_types::{Digest, PublicKey, Sequence};

@@ -1,5 +1,17 @@
 //! Moves a node from one epoch to the next. A node always enters an epoch by starting from its data
 //! on disk, whether or not it has crashed, and [`entry`] decides what it must do (H13).
+//!
+//! The ledger, the port, the HTTP server and all handles remain, and clients reconnect. A joining,
+//! lagging or former member serves the port without a replica.
+//!
+//! The old replica stops once the epoch change proof is saved. The node then executes the remaining
+//! blocks from the old log, which may hold their only copy. A replica that has executed the final
+//! block keeps voting for empty blocks until it has the proof, so the state and the proof need not
+//! be written atomically. A replica whose state is older than the final block copies the state,
+//! because consensus verifies blocks only against its own committee.
+//!
+//! From epoch 1 on, a reminder precedes every STATUS, because a replica cannot tell whether its
+//! peer has noticed that the connection is new.
 
 use super::epoch_runtime::{EpochRuntime, NodeResources};
 use super::evidence_files;

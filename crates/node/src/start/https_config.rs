@@ -1,4 +1,8 @@
 //! The `[https]` section of `config/config.toml`.
+//!
+//! The section has its own type, because the released `NodeConfig` cannot gain a field. Its URL is
+//! put first in `network.http_hosts`, so the cross-site guard, the signed profile and invitation
+//! links need no second source of host names.
 
 use super::config::ConfigFile;
 use super::{config_section, environment};

@@ -2,6 +2,12 @@
 //!
 //! Every step is recorded in the replica directory before the next one begins, so running the
 //! command again resumes it.
+//!
+//! The command and the replica share only the client port and files with one writer each, so
+//! `--invite` works beside a service.
+//!
+//! The waiting list is frozen while owners are asked about it, so that nobody approves an unread
+//! list. The question about the codes has no default, because the inviter's "no" revokes the token.
 
 mod finish;
 mod inviter;

@@ -1,6 +1,11 @@
 //! Finds values that can be written to a table but not read back, such as `untagged` enums.
 //!
 //! Release builds store such values, and that must never change, because it is replicated.
+//!
+//! A rejection in a debug replica would therefore be a disagreement, so that replica stops instead.
+//! Only the sandbox and a test `Cluster`, whose replicas are all alike, reject the command. An
+//! application that lists no tables only gets a warning, because released programs must keep
+//! running.
 
 use crate::codec::{Codec, CodecError};
 use outvote_application::StateReader;

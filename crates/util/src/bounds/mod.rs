@@ -12,6 +12,11 @@
 //! | [`DutyCycle`] | Throttling of background work |
 //! | [`RecentMap`] | A bounded cache of recent entries |
 //! | [`largest_above`] | Choosing whom to evict for a new arrival |
+//!
+//! Three kinds of code do not use these limits. Code that waits for capacity uses Tokio's
+//! semaphore, which keeps waiters in order. The request pool sorts by key, so that all replicas
+//! reach the same order. Files that shuttle explores keep their own counters, which it must be able
+//! to see.
 
 mod budget;
 mod duty_cycle;

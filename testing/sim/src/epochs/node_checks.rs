@@ -1,5 +1,24 @@
 //! Checks the membership state machine's decisions against what really happened, which only the
 //! simulator knows.
+//!
+//! A proposed machine is *unfit* if it is unreachable or has lost its voting state. The checks of a
+//! membership change fail under these names.
+//!
+//! `false-approval`: a replica must count only approvals that members gave for that change.
+//!
+//! `early-consent`: a new replica must consent to join only when its copy of the state is on disk,
+//! its voting state is intact, and a quorum has reached it.
+//!
+//! `unfit-member`: a member must submit a change only while it reaches every new replica, and an
+//! unfit replica must never join.
+//!
+//! `late-client`: a client with an invitation link must never follow a history that a former
+//! committee has forged.
+//!
+//! `agreement` and `results`: every copied block must be the committed one, with the same results.
+//!
+//! `stall`: an approved change with fit replicas must take effect unless it expires, even while a
+//! change with an unfit replica is open.
 
 use super::Epochs;
 use super::node::Process;

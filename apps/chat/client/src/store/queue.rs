@@ -3,6 +3,10 @@
 //!
 //! A sender holds its file's lock until the operation is sent or the process exits. Senders
 //! therefore take turns in order, and take over operations that earlier processes left behind.
+//!
+//! The file records a message's digest before the message enters the outbox, so that a crash
+//! neither loses nor repeats it. The encrypted request expires after five seconds without any
+//! network access, so it is not resent when a broken connection returns.
 
 use super::reply_id::ReplyId;
 use crate::error::{Error, ErrorKind, Remedy};

@@ -3,6 +3,13 @@
 //!
 //! A record is a small file in the queue directory. It is written before the reply leaves the
 //! queue, so at every moment a reply that was accepted is in the queue or has a record.
+//!
+//! A reply is sent in four steps. First, the client sends everything that is already queued, and
+//! returns the recorded result if the reply's ID has one. Second, it saves the reply with its ID in
+//! the send queue. Third, it saves the ciphertext's digest before each attempt. After a restart, it
+//! commits an operation without effect, and searches the room for those digests before it encrypts
+//! again. Fourth, it records the result and removes the queue entry. The record is deleted when the
+//! event stream has moved past the message.
 
 use super::json_file::write_json;
 use super::queue::QueueDir;

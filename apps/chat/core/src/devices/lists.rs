@@ -7,6 +7,14 @@
 //!
 //! `requires`, `grants` and `chooses` return their second argument. Their first argument names the
 //! check, so that a test can disable it and prove that it is needed.
+//!
+//! Two signatures form an override only if neither device could have signed that list alone.
+//! Otherwise, a thief could add a stolen phone's signature to an ordinary list, and so permanently
+//! cancel a recovery code. Cancelling a code with two devices therefore takes two lists: one that
+//! revokes it, and the same list again.
+//!
+//! An override bars all keys that are not on its list. Otherwise, a thief could revoke spare keys
+//! and return with them later. A phone that is found again generates new keys.
 
 use super::{DeviceEntry, DeviceList, DeviceRefusal, NO_KEY};
 use crate::injected_bugs::{chooses, grants, requires};

@@ -1,4 +1,8 @@
 //! Initialises a new chat with the rules version from its committee file, and with a lobby.
+//!
+//! Until the first operation stores the version and the lobby, queries are answered as if both
+//! existed. If the replicas wrote them in a first block, the web app could show nothing until a
+//! quorum was running.
 
 use super::{Outcome, migration};
 use crate::formats::Rules;

@@ -2,6 +2,16 @@
 //!
 //! A link admits a limited number of people to a room until it expires. The log contains only the
 //! link's public key, which the wire format calls a ticket. The secret key is in the link's URL.
+//!
+//! A link authenticates no encryption key, because any holder of the link could then read as the
+//! guest with the replicas' help. A guest sends `SetEncryptionKey` after joining.
+//!
+//! A link's creator is checked whenever the link is read, because the operation that revokes a
+//! device could not visit all of a user's rooms.
+//!
+//! `RedeemTicket` contains random bytes, because an operation's digest is public, and could
+//! otherwise confirm a guess of the guest's name. Other operations have none, because a reader
+//! fetches a receipt by rebuilding the operation.
 
 use super::{ActingDevice, Outcome, Result, admit, owners, presence, register, sponsors};
 use crate::formats::{

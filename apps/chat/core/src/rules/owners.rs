@@ -3,6 +3,9 @@
 //!
 //! An owner link (a "seat" in the wire format) is a single-use link signed by a replica. It belongs
 //! to no room and no user, so nobody can withdraw it.
+//!
+//! It is stored apart from room links, so that the lobby's owner cannot lock out another replica's
+//! owner.
 
 use super::{Outcome, Result, presence, register, sponsors};
 use crate::formats::{ChatAnswer, ChatOperation, GivenApproval, Invitation, InvitationState, LOBBY, Refusal};

@@ -1,4 +1,11 @@
 //! Rotates a room's key. The first rotation turns on end-to-end encryption.
+//!
+//! An expired link stays on the roster until the next rotation. A query sees the time of the last
+//! operation, but a new operation sees the current time. In a quiet chat, the two would otherwise
+//! disagree about whether the link has expired.
+//!
+//! Unnecessary rotations are limited per user, because one member could use up a room's shared
+//! limit and leave a key that nobody can decrypt.
 
 use super::sealing::{self, Head, NextRotation, TOO_MANY_KEYS};
 use super::{LoadedRoom, Outcome, Result, invitations, quota};

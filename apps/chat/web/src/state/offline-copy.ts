@@ -2,6 +2,14 @@
  * Keeps a copy of the user's rooms, and reads it while no replica responds. The copy is only
  * displayed: key rotation and encryption never use its encryption states or device lists. The
  * public methods never reject, because the chat works without a copy.
+ *
+ * An offline start behaves like a tab that has lost its connection, so reconnecting needs no
+ * reload. The first verified response replaces the copy, and responses older than the copy are
+ * rejected. Each change in a room costs one more query. A deletion causes a new download, because
+ * it changes earlier entries.
+ *
+ * The copy shares an existing IndexedDB store, because released versions could not open a newer
+ * database version, and would lose their keys.
  */
 
 import { toHex } from 'outvote-client/encoding/bytes';

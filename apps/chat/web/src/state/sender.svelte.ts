@@ -1,4 +1,10 @@
-/** Numbers, signs, submits and retries the user's requests until their outcome is proven. */
+/**
+ * Numbers, signs, submits and retries the user's requests until their outcome is proven.
+ *
+ * A message for an encrypted room moves between the queue and the outbox in database transactions,
+ * because Web Locks are unavailable over plain HTTP. Each such room has one message in flight. A
+ * removed member sees "Not sent" after the room is checked, and gets no signed rejection.
+ */
 
 import { toHex } from 'outvote-client/encoding/bytes';
 import { isPart } from '../lib/chat/invitation.ts';

@@ -1,4 +1,10 @@
-/** The service worker. It shows notifications, and keeps a copy of the web app. */
+/**
+ * The service worker. It shows notifications, and keeps a copy of the web app.
+ *
+ * It keeps its released name, `notifications.js`, so that browsers update the existing
+ * registration. A failed download does not fail the installation, because notifications need the
+ * worker. It never reloads a tab.
+ */
 
 import { serveMedia } from './media.ts';
 import { openNotification } from './notification-click.ts';

@@ -1,4 +1,9 @@
-/** A short-lived chat client for the service worker, made of the same parts as the page's. */
+/**
+ * A short-lived chat client for the service worker, made of the same parts as the page's.
+ *
+ * The worker needs fresh statements from `f + 1` replicas before it reads, because it gets no later
+ * chance to notice an outdated response.
+ */
 
 import { baseUrl } from 'outvote-client/browser/base-url';
 import { areEqual, toHex } from 'outvote-client/encoding/bytes';

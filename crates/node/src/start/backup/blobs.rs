@@ -1,4 +1,6 @@
 //! Copies and verifies the blobs of a backup. Their directory has the layout of `data/blobs/`.
+//!
+//! `outvote-node` depends on `outvote-blobs` so that it can verify each chunk that it copies.
 
 use super::Pace;
 use super::error::{BackupError, Cause, cannot};

@@ -1,5 +1,8 @@
 //! Content that exists only in encrypted form: a room's title, the notes that synchronise a user's
 //! devices, and the proof in a report.
+//!
+//! Renaming a room first rotates its key, so that clients find the title without reading the
+//! messages.
 
 use super::message::MessageSecret;
 use crate::formats::{Content, MAX_SIGN_BYTES, Reported, Title, is_name};

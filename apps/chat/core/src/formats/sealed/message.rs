@@ -1,5 +1,8 @@
 //! End-to-end encrypted messages. The ciphertext is the content of an ordinary `PostContent`
 //! operation, and only the room's members can decrypt it.
+//!
+//! The plain text includes the content's length, because optional trailing fields could not be told
+//! from padding.
 
 use super::keys::RoomKey;
 use super::lines::{NOTEBOOK_KIND, TITLE_KIND};

@@ -1,5 +1,11 @@
 //! The roster (member list) of an encrypted room, and the digests and signatures that bind a room
 //! key to it. Replicas and clients share this code.
+//!
+//! A rotation has a separate signature over its ID, because verifying the operation's signature
+//! would mean fetching up to 64 KB of wrapped keys.
+//!
+//! An admission names the guest's device list. Otherwise, replicas could choose a list that
+//! includes a stolen phone, or put the guest's key on an accomplice's list.
 
 use crate::formats::{SignedOperation, VERIFIER};
 use borsh::{BorshDeserialize, BorshSerialize};

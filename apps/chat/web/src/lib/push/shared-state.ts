@@ -1,6 +1,12 @@
 /**
  * What the service worker needs to verify messages. Workers cannot read `localStorage`, so the page
  * copies the relevant items to IndexedDB, and adopts the items that the worker has changed.
+ *
+ * Moving the items instead would make every read asynchronous, and released versions would lose
+ * their pins after a downgrade.
+ *
+ * A Web Lock guards the row, so that the page and the worker do not both announce a message. The
+ * page checks room keys without that lock, so a suspended tab cannot block a push.
  */
 
 import { scoped } from '../storage/scope.ts';
