@@ -2,6 +2,11 @@
 //!
 //! The code that owns the disks calls this at every startup, after each new proof of a membership
 //! change, and whenever the state has become durable.
+//!
+//! A replica always enters an epoch by starting from its disk, so the same code handles a crash at
+//! any step. Without the proof, the replica continues in the old epoch. With the proof and an older
+//! state, it replays the last blocks or copies the state. With that state, it creates the new log,
+//! and with both logs, it closes the old one. After that, it abstains as after any restart.
 
 use crate::record::{Record, Recovered, Voting, VotingState};
 use alloc::vec::Vec;

@@ -79,7 +79,9 @@ impl StateFetches {
     /// C10: handles a "gone" response, which does not say which data is gone.
     ///
     /// If blocks were requested too, the response is applied to them, because a peer discards the
-    /// blocks below its checkpoint. Each request for blocks causes at most one repeated request.
+    /// blocks below its checkpoint. It may have been meant for the state, so the latest request for
+    /// the state is repeated, at most once for each request for blocks. That duplicate can cost one
+    /// surplus chunk, or double the peer's timeout, up to the limit of 16 seconds.
     pub(crate) fn gone(&mut self, from: ReplicaId) -> Refusal {
         let awaits_blocks = self.blocks.remove(&from);
         match self.open.iter().rfind(|(peer, _)| *peer == from) {

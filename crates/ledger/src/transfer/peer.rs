@@ -229,7 +229,8 @@ impl Peer {
     /// Returns true if the peer is unlikely to help with any checkpoint.
     pub(crate) fn is_unhelpful(&self) -> bool {
         // C11: starting over resets `misses`, but a peer that has fallen silent gets only one more
-        // timeout.
+        // timeout. Timeouts for manifests and for buckets both count. If all sources fall silent,
+        // the transfer therefore ends after about 11 seconds.
         let is_silent = self.unanswered > MISSES_MAX && !injected_bugs::is_on(Bug::SilenceForgiven);
         let is_late = self.misses >= MISSES_MAX;
         self.has_none || self.is_liar || is_late || is_silent || self.has_failed_repeatedly()

@@ -11,7 +11,8 @@ use serde::Serialize;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The size limit for each of the two reported lists, in hexadecimal digits. The status report must
-/// fit into one message and leave room for evidence of the current epoch.
+/// fit into one message and leave room for evidence of the current epoch. The shortest proofs are
+/// listed first. A proof usually takes a few KiB at most, but a liar can pad one to about 66 KiB.
 const REPORTED_DIGITS_MAX: usize = 192 * 1024;
 
 /// A proof whose signatures were verified against the committee of its epoch.

@@ -2,6 +2,7 @@
 //!
 //! With a small `retain_blocks`, the blocks that follow a copied state could be deleted before the
 //! copy is complete. The new machine would then start again, for as long as the load lasts.
+//! A liar that reports a low position can cause the same delay, until the change closes.
 
 use outvote_types::Sequence;
 use std::collections::VecDeque;

@@ -1,4 +1,7 @@
 //! C19: keeps a member from starting without the snapshot from which its cluster started.
+//!
+//! Such a member could get no state before the first checkpoint, so one more silent replica of four
+//! would stop the cluster.
 
 use super::home::Home;
 use outvote_ledger::Executor;
