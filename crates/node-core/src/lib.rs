@@ -18,6 +18,8 @@
 //! Every request passes through this crate, so it is optimised, while `outvote-node` is not.
 //! Generic and `async` functions are compiled in the crate that calls them. An entry point that
 //! handles requests must therefore be neither, and returns a [`process::Task`] instead.
+//! Conversely, a large function that only `outvote-node` calls, and that need not be fast, is
+//! marked `#[inline]`, so that it is compiled there.
 #![allow(missing_docs, reason = "most fields are public only for `outvote-node`")]
 
 pub mod execution;

@@ -24,6 +24,7 @@ pub(crate) struct Health {
 
 impl Health {
     /// Spawns the task that checks whether pending requests lead to commits.
+    #[inline]
     pub(crate) fn watch(handle: &NodeHandle) -> Self {
         let is_stuck = Arc::new(AtomicBool::new(false));
         let (task_handle, flag) = (handle.clone(), Arc::downgrade(&is_stuck));

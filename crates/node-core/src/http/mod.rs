@@ -60,14 +60,20 @@ pub(crate) const PROGRESS_WINDOW: Duration = Duration::from_secs(5);
 
 /// Builds the router from the node's routes and the application's. `hosts` lists additional host
 /// names under which browsers may reach the server.
+#[inline]
 pub fn router(handle: &NodeHandle, application: AppRoutes, hosts: &[String], time_limit: Duration) -> Router {
-    let guard = Arc::new(Guards::new(handle, hosts));
     // The OpenAPI document is filled in once all routes are known, including its own.
     let document = Arc::new(OnceLock::new());
     // The application may have its own fallback, such as its web app. Otherwise, `to_api_error`
     // converts the bare 404 into a JSON error.
     let (router, documented) = own(handle, Arc::clone(&document)).merge(application).into_parts();
     document.get_or_init(|| openapi::document(&documented));
+    with_middleware(router, Guards::new(handle, hosts), time_limit)
+}
+
+/// Adds the limits and checks through which every request passes.
+#[inline(never)]
+fn with_middleware(router: Router, guards: Guards, time_limit: Duration) -> Router {
     router
         .method_not_allowed_fallback(|| async { error::method_not_allowed() })
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
@@ -80,10 +86,11 @@ pub fn router(handle: &NodeHandle, application: AppRoutes, hosts: &[String], tim
         .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, time_limit))
         .layer(middleware::map_response(error::to_api_error))
         .layer(middleware::from_fn(health::first))
-        .layer(middleware::from_fn_with_state(guard, guard::check))
+        .layer(middleware::from_fn_with_state(Arc::new(guards), guard::check))
 }
 
 /// Returns the routes that every node serves.
+#[inline]
 fn own(handle: &NodeHandle, document: Arc<OnceLock<Value>>) -> AppRoutes {
     let health = AppRoutes::new()
         .get(

@@ -76,6 +76,7 @@ impl Route {
         self
     }
 
+    #[inline]
     fn in_json(&self) -> Value {
         let error = json!({"$ref": "#/components/responses/Error"});
         let answer = json!({
@@ -99,6 +100,7 @@ fn error() -> Value {
 }
 
 /// Builds the OpenAPI 3.1 document for `routes`.
+#[inline]
 pub(crate) fn document(routes: &[Documented]) -> Value {
     let mut paths = Map::new();
     for Documented { path, method, route } in routes {

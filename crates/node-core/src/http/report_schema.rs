@@ -4,6 +4,7 @@ use super::schema::{count, flag, hexadecimal, list, maybe, object, one_of, text,
 use serde_json::Value;
 
 /// Returns the schema of `Report`.
+#[inline]
 pub(super) fn report() -> Value {
     object(&[
         ("cluster", hexadecimal()),

@@ -2,7 +2,7 @@
 //! that is behind, or a former member.
 
 use super::gateway::BAD_SIGNATURE_PAUSE;
-use super::{BlobService, MembershipService, ServingState};
+use super::{BlobService, Services, ServingState};
 use outvote_transport::{ClientConnection, FrameReader, FrameWriter};
 use outvote_types::{Blob, ToClient, ToReplica, decode, encode};
 use std::sync::Arc;
@@ -17,15 +17,15 @@ const PAUSE: Duration = Duration::from_millis(1);
 pub async fn serve_outside(
     mut clients: mpsc::Receiver<ClientConnection>,
     state: Arc<ServingState>,
-    service: Arc<MembershipService>,
+    services: Arc<dyn Services>,
     blobs: Arc<BlobService>,
 ) {
     let mut serving = JoinSet::new();
     while let Some(ClientConnection { reader, writer, displaced, .. }) = clients.recv().await {
-        let (state, service, blobs) = (Arc::clone(&state), Arc::clone(&service), Arc::clone(&blobs));
+        let (state, services, blobs) = (Arc::clone(&state), Arc::clone(&services), Arc::clone(&blobs));
         serving.spawn(async move {
             tokio::select! {
-                _ = serve(reader, writer, &state, &service, &blobs) => {}
+                _ = serve(reader, writer, &state, &*services, &blobs) => {}
                 _ = displaced => {}
             }
         });
@@ -37,8 +37,8 @@ async fn serve(
     mut reader: FrameReader,
     mut writer: FrameWriter,
     state: &ServingState,
-    service: &MembershipService,
-    blobs: &Arc<BlobService>,
+    services: &dyn Services,
+    blobs: &BlobService,
 ) -> Option<()> {
     loop {
         let frame = reader.next().await.ok()??;
@@ -55,10 +55,7 @@ async fn serve(
                 let json = super::directory_report(state).ok().and_then(Blob::new);
                 Ok(json.map(|json| ToClient::Report { id, json }))
             }
-            ToReplica::Blob(request) => {
-                Ok(Some(ToClient::Blob(Box::pin(blobs.answer(*request)).await.into())))
-            }
-            other => service.answer(other, bytes).await,
+            other => services.answer(other, bytes).await,
         };
         match answer {
             Ok(Some(answer)) => blobs.pacer.send(&mut writer, &[encode(&answer)]).await.ok()?,

@@ -18,7 +18,7 @@ use outvote_node_core::ordering::{Logs, OpenLog};
 use outvote_node_core::process::{Clock, DiskWatch, NodeError, Task, Workers};
 use outvote_node_core::serving::{
     BlobService, ClientPorts, ConnectionContext, GatewayJob, GatewaySender, LookupJob, MembershipService,
-    Replies, ServingState, accept, answerers, forward_seen, poll_members, serve_outside,
+    Replies, Services, ServingState, accept, answerers, forward_seen, poll_members, serve_outside,
 };
 use outvote_replica::Tunables;
 use outvote_storage::RealDisk;
@@ -232,7 +232,7 @@ impl NodeResources {
             Box::pin(serve_outside(
                 clients,
                 Arc::clone(&self.state),
-                Arc::clone(&self.service),
+                self.services(),
                 Arc::clone(&self.blobs),
             )),
         );
@@ -305,9 +305,13 @@ impl NodeResources {
             gateway: ports.gateway.clone(),
             lookups: ports.lookups.clone(),
             execution: self.execution.clone(),
-            service: Arc::clone(&self.service),
+            services: self.services(),
             blobs: Arc::clone(&self.blobs),
         }
+    }
+
+    fn services(&self) -> Arc<dyn Services> {
+        Arc::new((Arc::clone(&self.service), Arc::clone(&self.blobs)))
     }
 }
 

@@ -14,7 +14,7 @@ use super::{ConnectionId, GatewayJob, GatewaySender};
 use crate::execution::ExecutionJob;
 use crate::process::{BehaviourCallback, DemoBehaviour, Task, Workers};
 use crate::serving::attestation::{Subject, attest};
-use crate::serving::{BlobService, MembershipService, Orderer, ServingState, status_statement};
+use crate::serving::{BlobService, MembershipService, Orderer, Services, ServingState, status_statement};
 use outvote_crypto::{RequestChecker, Scheme};
 use outvote_ledger::Archive;
 use outvote_replica::ReplySigner;
@@ -50,7 +50,7 @@ pub struct ClientPorts {
     pub gateway: GatewaySender,
     pub lookups: LookupSender,
     pub execution: Sender<ExecutionJob>,
-    pub service: Arc<MembershipService>,
+    pub services: Arc<dyn Services>,
     pub blobs: Arc<BlobService>,
 }
 
@@ -238,14 +238,7 @@ async fn answer_in_turn(
     bytes: usize,
     ports: &ClientPorts,
 ) -> Option<()> {
-    let answer = match message {
-        // Boxed, so that other connections do not pay for the size of this future.
-        ToReplica::Blob(request) => {
-            Ok(Some(ToClient::Blob(Box::pin(ports.blobs.answer(*request)).await.into())))
-        }
-        other => ports.service.answer(other, bytes).await,
-    };
-    let Ok(answer) = answer else {
+    let Ok(answer) = ports.services.answer(message, bytes).await else {
         tokio::time::sleep(BAD_SIGNATURE_PAUSE).await;
         return None;
     };

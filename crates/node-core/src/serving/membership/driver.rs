@@ -47,6 +47,7 @@ struct Driver<'a> {
 impl Driver<'_> {
     /// Starts the outputs while holding the lock. Otherwise, a copied block could reach the ledger
     /// after its runtime has stopped.
+    #[inline]
     fn step(&mut self, input: Option<Input>) -> Option<Instant> {
         let state = self.state;
         let executed = *state.status.executed().borrow();
@@ -62,6 +63,7 @@ impl Driver<'_> {
     }
 
     /// Sending on a queue fails only if the node is stopping, so such errors are ignored.
+    #[inline]
     fn perform(&mut self, output: Output) {
         let results = self.results.clone();
         match output {

@@ -56,6 +56,7 @@ impl WaitingRoom {
     }
 
     /// H28: answers a request. This changes nothing but the waiting list.
+    #[inline]
     pub(crate) fn answer(
         &mut self,
         membership: &SharedMembership,
