@@ -69,7 +69,8 @@ number! {
 }
 number! {
     /// Microseconds since the Unix epoch. Replicas agree on this time in block headers, and it is
-    /// the only time that applications see.
+    /// the only time that applications see. In `apply`, take it from `Context::time` or
+    /// `Context::after`, because the system clock differs between replicas.
     WallTime(u64)
 }
 

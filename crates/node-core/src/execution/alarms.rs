@@ -31,7 +31,8 @@ pub(crate) fn raise(sequence: Sequence, alarm: &Alarm) {
                 sequence = sequence.0,
                 position,
                 what,
-                "the application is not deterministic: replicas will diverge"
+                "the application is not deterministic: replicas will diverge. Check whether `apply` reads \
+                 the system clock, random numbers or files, or iterates over a HashMap"
             );
         }
     }

@@ -44,11 +44,11 @@ impl Rebuild {
                     "The state is rebuilt. The old one is in {kept}, which you can delete once the replicas \
                      agree again."
                 ),
-                None => "The stored state holds nothing that a quorum has not confirmed, so it stays.".into(),
+                None => "This replica is ready, because it had not saved any unconfirmed state.".into(),
             };
             format!(
-                "{done}\nWhen all operators are done, run `outvote start`. The replica then executes the \
-                 remaining blocks with this program."
+                "{done}\nAfter you have run this command on every replica, start them again. Each then \
+                 executes the remaining blocks with the corrected program."
             )
         })
     }

@@ -24,7 +24,8 @@ pub const GATHERED_HOME: &str = "~/.local/share/outvote";
 /// The directory that a command works on.
 #[derive(Clone, Debug, Args)]
 pub struct HomeDir {
-    /// A replica directory, or the directory of a demo or test network.
+    /// A replica directory. Commands for a whole cluster also accept the directory of a demo or
+    /// test network.
     #[arg(long, env = "OUTVOTE_HOME", default_value = DEFAULT_HOME)]
     pub home: PathBuf,
 }
