@@ -1,6 +1,6 @@
 //! A replica's configuration, which is fixed at startup.
 
-use outvote_types::{Committee, EpochBase, ReplicaId};
+use outvote_types::{Committee, EngineRules, EpochBase, ReplicaId};
 
 /// A replica's identity, committee and tuning.
 #[derive(Clone, Debug)]
@@ -47,6 +47,9 @@ pub struct Tunables {
     /// How long the replica must be idle before it offers the slow pace (T8), in microseconds. With
     /// `None` it sends no PACE, and so keeps the whole cluster at the normal pace.
     pub idle_after_us: Option<u64>,
+    /// The latest version of the engine's rules that the replica approves (M13). With version 1 it
+    /// sends no approval, like an older program, and so keeps the whole cluster at that version.
+    pub engine_rules_max: EngineRules,
 }
 
 impl Default for Tunables {
@@ -66,6 +69,7 @@ impl Default for Tunables {
             time_ahead_us: 100_000,
             lease_slots: 256,
             idle_after_us: None,
+            engine_rules_max: EngineRules::V1,
         }
     }
 }

@@ -101,12 +101,14 @@ impl Replica {
         if up {
             state.down_since = None;
             self.remind(peer);
+            self.greet_with_engine_rules(peer);
             // T3, T6: resend the messages that may have been lost with the old connection.
             self.send_status(Recipients::One(peer));
             self.resend_to(Recipients::One(peer));
             self.show_evidence(peer);
         } else if was_up {
             state.down_since = Some(now);
+            self.engine.forget_approval(peer);
         }
         let linked = self.peers.iter().filter(|peer| peer.up).count();
         if core::mem::replace(&mut self.linked, linked) == 0 {

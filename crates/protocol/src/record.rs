@@ -5,8 +5,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{
-    Block, Certificate, CheckpointCertificate, Digest, Epoch, EpochBase, Evidence, NewView, Rank, Sequence,
-    SignedHeader, TimeoutCertificate, View,
+    Block, Certificate, CheckpointCertificate, Digest, EngineCertificate, Epoch, EpochBase, Evidence,
+    NewView, Rank, Sequence, SignedHeader, TimeoutCertificate, View,
 };
 
 /// The proof that allowed a replica to enter its view. It is forwarded to lagging replicas.
@@ -105,6 +105,9 @@ pub enum Record {
     },
     /// This key must never vote again, for example because the disk is an old copy (D18).
     Retired,
+    /// All replicas have approved a version of the engine's rules (M14). An older program cannot
+    /// decode this record, so it refuses to start instead of meeting blocks that it cannot read.
+    EngineCertificate(EngineCertificate),
 }
 
 /// The first byte of an encoded [`Record::Block`].

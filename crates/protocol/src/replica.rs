@@ -4,6 +4,7 @@ use crate::agreement::{Chain, CurrentView, EpochEnd, EvidenceStore, Mode, Slots}
 use crate::catch_up::{CatchUp, Checkpoints};
 use crate::config::Config;
 use crate::durable::{Disk, EpochEntry, Lock, OwnStatements};
+use crate::engine_rules::EngineUpgrade;
 use crate::input::Input;
 use crate::leadership::{Pacing, Performance, Tenure, Timers, ViewChangeState};
 use crate::output::{Draft, Note, Output, Recipients, WriteId};
@@ -58,6 +59,7 @@ pub struct Replica {
     pub(crate) linked_since: Instant,
     pub(crate) timers: Timers,
     pub(crate) pacing: Pacing,
+    pub(crate) engine: EngineUpgrade,
     /// Whether the process is shutting down, in which case it stops leading (D10).
     pub(crate) is_leaving: bool,
     /// Whether the disk is stuck, in which case the replica does not lead until it recovers (D28).
@@ -154,7 +156,13 @@ impl Replica {
             self.remember_statements(&message);
             self.on_heard(from, &message);
             if let Some(entering) = &mut self.entering
-                && !matches!(message, Message::Status(_) | Message::Reminder(_))
+                && !matches!(
+                    message,
+                    Message::Status(_)
+                        | Message::Reminder(_)
+                        | Message::EngineApproval(_)
+                        | Message::EngineCertificate(_)
+                )
             {
                 return entering.put_off(from, message);
             }
@@ -178,6 +186,8 @@ impl Replica {
             Message::NewView(new_view) => self.on_new_view(from, *new_view),
             Message::Heartbeat(_) => {}
             Message::Pace(pace) => self.on_pace(from, pace),
+            Message::EngineApproval(approval) => self.on_engine_approval(from, &approval),
+            Message::EngineCertificate(certificate) => self.on_engine_certificate(certificate),
             Message::Status(status) => self.on_status(from, status.body),
             Message::Checkpoint(vote) => self.on_checkpoint(*vote),
             Message::Stable(certificate) => self.on_stable(certificate),
@@ -218,6 +228,7 @@ impl Replica {
             crowded: self.is_crowded(),
             view_changes: self.view_change.views_entered,
             diverged: self.checkpoints.diverged,
+            engine_rules: self.engine.version(),
         }
     }
 
@@ -238,7 +249,8 @@ impl Replica {
     #[must_use]
     pub fn may_sign(&self, draft: &Draft) -> bool {
         // D17, D18: these messages need no right to vote, so observers send them too.
-        let is_free = matches!(draft, Draft::Status(_) | Draft::Fetch(_) | Draft::Ready(_));
+        let is_free =
+            matches!(draft, Draft::Status(_) | Draft::Fetch(_) | Draft::EngineApproval(_) | Draft::Ready(_));
         is_free || self.may_vote()
     }
 

@@ -5,6 +5,7 @@ use crate::agreement::{Chain, CurrentView, EpochEnd, EvidenceStore, Slots};
 use crate::catch_up::{CatchUp, Checkpoints};
 use crate::config::Config;
 use crate::durable::{Disk, Lock, LogContents, OwnStatements};
+use crate::engine_rules::EngineUpgrade;
 use crate::leadership::{Pacing, Performance, Tenure, Timers, ViewChangeState};
 use crate::output::Output;
 use crate::peer::Peer;
@@ -107,6 +108,7 @@ impl Replica {
             linked_since: now,
             timers: Timers::new(now, &config.tunables),
             pacing: Pacing::new(now),
+            engine: EngineUpgrade::new(found.engine_certificate.take()),
             is_leaving: false,
             is_disk_stuck: false,
             config,

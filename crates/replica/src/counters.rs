@@ -24,6 +24,8 @@ pub enum MessageType {
     Data,
     Reminder,
     Pace,
+    EngineApproval,
+    EngineCertificate,
 }
 
 impl MessageType {
@@ -49,6 +51,8 @@ impl MessageType {
             Message::Data(_) => Self::Data,
             Message::Reminder(_) => Self::Reminder,
             Message::Pace(_) => Self::Pace,
+            Message::EngineApproval(_) => Self::EngineApproval,
+            Message::EngineCertificate(_) => Self::EngineCertificate,
         }
     }
 
@@ -74,12 +78,14 @@ impl MessageType {
             Self::Data => "data",
             Self::Reminder => "reminder",
             Self::Pace => "pace",
+            Self::EngineApproval => "engine_approval",
+            Self::EngineCertificate => "engine_certificate",
         }
     }
 }
 
 /// The number of message types.
-const TYPES: usize = MessageType::Pace as usize + 1;
+const TYPES: usize = MessageType::EngineCertificate as usize + 1;
 
 /// Totals since startup, which only increase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,5 +1,6 @@
 //! Headers, batches and blocks: the entries of the replicated log.
 
+use crate::batch_digest;
 use crate::bounded::{Blob, BoundedVec};
 use crate::digest::Digest;
 use crate::hashed::Hashed;
@@ -175,6 +176,7 @@ pub struct Block {
     /// The header with its leader's signature.
     pub header: SignedHeader,
     /// The batches, matching `header.body.batches` one by one.
+    #[borsh(serialize_with = "batch_digest::write_list", deserialize_with = "batch_digest::read_list")]
     pub batches: BoundedVec<Hashed<Batch>, MAX_BATCHES_PER_HEADER>,
 }
 

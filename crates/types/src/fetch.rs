@@ -3,6 +3,7 @@
 //! A FETCH is signed, but the response is not. The receiver checks every byte of the response
 //! against a digest signed by a quorum or a leader, so another signature would add nothing.
 
+use crate::batch_digest;
 use crate::block::{Batch, Block};
 use crate::bounded::{Blob, BoundedVec};
 use crate::checkpoint::CheckpointCertificate;
@@ -98,7 +99,10 @@ pub type Pair = (Blob<MAX_KEY_BYTES>, Blob<MAX_VALUE_BYTES>);
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Data {
     /// The requested batches that the responding replica has.
-    Batches(BoundedVec<Hashed<Batch>, MAX_BATCHES_PER_HEADER>),
+    Batches(
+        #[borsh(serialize_with = "batch_digest::write_list", deserialize_with = "batch_digest::read_list")]
+        BoundedVec<Hashed<Batch>, MAX_BATCHES_PER_HEADER>,
+    ),
     /// The requested block.
     Block(alloc::boxed::Box<Block>),
     /// Committed blocks in ascending order without gaps, and a commit certificate for the last of

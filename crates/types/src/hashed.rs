@@ -1,6 +1,7 @@
 //! An immutable value with a cached digest.
 
 use crate::digest::Digest;
+use crate::engine_rules::EngineRules;
 use alloc::sync::Arc;
 use borsh::io::{Read, Result, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -17,6 +18,8 @@ pub struct Hashed<T>(Arc<Inner<T>>);
 struct Inner<T> {
     value: T,
     digest: Digest,
+    /// The version of the rules under which `digest` was computed. Only batches have two.
+    version: EngineRules,
 }
 
 impl<T: BorshSerialize> Hashed<T> {
@@ -24,12 +27,21 @@ impl<T: BorshSerialize> Hashed<T> {
     #[must_use]
     pub fn new(value: T) -> Self {
         let digest = Digest::of_canonical(&value);
-        Self(Arc::new(Inner { value, digest }))
+        Self::with_digest(value, digest, EngineRules::V1)
     }
 }
 
 impl<T> Hashed<T> {
-    /// Returns the SHA-256 digest of the value's canonical encoding, which serves as its ID (M5).
+    pub(crate) fn with_digest(value: T, digest: Digest, version: EngineRules) -> Self {
+        Self(Arc::new(Inner { value, digest, version }))
+    }
+
+    pub(crate) fn version(&self) -> EngineRules {
+        self.0.version
+    }
+
+    /// Returns the SHA-256 digest of the value's canonical encoding, which serves as its ID (M5). A
+    /// batch in a block may have the digest of rule M12 instead.
     #[must_use]
     pub fn digest(&self) -> Digest {
         self.0.digest

@@ -9,7 +9,7 @@
 //! order in which a replica encounters them: [`request`], [`block`], [`vote`], [`view_change`],
 //! [`checkpoint`], [`ordered`], [`reply`], [`evidence`], [`fetch`], [`reminder`], [`approval`],
 //! [`message`], [`client`], [`status_statement`], [`change`], [`epoch_change`], [`handover`],
-//! [`joining`].
+//! [`joining`], [`engine_rules`], [`batch_digest`].
 #![no_std]
 
 extern crate alloc;
@@ -31,6 +31,7 @@ mod rules_mark;
 mod serde_support;
 
 pub mod approval;
+pub mod batch_digest;
 pub mod blob_id;
 pub mod blob_transfer;
 pub mod block;
@@ -38,6 +39,7 @@ pub mod caller;
 pub mod change;
 pub mod checkpoint;
 pub mod client;
+pub mod engine_rules;
 pub mod epoch_change;
 pub mod evidence;
 pub mod fetch;
@@ -63,6 +65,7 @@ pub use client::{ToClient, ToReplica};
 pub use codec::{DecodeError, decode, encode};
 pub use committee::{Committee, Member, Mode, Parameters};
 pub use digest::Digest;
+pub use engine_rules::{EngineApproval, EngineCertificate, EngineRules};
 pub use epoch_change::{EpochBase, EpochChangeError, EpochChangeProof};
 pub use evidence::{Evidence, Rule};
 pub use fetch::{Data, Fetch, Snapshot};

@@ -1,8 +1,10 @@
 //! The messages that replicas send to each other.
 
+use crate::batch_digest;
 use crate::block::{Batch, Header, SignedHeader};
 use crate::bounded::BoundedVec;
 use crate::checkpoint::{CheckpointCertificate, CheckpointVote};
+use crate::engine_rules::{EngineApproval, EngineCertificate};
 use crate::evidence::Evidence;
 use crate::fetch::{Data, Fetch};
 use crate::hashed::Hashed;
@@ -29,6 +31,7 @@ pub struct Propose {
     pub prepare: Signed<Vote>,
     /// The batches that the header references, in the header's order. Empty if they are not sent
     /// inline.
+    #[borsh(serialize_with = "batch_digest::write_list", deserialize_with = "batch_digest::read_list")]
     pub batches: BoundedVec<Hashed<Batch>, MAX_BATCHES_PER_HEADER>,
 }
 
@@ -140,6 +143,10 @@ pub enum Message {
     Reminder(Box<Reminder>),
     /// The sender's pace. Older programs cannot decode this message, and ignore it.
     Pace(Pace),
+    /// The sender's approval of a version of the engine's rules. Older programs ignore it too.
+    EngineApproval(Signed<EngineApproval>),
+    /// Every replica's approval of a version of the engine's rules.
+    EngineCertificate(EngineCertificate),
 }
 
 const _: () = assert!(size_of::<Message>() <= 128, "a larger message would need a memcpy call to move");

@@ -7,10 +7,10 @@ use outvote_types::committee::{Member, Mode, Parameters};
 use outvote_types::fetch::{Data, Fetch, Snapshot};
 use outvote_types::{
     Author, Batch, Blob, Block, BoundedVec, Certificate, CheckpointCertificate, CheckpointVote, Committee,
-    Digest, Domain, Epoch, Evidence, Hashed, Header, Heartbeat, Message, NewView, NewViewBody, Nonce,
-    Operation, Phase, Prepare, Propose, Rank, Reminder, ReplicaId, Request, RequestBody, Sequence, Signable,
-    Signature, Signed, SignedHeader, Status, Suspect, TimeoutCertificate, View, ViewChange, ViewChangeHead,
-    Vote, WallTime, merkle,
+    Digest, Domain, EngineApproval, EngineCertificate, EngineRules, Epoch, Evidence, Hashed, Header,
+    Heartbeat, Message, NewView, NewViewBody, Nonce, Operation, Phase, Prepare, Propose, Rank, Reminder,
+    ReplicaId, Request, RequestBody, Sequence, Signable, Signature, Signed, SignedHeader, Status, Suspect,
+    TimeoutCertificate, View, ViewChange, ViewChangeHead, Vote, WallTime, batch_digest, merkle,
 };
 
 /// The seed of the samples' keys.
@@ -254,5 +254,30 @@ pub fn messages() -> Vec<Message> {
     all.extend(evidence().into_iter().map(|proof| Message::Evidence(proof.into())));
     all.extend(fetches().into_iter().map(|fetch| Message::Fetch(signed(fetch))));
     all.extend(data().into_iter().map(Message::Data));
+    all.push(Message::EngineApproval(engine_approval(1)));
+    all.push(Message::EngineCertificate(engine_certificate()));
+    all.push(Message::Data(Data::Block(Box::new(block_of_both_versions()))));
     all
+}
+
+fn engine_approval(replica: u16) -> Signed<EngineApproval> {
+    signed(EngineApproval { version: EngineRules::V2, replica: ReplicaId(replica) })
+}
+
+/// Every member's approval of version 2 of the engine's rules.
+#[must_use]
+pub fn engine_certificate() -> EngineCertificate {
+    let signatures = (0..4).map(|replica| engine_approval(replica).signature).collect();
+    EngineCertificate { version: EngineRules::V2, signatures: bounded_list(signatures) }
+}
+
+/// A first block with one batch for each version of the engine's rules.
+#[must_use]
+pub fn block_of_both_versions() -> Block {
+    let second = Batch { author: ReplicaId(0), lane_sequence: 2, requests: bounded_list(vec![request(3)]) };
+    let batches = vec![batch(), batch_digest::hashed(second, EngineRules::V2)];
+    let leaves: Vec<Digest> = batches.iter().flat_map(|batch| batch.payload_leaves()).collect();
+    let references = bounded_list(batches.iter().map(Hashed::reference).collect());
+    let header = Header { batches: references, payload_root: merkle::root(&leaves), ..header_at(0, 1) };
+    Block { header: signed(header), batches: bounded_list(batches) }
 }

@@ -64,6 +64,7 @@ pub const ROWS: &[Row] = &[
     scenario("ViewChangeSentOnce", "a_view_change_sent_once_is_caught"),
     scenario("SlowsDownUnasked", "slowing_down_beside_older_programs_is_caught"),
     scenario("PeersStayQuiet", "staying_quiet_while_a_peer_has_a_request_is_caught"),
+    scenario("UnapprovedRulesPrepared", "preparing_a_block_of_unapproved_rules_is_caught"),
     scenario("VotesSentOnce", "votes_sent_once_are_caught"),
     scenario("ParentUnchecked", "an_unchecked_parent_is_caught"),
     campaign("TimestampUnchecked", 60),

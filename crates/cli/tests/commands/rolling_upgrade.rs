@@ -72,6 +72,12 @@ fn all_write_more(writers: &[Writer], phase: &str) {
     }
 }
 
+/// M13: returns true if any replica reports version 2 of the engine's rules.
+fn has_switched(operator: &Stage) -> bool {
+    let status = operator.json(&["status", "--home", "net"]);
+    status["replicas"].as_array().unwrap().iter().any(|replica| replica["engine_rules"] == 2)
+}
+
 #[test]
 #[ignore = "needs a host with a released program: run `cargo xtask upgrade`"]
 fn a_released_cluster_is_upgraded_under_load_and_loses_nothing() {
@@ -97,12 +103,14 @@ fn a_released_cluster_is_upgraded_under_load_and_loses_nothing() {
         }
         for home in &homes {
             all_write_more(&writers, &format!("before {home} stops"));
+            assert!(!has_switched(&operator), "{home} still runs the released program");
             // The quorum now needs every other replica, whichever version it runs.
             replicas.remove(0).stop();
             all_write_more(&writers, &format!("without {home}"));
             replicas.push(Running::start(&operator, home));
         }
         until_is(&format!("{{\"version\":{NEWEST_RULES}}}"), || get(port, "/api/v1/rules").1);
+        until("the engine switches", PATIENCE, || has_switched(&operator).then_some(()));
         all_write_more(&writers, "under the newest rules");
     });
 
@@ -111,6 +119,10 @@ fn a_released_cluster_is_upgraded_under_load_and_loses_nothing() {
     assert_eq!(ada.history("ada"), ada.expected_history());
     assert_eq!(ada.history("bob"), bob.expected_history());
     assert_eq!(operator.json(&["status", "--home", "net"])["evidence"], Value::Array(Vec::new()));
+
+    // M12: the released client gets and verifies the receipt of a block of version 2.
+    ada.chat(&["send", "ada", "proven", "--receipt", "proof.json"]);
+    ada.stage.json(&["receipt", "verify", "proof.json", "--committee", "home/committee.toml"]);
 
     // The released client still reads a room that holds a message of a newer kind.
     fs::write(bob.stage.path("large.bin"), vec![7; 2 << 20]).unwrap();

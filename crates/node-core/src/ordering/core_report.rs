@@ -46,6 +46,7 @@ impl CoreReport {
         let is_slow = self.latency.was_high();
         self.policy.set_hint(status.view, status.timeout_us, status.crowded || is_slow);
         self.status.set_quiet(replica.is_quiet());
+        self.status.set_engine_rules(status.engine_rules);
         self.status.change(|report| {
             let is_repairing = self.status.is_repairing();
             let mut changed = report.change_entry(me, |own| {

@@ -3,8 +3,8 @@
 use super::partition::Partition;
 use super::state_comparison::StateComparison;
 use super::{Clock, Identity, ReplicaReport, Report};
-use outvote_types::{Digest, ReplicaId, Sequence};
-use std::sync::atomic::{AtomicBool, Ordering};
+use outvote_types::{Digest, EngineRules, ReplicaId, Sequence};
+use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::sync::watch;
 
@@ -23,6 +23,8 @@ pub struct SharedStatus {
     comparison: Mutex<StateComparison>,
     /// True while the core has slowed down because the cluster is idle (T9).
     is_quiet: AtomicBool,
+    /// The number of the engine's rules version, as the core last reported it (M13).
+    engine_rules: AtomicU8,
 }
 
 impl SharedStatus {
@@ -35,6 +37,7 @@ impl SharedStatus {
             partition: Partition::default(),
             comparison: Mutex::default(),
             is_quiet: AtomicBool::new(false),
+            engine_rules: AtomicU8::new(EngineRules::V1.number()),
         }
     }
 
@@ -113,6 +116,14 @@ impl SharedStatus {
 
     pub(crate) fn is_quiet(&self) -> bool {
         self.is_quiet.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_engine_rules(&self, version: EngineRules) {
+        self.engine_rules.store(version.number(), Ordering::Relaxed);
+    }
+
+    pub(crate) fn engine_rules(&self) -> u8 {
+        self.engine_rules.load(Ordering::Relaxed)
     }
 
     pub(crate) fn is_repairing(&self) -> bool {

@@ -35,6 +35,8 @@ pub(crate) struct FullReport {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) push: Option<serde_json::Value>,
     pub(crate) former_evidence: Vec<FormerEvidence>,
+    /// The engine's rules version, which is 1 until every replica has approved a later one.
+    engine_rules: u8,
     /// The stalled call and the rejected commands, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     execution: Option<ExecutionReport>,
@@ -125,7 +127,8 @@ impl ServingState {
     pub(crate) fn full_report(&self) -> FullReport {
         let former_evidence = self.past_evidence.against_former_members(self.identity());
         let execution = self.monitor.get().and_then(|monitor| monitor.upgrade()?.report());
-        FullReport { shown: self.http_report(), push: self.push.status(), former_evidence, execution }
+        let (push, engine_rules) = (self.push.status(), self.status.engine_rules());
+        FullReport { shown: self.http_report(), push, former_evidence, engine_rules, execution }
     }
 
     /// Returns this node's current identity.

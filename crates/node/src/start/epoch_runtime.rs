@@ -328,6 +328,7 @@ fn tunables(config: &NodeConfig, is_demo: bool) -> Tunables {
         pool_requests_max: config.limits.pool_requests,
         // The demo shows its heartbeats, and people watch it replace an idle leader.
         idle_after_us: (!is_demo).then_some(IDLE_AFTER_US),
+        engine_rules_max: outvote_types::EngineRules::LATEST,
         ..Tunables::default()
     }
 }

@@ -54,6 +54,17 @@ pub(crate) fn fault_tolerance(report: &Value) -> String {
     quorum.map(|quorum| quorum.to_string()).unwrap_or_default()
 }
 
+/// Returns a line with the engine's rules version. The reports are unproven, so it shows the lowest
+/// one, which a liar cannot raise.
+fn engine_rules(report: &Value) -> String {
+    let replicas = report["replicas"].as_array().into_iter().flatten();
+    match replicas.filter_map(|replica| replica["engine_rules"].as_u64()).min() {
+        None => String::new(),
+        Some(1) => "engine rules version 1, until all replicas are upgraded and online\n".into(),
+        Some(version) => format!("engine rules version {version}\n"),
+    }
+}
+
 /// Shortens a key address to the width of its column.
 fn short_address(address: &str) -> String {
     match address.get(..7).filter(|_| key_in_address(address).is_some()) {
@@ -65,7 +76,9 @@ fn short_address(address: &str) -> String {
 fn to_text(report: &Value, paths: Option<&Paths>, stopped: &StoppedReplicas) -> String {
     let cluster = report["cluster"].as_str().unwrap_or_default();
     let mut text =
-        format!("cluster {}: {}\n\n", cluster.get(..16).unwrap_or_default(), fault_tolerance(report));
+        format!("cluster {}: {}\n", cluster.get(..16).unwrap_or_default(), fault_tolerance(report));
+    text.push_str(&engine_rules(report));
+    text.push('\n');
     text.push_str("id  role      pid       view  committed  executed  behaviour        address                machine\n");
     for replica in report["replicas"].as_array().into_iter().flatten() {
         let role = match (replica["reachable"].as_bool(), replica["leader"].as_bool()) {

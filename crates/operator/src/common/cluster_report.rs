@@ -184,6 +184,8 @@ fn replica_entry(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId)
         let may_vote = own.get("observer") != Some(&true.into());
         own.entry("may_vote").or_insert(may_vote.into());
         own.insert("twin_met_by".into(), duplicate_detected_by(reports, id));
+        // Older versions report no rules version, and know only the first.
+        own.insert("engine_rules".into(), report["engine_rules"].as_u64().unwrap_or(1).into());
         for service in ["blobs", "push", "execution"] {
             own.extend(report.get(service).map(|status| (service.into(), status.clone())));
         }

@@ -127,7 +127,8 @@ impl Replica {
             && let Some(block) = entry.block.clone()
         {
             entry.written = true;
-            self.persist(alloc::vec![Record::Block(block)]);
+            let certificate = self.engine.record_for(&block);
+            self.persist(certificate.into_iter().chain([Record::Block(block)]).collect());
         }
     }
 

@@ -226,6 +226,10 @@ impl Replica {
         {
             return None;
         }
+        // M14: a lying leader could otherwise cut off the members that run an older program.
+        if !self.engine.allows(entry.block.as_ref()?) {
+            return None;
+        }
         // N7: without this limit, repeated failed views could fill memory with a liar's blocks.
         if !header.batches.is_empty() && self.must_be_empty(&last, UNCERTIFIED_BYTES_MAX) {
             return None;

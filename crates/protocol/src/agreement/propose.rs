@@ -9,6 +9,7 @@ use crate::limits::UNCERTIFIED_BYTES_MAX;
 use crate::output::{Draft, Recipients};
 use crate::replica::Replica;
 use alloc::vec::Vec;
+use outvote_types::batch_digest;
 use outvote_types::block::{BATCH_FRAME_BYTES, payload_leaves};
 use outvote_types::limits::{MAX_BATCH_BYTES, MAX_REQUESTS_PER_BATCH};
 use outvote_types::{Batch, BatchRef, BoundedVec, Hashed, Header, Instant, Request, Signable, merkle};
@@ -211,11 +212,13 @@ impl Replica {
             return (Vec::new(), References::default());
         }
         self.pool.lane_sequence = self.pool.lane_sequence.saturating_add(1);
-        let batch = Hashed::new(Batch {
+        let batch = Batch {
             author: self.config.me,
             lane_sequence: self.pool.lane_sequence,
             requests: BoundedVec::truncated(requests),
-        });
+        };
+        // M14: use a later version only once every replica has approved it.
+        let batch = batch_digest::hashed(batch, self.engine.version());
         let references = BoundedVec::truncated(alloc::vec![batch.reference()]);
         (alloc::vec![batch], references)
     }

@@ -28,6 +28,7 @@ bugs! {
     CommitAfterPrepare: "N14", "A quorum of PREPAREs commits a block";
     SlowsDownUnasked: "T9", "An idle leader stops its heartbeats although a peer has not offered that";
     PeersStayQuiet: "T10", "A quiet replica ignores a peer's wish for the normal pace";
+    UnapprovedRulesPrepared: "M14", "A block is prepared although an older member cannot decode it";
     LockLostAtRestart: "D21", "The lock is forgotten at a restart";
     LeaseLostAtRestart: "D7", "The lease is forgotten at a restart";
     PrepareBeyondLease: "D3", "PREPAREs are sent without a lease";

@@ -194,7 +194,9 @@ fn signed_again(context: &LiarContext, message: Message, field: &str) -> Message
         | Message::Relay(_)
         | Message::Data(_)
         | Message::Reminder(_)
-        | Message::Pace(_)) => others,
+        | Message::Pace(_)
+        | Message::EngineApproval(_)
+        | Message::EngineCertificate(_)) => others,
     }
 }
 

@@ -34,5 +34,6 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         Record::Retired,
     ];
     all.extend(samples::evidence().into_iter().map(|evidence| Record::Evidence(evidence.into())));
-    all.iter().map(encode).chain([encode(&promise)]).collect()
+    let certificate = Record::EngineCertificate(samples::engine_certificate());
+    all.iter().map(encode).chain([encode(&promise), encode(&certificate)]).collect()
 }

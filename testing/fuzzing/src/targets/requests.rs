@@ -41,5 +41,6 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         chosen(1, encode(&samples::batch())),
         chosen(2, encode(&samples::header().body)),
         chosen(3, encode(&samples::block())),
+        chosen(3, encode(&samples::block_of_both_versions())),
     ]
 }

@@ -161,6 +161,7 @@ impl Epochs {
         (plan.parameters, plan.real_signatures) = (first.parameters, first.real_signatures);
         (plan.gives_up_blocks, plan.flush_lasts_blocks) = (first.gives_up_blocks, first.flush_lasts_blocks);
         (plan.clients, plan.sessions) = (0, 0);
+        plan.tunables.engine_rules_max = first.tunables.engine_rules_max;
         let before = &self.worlds[self.epoch()];
         let stay =
             (0..).map(ReplicaId).zip(homes).filter(|(_, home)| self.homes[**home].faulty_from.is_some());

@@ -7,6 +7,7 @@ mod common;
 mod costs;
 mod damaged_logs;
 mod disks;
+mod engine_rules;
 mod federated;
 mod invariant_checkers;
 mod liars_and_clients;

@@ -1,0 +1,51 @@
+//! Scenarios with the engine's rules version (M12 to M14).
+
+use super::{SECOND, crash, restart, status};
+use outvote_replica::Record;
+use outvote_sim::disk::Disk;
+use outvote_sim::{Plan, World};
+use outvote_types::{BoundedVec, EngineCertificate, EngineRules, Signature};
+
+/// Starts a cluster with an idle client. The `older` replicas know only version 1.
+pub fn mixed_cluster(mut plan: Plan, older: &[usize]) -> World {
+    plan.tunables.engine_rules_max = EngineRules::V2;
+    let mut world = World::prepared(plan, |machine| {
+        if older.contains(&machine.id.index()) {
+            machine.tunables.engine_rules_max = EngineRules::V1;
+        }
+    });
+    world.add_client(0);
+    world.run_for(SECOND / 20);
+    world
+}
+
+/// Replica 3 runs an older program. Replica 1 has forged a certificate, and proposes blocks of
+/// version 2. Returns a failure unless the older replica executes the client's request.
+pub fn a_leader_that_switches_unapproved() -> Option<String> {
+    let mut world = World::prepared(Plan::quiet(1, 4), |machine| {
+        if machine.id.index() != 3 {
+            machine.tunables.engine_rules_max = EngineRules::V2;
+        }
+        if machine.id.index() == 1 {
+            let signatures = BoundedVec::truncated(vec![Signature::default(); 4]);
+            let forged = EngineCertificate { version: EngineRules::V2, signatures };
+            let promise = Record::Promise(*machine.disk.promise().unwrap());
+            machine.disk = Disk::with(vec![promise, Record::EngineCertificate(forged)]);
+        }
+    });
+    world.add_client(0);
+    // The liar's log makes its start a restart, so it can lead only in a later view.
+    world.run_for(SECOND / 10);
+    crash(&mut world, 0);
+    restart(&mut world, 0);
+    world.run_for(SECOND / 10);
+    let liar = status(&world, 1);
+    assert_eq!((liar.leader.index(), liar.normal, liar.engine_rules), (1, true, EngineRules::V2));
+    world.add_requests(0, 1);
+    if !world.run_until(10 * SECOND, |world| world.clients[0].is_done()) {
+        return Some("the request is not executed".into());
+    }
+    world.run_for(3 * SECOND);
+    let is_cut_off = status(&world, 3).executed < status(&world, 2).executed;
+    is_cut_off.then(|| "the older replica is cut off".into())
+}
