@@ -16,6 +16,8 @@ pub use outvote_node_core::process::{CommandName, CommandRecords, CommandStage, 
 #[doc(hidden)]
 pub use outvote_node_core::serving::{BLOB_KEYS, BlobConfig, joining, recorder};
 #[doc(hidden)]
+pub use outvote_util::words::replica_list;
+#[doc(hidden)]
 pub use start::{
     HTTPS_KEYS, HttpsConfig, HttpsHost, OVERLAY_KEYS, OverlayConfig, PUSH_KEYS, PushConfig, RECOVERY_KEYS,
     RecoveryConfig, atomic_file, backup, config_section, load_blob_config, new_directory, public_url,

@@ -2,6 +2,7 @@
 //! conflicting histories that each considers final.
 
 use outvote_node::demo_directory;
+use outvote_node::replica_list;
 use outvote_types::Mode;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -63,7 +64,7 @@ impl Divergence {
 
     /// Lists the replicas on each side.
     pub(crate) fn to_text(&self) -> String {
-        let sides: Vec<String> = self.sides.iter().map(|side| format!("replica {}", joined(side))).collect();
+        let sides: Vec<String> = self.sides.iter().map(|side| replica_list(side)).collect();
         sides.join(" versus ")
     }
 }
@@ -104,10 +105,10 @@ impl Fork {
     pub(crate) fn to_text(&self) -> String {
         let sides = self.sides.as_ref().map_or(String::new(), |sides| format!(", {}", sides.to_text()));
         format!(
-            "the log has forked into two histories since block {}{sides}. Replica {} signed both, and \
-             the others trusted it. The cluster has stopped committing",
+            "the log has forked into two histories since block {}{sides}. Both were signed by {}, which \
+             the others trusted. The cluster has stopped committing",
             self.from,
-            joined(&self.liars)
+            replica_list(&self.liars)
         )
     }
 
@@ -125,9 +126,4 @@ impl Fork {
          old replica directories, because client/ may contain users' keys"
             .into()
     }
-}
-
-fn joined(ids: &[u64]) -> String {
-    let ids: Vec<String> = ids.iter().map(u64::to_string).collect();
-    ids.join(" and ")
 }

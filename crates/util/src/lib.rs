@@ -1,5 +1,7 @@
 //! General-purpose utilities, which know nothing about Outvote's messages: resource limits
-//! ([`bounds`]) and file primitives ([`fs`]). This crate is internal to Outvote.
+//! ([`bounds`]), file primitives ([`fs`]) and wording ([`words`]). This crate is internal to
+//! Outvote.
 
 pub mod bounds;
 pub mod fs;
+pub mod words;

@@ -38,7 +38,7 @@ fn a_clock_that_is_a_minute_slow_is_reported_and_counted_as_a_lost_vote() {
     let _slow = start_off(&stage, 2, &library, "-60s");
     let named = "60 s behind the other replicas' clocks";
     let wrong = format!("FAIL  replica 2: clock: the clock is {named}");
-    says(&stage, "doctor", &["clocks: the clocks of replica 0 and 1 and 3 agree", &wrong]);
+    says(&stage, "doctor", &["clocks: the clocks of replicas 0, 1 and 3 agree", &wrong]);
     says(&stage, "status", &[&format!("replica 2: its clock is {named}")]);
     // Each machine's own page says the same, and so does that of the slow one.
     for id in [0, 2] {
@@ -79,7 +79,7 @@ fn timestamps_in_the_future_are_explained() {
     drop(ahead);
     let running: Vec<Running> = (0..4).map(|id| start(&stage, id)).collect();
     says(&stage, "status", &["new messages are dated 20"]);
-    let agree = "clocks: the clocks of replica 0 and 1 and 2 and 3 agree";
+    let agree = "clocks: the clocks of replicas 0, 1, 2 and 3 agree";
     says(&stage, "doctor", &["FAIL  dates: new messages are dated 20", agree]);
     running[0].says(&["WARN", "a timestamp in the future"]);
     let history = stage.done_when_ready(&["chat", "history", "lobby", "--home", "net"]).err;

@@ -41,7 +41,7 @@ fn one_lying_leader_splits_three_replicas() {
     let liar = demo.some_leader()["id"].to_string();
     let told = demo.done_when_ready(&["traitor", &liar, "equivocate"]);
     assert!(told.err.contains(&format!("cannot outvote replica {liar}")), "{told:?}");
-    let split = format!("Replica {liar} signed both, and the others trusted it");
+    let split = format!("Both were signed by replica {liar}, which the others trusted");
     // Whether it is agreed on does not matter: it gives the liar something to lie about.
     let talk = || {
         let mut send = demo.command(&["chat", "send", "lobby", "who is right?"]);

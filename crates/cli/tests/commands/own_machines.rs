@@ -69,7 +69,7 @@ fn the_table_names_each_process(stage: &Stage, running: &[Running]) {
 
 /// Nobody's page has to be reached for that.
 fn the_doctor_compares_all_clocks(stage: &Stage) {
-    let all = ["4 of 4 replicas respond", "clocks: the clocks of replica 0 and 1 and 2 and 3 agree"];
+    let all = ["4 of 4 replicas respond", "clocks: the clocks of replicas 0, 1, 2 and 3 agree"];
     until("all four answer the doctor, and in time", PATIENCE, || {
         let said = stage.run(&["doctor", "--home", "dee"]).out;
         all.iter().all(|words| said.contains(words)).then_some(())

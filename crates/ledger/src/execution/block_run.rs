@@ -6,7 +6,7 @@ use crate::execution::monitor::{LoggedCommand, Monitor, rejected_by_operators};
 use crate::execution::session::{Disposition, HeldRequest, Session, SessionError, Sessions};
 use crate::execution::session_cache::CachedSession;
 use crate::result::{Alarm, ExecutedOperation};
-use crate::state::{Authorship, BackendError, MeteredState, QueryView, Store, Writes};
+use crate::state::{Authorship, BackendError, MeteredState, QueryView, Store, Writes, layout};
 use outvote_application::host::{self, Fault, FaultCell};
 use outvote_application::{Application, Context};
 use outvote_types::limits::MAX_VALUE_BYTES;
@@ -376,6 +376,9 @@ pub(super) fn difference(first: (&Writes, &Answer), again: (&Writes, &Answer)) -
     let Some(key) = first_difference(first.0, again.0) else {
         return (first.1 != again.1).then(|| "the answer".into());
     };
+    if layout::is_timer(key) {
+        return Some("a timer".into());
+    }
     // Skip the byte that marks application keys. A typed table's keys start with its name.
     let shown = key.get(1..key.len().min(MAX_SHOWN_KEY_BYTES)).unwrap_or_default();
     Some(format!("the write to key \"{}\"", shown.escape_ascii()))

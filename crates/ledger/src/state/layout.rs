@@ -101,6 +101,10 @@ pub(crate) fn timer_in(key: &[u8]) -> Option<(WallTime, u64)> {
     Some((WallTime(u64::from_be_bytes(*time)), u64::from_be_bytes(id.try_into().ok()?)))
 }
 
+pub(crate) fn is_timer(key: &[u8]) -> bool {
+    key.starts_with(b"\x01t")
+}
+
 pub(crate) fn application(key: &[u8]) -> Key {
     Key::of(&[&[APPLICATION], key])
 }

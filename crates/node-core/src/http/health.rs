@@ -11,6 +11,7 @@ use axum::extract::{Request, State};
 use axum::http::Method;
 use axum::middleware::Next;
 use axum::response::Response;
+use outvote_util::words::replica_list;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -100,11 +101,11 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
     if here.len() < report.quorum {
         let offline: Vec<String> = offline.iter().map(|replica| replica.id.to_string()).collect();
         let message = format!(
-            "{} of {} replicas are reachable, but {} are needed: no messages from replica {}",
+            "{} of {} replicas are reachable, but {} are needed: no messages from {}",
             here.len(),
             report.n,
             report.quorum,
-            offline.join(" and ")
+            replica_list(&offline)
         );
         let remedy = "start the other replicas, or run the operator command `doctor`, which also checks \
                 addresses and relays";

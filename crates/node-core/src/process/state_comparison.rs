@@ -3,6 +3,7 @@
 //! with each other (C4). The comparison affects nothing but reports.
 
 use outvote_types::{Digest, Quorum, ReplicaId, Sequence};
+use outvote_util::words::replica_list;
 use std::collections::BTreeMap;
 
 /// The number of this replica's digests that are kept, because members are polled one at a time.
@@ -46,10 +47,10 @@ impl StateComparison {
         let others: Vec<String> = others.map(|(id, _)| id.0.to_string()).collect();
         let problem = (others.len() > quorum.n() - quorum.quorum()).then(|| {
             format!(
-                "this replica's state differs from that of replica {} after the same blocks. Unless this \
+                "this replica's state differs from that of {} after the same blocks. Unless this \
                  replica is damaged, the application is not deterministic, or the replicas run different \
                  versions of it",
-                others.join(" and ")
+                replica_list(&others)
             )
         });
         if let (Some(problem), None) = (&problem, &self.problem) {

@@ -1,6 +1,7 @@
 //! Decides whether a demo cluster can tolerate one more lying replica without halting.
 
 use outvote_types::{Mode, ReplicaId};
+use outvote_util::words::replica_list;
 use serde_json::Value;
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
@@ -99,8 +100,7 @@ pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<Liar
     let named =
         [(&lying, "already lying"), (&offline, "not answering"), (&voteless, "permanently unable to vote")];
     let named = named.iter().filter(|(ids, _)| !ids.is_empty());
-    let named: Vec<String> =
-        named.map(|(ids, what)| format!("{what}: replica {}", ids.join(" and "))).collect();
+    let named: Vec<String> = named.map(|(ids, what)| format!("{what}: {}", replica_list(ids))).collect();
     let votes = if needed == 1 { "vote" } else { "votes" };
     let besides_own = if is_trusted { " besides its own" } else { "" };
     let reason = format!(

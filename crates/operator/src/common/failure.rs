@@ -1,7 +1,7 @@
 //! The error type of commands: an exit code, and a message that says what failed and how to fix it.
 
 use crate::common::following::STALE_COMMITTEE;
-use crate::common::home_dir::no_committee_hint;
+use crate::common::home_dir::{no_committee_hint, whole_cluster_hint};
 use crate::common::output::note;
 use crate::common::program_name;
 use outvote::{ClientError, OutboxError, load_committee};
@@ -89,6 +89,11 @@ impl From<outvote::NodeError> for Failure {
             Committee, Config, Environment, Federated, HomeExists, Key, Left, NoCommittee, NotAMember,
             NotText, Read, RunsTwice, Size, TooLong, WrongLinkKey,
         };
+        if let Read { path, .. } = &error
+            && let Some(hint) = whole_cluster_hint(path)
+        {
+            return Self::usage(hint);
+        }
         match error {
             Committee { .. }
             | Config { .. }

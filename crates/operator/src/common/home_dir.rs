@@ -163,6 +163,19 @@ pub(crate) fn no_committee_hint(dir: &Path) -> String {
     })
 }
 
+/// Returns advice if the configuration file `missing` was sought in the directory of a demo or test
+/// network, and not in that of one of its replicas.
+pub(crate) fn whole_cluster_hint(missing: &Path) -> Option<String> {
+    let dir = missing.parent()?.parent()?;
+    let mut homes = ClientDir::new(dir).replica_dirs();
+    homes.retain(|home| Home::new(home).config().is_file());
+    let is_cluster = Home::new(dir).config() == missing && !missing.exists() && !homes.is_empty();
+    is_cluster.then(|| {
+        let hint = selection_hint(&homes);
+        format!("{} holds a whole cluster, but this command works on one replica. {hint}", dir.display())
+    })
+}
+
 /// Returns advice for a directory that has no committee file, if it is a replica directory or if a
 /// directory nearby has such a file.
 pub fn existing_cluster_hint(dir: &Path) -> Option<String> {

@@ -37,13 +37,18 @@ fn different_states_are_diagnosed_and_rebuilt_with_the_corrected_program() {
     let count = pass_checkpoint(&net);
 
     let doctor = net.until_printed("doctor --home net", "there are 4 different states");
-    assert!(doctor.contains(DIAGNOSIS) && doctor.contains("`fragile rebuild`"), "{doctor}");
+    assert!(doctor.contains(DIAGNOSIS) && doctor.contains("`fragile rebuild --home"), "{doctor}");
     assert!(!doctor.contains("minority"), "{doctor}");
     net.until_printed("status --home net", DIAGNOSIS);
     assert!(net.until_served(0, "/readyz", DIAGNOSIS).contains(" 503 "));
     net.until_logged(0, DIAGNOSIS);
     assert!(net.run(&rebuild(0), "a", 1).contains("process"), "the running replica locks its directory");
     (0..4).for_each(|id| net.stop(id));
+
+    for command in ["rebuild", "start"] {
+        let refusal = net.run(&format!("{command} --home net"), "a", 2);
+        assert!(refusal.contains("Pass `--home net/replica-0` or `--home net/replica-1`"), "{refusal}");
+    }
 
     // Neither a program that rewrites confirmed history nor an interruption replaces the state.
     let refusal = net.run(&rebuild(0), OTHER_RULES, 1);
@@ -55,7 +60,7 @@ fn different_states_are_diagnosed_and_rebuilt_with_the_corrected_program() {
 
     // Two against two, each side outvotes the other and would wait for a repair forever.
     rebuild_and_start(&mut net, ["a", "a", "b", "b"]);
-    let doctor = net.until_printed("doctor --home net", "(replica 0 and 1 versus replica 2 and 3)");
+    let doctor = net.until_printed("doctor --home net", "(replicas 0 and 1 versus replicas 2 and 3)");
     assert!(doctor.contains(DIAGNOSIS) && !doctor.contains("wait for the repair"), "{doctor}");
     (0..4).for_each(|id| net.stop(id));
 

@@ -293,7 +293,7 @@ async fn readiness_and_metrics_are_accurate() {
     .await;
     let answer = call(http, "GET /readyz", "").await;
     assert_eq!(status_and_code(&answer), (503, "unavailable".to_string()));
-    let words = "2 of 4 replicas are reachable, but 3 are needed: no messages from replica 2 and 3";
+    let words = "2 of 4 replicas are reachable, but 3 are needed: no messages from replicas 2 and 3";
     assert!(answer.contains(words), "{answer}");
     let metrics = call(http, "GET /metrics", "").await;
     assert!(metrics.contains("\noutvote_replica_reachable{replica=\"3\"} 0\n"), "{metrics}");

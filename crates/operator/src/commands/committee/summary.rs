@@ -7,6 +7,7 @@ use crate::common::time_format::day;
 use crate::hooks::Hooks;
 use crate::membership::{Obstacle, is_offline, list, replica_label, short};
 use outvote::{Change, CommitteeFile, Member, Newcomer, newcomer_code};
+use outvote_node::replica_list;
 use outvote_text::escape_name;
 use outvote_types::{Mode, Quorum};
 use serde::Serialize;
@@ -205,10 +206,9 @@ impl ChangeSummary {
             text.push_str(&format!("  {line}\n"));
         }
         if !self.approved_by.is_empty() {
-            let ids: Vec<String> = self.approved_by.iter().map(u16::to_string).collect();
             text.push_str(&format!(
-                "  approved by replica {} ({} approvals are needed)\n",
-                ids.join(" and "),
+                "  approved by {} ({} approvals are needed)\n",
+                replica_list(&self.approved_by),
                 self.needed
             ));
         }

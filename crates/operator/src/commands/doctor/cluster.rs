@@ -14,6 +14,7 @@ use crate::membership::{self, Obstacle, list};
 use crate::votes::{QuorumStatus, Votes};
 use outvote::CommitteeFile;
 use outvote_node::demo_directory;
+use outvote_node::replica_list;
 use outvote_types::Mode;
 use serde_json::Value;
 use std::path::Path;
@@ -274,10 +275,7 @@ fn check_duplicate_process(replica: &Value) -> Option<Finding> {
         let id = &replica["id"];
         Finding::fail(
             format!("replica {id}: keys"),
-            format!(
-                "a second process with the keys of replica {id} was detected by replica {}",
-                met.join(" and ")
-            ),
+            format!("a second process with the keys of replica {id} was detected by {}", replica_list(&met)),
             "the process that started later has already exited. Find its directory and delete keys/ \
              there, but keep client/, which may contain users' keys. If you did not start it, the keys \
              were stolen and the thief can vote as this replica: stop the replica, and replace it with \
@@ -291,8 +289,8 @@ fn check_duplicate_process(replica: &Value) -> Option<Finding> {
 fn divergence(report: &Value) -> Finding {
     if let Some(sides) = Divergence::without_quorum(report) {
         let fix = "install the same, corrected program on all replicas. It must not read a clock, random \
-             numbers or files, or iterate over a HashMap. Then stop all replicas, run `outvote rebuild` on \
-             each, and start them again. Do not delete any data";
+             numbers or files, or iterate over a HashMap. Then stop all replicas, run \
+             `outvote rebuild --home DIRECTORY` with the directory of each, and start them again. Do not delete any data";
         return Finding::fail("state", sides.diagnosis(), fix);
     }
     let Some(sides) = Divergence::detect(report) else {
@@ -341,13 +339,12 @@ fn clocks(report: &Value, replicas: &[Value], findings: &mut Vec<Finding>) {
         }
     }
     if !right.is_empty() {
-        findings
-            .push(Finding::pass("clocks", format!("the clocks of replica {} agree", right.join(" and "))));
+        findings.push(Finding::pass("clocks", format!("the clocks of {} agree", replica_list(&right))));
     }
     if !unknown.is_empty() {
         findings.push(Finding::note(
             "clocks",
-            format!("the clock of replica {} could not be compared with any other", unknown.join(" and ")),
+            format!("the clock of {} could not be compared with any other", replica_list(&unknown)),
             "check that these machines use NTP. Replicas that run an older version do not report their time",
         ));
     }

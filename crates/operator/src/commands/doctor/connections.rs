@@ -4,6 +4,7 @@ use super::Finding;
 use crate::advice::{StoppedReplicas, needs_relay, replacement_hint};
 use crate::membership::{list, offline_text};
 use crate::votes::{QuorumStatus, Votes};
+use outvote_node::replica_list;
 use serde_json::Value;
 
 /// The advice for a replica whose public address has changed.
@@ -29,10 +30,8 @@ pub(super) fn report_unreachable(replica: &Value, report: &Value, stopped: &Stop
     }
     let reached_by: Vec<String> = list(replica, "reached_by").map(Value::to_string).collect();
     if !reached_by.is_empty() {
-        let message = format!(
-            "this machine cannot connect to {address}, although replica {} can",
-            reached_by.join(" and ")
-        );
+        let message =
+            format!("this machine cannot connect to {address}, although {} can", replica_list(&reached_by));
         let fix = match needs_relay(replica) {
             true => format!(
                 "the replica is running, but it has no public address, so commands on this machine need \
@@ -87,7 +86,7 @@ pub(super) fn check_connections(replica: &Value, all: &[Value]) -> Option<Findin
         (&replica["id"], missed.iter().map(|other| other["id"].to_string()).collect::<Vec<_>>());
     Some(Finding::fail(
         format!("replica {id}: links"),
-        format!("replica {id} cannot connect to replica {}, although this machine can", names.join(" and ")),
+        format!("replica {id} cannot connect to {}, although this machine can", replica_list(&names)),
         fix,
     ))
 }
