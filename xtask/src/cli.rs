@@ -7,6 +7,7 @@ use crate::command_tests::{files, rooms};
 use crate::crates;
 use crate::fuzz;
 use crate::history;
+use crate::instructions;
 use crate::nat;
 use crate::nightly::{self, growth, peers, torture};
 use crate::package;
@@ -44,6 +45,7 @@ cargo xtask bench growth       measure the effect of cluster size, payload, batc
                                [--quick] [--only SERIES,...] [--seconds S] [--operations N] [--missed S] [--rate N]
 cargo xtask bench history      measure the time of `chat show` and the memory of `chat history` in long rooms:
                                [--messages N] [--port PORT] [--program PATH]
+cargo xtask bench instructions count the instructions of four fixed loads, and fail on a rise of 1 %: [--record]
 cargo xtask schedules          test random thread interleavings: [--count N] [--seed S] [--only TEST]
 cargo xtask rooms [SEEDS]      test encrypted rooms against lying replicas, and again with each rule disabled
 cargo xtask nat [TEST]         run replicas behind simulated home routers; needs root
@@ -79,6 +81,8 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["bench", "peers", arguments @ ..] => peers(&Tree::own(), arguments),
         ["bench", "growth", arguments @ ..] => growth(&Tree::own(), arguments),
         ["bench", "history", arguments @ ..] => history::measure(&Tree::own(), arguments),
+        ["bench", "instructions"] => instructions::compare(&Tree::own()),
+        ["bench", "instructions", "--record"] => instructions::record(&Tree::own()),
         ["torture", arguments @ ..] => torture(&Tree::own(), arguments),
         ["schedules", rest @ ..] => schedules::run(&Tree::own(), rest, &mut io::stdout().lock()),
         ["rooms"] => rooms(&Tree::own(), "1000"),

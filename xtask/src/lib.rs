@@ -16,6 +16,7 @@ mod fault_catalogue;
 mod fuzz;
 mod history;
 mod imports;
+mod instructions;
 mod layers;
 mod libtest;
 mod metadata;

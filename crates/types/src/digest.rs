@@ -1,6 +1,7 @@
 //! SHA-256 digests, used in all signatures and proofs. SHA-256 was chosen because every language
 //! and browser supports it.
 
+use crate::counters::{self, Counter};
 use alloc::string::String;
 use borsh::io::{Result, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -121,6 +122,12 @@ const LARGE: usize = 9 * BLOCK_BYTES;
 const INITIAL: [u32; 8] =
     [0x6a09_e667, 0xbb67_ae85, 0x3c6e_f372, 0xa54f_f53a, 0x510e_527f, 0x9b05_688c, 0x1f83_d9ab, 0x5be0_cd19];
 
+#[inline]
+fn compress(state: &mut [u32; 8], blocks: &[[u8; BLOCK_BYTES]]) {
+    counters::add(Counter::Compressions, blocks.len());
+    compress256(state, blocks);
+}
+
 /// A buffered SHA-256 hasher. Serialisation writes many pieces of a few bytes, and calling the hash
 /// function for each piece would cost more than the hashing itself. Most values fit entirely in the
 /// buffer.
@@ -176,9 +183,9 @@ impl<const ROOM: usize> BufferedHasher<ROOM> {
     fn overflow(&mut self, bytes: &[u8]) {
         let (first, rest) = bytes.split_at(Self::GATHERED - self.used);
         self.buffer[self.used..Self::GATHERED].copy_from_slice(first);
-        compress256(&mut self.state, self.buffer[..Self::GATHERED].as_chunks().0);
+        compress(&mut self.state, self.buffer[..Self::GATHERED].as_chunks().0);
         let (blocks, tail) = rest.as_chunks::<BLOCK_BYTES>();
-        compress256(&mut self.state, blocks);
+        compress(&mut self.state, blocks);
         self.hashed += (Self::GATHERED + rest.len() - tail.len()) as u64;
         self.buffer[..tail.len()].copy_from_slice(tail);
         self.used = tail.len();
@@ -199,7 +206,7 @@ impl<const ROOM: usize> BufferedHasher<ROOM> {
             self.buffer[self.used + 1..length_at].fill(0);
         }
         self.buffer[length_at..blocks * BLOCK_BYTES].copy_from_slice(&bits.to_be_bytes());
-        compress256(&mut self.state, &self.buffer.as_chunks().0[..blocks]);
+        compress(&mut self.state, &self.buffer.as_chunks().0[..blocks]);
         let mut digest = [0; 32];
         for (place, word) in digest.as_chunks_mut().0.iter_mut().zip(self.state) {
             *place = word.to_be_bytes();

@@ -16,6 +16,7 @@ extern crate alloc;
 
 pub mod bounded;
 pub mod codec;
+pub mod counters;
 pub mod digest;
 pub mod hashed;
 pub mod id;

@@ -125,10 +125,16 @@ pub fn session(seed: u64, actor: u64, real: bool) -> (SessionKey, SharedVerify) 
 }
 
 fn ed25519(seed: u64, actor: u64) -> RealScheme {
+    RealScheme(uncached(seed, actor))
+}
+
+/// Returns an actor's real Ed25519 scheme without the simulator's cache of verdicts.
+#[must_use]
+pub fn uncached(seed: u64, actor: u64) -> Ed25519 {
     let mut bytes = [7; 32];
     bytes[..8].copy_from_slice(&seed.to_le_bytes());
     bytes[8..16].copy_from_slice(&actor.to_le_bytes());
-    RealScheme(Ed25519::new(KeyPair::from_seed(bytes)))
+    Ed25519::new(KeyPair::from_seed(bytes))
 }
 
 /// An actor's scheme: real Ed25519 or the stand-in.

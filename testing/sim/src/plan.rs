@@ -310,7 +310,8 @@ impl Plan {
     }
 
     /// The members, with the keys of this seed.
-    pub(crate) fn committee(&self) -> (Committee, Quorum) {
+    #[must_use]
+    pub fn committee(&self) -> (Committee, Quorum) {
         let member = |index: u64| {
             let consensus_key = keys::scheme(self.seed, index, self.real_signatures).public_key();
             let link_key = keys::scheme(self.seed, index + 500, self.real_signatures).public_key();

@@ -8,6 +8,9 @@
 mod changes;
 #[path = "world/common/mod.rs"]
 mod common;
+// These tests need the counters, which come with the injected bugs.
+#[path = "world/operation_costs.rs"]
+mod operation_costs;
 
 use common::*;
 use outvote_adversary::{Behaviour, Liar, LiarContext};

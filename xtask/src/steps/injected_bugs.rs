@@ -1,8 +1,10 @@
 //! Checks that the injected bugs that take only seconds to detect are detected, and that the
-//! simulator reduces such a failure to a short reproduction.
+//! simulator reduces such a failure to a short reproduction. The same build has the counters of
+//! work, so this step also checks the limits on the cost of an operation.
 
 use super::tests::run_programs;
 use crate::bugs::{self, INJECTED_BUG_FEATURES, Selection};
+use crate::instructions;
 use crate::priority::use_idle_time;
 use crate::programs;
 use crate::report::Report;
@@ -18,6 +20,10 @@ pub(crate) fn run(tree: &Tree) -> Report {
         Ok(programs) => run_programs(tree, "injected_bugs", programs, 1),
         Err(reason) => return Report::one_failed(reason),
     };
+    match instructions::build_loads(tree) {
+        Ok(program) => report.add(run_programs(tree, "operation_costs", vec![program], 1)),
+        Err(reason) => report.failures.push(reason),
+    }
     // Only `cargo xtask bugs` prints the table. This step reports just the undetected bugs.
     match bugs::run(tree, Selection::Quick, &mut std::io::sink()) {
         Ok(caught) => report.add(caught),

@@ -9,8 +9,9 @@ use toml::Table;
 
 /// The crates that must be `no_std` and use no floating point.
 const NO_STD: &[&str] = &["types", "protocol"];
-/// This file reads the environment, but it is compiled only into tests with injected bugs.
-const SWITCH: &str = "crates/types/src/injected_bugs/switch.rs";
+/// These files use `std`, but they are compiled only into tests with injected bugs.
+const TEST_ONLY: &[&str] =
+    &["crates/types/src/injected_bugs/switch.rs", "crates/types/src/counters/per_thread.rs"];
 /// The crates that the simulator runs unchanged, which must therefore be deterministic.
 const DETERMINISTIC_CRATES: &[&str] = &[
     "crates/types",
@@ -57,7 +58,8 @@ pub(crate) fn run(tree: &Tree) -> Report {
         );
         report.check(if is_declared { Vec::new() } else { vec![problem] });
         let folder = format!("crates/{name}/");
-        for (path, text) in sources.iter().filter(|(path, _)| path.starts_with(&folder) && path != SWITCH) {
+        let is_shipped = |path: &str| path.starts_with(&folder) && !TEST_ONLY.contains(&path);
+        for (path, text) in sources.iter().filter(|(path, _)| is_shipped(path)) {
             report.check(impurities(text).into_iter().map(|what| format!("{path}:{what}")).collect());
         }
     }

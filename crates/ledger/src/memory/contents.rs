@@ -2,6 +2,7 @@
 //! that a snapshot or savepoint still needs.
 
 use crate::state::{Key, KeyMap, Row, Value};
+use outvote_types::counters::{self, Counter};
 use std::collections::{BTreeMap, VecDeque};
 use std::convert::Infallible;
 
@@ -69,6 +70,7 @@ impl Contents {
         let since = self.now;
         let last_held = self.held.last_key_value().map(|(moment, _)| *moment);
         for (key, value) in rows {
+            counters::add(Counter::StoredBytes, key.len() + value.as_ref().map_or(0, |value| value.len()));
             let make = || Ok::<_, Infallible>(Written { value: None, since });
             let Ok(at) = self.newest.find_or_make(&key, make);
             let Some((_, newest)) = self.newest.at(at) else { continue };

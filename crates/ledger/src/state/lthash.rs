@@ -17,6 +17,7 @@ use crate::state::hash_memo::HashMemo;
 use chacha20::cipher::{KeyIvInit as _, StreamCipher as _};
 use chacha20::{ChaCha20, Nonce};
 use outvote_types::Digest;
+use outvote_types::counters::{self, Counter};
 use outvote_types::limits::STATE_BUCKETS;
 use outvote_types::merkle::{self, Tree};
 use std::sync::{Arc, OnceLock};
@@ -132,6 +133,7 @@ pub(crate) fn seed(key: &[u8], value: &[u8]) -> Seed {
 
 /// Expands a pair's digest into the element that is added to its bucket's hash.
 pub(crate) fn expand(seed: &Seed) -> Lanes {
+    counters::add(Counter::Expansions, 1);
     // Each digest is a distinct cipher key, so a fixed nonce is safe (RFC 8439, 32-byte key,
     // counter starting at 0).
     let mut stream = ChaCha20::new(seed.into(), &Nonce::default());
