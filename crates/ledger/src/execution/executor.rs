@@ -202,7 +202,10 @@ impl Executor {
         // E1: execute the requests in the order in which the block lists them.
         for request in requests {
             let session = self.sessions.open(run.store, &request.body.session)?;
+            let before = session.session.leaf_bytes();
             run.request(session, &request.body, request.digest())?;
+            let after = session.session.leaf_bytes();
+            self.sessions.replace_leaves(before, after);
         }
         // Build the full Merkle tree, because each operation's client needs a proof.
         let (results, tree, alarms) = (run.results, Tree::new(run.leaves), run.alarms);

@@ -46,9 +46,9 @@ pub struct SessionState {
     pub held: u32,
 }
 
-/// Maximum number of result leaves that a session stores in place of their Merkle root, so that the
-/// session stays small.
-const LATE_LEAVES_MAX: usize = 64;
+/// Maximum number of result leaves that a session stores in place of their Merkle root, which takes
+/// 8 KiB. It covers the requests that a busy client forms from concurrent operations.
+const LATE_LEAVES_MAX: usize = 256;
 
 /// The lazily computed Merkle root of the results of a session's last request. The next request
 /// usually replaces it before anything reads it, so the root is often never computed. It is always
@@ -189,6 +189,14 @@ impl Session {
         self.executed.push_back(shorten(&request));
         if self.executed.len() as u64 > NONCE_WINDOW {
             self.executed.pop_front();
+        }
+    }
+
+    /// Returns the memory that the last request's result leaves use.
+    pub(crate) fn leaf_bytes(&self) -> usize {
+        match &self.last_result {
+            LastResult::Root(_) => 0,
+            LastResult::Leaves(leaves) => size_of_val(leaves.as_slice()),
         }
     }
 

@@ -10,7 +10,8 @@ use outvote_types::injected_bugs::{self, Bug};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry as Slot;
 
-/// The approximate memory used by a cached session, which counts towards the unflushed bytes.
+/// The approximate memory used by a cached session without its result leaves. Both count towards
+/// the unflushed bytes.
 const SESSION_BYTES: usize = 1536;
 /// The cache is cleared after a flush if it has more than this many sessions.
 const KEPT_MAX: usize = 256;
@@ -44,6 +45,8 @@ pub(crate) struct SessionCache {
     sessions: BTreeMap<PublicKey, CachedSession>,
     /// The number of sessions kept at the last flush. They do not count as unflushed.
     kept: usize,
+    /// The growth of the sessions' result leaves since the last flush, in bytes.
+    leaf_bytes: usize,
     /// A reusable buffer for encoding sessions.
     room: Vec<u8>,
 }
@@ -60,6 +63,11 @@ impl SessionCache {
             Slot::Occupied(slot) => Ok(slot.into_mut()),
             Slot::Vacant(slot) => Ok(slot.insert(load(store, key)?)),
         }
+    }
+
+    /// Records that a session's result leaves took `before` bytes, and now take `after`.
+    pub(crate) const fn replace_leaves(&mut self, before: usize, after: usize) {
+        self.leaf_bytes = (self.leaf_bytes + after).saturating_sub(before);
     }
 
     /// Returns a copy of the session without caching it. An unknown key gets a new session.
@@ -90,18 +98,18 @@ impl SessionCache {
         if self.sessions.len() > KEPT_MAX || injected_bugs::is_on(Bug::SessionsNotFlushed) {
             self.sessions.clear();
         }
-        self.kept = self.sessions.len();
+        (self.kept, self.leaf_bytes) = (self.sessions.len(), 0);
     }
 
     /// Discards all cached sessions, because the store's contents have been replaced.
     pub(crate) fn clear(&mut self) {
         self.sessions.clear();
-        self.kept = 0;
+        (self.kept, self.leaf_bytes) = (0, 0);
     }
 
     /// Returns the approximate memory used by sessions loaded since the last flush.
     pub(crate) fn bytes(&self) -> usize {
-        (self.sessions.len() - self.kept) * SESSION_BYTES
+        (self.sessions.len() - self.kept) * SESSION_BYTES + self.leaf_bytes
     }
 }
 
