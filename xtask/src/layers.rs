@@ -74,7 +74,7 @@ const PROGRAM: &[&str] = &[
 /// One row for each crate of the workspace.
 pub(crate) const TABLE: &[Row] = &[
     // Hashing and encoding only: no clock, disk, network or randomness.
-    row(TYPES, &[]).only_external(&["borsh", "serde", "sha2", "thiserror"]).never(&[
+    row(TYPES, &[]).only_external(&["borsh", "once_cell", "serde", "sha2", "thiserror"]).never(&[
         "tokio",
         "rand",
         "getrandom",

@@ -28,6 +28,7 @@ impl KeyPair {
     /// Derives the key pair from `seed`. Any 32 bytes are a valid seed.
     #[must_use]
     pub fn from_seed(seed: [u8; 32]) -> Self {
+        crate::sha256::select();
         let seed = Zeroizing::new(seed);
         let Ok(inner) = Ed25519KeyPair::from_seed_unchecked(seed.as_ref()) else {
             unreachable!("any 32 bytes are a valid Ed25519 seed");

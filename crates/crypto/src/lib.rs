@@ -12,6 +12,8 @@ pub mod key;
 pub mod key_file;
 pub mod key_rules;
 #[doc(hidden)]
+pub mod sha256;
+#[doc(hidden)]
 pub mod shell;
 pub mod verify;
 

@@ -57,6 +57,7 @@ enum Signer {
 
 impl Default for Verifier {
     fn default() -> Self {
+        crate::sha256::select();
         Self {
             keys: Mutex::new(RecentMap::new(KEY_CACHE_MAX)),
             signers: Mutex::new(RecentMap::new(SIGNERS_MAX)),

@@ -3,11 +3,27 @@
 
 use crate::counters::{self, Counter};
 use alloc::string::String;
+use alloc::vec::Vec;
 use borsh::io::{Result, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
 use core::cmp::Ordering;
 use core::fmt;
+use once_cell::race::OnceRef;
 use sha2::block_api::compress256;
+
+/// Another implementation of SHA-256.
+#[doc(hidden)]
+pub type Sha256Function = fn(&[u8]) -> Digest;
+
+/// The implementation that replaces the built-in one, if any.
+static REPLACEMENT: OnceRef<'static, Sha256Function> = OnceRef::new();
+
+/// Makes this process compute all further digests with `function`, which must implement SHA-256.
+/// Only the first call has an effect.
+#[doc(hidden)]
+pub fn replace_sha256(function: &'static Sha256Function) {
+    REPLACEMENT.get_or_init(|| function);
+}
 
 /// A SHA-256 digest.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
@@ -28,10 +44,21 @@ impl Digest {
     #[inline]
     #[must_use]
     pub fn of_parts(parts: &[&[u8]]) -> Self {
-        if parts.iter().map(|part| part.len()).sum::<usize>() <= BufferedHasher::<SMALL>::GATHERED {
-            BufferedHasher::<SMALL>::of_parts(parts)
+        Self::of_parts_with(REPLACEMENT.get().copied(), parts)
+    }
+
+    /// Like [`Self::of_parts`], but the caller chooses the implementation. `None` is the built-in
+    /// one.
+    #[doc(hidden)]
+    #[inline]
+    #[must_use]
+    pub fn of_parts_with(replacement: Option<Sha256Function>, parts: &[&[u8]]) -> Self {
+        if let (Some(function), [whole]) = (replacement, parts) {
+            hash_whole(function, whole)
+        } else if parts.iter().map(|part| part.len()).sum::<usize>() <= BufferedHasher::<SMALL>::GATHERED {
+            BufferedHasher::<SMALL>::of_parts(replacement, parts)
         } else {
-            BufferedHasher::<LARGE>::of_parts(parts)
+            BufferedHasher::<LARGE>::of_parts(replacement, parts)
         }
     }
 
@@ -128,6 +155,11 @@ fn compress(state: &mut [u32; 8], blocks: &[[u8; BLOCK_BYTES]]) {
     compress256(state, blocks);
 }
 
+fn hash_whole(function: Sha256Function, bytes: &[u8]) -> Digest {
+    counters::add(Counter::Compressions, (bytes.len() + 1 + size_of::<u64>()).div_ceil(BLOCK_BYTES));
+    function(bytes)
+}
+
 /// A buffered SHA-256 hasher. Serialisation writes many pieces of a few bytes, and calling the hash
 /// function for each piece would cost more than the hashing itself. Most values fit entirely in the
 /// buffer.
@@ -138,25 +170,29 @@ struct BufferedHasher<const ROOM: usize> {
     /// The buffered input, with one spare block for the padding.
     buffer: [u8; ROOM],
     used: usize,
+    /// If set, this function hashes the whole input at the end, and `state` is not used.
+    replacement: Option<Sha256Function>,
+    /// With a replacement, the input that precedes the buffered bytes.
+    spilled: Vec<u8>,
 }
 
 impl<const ROOM: usize> BufferedHasher<ROOM> {
     /// The number of bytes that are buffered before hashing starts.
     const GATHERED: usize = ROOM - BLOCK_BYTES;
 
-    const fn new() -> Self {
-        Self { state: INITIAL, hashed: 0, buffer: [0; ROOM], used: 0 }
+    const fn new(replacement: Option<Sha256Function>) -> Self {
+        Self { state: INITIAL, hashed: 0, buffer: [0; ROOM], used: 0, replacement, spilled: Vec::new() }
     }
 
     #[inline]
-    fn of_parts(parts: &[&[u8]]) -> Digest {
-        let mut gatherer = Self::new();
+    fn of_parts(replacement: Option<Sha256Function>, parts: &[&[u8]]) -> Digest {
+        let mut gatherer = Self::new(replacement);
         parts.iter().for_each(|part| gatherer.add(part));
         gatherer.finish()
     }
 
     fn of_value<T: BorshSerialize + ?Sized>(prefix: &[u8], value: &T) -> Digest {
-        let mut gatherer = Self::new();
+        let mut gatherer = Self::new(REPLACEMENT.get().copied());
         gatherer.add(prefix);
         // Writing to a hasher cannot fail, and our types enforce their length limits, so a failure
         // here is a bug.
@@ -181,6 +217,9 @@ impl<const ROOM: usize> BufferedHasher<ROOM> {
     /// them, and buffers the tail.
     #[inline(never)]
     fn overflow(&mut self, bytes: &[u8]) {
+        if self.replacement.is_some() {
+            return self.spill(bytes);
+        }
         let (first, rest) = bytes.split_at(Self::GATHERED - self.used);
         self.buffer[self.used..Self::GATHERED].copy_from_slice(first);
         compress(&mut self.state, self.buffer[..Self::GATHERED].as_chunks().0);
@@ -191,10 +230,31 @@ impl<const ROOM: usize> BufferedHasher<ROOM> {
         self.used = tail.len();
     }
 
+    /// Moves the buffered bytes, followed by `bytes`, to the heap.
+    #[inline(never)]
+    fn spill(&mut self, bytes: &[u8]) {
+        self.spilled.reserve(self.used + bytes.len());
+        self.spilled.extend_from_slice(&self.buffer[..self.used]);
+        self.spilled.extend_from_slice(bytes);
+        self.used = 0;
+    }
+
+    #[inline(never)]
+    fn finish_with(&mut self, function: Sha256Function) -> Digest {
+        if self.spilled.is_empty() {
+            return hash_whole(function, &self.buffer[..self.used]);
+        }
+        self.spill(&[]);
+        hash_whole(function, &self.spilled)
+    }
+
     /// Returns the digest. Call it only once. It takes `&mut self` because taking `self` by value
     /// would copy the whole buffer.
     #[inline]
     fn finish(&mut self) -> Digest {
+        if let Some(function) = self.replacement {
+            return self.finish_with(function);
+        }
         // SHA-256 padding (FIPS 180-4, 5.1.1): a 1 bit, then zeros, then the input length in bits
         // in the last eight bytes of a block.
         let bits = (self.hashed + self.used as u64) * 8;

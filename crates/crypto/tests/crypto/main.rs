@@ -10,6 +10,7 @@ mod key_files;
 mod memory;
 mod messages;
 mod requests;
+mod sha256;
 mod shell_words;
 mod signatures;
 mod zip215;
