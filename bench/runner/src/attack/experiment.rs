@@ -7,6 +7,7 @@ use super::metrics::{
     Span, goodput, latency_ms, recovery_after_attack_s, recovery_s, retained_share, series,
     worst_client_share,
 };
+use super::new_clients::NewClients;
 use super::report::RowReport;
 use super::rows::{AttackScenario, Attacker, Metric};
 use crate::error::BenchError;
@@ -54,6 +55,8 @@ struct Experiment<'a> {
     rss_mib: Vec<Option<f64>>,
     /// How long to wait for latency to recover.
     recovery_timeout: Duration,
+    /// Whether new honest clients arrive during the attack.
+    has_new_clients: bool,
 }
 
 /// Makes a fresh cluster's files.
@@ -120,7 +123,17 @@ impl<'a> Experiment<'a> {
         let bound = row.goal.hangover_s.map(Duration::from_secs_f64).unwrap_or_default();
         let recovery_timeout = setting.plan.after.max(bound);
         let rss_mib = vec![None; cluster.n()];
-        Ok(Self { setting, cluster, committee, attackers, proxies, rss_mib, recovery_timeout })
+        let has_new_clients = matches!(row.attacker, Attacker::ColdStart(_));
+        Ok(Self {
+            setting,
+            cluster,
+            committee,
+            attackers,
+            proxies,
+            rss_mib,
+            recovery_timeout,
+            has_new_clients,
+        })
     }
 
     /// Stops everything, and adds the observations to the report.
@@ -167,6 +180,8 @@ impl<'a> Experiment<'a> {
         let views_before = self.cluster.view(&[]).await?;
         let begun = self.begin_attack().await?;
         let liars = self.attackers.liars();
+        let remaining = (begun + attack).saturating_duration_since(Instant::now());
+        let new_clients = self.has_new_clients.then(|| NewClients::start(&self.committee, remaining));
         self.run_for(users, begun + attack).await?;
         let attack = Span::new(recorder.at(begun), recorder.now());
         report.liars.extend(liars.iter().copied());
@@ -182,6 +197,10 @@ impl<'a> Experiment<'a> {
         report.accused.dedup();
         let mut round = Round { baseline, attack, after: Span::new(ended, ended) };
         self.await_recovery(users, recorder, &mut round).await?;
+        if let Some(new_clients) = new_clients {
+            report.new_client_ms.extend(new_clients.finish().await?);
+            report.new_client_ms.sort_by(f64::total_cmp);
+        }
         Ok(round)
     }
 

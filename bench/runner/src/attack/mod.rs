@@ -2,7 +2,8 @@
 //! measured in one run, on the same replicas and at the same request rate.
 //!
 //! `rows` lists the attacks. `crowd` implements external attackers, `attackers` starts all kinds of
-//! attacker, and `honest_load` generates the honest load. `metrics` computes the results.
+//! attacker, and `honest_load` generates the honest load, to which `new_clients` adds. `metrics`
+//! computes the results.
 //! `experiment` runs one attack and `campaign` runs all of them. `report` defines the output
 //! format, and `page` writes the documentation page with its `plots`.
 
@@ -11,6 +12,7 @@ pub mod rows;
 
 mod attackers;
 mod honest_load;
+mod new_clients;
 
 pub mod metrics;
 

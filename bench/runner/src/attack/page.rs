@@ -24,8 +24,7 @@ const SHOWN: [&str; 9] = [
     "overload",
     "everything",
 ];
-const HEAD: [&str; 8] =
-    ["row", "attack", "what the attacker does", "kept", "p99", "recovery", "memory", "defence by"];
+const HEAD: [&str; 7] = ["row", "attack", "kept", "p99", "recovery", "memory", "defence by"];
 
 fn percent(share: f64) -> String {
     format!("{:.1} %", share * 100.0)
@@ -40,7 +39,6 @@ fn cells(row: &RowReport) -> Vec<String> {
     vec![
         fault_numbers(&row.ids),
         format!("`{}`", row.name),
-        row.does.to_owned(),
         percent(row.kept),
         row.p99_text(),
         row.recovery_s.map_or_else(|| "never".to_owned(), |value| format!("{value:.1} s")),

@@ -73,6 +73,9 @@ pub struct RowReport {
     pub baseline_ms: (f64, f64),
     /// The median and 99th percentile latency during the attack, in milliseconds.
     pub attack_ms: (f64, f64),
+    /// For each new honest client during the attack, the milliseconds that it needed to connect and
+    /// complete one write, in ascending order. Only `cold-storm` measures this.
+    pub new_client_ms: Vec<f64>,
     /// Seconds from the start of the attack until throughput is back at 90 %, in the worst round.
     /// `None` if it never was.
     pub recovery_s: Option<f64>,
@@ -168,9 +171,13 @@ impl RowReport {
     #[must_use]
     pub fn to_text(&self) -> String {
         let seconds = |value: Option<f64>| value.map_or("never".to_owned(), |value| format!("{value:.1} s"));
+        let new_clients = self.new_client_ms.last().map_or_else(String::new, |worst| {
+            let median = self.new_client_ms[self.new_client_ms.len() / 2];
+            format!("new clients {median:.0} ms (worst {worst:.0} ms), ")
+        });
         format!(
             "{:<12} {:<16} kept {:5.1} % (goal {:.0} %), steady {:5.1} %, p99 {}, recovery {}, hangover {}, \
-             saturated {}, {:.0} MiB, {} view changes: {}{}",
+             {new_clients}saturated {}, {:.0} MiB, {} view changes: {}{}",
             fault_numbers(&self.ids),
             self.name,
             self.kept * 100.0,

@@ -2,8 +2,8 @@
 
 use super::blobs::BlobCounts;
 use super::gateway::{
-    PendingReplies, ProvenKeys, QueryBudget, QuerySenders, QueueLatency, RecentRequests, SessionOwners,
-    SubscriberCount,
+    Newcomers, PendingReplies, ProvenKeys, QueryBudget, QuerySenders, QueueLatency, RecentRequests,
+    SessionOwners, SubscriberCount,
 };
 use super::push::PushChannels;
 use super::{Attester, Recorder, SharedMembership};
@@ -58,6 +58,8 @@ pub struct ServingState {
     pub activity: Arc<Activity>,
     /// The recently executed requests.
     pub(crate) recent_requests: RecentRequests,
+    /// The sessions' history, and the connections of new sessions that wait for a turn.
+    pub(crate) newcomers: Newcomers,
     /// The connection that submits each session's requests.
     pub(crate) session_owners: SessionOwners,
     /// The connections that may get the responses to ordered queries.
@@ -98,6 +100,7 @@ impl ServingState {
             policy: Arc::default(),
             activity: Arc::default(),
             recent_requests: RecentRequests::default(),
+            newcomers: Newcomers::default(),
             session_owners: SessionOwners::default(),
             query_senders: QuerySenders::default(),
             proven_keys: ProvenKeys::default(),

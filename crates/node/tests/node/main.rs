@@ -32,6 +32,7 @@ mod https;
 mod leading;
 mod members_frames;
 mod new_folders;
+mod newcomers;
 mod recorder;
 mod retention_hold;
 mod silent_members;

@@ -119,7 +119,9 @@ impl Replica {
             // P1: a peer that relays a request it has already committed has restarted or installed
             // a state. Order the request again, or that peer would blame every leader for skipping
             // it.
-            self.pool.note_missed(&(request.body.session, request.body.nonce), committed);
+            let name = (request.body.session, request.body.nonce);
+            self.pool.note_missed(&name, committed);
+            self.pool.promote(&name);
             let sane = request.encoded_bytes() <= MAX_REQUEST_BYTES
                 && !request.body.operations.is_empty()
                 && request.body.nonce.0 > 0;

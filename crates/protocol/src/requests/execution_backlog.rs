@@ -147,7 +147,7 @@ impl Replica {
     /// Estimates how many requests are waiting at the leader. A follower sees only a share of them,
     /// because clients send each to the leader and to `f` other replicas in rotation (R4).
     fn unproposed_at_leader(&self) -> usize {
-        let own = self.pool.unproposed_own();
+        let own = self.pool.congestion();
         let others = self.quorum.n().saturating_sub(1);
         match self.quorum.f() {
             // With f = 0, clients send only to the leader, or to all replicas when retrying.
@@ -165,6 +165,7 @@ impl Replica {
 
     /// Removes the executed blocks up to `upto` from the backlog.
     pub(crate) fn shorten_backlog(&mut self, upto: Sequence) {
+        self.pool.executed = upto;
         self.backlog.on_executed(upto);
         self.backlog.roll(self.now, self.half_view_timeout_us());
     }

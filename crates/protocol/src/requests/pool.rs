@@ -1,5 +1,7 @@
 //! The bounded pool of pending requests, which is fair among clients and among peers (P rules).
 
+mod priority;
+
 use crate::limits::{
     NONCES_REMEMBERED, RELAY_PLACES, REQUESTS_PER_SESSION, RETURNED_MAX, RETURNED_PER_SESSION,
     SESSIONS_REMEMBERED, WATCHED_MAX,
@@ -45,6 +47,10 @@ pub(crate) struct Pool {
     pub(crate) lowest: VecDeque<(Instant, PublicKey, Nonce)>,
     /// The number of batches that this replica has created.
     pub(crate) lane_sequence: u64,
+    /// The last executed block.
+    pub(crate) executed: Sequence,
+    /// Whether any session has earned priority (P15).
+    uses_priority: bool,
 }
 
 impl Pool {
@@ -147,10 +153,10 @@ impl Pool {
         if is_full {
             return Admission::Full;
         }
-        let bytes = request.encoded_bytes();
-        let operations = request.body.operations.len();
-        let waiting = PendingRequest { request, bytes, operations, source, since: now, is_proposed: false };
         let session = self.sessions.entry(key).or_default();
+        let has_priority = source == Source::Own && session.earns_priority(self.executed);
+        self.uses_priority |= has_priority;
+        let waiting = PendingRequest::new(request, source, has_priority, now);
         self.total = self.total.saturating_add(1);
         self.unproposed.add(&waiting);
         if source == Source::Own {
@@ -204,7 +210,7 @@ impl Pool {
         let mut taken = Vec::new();
         let (mut bytes, mut operations) = (0usize, 0usize);
         while taken.len() < count_max {
-            let Some((source, key)) = self.turns.next() else { break };
+            let Some((lane, key)) = self.turns.next() else { break };
             let Some(session) = self.sessions.get_mut(&key) else { break };
             let Some((_, nonce)) = session.ready else { break };
             let Some(waiting) = session.waiting.get(nonce) else { break };
@@ -216,7 +222,7 @@ impl Pool {
             }
             taken.push(waiting.request.clone());
             let since = waiting.since;
-            self.turns.served(source, key);
+            self.turns.served(lane, key);
             let lowest =
                 mark_proposed(session, &(key, nonce), (&mut self.turns, &mut self.unproposed, &mut self.own));
             self.watch(key, lowest, since);

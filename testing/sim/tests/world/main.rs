@@ -24,6 +24,7 @@ mod quiet;
 mod regions;
 mod restarts;
 mod sessions;
+mod storms;
 mod swarm;
 mod timers;
 mod twins;

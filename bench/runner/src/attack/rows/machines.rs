@@ -64,7 +64,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: Goal { hangover_s: Some(30.0), ..Goal::keep(0.0) },
         does: "the leader is killed and restarts with cold caches, while 1,000 clients keep \
                resending 16 requests each without waiting",
-        defence: "nobody repeats without bound, and answers that are looked up give way; so it comes back without help (P8, P9, R4)",
+        defence: "nobody repeats without bound, and answers that are looked up give way; so it comes back without help (P8, P9, P14, P15, R4)",
         is_long: false,
     },
     // Faults: F-X13

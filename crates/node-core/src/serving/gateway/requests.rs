@@ -3,6 +3,7 @@
 
 use super::connection::ConnectionContext;
 use super::lookups::LookupJob;
+use super::newcomers::NewcomerCredit;
 use super::queue_latency::TimedRequests;
 use super::repeat_limit::{Repeated, Repeats, ResendCredit};
 use super::request_budget::{RequestBudget, RequestReservation};
@@ -36,6 +37,7 @@ pub(super) struct Submitter<'a> {
     /// The connection's byte budget for requests in progress.
     room: Arc<Semaphore>,
     credit: SignatureCredit,
+    newcomer_credit: NewcomerCredit,
     /// P9: notified when the connection sends an invalid signature, which suspends and then closes
     /// it.
     fault: Arc<Notify>,
@@ -44,7 +46,8 @@ pub(super) struct Submitter<'a> {
 impl<'a> Submitter<'a> {
     pub(super) fn of(id: ConnectionId, context: &'a Arc<ConnectionContext>) -> Self {
         let (room, fault) = (RequestBudget::own(), Arc::new(Notify::new()));
-        Self { outcomes: Outcomes::of(id, context), room, credit: SignatureCredit::none(), fault }
+        let (credit, newcomer_credit) = (SignatureCredit::none(), NewcomerCredit::default());
+        Self { outcomes: Outcomes::of(id, context), room, credit, newcomer_credit, fault }
     }
 
     /// Returns a `Notify` that fires when the connection sends an invalid signature.
@@ -70,6 +73,7 @@ impl<'a> Submitter<'a> {
         // B4: an undecodable message closes the connection and has no other effect.
         let Ok(ToReplica::Submit(requests)) = decode(&frame) else { return Err(CloseConnection) };
         drop(frame);
+        let held = self.await_turn(&requests, bytes, held).await.ok_or(CloseConnection)?;
         context.state.query_senders.note(self.outcomes.id, &requests);
         // E4, P8: requests that were already executed are answered without verifying them again.
         // R16: in a private application they are verified, or a guessed request would be answered.
@@ -101,6 +105,25 @@ impl<'a> Submitter<'a> {
         let first = self.credit.verify_first(&pending.checks, &context.workers).await;
         self.submit(names, pending, first, (place, held));
         Ok(wait)
+    }
+
+    /// P14: waits if established sessions have priority over these requests. Meanwhile, the memory
+    /// budget `held` for the message's `bytes` bytes is released, so that they can use it.
+    async fn await_turn(
+        &mut self,
+        requests: &[Request],
+        bytes: usize,
+        held: RequestReservation,
+    ) -> Option<RequestReservation> {
+        let context = self.outcomes.context;
+        let names = requests.iter().map(|request| (request.body.session, request.body.nonce));
+        let demand =
+            context.state.newcomers.schedule().demand(Instant::now(), &mut self.newcomer_credit, names);
+        let Some(demand) = demand else { return Some(held) };
+        drop(held);
+        let view_timeout = Duration::from_millis(context.state.policy.hint().window_ms.into());
+        context.state.newcomers.wait(view_timeout, demand).await;
+        context.request_room.room(&self.room, bytes).await
     }
 
     /// Verifies the remaining signatures, inline or on a worker, and submits the valid requests for

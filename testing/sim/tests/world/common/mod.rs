@@ -4,6 +4,7 @@
 pub mod engine_rules;
 pub mod quiet;
 pub mod stalls;
+pub mod storms;
 pub mod timers;
 
 use outvote_adversary::Behaviour;
