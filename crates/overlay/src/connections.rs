@@ -140,6 +140,11 @@ impl Connections {
         self.open().any(|entry| !self.is_stranger(entry))
     }
 
+    /// Returns true if none of those connections is relayed.
+    pub(crate) fn are_links_direct(&self) -> bool {
+        self.open().all(|entry| self.is_stranger(entry) || direct_address(&entry.connection).is_some())
+    }
+
     /// Returns the addresses at which members are directly connected.
     pub(crate) fn member_addresses(&self) -> Vec<(PublicKey, SocketAddr)> {
         let of_members = self.open().filter(|entry| self.is_member(&entry.key));
@@ -171,11 +176,12 @@ impl Connections {
     /// Closes idle connections. Call this once per second.
     pub(crate) fn tick(&mut self) {
         let linked: Vec<_> =
-            self.open().filter(|entry| entry.streams.has_priority()).map(|entry| entry.key).collect();
+            self.open().filter(|entry| entry.streams.has_link()).map(|entry| entry.key).collect();
         self.entries.retain_mut(|entry| {
             // After both sides have dialled at once, the second connection would double the cost
-            // of keep-alives. Its clients reconnect through the first.
-            let is_spare = linked.contains(&entry.key) && !entry.streams.has_priority();
+            // of keep-alives. Its clients reconnect through the first. It stays if it has any
+            // stream of the link, because losing one can start a view change.
+            let is_spare = linked.contains(&entry.key) && !entry.streams.has_link();
             let is_idle = entry.streams.is_zero() || (is_spare && !entry.take_has_moved_data());
             entry.idle_seconds = if is_idle { entry.idle_seconds + 1 } else { 0 };
             entry.idle_seconds <= IDLE_SECONDS_MAX && entry.connection.close_reason().is_none()

@@ -13,19 +13,19 @@ const LOCAL_BUFFER_BYTES: usize = 128 * 1024;
 
 /// Counts the open streams of a connection: each of them holds a clone.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct StreamCount(Arc<PriorityCount>);
+pub(crate) struct StreamCount(Arc<LinkCount>);
 
-/// Counts the prioritized streams in the same way.
+/// Counts the streams of links in the same way.
 #[derive(Clone, Debug, Default)]
-struct PriorityCount(Arc<()>);
+struct LinkCount(Arc<()>);
 
 impl StreamCount {
     pub(crate) fn is_zero(&self) -> bool {
         Arc::strong_count(&self.0) == 1
     }
 
-    /// Returns true if one of the streams is prioritized, and so carries the votes of a link.
-    pub(crate) fn has_priority(&self) -> bool {
+    /// Returns true if one of the streams belongs to a link between replicas.
+    pub(crate) fn has_link(&self) -> bool {
         Arc::strong_count(&self.0.0) > 1
     }
 }
@@ -35,12 +35,12 @@ struct Stream<T> {
     io: T,
     prioritize: fn(&T),
     count: StreamCount,
-    priority: OnceLock<PriorityCount>,
+    link: OnceLock<LinkCount>,
 }
 
 impl<T> Stream<T> {
     const fn new(io: T, prioritize: fn(&T), count: StreamCount) -> Self {
-        Self { io, prioritize, count, priority: OnceLock::new() }
+        Self { io, prioritize, count, link: OnceLock::new() }
     }
 }
 
@@ -67,9 +67,11 @@ pub(crate) fn over_tcp(io: tokio::net::TcpStream) -> Box<dyn OverlayStream> {
 }
 
 impl<T: AsyncRead + AsyncWrite + fmt::Debug + Send + Sync + Unpin> OverlayStream for Stream<T> {
-    fn prioritize(&self) {
-        (self.prioritize)(&self.io);
-        self.priority.get_or_init(|| PriorityCount::clone(&self.count.0));
+    fn carry_link(&self, is_urgent: bool) {
+        if is_urgent {
+            (self.prioritize)(&self.io);
+        }
+        self.link.get_or_init(|| LinkCount::clone(&self.count.0));
     }
 }
 

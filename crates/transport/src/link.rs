@@ -35,9 +35,7 @@ pub(crate) async fn serve(shared: &Arc<Shared>, peer: ReplicaId, class: Class, m
 /// Transfers frames in both directions until the connection ends or a newer one replaces it.
 async fn run(shared: &Shared, peer: ReplicaId, class: Class, stream: Stream) {
     let socket = stream.get_ref().0;
-    if class.is_urgent() {
-        socket.prioritize();
-    }
+    socket.carry_link(class.is_urgent());
     let (generation, replaced) = shared.attach(peer, class, socket.is_tcp());
     let (mut reader, mut writer) = tokio::io::split(stream);
     // Read and write concurrently, because two replicas that both only wrote would deadlock.

@@ -42,8 +42,9 @@ pub trait Overlay: Send + Sync {
 
 /// A reliable, ordered stream of bytes. It works on any Tokio runtime.
 pub trait OverlayStream: AsyncRead + AsyncWrite + fmt::Debug + Send + Sync + Unpin {
-    /// Sends this stream's data before that of other streams to the same endpoint.
-    fn prioritize(&self);
+    /// Marks this stream as part of a link between replicas, which must stay open even while it is
+    /// silent. An urgent stream's data is sent before that of other streams to the same endpoint.
+    fn carry_link(&self, is_urgent: bool);
 }
 
 /// A stream that another endpoint opened.

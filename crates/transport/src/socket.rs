@@ -75,11 +75,11 @@ impl Socket {
         matches!(self.inner, Carrier::Tcp(_))
     }
 
-    /// Puts this connection ahead of others that share its path. Each TCP connection has its own
-    /// queue anyway.
-    pub(crate) fn prioritize(&self) {
+    /// Marks this connection as part of a link, and puts an urgent one ahead of others that share
+    /// its path. Each TCP connection has its own queue anyway.
+    pub(crate) fn carry_link(&self, is_urgent: bool) {
         if let Carrier::Stream(stream) = &self.inner {
-            stream.prioritize();
+            stream.carry_link(is_urgent);
         }
     }
 
