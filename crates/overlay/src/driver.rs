@@ -134,8 +134,8 @@ struct Dial {
 struct Driver<'a> {
     shared: &'a Arc<Shared>,
     endpoint: &'a iroh::Endpoint,
-    /// The relays that iroh knows. If it dialled another one, it would keep trying without the
-    /// token.
+    /// The relays that iroh knows. If it dialled another one that needs the token, it would keep
+    /// trying without it.
     relays: RelayMap,
     waiting: BTreeMap<PublicKey, Dial>,
     attempts: JoinSet<Attempt>,
@@ -178,7 +178,8 @@ impl Driver<'_> {
             direct.retain(|address| !saved.is_listed_for_another(remote, address));
         }
         let direct = direct.into_iter().filter(is_dialable).map(TransportAddr::Ip);
-        let relays = self.relays.urls::<Vec<_>>().into_iter().map(TransportAddr::Relay);
+        let spare = self.shared.relays().spare();
+        let relays = self.relays.urls::<Vec<_>>().into_iter().chain(spare).map(TransportAddr::Relay);
         let target = EndpointAddr::from_parts(id, direct.chain(relays));
         if target.is_empty() && !settings.mdns { Err(NO_ROUTE.into()) } else { Ok(target) }
     }

@@ -3,6 +3,11 @@
 //! iroh sends to all relays through one queue, which a failed relay blocks. It also keeps sending
 //! to every relay that a dial has ever named. So iroh gets only the relays that work, and its
 //! endpoint is replaced if one of them fails while a replica is unreachable.
+//!
+//! iroh also asks each of its relays for this machine's address every 20 to 26 seconds, which costs
+//! about 27 MB per relay and day. So the list *rests* while all links are direct and the home relay
+//! works. iroh then asks only that relay, and gets only one of the public relays, which have one
+//! owner. It stays connected to the relays of other owners, in case the home relay lies.
 
 use crate::error::OverlayError;
 use iroh::defaults::prod::default_relay_map;
@@ -22,7 +27,9 @@ const URL_BYTES_MAX: usize = 280;
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(300);
 /// iroh leaves a relay after a minute without a packet to send.
-const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(30);
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(50);
+/// How long all links must be direct before the list rests. iroh finds the nearest relay meanwhile.
+const REST_AFTER: Duration = Duration::from_secs(60);
 /// At most `FAILOVERS_MAX` happen in any such window. One may be needed right after the start, for
 /// a relay that is already down, and must not delay the next.
 const FAILOVER_WINDOW: Duration = Duration::from_secs(180);
@@ -109,6 +116,9 @@ pub(crate) struct RelayList {
     recent_failovers: Vec<Instant>,
     /// True while some replica cannot be reached.
     is_dial_stuck: bool,
+    /// Since when all links have been direct, and no dial has been stuck.
+    calm_since: Option<Instant>,
+    is_resting: bool,
     /// The relays that members announce, including banned ones.
     announced: Vec<RelayUrl>,
     /// During a ban, its end and the members' relays that may still be used. A list of forbidden
@@ -125,6 +135,8 @@ impl RelayList {
             home: None,
             recent_failovers: Vec::new(),
             is_dial_stuck: false,
+            calm_since: None,
+            is_resting: false,
             announced: Vec::new(),
             ban: None,
         }
@@ -192,16 +204,37 @@ impl RelayList {
     /// Returns the relays for a new endpoint of iroh.
     pub(crate) fn give_to_new_endpoint(&mut self) -> Vec<Arc<RelayConfig>> {
         self.entries.values_mut().for_each(|entry| (entry.is_given, entry.last_keep_alive) = (false, None));
+        (self.calm_since, self.is_resting) = (None, false);
         self.give()
     }
 
     /// Returns the relays that iroh should have now. Failed ones are left out if another one works.
     pub(crate) fn give(&mut self) -> Vec<Arc<RelayConfig>> {
-        let has_working = self.entries.values().any(Entry::works);
+        let (has_working, spare) = (self.entries.values().any(Entry::works), self.spare());
         let is_wanted = |entry: &Entry| !(has_working && entry.has_failed());
         self.entries.values_mut().for_each(|entry| entry.is_given |= is_wanted(entry));
-        let wanted = self.entries.iter().filter(|(_, entry)| is_wanted(entry));
+        let wanted = self.entries.iter().filter(|(url, entry)| is_wanted(entry) && !spare.contains(url));
         wanted.map(|(url, entry)| self.config(url, entry.origin)).collect()
+    }
+
+    /// Returns the working public relays that iroh does not get while the list rests. A dial still
+    /// names them, because a peer may wait there. They need no token.
+    pub(crate) fn spare(&self) -> Vec<RelayUrl> {
+        let is_public = |entry: &Entry| self.is_resting && entry.origin == Origin::Public && entry.works();
+        let public = self.entries.iter().filter(|(_, entry)| is_public(entry));
+        let mut urls: Vec<_> = public.map(|(url, _)| url.clone()).collect();
+        urls.sort_by_key(|url| self.home.as_ref() == Some(url));
+        urls.pop();
+        urls
+    }
+
+    /// Notes whether all links are direct, and so lets the list rest or wakes it.
+    pub(crate) fn set_direct(&mut self, is_direct: bool, now: Instant) {
+        let home = self.home.as_ref().and_then(|home| self.entries.get(home));
+        // A new home does not restart the wait, because iroh alternates between similar relays.
+        self.calm_since = (is_direct && !self.is_dial_stuck).then(|| self.calm_since.unwrap_or(now));
+        self.is_resting =
+            home.is_some_and(Entry::works) && self.calm_since.is_some_and(|since| now - since >= REST_AFTER);
     }
 
     /// Notes the relay to which iroh is connected. The one that it has left may have failed, so it
@@ -234,15 +267,16 @@ impl RelayList {
     fn config(&self, url: &RelayUrl, origin: Origin) -> Arc<RelayConfig> {
         let mut config = RelayConfig::from(url.clone());
         // Address discovery needs the relay's certificate.
-        config.quic = config.quic.filter(|_| url.scheme() == "https");
+        let is_asked = url.scheme() == "https" && (!self.is_resting || self.home.as_ref() == Some(url));
+        config.quic = config.quic.filter(|_| is_asked);
         config.auth_token = (origin != Origin::Public).then(|| self.token.clone());
         Arc::new(config)
     }
 
     /// Returns the relays that are due for a check, and notes that their checks have started.
     pub(crate) fn start_checks(&mut self, now: Instant) -> Vec<Arc<RelayConfig>> {
-        let mut due = Vec::new();
-        for (url, entry) in &mut self.entries {
+        let (spare, mut due) = (self.spare(), Vec::new());
+        for (url, entry) in self.entries.iter_mut().filter(|(url, _)| !spare.contains(url)) {
             let interval = if entry.works() && entry.origin == Origin::Public {
                 // Public relays are shared, so they are spared even while a replica is offline.
                 CHECK_INTERVAL_MAX
@@ -279,7 +313,11 @@ impl RelayList {
     /// Returns the dials that are due to keep iroh connected to each of several working relays.
     pub(crate) fn start_keep_alives(&mut self, now: Instant) -> Vec<EndpointAddr> {
         let (has_several, mut due) = (self.has_several(), Vec::new());
-        for (url, entry) in self.entries.iter_mut().filter(|(_, entry)| has_several && entry.works()) {
+        let mut skipped = self.spare();
+        // iroh never leaves its home relay.
+        skipped.extend(self.home.clone().filter(|_| self.is_resting));
+        let used = self.entries.iter_mut().filter(|(url, entry)| entry.works() && !skipped.contains(url));
+        for (url, entry) in used.filter(|_| has_several) {
             if entry.last_keep_alive.is_none_or(|last| now - last >= KEEP_ALIVE_INTERVAL) {
                 entry.last_keep_alive = Some(now);
                 due.push(EndpointAddr::new(entry.unused_key).with_relay_url(url.clone()));

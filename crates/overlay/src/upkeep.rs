@@ -39,6 +39,8 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
         let home = endpoint.home_relay_status().get().into_iter().find(|status| status.is_connected());
         let is_settled = relays.is_empty() || home.is_some();
         shared.relays().set_home(home.map(|status| status.url().clone()));
+        let is_direct = shared.connections().are_links_direct();
+        shared.relays().set_direct(is_direct, Instant::now());
         let addresses = own_addresses(&endpoint);
         // The first check waits, because this replica's own relay starts after its endpoint.
         if (shared.is_replica || shared.relays().may_need_failover()) && started.elapsed() >= INTERVAL {

@@ -42,3 +42,39 @@ fn a_working_relay_is_checked_less_and_less_often_until_something_goes_wrong() {
     list.set_home(None);
     assert_eq!(checks_in(&mut list, 1100..1115), [1100, 1110]);
 }
+
+/// Returns how many relays iroh gets, asks for its address, and is kept connected to.
+fn in_use(list: &mut RelayList, now: Instant) -> [usize; 3] {
+    let given = list.give();
+    [
+        given.len(),
+        given.iter().filter(|relay| relay.quic.is_some()).count(),
+        list.start_keep_alives(now).len(),
+    ]
+}
+
+#[test]
+fn only_one_relay_of_each_owner_is_used_until_something_goes_wrong() {
+    let own = "https://relay.test";
+    let public = working(&[PUBLIC_RELAYS]).give()[0].url.clone();
+    let troubles: [fn(&mut RelayList, Instant); 4] = [
+        |list, now| list.set_direct(false, now),
+        |list, _| list.set_dial_stuck(true),
+        |list, _| list.set_home(None),
+        |list, _| drop(list.give_to_new_endpoint()),
+    ];
+    for (home, trouble) in [public, own.parse().unwrap()].iter().cycle().zip(troubles) {
+        let (mut list, start) = (working(&[PUBLIC_RELAYS, own]), Instant::now());
+        let after = |minutes: u64| start + Duration::from_secs(60 * minutes);
+        list.set_home(Some(home.clone()));
+        list.set_direct(true, start);
+        assert_eq!(in_use(&mut list, start), [5, 5, 5]);
+        list.set_direct(true, after(10));
+        assert_eq!(in_use(&mut list, after(10)), [2, 1, 1]);
+        assert!(list.give().iter().any(|relay| relay.url == *home && relay.quic.is_some()));
+        assert_eq!((list.spare().len(), list.start_checks(after(10)).len()), (3, 2));
+        trouble(&mut list, after(11));
+        list.set_direct(true, after(11));
+        assert_eq!(in_use(&mut list, after(11)), [5, 5, 5]);
+    }
+}
