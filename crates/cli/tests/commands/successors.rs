@@ -7,6 +7,7 @@ use crate::own_machines::{done, texts};
 use outvote::Home;
 use outvote_chat_client::{ChatClient, Event, Events, Remedy};
 use outvote_node::StoppedReplica;
+use outvote_node::joining::{JoinToken, TokenKind};
 use outvote_testkit::{PATIENCE, Running, Stage, Terminal, free_ports, until, until_is};
 use outvote_types::{BoundedVec, Certificate, Phase};
 use serde_json::Value;
@@ -128,6 +129,7 @@ fn two_survivors_continue_with_the_longer_history_and_a_guest_follows_only_after
     };
     let (token, _) = found();
     let (again, at_ada) = found();
+    assert_eq!(JoinToken::parse(&token).unwrap().kind, TokenKind::Meeting);
     assert_eq!(again, token, "the token outlives a killed command");
     let [at_cy, at_dee] = ["cy", "dee"].map(|name| Machine::new(&stage, name).gather(&[&token]));
     let at_ben = terminal(&[manual("other-survivor", &[("TOKEN", &token)]), vec!["--home", BEN]].concat());

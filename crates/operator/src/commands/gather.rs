@@ -30,7 +30,7 @@ use crate::snapshot_marker::SnapshotMarker;
 use inviter::Inviter;
 pub(super) use options::{Gather, SuccessorOptions};
 use outvote::{Home, Operator, newcomer_code};
-use outvote_node::joining::{JoinToken, OpenInvitation};
+use outvote_node::joining::{JoinToken, OpenInvitation, TokenKind};
 use outvote_node::succession;
 use replica_dir::ReplicaDir;
 use serde_json::json;
@@ -69,10 +69,10 @@ impl Gather {
         successor::finish_switch(&Home::new(&self.home))?;
         let terminal = Terminal::new(output);
         let token = match token {
-            Some((token, is_meeting)) if is_meeting || self.successor || self.from.is_some() => {
-                Some(successor::join(&mut self, (token, is_meeting), hooks, &terminal)?)
+            Some(token) if token.kind == TokenKind::Meeting || self.successor || self.from.is_some() => {
+                Some(successor::join(&mut self, token, hooks, &terminal)?)
             }
-            other => other.map(|(token, _)| token),
+            other => other,
         };
         self.run_with(token, hooks, terminal)
     }

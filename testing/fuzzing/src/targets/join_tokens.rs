@@ -3,7 +3,7 @@
 use super::{choice, chosen};
 use crate::canonical::read;
 use crate::samples::bounded_list;
-use outvote_node::joining::{InviterRoute, JoinToken};
+use outvote_node::joining::{InviterRoute, JoinToken, TokenKind};
 use outvote_types::{Digest, PublicKey, WallTime, encode};
 use std::net::{Ipv6Addr, SocketAddr};
 
@@ -41,6 +41,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
         outside_relays: bounded_list(vec!["public".into()]),
         member_relays: bounded_list(vec!["https://chat.example.org".into()]),
         anchor: None,
+        kind: TokenKind::Join,
     });
     tokens
         .iter()

@@ -14,7 +14,7 @@ use crate::common::time_format::{DAY_US, day};
 use crate::membership::short;
 use crate::overlay::{IS_AVAILABLE, key_in_address};
 use outvote::{Change, Committee, Digest, Member, Operator, ReplicaId, Wish, newcomer_code};
-use outvote_node::joining::{InviterConnection, JoinToken, OpenInvitation, newcomer_of};
+use outvote_node::joining::{InviterConnection, JoinToken, OpenInvitation, TokenKind, newcomer_of};
 use outvote_node::succession;
 use outvote_types::joining::{Applicant, JoinPlan, JoinRefusal, JoinRequest, JoinResponse};
 use outvote_types::{BoundedVec, Mode, WallTime};
@@ -153,6 +153,7 @@ impl<'a> Inviter<'a> {
             outside_relays,
             member_relays,
             anchor: Anchor::to_carry(&self.present),
+            kind: TokenKind::Join,
         };
         let (is_local_only, advice, token) =
             (relays::is_local_only(&token), relays::advice(&token), token.to_text());

@@ -123,14 +123,13 @@ impl Gather {
     }
 
     /// Parses the token, which the shell splits into several arguments if a messenger has wrapped
-    /// it. The flag is true if the token leads to the meeting before a successor.
-    pub(super) fn token(&self) -> Result<Option<(JoinToken, bool)>, Failure> {
+    /// it.
+    pub(super) fn token(&self) -> Result<Option<JoinToken>, Failure> {
         if self.token.is_empty() {
             return Ok(None);
         }
         let text = self.token.join(" ");
-        let token =
-            pasted::find_token(&text, super::successor::parse_token).unwrap_or(Err(TokenError::NotAToken));
+        let token = pasted::find_token(&text, JoinToken::parse).unwrap_or(Err(TokenError::NotAToken));
         let explain =
             |error: TokenError| Kind::JoinToken.explain_mix_up(&text).unwrap_or_else(|| error.to_string());
         token.map(Some).map_err(|error| Failure::usage(explain(error)))

@@ -18,6 +18,6 @@ mod waiting_list;
 pub use confirmation::Confirmation;
 pub use invitation::OpenInvitation;
 pub use inviter_connection::{InviterConnection, applicant_of, newcomer_of, sign_application};
-pub use token::{InviterRoute, JoinToken, TokenError};
+pub use token::{InviterRoute, JoinToken, TokenError, TokenKind};
 pub(super) use waiting_list::WaitingRoom;
 pub use waiting_list::is_same_name;

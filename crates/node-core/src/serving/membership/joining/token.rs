@@ -13,6 +13,8 @@ use std::net::SocketAddr;
 const PREFIX: &str = "ov1-";
 /// The start of a token whose body is followed by an anchor.
 const ANCHORED_PREFIX: &str = "ov2-";
+/// The start of a token for a meeting, which never has an anchor.
+const MEETING_PREFIX: &str = "ov3-";
 const CHECKSUM_BYTES: usize = 4;
 /// The maximum length of a token in characters.
 const CHARACTERS_MAX: usize = 4096;
@@ -41,6 +43,20 @@ pub struct JoinToken {
     /// H30: the inviter's committee, unless that is the cluster's first.
     #[borsh(skip)]
     pub anchor: Option<Anchor>,
+    /// What the token leads to. Its text's prefix encodes this.
+    #[borsh(skip)]
+    pub kind: TokenKind,
+}
+
+/// What a token leads to.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum TokenKind {
+    /// The waiting list of the token's cluster.
+    #[default]
+    Join,
+    /// H36: the meeting at which a successor of the token's cluster is founded.
+    Meeting,
 }
 
 /// The way to an inviter's replica.
@@ -58,7 +74,7 @@ pub enum InviterRoute {
 pub enum TokenError {
     /// The text does not start like a token.
     #[error(
-        "this is not a join token, which starts with `{PREFIX}` or `{ANCHORED_PREFIX}`. Ask the inviter for the whole line"
+        "this is not a join token, which starts with `{PREFIX}`, `{ANCHORED_PREFIX}` or `{MEETING_PREFIX}`. Ask the inviter for the whole line"
     )]
     NotAToken,
     /// The token has a later format.
@@ -77,10 +93,11 @@ impl JoinToken {
     pub fn parse(text: &str) -> Result<Self, TokenError> {
         let characters = text.chars().filter(|character| !character.is_whitespace());
         let text = characters.take(CHARACTERS_MAX + 1).collect::<String>().to_ascii_lowercase();
-        let prefix = if text.starts_with(ANCHORED_PREFIX) { ANCHORED_PREFIX } else { PREFIX };
-        let Some(digits) = text.strip_prefix(prefix) else {
+        let mut prefixes = [PREFIX, ANCHORED_PREFIX, MEETING_PREFIX].into_iter();
+        let Some((prefix, digits)) = prefixes.find_map(|prefix| Some((prefix, text.strip_prefix(prefix)?)))
+        else {
             let version = text.strip_prefix("ov").and_then(|rest| rest.split_once('-')?.0.parse::<u8>().ok());
-            return Err(if version > Some(2) { TokenError::NewerFormat } else { TokenError::NotAToken });
+            return Err(if version > Some(3) { TokenError::NewerFormat } else { TokenError::NotAToken });
         };
         if text.len() > CHARACTERS_MAX {
             return Err(TokenError::Damaged);
@@ -94,20 +111,24 @@ impl JoinToken {
     /// Returns the token as text, which contains the secret.
     #[must_use]
     pub fn to_text(&self) -> String {
-        let (prefix, mut bytes) = match self.anchor {
-            Some(anchor) => (ANCHORED_PREFIX, encode(&(self, anchor))),
-            None => (PREFIX, encode(self)),
+        let (prefix, mut bytes) = match (self.kind, self.anchor) {
+            (TokenKind::Meeting, _) => (MEETING_PREFIX, encode(self)),
+            (TokenKind::Join, Some(anchor)) => (ANCHORED_PREFIX, encode(&(self, anchor))),
+            (TokenKind::Join, None) => (PREFIX, encode(self)),
         };
         bytes.extend(checksum(prefix, &bytes));
         format!("{prefix}{}", BASE32_DNSSEC.encode(&bytes))
     }
 
     fn from_body(prefix: &str, body: &[u8]) -> Option<Self> {
-        if prefix == PREFIX {
-            return decode(body).ok();
+        match prefix {
+            PREFIX => decode(body).ok(),
+            MEETING_PREFIX => Some(Self { kind: TokenKind::Meeting, ..decode(body).ok()? }),
+            _ => {
+                let (token, anchor) = decode::<(Self, Anchor)>(body).ok()?;
+                Some(Self { anchor: Some(anchor), ..token })
+            }
         }
-        let (token, anchor) = decode::<(Self, Anchor)>(body).ok()?;
-        Some(Self { anchor: Some(anchor), ..token })
     }
 
     /// Anybody can compute a checksum, so the texts are checked before they are displayed or saved.

@@ -8,7 +8,7 @@ use super::super::roster::display_name;
 use super::super::terminal::Terminal;
 use super::history::History;
 use super::meeting::{Arrival, Meeting};
-use super::{PLAIN_PREFIX, TOKEN_PREFIX, describe_history, finish_switch, seed_failure};
+use super::{describe_history, finish_switch, seed_failure};
 use crate::cluster_dir::random_bytes;
 use crate::common::clock::now_us;
 use crate::common::connection::multi_thread_runtime;
@@ -18,7 +18,7 @@ use crate::hooks::Hooks;
 use outvote::{Home, Member, MemberEntry, Newcomer, newcomer_code};
 use outvote_client_dir::ClientDir;
 use outvote_node::backup::Backup;
-use outvote_node::joining::{JoinToken, OpenInvitation};
+use outvote_node::joining::{JoinToken, OpenInvitation, TokenKind};
 use outvote_node::succession::{self, Offer};
 use outvote_types::joining::MAX_APPLICANTS;
 use outvote_types::{Digest, WallTime};
@@ -148,8 +148,9 @@ impl Founder<'_> {
             outside_relays,
             member_relays,
             anchor: None,
+            kind: TokenKind::Meeting,
         };
-        let text = token.to_text().replacen(PLAIN_PREFIX, TOKEN_PREFIX, 1);
+        let text = token.to_text();
         let event = json!({
             "event": "invited", "token": text, "expires_us": expires.0,
             "local_only": relays::is_local_only(&token), "code": newcomer_code(&self.dir.own),

@@ -7,7 +7,7 @@ use super::super::terminal::Terminal;
 use super::super::{Gather, POLL_INTERVAL};
 use super::history::History;
 use super::meeting::PAGE_TIMEOUT;
-use super::{PLAIN_PREFIX, TOKEN_PREFIX, attendance, describe_history, finish_switch, refuse_rival};
+use super::{attendance, describe_history, finish_switch, refuse_rival};
 use crate::commands::restore::backup::copy_client_files;
 use crate::common::connection::runtime;
 use crate::common::discovery::fetch_committee_file;
@@ -17,7 +17,7 @@ use crate::common::output::{confirm, note};
 use crate::hooks::Hooks;
 use outvote::{CommitteeFile, Home};
 use outvote_node::backup::Backup;
-use outvote_node::joining::{Confirmation, JoinToken, TokenError};
+use outvote_node::joining::{Confirmation, JoinToken, TokenKind};
 use outvote_node::succession::{self, Offer, Page, Reply};
 use outvote_session::handovers_in;
 use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client};
@@ -29,29 +29,21 @@ use std::time::{Duration, Instant};
 /// How long the inviter may take to say which cluster it runs.
 const DIRECTORY_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// Parses a token. The flag is true if it leads to a meeting.
-pub(in super::super) fn parse_token(text: &str) -> Result<(JoinToken, bool), TokenError> {
-    match text.to_ascii_lowercase().strip_prefix(TOKEN_PREFIX) {
-        Some(rest) => Ok((JoinToken::parse(&format!("{PLAIN_PREFIX}{rest}"))?, true)),
-        None => Ok((JoinToken::parse(text)?, false)),
-    }
-}
-
 /// Prepares the replica directory for a successor, and returns the token with which it joins.
 /// `token` leads to the meeting, or to a successor that is already running.
 pub(in super::super) fn join(
     options: &mut Gather,
-    (token, is_meeting): (JoinToken, bool),
+    token: JoinToken,
     hooks: &dyn Hooks,
     terminal: &Terminal,
 ) -> Result<JoinToken, Failure> {
-    let home = Home::new(&options.home);
+    let (home, is_meeting) = (Home::new(&options.home), token.kind == TokenKind::Meeting);
     let is_survivor = files::exists(&home.committee())?;
     if is_survivor {
         let (own, before) = (home.lineage()?.present().cluster_id(), home.handovers()?);
         let before = before.first().map(|latest| latest.record.committee.cluster_id());
         if Some(token.cluster) == if is_meeting { before } else { Some(own) } {
-            return Ok(JoinToken { cluster: own, ..token });
+            return Ok(JoinToken { cluster: own, kind: TokenKind::Join, ..token });
         }
     }
     let backup = options.from.as_deref().map(Backup::open).transpose()?;
@@ -67,7 +59,7 @@ pub(in super::super) fn join(
     relays::save(&home, &settings)?;
     let history = old.map(|_| History::open(&home, backup.as_ref(), hooks)).transpose()?;
     let mut joiner = Joiner { options, terminal, dir, history, deadline: Some(deadline(options)) };
-    let (token, committee) = runtime()?.block_on(joiner.find_successor(token, is_meeting))?;
+    let (token, committee) = runtime()?.block_on(joiner.find_successor(token))?;
     joiner.check_successor(&token, &committee)?;
     drop(joiner);
     if let Some(backup) = backup {
@@ -131,13 +123,9 @@ struct Joiner<'a> {
 
 impl Joiner<'_> {
     /// Waits until the successor runs, and returns its token and its committee file.
-    async fn find_successor(
-        &mut self,
-        mut token: JoinToken,
-        is_meeting: bool,
-    ) -> Result<(JoinToken, String), Failure> {
+    async fn find_successor(&mut self, mut token: JoinToken) -> Result<(JoinToken, String), Failure> {
         let old = token.cluster;
-        if is_meeting {
+        if token.kind == TokenKind::Meeting {
             token.cluster = loop {
                 if let Some(running) = running_cluster(&token).await.filter(|running| *running != old) {
                     break running;
@@ -153,6 +141,7 @@ impl Joiner<'_> {
                     .status("The inviter's machine does not respond. This command keeps trying.".into());
                 tokio::time::sleep(POLL_INTERVAL).await;
             };
+            token.kind = TokenKind::Join;
             // A member's relay admits only the endpoints of its own cluster.
             relays::adopt(self.options, Some(&self.dir.home), &token)?;
             while running_cluster(&token).await != Some(token.cluster) {

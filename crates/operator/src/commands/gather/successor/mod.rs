@@ -9,7 +9,7 @@ mod history;
 mod joiner;
 mod meeting;
 
-pub(super) use joiner::{join, parse_token};
+pub(super) use joiner::join;
 
 use super::replica_dir::ReplicaDir;
 use crate::common::connection::runtime;
@@ -23,11 +23,6 @@ use outvote_crypto::KeyPair;
 use outvote_node::{SeedError, succession};
 use outvote_types::{Blob, Epoch, HandoverRecord, Operation};
 use std::sync::Arc;
-
-/// The start of a token that leads to a meeting. The rest is that of an `ov1-` token, whose cluster
-/// is the old one.
-const TOKEN_PREFIX: &str = "ov3-";
-const PLAIN_PREFIX: &str = "ov1-";
 
 /// Asks the members of the cluster whose settings are in `home` whether they are running.
 pub(in crate::commands) fn attendance(home: &Home) -> Result<Attendance, Failure> {
