@@ -1,6 +1,6 @@
 //! Parses the command line, with the default directory that suits each command.
 
-use crate::home_dir::{default_client_home, default_replica_home};
+use crate::home_dir::{default_client_home, default_replica_home, default_restore_home};
 use clap::{Arg, Command, Error, FromArgMatches};
 use outvote_operator::arguments::prepared;
 use outvote_operator::overlay;
@@ -10,8 +10,8 @@ use std::ffi::OsString;
 /// default.
 const CLIENT_COMMANDS: [&str; 5] = ["status", "doctor", "receipt", "evidence", "committee"];
 /// The other commands that work in the directory that `outvote gather` creates.
-const REPLICA_COMMANDS: [&str; 9] =
-    ["start", "backup", "restore", "reject", "rebuild", "service", "config", "snapshot", "kv"];
+const REPLICA_COMMANDS: [&str; 8] =
+    ["start", "backup", "reject", "rebuild", "service", "config", "snapshot", "kv"];
 
 /// Parses `arguments` with the clap definition `command`. Clients then dial key addresses
 /// with the relays that the command's directory knows.
@@ -23,6 +23,7 @@ pub(crate) fn parse<T: FromArgMatches>(
     let mut command = prepared(command).mut_subcommands(|one| match one.get_name() {
         name if CLIENT_COMMANDS.contains(&name) => with_default_home(one, client_home),
         name if REPLICA_COMMANDS.contains(&name) => with_default_home(one, replica_home),
+        "restore" => with_default_home(one, default_restore_home()),
         _ => one,
     });
     let matches = command.try_get_matches_from_mut(arguments)?;

@@ -24,7 +24,7 @@ pub use start::{
     renewal, text_file,
 };
 #[doc(hidden)]
-pub use start::{RebuildError, rebuild_state, shapes, succession};
+pub use start::{RebuildError, layout, rebuild_state, shapes, succession};
 
 #[cfg(feature = "demo")]
 pub use outvote_adversary::Behaviour;

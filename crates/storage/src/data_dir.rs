@@ -27,9 +27,7 @@ const LOCK_FILE: &str = "LOCK";
 const STATE_FILE: &str = "state.redb";
 const QUARANTINED_STATE_FILE: &str = "state.redb.damaged";
 const STATE_DRAFT: &str = "state.redb.new";
-/// How long to wait for a lock that this same process took earlier. A child process holds copies of
-/// all locks between fork and exec, even ones released meanwhile. A replica restarted at that
-/// moment would otherwise find its directory locked.
+/// How long to wait for a lock that this same process took earlier, and may be about to release.
 const OWN_LOCK_TIMEOUT: Duration = Duration::from_secs(1);
 /// The retry interval while waiting for that lock.
 const LOCK_RETRY_INTERVAL: Duration = Duration::from_millis(5);
@@ -38,7 +36,14 @@ const LOCK_RETRY_INTERVAL: Duration = Duration::from_millis(5);
 #[derive(Debug)]
 pub struct DataDir {
     path: PathBuf,
-    _lock: File,
+    lock: File,
+}
+
+impl Drop for DataDir {
+    fn drop(&mut self) {
+        // Closing would not release the lock while a child process is between fork and exec.
+        let _ = self.lock.unlock();
+    }
 }
 
 impl DataDir {
@@ -50,7 +55,7 @@ impl DataDir {
         let lock = lock(&path)?;
         let mut disk = RealDisk::open(&path)?;
         check_version(&mut disk, &path.display().to_string())?;
-        let directory = Self { path, _lock: lock };
+        let directory = Self { path, lock };
         // Remove an incomplete state left by a killed process, because it only wastes space.
         let _ = std::fs::remove_file(directory.state_draft());
         Ok(directory)

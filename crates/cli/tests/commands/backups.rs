@@ -109,9 +109,15 @@ fn offset_of_message(snapshot: &[u8]) -> usize {
     snapshot.windows(5).rposition(|bytes| bytes == b"hello").unwrap()
 }
 
-/// Kills a backup while it copies a file that is too large to finish.
 fn interrupt(stage: &Stage, home: &str) {
-    let (large, previous) = (stage.path(home).join("config/large"), generation(stage));
+    let previous = generation(stage);
+    kill_during_backup(stage, home);
+    assert_eq!(generation(stage), previous);
+}
+
+/// Kills a backup while it copies a file that is too large to finish.
+fn kill_during_backup(stage: &Stage, home: &str) {
+    let large = stage.path(home).join("config/large");
     File::create(&large).unwrap().set_len(16 << 30).unwrap();
     let mut command = stage.command(&["backup", "backup", "--home", home]);
     let mut child = command.stdout(Stdio::null()).spawn().unwrap();
@@ -121,7 +127,6 @@ fn interrupt(stage: &Stage, home: &str) {
     });
     child.kill().and_then(|()| child.wait()).unwrap();
     fs::remove_file(large).unwrap();
-    assert_eq!(generation(stage), previous);
 }
 
 /// Takes backups while messages are written, until they have started from two checkpoints.
@@ -280,6 +285,11 @@ fn a_backup_has_every_block_of_a_young_stopped_or_moved_cluster_and_survives_int
     fs::create_dir(&copy).unwrap();
     json(&stage, &save);
     assert!(copy.exists(), "the owner's own files stay");
+    let (previous, index) = (generation(&stage), stage.path("backup/backup.index"));
+    fs::rename(&index, stage.path("index")).unwrap();
+    kill_during_backup(&stage, home);
+    fs::rename(stage.path("index"), index).unwrap();
+    assert_eq!(generation(&stage), previous, "a generation outlives its index");
 
     set_daily(&stage, home, "unmounted/backup");
     let replica = Running::start(&stage, home);
@@ -299,4 +309,7 @@ fn a_backup_has_every_block_of_a_young_stopped_or_moved_cluster_and_survives_int
     replicas.into_iter().for_each(Running::stop);
     json(&stage, save);
     assert_unpacks_to(&stage, "moved/replica-1");
+    let asked = stage.run_once(&words("restore backup --home new"));
+    let says = |text: &str| asked.err.contains(text);
+    assert!(says("no quorum has signed this backup's state") && says("old, and ends at block"), "{asked:?}");
 }

@@ -17,6 +17,7 @@ mod home;
 mod home_application;
 mod https_config;
 mod initial_state;
+pub mod layout;
 mod liar_limit;
 mod maintenance;
 mod membership_files;

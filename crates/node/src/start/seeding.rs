@@ -79,7 +79,7 @@ pub(super) fn seed_founder(
 }
 
 /// Opens a new state database. Its file is complete only after it has been closed.
-fn open_draft(path: &Path) -> Result<RedbBackend, NodeError> {
+pub(super) fn open_draft(path: &Path) -> Result<RedbBackend, NodeError> {
     let store = StateStore::open(path, StateOptions::default())?;
     let watch = Arc::new(DiskWatch::new(Clock::start()));
     RedbBackend::new(store, PendingBlocks::default(), watch, Duration::ZERO).map_err(NodeError::Thread)

@@ -127,7 +127,7 @@ fn print(dir: &Path, summary: &Summary, output: Output, headline: &str) -> Resul
         let Summary { block, cluster, blobs, missing_blobs, .. } = summary;
         let mebibytes = summary.blob_bytes.div_ceil(1 << 20);
         let mut text = format!(
-            "{headline}\nIt has cluster {cluster:.16} up to block {block}, and {blobs} blobs (uploaded files, {mebibytes} MiB)."
+            "{headline}\nIt has cluster {cluster:.16} up to block {block}, and its blobs (uploaded files: {blobs}, {mebibytes} MiB)."
         );
         text.push_str(match (summary.sequence, summary.state_certified) {
             (0, _) => "\nThe replica had no blocks yet.",

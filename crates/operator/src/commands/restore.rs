@@ -82,7 +82,8 @@ impl Restore {
         match backup.filter(|_| !has_files) {
             Some(backup) => {
                 backup.check_can_rejoin()?;
-                self.ask(&backup.describe())?;
+                let target = home.root().display();
+                self.ask(&format!("{}\nIts replica directory will be {target}.", backup.describe()))?;
                 backup.copy_to(&home)?;
                 Backup::open(home.clone())?.renew_keys(self.address.as_ref())?;
             }

@@ -20,6 +20,7 @@ pub const DEFAULT_HOME: &str = "outvote-demo";
 pub const JOINED_HOME: &str = "outvote-chat";
 /// The default directory that `outvote gather` creates.
 pub const GATHERED_HOME: &str = "~/.local/share/outvote";
+static GATHERED: LazyLock<PathBuf> = LazyLock::new(|| expanded(GATHERED_HOME.into()));
 
 /// The directory that a command works on.
 #[derive(Clone, Debug, Args)]
@@ -46,9 +47,14 @@ impl Default for HomeDir {
 /// The default directory for commands that work on an existing replica: the demo's, unless there is
 /// no demo here and `outvote gather` has created a directory.
 pub fn default_replica_home() -> &'static str {
-    static GATHERED: LazyLock<PathBuf> = LazyLock::new(|| expanded(GATHERED_HOME.into()));
     let is_gathered = !Path::new(DEFAULT_HOME).exists() && Home::new(&*GATHERED).config().is_file();
     GATHERED.to_str().filter(|_| is_gathered).unwrap_or(DEFAULT_HOME)
+}
+
+/// The default directory for `outvote restore`: that of `outvote gather`, even though it is missing
+/// after the loss of a disk. A replica that was set up in the demo's place comes first.
+pub fn default_restore_home() -> &'static str {
+    GATHERED.to_str().filter(|_| !Home::new(DEFAULT_HOME).config().is_file()).unwrap_or(DEFAULT_HOME)
 }
 
 /// The default directory for commands that talk to a cluster: the one that `outvote join` created

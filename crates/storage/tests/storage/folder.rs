@@ -50,8 +50,6 @@ fn another_process_holds_the_lock_until_it_ends() {
     DataDir::open(home.path()).unwrap();
 }
 
-// A child process holds copies of its parent's locks between fork and exec, including locks that
-// the parent releases meanwhile.
 #[test]
 fn a_lock_that_this_process_just_released_is_waited_for() {
     let home = tempfile::tempdir().unwrap();

@@ -12,7 +12,7 @@ use std::path::{Component, Path, PathBuf};
 const INDEX: &str = "backup.index";
 /// Marks a backup directory from before its first run is complete.
 pub(super) const MARKER: &str = ".outvote-backup";
-pub(super) const GENERATION_PREFIX: &str = "generation-";
+const GENERATION_PREFIX: &str = "generation-";
 const FIRST_LINE: &str = "outvote backup 1";
 const INDEX_BYTES_MAX: u64 = 16 << 20;
 
@@ -97,6 +97,11 @@ impl Entry {
 
 pub(super) fn generation_name(generation: u64) -> String {
     format!("{GENERATION_PREFIX}{generation}")
+}
+
+/// Returns the number of the generation that has exactly this name.
+pub(super) fn generation_number(name: &str) -> Option<u64> {
+    name.strip_prefix(GENERATION_PREFIX)?.parse().ok().filter(|number| name == generation_name(*number))
 }
 
 impl Index {

@@ -7,18 +7,16 @@ use super::index::{Index, Summary, generation_name, is_backup};
 use super::writer::copy_settings;
 use super::{UNPACED, files};
 use crate::start::home::Home;
+use crate::start::seeding::open_draft;
 use crate::start::stopped::StoppedReplica;
 use outvote_blobs::DIRECTORY_NAME;
-use outvote_ledger::{Application, PendingBlocks, import_checkpoint};
-use outvote_node_core::execution::RedbBackend;
-use outvote_node_core::process::{Clock, DiskWatch, NodeError};
-use outvote_storage::{DataDir, StateOptions, StateStore};
+use outvote_ledger::{Application, import_checkpoint};
+use outvote_node_core::process::NodeError;
+use outvote_storage::DataDir;
 use outvote_types::handover::origin_of;
 use outvote_types::{Certificate, CheckpointCertificate, SignedHeader};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::time::Duration;
 
 /// A verified backup. No other process replaces it while this value exists.
 #[derive(Debug)]
@@ -28,7 +26,14 @@ pub struct Backup {
     summary: Summary,
     proven: Proven,
     blobs: Vec<Listed>,
-    _lock: File,
+    lock: File,
+}
+
+impl Drop for Backup {
+    fn drop(&mut self) {
+        // Closing would not release the lock while a child process is between fork and exec.
+        let _ = self.lock.unlock();
+    }
 }
 
 /// Replaces the facts in `summary` that follow from the backup's content.
@@ -84,7 +89,7 @@ impl Backup {
         let (proven, blobs) = (Proven::verify(&generation, UNPACED)?, blobs::read_list(generation.root())?);
         blobs.iter().try_for_each(|blob| blobs::verify(&dir.join(DIRECTORY_NAME), *blob))?;
         let summary = summarise(&generation, &proven, &blobs, index.summary)?;
-        Ok(Self { dir: dir.into(), generation, summary, proven, blobs, _lock: lock })
+        Ok(Self { dir: dir.into(), generation, summary, proven, blobs, lock })
     }
 
     /// Returns the directory with the replica's settings, keys and committees. Do not change it.
@@ -170,12 +175,8 @@ impl Backup {
 
     fn import_state(&self, scratch: &Path) -> Result<(), BackupError> {
         let directory = DataDir::open(scratch).map_err(NodeError::from)?;
-        let store =
-            StateStore::open(directory.state_path(), StateOptions::default()).map_err(NodeError::from)?;
+        let mut backend = open_draft(&directory.state_path())?;
         let Some(state) = open_state(self.generation.root())? else { return Ok(()) };
-        let watch = Arc::new(DiskWatch::new(Clock::start()));
-        let mut backend = RedbBackend::new(store, PendingBlocks::default(), watch, Duration::ZERO)
-            .map_err(NodeError::Thread)?;
         let cluster =
             (self.generation.lineage()?.first().genesis_id(), origin_of(&self.generation.handovers()?));
         let imported = import_checkpoint(state, &mut backend, cluster);

@@ -24,8 +24,10 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::time::{Duration, Instant};
 
-/// How often the thread looks for a request.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// The pause before the thread looks for a request again. It grows by an eighth each time, so that
+/// an idle replica rarely wakes up, while a command that tries again is served at once.
+const POLL_MIN: Duration = Duration::from_millis(50);
+const POLL_MAX: Duration = Duration::from_secs(3);
 const DAY_US: u64 = 24 * 60 * 60 * 1_000_000;
 /// The pause after a failed daily backup doubles within these limits.
 const RETRY_MIN: Duration = Duration::from_secs(1);
@@ -89,8 +91,9 @@ impl Service {
             retry: RETRY_MIN,
             not_before: Instant::now(),
         });
-        let mut answered = None;
-        while self.wait(POLL_INTERVAL) {
+        let (mut answered, mut pause) = (None, POLL_MIN);
+        while self.wait(pause) {
+            pause = (pause + pause / 8).min(POLL_MAX);
             if let Some(request) =
                 Request::pending(&self.home).filter(|request| answered.as_ref() != Some(request))
             {
@@ -102,7 +105,7 @@ impl Service {
                 {
                     self.wait(RETRY_MIN);
                 }
-                answered = Some(request);
+                (answered, pause) = (Some(request), POLL_MIN);
             } else if let Some(daily) = daily.as_mut().filter(|daily| self.is_due(daily)) {
                 self.back_up_daily(daily);
             }

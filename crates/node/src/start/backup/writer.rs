@@ -3,13 +3,13 @@
 use super::blobs::{self, Listed};
 use super::error::{BackupError, Cause, cannot};
 use super::history::{BLOCKS, Capture, Proven, STATE};
-use super::index::{GENERATION_PREFIX, Index, MARKER, Summary, generation_name, is_backup};
+use super::index::{Index, MARKER, Summary, generation_name, generation_number, is_backup};
 use super::reader::summarise;
 use super::record::Record;
 use super::{Pace, UNPACED, files};
 use crate::start::home::Home;
 use crate::start::stopped::StoppedReplica;
-use crate::start::{new_directory, renewal};
+use crate::start::{layout, new_directory, renewal};
 use outvote_blobs::DIRECTORY_NAME;
 use outvote_crypto::KeyPair;
 use outvote_ledger::{Application, ExecutionError, Ledger};
@@ -17,20 +17,9 @@ use outvote_node_core::execution::LookupCallback;
 use outvote_node_core::process::Clock;
 use outvote_types::{Sequence, encode};
 use std::fs::{self, File, Permissions, TryLockError};
+use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-
-/// The parts of a replica directory that are copied unchanged. Executing the blocks again needs the
-/// list of rejected commands, and a program whose types match the recorded ones.
-const SETTINGS: [&str; 7] = [
-    "config",
-    "keys",
-    "client",
-    "data/committee.toml",
-    "data/APPLICATION",
-    "data/rejected-commands",
-    "data/types.json",
-];
 
 /// A replica that is being backed up.
 pub(super) struct Source<'a> {
@@ -67,7 +56,7 @@ pub fn of_stopped(
 pub(super) fn copy_settings(from: &Path, to: &Path, pace: Pace<'_>) -> Result<Vec<PathBuf>, BackupError> {
     let mut copied = Vec::new();
     files::create_dir(&to.join("data"))?;
-    SETTINGS.iter().try_for_each(|name| files::copy((from, to), Path::new(name), pace, &mut copied))?;
+    layout::copied().try_for_each(|name| files::copy((from, to), Path::new(name), pace, &mut copied))?;
     Ok(copied)
 }
 
@@ -83,19 +72,16 @@ pub(super) fn write(mut source: Source<'_>, dir: &Path) -> Result<Summary, Backu
     if let Some(previous) = &previous {
         check_replaces(source.home, capture.end(&*source.home.lineage()?)?.0, &previous.summary, dir)?;
     }
-    let current = previous.as_ref().map_or(0, |previous| previous.generation);
+    let current = previous.map_or_else(|| last_complete_generation(dir), |index| Ok(index.generation))?;
     let keep_only = |generation: u64| {
-        files::remove_stale(dir, |name| {
-            let number = name.strip_prefix(GENERATION_PREFIX).and_then(|number| number.parse::<u64>().ok());
-            number.is_some_and(|number| number != generation && name == generation_name(number))
-        })
+        files::remove_stale(dir, |name| generation_number(name).is_some_and(|number| number != generation))
     };
     keep_only(current)?;
     let (index, listed) = fill(&source, capture, dir, current.wrapping_add(1)).inspect_err(|error| {
         let _ = keep_only(current);
         // New blobs normally stay for the next run, but they must not keep the disk full.
         if error.is_disk_full() {
-            let _ = remove_new_blobs(dir, previous.as_ref());
+            let _ = remove_new_blobs(dir, current);
         }
     })?;
     index.write(dir)?;
@@ -105,11 +91,20 @@ pub(super) fn write(mut source: Source<'_>, dir: &Path) -> Result<Summary, Backu
     Ok(index.summary)
 }
 
-/// Deletes the blobs that the previous backup does not list.
-fn remove_new_blobs(dir: &Path, previous: Option<&Index>) -> Result<(), BackupError> {
+/// Returns the generation to keep in a directory that has lost its index, or 0 if there is none.
+/// Its keys may be the only copy. A generation's list of blobs is written last.
+fn last_complete_generation(dir: &Path) -> Result<u64, BackupError> {
+    let entries = fs::read_dir(dir).and_then(Iterator::collect::<io::Result<Vec<_>>>);
+    let entries = entries.map_err(cannot("read", dir))?;
+    let complete = entries.iter().filter(|entry| entry.path().join(blobs::LIST).exists());
+    Ok(complete.filter_map(|entry| generation_number(entry.file_name().to_str()?)).max().unwrap_or(0))
+}
+
+/// Deletes the blobs that the previous generation does not list.
+fn remove_new_blobs(dir: &Path, previous: u64) -> Result<(), BackupError> {
     let kept = match previous {
-        Some(previous) => blobs::read_list(&dir.join(generation_name(previous.generation)))?,
-        None => Vec::new(),
+        0 => Vec::new(),
+        _ => blobs::read_list(&dir.join(generation_name(previous)))?,
     };
     blobs::remove_others(&dir.join(DIRECTORY_NAME), &kept)
 }

@@ -13,7 +13,7 @@ use super::home::{Home, committee_text};
 use super::membership_files::replace;
 use super::seeding::{SeedError, seed_founder};
 use super::stopped::StoppedReplica;
-use super::text_file;
+use super::{layout, text_file};
 use outvote_ledger::{SnapshotReader, write_snapshot};
 use outvote_node_core::http::{PublicSite, serve_all};
 use outvote_node_core::process::NodeError;
@@ -32,23 +32,6 @@ use std::path::{Path, PathBuf};
 const COMMITTEE: &str = "committee.toml";
 const STATE: &str = "state.snapshot";
 const MACHINES: &str = "machines";
-/// The entries of `data/` whose names start like this belong to one cluster. The others stay in
-/// place, above all the blobs.
-const OF_ONE_CLUSTER: [&str; 13] = [
-    "log",
-    "state.redb",
-    "CLUSTER",
-    "committee.toml",
-    "changes",
-    "evidence",
-    "fork",
-    "before-restore",
-    "waiting-list",
-    "join-token",
-    "execution",
-    "rejected-commands",
-    "backup.json",
-];
 
 /// Returns the directory in which the successor is prepared.
 #[must_use]
@@ -189,7 +172,7 @@ pub fn finish(home: &Home) -> Result<(), SeedError> {
 fn retire(data: &Path, retired: &Path) -> io::Result<()> {
     for entry in fs::read_dir(data)?.collect::<io::Result<Vec<_>>>()? {
         let name = entry.file_name().to_string_lossy().into_owned();
-        if OF_ONE_CLUSTER.iter().any(|start| name.starts_with(start)) {
+        if layout::is_retired(&name) {
             let numbered = (2..u32::MAX).map(|count| retired.join(format!("{name}.{count}")));
             let free = std::iter::once(retired.join(&name)).chain(numbered).find(|path| !path.exists());
             fs::rename(entry.path(), free.unwrap_or_default())?;

@@ -9,19 +9,14 @@ use crate::hooks::Hooks;
 use crate::overlay::{key_address, key_in_address};
 use outvote::{CommitteeFile, Home, NodeConfig};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
-use outvote_node::backup;
 use outvote_node::new_directory::{self, NewDirectory};
-use outvote_node::renewal;
+use outvote_node::{backup, layout, renewal};
 use outvote_session::committee_file::machine_names;
 use outvote_types::PublicKey;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-/// The directories that are copied. Of `data`, only the files below are.
-const COPIED: [&str; 3] = ["config", "keys", "client"];
-const LATEST_COMMITTEE: &str = "data/committee.toml";
-const APPLICATION_FILES: [&str; 3] = ["data/APPLICATION", "data/rejected-commands", "data/types.json"];
 const COMMITTEE_BYTES_MAX: u64 = outvote_session::epoch_changes::MAX_CHARACTERS as u64;
 
 /// The keys and settings of a member.
@@ -66,7 +61,7 @@ impl Backup {
         if self.index.is_some() && self.file.committee.members.len() == 1 {
             return Err(Failure::usage(format!(
                 "the committee file in {root} lists only this replica, so it has nobody to rejoin. If \
-                 others have joined since, copy a member's {LATEST_COMMITTEE} to {root}/config/committee.toml"
+                 others have joined since, copy a member's data/committee.toml to {root}/config/committee.toml"
             )));
         }
         Ok(())
@@ -77,9 +72,9 @@ impl Backup {
         &self.home
     }
 
-    /// Returns true if `outvote backup` wrote this backup, which therefore has the state.
-    pub(super) const fn has_history(&self) -> bool {
-        self.verified.is_some()
+    /// Describes the history, which the backup has only if `outvote backup` wrote it.
+    pub(super) fn summary(&self) -> Option<&backup::Summary> {
+        self.verified.as_ref().map(backup::Backup::summary)
     }
 
     pub(super) fn into_history(self) -> Option<backup::Backup> {
@@ -102,16 +97,14 @@ impl Backup {
     pub(super) fn describe(&self) -> String {
         let written = fs::metadata(self.home.present_committee()).and_then(|file| file.modified());
         let age_us = written.ok().and_then(|time| u64::try_from(time.elapsed().ok()?.as_micros()).ok());
-        let age = match self.verified.as_ref().map(backup::Backup::summary) {
-            Some(summary) => {
-                Some(format!(" The backup is {} old, and ends at block {}.", age(summary), summary.block))
-            }
+        let age = match self.summary() {
+            Some(summary) => Some(format!(" {}", describe_age(summary))),
             None => age_us.map(|us| format!(" Its committee file is {} old.", format_duration(us))),
         };
         format!(
             "{} has the keys of {} of cluster {:.16}.{}\nThe replica gets new keys, and copies the state \
              from the other replicas. Its old keys stop working, so stop any machine that still uses them.",
-            self.home.root().display(),
+            if self.verified.is_some() { "This backup".into() } else { self.home.root().to_string_lossy() },
             self.index.map_or_else(|| "a replica".into(), |index| format!("replica {index}")),
             self.file.committee.cluster_id().to_hex(),
             age.unwrap_or_default()
@@ -127,7 +120,7 @@ impl Backup {
     /// Fills an empty directory. If this is interrupted, the next attempt starts again.
     pub(super) fn copy_to(&self, home: &Home) -> Result<(), Failure> {
         let mut directory = NewDirectory::begin(home.root(), is_part)?;
-        for name in COPIED.into_iter().chain([LATEST_COMMITTEE]).chain(APPLICATION_FILES) {
+        for name in layout::copied() {
             let (from, to) = (self.home.root().join(name), home.root().join(name));
             if from.try_exists().map_err(|error| files::cannot("read", &from, &error))? {
                 copy(&from, &to)?;
@@ -170,6 +163,11 @@ impl Backup {
         let own = |all: &[String]| all.get(index).cloned().unwrap_or_default();
         Ok((own(&self.file.addresses), own(&self.file.http), own(&names)))
     }
+}
+
+/// Says how old a backup is.
+pub(super) fn describe_age(summary: &backup::Summary) -> String {
+    format!("The backup is {} old, and ends at block {}.", age(summary), summary.block)
 }
 
 /// Returns the directory's consensus key, and then those from before an unfinished restore. The
@@ -220,7 +218,7 @@ fn occupied(home: &Home) -> Failure {
 }
 
 fn is_part(name: &str) -> bool {
-    COPIED.contains(&name) || name == "data"
+    layout::copied().any(|path| Path::new(path).starts_with(name))
 }
 
 /// Copies a file or a directory durably. Only the owner can read the copy, unless everybody can

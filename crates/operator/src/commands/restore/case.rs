@@ -1,7 +1,7 @@
 //! H35: decides whether a replica rejoins its cluster, or starts a successor.
 
 use super::Restore;
-use super::backup::Backup;
+use super::backup::{Backup, describe_age};
 use crate::commands::gather::successor::{attendance, refuse_rival};
 use crate::common::failure::Failure;
 use crate::common::files;
@@ -11,6 +11,9 @@ use outvote_node::renewal;
 
 const NO_HISTORY: &str = "A successor needs the history, which is only in a surviving replica's directory \
     (--home) or in a directory from `outvote backup`";
+const UNCERTIFIED: &str = "warning: no quorum has signed this backup's state, so a successor would rely on \
+    the one replica that wrote it. Prefer a survivor, or a backup for which `outvote backup verify` reports \
+    a quorum's signatures for the whole history.";
 
 /// Returns true if the directory has a replica's state.
 pub(super) fn has_state(home: &Home) -> Result<bool, Failure> {
@@ -51,12 +54,19 @@ impl Restore {
         if found.has_successor {
             note("warning: another machine already runs a successor. Ask its owner for a token instead.");
         }
-        if !is_survivor && !backup.is_some_and(Backup::has_history) {
+        let summary = backup.and_then(Backup::summary).filter(|_| !is_survivor);
+        if !is_survivor && summary.is_none() {
             if self.successor {
                 return Err(Failure::usage(format!("nothing was changed. {NO_HISTORY}")));
             }
             note(&format!("This replica can rejoin once the others are back. {NO_HISTORY}."));
             return Ok(false);
+        }
+        if let Some(summary) = summary {
+            note(&describe_age(summary));
+            if !summary.state_certified {
+                note(UNCERTIFIED);
+            }
         }
         note(
             "If the others are only offline, wait for them. If they are gone for good, one owner can start a \

@@ -52,7 +52,7 @@ pub(super) async fn follow(
         line(&json!({"event": "restored", "id": id}).to_string())?;
     }
     note(&format!(
-        "This machine is replica {id} and votes again. Its keys are new, so run `outvote backup` now.\nThe \
+        "This machine is replica {id} and votes again. Its keys are new, so run `outvote backup DIR` now.\nThe \
          replica runs until you stop this command. Start it again with `outvote start`, or with its service."
     ));
     report_membership_changes(hooks, handle, own).await;
