@@ -6,8 +6,10 @@ use crate::dir::ClientDir;
 use crate::files::{self, NOTE_BYTES_MAX, written_at};
 use outvote_client::CommitteeFile;
 use outvote_types::{Digest, Sequence};
-use std::fs;
+use std::fs::{self, File};
+use std::io::{self, Read as _, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 /// How long the recorded block is enforced. It expires because a cluster that was restored from
@@ -51,18 +53,62 @@ pub(crate) fn latest(dir: &ClientDir, cluster: &Digest) -> Sequence {
     recorded(&path(dir), cluster).max(recorded(&read_path(dir), cluster))
 }
 
-/// H39: records the block of a response, without enforcing it. A directory in which no client has
-/// ever written stays untouched. Errors are ignored, because the record only informs the user.
-pub fn note_response(dir: &ClientDir, cluster: &Digest, sequence: Sequence) {
-    if path(dir).exists() && sequence > latest(dir, cluster) {
-        let _ = fs::write(read_path(dir), format!("{} {}", cluster.to_hex(), sequence.0));
+/// H39: records the latest block at which the replicas have responded, without enforcing it. A
+/// directory in which no client has ever written stays untouched.
+///
+/// The record is overwritten in place through a file that stays open. That survives a killed
+/// process, and the operating system writes it to the disk only now and then.
+#[derive(Debug)]
+pub struct ResponseRecord {
+    dir: ClientDir,
+    cluster: Digest,
+    state: Mutex<(Sequence, Option<File>)>,
+}
+
+impl ResponseRecord {
+    /// Returns the record of a cluster's responses. No file is opened yet.
+    pub fn new(dir: &ClientDir, cluster: Digest) -> Self {
+        Self { dir: dir.clone(), cluster, state: Mutex::default() }
+    }
+
+    /// Records a response's block. Errors are ignored, because the record only informs the user.
+    pub fn note(&self, sequence: Sequence) {
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let (latest, file) = &mut *state;
+        if sequence <= *latest {
+            return;
+        }
+        *latest = sequence;
+        if file.is_none() && path(&self.dir).exists() {
+            let mut options = File::options();
+            *file =
+                options.read(true).write(true).create(true).truncate(false).open(read_path(&self.dir)).ok();
+        }
+        if let Some(file) = file {
+            let _ = self.raise(file, sequence);
+        }
+    }
+
+    fn raise(&self, mut file: &File, sequence: Sequence) -> io::Result<()> {
+        // The fixed width makes each record cover the previous one.
+        let record = format!("{} {:020}", self.cluster.to_hex(), sequence.0);
+        let mut stored = vec![0; record.len()];
+        file.rewind()?;
+        let length = file.read(&mut stored)?;
+        // Another process may have seen a later block.
+        if parse(&String::from_utf8_lossy(&stored[..length]), &self.cluster) >= sequence {
+            return Ok(());
+        }
+        file.rewind().and_then(|()| file.write_all(record.as_bytes()))
     }
 }
 
 fn recorded(path: &Path, cluster: &Digest) -> Sequence {
-    let text = files::read(path, NOTE_BYTES_MAX).ok();
-    let known = text.as_deref().and_then(|text| text.strip_prefix(&cluster.to_hex())?.trim().parse().ok());
-    Sequence(known.unwrap_or(0))
+    parse(&files::read(path, NOTE_BYTES_MAX).unwrap_or_default(), cluster)
+}
+
+fn parse(text: &str, cluster: &Digest) -> Sequence {
+    Sequence(text.strip_prefix(&cluster.to_hex()).and_then(|number| number.trim().parse().ok()).unwrap_or(0))
 }
 
 /// Records the latest block that a client saw. Errors are ignored, because the next client then

@@ -21,7 +21,6 @@ use outvote_client_dir::{ClientDir, seen};
 use outvote_crypto::KeyPair;
 use outvote_types::{BlobId, Digest, Domain, Origin, PublicKey, Sequence, WallTime};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -61,8 +60,7 @@ pub struct Reader {
     clients: Domain,
     origin: Origin,
     dir: ClientDir,
-    /// The latest block at which the replicas have responded.
-    latest_block: Arc<AtomicU64>,
+    responses: Arc<seen::ResponseRecord>,
 }
 
 impl Reader {
@@ -86,7 +84,7 @@ impl Reader {
             clients,
             origin: dir.origin(),
             dir: dir.clone(),
-            latest_block: Arc::default(),
+            responses: Arc::new(seen::ResponseRecord::new(dir, cluster)),
         }
     }
 
@@ -214,9 +212,7 @@ impl Reader {
                 return query_unsigned(&self.client, query).await;
             };
             let Answered { answer, sequence, .. } = self.client.query(signed.encode()).await?;
-            if self.latest_block.fetch_max(sequence.0, Ordering::Relaxed) < sequence.0 {
-                seen::note_response(&self.dir, &self.client.committee().committee.cluster_id(), sequence);
-            }
+            self.responses.note(sequence);
             let code = match ChatAnswer::parse(&answer) {
                 Err(ChatError::Refused { code, .. }) => code,
                 _ => return Ok((self.with_verified_names(parse_answer(&answer)?), sequence)),

@@ -15,8 +15,6 @@ import { clustersBefore, lastBlockBefore } from 'outvote-client/verify/handover'
 
 const signatures = () => import('outvote-client/verify/succession');
 const place = (cluster: string) => `outvote.before.${cluster}`;
-/** H39: the setting with the number of the latest block that this browser has seen. */
-export const lastSeenPlace = (cluster: string) => `outvote.block.${cluster}`;
 
 /** Returns the hexadecimal ID of the cluster that this browser used before `cluster`, or `null`. */
 export function clusterBefore(cluster: string): string | null {

@@ -10,8 +10,8 @@ import { type Json, parseJson } from 'outvote-client/encoding/json';
 import type { Committee } from 'outvote-client/verify/committee';
 import { clustersBefore, readHandover } from 'outvote-client/verify/handover';
 import { Pins } from '../storage/scope.ts';
-import { readSetting } from '../storage/settings.ts';
-import { firstOf, handoversIn, lastSeenPlace } from './handover.ts';
+import { firstOf, handoversIn } from './handover.ts';
+import { lastSeen } from './last-seen.ts';
 import { DESCRIPTION } from './pinned-committee.ts';
 
 /** How long each old machine may take to respond. */
@@ -33,7 +33,7 @@ export function successionIn(description: Json, pinned: Committee, shown: Commit
   if (handover === undefined || handover.approvals.length > 0) {
     return null;
   }
-  const [lastBlock, seen] = [Number(handover.sequence), Number(readSetting(lastSeenPlace(toHex(pinned.cluster))))];
+  const [lastBlock, seen] = [Number(handover.sequence), lastSeen(toHex(pinned.cluster))];
   return { lastBlock, timeMs: Number(handover.timeUs / 1_000n), seenBlock: seen > lastBlock ? seen : null };
 }
 
