@@ -37,6 +37,9 @@ pub(crate) fn a_member_loses_its_disk_twice(trust: Mode, replicas: usize, lost: 
     // The cluster now commits only if the restored member votes.
     epochs.kill(WITNESS, FOR_GOOD_US);
     commit(&mut epochs, 10)?;
+    let world = epochs.present();
+    let kind = world.begin_backup(lost).and_then(|capture| world.restore_backup(&capture));
+    require(&epochs, kind.is_some(), "a backup in the new epoch can be restored")?;
     epochs.kill(WITNESS, 0);
     epochs.kill(restored, FOR_GOOD_US);
     epochs.restore(restored);
