@@ -63,25 +63,33 @@ impl Friends {
     /// Gathers the four hosts, each with its own options.
     pub(super) fn gather_idle(internet: Internet, options: [&str; 4]) -> Self {
         let mut friends = Self { internet, ids: BTreeMap::new() };
-        let commands: Vec<String> =
-            NAMES.iter().zip(options).map(|(name, more)| format!("gather --name {name} {more}")).collect();
-        let mut codes = Vec::new();
-        for (name, command) in NAMES.iter().zip(&commands) {
-            let printed = friends.json(name, &format!("{command} --print-code")).unwrap();
-            codes.push(printed["code"].as_str().unwrap().to_owned());
-        }
+        let commands =
+            NAMES.iter().zip(options).map(|(name, more)| (*name, format!("gather --name {name} {more}")));
+        let commands: Vec<_> = commands.collect();
+        let codes: Vec<_> = commands.iter().map(|(name, command)| friends.code(name, command)).collect();
+        friends.meet(&commands, &codes);
+        friends
+    }
+
+    /// Returns a machine's code. `gather` is the command that creates its keys if it has none.
+    pub(super) fn code(&mut self, name: &str, gather: &str) -> String {
+        self.json(name, &format!("{gather} --print-code")).unwrap()["code"].as_str().unwrap().into()
+    }
+
+    /// Runs the first host's command, and then the others' with its token, until all are members.
+    pub(super) fn meet(&mut self, commands: &[(&'static str, String)], codes: &[String]) {
         let (expect, mut token) = (format!("--expect {} --output json", codes.join(",")), String::new());
-        for (name, command) in NAMES.iter().zip(&commands) {
-            friends.start(name, &format!("{command} {expect} {token}"));
+        for (name, command) in commands {
+            self.internet.run(name, ": >.background-output");
+            self.start(name, &format!("{command} {expect} {token}"));
             if token.is_empty() {
-                let invited = timed("the founder has a token", || friends.event(name, "invited"));
+                let invited = timed("the founder has a token", || self.event(name, "invited"));
                 token = invited["token"].as_str().unwrap().into();
             }
         }
-        friends.ids = timed("all four have joined", || {
-            NAMES.iter().map(|name| Some((*name, friends.event(name, "joined")?["id"].as_u64()?))).collect()
+        self.ids = timed("all four have joined", || {
+            NAMES.iter().map(|name| Some((*name, self.event(name, "joined")?["id"].as_u64()?))).collect()
         });
-        friends
     }
 
     /// Starts a replica with these arguments. The shell variable `replica` holds its process ID.
@@ -99,7 +107,7 @@ impl Friends {
         self.internet.run(name, "kill -KILL $replica; wait $replica; true");
     }
 
-    fn event(&mut self, name: &str, kind: &str) -> Option<Value> {
+    pub(super) fn event(&mut self, name: &str, kind: &str) -> Option<Value> {
         self.internet.run(name, "kill -0 $replica");
         let output = self.internet.host(name).background_output();
         output
@@ -208,7 +216,7 @@ impl Friends {
     }
 
     /// Stops the load, and checks that all replicas agree and have lost no acknowledged message.
-    pub(super) fn finish(mut self) {
+    pub(super) fn finish(&mut self) {
         self.internet.run(WRITER, &format!("touch {STOP}\nwait $writer\nwait $load"));
         self.until_states_are_equal();
         let history = self.json(WRITER, "chat history lobby --limit 100000").unwrap();

@@ -1,9 +1,11 @@
 //! Real replicas behind simulated home routers. CI runs two networks, and `cargo xtask nat` all.
 
 mod friends;
+mod idle;
 mod internet;
 mod liar;
 mod load;
+mod recovery;
 mod roles;
 mod speed;
 
@@ -36,15 +38,17 @@ fn gather_with_one_relay(mut internet: Internet) -> Friends {
 }
 
 #[test]
-fn four_homes_connect_directly_even_through_double_nat_and_survive_a_dead_or_lying_founder() {
+fn four_homes_connect_directly_even_through_double_nat_and_survive_a_liar_and_lost_machines() {
     let Some(mut internet) = internet(&[]) else { return };
     internet.add_router("provider", INTERNET, Nat::Carrier);
     for name in NAMES {
         internet.add_home(name, if name == "cy" { "provider" } else { INTERNET }, Nat::Home);
     }
+    internet.add_home(recovery::GUEST, INTERNET, Nat::Home);
     let mut friends = gather_with_one_relay(internet);
     friends.until_paths("direct", &ALL_PAIRS);
     friends.send_and_fetch_a_file();
+    recovery::back_up_under_load(&mut friends);
     friends.kill("ada");
     friends.until_messages_commit();
     friends.start_lying_founder();
@@ -53,6 +57,7 @@ fn four_homes_connect_directly_even_through_double_nat_and_survive_a_dead_or_lyi
     friends.kill("ada");
     friends.start("ada", "start");
     friends.finish();
+    recovery::lose_machines(&mut friends);
 }
 
 /// Four replicas whose pairs all depend on the relay `first`, although `second` works too.
