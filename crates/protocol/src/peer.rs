@@ -98,6 +98,10 @@ impl Replica {
         let was_up = core::mem::replace(&mut state.up, up);
         // T9: the next connection may lead to an older program.
         state.pace = Pace::Normal;
+        if was_up {
+            // M13: a new connection can replace the previous one without a report that it closed.
+            self.engine.forget_approval(peer);
+        }
         if up {
             state.down_since = None;
             self.remind(peer);
@@ -108,7 +112,6 @@ impl Replica {
             self.show_evidence(peer);
         } else if was_up {
             state.down_since = Some(now);
-            self.engine.forget_approval(peer);
         }
         let linked = self.peers.iter().filter(|peer| peer.up).count();
         if core::mem::replace(&mut self.linked, linked) == 0 {

@@ -105,16 +105,16 @@ impl Replica {
         if entry.invalid {
             return self.on_invalid_block(id);
         }
-        if entry.block.is_none() {
-            return;
-        }
+        let Some(block) = &entry.block else { return };
         let header = &entry.header.body;
         // B2: do not write unneeded blocks from other views. A lying leader could otherwise make
         // this replica write a maximum-size block for every slot.
         let is_wanted = header.view == self.current.view
             || header.leader == self.config.me
             || self.catch_up.is_needed(&id);
-        if is_wanted {
+        // M14: a block of an unapproved version is written only once it is certified. A lying leader
+        // could otherwise make the log unreadable for older programs.
+        if is_wanted && self.engine.allows(block) {
             // D6: write the block now, so that the flush before COMMIT is small.
             self.write_block(id);
         }

@@ -96,6 +96,18 @@ fn a_replica_can_go_back_to_an_older_program_before_the_switch() {
 
 /// M13
 #[test]
+fn an_approval_is_forgotten_when_a_new_connection_replaces_the_previous_one() {
+    let mut world = mixed_cluster(Plan::quiet(1, 4), &[2, 3]);
+    send_approval(&mut world, 2, 2, 0);
+    world.feed(id(0), Event::Link { peer: id(2), up: true });
+    send_approval(&mut world, 3, 3, 0);
+    assert_eq!(versions(&world), [V1; 4]);
+    send_approval(&mut world, 2, 2, 0);
+    assert_eq!(versions(&world)[0], V2);
+}
+
+/// M13
+#[test]
 fn an_approval_counts_once_and_one_receiver_of_the_last_approval_is_enough() {
     let mut world = mixed_cluster(Plan::quiet(1, 4), &[3]);
     (0..3).for_each(|_| send_approval(&mut world, 2, 2, 0));

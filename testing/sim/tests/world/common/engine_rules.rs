@@ -4,6 +4,7 @@ use super::{SECOND, crash, restart, status};
 use outvote_replica::Record;
 use outvote_sim::disk::Disk;
 use outvote_sim::{Plan, World};
+use outvote_types::batch_digest::version_of_block;
 use outvote_types::{BoundedVec, EngineCertificate, EngineRules, Signature};
 
 /// Starts a cluster with an idle client. The `older` replicas know only version 1.
@@ -20,7 +21,8 @@ pub fn mixed_cluster(mut plan: Plan, older: &[usize]) -> World {
 }
 
 /// Replica 3 runs an older program. Replica 1 has forged a certificate, and proposes blocks of
-/// version 2. Returns a failure unless the older replica executes the client's request.
+/// version 2. Returns a failure unless the older replica executes the client's request, and an
+/// honest replica's log stays readable for older programs.
 pub fn a_leader_that_switches_unapproved() -> Option<String> {
     let mut world = World::prepared(Plan::quiet(1, 4), |machine| {
         if machine.id.index() != 3 {
@@ -47,5 +49,12 @@ pub fn a_leader_that_switches_unapproved() -> Option<String> {
     }
     world.run_for(3 * SECOND);
     let is_cut_off = status(&world, 3).executed < status(&world, 2).executed;
-    is_cut_off.then(|| "the older replica is cut off".into())
+    if is_cut_off {
+        return Some("the older replica is cut off".into());
+    }
+    let is_unreadable = world.machines[2].disk.records().iter().any(|record| match record {
+        Record::Block(block) => version_of_block(block) == EngineRules::V2,
+        _ => false,
+    });
+    is_unreadable.then(|| "an honest replica cannot go back to an older program".into())
 }
