@@ -105,21 +105,19 @@ impl Driver {
         let (mut new_commands, mut new_events) =
             (Vec::with_capacity(MAX_INPUTS_PER_ITERATION), Vec::with_capacity(MAX_INPUTS_PER_ITERATION));
         let mut timer = pin!(tokio::time::sleep(MAX_SLEEP));
-        let (mut iteration_at, mut is_full) = (self.started, false);
+        let mut pause_until = self.started;
         loop {
-            // Pause to batch requests, unless the previous iteration was full. The command channel
-            // is unbounded, so the driver must not pause while it has a backlog.
-            if self.outcome_waiters.len() >= COALESCE_THRESHOLD && !is_full {
-                tokio::time::sleep_until(iteration_at + COALESCE_INTERVAL).await;
-            }
-            let due = self.wake_at();
+            // Leave commands in their channel for a moment, to batch requests. Replies never wait.
+            let is_paused =
+                self.outcome_waiters.len() >= COALESCE_THRESHOLD && tokio::time::Instant::now() < pause_until;
+            let due = if is_paused { self.wake_at().min(pause_until) } else { self.wake_at() };
             // Reset the timer only if it has fired or must fire earlier. An occasional spurious
             // wakeup is cheaper than a reset per request, which can wake the timer thread.
             if due < timer.deadline() || timer.is_elapsed() {
                 timer.as_mut().reset(due);
             }
             tokio::select! {
-                count = commands.recv_many(&mut new_commands, MAX_INPUTS_PER_ITERATION) => {
+                count = commands.recv_many(&mut new_commands, MAX_INPUTS_PER_ITERATION), if !is_paused => {
                     if count == 0 {
                         return;
                     }
@@ -133,9 +131,9 @@ impl Driver {
                 // together. Yield so that they can do so, and their requests can share one message.
                 tokio::task::yield_now().await;
             }
-            // Drain both channels, whichever ended the wait. Otherwise `select!`'s random choice
-            // could postpone one of them by a batching pause each time.
-            while new_commands.len() < MAX_INPUTS_PER_ITERATION
+            // Drain both channels, whichever ended the wait, so that their work shares messages.
+            while !is_paused
+                && new_commands.len() < MAX_INPUTS_PER_ITERATION
                 && let Ok(command) = commands.try_recv()
             {
                 new_commands.push(command);
@@ -145,8 +143,10 @@ impl Driver {
             {
                 new_events.push(event);
             }
-            is_full = new_commands.len().max(new_events.len()) >= MAX_INPUTS_PER_ITERATION;
-            iteration_at = tokio::time::Instant::now();
+            // The command channel is unbounded, so a backlog must not cause a pause.
+            if (1..MAX_INPUTS_PER_ITERATION).contains(&new_commands.len()) {
+                pause_until = tokio::time::Instant::now() + COALESCE_INTERVAL;
+            }
             let now = self.now();
             self.discovery.on_iteration(now, self.is_waiting());
             for command in new_commands.drain(..) {
