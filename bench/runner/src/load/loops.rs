@@ -46,6 +46,13 @@ pub async fn run<Request, Error>(
 where
     Request: Future<Output = Result<(), Error>>,
 {
+    if in_flight == 1 {
+        // A set of futures would cost an allocation and a second wake-up for each request.
+        while let Some(intended) = schedule.next().await {
+            begin(intended).await?;
+        }
+        return Ok(());
+    }
     let mut requests = FuturesUnordered::new();
     let mut is_over = false;
     while !(is_over && requests.is_empty()) {
