@@ -2,7 +2,7 @@
 
 use crate::output::WriteId;
 use alloc::vec::Vec;
-use outvote_types::{Digest, FromLedger, Message, ReplicaId, Request, SignedChange, Verified};
+use outvote_types::{Digest, FromLedger, Instant, Message, ReplicaId, Request, SignedChange, Verified};
 
 /// An event for the replica. The caller supplies the monotonic and wall-clock time with each one.
 #[derive(Clone, Debug)]
@@ -19,6 +19,8 @@ pub enum Input {
     /// Requests that arrived together from this replica's clients. All are added before the leader
     /// proposes.
     Requests(Vec<Verified<Request>>),
+    /// Like `Requests`, but each comes with the earlier time at which it arrived (P16).
+    HeldRequests(Vec<(Instant, Verified<Request>)>),
     /// A request that this replica has signed, so that a block is made for a due timer of the
     /// application (E15).
     OwnRequest(Request),

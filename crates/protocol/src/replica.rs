@@ -91,6 +91,11 @@ impl Replica {
             Input::Requests(requests) => {
                 requests.into_iter().for_each(|request| self.on_request(request.into_inner()));
             }
+            Input::HeldRequests(requests) => {
+                for (since, request) in requests {
+                    self.on_held_request(since, request.into_inner());
+                }
+            }
             Input::OwnRequest(request) => self.on_own_request(request),
             Input::InvalidBatch { digest } => self.on_invalid_batch(digest),
             Input::Change(control) => self.on_change(control.as_deref()),

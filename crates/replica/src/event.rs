@@ -2,7 +2,7 @@
 
 use crate::frame::SharedFrame;
 use outvote_protocol::WriteId;
-use outvote_types::{FromLedger, Message, ReplicaId, Request, SignedChange, Verified, decode};
+use outvote_types::{FromLedger, Instant, Message, ReplicaId, Request, SignedChange, Verified, decode};
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -29,6 +29,8 @@ pub enum Event {
     },
     /// Requests that arrived together from this replica's clients, verified by `outvote-crypto`.
     Requests(Vec<Verified<Request>>),
+    /// Like `Requests`, but each comes with the earlier time at which it arrived (P16).
+    HeldRequests(Vec<(Instant, Verified<Request>)>),
     /// The fully signed membership change that may now be proposed, or `None` if none is pending
     /// any more. The leader has been sent the change, and is suspected if it delays it (H7).
     Change(Option<Verified<SignedChange>>),

@@ -142,6 +142,10 @@ impl Replica {
                 requests.iter().for_each(|request| self.intake.remember(request));
                 self.feed(at, Input::Requests(requests), &mut actions);
             }
+            Event::HeldRequests(requests) => {
+                requests.iter().for_each(|(_, request)| self.intake.remember(request));
+                self.feed(at, Input::HeldRequests(requests), &mut actions);
+            }
             Event::Change(control) => self.feed(at, Input::Change(control), &mut actions),
             Event::Checked { job, verdicts } => match self.intake.checked(job, verdicts) {
                 Some(from) => self.drain(at, from, &mut actions),
@@ -225,6 +229,12 @@ impl Replica {
     #[must_use]
     pub fn is_quiet(&self) -> bool {
         self.rules.is_quiet()
+    }
+
+    /// Returns how long the caller may hold back a client's request, in microseconds (P16).
+    #[must_use]
+    pub fn request_hold_us(&self) -> u64 {
+        self.rules.request_hold_us()
     }
 
     /// Iterates over the peers' latest STATUS messages in replica order. They are unproven hints

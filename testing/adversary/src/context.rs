@@ -124,6 +124,10 @@ pub(crate) fn filter_requests(event: Event, mut hears: impl FnMut(&Request) -> b
             requests.retain(|request| hears(request));
             (!requests.is_empty()).then_some(Event::Requests(requests))
         }
+        (Event::HeldRequests(mut requests), _) => {
+            requests.retain(|(_, request)| hears(request));
+            (!requests.is_empty()).then_some(Event::HeldRequests(requests))
+        }
         (Event::Frame { from, .. } | Event::Shared { from, .. }, Some(Message::Relay(requests))) => {
             let mut requests = requests.into_inner();
             requests.retain(hears);

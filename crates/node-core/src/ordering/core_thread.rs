@@ -12,7 +12,7 @@ use super::operator_log;
 use super::reachability::Reachability;
 use crate::execution::{ExecutionJob, FetchQueues, PeerFetch};
 use crate::process::{Clock, DemoBehaviour, DiskWatch, NodeError, RetentionHold, Workers};
-use crate::serving::{GatewayJob, GatewaySender, Recorder};
+use crate::serving::{CopyPolicy, GatewayJob, GatewaySender, Recorder};
 use outvote_crypto::Scheme;
 use outvote_ledger::Input;
 use outvote_replica::{Action, Config, Event, Note, Recipients, Recovered, Replica, Tunables};
@@ -50,6 +50,7 @@ pub struct CoreOutputs {
     pub core: CoreSender,
     pub epoch: UnboundedSender<EpochEvent>,
     pub retention: Arc<RetentionHold>,
+    pub copy_policy: Arc<CopyPolicy>,
 }
 
 impl CoreOutputs {
@@ -57,6 +58,10 @@ impl CoreOutputs {
         if let ToLedger::Stable { certificate, retain_from } = &mut message {
             *retain_from = self.retention.on_stable(*retain_from);
             drop(self.epoch.send(EpochEvent::Stable(certificate.clone())));
+        }
+        if let ToLedger::Ordered(ordered) = &message {
+            let requests = ordered.block.batches.iter().flat_map(|batch| batch.requests.iter());
+            self.copy_policy.note_committed(std::time::Instant::now(), requests);
         }
         match message {
             // B3: peers' block requests go to the answer thread, so that they and block execution
@@ -248,6 +253,10 @@ impl CoreThread {
             self.yield_now().await;
         }
         self.process_peer_frames(inbox);
+        if !round.held.is_empty() {
+            let held = round.held.drain(..).map(|(since, request)| (self.clock.time_of(since), request));
+            self.step(Event::HeldRequests(held.collect()));
+        }
         if !round.requests.is_empty() {
             self.yield_now().await;
             // Submit the requests together, so that they share one proposal and one pass through
@@ -267,6 +276,7 @@ impl CoreThread {
         if !self.sinks.has_urgent {
             self.replica.sign_ahead();
         }
+        self.sinks.copy_policy.set_hold_us(self.replica.request_hold_us());
         // All queued frames are transmitted before the next round starts.
         self.sinks.has_urgent = false;
     }

@@ -8,6 +8,7 @@ use outvote_replica::Event;
 use outvote_transport::FramePermit;
 use outvote_types::{ReplicaId, Request, Verified};
 use std::collections::VecDeque;
+use std::time::Instant;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 
@@ -52,6 +53,7 @@ impl CoreEvent {
 /// processed.
 struct RequestChunk {
     requests: VecDeque<Verified<Request>>,
+    held_since: Option<Instant>,
     room: Box<dyn Send>,
 }
 
@@ -72,9 +74,9 @@ impl CoreSender {
 
 impl Orderer for CoreSender {
     /// The budget in `room` is released after the round that processes the last of the requests.
-    fn submit(&self, requests: Vec<Verified<Request>>, room: Box<dyn Send>) {
+    fn submit(&self, requests: Vec<Verified<Request>>, held_since: Option<Instant>, room: Box<dyn Send>) {
         // Sending fails only if the core has stopped.
-        let _ = self.portions.send(RequestChunk { requests: requests.into(), room });
+        let _ = self.portions.send(RequestChunk { requests: requests.into(), held_since, room });
     }
 
     fn behave(&self, behaviour: String, answer: BehaviourCallback) {
@@ -98,6 +100,8 @@ pub struct Inbox {
 pub(crate) struct Round {
     pub(crate) events: Vec<CoreEvent>,
     pub(crate) requests: Vec<Verified<Request>>,
+    /// P16: the requests that were held back, with the times of their arrival.
+    pub(crate) held: Vec<(Instant, Verified<Request>)>,
     /// The budgets of the portions that this round completes.
     pub(crate) done: Vec<Box<dyn Send>>,
 }
@@ -144,13 +148,17 @@ impl Inbox {
     }
 
     fn portion(&mut self, round: &mut Round) {
-        while round.requests.len() < REQUESTS_PER_ROUND {
+        while round.requests.len() + round.held.len() < REQUESTS_PER_ROUND {
             let Some(mut portion) = self.current_chunk.take().or_else(|| self.portions.try_recv().ok())
             else {
                 return;
             };
-            let left = REQUESTS_PER_ROUND - round.requests.len();
-            round.requests.extend(portion.requests.drain(..left.min(portion.requests.len())));
+            let left = REQUESTS_PER_ROUND - round.requests.len() - round.held.len();
+            let taken = portion.requests.drain(..left.min(portion.requests.len()));
+            match portion.held_since {
+                Some(since) => round.held.extend(taken.map(|request| (since, request))),
+                None => round.requests.extend(taken),
+            }
             if portion.requests.is_empty() {
                 round.done.push(portion.room);
             } else {

@@ -17,7 +17,12 @@ impl Clock {
 
     /// Returns the monotonic time in microseconds since `start`.
     pub fn now(&self) -> Instant {
-        Instant(u64::try_from(self.origin.elapsed().as_micros()).unwrap_or(u64::MAX))
+        self.time_of(std::time::Instant::now())
+    }
+
+    /// Converts an instant to microseconds since `start`.
+    pub(crate) fn time_of(&self, at: std::time::Instant) -> Instant {
+        Instant(u64::try_from(at.saturating_duration_since(self.origin).as_micros()).unwrap_or(u64::MAX))
     }
 
     /// Returns the wall-clock time in microseconds since the Unix epoch, or 0 if the clock is set

@@ -29,10 +29,10 @@ pub use blobs::{BlobService, BlobWorkers, PIECE_BYTES, Pacer, Piece, PieceError}
 use directory::directory_report;
 pub use executed_blocks::ExecutedSender;
 pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult};
-pub use gateway::QueueLatency;
 pub use gateway::{
     ClientPorts, ConnectionContext, GatewayJob, GatewaySender, LookupJob, SubscriberGuard, accept, answerers,
 };
+pub use gateway::{CopyPolicy, QueueLatency};
 pub use handle::NodeHandle;
 pub use members::poll_members;
 pub use membership::joining;

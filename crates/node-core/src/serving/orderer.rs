@@ -3,12 +3,13 @@
 
 use crate::process::BehaviourCallback;
 use outvote_types::{Request, Verified};
+use std::time::Instant;
 
 /// Accepts clients' requests for ordering. Its methods never block.
 pub trait Orderer: Send + Sync {
     /// Submits verified requests. The memory budget `room` is released once they have been
-    /// processed.
-    fn submit(&self, requests: Vec<Verified<Request>>, room: Box<dyn Send>);
+    /// processed. `held_since` is the time of their arrival, if they were held back (P16).
+    fn submit(&self, requests: Vec<Verified<Request>>, held_since: Option<Instant>, room: Box<dyn Send>);
 
     /// Switches the replica's behaviour (demo clusters only).
     fn behave(&self, behaviour: String, answer: BehaviourCallback);

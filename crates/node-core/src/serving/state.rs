@@ -6,7 +6,7 @@ use super::gateway::{
     SessionOwners, SubscriberCount,
 };
 use super::push::PushChannels;
-use super::{Attester, Recorder, SharedMembership};
+use super::{Attester, CopyPolicy, Recorder, SharedMembership};
 use crate::execution::Watches;
 use crate::process::{
     Activity, CommandMonitor, ExecutionReport, FormerEvidence, Identities, Identity, PastEvidence,
@@ -55,6 +55,7 @@ pub struct ServingState {
     pub(crate) next_connection: AtomicU64,
     pub status: Arc<SharedStatus>,
     pub policy: Arc<ReplyPolicy>,
+    pub copy_policy: Arc<CopyPolicy>,
     pub activity: Arc<Activity>,
     /// The recently executed requests.
     pub(crate) recent_requests: RecentRequests,
@@ -98,6 +99,7 @@ impl ServingState {
             next_connection: AtomicU64::new(1),
             status: Arc::new(SharedStatus::new(identity)),
             policy: Arc::default(),
+            copy_policy: Arc::default(),
             activity: Arc::default(),
             recent_requests: RecentRequests::default(),
             newcomers: Newcomers::default(),

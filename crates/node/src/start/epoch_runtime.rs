@@ -287,6 +287,7 @@ impl NodeResources {
             core: ports.core.clone(),
             epoch,
             retention: Arc::clone(&self.state.retention),
+            copy_policy: Arc::clone(&self.state.copy_policy),
         };
         let report = CoreReport {
             identity: Arc::clone(self.state.identity()),

@@ -27,6 +27,7 @@ mod crowds;
 mod fetch_scheduling;
 mod gateway_pieces;
 mod guard;
+mod held_copies;
 mod http;
 mod https;
 mod leading;

@@ -50,6 +50,17 @@ impl Replica {
         self.refusals.end(&session, nonce);
     }
 
+    /// P16: handles a request that arrived at `since`. Its time for relaying counts from then, so
+    /// that holding it gives a slow leader no extra time.
+    pub(crate) fn on_held_request(&mut self, since: Instant, request: Request) {
+        let (session, nonce, now) = (request.body.session, request.body.nonce, self.now);
+        self.on_request(request);
+        let lowest = &mut self.pool.lowest;
+        if lowest.pop_back_if(|entry| *entry == (now, session, nonce)).is_some() {
+            lowest.insert(lowest.partition_point(|entry| entry.0 <= since), (since, session, nonce));
+        }
+    }
+
     /// P13: returns deferred requests to the pool, as if their client had resent them. They were
     /// verified with the block that first contained them. They displace no other request, and are
     /// dropped if the pool is full, because the client still resends them (R4).

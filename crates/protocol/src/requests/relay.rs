@@ -91,6 +91,14 @@ impl Replica {
         allowance_us.map_or_else(|| self.view_timeout_us(), |us| us.min(self.view_timeout_us()))
     }
 
+    /// P16: returns how long the caller may hold back a client's request, in microseconds. This is
+    /// 0 unless the replica is a follower that would only wait for the leader's proposal.
+    #[must_use]
+    pub fn request_hold_us(&self) -> u64 {
+        let is_following = !self.is_leader() && self.is_open() && !self.is_quiet() && !self.is_closing();
+        if is_following { self.relay_timeout_us() } else { 0 }
+    }
+
     pub(crate) fn relay_on_time(&mut self) {
         if self.is_leader() {
             // The leader relays nothing. The queue is rebuilt in the next view.

@@ -78,6 +78,25 @@ fn a_follower_relays_to_the_leader() {
     assert_eq!(cluster.all_suspicions(), Vec::<Suspicion>::new());
 }
 
+// P16, P1: holding a request gives the leader no extra time, even behind a newer request.
+#[test]
+fn a_held_request_is_relayed_as_early_as_any_other() {
+    let mut cluster = Cluster::started(4);
+    cluster.run_ms(900);
+    let relays = |cluster: &Cluster| cluster.count_sent(2, |message| matches!(message, Message::Relay(_)));
+    assert_eq!(cluster.replica(0).request_hold_us(), 0, "the leader holds nothing");
+    let hold_us = cluster.replica(2).request_hold_us();
+    cluster.request(2, request(8, 1, b"newer"));
+    assert_eq!(relays(&cluster), 0);
+    let since = outvote_types::Instant(cluster.now - hold_us);
+    let held = outvote_crypto::Checker::own_request(request(9, 1, b"held"));
+    cluster.input(2, Input::HeldRequests(vec![(since, held)]));
+    assert_eq!(relays(&cluster), 1);
+    cluster.run_ms(900);
+    assert_eq!(cluster.ordered(2), vec![(9, 1), (8, 1)]);
+    assert_eq!(cluster.all_suspicions(), vec![]);
+}
+
 // V2, P2: a leader that proposes other requests but not this one is replaced, and the request is
 // ordered.
 // Faults: F-L05

@@ -2,6 +2,7 @@
 
 use super::callers::Callers;
 use super::client_queue::{QueueReceiver, QueuedFrame, queue};
+use super::incoming::{ClientReader, Incoming};
 use super::inline_verify::InlineVerify;
 use super::lookups::{LookupJob, LookupRequest, LookupSender};
 use super::queries::{QueryCollector, SIGNING_COST};
@@ -156,11 +157,12 @@ async fn write(id: ConnectionId, writer: &mut FrameWriter, mut drain: QueueRecei
     writer.close().await;
 }
 
-async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<ConnectionContext>) {
+async fn read(id: ConnectionId, reader: FrameReader, context: &Arc<ConnectionContext>) {
     let turns = Arc::new(Semaphore::new(QUERIES_PER_CONNECTION_MAX));
     let mut pace = TokenBucket::new(context.signatures_per_second, BURST, Instant::now());
     let (mut submitter, mut callers) = (Submitter::of(id, context), Callers::of(id, context));
     let fault = submitter.fault();
+    let mut reader = ClientReader::new(id, reader, context, submitter.resend_credit());
     let (mut wait, mut listening, mut asking) = (None, None, QueryCollector::new(id, context));
     loop {
         if wait.is_some() || !reader.has_next() {
@@ -177,10 +179,17 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
             frame = next => frame,
             () = fault.notified() => return tokio::time::sleep(BAD_SIGNATURE_PAUSE).await,
         };
-        let Ok(Some(frame)) = frame else { return };
+        let (frame, held_since) = match frame {
+            Incoming::Message(frame, held_since) => (frame, held_since),
+            Incoming::Held => {
+                wait = pace.charge(Instant::now(), 1);
+                continue;
+            }
+            Incoming::Closed => return,
+        };
         if ToReplica::is_submit(&frame) {
             asking.hand_over();
-            let Ok(next) = submitter.ingest(frame, &mut pace).await else { return };
+            let Ok(next) = submitter.ingest(frame, held_since, &mut pace).await else { return };
             wait = next;
             continue;
         }

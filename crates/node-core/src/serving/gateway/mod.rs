@@ -11,6 +11,8 @@ mod client_queue;
 mod connection;
 mod connections;
 mod fresh_nonces;
+mod held_copies;
+mod incoming;
 mod inline_verify;
 mod lookups;
 mod new_block_signal;
@@ -36,6 +38,7 @@ mod throttle;
 
 pub(crate) use connection::BAD_SIGNATURE_PAUSE;
 pub use connection::{ClientPorts, ConnectionContext, accept};
+pub use held_copies::CopyPolicy;
 pub use lookups::LookupJob;
 pub(crate) use lookups::LookupSender;
 pub(crate) use lookups::Lookups;

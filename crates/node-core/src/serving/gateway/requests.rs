@@ -55,6 +55,10 @@ impl<'a> Submitter<'a> {
         Arc::clone(&self.fault)
     }
 
+    pub(super) fn resend_credit(&self) -> ResendCredit {
+        self.outcomes.repeats.resend_credit().clone()
+    }
+
     /// Looks up a request's outcome for the client. Returns how long to pause reading, if at all.
     pub(super) fn ask(&mut self, now: Instant, session: PublicKey, nonce: Nonce) -> Option<Duration> {
         self.outcomes.send_known_outcomes(now, vec![(session, nonce)], Repeated { executed: 0, others: 1 })
@@ -64,6 +68,7 @@ impl<'a> Submitter<'a> {
     pub(super) async fn ingest(
         &mut self,
         frame: Vec<u8>,
+        held_since: Option<Instant>,
         pace: &mut TokenBucket,
     ) -> Result<Option<Duration>, CloseConnection> {
         let (context, bytes) = (self.outcomes.context, frame.len());
@@ -103,7 +108,7 @@ impl<'a> Submitter<'a> {
         let held = self.outcomes.repeats.places(in_line, others, held, again).await.ok_or(CloseConnection)?;
         // P9: verify a few signatures first, and the rest only if those are valid.
         let first = self.credit.verify_first(&pending.checks, &context.workers).await;
-        self.submit(names, pending, first, (place, held));
+        self.submit(names, pending, first, (place, held), held_since);
         Ok(wait)
     }
 
@@ -134,6 +139,7 @@ impl<'a> Submitter<'a> {
         pending: PendingRequests,
         first: FirstStage,
         held: Reservations,
+        held_since: Option<Instant>,
     ) {
         let context = Arc::clone(self.outcomes.context);
         let (pending, known, judged) = match first {
@@ -164,7 +170,8 @@ impl<'a> Submitter<'a> {
             judged,
             turns: self.outcomes.turns.clone(),
             fault: self.fault(),
-            resend_credit: self.outcomes.repeats.resend_credit().clone(),
+            resend_credit: self.resend_credit(),
+            held_since,
         };
         if is_inline {
             submission.finish(context.checker.judge(&rest));
@@ -248,12 +255,26 @@ struct Submission {
     fault: Arc<Notify>,
     /// The connection's resend allowance, which valid signatures increase.
     resend_credit: ResendCredit,
+    /// P16: when the message arrived, if it was held.
+    held_since: Option<Instant>,
 }
 
 impl Submission {
     /// Takes the results for the remaining signatures, and passes the valid requests to the core.
     fn finish(self, found: Vec<bool>) {
-        let Self { id, context, names, pending, known, judged, timed, turns, fault, resend_credit } = self;
+        let Self {
+            id,
+            context,
+            names,
+            pending,
+            known,
+            judged,
+            timed,
+            turns,
+            fault,
+            resend_credit,
+            held_since,
+        } = self;
         let (ports, state) = (&context.ports, &context.state);
         if let Some(judged) = judged.filter(|_| found.iter().all(|verdict| *verdict)) {
             judged.mark_valid();
@@ -300,6 +321,6 @@ impl Submission {
         }
         let submitted = good.iter().map(|request| (request.body.session, request.body.nonce));
         context.state.session_owners.note(id, submitted);
-        ports.orderer.submit(good, Box::new(timed));
+        ports.orderer.submit(good, held_since, Box::new(timed));
     }
 }

@@ -1,0 +1,205 @@
+//! Lets a follower skip its copy of a request that the leader orders anyway (P16).
+//!
+//! The copy exists only in case the leader ignores the request. The follower therefore holds the
+//! message undecoded, and drops it once its requests are committed. Otherwise it releases the
+//! message in time for relaying, and handles it like any other.
+//!
+//! A copy is recognised by its signature. A message with the signature of a committed request is
+//! either that request or a forgery, so dropping it loses nothing. Held messages never leave their
+//! connection, and so cannot displace another connection's requests.
+
+use outvote_types::{Nonce, PublicKey, Request};
+use outvote_util::bounds::{Budget, RecentMap, Reservation};
+use std::collections::VecDeque;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+/// The longest hold. It bounds the delay that holding can add to a change of leader.
+const HOLD_MAX: Duration = Duration::from_millis(100);
+/// The maximum bytes that all connections hold. At this limit, messages are handled at once.
+const HELD_BYTES_MAX: usize = 8 << 20;
+/// The memory overhead of one held message.
+const MESSAGE_OVERHEAD_BYTES: usize = 128;
+/// The minimum number of committed requests remembered.
+const REMEMBERED: usize = 3_072;
+/// A connection's first messages are never held, so that a forger is found at once (P9).
+const UNHELD_MESSAGES: u32 = 32;
+/// How long a connection holds nothing after a release. A released request may be verified twice,
+/// so holding would only add work while the cluster is slow.
+const PAUSE: Duration = Duration::from_millis(250);
+/// The limit of the growing pause for connections whose copies cannot be dropped.
+const PAUSE_MAX: Duration = Duration::from_secs(3_600);
+/// The bytes of a `Submit` message before its first request: the kind and the count.
+const PREFIX_BYTES: usize = 5;
+
+type SignatureBytes = [u8; 64];
+
+/// A recently committed request.
+#[derive(Clone, Copy, Debug)]
+struct Committed {
+    session: PublicKey,
+    nonce: Nonce,
+    /// The size of its encoding, which ends with its signature.
+    bytes: usize,
+    /// R14: a connection gets an ordered query's response only if the replica has seen its copy.
+    has_query: bool,
+    at: Instant,
+}
+
+/// What the core tells the connections: how long they may hold a copy, and what is committed.
+#[derive(Debug)]
+pub struct CopyPolicy {
+    hold_us: AtomicU64,
+    committed: Mutex<RecentMap<SignatureBytes, Committed>>,
+    memory: Budget,
+}
+
+impl Default for CopyPolicy {
+    fn default() -> Self {
+        let committed = Mutex::new(RecentMap::new(REMEMBERED));
+        Self { hold_us: AtomicU64::new(0), committed, memory: Budget::new(HELD_BYTES_MAX) }
+    }
+}
+
+impl CopyPolicy {
+    pub(crate) fn set_hold_us(&self, hold_us: u64) {
+        self.hold_us.store(hold_us, Ordering::Relaxed);
+    }
+
+    fn hold(&self) -> Duration {
+        Duration::from_micros(self.hold_us.load(Ordering::Relaxed)).min(HOLD_MAX)
+    }
+
+    fn committed(&self) -> MutexGuard<'_, RecentMap<SignatureBytes, Committed>> {
+        // Entries are added in single steps, so the table is valid even if the mutex is poisoned.
+        self.committed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records the requests of a block that was committed at `at`.
+    pub(crate) fn note_committed<'a>(&self, at: Instant, requests: impl Iterator<Item = &'a Request>) {
+        if self.hold().is_zero() {
+            return;
+        }
+        let mut committed = self.committed();
+        for request in requests {
+            let (session, nonce, bytes) = (request.body.session, request.body.nonce, request.encoded_bytes());
+            let has_query = request.body.operations.iter().any(|operation| operation.query);
+            committed.insert(request.signature.0, Committed { session, nonce, bytes, has_query, at });
+        }
+    }
+
+    /// Returns the committed request with whose signature `bytes` ends.
+    fn last_of(&self, bytes: &[u8]) -> Option<(SignatureBytes, Committed)> {
+        let signature: &SignatureBytes = bytes.last_chunk()?;
+        Some((*signature, *self.committed().get(signature)?))
+    }
+}
+
+struct HeldMessage {
+    bytes: Vec<u8>,
+    /// The length of the part whose requests are not known to be committed.
+    open_bytes: usize,
+    arrived: Instant,
+    due: Instant,
+    _memory: Option<Reservation>,
+}
+
+/// The `Submit` messages that one connection holds, oldest first.
+pub(crate) struct HeldCopies<'a> {
+    policy: &'a CopyPolicy,
+    messages: VecDeque<HeldMessage>,
+    /// True while the held messages are being handed back.
+    is_releasing: bool,
+    unheld_messages: u32,
+    paused_until: Option<Instant>,
+    /// The pause after the next committed copy that cannot be dropped.
+    backoff: Duration,
+}
+
+impl<'a> HeldCopies<'a> {
+    pub(crate) fn new(policy: &'a CopyPolicy) -> Self {
+        let (messages, unheld_messages) = (VecDeque::new(), UNHELD_MESSAGES);
+        Self { policy, messages, is_releasing: false, unheld_messages, paused_until: None, backoff: PAUSE }
+    }
+
+    /// Takes a `Submit` message, or returns it if it must be handled now.
+    pub(crate) fn offer(&mut self, now: Instant, bytes: Vec<u8>) -> Option<Vec<u8>> {
+        let hold = self.policy.hold();
+        let may_hold = !hold.is_zero()
+            && self.unheld_messages == 0
+            && self.paused_until.is_none_or(|until| until <= now)
+            // A request that is already committed was resent, and its client awaits a response.
+            && self.policy.last_of(&bytes).is_none();
+        self.unheld_messages = self.unheld_messages.saturating_sub(1);
+        let cost = bytes.capacity() + MESSAGE_OVERHEAD_BYTES;
+        let memory = may_hold.then(|| self.policy.memory.take(cost)).flatten();
+        if memory.is_none() {
+            if self.messages.is_empty() {
+                return Some(bytes);
+            }
+            // Keep the order of the connection's requests.
+            self.release(now);
+        }
+        let (open_bytes, due) = (bytes.len(), now + hold);
+        self.messages.push_back(HeldMessage { bytes, open_bytes, arrived: now, due, _memory: memory });
+        None
+    }
+
+    /// Makes [`Self::pop`] return all messages that it cannot drop.
+    pub(crate) fn release(&mut self, now: Instant) {
+        self.is_releasing = true;
+        self.paused_until = self.paused_until.max(Some(now + PAUSE));
+    }
+
+    /// Returns when the oldest message must be released, or `None` if no message is held.
+    pub(crate) fn due(&self) -> Option<Instant> {
+        self.messages.front().map(|first| first.due)
+    }
+
+    /// Returns true if [`Self::pop`] would find a committed request.
+    pub(crate) fn has_news(&self) -> bool {
+        self.next_committed().is_some()
+    }
+
+    fn next_committed(&self) -> Option<(SignatureBytes, Committed)> {
+        self.messages.front().and_then(|first| self.policy.last_of(&first.bytes[..first.open_bytes]))
+    }
+
+    /// Drops the committed copies, and returns the next message that must be handled, with the time
+    /// of its arrival. `may_skip` is asked once for each committed request, and returns false if
+    /// its copy has to be verified nevertheless.
+    pub(crate) fn pop(
+        &mut self,
+        now: Instant,
+        mut may_skip: impl FnMut(PublicKey, Nonce) -> bool,
+    ) -> Option<(Vec<u8>, Instant)> {
+        while let Some((signature, request)) = self.next_committed()
+            && let Some(first) = self.messages.front_mut()
+        {
+            if request.at < first.arrived || request.has_query || !may_skip(request.session, request.nonce) {
+                self.paused_until = Some(now + self.backoff);
+                if !std::mem::replace(&mut self.is_releasing, true) {
+                    self.backoff = (self.backoff * 2).min(PAUSE_MAX);
+                }
+                break;
+            }
+            // B3: each committed request excuses one copy, which bounds this loop's total work.
+            self.policy.committed().remove(&signature);
+            first.open_bytes = first.open_bytes.saturating_sub(request.bytes);
+            if first.open_bytes <= PREFIX_BYTES {
+                self.messages.pop_front();
+            }
+        }
+        if self.due().is_some_and(|due| due <= now) {
+            self.release(now);
+        }
+        let released = self.messages.pop_front_if(|_| self.is_releasing);
+        if self.messages.is_empty() {
+            self.is_releasing = false;
+            // B1: free a queue that has grown large.
+            self.messages.shrink_to(UNHELD_MESSAGES as usize);
+        }
+        released.map(|message| (message.bytes, message.arrived))
+    }
+}
