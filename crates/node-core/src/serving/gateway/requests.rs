@@ -3,7 +3,7 @@
 
 use super::connection::ConnectionContext;
 use super::lookups::LookupJob;
-use super::newcomers::NewcomerCredit;
+use super::newcomers::{Demand, NewcomerCredit};
 use super::queue_latency::TimedRequests;
 use super::repeat_limit::{Repeated, Repeats, ResendCredit};
 use super::request_budget::{RequestBudget, RequestReservation};
@@ -74,11 +74,20 @@ impl<'a> Submitter<'a> {
         let (context, bytes) = (self.outcomes.context, frame.len());
         // B1: reserve memory before decoding the message.
         let Some(place) = context.request_room.place(bytes) else { return Ok(Some(FULL_PAUSE)) };
-        let held = context.request_room.room(&self.room, bytes).await.ok_or(CloseConnection)?;
+        let mut held = context.request_room.room(&self.room, bytes).await.ok_or(CloseConnection)?;
         // B4: an undecodable message closes the connection and has no other effect.
-        let Ok(ToReplica::Submit(requests)) = decode(&frame) else { return Err(CloseConnection) };
+        let Ok(ToReplica::Submit(mut requests)) = decode(&frame) else { return Err(CloseConnection) };
+        if let Some(demand) = self.demand(&requests) {
+            // B1: established sessions can use the budget meanwhile. Only the frame is kept, because
+            // `place` does not cover the decoded requests, which can be several times larger.
+            drop((requests, held));
+            let view_timeout = Duration::from_millis(context.state.policy.hint().window_ms.into());
+            context.state.newcomers.wait(view_timeout, demand).await;
+            held = context.request_room.room(&self.room, bytes).await.ok_or(CloseConnection)?;
+            let Ok(ToReplica::Submit(again)) = decode(&frame) else { return Err(CloseConnection) };
+            requests = again;
+        }
         drop(frame);
-        let held = self.await_turn(&requests, bytes, held).await.ok_or(CloseConnection)?;
         context.state.query_senders.note(self.outcomes.id, &requests);
         // E4, P8: requests that were already executed are answered without verifying them again.
         // R16: in a private application they are verified, or a guessed request would be answered.
@@ -112,23 +121,11 @@ impl<'a> Submitter<'a> {
         Ok(wait)
     }
 
-    /// P14: waits if established sessions have priority over these requests. Meanwhile, the memory
-    /// budget `held` for the message's `bytes` bytes is released, so that they can use it.
-    async fn await_turn(
-        &mut self,
-        requests: &[Request],
-        bytes: usize,
-        held: RequestReservation,
-    ) -> Option<RequestReservation> {
+    /// P14: returns the turns to wait for, if established sessions have priority over these requests.
+    fn demand(&mut self, requests: &[Request]) -> Option<Demand> {
         let context = self.outcomes.context;
         let names = requests.iter().map(|request| (request.body.session, request.body.nonce));
-        let demand =
-            context.state.newcomers.schedule().demand(Instant::now(), &mut self.newcomer_credit, names);
-        let Some(demand) = demand else { return Some(held) };
-        drop(held);
-        let view_timeout = Duration::from_millis(context.state.policy.hint().window_ms.into());
-        context.state.newcomers.wait(view_timeout, demand).await;
-        context.request_room.room(&self.room, bytes).await
+        context.state.newcomers.schedule().demand(Instant::now(), &mut self.newcomer_credit, names)
     }
 
     /// Verifies the remaining signatures, inline or on a worker, and submits the valid requests for
