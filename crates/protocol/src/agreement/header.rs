@@ -112,8 +112,8 @@ impl Replica {
         let is_wanted = header.view == self.current.view
             || header.leader == self.config.me
             || self.catch_up.is_needed(&id);
-        // M14: a block of an unapproved version is written only once it is certified. A lying leader
-        // could otherwise make the log unreadable for older programs.
+        // M14: a block of an unapproved version is written only once it is certified. A lying
+        // leader could otherwise make the log unreadable for older programs.
         if is_wanted && self.engine.allows(block) {
             // D6: write the block now, so that the flush before COMMIT is small.
             self.write_block(id);

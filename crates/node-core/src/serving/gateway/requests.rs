@@ -78,8 +78,8 @@ impl<'a> Submitter<'a> {
         // B4: an undecodable message closes the connection and has no other effect.
         let Ok(ToReplica::Submit(mut requests)) = decode(&frame) else { return Err(CloseConnection) };
         if let Some(demand) = self.demand(&requests) {
-            // B1: established sessions can use the budget meanwhile. Only the frame is kept, because
-            // `place` does not cover the decoded requests, which can be several times larger.
+            // B1: established sessions can use the budget meanwhile. Only the frame is kept,
+            // because `place` does not cover the decoded requests, which can be much larger.
             drop((requests, held));
             let view_timeout = Duration::from_millis(context.state.policy.hint().window_ms.into());
             context.state.newcomers.wait(view_timeout, demand).await;
@@ -121,7 +121,7 @@ impl<'a> Submitter<'a> {
         Ok(wait)
     }
 
-    /// P14: returns the turns to wait for, if established sessions have priority over these requests.
+    /// P14: returns the turns to wait for, if established sessions go before these requests.
     fn demand(&mut self, requests: &[Request]) -> Option<Demand> {
         let context = self.outcomes.context;
         let names = requests.iter().map(|request| (request.body.session, request.body.nonce));

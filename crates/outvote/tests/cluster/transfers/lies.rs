@@ -2,9 +2,10 @@
 
 use super::{SIZE, blob_directory, has_copy, start, starting_at};
 use crate::blob_app::{Access, Command, Files, content, reserve, upload};
-use crate::support::until;
+use crate::support::{PATIENCE, until};
 use outvote::blobs::{BlobCertificate, BlobId};
 use outvote::prelude::*;
+use outvote_testkit::until_async;
 use std::time::Duration;
 
 const LIAR: u16 = 1;
@@ -101,8 +102,13 @@ async fn clients_and_peers_leave_a_replica_that_serves_wrong_or_slow_chunks() {
         let (id, _) = post_despite(lie, LIAR, (&cluster, &client), &bytes).await;
         until(lie, || HONEST.iter().all(|replica| has_copy(&cluster, *replica, id, &bytes))).await;
         let told_to_peers = lies_told(&cluster, lie);
-        assert!(download_from_liar(&client, id, Duration::from_secs(2)).await == bytes, "{lie}");
-        until("the liar has lied to the client", || lies_told(&cluster, lie) > told_to_peers).await;
+        // On a busy machine, the client can leave the liar before it has asked for a chunk. Every
+        // download must be right, and one of them must meet the lie.
+        until_async("the liar has lied to the client", 4 * PATIENCE, async || {
+            assert!(download_from_liar(&client, id, Duration::from_secs(2)).await == bytes, "{lie}");
+            (lies_told(&cluster, lie) > told_to_peers).then_some(())
+        })
+        .await;
     }
     cluster.stop().await;
 }
