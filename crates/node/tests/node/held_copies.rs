@@ -4,7 +4,8 @@
 mod source;
 
 use outvote_types::{
-    Blob, BoundedVec, Hashed, Nonce, Operation, PublicKey, Request, RequestBody, Signature, ToReplica, encode,
+    Author, Blob, BoundedVec, Hashed, Nonce, Operation, PublicKey, Request, RequestBody, Signature,
+    ToReplica, encode,
 };
 use source::{CopyPolicy, HeldCopies};
 use std::time::{Duration, Instant};
@@ -66,16 +67,30 @@ fn an_ignored_request_is_released_on_time_and_pauses_holding() {
     assert_eq!(copies.offer(now + HOLD * 30, message(&[5])), None);
 }
 
-// R14, E4
+// R14
 #[test]
-fn queries_resent_requests_and_unknown_sessions_are_not_skipped() {
+fn a_message_with_an_ordered_query_is_never_held() {
+    let (policy, now) = (CopyPolicy::default(), Instant::now());
+    let author = Some(Box::new(Author { key: PublicKey([2; 32]), signature: Signature([3; 64]) }));
+    let signed = Operation { author, query: false, payload: Blob::new(vec![7; 9]).unwrap() };
+    let operations = BoundedVec::truncated(vec![signed.clone(), signed]);
+    let body = RequestBody { session: PublicKey([1; 32]), nonce: Nonce(1), operations };
+    let first = Request { body: Hashed::new(body), signature: Signature([1; 64]) };
+    for query in [false, true] {
+        let requests = BoundedVec::truncated(vec![first.clone(), request(2, query), request(3, false)]);
+        let returned = connection(&policy, now).offer(now, encode(&ToReplica::Submit(requests)));
+        assert_eq!(returned.is_some(), query);
+    }
+}
+
+// E4
+#[test]
+fn resent_requests_and_unknown_sessions_are_not_skipped() {
     let arrived = Instant::now() + HOLD;
-    for (committed_at, query, is_known) in
-        [(arrived, true, true), (arrived - HOLD, false, true), (arrived, false, false)]
-    {
+    for (committed_at, is_known) in [(arrived - HOLD, true), (arrived, false)] {
         let policy = CopyPolicy::default();
         let mut copies = connection(&policy, arrived);
-        policy.note_committed(committed_at, [request(1, query)].iter());
+        policy.note_committed(committed_at, [request(1, false)].iter());
         assert_eq!(copies.offer(arrived, message(&[1, 2])), None);
         policy.note_committed(arrived, [request(2, false)].iter());
         assert_eq!(copies.pop(arrived, |_, _| is_known), Some((message(&[1, 2]), arrived)));

@@ -32,6 +32,10 @@ const PAUSE: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(3_600);
 /// The bytes of a `Submit` message before its first request: the kind and the count.
 const PREFIX_BYTES: usize = 5;
+/// The bytes with which an encoded request begins.
+const SESSION_AND_NONCE_BYTES: usize = 40;
+/// The bytes of an operation's author: a key and a signature.
+const AUTHOR_BYTES: usize = 96;
 
 type SignatureBytes = [u8; 64];
 
@@ -42,8 +46,6 @@ struct Committed {
     nonce: Nonce,
     /// The size of its encoding, which ends with its signature.
     bytes: usize,
-    /// R14: a connection gets an ordered query's response only if the replica has seen its copy.
-    has_query: bool,
     at: Instant,
 }
 
@@ -84,8 +86,7 @@ impl CopyPolicy {
         let mut committed = self.committed();
         for request in requests {
             let (session, nonce, bytes) = (request.body.session, request.body.nonce, request.encoded_bytes());
-            let has_query = request.body.operations.iter().any(|operation| operation.query);
-            committed.insert(request.signature.0, Committed { session, nonce, bytes, has_query, at });
+            committed.insert(request.signature.0, Committed { session, nonce, bytes, at });
         }
     }
 
@@ -94,6 +95,34 @@ impl CopyPolicy {
         let signature: &SignatureBytes = bytes.last_chunk()?;
         Some((*signature, *self.committed().get(signature)?))
     }
+}
+
+/// Returns whether a `Submit` message contains an ordered query, or `None` if it is cut short.
+/// Unlike decoding, this neither allocates nor hashes.
+fn has_query(message: &[u8]) -> Option<bool> {
+    let (requests, mut rest) = split_length(message.get(1..)?)?;
+    for _ in 0..requests {
+        let (operations, tail) = split_length(rest.get(SESSION_AND_NONCE_BYTES..)?)?;
+        rest = tail;
+        for _ in 0..operations {
+            let (has_author, tail) = rest.split_first()?;
+            let author_bytes = if *has_author == 0 { 0 } else { AUTHOR_BYTES };
+            let (is_query, tail) = tail.get(author_bytes..)?.split_first()?;
+            if *is_query != 0 {
+                return Some(true);
+            }
+            let (payload_bytes, tail) = split_length(tail)?;
+            rest = tail.get(payload_bytes..)?;
+        }
+        rest = rest.get(size_of::<SignatureBytes>()..)?;
+    }
+    Some(false)
+}
+
+/// Splits off the length with which an encoded list begins.
+fn split_length(bytes: &[u8]) -> Option<(usize, &[u8])> {
+    let (length, rest) = bytes.split_first_chunk::<4>()?;
+    Some((usize::try_from(u32::from_le_bytes(*length)).ok()?, rest))
 }
 
 struct HeldMessage {
@@ -130,7 +159,9 @@ impl<'a> HeldCopies<'a> {
             && self.unheld_messages == 0
             && self.paused_until.is_none_or(|until| until <= now)
             // A request that is already committed was resent, and its client awaits a response.
-            && self.policy.last_of(&bytes).is_none();
+            && self.policy.last_of(&bytes).is_none()
+            // R14: a connection gets an ordered query's response only if the replica has seen it.
+            && has_query(&bytes) == Some(false);
         self.unheld_messages = self.unheld_messages.saturating_sub(1);
         let cost = bytes.capacity() + MESSAGE_OVERHEAD_BYTES;
         let memory = may_hold.then(|| self.policy.memory.take(cost)).flatten();
@@ -177,7 +208,7 @@ impl<'a> HeldCopies<'a> {
         while let Some((signature, request)) = self.next_committed()
             && let Some(first) = self.messages.front_mut()
         {
-            if request.at < first.arrived || request.has_query || !may_skip(request.session, request.nonce) {
+            if request.at < first.arrived || !may_skip(request.session, request.nonce) {
                 self.paused_until = Some(now + self.backoff);
                 if !std::mem::replace(&mut self.is_releasing, true) {
                     self.backoff = (self.backoff * 2).min(PAUSE_MAX);
