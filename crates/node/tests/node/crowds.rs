@@ -93,6 +93,7 @@ fn only_a_few_watchers_of_another_clients_session_are_notified() {
     };
     (1..=8).for_each(|id| subscriptions.watch(id, vec![session]));
     assert_eq!(told(&subscriptions), [8, 7, 6, 5, 4, 3, 2, 1], "a user may have several");
+    assert!(!subscriptions.has_crowd());
     (9..=1_000).for_each(|id| subscriptions.watch(id, vec![session, other]));
     assert_eq!(told(&subscriptions), [1_000, 999, 998, 997, 996, 995, 994, 993]);
     // The holder of the session's key is among them, whenever it connected.
@@ -107,6 +108,10 @@ fn only_a_few_watchers_of_another_clients_session_are_notified() {
     subscriptions.watch(1_001, vec![session]);
     owners.note(1_001, [(other, Nonce(1)), (session, Nonce(8))].into_iter());
     assert_eq!(told(&subscriptions), [1_001, 1_000, 999, 998, 997, 996, 995, 994], "once each");
+    (1..=992).for_each(|id| subscriptions.stop(id));
+    assert!(subscriptions.has_crowd());
+    subscriptions.stop(993);
+    assert!(!subscriptions.has_crowd());
 }
 
 // B1

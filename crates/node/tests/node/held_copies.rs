@@ -97,6 +97,17 @@ fn resent_requests_and_unknown_sessions_are_not_skipped() {
     }
 }
 
+// B3
+#[test]
+fn nothing_is_held_while_a_session_has_too_many_subscribers() {
+    let (policy, now) = (CopyPolicy::default(), Instant::now());
+    let mut copies = connection(&policy, now);
+    policy.set_crowded(true);
+    assert!(copies.offer(now, message(&[1])).is_some());
+    policy.set_crowded(false);
+    assert_eq!(copies.offer(now, message(&[2])), None);
+}
+
 // B1
 #[test]
 fn a_new_leader_and_a_full_budget_release_everything_in_order() {

@@ -11,7 +11,7 @@
 use outvote_types::{Nonce, PublicKey, Request};
 use outvote_util::bounds::{Budget, RecentMap, Reservation};
 use std::collections::VecDeque;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -53,6 +53,7 @@ struct Committed {
 #[derive(Debug)]
 pub struct CopyPolicy {
     hold_us: AtomicU64,
+    is_crowded: AtomicBool,
     committed: Mutex<RecentMap<SignatureBytes, Committed>>,
     memory: Budget,
 }
@@ -60,13 +61,20 @@ pub struct CopyPolicy {
 impl Default for CopyPolicy {
     fn default() -> Self {
         let committed = Mutex::new(RecentMap::new(REMEMBERED));
-        Self { hold_us: AtomicU64::new(0), committed, memory: Budget::new(HELD_BYTES_MAX) }
+        let (hold_us, is_crowded) = (AtomicU64::new(0), AtomicBool::new(false));
+        Self { hold_us, is_crowded, committed, memory: Budget::new(HELD_BYTES_MAX) }
     }
 }
 
 impl CopyPolicy {
     pub(crate) fn set_hold_us(&self, hold_us: u64) {
         self.hold_us.store(hold_us, Ordering::Relaxed);
+    }
+
+    /// B3: stops holding while a session has too many subscribers. Its results then go to the
+    /// connection that submitted its request first, and a liar's replay could overtake a held copy.
+    pub(crate) fn set_crowded(&self, is_crowded: bool) {
+        self.is_crowded.store(is_crowded, Ordering::Relaxed);
     }
 
     fn hold(&self) -> Duration {
@@ -156,6 +164,7 @@ impl<'a> HeldCopies<'a> {
     pub(crate) fn offer(&mut self, now: Instant, bytes: Vec<u8>) -> Option<Vec<u8>> {
         let hold = self.policy.hold();
         let may_hold = !hold.is_zero()
+            && !self.policy.is_crowded.load(Ordering::Relaxed)
             && self.unheld_messages == 0
             && self.paused_until.is_none_or(|until| until <= now)
             // A request that is already committed was resent, and its client awaits a response.

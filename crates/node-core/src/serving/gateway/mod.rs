@@ -166,6 +166,7 @@ impl Gateway {
             GatewayJob::Watch { id, sessions, turn } => {
                 if self.connections.has(id) {
                     self.subscriptions.watch(id, sessions);
+                    self.state.copy_policy.set_crowded(self.subscriptions.has_crowd());
                 }
                 drop(turn);
             }
@@ -195,6 +196,7 @@ impl Gateway {
     fn close(&mut self, id: ConnectionId) {
         self.connections.close(id);
         self.subscriptions.stop(id);
+        self.state.copy_policy.set_crowded(self.subscriptions.has_crowd());
     }
 
     fn refuse(&mut self, session: PublicKey, nonce: Nonce, busy: bool) {

@@ -21,6 +21,8 @@ pub(super) struct Subscriptions {
     by_session: BTreeMap<PublicKey, BTreeSet<ConnectionId>>,
     by_connection: BTreeMap<ConnectionId, BTreeSet<PublicKey>>,
     entries: usize,
+    /// The number of sessions with more than `SUBSCRIBERS_MAX` subscribers.
+    crowded: usize,
 }
 
 impl Subscriptions {
@@ -35,7 +37,9 @@ impl Subscriptions {
             }
             if watched.insert(session) {
                 self.entries += 1;
-                self.by_session.entry(session).or_default().insert(id);
+                let watchers = self.by_session.entry(session).or_default();
+                watchers.insert(id);
+                self.crowded += usize::from(watchers.len() == SUBSCRIBERS_MAX + 1);
             }
         }
     }
@@ -44,12 +48,18 @@ impl Subscriptions {
         for session in self.by_connection.remove(&id).unwrap_or_default() {
             self.entries -= 1;
             if let Some(watchers) = self.by_session.get_mut(&session) {
+                self.crowded -= usize::from(watchers.len() == SUBSCRIBERS_MAX + 1);
                 watchers.remove(&id);
                 if watchers.is_empty() {
                     self.by_session.remove(&session);
                 }
             }
         }
+    }
+
+    /// Returns true if some session has more subscribers than are notified.
+    pub(super) fn has_crowd(&self) -> bool {
+        self.crowded > 0
     }
 
     /// Returns the connections to notify of this session's results. B3: without a limit, a thousand
