@@ -145,6 +145,11 @@ impl Connections {
         self.open().all(|entry| self.is_stranger(entry) || direct_address(&entry.connection).is_some())
     }
 
+    /// Returns true if an endpoint that is not a member is connected through a relay.
+    pub(crate) fn is_client_relayed(&self) -> bool {
+        self.open().any(|entry| self.is_stranger(entry) && direct_address(&entry.connection).is_none())
+    }
+
     /// Returns the addresses at which members are directly connected.
     pub(crate) fn member_addresses(&self) -> Vec<(PublicKey, SocketAddr)> {
         let of_members = self.open().filter(|entry| self.is_member(&entry.key));

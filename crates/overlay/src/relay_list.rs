@@ -6,8 +6,10 @@
 //!
 //! iroh also asks each of its relays for this machine's address every 20 to 26 seconds, which costs
 //! about 27 MB per relay and day. So the list *rests* while all links are direct and the home relay
-//! works. iroh then asks only that relay, and gets only one of the public relays, which have one
-//! owner. It stays connected to the relays of other owners, in case the home relay lies.
+//! works. iroh then gets only one of the public relays, which have one owner. It stays connected to
+//! the relays of other owners, in case the home relay lies. It asks only the home relay for the
+//! address, and only once an hour or while a client is relayed. A changed address breaks the direct
+//! paths, which wakes the list and makes iroh ask at once.
 
 use crate::error::OverlayError;
 use iroh::defaults::prod::default_relay_map;
@@ -30,6 +32,10 @@ const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(300);
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(50);
 /// How long all links must be direct before the list rests. iroh finds the nearest relay meanwhile.
 const REST_AFTER: Duration = Duration::from_secs(60);
+/// While the list rests, the address is asked for this often, in case it changed unnoticed.
+const ADDRESS_INTERVAL: Duration = Duration::from_secs(3600);
+/// How long iroh then keeps asking. This also limits how often clients can make it start again.
+const ASKING_TIME: Duration = Duration::from_secs(30);
 /// At most `FAILOVERS_MAX` happen in any such window. One may be needed right after the start, for
 /// a relay that is already down, and must not delay the next.
 const FAILOVER_WINDOW: Duration = Duration::from_secs(180);
@@ -119,6 +125,9 @@ pub(crate) struct RelayList {
     /// Since when all links have been direct, and no dial has been stuck.
     calm_since: Option<Instant>,
     is_resting: bool,
+    /// When there last was a reason to ask for this machine's address.
+    address_wanted: Option<Instant>,
+    is_asking: bool,
     /// The relays that members announce, including banned ones.
     announced: Vec<RelayUrl>,
     /// During a ban, its end and the members' relays that may still be used. A list of forbidden
@@ -137,6 +146,8 @@ impl RelayList {
             is_dial_stuck: false,
             calm_since: None,
             is_resting: false,
+            address_wanted: None,
+            is_asking: true,
             announced: Vec::new(),
             ban: None,
         }
@@ -204,7 +215,7 @@ impl RelayList {
     /// Returns the relays for a new endpoint of iroh.
     pub(crate) fn give_to_new_endpoint(&mut self) -> Vec<Arc<RelayConfig>> {
         self.entries.values_mut().for_each(|entry| (entry.is_given, entry.last_keep_alive) = (false, None));
-        (self.calm_since, self.is_resting) = (None, false);
+        (self.calm_since, self.is_resting, self.is_asking) = (None, false, true);
         self.give()
     }
 
@@ -237,6 +248,18 @@ impl RelayList {
             home.is_some_and(Entry::works) && self.calm_since.is_some_and(|since| now - since >= REST_AFTER);
     }
 
+    /// Decides whether iroh asks for this machine's address, and returns true if it does. A relayed
+    /// client needs the current address for a direct path. Call this after [`Self::set_direct`].
+    pub(crate) fn update_asking(&mut self, is_client_relayed: bool, now: Instant) -> bool {
+        let is_old = self.address_wanted.is_none_or(|wanted| now - wanted >= ADDRESS_INTERVAL);
+        if is_old || is_client_relayed {
+            self.address_wanted = Some(now);
+        }
+        self.is_asking =
+            !self.is_resting || self.address_wanted.is_some_and(|wanted| now - wanted < ASKING_TIME);
+        self.is_asking
+    }
+
     /// Notes the relay to which iroh is connected. The one that it has left may have failed, so it
     /// is checked sooner.
     pub(crate) fn set_home(&mut self, home: Option<RelayUrl>) {
@@ -266,9 +289,9 @@ impl RelayList {
 
     fn config(&self, url: &RelayUrl, origin: Origin) -> Arc<RelayConfig> {
         let mut config = RelayConfig::from(url.clone());
+        let is_asked = !self.is_resting || (self.is_asking && self.home.as_ref() == Some(url));
         // Address discovery needs the relay's certificate.
-        let is_asked = url.scheme() == "https" && (!self.is_resting || self.home.as_ref() == Some(url));
-        config.quic = config.quic.filter(|_| is_asked);
+        config.quic = config.quic.filter(|_| is_asked && url.scheme() == "https");
         config.auth_token = (origin != Origin::Public).then(|| self.token.clone());
         Arc::new(config)
     }

@@ -26,6 +26,7 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
     let mut saved = Peers::default();
     let (mut needs_mdns, mut has_warned) = (shared.settings.mdns, false);
     let started = Instant::now();
+    let mut kept = None;
     loop {
         // Multicast fails until the machine has joined a network.
         match needs_mdns.then(|| mdns::start(&endpoint, shared.is_replica)) {
@@ -35,12 +36,11 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
             Some(Ok(())) => needs_mdns = false,
             _ => {}
         }
-        follow_relays(&shared, &endpoint, &relays).await;
         let home = endpoint.home_relay_status().get().into_iter().find(|status| status.is_connected());
+        shared.relays().set_home(home.as_ref().map(|status| status.url().clone()));
+        rest_or_wake(&shared, &endpoint, &mut kept).await;
+        follow_relays(&shared, &endpoint, &relays).await;
         let is_settled = relays.is_empty() || home.is_some();
-        shared.relays().set_home(home.map(|status| status.url().clone()));
-        let is_direct = shared.connections().are_links_direct();
-        shared.relays().set_direct(is_direct, Instant::now());
         let addresses = own_addresses(&endpoint);
         // The first check waits, because this replica's own relay starts after its endpoint.
         if (shared.is_replica || shared.relays().may_need_failover()) && started.elapsed() >= INTERVAL {
@@ -54,6 +54,24 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
         }
         shared.socket.send_replace(Socket::Open { addresses, is_settled });
         tokio::time::sleep(INTERVAL).await;
+    }
+}
+
+/// Lets the list of relays rest or wakes it. iroh forgets its public address when it stops asking
+/// for it, so it is told to keep its addresses meanwhile. `kept` holds them.
+async fn rest_or_wake(shared: &Shared, endpoint: &Endpoint, kept: &mut Option<Vec<SocketAddr>>) {
+    let is_direct = shared.connections().are_links_direct();
+    let is_client_relayed = shared.connections().is_client_relayed();
+    shared.relays().set_direct(is_direct, Instant::now());
+    let is_asking = shared.relays().update_asking(is_client_relayed, Instant::now());
+    if is_asking {
+        for address in kept.take().unwrap_or_default() {
+            endpoint.remove_external_addr(&address).await;
+        }
+    } else if kept.is_none() {
+        for address in kept.insert(endpoint.addr().ip_addrs().copied().collect()) {
+            endpoint.add_external_addr(*address).await;
+        }
     }
 }
 

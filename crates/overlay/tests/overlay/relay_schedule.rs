@@ -78,3 +78,29 @@ fn only_one_relay_of_each_owner_is_used_until_something_goes_wrong() {
         assert_eq!(in_use(&mut list, after(11)), [5, 5, 5]);
     }
 }
+
+#[test]
+fn a_resting_list_asks_for_the_address_once_an_hour_and_whenever_it_is_needed() {
+    let (mut list, start) = (working(&["https://first.test", "https://second.test"]), Instant::now());
+    list.set_home(Some("https://first.test".parse().unwrap()));
+    // Each row has the second, whether links are direct, whether a client is relayed, and how many
+    // relays are asked.
+    for (second, is_direct, is_client_relayed, asked) in [
+        (0, true, false, 2),
+        (60, true, false, 0),
+        (3599, true, false, 0),
+        (3600, true, false, 1),
+        (3630, true, false, 0),
+        (4000, true, true, 1),
+        (4029, true, false, 1),
+        (4030, true, false, 0),
+        (4031, false, false, 2),
+        (4032, true, false, 2),
+        (4092, true, false, 0),
+    ] {
+        let now = start + Duration::from_secs(second);
+        list.set_direct(is_direct, now);
+        assert_eq!(list.update_asking(is_client_relayed, now), asked > 0, "at {second} s");
+        assert_eq!(in_use(&mut list, now)[..2], [2, asked], "at {second} s");
+    }
+}
