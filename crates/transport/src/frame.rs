@@ -4,10 +4,7 @@
 use crate::error::TransportError;
 use crate::limits::WRITE_BATCH_BYTES;
 use bytes::{Buf, BufMut as _, BytesMut};
-use std::future::poll_fn;
 use std::io;
-use std::pin::pin;
-use std::task::Poll;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
@@ -211,11 +208,6 @@ fn header_of(frame: &[u8]) -> io::Result<[u8; HEADER_BYTES]> {
 
 /// F-N13: times out a write, because a very slow reader could otherwise hold memory forever.
 async fn in_time(stall: Duration, writing: impl Future<Output = io::Result<()>>) -> io::Result<()> {
-    let mut writing = pin!(writing);
-    // Most writes finish at once, and then need neither a timer nor the time.
-    if let Poll::Ready(written) = poll_fn(|context| Poll::Ready(writing.as_mut().poll(context))).await {
-        return written;
-    }
     let written = tokio::time::timeout(stall, writing).await;
     written.unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "the peer reads too slowly")))
 }

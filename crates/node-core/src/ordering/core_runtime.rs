@@ -2,7 +2,6 @@
 
 use super::{CoreThread, Inbox};
 use crate::process::NodeError;
-use std::task::Poll;
 use tokio::runtime::{Handle, Runtime};
 
 /// A single-threaded runtime for the core and the urgent peer connections. A message is read and
@@ -26,10 +25,7 @@ impl CoreRuntime {
     /// # Errors
     /// Fails if the process must stop, because another process is running with the same keys.
     pub fn run(self, core: CoreThread, inbox: Inbox) -> Result<(), NodeError> {
-        let Some(runtime) = &self.0 else { return Ok(()) };
-        // The core is a task, because Tokio polls the sockets once more before it resumes the
-        // future that `block_on` was given. That would cost a system call for each message.
-        runtime.block_on(runtime.spawn(core.run(inbox))).unwrap_or(Err(NodeError::Panicked))
+        self.0.as_ref().map_or(Ok(()), |runtime| runtime.block_on(core.run(inbox)))
     }
 }
 
@@ -41,18 +37,4 @@ impl Drop for CoreRuntime {
             runtime.shutdown_background();
         }
     }
-}
-
-/// Lets the tasks that are already woken run, such as connections with a frame to send. Unlike
-/// `yield_now`, this does not poll the sockets, so it needs no system call.
-pub(super) async fn run_woken_tasks() {
-    let mut has_yielded = false;
-    let yielding = std::future::poll_fn(|context| {
-        if std::mem::replace(&mut has_yielded, true) {
-            return Poll::Ready(());
-        }
-        context.waker().wake_by_ref();
-        Poll::Pending
-    });
-    yielding.await;
 }

@@ -3,7 +3,6 @@
 
 use super::EpochEvent;
 use super::core_report::CoreReport;
-use super::core_runtime::run_woken_tasks;
 use super::frame_queue::PeerFeedback;
 use super::inbox::{CoreEvent, CoreSender, Inbox, Round};
 use super::log_queue::LogQueue;
@@ -163,10 +162,11 @@ impl CoreThread {
             if due < alarm.deadline() || alarm.is_elapsed() {
                 alarm.as_mut().reset(due);
             }
+            let mut has_fired = false;
             tokio::select! {
                 biased;
                 is_notified = inbox.fill(&mut round) => if !is_notified { return Ok(()) },
-                () = alarm.as_mut() => {}
+                () = alarm.as_mut() => has_fired = true,
             }
             if !self.ingest(&mut round, &mut inbox)? {
                 return Ok(());
@@ -185,8 +185,9 @@ impl CoreThread {
             if has_news {
                 let _ = self.sinks.gateway.send(GatewayJob::Entered);
             }
-            // Poll the sockets, unless the loop is about to wait for input and poll them anyway.
-            if !inbox.is_empty() {
+            // Yield to the connection tasks on this thread. If the loop is about to wait for input,
+            // they will run anyway.
+            if has_fired || !inbox.is_empty() {
                 tokio::task::yield_now().await;
             }
         }
@@ -285,7 +286,7 @@ impl CoreThread {
     /// processed. A vote can reach a peer in less time than one signature check takes here.
     async fn yield_now(&mut self) {
         if std::mem::take(&mut self.sinks.has_urgent) {
-            run_woken_tasks().await;
+            tokio::task::yield_now().await;
         }
     }
 
