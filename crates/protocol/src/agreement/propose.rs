@@ -114,27 +114,14 @@ impl Replica {
     /// Returns when the pending requests must be proposed, or `None` if there are none.
     pub(crate) fn batch_deadline(&self) -> Option<Instant> {
         let since = self.pool.oldest_unproposed()?;
-        Some(if self.is_pipeline_empty() {
-            self.gathers_until(since).unwrap_or(self.now)
-        } else {
-            since.plus(self.linger_us())
-        })
+        let is_idle = self.current.voted.is_none_or(|tip| tip.sequence <= self.chain.committed);
+        Some(if is_idle { self.gathers_until(since) } else { since.plus(self.linger_us()) })
     }
 
-    fn is_pipeline_empty(&self) -> bool {
-        self.current.voted.is_none_or(|tip| tip.sequence <= self.chain.committed)
-    }
-
-    /// N2: returns true if the pending requests have waited for other clients until the deadline.
-    fn has_gathering_timed_out(&self) -> bool {
-        let since = self.pool.oldest_unproposed().filter(|_| self.is_pipeline_empty());
-        since.and_then(|since| self.gathers_until(since)).is_some_and(|until| until <= self.now)
-    }
-
-    /// N2: returns the batch deadline when no slot is in flight, or `None` if the batch does not
-    /// wait. The leader waits only for clients that just got a reply, because most will send
-    /// another request, which would otherwise need its own round of votes.
-    fn gathers_until(&self, since: Instant) -> Option<Instant> {
+    /// N2: returns the batch deadline when no slot is in flight. The leader waits only for clients
+    /// that just got a reply, because most will send another request, which would otherwise need
+    /// its own round of votes.
+    fn gathers_until(&self, since: Instant) -> Instant {
         let committed_at = self.timers.committed_at;
         let is_late = since.since(committed_at) > self.timers.commit_time_us.saturating_mul(RETURN_COMMITS);
         let is_one_round = self.quorum.prepares_alone();
@@ -143,11 +130,11 @@ impl Replica {
         // P10: never delay requests that peers have relayed.
         let has_nothing_to_await = !self.returning.is_expected() || self.pool.relayed() > 0;
         if has_nothing_to_await || is_late || self.pool.unproposed() >= many {
-            return None;
+            return self.now;
         }
         let is_fixed = self.config.tunables.batch_growth <= 1;
         let rounds_us = if is_fixed { 0 } else { self.batch_size.least_us().saturating_mul(GATHER_COMMITS) };
-        Some(since.max(committed_at).plus(rounds_us.min(self.view_timeout_us() / 16)))
+        since.max(committed_at).plus(rounds_us.min(self.view_timeout_us() / 16))
     }
 
     /// N2: returns the number of requests in a full batch. The limit grows under load while commits
@@ -183,14 +170,13 @@ impl Replica {
         // N7: stop at half the limit at which followers refuse to vote, because they may not know
         // yet that some of these blocks are committed.
         let is_full = self.is_execution_behind() || self.must_be_empty(&tip, UNCERTIFIED_BYTES_MAX / 2);
-        let has_timed_out = self.has_gathering_timed_out();
         let requests = if is_full || !is_open || control.is_some() {
             Vec::new()
         } else {
             let (count, bytes) = (self.batch_count(), self.batch_bytes());
             self.pool.take(count, bytes)
         };
-        self.returning.end(requests.len(), has_timed_out);
+        self.returning.end(requests.len());
         let (batches, references) = self.cut(requests);
         let leaves = payload_leaves(batches.iter().map(|batch| &**batch));
         let first = !self.current.proposed;

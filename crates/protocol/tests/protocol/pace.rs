@@ -110,30 +110,24 @@ fn a_client_that_left_long_ago_is_not_waited_for() {
     assert_eq!(cluster.committed(0), before + 1);
 }
 
-// N2, P10: clients that send on their own schedule are rarely waited for, and no leader is replaced
-// for it. Waiting resumes for clients that send as soon as they are answered.
+// N2, P10: of a thousand clients a second, each with one request, several share a block, and no
+// leader is replaced for it.
 #[test]
-fn the_leader_stops_waiting_for_clients_that_do_not_return() {
+fn evenly_spaced_requests_share_blocks() {
     let mut cluster = Cluster::running(4);
-    let mut delayed = 0;
     for nonce in 1..=10 {
-        for client in 50..250 {
-            let before = cluster.committed(0);
+        for client in 1..=200 {
             // To the leader and to another one, as clients send.
             (0..2).for_each(|at| cluster.request(at, request(client, nonce, b"x")));
             cluster.run_us(1_000);
-            delayed += usize::from(cluster.committed(0) == before);
         }
     }
     cluster.run_ms(20);
-    assert_eq!(blocks(&cluster).iter().sum::<usize>(), 2_000);
-    assert!((1..=20).contains(&delayed), "{delayed} requests waited");
+    let blocks = blocks(&cluster);
+    assert_eq!(blocks.iter().sum::<usize>(), 2_000);
+    // Without a pause there would be one for each.
+    assert!(blocks.len() <= 1_200, "{} blocks", blocks.len());
     let relayed = cluster.nodes[1].sent.iter().filter(|message| matches!(message, Message::Relay(_)));
     assert_eq!(relayed.count(), 0, "P1: what the leader is about to propose is not relayed");
-
-    let thinks_us: Vec<u64> = (0..16).map(|client| 100 + client * 60).collect();
-    closed_loop(&mut cluster, &thinks_us, 200);
-    let blocks = blocks(&cluster);
-    assert_eq!(blocks[blocks.len() - 10..], [16; 10]);
     assert_eq!(cluster.all_suspicions(), vec![]);
 }
