@@ -1,6 +1,9 @@
 //! Decides when to contact the authority. The schedule is saved, because Let's Encrypt allows only
 //! five certificates per name per week and five failed validations per hour, however often the
 //! replica restarts. All times are seconds since 1970.
+//!
+//! After a failed order, the replica waits five minutes, and twice as long after each further
+//! failure, up to four hours.
 
 use super::failure::Failure;
 use crate::clock::{DAY, HOUR, MINUTE};

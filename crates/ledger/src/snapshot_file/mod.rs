@@ -3,6 +3,9 @@
 //!
 //! `docs/reference/snapshot.md` specifies the format. Both the writer and the reader stream the
 //! file in parts, so neither holds the whole state in memory.
+//!
+//! `snapshot save` takes the list of blobs from the application's `blobs` method and stores it in
+//! the file, so that the other commands need no application.
 
 mod import;
 mod reader;

@@ -4,6 +4,9 @@
 //! `docs/reference/receipt.md` specifies the format byte by byte. A receipt has no redundant or
 //! unchecked data: every digest and signature in it is hashed or verified, derivable fields are
 //! omitted, and unknown fields are rejected.
+//!
+//! Before parsing, `outvote receipt verify` undoes changes that mail programs commonly make: a
+//! byte order mark, conversion to UTF-16, and line breaks inside strings.
 
 mod build;
 mod conclusion;

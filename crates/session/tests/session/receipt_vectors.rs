@@ -1,5 +1,14 @@
 //! Generates and checks `docs/receipt-vectors.json`, the test vectors for receipt verifiers. The
 //! web app's verifier and the one in `docs/reference/receipt.md` are tested against the same file.
+//!
+//! Each vector has the text of a `committee` file and of a `receipt`, and `holds`, which says
+//! whether the receipt is valid. Valid receipts also have a `conclusion` and an `explanation`.
+//!
+//! To keep the files small, each text is stored in one of two forms. The first is a list of pieces
+//! to concatenate, each of which is either a string, or a character with a repeat count. The
+//! second is an edit of an earlier vector's text. `like` is that vector's index, counted from 0.
+//! Take its text's first `head` characters, then the pieces in `put`, and then its last `tail`
+//! characters.
 #![allow(unreachable_pub, clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 mod cases;

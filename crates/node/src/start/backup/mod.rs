@@ -3,6 +3,9 @@
 //!
 //! Each run writes a new *generation* beside the previous one, verifies it, and then replaces the
 //! index that names the current generation. All generations share one directory of blobs.
+//!
+//! A backup contacts no peer. A running replica writes the backup itself, at low priority, and
+//! works on it for only a tenth of the time while it executes blocks.
 
 mod blobs;
 mod config;
