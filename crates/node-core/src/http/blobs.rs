@@ -32,7 +32,6 @@ pub(super) const MEDIA_TYPE: &str = "application/octet-stream";
 
 type Outcome = Result<Response, ApiError>;
 
-#[inline]
 pub(super) fn routes(handle: &NodeHandle) -> AppRoutes {
     let of_blob = |route: Route| {
         let id = json!({"type": "string", "pattern": "^[0-9a-f]{88}$"});

@@ -3,6 +3,7 @@
 use super::{BlobService, MembershipService};
 use futures_util::future::BoxFuture;
 use outvote_membership::Forged;
+use outvote_types::blob_transfer::BlobRequest;
 use outvote_types::{ToClient, ToReplica};
 use std::sync::Arc;
 
@@ -16,15 +17,19 @@ pub trait Services: Send + Sync {
 }
 
 impl Services for (Arc<MembershipService>, Arc<BlobService>) {
-    // Both services spend their time in other crates, so they need no optimisation.
+    // Membership messages are rare, so their handling needs no optimisation.
     #[inline]
     fn answer(&self, message: ToReplica, bytes: usize) -> BoxFuture<'_, ServiceResponse> {
         let (membership, blobs) = self;
         match message {
-            ToReplica::Blob(request) => {
-                Box::pin(async move { Ok(Some(ToClient::Blob(blobs.answer(*request).await.into()))) })
-            }
+            ToReplica::Blob(request) => answer_blob(blobs, *request),
             other => Box::pin(membership.answer(other, bytes)),
         }
     }
+}
+
+/// Every chunk of a transfer passes through this function, so it stays in the optimised crate.
+#[inline(never)]
+fn answer_blob(blobs: &Arc<BlobService>, request: BlobRequest) -> BoxFuture<'_, ServiceResponse> {
+    Box::pin(async move { Ok(Some(ToClient::Blob(blobs.answer(request).await.into()))) })
 }

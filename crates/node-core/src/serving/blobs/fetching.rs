@@ -30,7 +30,6 @@ impl Drop for Stopwatch<'_> {
 
 impl BlobService {
     /// Fetches whatever `announcer` has of a blob, in the background.
-    #[inline]
     pub(super) fn fetch_announced(self: &Arc<Self>, blob: KeptBlob, announcer: PublicKey) {
         if locked(&self.fetches).announce(blob.id, announcer) {
             let service = Arc::clone(self);

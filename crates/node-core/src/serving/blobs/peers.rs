@@ -53,7 +53,6 @@ impl Peers {
     }
 
     /// Returns the other members, and those that left in the last change and may still be running.
-    #[inline]
     pub(super) fn sources(&self) -> Vec<Arc<Peer>> {
         let mut members: BTreeMap<PublicKey, Member> = {
             let known = self.state.changes.known();

@@ -72,7 +72,6 @@ impl Upload {
 impl BlobService {
     /// Returns the upload of `id` under the committee of `identity`, and starts to announce it if
     /// it is new.
-    #[inline]
     pub(super) fn track_upload(self: &Arc<Self>, identity: &Arc<Identity>, id: BlobId) -> Arc<Upload> {
         let (mut uploads, epoch) = (locked(&self.uploads.0), identity.committee.committee.epoch());
         let is_current = |upload: &Upload| upload.epoch == epoch && upload.idle_at() > Instant::now();
