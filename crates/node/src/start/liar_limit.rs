@@ -117,7 +117,7 @@ pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<Liar
     } else if let Some(id) = lying.first() {
         format!("run `outvote traitor {id} honest` first")
     } else {
-        let id = offline.first().map_or("ID", String::as_str);
+        let id = offline.first().unwrap_or(&"ID");
         format!(
             "wait until replica {id} answers; if you made it mute, run `outvote traitor {id} honest` first"
         )
