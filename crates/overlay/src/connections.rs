@@ -150,6 +150,12 @@ impl Connections {
         self.open().any(|entry| self.is_stranger(entry) && direct_address(&entry.connection).is_none())
     }
 
+    /// Returns true if more than half of the members are connected, counting `own`.
+    pub(crate) fn reaches_majority(&self, own: &PublicKey) -> bool {
+        let reached = self.members.iter().filter(|key| *key == own || self.newest(key).is_some());
+        2 * reached.count() > self.members.len()
+    }
+
     /// Returns the addresses at which members are directly connected.
     pub(crate) fn member_addresses(&self) -> Vec<(PublicKey, SocketAddr)> {
         let of_members = self.open().filter(|entry| self.is_member(&entry.key));

@@ -1,16 +1,15 @@
 //! The thread `overlay`. It owns the UDP socket, makes connections, and replaces iroh's endpoint
 //! when that may be stuck.
 
-use crate::binding::{self, ALPN};
 use crate::connections::{Source, direct_address, key_of};
-use crate::error::with_causes;
+use crate::dialling::{self, Target};
 use crate::handshakes::{HANDSHAKE_TIMEOUT, Handshakes, Sender, Verdict};
 use crate::memory::MemoryWatch;
 use crate::peers::{Peers, is_dialable};
 use crate::recovery::Watchdog;
 use crate::senders::SenderWatch;
 use crate::shared::{DialRequest, Shared, Socket};
-use crate::{introductions, stream, upkeep};
+use crate::{binding, introductions, stream, upkeep};
 use iroh::endpoint::{Connection, Incoming, IncomingAddr};
 use iroh::{EndpointAddr, EndpointId, RelayMap, TransportAddr};
 use outvote_transport::limits::network;
@@ -31,7 +30,6 @@ const REBIND_PAUSE: Duration = Duration::from_millis(200);
 
 const NO_ROUTE: &str = "neither a relay nor a direct address is known for it (choose relays with --relays, or set \
      `mdns = true` under [overlay] in config/config.toml if all replicas share one network)";
-const NO_ANSWER: &str = "no answer, directly or through a relay";
 
 /// Runs one endpoint after another until the owner closes it.
 pub(crate) fn run(shared: &Arc<Shared>, mut requests: mpsc::Receiver<DialRequest>) {
@@ -72,8 +70,8 @@ async fn serve(
     let relays: RelayMap = shared.relays().give_to_new_endpoint().into_iter().collect();
     let endpoint = binding::bind(shared, relays.clone()).await?;
     let upkeep = tokio::spawn(upkeep::run(Arc::clone(shared), endpoint.clone(), relays.clone()));
-    let mut driver =
-        Driver { shared, endpoint: &endpoint, relays, waiting: BTreeMap::new(), attempts: JoinSet::new() };
+    let (waiting, attempts) = (BTreeMap::new(), JoinSet::new());
+    let mut driver = Driver { shared, endpoint: &endpoint, relays, waiting, attempts, stuck_since: None };
     let mut handshakes = Handshakes::default();
     let mut seconds = tokio::time::interval(Duration::from_secs(1));
     seconds.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -99,7 +97,9 @@ async fn serve(
                 if !driver.relays.is_empty() && memory.has_grown() {
                     break Some("this process's memory use has grown, which a lying relay can cause");
                 }
-                shared.relays().set_dial_stuck(watchdog.is_dial_stuck(driver.oldest_dial()));
+                let is_stuck = watchdog.is_dial_stuck(driver.oldest_dial());
+                driver.stuck_since = is_stuck.then(|| driver.stuck_since.unwrap_or(now));
+                shared.relays().set_dial_stuck(is_stuck);
                 if shared.relays().take_failover() {
                     break Some("a relay has failed, and a replica is unreachable");
                 }
@@ -139,6 +139,8 @@ struct Driver<'a> {
     relays: RelayMap,
     waiting: BTreeMap<PublicKey, Dial>,
     attempts: JoinSet<Attempt>,
+    /// Since when some replica has been unreachable.
+    stuck_since: Option<Instant>,
 }
 
 impl Driver<'_> {
@@ -151,11 +153,23 @@ impl Driver<'_> {
         }
         if !self.waiting.contains_key(&remote) {
             let (endpoint, target) = (self.endpoint.clone(), self.target(&request));
-            self.attempts.spawn(async move { Attempt::Dialled(remote, connect(&endpoint, target).await) });
+            let (shared, stuck_since) = (Arc::clone(self.shared), self.stuck_since);
+            self.attempts.spawn(async move {
+                let outcome = async { dialling::connect(&shared, &endpoint, target?, stuck_since).await };
+                Attempt::Dialled(remote, outcome.await)
+            });
+            self.listen_for(&remote);
         }
         let dial =
             self.waiting.entry(remote).or_insert(Dial { started: Instant::now(), callers: Vec::new() });
         dial.callers.push(request.done);
+    }
+
+    /// Connects to all relays if `remote` is a member, because its dial may name only one of them.
+    fn listen_for(&self, remote: &PublicKey) {
+        if self.shared.connections().is_member(remote) {
+            self.shared.relays().wake();
+        }
     }
 
     /// Returns the start of the oldest dial for which somebody still waits.
@@ -165,7 +179,7 @@ impl Driver<'_> {
 
     /// Names every relay and every known address. The peer listens only at its home relay and at
     /// those that it recently sent through, and this side cannot know which they are.
-    fn target(&self, DialRequest { remote, hints, .. }: &DialRequest) -> Result<EndpointAddr, String> {
+    fn target(&self, DialRequest { remote, hints, .. }: &DialRequest) -> Result<Target, String> {
         let id = EndpointId::from_bytes(&remote.0).map_err(|_| "its key is not a valid Ed25519 key")?;
         let settings = &self.shared.settings;
         let saved = settings.peers_file.as_deref().map(Peers::load).unwrap_or_default();
@@ -180,8 +194,14 @@ impl Driver<'_> {
         let direct = direct.into_iter().filter(is_dialable).map(TransportAddr::Ip);
         let spare = self.shared.relays().spare();
         let relays = self.relays.urls::<Vec<_>>().into_iter().chain(spare).map(TransportAddr::Relay);
-        let target = EndpointAddr::from_parts(id, direct.chain(relays));
-        if target.is_empty() && !settings.mdns { Err(NO_ROUTE.into()) } else { Ok(target) }
+        let all = EndpointAddr::from_parts(id, direct.chain(relays));
+        if all.is_empty() && !settings.mdns {
+            return Err(NO_ROUTE.into());
+        }
+        let home = self.shared.peers().home_relay.clone().or(saved.home_relay);
+        let is_member = self.shared.connections().is_member(remote);
+        let first = home.filter(|_| is_member).and_then(|home| self.shared.relays().narrow(&all, &home));
+        Ok(Target { all, first })
     }
 
     fn accept(&mut self, incoming: Incoming, handshakes: &mut Handshakes) {
@@ -227,6 +247,7 @@ impl Driver<'_> {
             Attempt::Accepted(source, Some(connection)) => {
                 let remote = key_of(&connection);
                 self.adopt(connection, source);
+                self.listen_for(&remote);
                 // A connection serves both directions, whichever side dialled it.
                 for done in self.waiting.get_mut(&remote).into_iter().flat_map(|dial| dial.callers.drain(..))
                 {
@@ -243,14 +264,6 @@ impl Driver<'_> {
             tokio::spawn(introductions::exchange(Arc::clone(self.shared), connection, self.relays.clone()));
         }
     }
-}
-
-async fn connect(
-    endpoint: &iroh::Endpoint,
-    target: Result<EndpointAddr, String>,
-) -> Result<Connection, String> {
-    let connected = timeout(HANDSHAKE_TIMEOUT, endpoint.connect(target?, ALPN)).await;
-    connected.map_err(|_| NO_ANSWER)?.map_err(|error| with_causes(&error))
 }
 
 /// Passes a connection's streams to the transport. Connections take turns when its queue is full.

@@ -15,6 +15,7 @@
 
 mod binding;
 mod connections;
+mod dialling;
 mod driver;
 mod endpoint;
 mod error;

@@ -1,6 +1,8 @@
 //! The last known direct addresses of replicas, and their file `data/peers`.
 
 use crate::error::OverlayError;
+use crate::relay_list::parse_url;
+use iroh::RelayUrl;
 use outvote_transport::overlay::{key_address, key_in_address};
 use outvote_types::PublicKey;
 use outvote_util::fs::{atomic_file, text_file};
@@ -10,15 +12,20 @@ use std::path::Path;
 const PEERS_MAX: usize = 256;
 const ADDRESSES_MAX: usize = 8;
 const FILE_BYTES_MAX: u64 = 256 << 10;
+/// The first word of the line that names the home relay.
+const RELAY: &str = "relay";
 
 /// The UDP addresses at which replicas were last seen. They are only hints, because the other side
 /// must prove its key. A wrong one can make a dial fail, if another endpoint answers there first.
 ///
-/// Each line of the file has a key address, followed by its `IP:PORT` addresses.
+/// Each line of the file has a key address, followed by its `IP:PORT` addresses. One more line
+/// can name the relay that was nearest to this machine, as `relay URL`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Peers {
     /// The most recently added entry comes first.
     entries: Vec<(PublicKey, Vec<SocketAddr>)>,
+    /// A restarted replica dials before iroh has found the nearest relay again.
+    pub(crate) home_relay: Option<RelayUrl>,
 }
 
 impl Peers {
@@ -33,7 +40,12 @@ impl Peers {
     pub fn parse(text: &str) -> Self {
         let mut peers = Self::default();
         for mut words in text.lines().rev().map(str::split_whitespace) {
-            if let Some(key) = words.next().and_then(key_in_address) {
+            let first = words.next();
+            if first == Some(RELAY) {
+                peers.home_relay = words.next().and_then(|text| {
+                    parse_url(text).ok().filter(|url| url.origin().ascii_serialization() == text)
+                });
+            } else if let Some(key) = first.and_then(key_in_address) {
                 peers.set(key, words.filter_map(|word| word.parse().ok()));
             }
         }
@@ -48,6 +60,7 @@ impl Peers {
         let saved = Self::load(path);
         let mut merged = saved.clone();
         self.entries.iter().rev().for_each(|(key, addresses)| merged.set(*key, addresses.iter().copied()));
+        merged.home_relay = self.home_relay.clone().or(merged.home_relay);
         if merged == saved {
             return Ok(());
         }
@@ -62,7 +75,9 @@ impl Peers {
             let addresses: Vec<_> = addresses.iter().map(ToString::to_string).collect();
             format!("{} {}\n", key_address(key), addresses.join(" "))
         };
-        self.entries.iter().map(line).collect()
+        let relay =
+            self.home_relay.iter().map(|url| format!("{RELAY} {}\n", url.origin().ascii_serialization()));
+        self.entries.iter().map(line).chain(relay).collect()
     }
 
     /// Returns the addresses of the replica with this link key, the most promising one first.

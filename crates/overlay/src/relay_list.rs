@@ -13,7 +13,7 @@
 
 use crate::error::OverlayError;
 use iroh::defaults::prod::default_relay_map;
-use iroh::{EndpointAddr, EndpointId, RelayConfig, RelayUrl, SecretKey};
+use iroh::{EndpointAddr, EndpointId, RelayConfig, RelayUrl, SecretKey, TransportAddr};
 use outvote_transport::overlay::RelayState;
 use outvote_types::Digest;
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,7 +56,7 @@ pub fn parse_relay(text: &str) -> Result<String, OverlayError> {
     Ok(parse_url(text)?.origin().ascii_serialization())
 }
 
-fn parse_url(text: &str) -> Result<RelayUrl, OverlayError> {
+pub(crate) fn parse_url(text: &str) -> Result<RelayUrl, OverlayError> {
     let invalid =
         |reason: &str| OverlayError::Relay { relay: text.chars().take(80).collect(), why: reason.into() };
     if text.len() > URL_BYTES_MAX {
@@ -237,6 +237,22 @@ impl RelayList {
         urls.sort_by_key(|url| self.home.as_ref() == Some(url));
         urls.pop();
         urls
+    }
+
+    /// Returns `all` with only one public relay, which is `home` if that is public. Returns `None`
+    /// if `home` has failed or is no longer listed, or if no public relay is usable.
+    pub(crate) fn narrow(&self, all: &EndpointAddr, home: &RelayUrl) -> Option<EndpointAddr> {
+        self.entries.get(home).filter(|entry| !entry.has_failed())?;
+        let is_public = |url: &RelayUrl| self.entries.get(url).is_some_and(|it| it.origin == Origin::Public);
+        let kept = all.relay_urls().filter(|url| is_public(url)).max_by_key(|url| *url == home)?;
+        let mut first = all.clone();
+        first.addrs.retain(|it| !matches!(it, TransportAddr::Relay(url) if is_public(url) && url != kept));
+        Some(first)
+    }
+
+    /// Ends the rest at the next call of [`Self::set_direct`].
+    pub(crate) const fn wake(&mut self) {
+        self.calm_since = None;
     }
 
     /// Notes whether all links are direct, and so lets the list rest or wakes it.

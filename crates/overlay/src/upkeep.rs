@@ -26,7 +26,7 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
     let mut saved = Peers::default();
     let (mut needs_mdns, mut has_warned) = (shared.settings.mdns, false);
     let started = Instant::now();
-    let mut kept = None;
+    let (mut kept, mut has_had_home) = (None, false);
     loop {
         // Multicast fails until the machine has joined a network.
         match needs_mdns.then(|| mdns::start(&endpoint, shared.is_replica)) {
@@ -38,6 +38,10 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
         }
         let home = endpoint.home_relay_status().get().into_iter().find(|status| status.is_connected());
         shared.relays().set_home(home.as_ref().map(|status| status.url().clone()));
+        // Only the first home is saved, because iroh alternates between similar relays.
+        if let Some(home) = home.as_ref().filter(|_| !has_had_home) {
+            (shared.peers().home_relay, has_had_home) = (Some(home.url().clone()), true);
+        }
         rest_or_wake(&shared, &endpoint, &mut kept).await;
         follow_relays(&shared, &endpoint, &relays).await;
         let is_settled = relays.is_empty() || home.is_some();

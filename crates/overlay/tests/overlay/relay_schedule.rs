@@ -2,6 +2,7 @@
 
 use crate::common::CLUSTER;
 use crate::relay_list::{PUBLIC_RELAYS, RelayList};
+use iroh::{EndpointAddr, RelayUrl, SecretKey, TransportAddr};
 use std::time::{Duration, Instant};
 
 /// Returns a list in which every relay has passed a check.
@@ -57,7 +58,8 @@ fn in_use(list: &mut RelayList, now: Instant) -> [usize; 3] {
 fn only_one_relay_of_each_owner_is_used_until_something_goes_wrong() {
     let own = "https://relay.test";
     let public = working(&[PUBLIC_RELAYS]).give()[0].url.clone();
-    let troubles: [fn(&mut RelayList, Instant); 4] = [
+    let troubles: [fn(&mut RelayList, Instant); 5] = [
+        |list, _| list.wake(),
         |list, now| list.set_direct(false, now),
         |list, _| list.set_dial_stuck(true),
         |list, _| list.set_home(None),
@@ -103,4 +105,24 @@ fn a_resting_list_asks_for_the_address_once_an_hour_and_whenever_it_is_needed() 
         assert_eq!(list.update_asking(is_client_relayed, now), asked > 0, "at {second} s");
         assert_eq!(in_use(&mut list, now)[..2], [2, asked], "at {second} s");
     }
+}
+
+#[test]
+fn a_dial_to_a_member_first_names_one_public_relay_and_every_other_address() {
+    let own: RelayUrl = "https://relay.test".parse().unwrap();
+    let public: Vec<_> = working(&[PUBLIC_RELAYS]).give().iter().map(|relay| relay.url.clone()).collect();
+    let mut list = working(&[PUBLIC_RELAYS, own.as_str()]);
+    let others = EndpointAddr::new(SecretKey::generate().public())
+        .with_ip_addr(([192, 0, 2, 1], 4100).into())
+        .with_relay_url(own.clone());
+    let all = others.clone().with_addrs(public.iter().cloned().map(TransportAddr::Relay));
+    for home in &public {
+        assert_eq!(list.narrow(&all, home), Some(others.clone().with_relay_url(home.clone())));
+    }
+    assert_eq!(list.narrow(&all, &own).unwrap().addrs.len(), 3);
+
+    assert_eq!(list.narrow(&others, &own), None);
+    assert_eq!(list.narrow(&all, &"https://former.test".parse().unwrap()), None);
+    list.finish_check(&public[0], Err("it does not answer".into()));
+    assert_eq!(list.narrow(&all, &public[0]), None);
 }

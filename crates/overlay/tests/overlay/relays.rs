@@ -53,6 +53,23 @@ async fn an_address_that_is_saved_for_two_replicas_is_not_dialled_if_there_is_a_
 }
 
 #[tokio::test]
+async fn a_replica_saves_its_home_relay_and_other_writers_keep_it() {
+    let (server, directory) = (Server::start().await, tempfile::tempdir().unwrap());
+    let file = directory.path().join("peers");
+    let relayed = settings().trust(server.root.path()).unwrap().relays(std::slice::from_ref(&server.url));
+    let member = Endpoint::for_replica(&key_pair(1), relayed.unwrap().peers_file(file.clone()));
+    member.bind().await.unwrap();
+    within(PATIENCE, member.until_settled()).await.unwrap();
+    member.close();
+
+    let mut added = Peers::default();
+    added.set(public(2), [([192, 0, 2, 2], 4100).into()]);
+    added.merge_into(&file).unwrap();
+    let text = std::fs::read_to_string(file).unwrap();
+    assert_eq!(text.lines().last(), Some(format!("relay {}", server.url).as_str()));
+}
+
+#[tokio::test]
 async fn another_cluster_and_an_unknown_certificate_are_reported() {
     let server = Server::start().await;
     let other_cluster = Settings::new(([127, 0, 0, 1], 0).into(), Digest::ZERO).trust(server.root.path());
