@@ -1,5 +1,8 @@
 //! One replica's production write-ahead log on a simulated disk, with the queries that the checkers
 //! need.
+//!
+//! Unlike a real replica, the simulator can log the deletion of old blocks ahead of writes that
+//! were queued earlier.
 
 mod damage;
 
