@@ -191,6 +191,12 @@ impl<'a> StateWriter<'a> {
     /// return true from [`conceals`](crate::Application::conceals), **or other clients can read
     /// them.** A command that a `StateMachine` cannot decode or has not enabled stays visible.
     ///
+    /// A replica that discards old blocks can mistake a concealed operation for a query. This
+    /// happens if the operation had to wait for an earlier request of its client, and the replica
+    /// has discarded the block that contained the operation. The replica then streams the operation
+    /// as rejected with the code `withheld` although it was applied, and does not report its
+    /// outcome.
+    ///
     /// Typed clients subscribe to such an application with `subscribe_outputs`.
     pub fn conceal(&mut self) {
         self.is_concealed.set(true);
