@@ -1,4 +1,13 @@
 //! Collects the servers' directories, and derives one committee file from them.
+//!
+//! The search sends an `Inspect` request for `directory` to the public port of each replica in an
+//! invitation link. Replicas apply the same rate limit as to `status` requests. The response is
+//! JSON with `first_committee_file` (the first committee and any handovers) and `members`
+//! (`link_key`, `address`, `http` and `name`).
+//!
+//! If no replica responds, the search tries `/api/v1/cluster` at the link's web address. For
+//! `https://`, it trusts the system's root certificates, or those in `SSL_CERT_FILE`. If the link
+//! lists no replicas, it also tries the link's host, at the link's port plus 100 or else at 4100.
 
 use super::Discovered;
 use super::directory::{self, Directory, MemberInfo, Source};

@@ -41,6 +41,9 @@ pub(super) fn apply(
 }
 
 /// G18: deletes all edits of a message. The edits get no deletion notices of their own.
+///
+/// Rules versions before 4 allowed more than 200 edits of a message. Deleting such a message erases
+/// 200 edits, and each repeated deletion erases 200 more.
 fn erase_edits(room: &str, message: u64, state: &mut Writer<'_, '_>) -> Outcome<()> {
     for index in edit::listed(room, message, state.read())? {
         let erased = state.read().entry(room, index)?.erased();

@@ -25,6 +25,17 @@
 //! name the author of the bad rotation (K9). A device that was switched off for a year, or is
 //! restored from a backup, processes all rotations in order. It reuses no nonce, because each
 //! message has its own key.
+//!
+//! # Rare cases that the checks miss
+//!
+//! Two copies of a command-line client's directory may send at the same time. If one copy uses the
+//! nonce of the other copy's pending message, that message is resubmitted with its original
+//! encryption, although the roster may have changed.
+//!
+//! A stolen copy of a device may set an encryption key, and replace it again before the original is
+//! next used. If the chat has moved to an older snapshot, the original can miss that key (K11).
+//!
+//! Older web apps ignore the keys with which a member explicitly shares older history (K7).
 
 mod check;
 mod names;

@@ -1,6 +1,7 @@
 //! The wrapper around the blob service with the `demo` feature. It makes a replica of a demo
 //! cluster lie about blobs, so that tests can check the other replicas and the clients. Only the
-//! program that embeds the node can switch these lies on.
+//! program that embeds the node can switch these lies on, by passing a name such as
+//! `blob-wrong-chunks` to `Cluster::behave`.
 
 use super::disk::Part;
 use super::peers::{Peer, REQUEST_TIMEOUT};
