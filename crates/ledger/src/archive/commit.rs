@@ -4,7 +4,6 @@ use super::block::ArchivedBlock;
 use super::finished::FinishedRequests;
 use super::retention::PruneBounds;
 use super::{CERTIFICATES, FLOOR, FLOOR_KEY, IDS, Row, key, rows, stored};
-use crate::execution::COMPACT_FORMAT;
 use crate::state::layout;
 use outvote_types::{Certificate, Sequence, encode};
 use std::collections::BTreeMap;
@@ -35,7 +34,7 @@ impl ArchiveCommit {
     #[must_use]
     pub fn format_row(&self) -> Option<(&'static [u8], Vec<u8>)> {
         let is_compact = self.blocks.iter().any(|block| stored::is_compact(block));
-        is_compact.then(|| (layout::FORMAT, encode(&COMPACT_FORMAT)))
+        is_compact.then(|| (layout::FORMAT, encode(&layout::COMPACT_FORMAT)))
     }
 
     /// Calls `change` with the table, key and new value of each change, where `None` is a deletion.

@@ -6,7 +6,7 @@ mod committees;
 mod opening;
 mod reading;
 
-pub(crate) use opening::{COMPACT_FORMAT, FORMAT};
+pub(crate) use opening::FORMAT;
 pub use reading::Reading;
 
 use crate::error::ExecutionError;

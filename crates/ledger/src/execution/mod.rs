@@ -25,4 +25,4 @@ pub use sandbox::Sandbox;
 pub use session::SessionState;
 pub use timers::FIRST_TIMER_POSITION;
 
-pub(crate) use executor::{COMPACT_FORMAT, Executed, FORMAT};
+pub(crate) use executor::{Executed, FORMAT};

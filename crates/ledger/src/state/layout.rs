@@ -23,6 +23,9 @@ use outvote_types::{Nonce, PublicKey, WallTime};
 use std::ops::RangeInclusive;
 
 pub(crate) const FORMAT: &[u8] = b"\x00mformat";
+/// The version under [`FORMAT`] once the archive has a block in the compact encoding. Nothing else
+/// differs from the previous version.
+pub(crate) const COMPACT_FORMAT: u32 = 4;
 pub(crate) const GENESIS: &[u8] = b"\x00mgenesis";
 /// The key for the application's block numbering offset, present if this cluster was started from
 /// another cluster's snapshot.

@@ -11,8 +11,6 @@ use outvote_types::{BoundedVec, CheckpointCertificate, Digest, Origin, Sequence,
 
 /// The format version of the state, and of the other data that a node stores in the same database.
 pub(crate) const FORMAT: u32 = 3;
-/// The format version once the archive has a block in the compact encoding. Nothing else differs.
-pub(crate) const COMPACT_FORMAT: u32 = 4;
 
 impl Executor {
     /// Opens the state in `backend`, or initialises a new state if the backend is empty.
@@ -111,8 +109,8 @@ impl Executor {
 fn check_identity(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<(), ExecutionError> {
     let format: Option<u32> = read(backend, layout::FORMAT, "the format version")?;
     let genesis: Option<Digest> = read(backend, layout::GENESIS, "the genesis")?;
-    if let Some(found) = format.filter(|found| !(FORMAT..=COMPACT_FORMAT).contains(found)) {
-        return Err(ExecutionError::NewerFormat { found, known: COMPACT_FORMAT });
+    if let Some(found) = format.filter(|found| !(FORMAT..=layout::COMPACT_FORMAT).contains(found)) {
+        return Err(ExecutionError::NewerFormat { found, known: layout::COMPACT_FORMAT });
     }
     // A replica directory without committed data is not tied to a cluster yet, so starting once
     // with the wrong committee file does no harm.
