@@ -1,4 +1,7 @@
 //! Decides when this replica sends a push to each device.
+//!
+//! Acknowledgements are kept only in memory. After a restart, a recent message can therefore cause
+//! one more push.
 
 use super::PushConfig;
 use outvote_types::{Digest, PublicKey, Sequence};

@@ -114,6 +114,9 @@ impl KeyringData {
 impl Device {
     /// K11: ensures that the replicas list an encryption key for this device that is less than a
     /// week old, and returns that key.
+    ///
+    /// A new key's version follows the last version that the replicas list, because the chat may
+    /// have moved to a new cluster that lacks the device's latest keys.
     pub(crate) async fn refresh_device_key(&self, session: &ChatSession) -> Result<[u8; 32], Error> {
         let _renewal = session.key_renewal.lock().await;
         let person = self.person().await?;

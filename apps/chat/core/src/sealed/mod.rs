@@ -21,6 +21,9 @@
 //! device an invented room, or an old state of a real one, the device refuses a room that
 //! contradicts its pin, and asks about a room without one (K14).
 //!
+//! Clients do not check whether an inviter is a moderator (K1), because any member could leak the
+//! room key anyway.
+//!
 //! If a member rotates to a key that nobody can decrypt, the next writer rotates again, and clients
 //! name the author of the bad rotation (K9). A device that was switched off for a year, or is
 //! restored from a backup, processes all rotations in order. It reuses no nonce, because each
