@@ -14,7 +14,9 @@ const IGNORED_CITATIONS: &[&str] = &["testing/sim/", "testing/adversary/"];
 /// Each rules document and its minimum number of rules. Finding fewer means that the parser no
 /// longer understands the document.
 const RULE_DOCUMENTS: [(&str, usize); 2] = [(PROTOCOL_RULES, 90), (CHAT_RULES, 20)];
-/// The minimum number of scenarios in the protocol's rules, for the same reason.
+/// The list of the protocol's scenarios.
+const SCENARIOS: &str = "testing/scenarios.md";
+/// The minimum number of scenarios, for the same reason as for the rules.
 const MIN_SCENARIOS: usize = 50;
 
 pub(crate) fn run(tree: &Tree) -> Report {
@@ -46,7 +48,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
     let problems = coverage(&rule_set, &cited_in(code), &cited_in(borrowed(&tests)));
     // Every rule counts as two checks, cited by code and by a test.
     report.add(grouped(2 * rule_set.rules.len(), problems));
-    report.add(scenarios(&tree.read(PROTOCOL_RULES).unwrap_or_default(), &tests));
+    report.add(scenarios(&tree.read(SCENARIOS).unwrap_or_default(), &tests));
     report
 }
 
@@ -55,11 +57,9 @@ fn scenarios(document: &str, tests: &[(String, String)]) -> Report {
     let listed = read_scenarios(document);
     let found = listed.known.len();
     let mut report = grouped(found, scenario_coverage(&listed, &scenarios_in(borrowed(tests))));
-    report.check(listed.problems.iter().map(|problem| format!("{PROTOCOL_RULES}, {problem}")).collect());
+    report.check(listed.problems.iter().map(|problem| format!("{SCENARIOS}, {problem}")).collect());
     if found < MIN_SCENARIOS {
-        report
-            .failures
-            .push(format!("{PROTOCOL_RULES} has {found} scenarios, expected {MIN_SCENARIOS} at least"));
+        report.failures.push(format!("{SCENARIOS} has {found} scenarios, expected {MIN_SCENARIOS} at least"));
     }
     report
 }

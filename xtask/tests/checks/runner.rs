@@ -21,7 +21,7 @@ fn citations(count: usize) -> String {
 fn tree_with_rules(directories: &[&str]) -> tempfile::TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     let root = folder.path();
-    for part in ["docs/reference"].iter().chain(directories) {
+    for part in ["docs/reference", "testing"].iter().chain(directories) {
         fs::create_dir_all(root.join(part)).expect("folders");
     }
     let protocol: String = (1..=90).map(|number| format!("- **V{number}** A rule.\n")).collect();
@@ -29,7 +29,7 @@ fn tree_with_rules(directories: &[&str]) -> tempfile::TempDir {
     let citing: String = (1..=20).map(|number| format!("// G{number}\n")).collect();
     let scenarios: String = (1..=50).map(|number| format!("| {number} | A scenario. |\n")).collect();
     let citing = (1..=50).fold(citing, |text, number| format!("{text}// Scenario {number}.\n"));
-    let protocol = format!("{protocol}\n## Scenarios\n\n{scenarios}");
+    fs::write(root.join("testing/scenarios.md"), format!("## Scenarios\n\n{scenarios}")).expect("scenarios");
     fs::write(root.join("docs/reference/protocol-rules.md"), protocol).expect("the protocol's book");
     fs::write(root.join("docs/reference/chat.md"), chat).expect("the chat's book");
     for part in ["apps/chat/src", "apps/chat/tests"] {
