@@ -62,7 +62,10 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
     stage.done_when_ready(&words("chat send lobby hello --home eve"));
 
     // Without the relay, a restarted replica finds the others at the addresses that it saved.
-    until_is(&4, || fs::read_to_string(stage.path("dee/data/peers")).unwrap().lines().count());
+    until_is(&4, || {
+        let saved = fs::read_to_string(stage.path("dee/data/peers")).unwrap();
+        saved.lines().filter(|line| line.contains(".outvote.alt")).count()
+    });
     ada.stop();
     others.pop().unwrap().stop();
     let _dee = Running::start(&stage, "dee");
