@@ -6,7 +6,7 @@ use crate::state_machine::StateMachine;
 use crate::table::{Key, Table};
 use outvote_application::schema::{Shape, TableShape};
 
-/// Collects the tables of an application in [`StateMachine::tables`](crate::StateMachine::tables).
+/// Collects the tables of an application in [`StateMachine::tables`].
 #[derive(Debug)]
 pub struct TableList {
     pub(crate) tables: Vec<(&'static str, TableShape)>,
