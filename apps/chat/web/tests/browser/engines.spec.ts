@@ -233,6 +233,19 @@ function visibleSecond({ width, height, step }: typeof VIDEO): number {
   return Math.round(Array.from({ length: width }, (_, x) => row[4 * x + 2] ?? 0).findIndex((blue) => blue < 64) / step);
 }
 
+/**
+ * Runs in the page, and describes the playback. A busy browser drops late frames, so a video can
+ * end without having shown `second`. A seek to that second always shows its frame.
+ */
+function seekIfEnded(second: number): string {
+  const video = document.querySelector('dialog video') as HTMLVideoElement;
+  const { currentTime, readyState, paused, ended } = video;
+  if (ended) {
+    video.currentTime = second + 0.5;
+  }
+  return JSON.stringify({ currentTime, readyState, paused, ended });
+}
+
 async function videos({ cluster, all }: World): Promise<void> {
   const seconds = 5;
   const video = webmOf(await (all[0] as Session).evaluate(encodeFrames, { ...VIDEO, seconds }));
@@ -251,7 +264,12 @@ async function videos({ cluster, all }: World): Promise<void> {
       document.querySelector<HTMLImageElement>(`[aria-label^="${label}"] img`)?.naturalWidth;
     expect(await browser.waitFor('the video’s preview', previewWidth, label)).toBe(VIDEO.width);
     await browser.press(label);
-    await until(`second ${second} of the video`, async () => (await browser.evaluate(visibleSecond, VIDEO)) >= second);
+    await until(`second ${second} of the video`, async () => {
+      if ((await browser.evaluate(visibleSecond, VIDEO)) < second) {
+        throw new Error(`the playback is at ${await browser.evaluate(seekIfEnded, second)}`);
+      }
+      return true;
+    });
     expect(await browser.evaluate(() => document.querySelector<HTMLVideoElement>('dialog video')?.src)).toContain(
       '/media-stream/',
     );

@@ -243,7 +243,8 @@ async function beside(browser: Browser, url: string): Promise<Page> {
     const { prototype } = ServiceWorkerRegistration;
     const show = prototype.showNotification;
     prototype.showNotification = function (title, options) {
-      return show.call(this, title, { ...options, requireInteraction: true });
+      // Chromium forgets a notification if the test lists notifications while it is being shown.
+      return navigator.locks.request('listing', () => show.call(this, title, { ...options, requireInteraction: true }));
     };
   });
   await withoutStageNews(page);
@@ -275,7 +276,8 @@ test('notifications are offered after a message, arrive through a service worker
 
   const standing = () =>
     page.evaluate(async () => {
-      const shown = await (await navigator.serviceWorker.getRegistration())?.getNotifications();
+      const worker = await navigator.serviceWorker.getRegistration();
+      const shown = await navigator.locks.request('listing', () => worker?.getNotifications());
       return shown?.map(({ title, body }) => `${title}, ${body}`).sort();
     });
   await post(friend, 'a secret');
