@@ -98,6 +98,13 @@ impl Quorum {
         self.f() + 1
     }
 
+    /// Returns how many replicas any two quorums share: `2q - n`. The log is safe only while that
+    /// many always include an honest replica. In Byzantine mode, the number is at least `f + 1`.
+    #[must_use]
+    pub fn overlap(self) -> usize {
+        self.quorum().saturating_mul(2).saturating_sub(self.n())
+    }
+
     /// Returns the number of replicas that may be offline without stopping progress: `n - q`.
     #[must_use]
     pub fn away(self) -> usize {

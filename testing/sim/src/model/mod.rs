@@ -61,6 +61,7 @@
 //! cause a fork within 161 states. Clusters of seven are explored by random walks, not
 //! exhaustively. The tests run the smaller configurations and all mutants.
 
+pub mod endorsement;
 pub mod epochs;
 mod mutant;
 mod one_round;

@@ -17,6 +17,7 @@ mod locks;
 mod long_absences;
 mod lost_disks;
 mod model;
+mod model_endorsement;
 mod model_epochs;
 mod mutation;
 mod mutations;
