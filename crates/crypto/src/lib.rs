@@ -33,7 +33,7 @@ pub mod sign;
 
 pub use blob_certificate::{BlobCertificate, BlobCertificateDefect, is_blob_approval};
 pub use caller::{check_delegation, sign_caller_query};
-pub use checker::{CheckedMessage, Checker, PendingMessage, Rejected};
+pub use checker::{CheckedMessage, Checker, PendingBatches, PendingMessage, Rejected};
 pub use client_checks::{
     check_certificate, check_checkpoint, check_header, check_outcome, check_reply, check_request,
 };

@@ -50,6 +50,12 @@ pub struct Tunables {
     /// The latest version of the engine's rules that the replica approves (M13). With version 1 it
     /// sends no approval, like an older program, and so keeps the whole cluster at that version.
     pub engine_rules_max: EngineRules,
+    /// The number of unverified client signatures from which a follower may leave a proposal to its
+    /// verifiers (C21). With `None` it verifies every proposal, like an older program.
+    pub delegation_signatures_min: Option<usize>,
+    /// The part of the wait for a proposal's verifiers that allows for the network (C21), in
+    /// microseconds.
+    pub delegation_slack_us: u64,
 }
 
 impl Default for Tunables {
@@ -70,6 +76,8 @@ impl Default for Tunables {
             lease_slots: 256,
             idle_after_us: None,
             engine_rules_max: EngineRules::V1,
+            delegation_signatures_min: None,
+            delegation_slack_us: 1_000,
         }
     }
 }

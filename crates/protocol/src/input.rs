@@ -7,9 +7,9 @@ use outvote_types::{Digest, FromLedger, Instant, Message, ReplicaId, Request, Si
 /// An event for the replica. The caller supplies the monotonic and wall-clock time with each one.
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// A message whose signatures have all been verified. The replica's own messages also return
-    /// through this input, with `from` set to itself, once they are signed and the state behind
-    /// them is durable.
+    /// A message whose signatures have all been verified, or batches that are endorsed (C20). The
+    /// replica's own messages also return through this input, with `from` set to itself, once they
+    /// are signed and the state behind them is durable.
     Message {
         /// The peer on the authenticated connection, which need not be the signer.
         from: ReplicaId,
@@ -29,6 +29,12 @@ pub enum Input {
     InvalidBatch {
         /// The batch's digest.
         digest: Digest,
+    },
+    /// A block's batches have arrived, but the caller keeps them until they are endorsed or
+    /// verified (C21). They need not be fetched meanwhile.
+    BatchesDeferred {
+        /// The block's ID.
+        id: Digest,
     },
     /// The fully signed membership change that may now be proposed, or `None` if none is pending
     /// any more. The leader has already been sent the change.

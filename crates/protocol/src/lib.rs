@@ -31,6 +31,7 @@ mod suspicion;
 mod agreement;
 mod durable;
 
+mod delegation;
 mod engine_rules;
 mod leadership;
 mod requests;

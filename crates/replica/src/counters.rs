@@ -98,6 +98,10 @@ pub struct Counters {
     pub signatures_in_place: u64,
     /// Signatures that failed verification.
     pub signatures_bad: u64,
+    /// Client signatures that were not verified here, because their block was endorsed (C20).
+    pub signatures_endorsed: u64,
+    /// Proposals whose endorsement did not arrive in time, so that they were verified late (C21).
+    pub endorsements_missed: u64,
     /// Signatures created with this replica's key.
     pub signatures_made: u64,
     /// Outgoing messages that had to wait for a disk write.

@@ -3,15 +3,21 @@
 //! Each peer has its own bounded queue. The queue preserves the peer's message order even if
 //! verification jobs finish out of order, and one peer's slow job never delays another peer.
 
+mod queue;
+
 use crate::action::Action;
 use crate::counters::Counters;
+use crate::deferred::DeferredProposals;
+use crate::delegation::Delegation;
 use crate::event::JobId;
+use crate::filter::Filter;
 use crate::frame::Frame;
 use crate::sizes::Sizes;
 use outvote_crypto::{CheckedMessage, Checker, PendingMessage, Rejected, Scheme};
 use outvote_types::limits::MAX_MESSAGE_BYTES;
-use outvote_types::{Message, Propose, ReplicaId, Request, Verified};
-use std::collections::{BTreeMap, VecDeque};
+use outvote_types::{Instant, Message, Propose, ReplicaId, Request, Verified};
+use queue::{Peer, Waiting};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A message with at most this many unverified signatures is verified inline. Larger ones become a
@@ -43,54 +49,8 @@ pub(crate) const NO_ROOM: &str =
     "B2: too many messages from this peer are waiting for signature verification";
 pub(crate) const UNKNOWN_JOB: &str = "received a result for an unknown verification job";
 
-/// Decides whether the protocol could use a message, before time is spent on its signatures.
-pub(crate) trait Filter {
-    fn is_worth_verifying(&self, from: ReplicaId, message: &Message) -> bool;
-}
-
 /// The verification result for one frame.
 pub(crate) type Arrival = Result<CheckedMessage, Rejected>;
-
-/// A queued frame and its progress through the pipeline.
-enum Waiting {
-    /// Not decoded yet.
-    Raw(Frame),
-    /// Decoded, with few enough signatures to verify inline when it reaches the front.
-    Opened { pending: PendingMessage, bytes: usize },
-    /// Decoded, with its signatures handed to a verification job.
-    Checking { job: JobId, pending: PendingMessage, verdicts: Option<Vec<bool>>, bytes: usize },
-    /// Rejected as malformed. The error is reported when it reaches the front.
-    Refused { rejected: Rejected, bytes: usize },
-}
-
-impl Waiting {
-    fn bytes(&self) -> usize {
-        match self {
-            Self::Raw(frame) => frame.len(),
-            Self::Opened { bytes, .. } | Self::Checking { bytes, .. } | Self::Refused { bytes, .. } => *bytes,
-        }
-    }
-}
-
-/// One peer's queue of frames, in arrival order.
-#[derive(Default)]
-struct Peer {
-    line: VecDeque<Waiting>,
-    /// The total size of the queued frames, at most [`MAX_WAITING_BYTES_PER_PEER`].
-    bytes: usize,
-    /// The number of unfinished verification jobs, at most [`MAX_JOBS_PER_PEER`].
-    jobs: usize,
-    /// The number of invalid signatures that this peer has sent since startup.
-    bad: u64,
-}
-
-impl Peer {
-    fn pop(&mut self) -> Option<Waiting> {
-        let first = self.line.pop_front()?;
-        self.bytes -= first.bytes();
-        Some(first)
-    }
-}
 
 /// The queues of all peers, and the signature checker that they share.
 pub(crate) struct Intake {
@@ -98,15 +58,26 @@ pub(crate) struct Intake {
     scheme: Arc<dyn Scheme>,
     peers: Vec<Peer>,
     me: ReplicaId,
-    /// The peer whose frame each running job belongs to.
-    jobs: BTreeMap<JobId, ReplicaId>,
+    /// The peer whose frame each running job belongs to, and when the job was started.
+    jobs: BTreeMap<JobId, (ReplicaId, Instant)>,
     next_job: JobId,
+    /// The time of the current step.
+    pub(crate) now: Instant,
+    pub(crate) delegation: Delegation,
+    pub(crate) deferred: DeferredProposals,
 }
 
 impl Intake {
-    pub(crate) fn new(checker: Checker, scheme: Arc<dyn Scheme>, n: usize, me: ReplicaId) -> Self {
+    pub(crate) fn new(
+        checker: Checker,
+        scheme: Arc<dyn Scheme>,
+        delegation: Delegation,
+        me: ReplicaId,
+    ) -> Self {
+        let n = checker.keyring().quorum().n();
         let peers = (0..n).map(|_| Peer::default()).collect();
-        Self { checker, scheme, peers, me, jobs: BTreeMap::new(), next_job: JobId::default() }
+        let (jobs, next_job, deferred) = (BTreeMap::new(), JobId::default(), DeferredProposals::default());
+        Self { checker, scheme, peers, me, jobs, next_job, now: Instant(0), delegation, deferred }
     }
 
     pub(crate) const fn checker(&self) -> &Checker {
@@ -143,7 +114,7 @@ impl Intake {
 
     /// Stores a job's results, and returns the peer whose queue can now advance.
     pub(crate) fn checked(&mut self, job: JobId, verdicts: Vec<bool>) -> Option<ReplicaId> {
-        let from = self.jobs.remove(&job)?;
+        let (from, started) = self.jobs.remove(&job)?;
         let peer = self.peers.get_mut(from.index())?;
         peer.jobs -= 1;
         for entry in &mut peer.line {
@@ -155,6 +126,7 @@ impl Intake {
                     pending.count(),
                     "a verification job returned the wrong number of results"
                 );
+                self.delegation.measure(pending, &verdicts, self.now.since(started));
                 *slot = Some(verdicts);
                 break;
             }
@@ -177,19 +149,25 @@ impl Intake {
             match first {
                 Waiting::Raw(frame) => match self.open(from, frame, filter) {
                     Ok(None) => {}
-                    Ok(Some(pending)) if pending.checks().len() <= INLINE_CHECKS => {
-                        return Some(self.verify_inline(from, pending, counters));
-                    }
-                    Ok(Some(pending)) => {
-                        let waiting = self.start_job(from, pending, bytes, actions);
-                        self.put_back(from, waiting);
-                    }
+                    Ok(Some(pending)) => match self.route(from, pending, bytes, filter, actions) {
+                        Waiting::Opened { pending, .. } => {
+                            return Some(self.verify_inline(from, pending, counters));
+                        }
+                        waiting => self.put_back(from, waiting),
+                    },
                     Err(rejected) => return Some(Err(rejected)),
                 },
                 // Filter again, because the message may have become useless while it was queued.
-                Waiting::Opened { pending, .. } if !filter.is_worth_verifying(from, pending.message()) => {}
+                Waiting::Opened { pending, .. } if !self.is_wanted(from, pending.message(), filter) => {}
                 Waiting::Opened { pending, .. } => {
                     return Some(self.verify_inline(from, pending, counters));
+                }
+                Waiting::Delegated { pending, due, .. } if self.deferred.has_room_for(bytes) => {
+                    return Some(self.defer(from, pending, bytes, due, counters));
+                }
+                Waiting::Delegated { pending, .. } => {
+                    let waiting = self.start_job(from, pending, bytes, actions);
+                    self.put_back(from, waiting);
                 }
                 Waiting::Refused { rejected, .. } => return Some(Err(rejected)),
                 Waiting::Checking { pending, verdicts: Some(verdicts), .. } => {
@@ -229,10 +207,7 @@ impl Intake {
             let frame = std::mem::take(frame);
             let opened = match self.open(from, frame, filter) {
                 Ok(None) => None,
-                Ok(Some(pending)) if pending.checks().len() <= INLINE_CHECKS => {
-                    Some(Waiting::Opened { pending, bytes })
-                }
-                Ok(Some(pending)) => Some(self.start_job(from, pending, bytes, actions)),
+                Ok(Some(pending)) => Some(self.route(from, pending, bytes, filter, actions)),
                 Err(rejected) => Some(Waiting::Refused { rejected, bytes }),
             };
             let peer = &mut self.peers[from.index()];
@@ -256,9 +231,35 @@ impl Intake {
     ) -> Result<Option<PendingMessage>, Rejected> {
         // P8, Q7: run the cheap checks before verifying any signature.
         let message =
-            frame.read(|message| filter.is_worth_verifying(from, message)).map_err(Rejected::because)?;
+            frame.read(|message| self.is_wanted(from, message, filter)).map_err(Rejected::because)?;
         let Some(message) = message else { return Ok(None) };
         self.checker.prepare_from(from, message).map(Some)
+    }
+
+    fn is_wanted(&self, from: ReplicaId, message: &Message, filter: &impl Filter) -> bool {
+        filter.is_worth_verifying(from, message) || self.delegation.awaits(from, message, self.now)
+    }
+
+    /// Decides where a decoded message's signatures are verified.
+    fn route(
+        &mut self,
+        from: ReplicaId,
+        pending: PendingMessage,
+        bytes: usize,
+        filter: &impl Filter,
+        actions: &mut Vec<Action>,
+    ) -> Waiting {
+        match self.delegation.try_delegate(from, &pending, filter.rules(), self.now) {
+            Some(due) => Waiting::Delegated { pending, bytes, due },
+            None if pending.checks().len() <= INLINE_CHECKS => Waiting::Opened { pending, bytes },
+            None => self.start_job(from, pending, bytes, actions),
+        }
+    }
+
+    pub(crate) const fn next_job_id(&mut self) -> JobId {
+        let job = self.next_job;
+        self.next_job = JobId(job.0.saturating_add(1));
+        job
     }
 
     fn start_job(
@@ -268,15 +269,14 @@ impl Intake {
         bytes: usize,
         actions: &mut Vec<Action>,
     ) -> Waiting {
-        let job = self.next_job;
-        self.next_job = JobId(job.0.saturating_add(1));
-        self.jobs.insert(job, from);
+        let job = self.next_job_id();
+        self.jobs.insert(job, (from, self.now));
         self.peers[from.index()].jobs += 1;
         actions.push(Action::Verify { job, from, checks: pending.take_checks() });
         Waiting::Checking { job, pending, verdicts: None, bytes }
     }
 
-    fn verify_inline(
+    pub(crate) fn verify_inline(
         &mut self,
         from: ReplicaId,
         pending: PendingMessage,
@@ -293,7 +293,7 @@ impl Intake {
         self.finish(from, pending, &verdicts, counters)
     }
 
-    fn finish(
+    pub(crate) fn finish(
         &mut self,
         from: ReplicaId,
         pending: PendingMessage,
@@ -336,6 +336,7 @@ impl Intake {
     }
 
     pub(crate) fn assert_invariants(&self) {
+        self.deferred.assert_invariants();
         for peer in &self.peers {
             assert!(peer.bytes <= MAX_WAITING_BYTES_PER_PEER, "a peer's queue holds too many bytes");
             assert!(peer.line.len() <= MAX_WAITING_FRAMES_PER_PEER, "a peer's queue holds too many frames");

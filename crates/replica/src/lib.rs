@@ -11,12 +11,16 @@
 //! - A message that depends on a disk write is not sent until that write is durable. It is not
 //!   signed before then either, except for a COMMIT that is the only waiting message.
 //!
-//! - The protocol never sees a message whose signatures have not been verified.
+//! - The protocol never sees a message whose signatures have not been verified, either here or,
+//!   for the requests of an endorsed block, by another honest replica (C20).
 
 mod action;
 mod counters;
+mod deferred;
+mod delegation;
 mod describe;
 mod event;
+mod filter;
 mod frame;
 mod gate;
 mod intake;
@@ -30,6 +34,7 @@ mod ticker;
 
 pub use action::Action;
 pub use counters::{Counters, MessageType};
+pub use deferred::MAX_DEFERRED_PROPOSALS;
 pub use describe::describe_message;
 pub use event::{Event, JobId};
 pub use frame::SharedFrame;

@@ -3,10 +3,11 @@
 
 use crate::action::Action;
 use crate::counters::Counters;
+use crate::delegation::Delegation;
 use crate::event::Event;
 use crate::frame::Frame;
 use crate::gate::{Gate, Outgoing};
-use crate::intake::{Arrival, Filter, Intake, UNKNOWN_JOB};
+use crate::intake::{Arrival, Intake, UNKNOWN_JOB};
 use crate::signer::Signer;
 use crate::state_fetches::{Refusal, StateFetches};
 use crate::ticker::Ticker;
@@ -54,20 +55,6 @@ pub struct Replica {
     was_idle: bool,
 }
 
-impl Filter for (&outvote_protocol::Replica, &StateFetches, ReplicaId) {
-    fn is_worth_verifying(&self, from: ReplicaId, message: &Message) -> bool {
-        match message {
-            Message::Data(data @ (Data::Manifest(_) | Data::Bucket { .. })) => {
-                self.1.is_answer(from, data, self.2)
-            }
-            // "Gone" does not say which data is gone, so it may answer a state fetch or a block
-            // fetch.
-            Message::Data(Data::Gone { .. }) if self.1.has_outstanding(from) => true,
-            message => self.0.is_worth_verifying(from, message),
-        }
-    }
-}
-
 impl Replica {
     /// Starts a replica from the data on its disk, and returns it with its initial actions.
     /// `recovered` must cover the whole log, because nothing may be sent before that has been read
@@ -92,10 +79,11 @@ impl Replica {
         );
         let base = config.base.sequence;
         let checker = Checker::from_base(committee.clone(), config.base.clone(), Arc::clone(&scheme));
+        let delegation = Delegation::new(&config.tunables, quorum.n());
         let (rules, outputs) = outvote_protocol::Replica::recover(config, recovered, now, wall);
         let mut replica = Self {
             rules,
-            intake: Intake::new(checker, Arc::clone(&scheme), quorum.n(), me),
+            intake: Intake::new(checker, Arc::clone(&scheme), delegation, me),
             gate: Gate::default(),
             signer: Signer::new(scheme, committee.domain(), me),
             fetches: StateFetches::default(),
@@ -135,6 +123,7 @@ impl Replica {
         debug_assert!(actions.is_empty(), "these actions belong to another step");
         let at = StepTime { now, wall };
         self.was_idle = false;
+        self.intake.now = now;
         match event {
             Event::Frame { from, bytes } => self.on_frame(at, from, Frame::Own(bytes), &mut actions),
             Event::Shared { from, frame } => self.on_frame(at, from, Frame::Shared(frame), &mut actions),
@@ -147,6 +136,9 @@ impl Replica {
                 self.feed(at, Input::HeldRequests(requests), &mut actions);
             }
             Event::Change(control) => self.feed(at, Input::Change(control), &mut actions),
+            Event::Checked { job, verdicts } if self.intake.deferred.has_job(job) => {
+                self.on_deferred_checked(at, job, &verdicts, &mut actions);
+            }
             Event::Checked { job, verdicts } => match self.intake.checked(job, verdicts) {
                 Some(from) => self.drain(at, from, &mut actions),
                 None => ignore(self.me, UNKNOWN_JOB, &mut actions),
@@ -166,6 +158,7 @@ impl Replica {
             Event::Tick => {
                 self.feed(at, Input::Tick, &mut actions);
                 self.try_tick(at, &mut actions);
+                self.verify_overdue(at, &mut actions);
             }
         }
         self.has_stepped = true;
@@ -195,7 +188,7 @@ impl Replica {
     /// Returns when the next [`Event::Tick`] is due, if any.
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
-        self.rules.wake_at().into_iter().chain(self.ticker.wake_at).min()
+        self.rules.wake_at().into_iter().chain(self.ticker.wake_at).chain(self.deferred_due()).min()
     }
 
     /// Returns a summary of the replica's state for monitoring and tests.
@@ -339,11 +332,21 @@ impl Replica {
             let Some(arrival) = self.intake.next(from, &filter, &mut self.counters, actions) else {
                 return;
             };
+            // C9: a proposal's batches go first if they are already endorsed. The leader's PREPARE
+            // could otherwise complete a certificate, whose block would then be fetched.
+            self.release_endorsed(at, actions);
             self.on_arrival(at, from, arrival, actions);
+            self.update_deferred(at, actions);
         }
     }
 
-    fn on_arrival(&mut self, at: StepTime, from: ReplicaId, arrival: Arrival, actions: &mut Vec<Action>) {
+    pub(crate) fn on_arrival(
+        &mut self,
+        at: StepTime,
+        from: ReplicaId,
+        arrival: Arrival,
+        actions: &mut Vec<Action>,
+    ) {
         self.was_idle = false;
         match arrival {
             Ok(checked) => {
@@ -407,7 +410,7 @@ impl Replica {
         }
     }
 
-    fn feed(&mut self, at: StepTime, input: Input, actions: &mut Vec<Action>) {
+    pub(crate) fn feed(&mut self, at: StepTime, input: Input, actions: &mut Vec<Action>) {
         self.rules.step_into(at.now, at.wall, input, &mut self.work);
         self.process_outputs(at, actions);
     }

@@ -6,6 +6,7 @@
 //! verifies them, and [`Checker::finish`] accepts or rejects the message. No input can make any of
 //! these steps panic.
 
+mod batches;
 mod data;
 mod finish;
 mod gather;
@@ -26,6 +27,8 @@ use outvote_types::{
 };
 use std::fmt;
 use std::sync::Arc;
+
+pub use batches::PendingBatches;
 
 /// Maximum capacity, in signatures, of a buffer that is reused for the next message. A proposal may
 /// need thousands of times as much.

@@ -318,6 +318,8 @@ impl NodeResources {
 
 /// T8: how long a replica must be idle before it offers the slow pace, in microseconds.
 const IDLE_AFTER_US: u64 = 5_000_000;
+/// C21: fewer client signatures than this are verified sooner than a verifier's PREPARE arrives.
+const DELEGATION_SIGNATURES_MIN: usize = 16;
 
 fn tunables(config: &NodeConfig, is_demo: bool) -> Tunables {
     Tunables {
@@ -330,6 +332,7 @@ fn tunables(config: &NodeConfig, is_demo: bool) -> Tunables {
         // The demo shows its heartbeats, and people watch it replace an idle leader.
         idle_after_us: (!is_demo).then_some(IDLE_AFTER_US),
         engine_rules_max: outvote_types::EngineRules::LATEST,
+        delegation_signatures_min: Some(DELEGATION_SIGNATURES_MIN),
         ..Tunables::default()
     }
 }

@@ -13,7 +13,7 @@
 //!
 //! If the leader fails, `view_change` moves to the next leader, and `new_view` checks that this
 //! leader keeps every committed block. `evidence` catches liars, and `epoch_end` ends the epoch at
-//! a membership change.
+//! a membership change. `endorsement` decides when a block's requests need not be verified.
 
 mod chain;
 mod current_view;
@@ -22,6 +22,7 @@ mod slot;
 mod block_time;
 mod certificate;
 mod commit;
+mod endorsement;
 mod epoch_end;
 mod header;
 mod prepare;

@@ -6,6 +6,7 @@ mod alone;
 mod family;
 
 mod checks;
+mod delegation;
 mod disk;
 mod fetched_state;
 mod frames;

@@ -39,6 +39,8 @@ bugs! {
     ViewChangeSentOnce: "T6", "VIEWCHANGE is never retransmitted";
     VotesSentOnce: "T6", "Votes and proposals are never retransmitted";
     ParentUnchecked: "N6", "A header need not extend the previously prepared block";
+    EndorsedByTooFew: "C20", "The PREPAREs of f replicas replace the verification of a block's requests";
+    EndorsedByOtherBlock: "C20", "PREPAREs for another block in the slot count towards an endorsement";
     TimestampUnchecked: "W2", "Header timestamps are not checked";
     NeverSuspects: "V1", "A replica never sends SUSPECT";
     RequestsForgotten: "P7", "Requests of a dropped block do not return to the pool, and are not relayed";

@@ -1,0 +1,127 @@
+//! Decides whether a follower leaves a proposal's client signatures to the block's verifiers, and
+//! how long it waits for them (C21).
+//!
+//! Waiting adds a network trip, so it pays only if a verifier's PREPARE arrives about when this
+//! replica would have finished verifying. The replica times the verifiers of every large proposal,
+//! even if it does not wait for them. It therefore finds out at no cost whether a verifier is
+//! distant, overloaded or offline, and when it has recovered.
+
+use outvote_crypto::PendingMessage;
+use outvote_protocol::{Replica as Rules, Tunables};
+use outvote_types::{Digest, Instant, Message, Rank, ReplicaId};
+
+/// The highest score. Each timely PREPARE adds 1 to its verifier's score, which starts at 0.
+const SCORE_MAX: u8 = 4;
+/// The replica waits only for verifiers with at least this score.
+const SCORE_TRUSTED: u8 = 2;
+/// What a late PREPARE subtracts. One is tolerated, but two in a row end the waiting.
+const PENALTY: u8 = 2;
+/// The maximum number of votes that are timed at once, per replica in the committee.
+const TIMED_PER_REPLICA: usize = 16;
+/// The longest wait is the initial view timeout divided by this number.
+const WAITS_PER_VIEW_TIMEOUT: u64 = 5;
+
+/// A verifier's PREPARE that has not arrived yet.
+struct AwaitedVote {
+    verifier: ReplicaId,
+    rank: Rank,
+    id: Digest,
+    due: Instant,
+}
+
+/// The measurements of this replica's own verification and of the verifiers' punctuality.
+pub(crate) struct Delegation {
+    signatures_min: usize,
+    slack_us: u64,
+    wait_max_us: u64,
+    /// The moving average of the time that verifying a proposal takes here, per signature. It
+    /// includes the time in the queue, and is 0 before the first measurement.
+    signature_ns: u64,
+    /// Each replica's score as a verifier.
+    scores: Vec<u8>,
+    awaited: Vec<AwaitedVote>,
+}
+
+impl Delegation {
+    pub(crate) fn new(tunables: &Tunables, n: usize) -> Self {
+        Self {
+            signatures_min: tunables.delegation_signatures_min.map_or(usize::MAX, |min| min.max(1)),
+            slack_us: tunables.delegation_slack_us,
+            wait_max_us: tunables.timeout_base_us / WAITS_PER_VIEW_TIMEOUT,
+            signature_ns: 0,
+            scores: vec![0; n],
+            awaited: Vec::new(),
+        }
+    }
+
+    /// Records how long a verification job took.
+    pub(crate) fn measure(&mut self, pending: &PendingMessage, verdicts: &[bool], took_us: u64) {
+        let signatures = pending.client_signatures();
+        // Invalid signatures take much longer to find, so a liar could use them to extend the wait.
+        if signatures >= self.signatures_min && verdicts.iter().all(|is_valid| *is_valid) {
+            let (old, new) = (self.signature_ns, took_us.saturating_mul(1_000) / signatures as u64);
+            self.signature_ns = if old == 0 { new } else { old - old / 4 + new / 4 };
+        }
+    }
+
+    /// Returns until when a proposal's batches may wait for an endorsement, or `None` if the
+    /// message must be verified now.
+    pub(crate) fn try_delegate(
+        &mut self,
+        from: ReplicaId,
+        pending: &PendingMessage,
+        rules: &Rules,
+        now: Instant,
+    ) -> Option<Instant> {
+        let Message::Propose(propose) = pending.message() else { return None };
+        let (header, signatures) = (&propose.header.body, pending.client_signatures());
+        // Only the leader can start a measurement, so that no other liar can spoil a score.
+        if signatures < self.signatures_min || from != header.leader {
+            return None;
+        }
+        let (rank, id) = (header.rank(), propose.prepare.body.id);
+        let due = now.plus(self.wait_us(signatures));
+        let verifiers = rules.other_verifiers(header);
+        for verifier in verifiers.iter().flatten().copied() {
+            if self.awaited.len() < TIMED_PER_REPLICA * self.scores.len() {
+                self.awaited.push(AwaitedVote { verifier, rank, id, due });
+            }
+        }
+        let is_trusted = |verifier: &ReplicaId| self.scores[verifier.index()] >= SCORE_TRUSTED;
+        let may_wait =
+            rules.may_await_endorsement() && verifiers.is_some_and(|all| all.iter().all(is_trusted));
+        // A replica that gets the proposal after its endorsement has nothing to wait for.
+        (may_wait || rules.is_endorsed(rank, id)).then_some(due)
+    }
+
+    /// C21: returns one and a half times the expected verification time, plus the slack.
+    fn wait_us(&self, signatures: usize) -> u64 {
+        let verifying_us = self.signature_ns.saturating_mul(signatures as u64) / 1_000;
+        verifying_us.saturating_add(verifying_us / 2).saturating_add(self.slack_us).min(self.wait_max_us)
+    }
+
+    /// Returns true if the message is a verifier's timely PREPARE. Such a vote is verified even
+    /// after a quorum of others (N16), or its verifier would seem late.
+    pub(crate) fn awaits(&self, from: ReplicaId, message: &Message, now: Instant) -> bool {
+        let Message::Prepare(prepare) = message else { return false };
+        let vote = &prepare.vote.body;
+        let is_it =
+            |awaited: &AwaitedVote| awaited.verifier == from && awaited.id == vote.id && now <= awaited.due;
+        vote.replica == from && self.awaited.iter().any(is_it)
+    }
+
+    /// Scores the awaited votes that have arrived or are overdue. Call this after every message.
+    pub(crate) fn update_scores(&mut self, rules: &Rules, now: Instant) {
+        self.awaited.retain(|AwaitedVote { verifier, rank, id, due }| {
+            let score = &mut self.scores[verifier.index()];
+            if now > *due {
+                *score = score.saturating_sub(PENALTY);
+            } else if rules.has_prepare_from(*verifier, *rank, *id) {
+                *score = (*score + 1).min(SCORE_MAX);
+            } else {
+                return true;
+            }
+            false
+        });
+    }
+}

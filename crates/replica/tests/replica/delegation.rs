@@ -1,0 +1,297 @@
+//! Tests a follower that leaves a proposal's client signatures to the block's verifiers (C20, C21).
+
+use crate::family::{Family, WALL_US, replica_id};
+use crate::intake::{NOW_US, frame, recovered};
+use outvote_crypto::Check;
+use outvote_replica::{Action, Event, JobId, MAX_DEFERRED_PROPOSALS, Record, Replica};
+use outvote_types::{Instant, Message, Phase, Propose, Request, Signature, WallTime, decode};
+
+const SIGNATURES_MIN: usize = 16;
+/// How long a verification job takes during the warm-up.
+const VERIFYING_US: u64 = 2_000;
+
+/// The last replica of a committee, whose disk is instant and whose jobs finish when the test says.
+struct Follower {
+    family: Family,
+    replica: Replica,
+    now_us: u64,
+    /// The last proposal, which the next one extends.
+    last: Option<Propose>,
+    jobs: Vec<(JobId, Vec<Check>)>,
+    sent: Vec<Message>,
+    logged_blocks: usize,
+}
+
+impl Follower {
+    /// Commits blocks until the follower trusts all verifiers. Replica 1 verifies the next block.
+    fn warmed_up(n: usize) -> Self {
+        let family = Family::of(n);
+        let mut config = family.config(n - 1);
+        config.tunables.delegation_signatures_min = Some(SIGNATURES_MIN);
+        let (now, wall) = (Instant(NOW_US), WallTime(WALL_US));
+        let (replica, first) = Replica::recover(config, recovered(&family), family.scheme(n - 1), now, wall);
+        let (jobs, sent) = (Vec::new(), Vec::new());
+        let mut follower = Self { family, replica, now_us: NOW_US, last: None, jobs, sent, logged_blocks: 0 };
+        follower.perform(first);
+        for _ in 1..4 * (n - 1) {
+            let propose = follower.hear_proposal(follower.requests(SIGNATURES_MIN));
+            follower.now_us += VERIFYING_US;
+            follower.finish_jobs();
+            (1..n - 1).for_each(|voter| follower.hear_prepare(voter, &propose));
+            for voter in 0..n - 1 {
+                let commit = follower.family.vote(voter, Phase::Commit, &propose.header.body);
+                follower.step(frame(voter, &Message::Commit(commit)));
+            }
+            assert_eq!(follower.replica.status().committed, propose.header.body.sequence);
+        }
+        follower.sent.clear();
+        follower.logged_blocks = 0;
+        follower
+    }
+
+    fn next_sequence(&self) -> u64 {
+        self.last.as_ref().map_or(1, |last| last.header.body.sequence.0 + 1)
+    }
+
+    fn requests(&self, count: usize) -> Vec<Request> {
+        (0..count).map(|client| self.family.request(client, self.next_sequence(), b"signed")).collect()
+    }
+
+    fn requests_with_forgery(&self) -> Vec<Request> {
+        let mut requests = self.requests(SIGNATURES_MIN);
+        requests[7].signature.0[5] ^= 1;
+        requests
+    }
+
+    fn next_proposal(&self, requests: Vec<Request>) -> Propose {
+        let Propose { header, batches, .. } = self.family.propose(self.next_sequence(), requests);
+        let mut header = header.body;
+        header.parent = self.last.as_ref().map_or(header.parent, |last| last.prepare.body.id);
+        header.time = WallTime(WALL_US + header.sequence.0);
+        Propose {
+            prepare: self.family.vote(0, Phase::Prepare, &header),
+            header: self.family.sign(0, header),
+            batches,
+        }
+    }
+
+    fn hear_proposal(&mut self, requests: Vec<Request>) -> Propose {
+        let propose = self.next_proposal(requests);
+        self.step(frame(0, &Message::Propose(Box::new(propose.clone()))));
+        self.last.insert(propose).clone()
+    }
+
+    fn hear_prepare(&mut self, voter: usize, propose: &Propose) {
+        self.step(frame(voter, &self.family.prepare(voter, &propose.header)));
+    }
+
+    /// Lets time pass, with a tick whenever the replica asks for one.
+    fn pass(&mut self, us: u64) {
+        let end_us = self.now_us + us;
+        while let Some(wake) = self.replica.wake_at().filter(|wake| wake.0 <= end_us) {
+            self.now_us = self.now_us.max(wake.0);
+            self.step(Event::Tick);
+        }
+        self.now_us = end_us;
+    }
+
+    fn finish_jobs(&mut self) {
+        for (job, checks) in std::mem::take(&mut self.jobs) {
+            self.step(Event::Checked { job, verdicts: self.family.scheme(0).verify(&checks) });
+        }
+    }
+
+    fn step(&mut self, event: Event) {
+        let actions = self.replica.step(Instant(self.now_us), WallTime(WALL_US), event);
+        self.replica.assert_invariants();
+        self.perform(actions);
+    }
+
+    fn perform(&mut self, actions: Vec<Action>) {
+        for action in actions {
+            match action {
+                Action::Write { ticket, records } => {
+                    self.logged_blocks += records.iter().filter(|it| matches!(it, Record::Block(_))).count();
+                    self.step(Event::Durable(ticket));
+                }
+                Action::Send { frame, .. } => self.sent.push(decode(&frame).unwrap()),
+                Action::Verify { job, checks, .. } => self.jobs.push((job, checks)),
+                _ => {}
+            }
+        }
+    }
+
+    fn prepares(&self) -> usize {
+        self.sent.iter().filter(|message| matches!(message, Message::Prepare(_))).count()
+    }
+
+    fn has_fetched(&self) -> bool {
+        self.sent.iter().any(|message| matches!(message, Message::Fetch(_)))
+    }
+
+    fn suspects(&self) -> bool {
+        self.sent.iter().any(|message| matches!(message, Message::Suspect(_)))
+    }
+
+    /// Returns true if the follower has neither verified, logged nor prepared a block.
+    fn is_waiting(&self) -> bool {
+        self.jobs.is_empty() && self.logged_blocks == 0 && self.prepares() == 0
+    }
+}
+
+/// C21: the wait for a block of `SIGNATURES_MIN` requests.
+const WAIT_US: u64 = VERIFYING_US * 3 / 2 + 1_000;
+
+#[test]
+fn an_endorsed_block_is_prepared_without_verifying_it() {
+    let mut follower = Follower::warmed_up(4);
+    let propose = follower.hear_proposal(follower.requests(SIGNATURES_MIN));
+    assert!(follower.is_waiting());
+    follower.hear_prepare(1, &propose);
+    assert_eq!((follower.prepares(), follower.logged_blocks), (1, 1));
+    follower.pass(10 * WAIT_US);
+    assert!(follower.jobs.is_empty() && !follower.has_fetched());
+}
+
+#[test]
+fn a_small_block_is_verified_at_once() {
+    let mut follower = Follower::warmed_up(4);
+    follower.hear_proposal(follower.requests(SIGNATURES_MIN - 1));
+    follower.finish_jobs();
+    assert_eq!(follower.prepares(), 1);
+}
+
+// C20: two liars cannot fork five replicas, so they must not be able to endorse a block.
+#[test]
+fn five_replicas_need_three_votes_for_an_endorsement() {
+    let mut follower = Follower::warmed_up(5);
+    let propose = follower.hear_proposal(follower.requests(SIGNATURES_MIN));
+    follower.hear_prepare(1, &propose);
+    assert!(follower.is_waiting());
+    follower.hear_prepare(2, &propose);
+    assert_eq!(follower.prepares(), 1);
+}
+
+// C20
+#[test]
+fn a_leader_cannot_endorse_its_own_block() {
+    let mut follower = Follower::warmed_up(4);
+    let propose = follower.hear_proposal(follower.requests_with_forgery());
+    follower.hear_prepare(0, &propose);
+    follower.step(frame(1, &follower.family.prepare(0, &propose.header)));
+    let Message::Prepare(mut unsigned) = follower.family.prepare(1, &propose.header) else { unreachable!() };
+    unsigned.vote.signature = Signature([1; 64]);
+    follower.step(frame(0, &Message::Prepare(unsigned)));
+    assert!(follower.is_waiting());
+}
+
+// C20, M9
+#[test]
+fn an_endorsement_does_not_cover_batches_with_other_signatures() {
+    let mut follower = Follower::warmed_up(4);
+    let real = follower.next_proposal(follower.requests(SIGNATURES_MIN));
+    let forged = follower.next_proposal(follower.requests_with_forgery());
+    [0, 1].into_iter().for_each(|voter| follower.hear_prepare(voter, &real));
+    let swapped = Propose { batches: forged.batches.clone(), ..real };
+    for propose in [swapped, forged] {
+        follower.step(frame(0, &Message::Propose(Box::new(propose))));
+    }
+    assert_eq!((follower.prepares(), follower.logged_blocks), (0, 0));
+}
+
+#[test]
+fn a_block_is_verified_once_its_endorsement_is_overdue() {
+    let mut follower = Follower::warmed_up(4);
+    follower.hear_proposal(follower.requests(SIGNATURES_MIN));
+    follower.pass(WAIT_US - 1);
+    assert!(follower.is_waiting());
+    follower.pass(1);
+    assert_eq!(follower.jobs.len(), 1);
+    // N9: batches that are being verified are not fetched.
+    follower.pass(50_000);
+    follower.finish_jobs();
+    assert!(follower.prepares() == 1 && !follower.has_fetched());
+}
+
+#[test]
+fn the_wait_for_a_huge_block_is_capped() {
+    let mut follower = Follower::warmed_up(4);
+    let requests =
+        (0..40 * SIGNATURES_MIN as u64).map(|nonce| follower.family.request(1, nonce + 1, b"many"));
+    follower.hear_proposal(requests.collect());
+    follower.pass(100_000 - 1);
+    assert!(follower.is_waiting());
+    follower.pass(1);
+    assert_eq!(follower.jobs.len(), 1);
+}
+
+// V4, B3
+#[test]
+fn a_forgery_that_is_found_after_the_wait_is_the_leaders_fault() {
+    let mut follower = Follower::warmed_up(4);
+    follower.hear_proposal(follower.requests_with_forgery());
+    follower.pass(WAIT_US);
+    follower.finish_jobs();
+    assert!(follower.suspects());
+    assert_eq!((follower.prepares(), follower.logged_blocks), (0, 0));
+    assert_eq!(follower.replica.bad_signatures(replica_id(0)), 1);
+}
+
+#[test]
+fn a_late_endorsement_overtakes_the_verification() {
+    let mut follower = Follower::warmed_up(4);
+    let propose = follower.hear_proposal(follower.requests(SIGNATURES_MIN));
+    follower.pass(WAIT_US);
+    [1, 2].into_iter().for_each(|voter| follower.hear_prepare(voter, &propose));
+    assert_eq!(follower.prepares(), 1);
+    follower.finish_jobs();
+    assert!(follower.prepares() == 1 && !follower.has_fetched());
+}
+
+// C9
+#[test]
+fn a_proposal_that_arrives_after_its_endorsement_is_neither_verified_nor_fetched() {
+    let mut follower = Follower::warmed_up(4);
+    let propose = follower.next_proposal(follower.requests(SIGNATURES_MIN));
+    [1, 2].into_iter().for_each(|voter| follower.hear_prepare(voter, &propose));
+    follower.step(frame(0, &Message::Propose(Box::new(propose))));
+    assert!(follower.prepares() == 1 && follower.jobs.is_empty() && !follower.has_fetched());
+}
+
+// M7
+#[test]
+fn an_endorsed_signature_is_not_cached_as_verified() {
+    let mut follower = Follower::warmed_up(4);
+    let requests = follower.requests(SIGNATURES_MIN);
+    let propose = follower.hear_proposal(requests.clone());
+    follower.hear_prepare(1, &propose);
+    follower.hear_proposal(requests);
+    follower.pass(WAIT_US);
+    assert_eq!(follower.jobs.iter().map(|(_, checks)| checks.len()).collect::<Vec<_>>(), [SIGNATURES_MIN]);
+}
+
+// P10
+#[test]
+fn a_follower_that_times_the_leader_does_not_wait() {
+    let mut follower = Follower::warmed_up(4);
+    follower.hear_proposal(follower.requests(SIGNATURES_MIN));
+    // This request has waited so long that it is relayed at once.
+    let request = outvote_crypto::Checker::own_request(follower.family.request(200, 1, b"ignored"));
+    follower.step(Event::HeldRequests(vec![(Instant(1), request)]));
+    assert!(follower.sent.iter().any(|message| matches!(message, Message::Relay(_))));
+    follower.pass(0);
+    assert_eq!(follower.jobs.len(), 1);
+    follower.hear_proposal(follower.requests(SIGNATURES_MIN));
+    assert_eq!(follower.jobs.len(), 2);
+}
+
+// B1
+#[test]
+fn a_leader_cannot_make_a_follower_defer_more_than_a_pipeline() {
+    let mut follower = Follower::warmed_up(4);
+    let propose = Message::Propose(Box::new(follower.next_proposal(follower.requests(SIGNATURES_MIN))));
+    (0..MAX_DEFERRED_PROPOSALS).for_each(|_| follower.step(frame(0, &propose)));
+    assert!(follower.is_waiting());
+    follower.step(frame(0, &propose));
+    assert_eq!(follower.jobs.len(), 1);
+}
