@@ -36,6 +36,7 @@ pub mod checkers;
 mod apply_disk_fault;
 mod apply_fault;
 pub mod backups;
+mod delegation;
 mod engine_rules;
 mod event_queue;
 pub mod gateway;

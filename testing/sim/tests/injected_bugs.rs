@@ -312,6 +312,16 @@ fn an_unchecked_time_is_caught() {
     is_caught_on(Bug::TimestampUnchecked, a_forger_leads);
 }
 
+#[test]
+fn an_endorsement_by_too_few_replicas_is_caught() {
+    is_caught_on(Bug::EndorsedByTooFew, || delegation::a_leader_forges_a_request(4, &[1, 2, 3]));
+}
+
+#[test]
+fn an_endorsement_of_another_block_is_caught() {
+    is_caught_on(Bug::EndorsedByOtherBlock, || delegation::a_leader_forges_a_request(4, &[3]));
+}
+
 /// Proposes blocks whose parent nobody knows.
 struct OrphanProposer;
 impl Liar for OrphanProposer {

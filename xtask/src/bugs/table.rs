@@ -67,6 +67,8 @@ pub const ROWS: &[Row] = &[
     scenario("UnapprovedRulesPrepared", "preparing_a_block_of_unapproved_rules_is_caught"),
     scenario("VotesSentOnce", "votes_sent_once_are_caught"),
     scenario("ParentUnchecked", "an_unchecked_parent_is_caught"),
+    scenario("EndorsedByTooFew", "an_endorsement_by_too_few_replicas_is_caught"),
+    scenario("EndorsedByOtherBlock", "an_endorsement_of_another_block_is_caught"),
     campaign("TimestampUnchecked", 60),
     campaign("NeverSuspects", 60),
     campaign("RequestsForgotten", 60),

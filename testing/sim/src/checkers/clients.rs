@@ -5,7 +5,7 @@ use super::CheckResult;
 use crate::client::Accepted;
 use crate::digest_tables::Digests;
 use outvote_ledger::ArchivedBlock;
-use outvote_replica::FIRST_TICK_NONCE;
+use outvote_replica::{FIRST_TICK_NONCE, Record};
 use outvote_types::{Digest, Nonce, PublicKey, Request, ResultKind, Sequence};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,6 +46,15 @@ impl ClientChecker {
             ));
         }
         Ok(())
+    }
+
+    /// Checks that clients have signed all requests in the blocks that a replica logs.
+    pub(super) fn on_write(&self, records: &[Record]) -> CheckResult {
+        let batches = records.iter().flat_map(|record| match record {
+            Record::Block(block) => &block.batches[..],
+            _ => &[],
+        });
+        batches.flat_map(|batch| batch.requests.iter()).try_for_each(|request| self.on_ordered(request))
     }
 
     pub(super) fn on_executed(&mut self, block: &ArchivedBlock) -> CheckResult {

@@ -200,6 +200,9 @@ impl Checkers {
             self.take(verdict);
             let verdict = self.terms.as_mut().map_or(Ok(()), |terms| terms.on_write(replica, records));
             self.take(verdict);
+            // C20: a replica logs a block before it prepares it, and must never log a forgery.
+            let verdict = if self.is_federated { Ok(()) } else { self.clients.on_write(records) };
+            self.take(verdict);
         }
     }
 

@@ -7,6 +7,7 @@ mod checkpoints;
 mod common;
 mod costs;
 mod damaged_logs;
+mod delegation;
 mod disks;
 mod engine_rules;
 mod federated;
