@@ -7,6 +7,11 @@ use crate::replica::Replica;
 use alloc::vec::Vec;
 use outvote_types::{Digest, Header, Rank, ReplicaId};
 
+/// The number of consecutive blocks that have the same verifiers, which is a full pipeline. A new
+/// verifier prepares its block only after the parent's endorsement has reached it (N6), so each
+/// change of verifiers delays the blocks in flight by one network trip.
+const BLOCKS_PER_TURN: u64 = 8;
+
 impl Replica {
     /// C21: returns the followers whose PREPARE votes, together with the leader's, would endorse
     /// this block. Returns `None` if this replica must verify the block at once, because it is one
@@ -17,7 +22,8 @@ impl Replica {
             return None;
         }
         let followers: Vec<ReplicaId> = self.quorum.members().filter(|id| *id != header.leader).collect();
-        let first = header.sequence.0.checked_rem(u64::try_from(followers.len()).ok()?)?;
+        let turn = header.sequence.0 / BLOCKS_PER_TURN;
+        let first = turn.checked_rem(u64::try_from(followers.len()).ok()?)?;
         let rotated = followers.iter().copied().cycle().skip(usize::try_from(first).ok()?);
         let verifiers: Vec<ReplicaId> = rotated.take(self.quorum.overlap().saturating_sub(1)).collect();
         (!verifiers.contains(&self.config.me)).then_some(verifiers)
@@ -43,11 +49,10 @@ impl Replica {
         self.chain.entries.get(id).is_some_and(|entry| entry.block.is_none() && !entry.invalid)
     }
 
-    /// N9: postpones fetching batches that have arrived and are waiting for an endorsement.
-    pub(crate) fn on_batches_deferred(&mut self, id: &Digest) {
-        let due = self.now.plus(self.fetch_retry_us());
+    /// N9: suspends or resumes fetching a block's batches.
+    pub(crate) fn on_batches_deferred(&mut self, id: &Digest, is_deferred: bool) {
         if let Some(entry) = self.chain.entries.get_mut(id) {
-            entry.fetch_due = entry.fetch_due.max(due);
+            entry.is_deferred = is_deferred;
         }
     }
 }

@@ -31,10 +31,12 @@ pub enum Input {
         digest: Digest,
     },
     /// A block's batches have arrived, but the caller keeps them until they are endorsed or
-    /// verified (C21). They need not be fetched meanwhile.
+    /// verified (C21). They are not fetched until the caller reports that this has ended.
     BatchesDeferred {
         /// The block's ID.
         id: Digest,
+        /// False once the caller has passed the batches on or dropped them.
+        is_deferred: bool,
     },
     /// The fully signed membership change that may now be proposed, or `None` if none is pending
     /// any more. The leader has already been sent the change.

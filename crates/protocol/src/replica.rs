@@ -98,7 +98,7 @@ impl Replica {
             }
             Input::OwnRequest(request) => self.on_own_request(request),
             Input::InvalidBatch { digest } => self.on_invalid_batch(digest),
-            Input::BatchesDeferred { id } => self.on_batches_deferred(&id),
+            Input::BatchesDeferred { id, is_deferred } => self.on_batches_deferred(&id, is_deferred),
             Input::Change(control) => self.on_change(control.as_deref()),
             Input::InvalidChange { from } => self.on_invalid_change(from),
             Input::Durable(ticket) => {

@@ -12,7 +12,7 @@ use crate::replica::{Replica, StepTime};
 use outvote_crypto::{PendingBatches, PendingMessage};
 use outvote_protocol::Input;
 use outvote_types::limits::MAX_MESSAGE_BYTES;
-use outvote_types::{Instant, ReplicaId};
+use outvote_types::{Digest, Instant, ReplicaId};
 
 /// The maximum number of proposals whose batches are deferred, enough for a full pipeline. Further
 /// proposals are verified at once.
@@ -30,8 +30,8 @@ struct DeferredProposal {
     /// The verification job, once the wait is over. The entry keeps its place until the job has
     /// finished, which limits the number of jobs (B3).
     job: Option<JobId>,
-    /// Whether the protocol has been told that the batches are here.
-    is_announced: bool,
+    /// The block's ID, while the protocol has been told not to fetch its batches.
+    announced: Option<Digest>,
 }
 
 /// The proposals whose batches the protocol has not seen yet, in order of arrival.
@@ -76,7 +76,7 @@ impl Intake {
                 bytes,
                 due,
                 job: None,
-                is_announced: false,
+                announced: None,
             });
         }
         arrival
@@ -106,18 +106,16 @@ impl Replica {
     pub(crate) fn update_deferred(&mut self, at: StepTime, actions: &mut Vec<Action>) {
         self.intake.delegation.update_scores(&self.rules, at.now);
         self.release_endorsed(at, actions);
-        let mut news = None;
-        self.intake.deferred.0.retain_mut(|proposal| {
+        for index in 0..self.intake.deferred.0.len() {
+            let proposal = &mut self.intake.deferred.0[index];
             proposal.batches.take_if(|batches| !self.rules.lacks_batches(&batches.block().1));
-            // Each message adds at most one proposal.
-            if !std::mem::replace(&mut proposal.is_announced, true) {
-                news = proposal.batches.as_ref().map(|batches| batches.block().1);
+            let held = proposal.batches.as_ref().map(|batches| batches.block().1);
+            let announced = std::mem::replace(&mut proposal.announced, held);
+            if let Some(id) = held.xor(announced) {
+                self.feed(at, Input::BatchesDeferred { id, is_deferred: held.is_some() }, actions);
             }
-            proposal.batches.is_some() || proposal.job.is_some()
-        });
-        if let Some(id) = news {
-            self.feed(at, Input::BatchesDeferred { id }, actions);
         }
+        self.intake.deferred.0.retain(|proposal| proposal.batches.is_some() || proposal.job.is_some());
     }
 
     /// Returns when the next wait for an endorsement ends.
@@ -152,9 +150,14 @@ impl Replica {
         actions: &mut Vec<Action>,
     ) {
         let finished = self.intake.deferred.0.extract_if(.., |proposal| proposal.job == Some(job)).next();
-        let Some(DeferredProposal { leader: from, batches: Some(batches), .. }) = finished else { return };
-        let arrival = self.intake.finish(from, batches.into_message(), verdicts, &mut self.counters);
-        // N8, V4: an invalid batch makes the protocol suspect the leader, as without a wait.
-        self.on_arrival(at, from, arrival, actions);
+        let Some(DeferredProposal { leader: from, batches, announced, .. }) = finished else { return };
+        if let Some(batches) = batches {
+            let arrival = self.intake.finish(from, batches.into_message(), verdicts, &mut self.counters);
+            // N8, V4: an invalid batch makes the protocol suspect the leader, as without a wait.
+            self.on_arrival(at, from, arrival, actions);
+        }
+        if let Some(id) = announced {
+            self.feed(at, Input::BatchesDeferred { id, is_deferred: false }, actions);
+        }
     }
 }

@@ -2,24 +2,30 @@
 //! how long it waits for them (C21).
 //!
 //! Waiting adds a network trip, so it pays only if a verifier's PREPARE arrives about when this
-//! replica would have finished verifying. The replica times the verifiers of every large proposal,
-//! even if it does not wait for them. It therefore finds out at no cost whether a verifier is
-//! distant, overloaded or offline, and when it has recovered.
+//! replica would have finished verifying. The replica times the verifiers of large proposals
+//! even if it does not trust them. It therefore finds out at no cost whether a verifier is distant,
+//! overloaded or offline, and when it has recovered.
 
+use crate::deferred::MAX_DEFERRED_PROPOSALS;
 use outvote_crypto::PendingMessage;
 use outvote_protocol::{Replica as Rules, Tunables};
 use outvote_types::{Digest, Instant, Message, Rank, ReplicaId};
 
-/// The highest score. Each timely PREPARE adds 1 to its verifier's score, which starts at 0.
-const SCORE_MAX: u8 = 4;
-/// The replica waits only for verifiers with at least this score.
-const SCORE_TRUSTED: u8 = 2;
-/// What a late PREPARE subtracts. One is tolerated, but two in a row end the waiting.
-const PENALTY: u8 = 2;
+/// What a late PREPARE subtracts from its verifier's score. A timely one adds 1, so a verifier
+/// stays trusted only if at most one of five is late. A higher penalty would also exclude honest
+/// verifiers on a busy machine.
+const PENALTY: usize = 4;
+/// The replica waits only for verifiers with at least this score. The range below it lets a
+/// verifier pay in full for a whole pipeline of waits that it misses at once.
+const SCORE_TRUSTED: usize = PENALTY * MAX_DEFERRED_PROPOSALS;
+/// The initial score. A new verifier is trusted after two timely votes.
+const SCORE_INITIAL: usize = SCORE_TRUSTED - 2;
+/// The highest score. Four late votes in a row always end the waiting.
+const SCORE_MAX: usize = SCORE_TRUSTED + 4 * PENALTY - 1;
 /// The maximum number of votes that are timed at once, per replica in the committee.
 const TIMED_PER_REPLICA: usize = 16;
 /// The longest wait is the initial view timeout divided by this number.
-const WAITS_PER_VIEW_TIMEOUT: u64 = 5;
+const WAITS_PER_VIEW_TIMEOUT: u64 = 10;
 
 /// A verifier's PREPARE that has not arrived yet.
 struct AwaitedVote {
@@ -38,7 +44,7 @@ pub(crate) struct Delegation {
     /// includes the time in the queue, and is 0 before the first measurement.
     signature_ns: u64,
     /// Each replica's score as a verifier.
-    scores: Vec<u8>,
+    scores: Vec<usize>,
     awaited: Vec<AwaitedVote>,
 }
 
@@ -49,7 +55,7 @@ impl Delegation {
             slack_us: tunables.delegation_slack_us,
             wait_max_us: tunables.timeout_base_us / WAITS_PER_VIEW_TIMEOUT,
             signature_ns: 0,
-            scores: vec![0; n],
+            scores: vec![SCORE_INITIAL; n],
             awaited: Vec::new(),
         }
     }
@@ -75,17 +81,22 @@ impl Delegation {
     ) -> Option<Instant> {
         let Message::Propose(propose) = pending.message() else { return None };
         let (header, signatures) = (&propose.header.body, pending.client_signatures());
-        // Only the leader can start a measurement, so that no other liar can spoil a score.
+        // Only the leader can start a measurement. Another liar can still lower an honest
+        // verifier's score, by delaying the parent block that the verifier must prepare first (N6).
+        // The replica then verifies more blocks itself, as it would without delegation.
         if signatures < self.signatures_min || from != header.leader {
             return None;
         }
         let (rank, id) = (header.rank(), propose.prepare.body.id);
-        let due = now.plus(self.wait_us(signatures));
-        let verifiers = rules.other_verifiers(header);
+        let wait_us = self.wait_us(signatures);
+        let due = now.plus(wait_us.min(self.wait_max_us));
+        // An overloaded replica does not wait at all, because a shortened wait would probably be
+        // missed. Nor does it wait for a vote that it cannot time, which could be late for free.
+        let room = TIMED_PER_REPLICA * self.scores.len() - self.awaited.len();
+        let verifiers =
+            rules.other_verifiers(header).filter(|all| wait_us <= self.wait_max_us && all.len() <= room);
         for verifier in verifiers.iter().flatten().copied() {
-            if self.awaited.len() < TIMED_PER_REPLICA * self.scores.len() {
-                self.awaited.push(AwaitedVote { verifier, rank, id, due });
-            }
+            self.awaited.push(AwaitedVote { verifier, rank, id, due });
         }
         let is_trusted = |verifier: &ReplicaId| self.scores[verifier.index()] >= SCORE_TRUSTED;
         let may_wait =
@@ -97,7 +108,7 @@ impl Delegation {
     /// C21: returns one and a half times the expected verification time, plus the slack.
     fn wait_us(&self, signatures: usize) -> u64 {
         let verifying_us = self.signature_ns.saturating_mul(signatures as u64) / 1_000;
-        verifying_us.saturating_add(verifying_us / 2).saturating_add(self.slack_us).min(self.wait_max_us)
+        verifying_us.saturating_add(verifying_us / 2).saturating_add(self.slack_us)
     }
 
     /// Returns true if the message is a verifier's timely PREPARE. Such a vote is verified even

@@ -1,6 +1,9 @@
-//! Chooses the seeds of a campaign in which followers leave proposals to their verifiers (C21).
+//! Chooses the seeds of a campaign in which followers leave proposals to their verifiers (C21),
+//! and counts how often they did.
 
 use crate::plan::Plan;
+use crate::world::World;
+use outvote_replica::Counters;
 
 /// The seeds below this one are the budget of the searches for injected bugs. Their replicas verify
 /// every proposal, so that the waits do not change which seed finds a bug.
@@ -17,5 +20,13 @@ impl Plan {
             self.tunables.delegation_slack_us = *slack_us;
         }
         self
+    }
+}
+
+impl World {
+    /// Returns the sum of a counter over the running replicas, each since its last start.
+    pub fn total(&self, counter: impl Fn(&Counters) -> u64) -> u64 {
+        let replicas = self.machines.iter().filter_map(|machine| machine.replica.as_ref());
+        replicas.map(|replica| counter(replica.counters())).sum()
     }
 }

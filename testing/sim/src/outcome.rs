@@ -135,6 +135,10 @@ pub struct Outcome {
     pub blocks: u64,
     /// Views entered, by all replicas together.
     pub view_changes: u64,
+    /// Client signatures that the running replicas accepted through an endorsement (C20).
+    pub signatures_endorsed: u64,
+    /// Endorsements for which the running replicas waited in vain (C21).
+    pub endorsements_missed: u64,
     /// How long it took in the simulation.
     pub simulated_us: u64,
     /// The number of injected faults of each kind.
@@ -189,6 +193,8 @@ impl Outcome {
             committed_ops: 0,
             blocks: 0,
             view_changes: 0,
+            signatures_endorsed: 0,
+            endorsements_missed: 0,
             simulated_us: 0,
             faults: BTreeMap::new(),
             mode: Mode::default(),
@@ -231,6 +237,8 @@ pub fn run_plan(plan: Plan, keep_text: bool) -> Outcome {
         outcome.violations = world.checkers.found().to_vec();
         outcome.committed_ops = world.checkers.committed_operations();
         outcome.blocks = world.checkers.height();
+        outcome.signatures_endorsed = world.total(|counters| counters.signatures_endorsed);
+        outcome.endorsements_missed = world.total(|counters| counters.endorsements_missed);
         outcome.simulated_us = world.now_us - START_US;
         outcome.view_changes = world.faults.remove("view_changes").unwrap_or(0);
         outcome.faults = std::mem::take(&mut world.faults);

@@ -73,8 +73,8 @@ fn range(
     gather.whole(gather.keyring.checks_of_certificate(certificate))?;
     for (block, id) in blocks.iter().zip(&ids) {
         // Verify the leaders' signatures, because they are archived and appear in receipts. The
-        // clients' signatures are skipped: the certifying quorum has verified them, and the
-        // certified digest covers them (M9).
+        // clients' signatures are skipped: at least one honest replica verified them before the
+        // block could be certified (C20), and the certified digest covers them (M9).
         header_as(gather, &block.header, id)?;
     }
     Ok(())

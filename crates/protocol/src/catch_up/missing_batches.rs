@@ -22,6 +22,7 @@ impl MissingBatches {
         let is_taken = header.view == self.view || self.has_room;
         entry.block.is_none()
             && !entry.invalid
+            && !entry.is_deferred
             && !entry.holders.is_empty()
             && header.sequence <= self.last
             && is_taken

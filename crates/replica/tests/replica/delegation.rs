@@ -13,6 +13,7 @@ const VERIFYING_US: u64 = 2_000;
 /// The last replica of a committee, whose disk is instant and whose jobs finish when the test says.
 struct Follower {
     family: Family,
+    n: usize,
     replica: Replica,
     now_us: u64,
     /// The last proposal, which the next one extends.
@@ -31,22 +32,51 @@ impl Follower {
         let (now, wall) = (Instant(NOW_US), WallTime(WALL_US));
         let (replica, first) = Replica::recover(config, recovered(&family), family.scheme(n - 1), now, wall);
         let (jobs, sent) = (Vec::new(), Vec::new());
-        let mut follower = Self { family, replica, now_us: NOW_US, last: None, jobs, sent, logged_blocks: 0 };
+        let mut follower =
+            Self { family, n, replica, now_us: NOW_US, last: None, jobs, sent, logged_blocks: 0 };
         follower.perform(first);
-        for _ in 1..4 * (n - 1) {
-            let propose = follower.hear_proposal(follower.requests(SIGNATURES_MIN));
-            follower.now_us += VERIFYING_US;
-            follower.finish_jobs();
-            (1..n - 1).for_each(|voter| follower.hear_prepare(voter, &propose));
-            for voter in 0..n - 1 {
-                let commit = follower.family.vote(voter, Phase::Commit, &propose.header.body);
-                follower.step(frame(voter, &Message::Commit(commit)));
-            }
-            assert_eq!(follower.replica.status().committed, propose.header.body.sequence);
+        for _ in 1..8 * (n - 1) {
+            follower.commit_block(false);
         }
         follower.sent.clear();
         follower.logged_blocks = 0;
         follower
+    }
+
+    /// Commits the next block, and returns true if the follower waited for its verifiers.
+    fn commit_block(&mut self, is_late: bool) -> bool {
+        let propose = self.hear_proposal(self.requests(SIGNATURES_MIN));
+        let has_waited = self.jobs.is_empty();
+        self.now_us += VERIFYING_US;
+        self.finish_jobs();
+        if is_late {
+            self.pass(WAIT_US);
+            self.finish_jobs();
+        }
+        self.hear_votes(&propose);
+        has_waited
+    }
+
+    fn hear_votes(&mut self, propose: &Propose) {
+        let others = self.n - 1;
+        (1..others).for_each(|voter| self.hear_prepare(voter, propose));
+        for voter in 0..others {
+            let commit = self.family.vote(voter, Phase::Commit, &propose.header.body);
+            self.step(frame(voter, &Message::Commit(commit)));
+        }
+        assert_eq!(self.replica.status().committed, propose.header.body.sequence);
+    }
+
+    /// Commits blocks until replica 1 of four has verified `count`, of which `is_late` selects the
+    /// late ones. Returns for each of them whether the follower waited.
+    fn waits_for_replica_1(&mut self, count: usize, is_late: impl Fn(usize) -> bool) -> Vec<bool> {
+        let commit = |index| {
+            while !(self.next_sequence() / 8).is_multiple_of(3) {
+                self.commit_block(false);
+            }
+            self.commit_block(is_late(index))
+        };
+        (0..count).map(commit).collect()
     }
 
     fn next_sequence(&self) -> u64 {
@@ -207,22 +237,47 @@ fn a_block_is_verified_once_its_endorsement_is_overdue() {
     assert!(follower.is_waiting());
     follower.pass(1);
     assert_eq!(follower.jobs.len(), 1);
-    // N9: batches that are being verified are not fetched.
-    follower.pass(50_000);
+    // N9: batches that are being verified are not fetched, however long that takes.
+    follower.pass(300_000);
     follower.finish_jobs();
     assert!(follower.prepares() == 1 && !follower.has_fetched());
 }
 
+// C21: 261 signatures make the wait just shorter than its limit of 50 ms.
 #[test]
-fn the_wait_for_a_huge_block_is_capped() {
+fn a_block_that_would_need_too_long_a_wait_is_verified_at_once() {
+    for (signatures, jobs) in [(261, 0), (262, 1)] {
+        let mut follower = Follower::warmed_up(4);
+        let requests = (1..=signatures).map(|nonce| follower.family.request(1, nonce, b"many"));
+        follower.hear_proposal(requests.collect());
+        assert_eq!(follower.jobs.len(), jobs, "{signatures} signatures");
+        follower.pass(50_000);
+        assert_eq!(follower.jobs.len(), 1);
+    }
+}
+
+// C21
+#[test]
+fn a_verifier_may_be_late_for_one_block_in_five_but_not_more() {
+    for (period, stays_trusted) in [(3, false), (4, false), (5, true), (6, true)] {
+        let waits = Follower::warmed_up(4).waits_for_replica_1(48, |index| index % period == period - 1);
+        assert!(waits[36..].iter().all(|has_waited| *has_waited == stays_trusted), "{period}: {waits:?}");
+    }
+}
+
+// C21: the warm-up leaves the verifier barely trusted, so it must make up for all eight waits.
+#[test]
+fn a_verifier_pays_for_every_wait_of_a_missed_pipeline() {
     let mut follower = Follower::warmed_up(4);
-    let requests =
-        (0..40 * SIGNATURES_MIN as u64).map(|nonce| follower.family.request(1, nonce + 1, b"many"));
-    follower.hear_proposal(requests.collect());
-    follower.pass(100_000 - 1);
+    let burst: Vec<_> = (0..8).map(|_| follower.hear_proposal(follower.requests(SIGNATURES_MIN))).collect();
     assert!(follower.is_waiting());
-    follower.pass(1);
-    assert_eq!(follower.jobs.len(), 1);
+    follower.pass(WAIT_US + 1);
+    follower.finish_jobs();
+    for propose in &burst {
+        follower.hear_votes(propose);
+    }
+    let waits = follower.waits_for_replica_1(33, |_| false);
+    assert_eq!(waits.iter().position(|has_waited| *has_waited), Some(32));
 }
 
 // V4, B3

@@ -158,6 +158,9 @@ impl Epochs {
             };
             add(word, 1);
             add("border_of_several_views", u64::from(proof.headers.len() > 1));
+            if pair[1].total(|counters| counters.signatures_endorsed) > 0 {
+                add("endorsement_after_border", 1);
+            }
         }
     }
 }

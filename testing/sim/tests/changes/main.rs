@@ -149,6 +149,14 @@ fn an_overtaken_member_does_not_take_the_final_state_on_one_members_word() {
     first_checkpoint::only_one_member_vouches_for_the_final_state().unwrap();
 }
 
+// C20, C21
+#[test]
+fn delegation_continues_after_a_membership_change() {
+    let summary = search(400..408, 1, 1);
+    assert_eq!(summary.failures, []);
+    assert!(summary.counts.contains_key("endorsement_after_border"), "{:?}", summary.counts);
+}
+
 #[test]
 fn a_seed_with_membership_changes_is_reproducible() {
     assert_eq!(run_seed(4), run_seed(4));

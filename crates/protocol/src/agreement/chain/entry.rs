@@ -37,6 +37,8 @@ pub(crate) struct HeldBlock {
     /// When to request the missing batches next. `fetches` counts the attempts so far.
     pub(crate) fetch_due: Instant,
     pub(crate) fetches: usize,
+    /// Whether the caller holds the missing batches, so that fetching them would be a waste (C21).
+    pub(crate) is_deferred: bool,
 }
 
 impl HeldBlock {
@@ -57,6 +59,7 @@ impl HeldBlock {
             holders: MemberSet::default(),
             fetch_due,
             fetches: 0,
+            is_deferred: false,
         };
         entry.try_complete();
         entry

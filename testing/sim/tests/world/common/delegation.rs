@@ -3,7 +3,7 @@
 use super::{SECOND, id, read, status, top_view};
 use outvote_adversary::context::send_each;
 use outvote_adversary::{Behaviour, Liar, LiarContext};
-use outvote_replica::{Action, Counters};
+use outvote_replica::Action;
 use outvote_sim::{Network, Plan, World};
 use outvote_types::{Batch, BoundedVec, Hashed, Instant, Message, Propose, Request, Vote, merkle};
 
@@ -33,7 +33,7 @@ impl Writer {
         world.add_client(0);
         world.run_for(SECOND / 20);
         let mut writer = Self { world, nonce: 0 };
-        writer.write(30);
+        writer.write(96);
         writer
     }
 
@@ -49,12 +49,6 @@ impl Writer {
             self.submit();
             assert!(self.world.run_until(30 * SECOND, |world| world.clients[0].is_done()), "a write stalls");
         }
-    }
-
-    /// Returns the sum of a counter over the running replicas.
-    pub fn total(&self, counter: impl Fn(&Counters) -> u64) -> u64 {
-        let replicas = self.world.machines.iter().filter_map(|machine| machine.replica.as_ref());
-        replicas.map(|replica| counter(replica.counters())).sum()
     }
 }
 
@@ -92,10 +86,10 @@ impl Liar for RequestForger {
 pub fn a_leader_forges_a_request(replicas: usize, victims: &[usize]) -> Option<String> {
     let mut writer =
         Writer::warmed_up(World::new(Plan { liars: vec![(id(0), Behaviour::Honest)], ..plan(replicas) }));
-    while !status(&writer.world, 0).voted.next().0.is_multiple_of(replicas as u64 - 1) {
+    while !status(&writer.world, 0).voted.next().0.is_multiple_of(8 * (replicas as u64 - 1)) {
         writer.write(1);
     }
-    assert!(writer.total(|counters| counters.signatures_endorsed) > 0, "no follower delegates");
+    assert!(writer.world.total(|counters| counters.signatures_endorsed) > 0, "no follower delegates");
     let mut forged = writer.world.clients[0].sign(writer.nonce + 1, b"never signed");
     forged.signature.0[5] ^= 1;
     writer.world.machines[0].adversary.lie(Box::new(RequestForger { forged, victims: victims.to_vec() }));
