@@ -178,7 +178,8 @@ impl Driver<'_> {
     }
 
     /// Names every relay and every known address. The peer listens only at its home relay and at
-    /// those that it recently sent through, and this side cannot know which they are.
+    /// those that it recently sent through, and this side cannot know which they are. For a member,
+    /// the result also has a shorter list to try first.
     fn target(&self, DialRequest { remote, hints, .. }: &DialRequest) -> Result<Target, String> {
         let id = EndpointId::from_bytes(&remote.0).map_err(|_| "its key is not a valid Ed25519 key")?;
         let settings = &self.shared.settings;

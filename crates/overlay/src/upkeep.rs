@@ -61,8 +61,9 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
     }
 }
 
-/// Lets the list of relays rest or wakes it. iroh forgets its public address when it stops asking
-/// for it, so it is told to keep its addresses meanwhile. `kept` holds them.
+/// Uses fewer relays while all connections are direct, and all relays otherwise. iroh forgets its
+/// public address when it stops asking relays for that address, so this function registers the
+/// current addresses as external ones until iroh asks again. `kept` lists those addresses.
 async fn rest_or_wake(shared: &Shared, endpoint: &Endpoint, kept: &mut Option<Vec<SocketAddr>>) {
     let is_direct = shared.connections().are_links_direct();
     let is_client_relayed = shared.connections().is_client_relayed();
