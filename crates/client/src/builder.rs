@@ -41,6 +41,7 @@ pub struct ClientBuilder {
     seen: Sequence,
     follows_changes: bool,
     orders_queries: bool,
+    nests_requests: bool,
     on_change: ChangeCallback,
 }
 
@@ -62,6 +63,7 @@ impl ClientBuilder {
             seen,
             follows_changes: true,
             orders_queries: false,
+            nests_requests: true,
             on_change,
         }
     }
@@ -148,6 +150,16 @@ impl ClientBuilder {
         self
     }
 
+    /// Sets whether requests with 16 or more operations get the nested form, which replicas hash
+    /// faster. The default is true, and takes effect once all replicas support that form. Disable
+    /// this if programs of earlier releases must fetch or verify the receipts of this client's
+    /// operations, because they cannot read the format `outvote-receipt/3`.
+    #[must_use]
+    pub fn nest_requests(mut self, nests: bool) -> Self {
+        self.nests_requests = nests;
+        self
+    }
+
     /// Sets a callback that runs before the client switches to a later committee or to new
     /// addresses. If your program stores the new committee, it can find its cluster even after all
     /// the original members have left.
@@ -178,6 +190,7 @@ impl ClientBuilder {
             seen,
             follows_changes,
             orders_queries,
+            nests_requests,
             on_change,
         } = self;
         let session = identity.as_ref().map(|(signer, _)| signer.public_key());
@@ -185,6 +198,7 @@ impl ClientBuilder {
         let mut pool = Pool::new(&file.committee, Arc::new(Verifier::default()), tunables)?;
         pool.record_seen(seen);
         pool.set_salt(random_salt());
+        pool.set_nesting(nests_requests);
         let (commands, command_receiver) = mpsc::unbounded_channel();
         let (events, committees) = (link::serve_all(&file), CommitteeHistory::new(file));
         let (discovery, discoveries) =

@@ -147,6 +147,7 @@ impl Driver {
             self.pool.on_link(replica, true);
             self.pool.on_private_replicas(self.links.iter().filter(|slot| slot.features.is_private).count());
         }
+        self.pool.on_nesting_support(replica, features["nested"] == true);
         if is_newly_watching {
             self.arm_watches(now);
         }

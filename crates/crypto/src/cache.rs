@@ -1,6 +1,7 @@
 //! A cache of signatures that have already been verified.
 
 use crate::scheme::Check;
+use outvote_types::nested;
 use outvote_types::{Digest, Kind, Request, Signature};
 
 /// Default capacity of the signature cache. Each entry takes 36 bytes.
@@ -64,9 +65,9 @@ pub fn name(check: &Check) -> Digest {
 /// Returns the cache key for the session's signature on a request.
 #[must_use]
 pub fn name_of_request(request: &Request) -> Digest {
-    // M7: the body contains the public key, and the body's digest, which is already computed,
-    // determines the signed bytes.
-    cache_key(Kind::Request as u8, &request.digest().0, &request.signature)
+    // M7: the body contains the public key, and the signed digest determines the signed bytes.
+    // The ID would not, because both forms of a request share it (M15).
+    cache_key(Kind::Request as u8, &nested::signed_digest(&request.body).0, &request.signature)
 }
 
 /// Returns the cache key for a replica's signature on `bytes`. It is only unique within one

@@ -50,5 +50,5 @@ pub use lineage::Lineage;
 pub use outvote_util::bounds::RecentMap;
 pub use requests::{PendingRequests, RequestChecker};
 pub use scheme::{Check, Ed25519, Scheme, Sign, Verify};
-pub use sign::{sign_author, sign_author_salted, sign_body, sign_request};
+pub use sign::{sign_author, sign_author_salted, sign_body, sign_nested_request, sign_request};
 pub use verify::Verifier;

@@ -1,6 +1,7 @@
 //! Functions for signing messages, requests and operations.
 
 use crate::scheme::Sign;
+use outvote_types::nested;
 use outvote_types::{
     Author, Domain, Hashed, Kind, Nonce, Operation, PublicKey, Request, RequestBody, Signable, Signed,
 };
@@ -17,8 +18,18 @@ pub fn sign_body<S: Sign + ?Sized, B: Signable>(signer: &S, replicas: &Domain, b
 #[must_use]
 pub fn sign_request<S: Sign + ?Sized>(signer: &S, clients: &Domain, mut body: RequestBody) -> Request {
     body.session = signer.public_key();
-    let body = Hashed::new(body);
-    let signature = signer.sign(&clients.signing_bytes(Kind::Request, &body.digest()));
+    sign_hashed(signer, clients, Hashed::new(body))
+}
+
+/// Like [`sign_request`], but gives the request the nested form (M15).
+#[must_use]
+pub fn sign_nested_request<S: Sign + ?Sized>(signer: &S, clients: &Domain, mut body: RequestBody) -> Request {
+    body.session = signer.public_key();
+    sign_hashed(signer, clients, nested::hashed(body))
+}
+
+fn sign_hashed<S: Sign + ?Sized>(signer: &S, clients: &Domain, body: Hashed<RequestBody>) -> Request {
+    let signature = signer.sign(&clients.signing_bytes(Kind::Request, &nested::signed_digest(&body)));
     Request { body, signature }
 }
 

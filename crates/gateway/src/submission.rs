@@ -7,7 +7,7 @@ use outvote_client::{Client, Outcome, Receipt};
 use outvote_node::schema::{bytes, hexadecimal, maybe, object, one_of, open_object, text};
 use outvote_node::{ApiError, Route};
 use outvote_types::limits::MAX_REQUEST_BYTES;
-use outvote_types::{Request, decode};
+use outvote_types::{Request, decode, nested};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -48,9 +48,17 @@ impl Submission {
                 "send the canonical bytes of a Request in hexadecimal",
             )
         })?;
-        decode(&bytes).map_err(|error| {
+        let request = decode(&bytes).map_err(|error| {
             ApiError::bad_input(error.to_string(), "the canonical bytes of a Request in hexadecimal")
-        })
+        })?;
+        // M17: only the holder of the session key can fall back to the flat form.
+        if nested::is_nested(&request) {
+            return Err(ApiError::bad_input(
+                "request: the nested form is not accepted over HTTP",
+                "sign the request in the flat form",
+            ));
+        }
+        Ok(request)
     }
 }
 

@@ -10,8 +10,9 @@ use crate::replica::Replica;
 use alloc::collections::BTreeMap;
 use outvote_types::batch_digest::version_of_block;
 use outvote_types::injected_bugs::{self, Bug};
+use outvote_types::nested::is_nested;
 use outvote_types::{
-    Block, BoundedVec, EngineApproval, EngineCertificate, EngineRules, Instant, Message, ReplicaId,
+    Block, BoundedVec, EngineApproval, EngineCertificate, EngineRules, Instant, Message, ReplicaId, Request,
     Signature, Signed,
 };
 
@@ -47,6 +48,14 @@ impl EngineUpgrade {
     /// M14: returns true if every replica is known to be able to decode `block`.
     pub(crate) fn allows(&self, block: &Block) -> bool {
         version_of_block(block) <= self.version() || injected_bugs::is_on(Bug::UnapprovedRulesPrepared)
+    }
+
+    /// M16: returns true if `request` may enter the pool, from which it is relayed and proposed.
+    /// Otherwise it is dropped, and its client sends it again in the flat form (M17).
+    pub(crate) fn admits(&self, request: &Request) -> bool {
+        self.version() >= EngineRules::V2
+            || !is_nested(request)
+            || injected_bugs::is_on(Bug::NestedRequestAdmitted)
     }
 
     /// M14: returns the certificate's record if `block` is the first in the log that needs it.

@@ -30,6 +30,7 @@ mod salt;
 mod session_state;
 mod timers;
 
+mod nesting;
 mod outcome_lookup;
 mod pool;
 mod pool_epochs;

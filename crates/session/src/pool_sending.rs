@@ -115,11 +115,10 @@ impl Pool {
         else {
             return;
         };
-        let request = pending.request.clone();
         let targets =
             if pending.is_broadcast { self.links.reachable() } else { self.links.initial_targets() };
         for to in targets {
-            self.queue_request(to, &request);
+            self.queue_request(to, request_id);
         }
         if ask {
             for to in self.links.reachable() {
@@ -202,6 +201,8 @@ impl Pool {
             pending.resend_at = after_ms(now, self.jitter.around(pending.backoff_ms));
         }
         if is_due || is_resend {
+            // M17: the replicas may have dropped a nested request, because a new epoch has started.
+            self.flatten(request_id);
             self.send(request_id, is_resend);
         }
         self.rearm(request_id);
@@ -277,12 +278,12 @@ impl Pool {
             // Cancel this request's own timer, which would otherwise resend all of these requests
             // again, at ever shorter intervals.
             self.timers.cancel(again_at, Timer::Busy(request_id.session, nonce.0, peer));
-            due.extend((!pending.parked).then(|| (*nonce, pending.request.clone())));
+            due.extend((!pending.parked).then_some(*nonce));
         }
         let is_up = self.links.is_up(peer);
-        due.retain(|(nonce, _)| is_up && state.may_send(*nonce));
-        for (_, request) in due {
-            self.queue_request(peer, &request);
+        due.retain(|nonce| is_up && state.may_send(*nonce));
+        for nonce in due {
+            self.queue_request(peer, RequestId { nonce, ..request_id });
         }
     }
 

@@ -5,7 +5,7 @@ use crate::output::{Outcome, SubmitError};
 use crate::pending::{Pending, ReplicaSet};
 use crate::salt::{Unsalted, add_salt};
 use crate::timers::after_ms;
-use outvote_crypto::{Sign, sign_request};
+use outvote_crypto::{Sign, sign_nested_request, sign_request};
 use outvote_types::limits::{MAX_REQUEST_BYTES, NONCE_WINDOW};
 use outvote_types::{BoundedVec, Domain, Instant, Nonce, Operation, PublicKey, Request, RequestBody};
 use std::collections::{BTreeMap, BTreeSet};
@@ -124,6 +124,7 @@ impl SessionState {
         mut operations: Vec<Operation>,
         in_flight: u64,
         salt: Option<&[u8; 16]>,
+        is_nested: bool,
     ) -> Result<(Request, bool), SubmitError> {
         let nonce = self.room(in_flight)?;
         if operations.is_empty() {
@@ -133,7 +134,17 @@ impl SessionState {
             || salt.is_some_and(|salt| add_salt(&*self.signer, domain, nonce, &mut operations, salt));
         let operations = BoundedVec::new(operations).ok_or(SubmitError::TooLarge)?;
         let body = RequestBody { session: self.key, nonce, operations };
-        Ok((sign_request(&*self.signer, domain, body), is_distinct))
+        let sign = if is_nested { sign_nested_request } else { sign_request };
+        Ok((sign(&*self.signer, domain, body), is_distinct))
+    }
+
+    /// M17: signs a request that `sign` nested again, in the flat form. Its ID stays the same, so
+    /// replicas treat the two as copies of one request.
+    pub(crate) fn flatten(&mut self, domain: &Domain, nonce: Nonce) {
+        if let Some(pending) = self.pending.get_mut(&nonce).filter(|pending| pending.is_nested_here) {
+            pending.request = sign_request(&*self.signer, domain, RequestBody::clone(&pending.request.body));
+            pending.is_nested_here = false;
+        }
     }
 
     /// Adds a signed request to the session's requests in flight.

@@ -7,6 +7,7 @@ use crate::digest::Digest;
 use crate::engine_rules::EngineRules;
 use crate::hashed::Hashed;
 use crate::limits::MAX_BATCHES_PER_HEADER;
+use crate::nested;
 use alloc::vec::Vec;
 use borsh::io::{Error, ErrorKind, Read, Result, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -17,7 +18,7 @@ const TAG: &[u8] = b"outvote/batch/2";
 
 type Batches = BoundedVec<Hashed<Batch>, MAX_BATCHES_PER_HEADER>;
 
-/// Encodes a batch with each request's ID in place of its body.
+/// Encodes a batch with each request's signed digest in place of its body.
 struct Outline<'a>(&'a Batch);
 
 impl BorshSerialize for Outline<'_> {
@@ -25,8 +26,11 @@ impl BorshSerialize for Outline<'_> {
         let Batch { author, lane_sequence, requests } = self.0;
         let count = u32::try_from(requests.len()).map_err(|_| ErrorKind::InvalidInput)?;
         (author, lane_sequence, count).serialize(writer)?;
-        // M9: an ID covers the authors' signatures, but not the session's.
-        requests.iter().try_for_each(|request| (request.digest(), request.signature).serialize(writer))
+        // M9: a signed digest covers the request's form and its authors' signatures, but not the
+        // session's.
+        requests.iter().try_for_each(|request| {
+            (nested::signed_digest(&request.body), request.signature).serialize(writer)
+        })
     }
 }
 
@@ -76,7 +80,12 @@ pub(crate) fn read_list<R: Read>(reader: &mut R) -> Result<Batches> {
     let mut batches = Vec::with_capacity(usize::from(count));
     for index in 0..count {
         let version = if (marks >> index) & 1 == 1 { EngineRules::V2 } else { EngineRules::V1 };
-        batches.push(hashed(Batch::deserialize_reader(reader)?, version));
+        let batch = Batch::deserialize_reader(reader)?;
+        // M16: a batch of version 1 must be one that older programs can decode.
+        if version == EngineRules::V1 && batch.requests.iter().any(nested::is_nested) {
+            return Err(Error::new(ErrorKind::InvalidData, "a batch of version 1 has a nested request"));
+        }
+        batches.push(hashed(batch, version));
     }
     Ok(BoundedVec::truncated(batches))
 }

@@ -7,6 +7,7 @@ use crate::hashed::Hashed;
 use crate::id::{Epoch, Rank, ReplicaId, Sequence, View, WallTime};
 use crate::limits::{MAX_BATCHES_PER_HEADER, MAX_OPERATIONS_PER_BLOCK, MAX_REQUESTS_PER_BATCH};
 use crate::merkle;
+use crate::nested;
 use crate::reply::PayloadLeaf;
 use crate::request::Request;
 use crate::signing::{Kind, Signable, Signed};
@@ -36,7 +37,8 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// Returns the digests of the payload Merkle leaves, one per operation, in execution order.
+    /// Returns the digests of the payload Merkle leaves, in execution order. A request has one
+    /// per operation, unless it has the nested form (M15).
     #[must_use]
     pub fn payload_leaves(&self) -> Vec<Digest> {
         payload_leaves(core::iter::once(self))
@@ -49,17 +51,22 @@ impl Batch {
     }
 }
 
-/// Returns the digests of the payload Merkle leaves of all `batches`, one per operation, in
-/// execution order.
+/// Returns the digests of the payload Merkle leaves of all `batches`, in execution order.
 #[must_use]
 pub fn payload_leaves<'a>(batches: impl Iterator<Item = &'a Batch> + Clone) -> Vec<Digest> {
-    // M11: one leaf per operation, in the order of execution.
     let requests = batches.flat_map(|batch| batch.requests.iter());
     // Preallocate: a block can have thousands of leaves, which a growing vector would copy
     // repeatedly.
-    let operations = requests.clone().map(|request| request.body.operations.len()).sum();
-    let mut leaves = Vec::with_capacity(operations);
-    leaves.extend(requests.flat_map(PayloadLeaf::of_request).map(|leaf| leaf.digest()));
+    let mut leaves = Vec::with_capacity(requests.clone().map(nested::leaf_count).sum());
+    for request in requests {
+        if nested::is_nested(request) {
+            // M15: one leaf for the whole request.
+            leaves.push(nested::leaf(request));
+        } else {
+            // M11: one leaf per operation, in the order of execution.
+            leaves.extend(PayloadLeaf::of_request(request).map(|leaf| leaf.digest()));
+        }
+    }
     leaves
 }
 

@@ -140,7 +140,13 @@ impl<T: BorshSerialize, const MAX: usize> BorshSerialize for BoundedVec<T, MAX> 
 
 impl<T: BorshDeserialize, const MAX: usize> BorshDeserialize for BoundedVec<T, MAX> {
     fn deserialize_reader<R: Read>(reader: &mut R) -> Result<Self> {
-        let count = bounded_length::<R, MAX>(reader)?;
+        Self::read_items(bounded_length::<R, MAX>(reader)?, reader)
+    }
+}
+
+impl<T: BorshDeserialize, const MAX: usize> BoundedVec<T, MAX> {
+    /// Decodes `count` items. The caller has checked that `count` is at most `MAX`.
+    pub(crate) fn read_items<R: Read>(count: usize, reader: &mut R) -> Result<Self> {
         let mut items = Vec::with_capacity(count.min(FIRST_ALLOCATION_ITEMS));
         for _ in 0..count {
             items.push(T::deserialize_reader(reader)?);

@@ -37,8 +37,8 @@ pub const MAX_SEEN_BYTES: usize = 128;
 pub const MAX_WATCHES: usize = 1024;
 /// Maximum size of a watched query in bytes.
 pub const MAX_WATCHED_QUERY_BYTES: usize = 4096;
-/// The name of the report `{"watches": true, "private": BOOLEAN}`. The replica of a private
-/// application also sends it unasked, when a connection first names a session.
+/// The name of the report `{"watches": true, "private": BOOLEAN, "nested": BOOLEAN}`. The replica
+/// of a private application also sends it unasked, when a connection first names a session.
 pub const FEATURES_REPORT: &[u8] = b"features";
 /// The ID with which that report is requested and sent.
 pub const FEATURES_ID: u64 = u64::MAX;
@@ -294,7 +294,8 @@ pub struct ReceiptParts {
     pub payload: Blob<MAX_OPERATION_BYTES>,
     /// The operation's leaf in the block's payload Merkle tree.
     pub payload_leaf: PayloadLeaf,
-    /// The Merkle path from `payload_leaf` to the header's payload root.
+    /// The Merkle path from `payload_leaf` to the header's payload root. For an operation of a
+    /// nested request, see [`crate::nested::prove`].
     pub payload_path: Path,
     /// The header of the operation's block, followed by its descendants up to the certified block.
     pub headers: BoundedVec<SignedHeader, MAX_PROOF_HEADERS>,

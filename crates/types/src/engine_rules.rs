@@ -1,7 +1,7 @@
-//! The engine's rules version, which decides how a leader's new batches are hashed (M12 to M14).
+//! The engine's rules version, which decides how a leader's new batches are hashed (M12 to M16).
 //!
 //! It is independent of the application's rules version. Execution is the same under both versions,
-//! so the state does not record it, and clients do not need to know it.
+//! so the state does not record it. Clients need to know it only to send nested requests.
 
 use crate::bounded::BoundedVec;
 use crate::digest::Digest;
@@ -20,7 +20,7 @@ const APPROVAL_TAG: &[u8] = b"outvote/engine-rules";
 pub enum EngineRules {
     /// A batch's digest covers its whole encoding. Every epoch starts with this version.
     V1 = 1,
-    /// A batch's digest covers its requests' IDs and signatures.
+    /// A batch's digest covers its requests' IDs and signatures, and requests may be nested.
     V2 = 2,
 }
 

@@ -18,7 +18,8 @@ pub struct Hashed<T>(Arc<Inner<T>>);
 struct Inner<T> {
     value: T,
     digest: Digest,
-    /// The version of the rules under which `digest` was computed. Only batches have two.
+    /// The version of the rules that the value needs. It selects the digest of a batch (M12), and
+    /// the form of a request (M15).
     version: EngineRules,
 }
 

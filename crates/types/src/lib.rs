@@ -47,6 +47,7 @@ pub mod fetch;
 pub mod handover;
 pub mod joining;
 pub mod message;
+pub mod nested;
 pub mod news;
 pub mod ordered;
 pub mod reminder;

@@ -5,6 +5,7 @@ use crate::digest::Digest;
 use crate::hashed::Hashed;
 use crate::id::Nonce;
 use crate::limits::{MAX_OPERATION_BYTES, MAX_OPERATIONS_PER_REQUEST};
+use crate::nested;
 use crate::signing::{Domain, Kind, PublicKey, Signature};
 use alloc::boxed::Box;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -82,6 +83,7 @@ impl RequestBody {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Request {
     /// The session key, nonce and operations.
+    #[borsh(serialize_with = "nested::write_body", deserialize_with = "nested::read_body")]
     pub body: Hashed<RequestBody>,
     /// The session key's signature on the body, made with [`Kind::Request`] in the client signing
     /// domain.
@@ -99,7 +101,8 @@ impl Request {
     /// valid: first the session's, then the authors'.
     pub fn signatures(&self, domain: &Domain) -> impl Iterator<Item = (PublicKey, [u8; 65], Signature)> {
         let body = &self.body;
-        let own = (body.session, domain.signing_bytes(Kind::Request, &self.digest()), self.signature);
+        let bytes = domain.signing_bytes(Kind::Request, &nested::signed_digest(body));
+        let own = (body.session, bytes, self.signature);
         let authors = body.operations.iter().zip(0u32..).filter_map(move |(operation, index)| {
             let author = operation.author.as_deref()?;
             let bytes = operation.author_signing_bytes(domain, &body.session, body.nonce, index);

@@ -1,7 +1,7 @@
 //! Scripted clients that submit requests, retry them and check the signed responses, as every
 //! client must (R2, R4).
 
-use outvote_crypto::{Check, Scheme, sign_request};
+use outvote_crypto::{Check, Scheme, sign_nested_request, sign_request};
 use outvote_types::client::{Bundle, OperationOutcome, ProvenResult};
 use outvote_types::{
     Blob, BoundedVec, Committee, Digest, Domain, Nonce, Operation, PublicKey, Quorum, ReplicaId, Reply,
@@ -133,6 +133,12 @@ impl Client {
         let operations = BoundedVec::truncated(vec![operation]);
         let body = RequestBody { session: self.key(), nonce: Nonce(nonce), operations };
         sign_request(&*self.scheme, &self.clients, body)
+    }
+
+    /// Returns one of this session's requests in the nested form (M15).
+    #[must_use]
+    pub fn nested(&self, request: &Request) -> Request {
+        sign_nested_request(&*self.scheme, &self.clients, RequestBody::clone(&request.body))
     }
 
     /// Returns the requests to send now. The flag is true for retries, which go to all replicas.

@@ -4,8 +4,10 @@
 use crate::machine::Machine;
 use crate::network::Kind;
 use crate::plan::Plan;
+use crate::world::World;
 use outvote_replica::SharedFrame;
 use outvote_types::batch_digest::{version_of, version_of_block};
+use outvote_types::nested::is_nested;
 use outvote_types::{Data, EngineRules, Message};
 
 /// The seeds below this one are the budget of the searches for injected bugs. They keep version 1,
@@ -22,10 +24,19 @@ impl Plan {
     }
 }
 
+impl World {
+    /// Returns true if the first running replica has the engine certificate. The others may still
+    /// lack it, so the scripted clients nest their requests earlier than a real client would.
+    pub(crate) fn has_switched(&self) -> bool {
+        let mut running = (0..self.machines.len()).filter_map(|index| self.status(index));
+        running.next().is_some_and(|status| status.engine_rules >= EngineRules::V2)
+    }
+}
+
 impl Machine {
-    /// M12: returns true if the frame contains a batch that this replica's program cannot decode.
+    /// M12, M15: returns true if the frame contains anything that this replica cannot decode.
     pub(crate) fn is_too_old_for(&self, frame: &SharedFrame) -> bool {
-        if !matches!(Kind::of(frame), Some(Kind::Propose | Kind::Data)) {
+        if !matches!(Kind::of(frame), Some(Kind::Propose | Kind::Data | Kind::Relay)) {
             return false;
         }
         let needed = match frame.message() {
@@ -33,6 +44,7 @@ impl Machine {
             Some(Message::Data(Data::Batches(batches))) => Some(version_of(batches)),
             Some(Message::Data(Data::Block(block))) => Some(version_of_block(block)),
             Some(Message::Data(Data::Range { blocks, .. })) => blocks.iter().map(version_of_block).max(),
+            Some(Message::Relay(requests)) => requests.iter().any(is_nested).then_some(EngineRules::V2),
             _ => None,
         };
         needed > Some(self.tunables.engine_rules_max)

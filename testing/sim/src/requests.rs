@@ -109,6 +109,9 @@ impl World {
     /// Handles a client's timer.
     pub(crate) fn on_client(&mut self, client: usize) {
         for (request, to_all) in self.clients[client].act(self.now_us) {
+            // M17: half of the requests are nested at first. All retries are flat.
+            let is_nested = !to_all && request.body.nonce.0 % 2 == 0 && self.has_switched();
+            let request = if is_nested { self.clients[client].nested(&request) } else { request };
             self.submit(&request, to_all);
         }
         self.wake(client);

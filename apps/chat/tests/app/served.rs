@@ -221,12 +221,15 @@ async fn bad_input_gets_a_4xx_with_the_cause_and_the_fix() {
     forged.signature.0[0] ^= 1;
     let mut bytes = encode(&request);
     bytes.push(0);
+    let body = outvote_types::nested::hashed((*request.body).clone());
+    let nested = outvote_types::Request { body, ..request.clone() };
     let bodies = [
         (json!({"request": "zz"}), "bad-input"),
         (json!({"request": ""}), "bad-input"),
         (json!({"request": bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>()}), "bad-input"),
         (json!({"request": "00", "more": 1}), "bad-input"),
         (json!([]), "bad-input"),
+        (submission(&nested), "bad-input"),
         (submission(&forged), "bad-signature"),
     ];
     for (body, code) in bodies {

@@ -3,10 +3,13 @@
 
 use crate::PROGRAM;
 use crate::door::get;
+use outvote::{Client, CommitteeFile, KeyPair, Operation, Receipt};
 use outvote_chat::NEWEST_RULES;
 use outvote_testkit::{PATIENCE, Running, Stage, all_reach_each_other, until, until_is};
+use outvote_types::Blob;
 use serde_json::Value;
 use std::fs;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 /// The number of messages that each writer must add in every phase of the upgrade.
@@ -55,6 +58,34 @@ impl Writer {
     }
 }
 
+/// A current client whose requests are large enough for the nested form (M17).
+struct Batcher {
+    client: Client,
+    runtime: tokio::runtime::Runtime,
+}
+
+impl Batcher {
+    fn connect(committee: &[u8]) -> Self {
+        let file = CommitteeFile::parse(str::from_utf8(committee).unwrap()).unwrap();
+        let builder = Client::builder(file).identity(Arc::new(KeyPair::generate().unwrap()));
+        let runtime = tokio::runtime::Runtime::new().unwrap();
+        Self { client: runtime.block_on(builder.connect()).unwrap(), runtime }
+    }
+
+    /// Submits 20 operations, which the chat rejects, and returns the verified receipt of the last.
+    fn receipt(&self) -> Receipt {
+        let payload = b"no chat operation".to_vec();
+        let operation =
+            Operation { author: None, query: false, payload: Blob::new(payload.clone()).unwrap() };
+        let receipt = self.runtime.block_on(async {
+            let finished = self.client.start(vec![operation; 20]).finished().await.unwrap();
+            self.client.receipt_with_payloads(finished.ticket, 19, vec![payload]).await.unwrap()
+        });
+        assert_eq!(receipt.verify(&self.client.committee().committee).unwrap().index, 19);
+        receipt
+    }
+}
+
 /// Stops the writers when it is dropped, so that a failed check ends the test.
 struct StopOnDrop<'a>(&'a AtomicBool);
 
@@ -94,6 +125,7 @@ fn a_released_cluster_is_upgraded_under_load_and_loses_nothing() {
         Writer::register(released(), "ada", &committee, &["--invite-only"]),
         Writer::register(Stage::new(PROGRAM), "bob", &committee, &[]),
     ];
+    let batcher = Batcher::connect(&committee);
     operator.program = Stage::new(PROGRAM).program;
     let stop = AtomicBool::new(false);
     std::thread::scope(|threads| {
@@ -104,13 +136,16 @@ fn a_released_cluster_is_upgraded_under_load_and_loses_nothing() {
         for home in &homes {
             all_write_more(&writers, &format!("before {home} stops"));
             assert!(!has_switched(&operator), "{home} still runs the released program");
+            assert_eq!(batcher.receipt().format, "outvote-receipt/1");
             // The quorum now needs every other replica, whichever version it runs.
             replicas.remove(0).stop();
             all_write_more(&writers, &format!("without {home}"));
+            assert_eq!(batcher.receipt().format, "outvote-receipt/1");
             replicas.push(Running::start(&operator, home));
         }
         until_is(&format!("{{\"version\":{NEWEST_RULES}}}"), || get(port, "/api/v1/rules").1);
         until("the engine switches", PATIENCE, || has_switched(&operator).then_some(()));
+        until_is(&"outvote-receipt/3".to_string(), || batcher.receipt().format);
         all_write_more(&writers, "under the newest rules");
     });
 

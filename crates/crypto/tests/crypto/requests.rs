@@ -1,7 +1,7 @@
 //! Tests that requests are verified individually, with the cheap checks first.
 
 use crate::common::{World, key};
-use outvote_crypto::{RequestChecker, sign_request};
+use outvote_crypto::{RequestChecker, sign_nested_request, sign_request};
 use outvote_types::*;
 
 // Faults: F-L08
@@ -188,4 +188,22 @@ fn an_invalid_curve_point_is_detected_only_during_signature_verification() {
     assert_eq!(world.checker().prepare(relay.clone()).unwrap().checks().len(), 2);
     assert!(world.checker().check(relay).unwrap().message.is_none());
     assert!(world.checker().check_request(request).unwrap_err().why.contains("invalid signature"));
+}
+
+// M7, M15
+#[test]
+fn a_signature_is_valid_for_one_form_only_even_if_it_is_cached() {
+    let world = World::new();
+    let flat = world.request(9, 1, b"hello");
+    let body = RequestBody::clone(&flat.body);
+    let nested = sign_nested_request(&key(9), &world.clients(), body);
+    let swapped = [(&flat, &nested), (&nested, &flat)]
+        .map(|(form, signed)| Request { body: form.body.clone(), signature: signed.signature });
+    let mut checker = world.checker();
+    for (requests, is_valid) in [([flat, nested], true), (swapped, false)] {
+        for request in requests {
+            let relay = Message::Relay(BoundedVec::truncated(vec![request]));
+            assert_eq!(checker.check(relay).is_ok_and(|checked| checked.message.is_some()), is_valid);
+        }
+    }
 }

@@ -5,7 +5,7 @@ mod source;
 
 use outvote_types::{
     Author, Blob, BoundedVec, Hashed, Nonce, Operation, PublicKey, Request, RequestBody, Signature,
-    ToReplica, encode,
+    ToReplica, encode, nested,
 };
 use source::{CopyPolicy, HeldCopies};
 use std::time::{Duration, Instant};
@@ -75,9 +75,10 @@ fn a_message_with_an_ordered_query_is_never_held() {
     let signed = Operation { author, query: false, payload: Blob::new(vec![7; 9]).unwrap() };
     let operations = BoundedVec::truncated(vec![signed.clone(), signed]);
     let body = RequestBody { session: PublicKey([1; 32]), nonce: Nonce(1), operations };
-    let first = Request { body: Hashed::new(body), signature: Signature([1; 64]) };
-    for query in [false, true] {
-        let requests = BoundedVec::truncated(vec![first.clone(), request(2, query), request(3, false)]);
+    let forms = [Hashed::new(body.clone()), nested::hashed(body)];
+    for (form, query) in [(0, false), (0, true), (1, false), (1, true)] {
+        let first = Request { body: forms[form].clone(), signature: Signature([1; 64]) };
+        let requests = BoundedVec::truncated(vec![first, request(2, query), request(3, false)]);
         let returned = connection(&policy, now).offer(now, encode(&ToReplica::Submit(requests)));
         assert_eq!(returned.is_some(), query);
     }

@@ -13,7 +13,7 @@ use std::time::Duration;
 const LONG_BYTES: usize = 600_000;
 
 /// Counts commands. Each result holds the new count, the command's position and the command itself.
-struct Echo;
+pub(crate) struct Echo;
 
 impl Application for Echo {
     fn apply(&self, context: &Context, command: &[u8], state: &mut StateWriter<'_>) -> Answer {
@@ -39,12 +39,12 @@ impl Application for Echo {
 }
 
 /// Waits for a result. Never times out, so that a slow machine cannot fail a test.
-async fn result(execution: Execution) -> Executed {
+pub(crate) async fn result(execution: Execution) -> Executed {
     execution.timeout(Duration::from_secs(120)).await.expect("executed")
 }
 
 /// Checks that the result belongs to `command` and has the right position. Returns its count.
-fn count_for(command: &str, executed: &Executed) -> u64 {
+pub(crate) fn count_for(command: &str, executed: &Executed) -> u64 {
     let Answer::Done(bytes) = &executed.answer else { panic!("{command}: {executed:?}") };
     assert_eq!(bytes[8..12], executed.position.to_le_bytes(), "{command}");
     assert!(bytes[12..].starts_with(command.as_bytes()), "{command} received another command's result");
@@ -55,7 +55,7 @@ async fn next_count(client: &Client) -> u64 {
     count_for("next", &result(client.execute("next")).await)
 }
 
-fn issue(client: &Client, name: &str, count: usize) -> Vec<(String, Execution)> {
+pub(crate) fn issue(client: &Client, name: &str, count: usize) -> Vec<(String, Execution)> {
     let commands = (0..count).map(|number| format!("{name} {number};"));
     commands.map(|command| (command.clone(), client.execute(command))).collect()
 }

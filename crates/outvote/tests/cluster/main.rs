@@ -21,6 +21,7 @@ mod homes;
 mod http;
 mod liars;
 mod members;
+mod nesting;
 mod only_copies;
 mod outbox;
 mod outcomes;

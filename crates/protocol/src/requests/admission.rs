@@ -14,6 +14,9 @@ impl Replica {
         let (session, nonce) = (request.body.session, request.body.nonce);
         let bytes = request.encoded_bytes();
         self.returning.remove(&session);
+        if !self.engine.admits(&request) {
+            return;
+        }
         // P8: run cheap checks first. Even a verified request may be too large for a batch.
         if bytes > MAX_REQUEST_BYTES || request.body.operations.is_empty() || nonce.0 == 0 {
             return self.out.push_back(Output::Refuse { session, nonce, busy: false });
@@ -68,6 +71,9 @@ impl Replica {
         let (requests_max, bytes_max) =
             (self.config.tunables.pool_requests_max, self.config.tunables.pool_bytes_max);
         for request in requests {
+            if !self.engine.admits(&request) {
+                continue;
+            }
             if self.pool.unproposed_own() >= self.waiting_max()
                 || self.has_too_many_operations(&request)
                 || !self.pool.has_room(request.encoded_bytes(), requests_max, bytes_max)
@@ -127,6 +133,9 @@ impl Replica {
         let status = status.filter(|_| self.is_leader());
         let committed = status.map_or(Sequence(0), |status| status.committed);
         for request in requests {
+            if !self.engine.admits(&request) {
+                continue;
+            }
             // P1: a peer that relays a request it has already committed has restarted or installed
             // a state. Order the request again, or that peer would blame every leader for skipping
             // it.

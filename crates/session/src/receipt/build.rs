@@ -4,11 +4,11 @@ use super::format::{
     AnswerPart, BlockProof, HeaderPart, LineagePart, OperationPart, Receipt, ResultPart, SignaturePart, Step,
 };
 use super::verify::ReceiptError;
-use super::{FORMAT, Hex, HexBytes, LATER_FORMAT};
+use super::{FORMAT, Hex, HexBytes, LATER_FORMAT, NESTED_FORMAT};
 use outvote_crypto::{Keyring, Lineage, Verify, check_certificate, check_reply};
 use outvote_types::client::ReceiptParts;
 use outvote_types::merkle::Path;
-use outvote_types::{Certificate, ReplicaId, Signature, SignedHeader};
+use outvote_types::{BoundedVec, Certificate, Digest, ReplicaId, Signature, SignedHeader, nested};
 use std::collections::BTreeMap;
 
 impl Receipt {
@@ -60,8 +60,12 @@ impl Receipt {
         verify: &V,
     ) -> Self {
         let (leaf, later) = (&base.payload_leaf, LineagePart::of(lineage));
+        let (format, payload_path) = match nested_steps(&base.payload_path, leaf.index) {
+            Some(steps) => (NESTED_FORMAT, steps),
+            None => (if later.is_some() { LATER_FORMAT } else { FORMAT }, steps(&base.payload_path)),
+        };
         Self {
-            format: if later.is_some() { LATER_FORMAT } else { FORMAT }.into(),
+            format: format.into(),
             cluster: Hex(lineage.first().cluster_id().0),
             lineage: later,
             operation: OperationPart {
@@ -73,7 +77,7 @@ impl Receipt {
                 query: leaf.query,
                 payload: HexBytes(base.payload.to_vec()),
             },
-            payload_path: steps(&base.payload_path),
+            payload_path,
             ordered: block_proof(lineage, &base.headers, &base.certificate, verify),
             released: base
                 .released
@@ -129,6 +133,20 @@ fn block_proof<V: Verify + ?Sized>(
         headers: headers.iter().map(|header| HeaderPart::of(&header.body)).collect(),
         commits: votes.iter().take(keyring.quorum().quorum()).copied().map(SignaturePart::of).collect(),
     }
+}
+
+/// M15: converts the path of operation `index` of a nested request. Returns `None` unless the path
+/// has the additional siblings of such an operation.
+fn nested_steps(path: &Path, index: u32) -> Option<Vec<Step>> {
+    let (own, others) = path.siblings.split_at_checked(nested::SIBLINGS)?;
+    if steps(path).len() != others.len() {
+        return None;
+    }
+    let step = |(sibling, is_left): (&Digest, bool)| {
+        if is_left { Step::Left(Hex(sibling.0)) } else { Step::Right(Hex(sibling.0)) }
+    };
+    let others = steps(&Path { siblings: BoundedVec::truncated(others.to_vec()), ..*path });
+    Some(own.iter().zip(nested::sides(index)).map(step).chain(others).collect())
 }
 
 /// Converts a Merkle path to explicit left and right steps. The leaf's position determines each

@@ -2,7 +2,7 @@
 
 use super::hex::{Hex, HexBytes};
 use super::verify::ReceiptError;
-use super::{FORMAT, LATER_FORMAT, MAX_RECEIPT_CHARACTERS};
+use super::{FORMAT, LATER_FORMAT, MAX_RECEIPT_CHARACTERS, NESTED_FORMAT};
 use outvote_types::{
     Answer, BatchRef, Blob, BoundedVec, Digest, Epoch, Header, ReplicaId, ResultKind, Sequence, Signature,
     View, WallTime,
@@ -17,7 +17,8 @@ use serde_json::Value;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Receipt {
-    /// The format version: [`FORMAT`], or [`LATER_FORMAT`] if `lineage` is present.
+    /// The format version: [`FORMAT`], or [`LATER_FORMAT`] if `lineage` is present. It is
+    /// [`NESTED_FORMAT`] in both cases if the operation belongs to a nested request.
     pub format: String,
     /// The cluster ID.
     pub cluster: Hex<32>,
@@ -221,7 +222,7 @@ impl Receipt {
 
     pub(super) fn check_format(&self) -> Result<(), ReceiptError> {
         match (self.format.as_str(), &self.lineage) {
-            (FORMAT, None) | (LATER_FORMAT, Some(_)) => Ok(()),
+            (FORMAT, None) | (LATER_FORMAT, Some(_)) | (NESTED_FORMAT, _) => Ok(()),
             (FORMAT | LATER_FORMAT, _) => Err(ReceiptError::NotAReceipt(
                 "the `lineage` field is required in format 2 and not allowed in format 1".into(),
             )),

@@ -27,6 +27,8 @@ pub use verify::{ProvenOperation, ReceiptError};
 pub const FORMAT: &str = "outvote-receipt/1";
 /// The `format` value of a receipt signed by a later committee, after a membership change.
 pub const LATER_FORMAT: &str = "outvote-receipt/2";
+/// The `format` value of a receipt for an operation of a nested request (M15), from any committee.
+pub const NESTED_FORMAT: &str = "outvote-receipt/3";
 /// Maximum length of a receipt's JSON. It allows for the longest result at two hexadecimal digits
 /// per byte, plus all other fields.
 pub const MAX_RECEIPT_CHARACTERS: usize = 16 * 1024 * 1024;

@@ -1,7 +1,7 @@
 //! Verifies a receipt using only its contents and the committee (R5, R6).
 
 use super::format::{BlockProof, HeaderPart, Receipt, SignaturePart, Step};
-use super::{FORMAT, LATER_FORMAT, hex::Hex};
+use super::{FORMAT, LATER_FORMAT, NESTED_FORMAT, hex::Hex};
 use outvote_crypto::{
     CommitteeError, Keyring, Lineage, Verifier, Verify, check_certificate, check_committee, check_reply,
 };
@@ -9,7 +9,7 @@ use outvote_types::client::MAX_PROOF_HEADERS;
 use outvote_types::merkle::MAX_DEPTH;
 use outvote_types::{
     Answer, BoundedVec, Certificate, Committee, Digest, EpochChangeError, Header, Mode, Nonce, PayloadLeaf,
-    Phase, PublicKey, Reply, ResultKind, ResultLeaf, Sequence, Signed, WallTime,
+    Phase, PublicKey, Reply, ResultKind, ResultLeaf, Sequence, Signed, WallTime, nested,
 };
 
 /// The reason why a receipt is invalid.
@@ -20,8 +20,8 @@ pub enum ReceiptError {
     NotAReceipt(String),
     /// The receipt has an unsupported format version.
     #[error(
-        "the receipt has format {0:?}, but this program only reads {FORMAT:?} and {LATER_FORMAT:?}. Use a \
-         newer version"
+        "the receipt has format {0:?}, but this program only reads {FORMAT:?}, {LATER_FORMAT:?} and \
+         {NESTED_FORMAT:?}. Use a newer version"
     )]
     OtherFormat(String),
     /// The committee given for verification is invalid.
@@ -210,7 +210,7 @@ impl Receipt {
     ) -> Result<ProvenOperation, ReceiptError> {
         let ordered = self.ordered.check((own, longest), verify)?;
         // R5: the operation's Merkle path must lead to the payload root in its block's header.
-        if walk(self.payload_leaf().digest(), &self.payload_path)? != ordered.payload_root {
+        if self.payload_root()? != ordered.payload_root {
             return Err(ReceiptError::NotInBlock);
         }
         let executed = match &self.released {
@@ -240,6 +240,20 @@ impl Receipt {
             kind: self.result.kind.into(),
             answer,
         })
+    }
+
+    /// Returns the root that the operation's Merkle path leads to.
+    fn payload_root(&self) -> Result<Digest, ReceiptError> {
+        let (leaf, steps) = (self.payload_leaf(), &self.payload_path[..]);
+        if self.format != NESTED_FORMAT {
+            return walk(leaf.digest(), steps);
+        }
+        // M15: the first steps lead to the request's leaf. The index determines their sides.
+        let (own, others) = limited(steps)?.split_first_chunk().ok_or(ReceiptError::NotInBlock)?;
+        let siblings = own.each_ref().map(|(Step::Left(sibling) | Step::Right(sibling))| Digest(sibling.0));
+        let has_sides = own.iter().map(|step| matches!(step, Step::Left(_))).eq(nested::sides(leaf.index));
+        let request = nested::leaf_from(&leaf, &self.operation.payload.0, &siblings).filter(|_| has_sides);
+        walk(request.ok_or(ReceiptError::NotInBlock)?, others)
     }
 
     fn payload_leaf(&self) -> PayloadLeaf {
@@ -330,13 +344,17 @@ fn is_ascending(signatures: &[SignaturePart]) -> bool {
     signatures.windows(2).all(|pair| pair[0].replica < pair[1].replica)
 }
 
-/// Returns the Merkle root that `steps` lead to from `leaf`.
-fn walk(leaf: Digest, steps: &[Step]) -> Result<Digest, ReceiptError> {
+fn limited(steps: &[Step]) -> Result<&[Step], ReceiptError> {
     if steps.len() > MAX_DEPTH {
         return Err(ReceiptError::Malformed("a Merkle path must have at most 32 steps"));
     }
+    Ok(steps)
+}
+
+/// Returns the Merkle root that `steps` lead to from `leaf`.
+fn walk(leaf: Digest, steps: &[Step]) -> Result<Digest, ReceiptError> {
     let node = |left: &[u8; 32], right: &[u8; 32]| Digest::of_parts(&[&[1], left, right]);
-    Ok(steps.iter().fold(leaf, |digest, step| match step {
+    Ok(limited(steps)?.iter().fold(leaf, |digest, step| match step {
         Step::Left(sibling) => node(&sibling.0, &digest.0),
         Step::Right(sibling) => node(&digest.0, &sibling.0),
     }))

@@ -5,6 +5,7 @@ mod committee_files;
 mod handovers;
 mod in_flight;
 mod latest;
+mod nesting;
 mod outcomes;
 mod pools;
 mod queries;

@@ -174,7 +174,7 @@ fn upper_case_unknown_missing_and_repeated_fields_are_refused() {
     assert!(read(&text.replace(cluster_line, ""), &cluster).is_err());
     let unknown = text.replace(cluster_line, &format!("{cluster_line}\n  \"note\": \"trust me\","));
     assert!(read(&unknown, &cluster).is_err());
-    let newer = text.replace("outvote-receipt/1", "outvote-receipt/3");
+    let newer = text.replace("outvote-receipt/1", "outvote-receipt/4");
     assert!(matches!(read(&newer, &cluster), Err(ReceiptError::OtherFormat(_))));
 }
 

@@ -14,6 +14,7 @@
 mod cases;
 mod forge;
 mod later;
+mod nested;
 mod spellings;
 
 use cases::Case;

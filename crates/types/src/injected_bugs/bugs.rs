@@ -29,6 +29,7 @@ bugs! {
     SlowsDownUnasked: "T9", "An idle leader stops its heartbeats although a peer has not offered that";
     PeersStayQuiet: "T10", "A quiet replica ignores a peer's wish for the normal pace";
     UnapprovedRulesPrepared: "M14", "A block is prepared although an older member cannot decode it";
+    NestedRequestAdmitted: "M16", "A nested request enters the pool before the engine rules allow it";
     LockLostAtRestart: "D21", "The lock is forgotten at a restart";
     LeaseLostAtRestart: "D7", "The lease is forgotten at a restart";
     PrepareBeyondLease: "D3", "PREPAREs are sent without a lease";

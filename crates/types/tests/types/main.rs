@@ -8,5 +8,6 @@ mod digest;
 mod encoding;
 mod judgements;
 mod messages;
+mod nested;
 mod quorum;
 mod trees;

@@ -7,6 +7,8 @@ import type { Step } from './digest.ts';
 export const FORMAT = 'outvote-receipt/1';
 /** The format of a receipt whose replies were signed by a committee later than the genesis. */
 const LATER_FORMAT = 'outvote-receipt/2';
+/** The format of a receipt for an operation of a nested request (M15), from any committee. */
+const NESTED_FORMAT = 'outvote-receipt/3';
 
 export class ReceiptError extends Error {}
 
@@ -43,6 +45,7 @@ export type Receipt = {
   cluster: Uint8Array;
   lineage: { first: Uint8Array; proofs: BlockProof[] } | null;
   operation: OperationPart;
+  isNested: boolean;
   payloadPath: Step[];
   ordered: BlockProof;
   released: BlockProof | null;
@@ -209,15 +212,18 @@ const FIELDS = ['format', 'cluster', 'operation', 'payload_path', 'ordered', 're
 
 /** Parses a receipt without verifying it. The result must not be trusted until it is verified. */
 export function readReceipt(value: Json): Receipt {
-  const isLater = field(value, 'format') === LATER_FORMAT;
+  const format = field(value, 'format');
+  const isNested = format === NESTED_FORMAT;
+  const isLater = isNested ? field(value, 'lineage') !== undefined : format === LATER_FORMAT;
   const part = object(value, 'the receipt', isLater ? [...FIELDS, 'lineage'] : FIELDS);
-  if (!isLater && part['format'] !== FORMAT) {
-    throw new ReceiptError(`its format is not ${FORMAT} or ${LATER_FORMAT}`);
+  if (!isLater && !isNested && format !== FORMAT) {
+    throw new ReceiptError(`its format is not ${FORMAT}, ${LATER_FORMAT} or ${NESTED_FORMAT}`);
   }
   return {
     cluster: hex(part['cluster'], 'cluster', 32),
     lineage: isLater ? lineage(part['lineage'] ?? null) : null,
     operation: operation(part['operation'] ?? null),
+    isNested,
     payloadPath: list(part['payload_path'], 'payload_path', step),
     ordered: proof(part['ordered'] ?? null),
     released: optional(part['released'], proof),

@@ -11,6 +11,7 @@ import { forkOf, lineageOf } from './lineage.ts';
 import { type Committee, CommitteeError } from './committee.ts';
 import { MAX_DEPTH, type Step, walk } from './digest.ts';
 import { type Answer, type BlockProof, type Header, type Receipt, ReceiptError, type ResultKind, readReceipt } from './format.ts';
+import { NESTED_STEPS, requestLeaf } from './nested.ts';
 import { Kind } from './signing.ts';
 
 const MAX_ANSWER_BYTES = 1024 * 1024;
@@ -73,7 +74,8 @@ export async function verifyReceipt(json: Json, committee: Committee): Promise<V
   const own = await answering(receipt, known);
   const ordered = await checkBlock(receipt.ordered, committeeFor(receipt.ordered, own, known));
   // R5: the operation's Merkle path must lead to the payload root of the block that ordered it.
-  if (!areEqual(follow(payloadLeaf(receipt.operation), receipt.payloadPath), ordered.payloadRoot)) {
+  const root = payloadRoot(receipt);
+  if (root === null || !areEqual(root, ordered.payloadRoot)) {
     throw new ReceiptError('the operation is not the one in the block');
   }
   // R6: the result of an operation that waited for an earlier nonce is in the block that released
@@ -154,7 +156,7 @@ async function checkReplies(receipt: Receipt, executed: Header, block: Uint8Arra
     throw new ReceiptError('the answer exceeds 1 MiB');
   }
   const leaf = resultLeaf(operation.request, operation.index, result.kind, result.answer);
-  const root = follow(leaf, receipt.resultPath);
+  const root = walk(leaf, limited(receipt.resultPath));
   const isAnswered = await areSignaturesValid(receipt.replies, committee.weak, committee, Kind.Reply, (replica) =>
     replyDigest(executed.sequence, block, root, replica),
   );
@@ -163,9 +165,20 @@ async function checkReplies(receipt: Receipt, executed: Header, block: Uint8Arra
   }
 }
 
-function follow(leaf: Uint8Array, steps: Step[]): Uint8Array {
+/** Returns the root that the operation's Merkle path leads to, or `null` if it is malformed. */
+function payloadRoot({ operation, isNested, payloadPath }: Receipt): Uint8Array | null {
+  const steps = limited(payloadPath);
+  if (!isNested) {
+    return walk(payloadLeaf(operation), steps);
+  }
+  // M15: the first steps lead to the request's leaf.
+  const leaf = requestLeaf(operation, steps);
+  return leaf === null ? null : walk(leaf, steps.slice(NESTED_STEPS));
+}
+
+function limited(steps: Step[]): Step[] {
   if (steps.length > MAX_DEPTH) {
     throw new ReceiptError(`a path has at most ${MAX_DEPTH} steps`);
   }
-  return walk(leaf, steps);
+  return steps;
 }

@@ -1,4 +1,4 @@
-//! A cluster switches to version 2 of the engine's rules once all replicas support it (M12 to M14).
+//! A cluster switches to version 2 of the engine's rules once all replicas support it (M12 to M16).
 
 use crate::common::engine_rules::*;
 use crate::common::*;
@@ -8,6 +8,7 @@ use outvote_sim::epochs::run_seed;
 use outvote_sim::{Plan, RuleEffect, Run, World};
 use outvote_types::EngineRules::{V1, V2};
 use outvote_types::batch_digest::version_of_block;
+use outvote_types::nested::is_nested;
 use outvote_types::{EngineApproval, EngineRules, Message, Mode, encode};
 
 /// Returns the version that each running replica reports.
@@ -153,7 +154,39 @@ fn a_lying_leader_cannot_cut_off_an_older_program() {
     assert_eq!(a_leader_that_switches_unapproved(), None);
 }
 
-/// M12 to M14. These seeds switch while their faults occur, and again after each membership change.
+/// M16
+#[test]
+fn a_nested_request_is_ignored_before_the_switch() {
+    assert_eq!(a_nested_request_before_the_switch(), None);
+}
+
+/// M15, M16
+#[test]
+fn nested_requests_are_relayed_logged_and_fetched_like_flat_ones() {
+    let mut world = mixed_cluster(Plan::quiet(1, 4), &[]);
+    crash(&mut world, 3);
+    let request = world.clients[0].nested(&world.clients[0].sign(1, b"operation 1"));
+    world.submit_to(&request, &[2]);
+    world.run_for(SECOND);
+    restart(&mut world, 3);
+    // The client now sends the same request in the flat form, and then further ones.
+    commits(&mut world, 4);
+    crash(&mut world, 3);
+    restart(&mut world, 3);
+    converges(&mut world);
+    let mut forms = Vec::new();
+    for record in world.machines[3].disk.records() {
+        if let Record::Block(block) = record {
+            let requests = block.batches.iter().flat_map(|batch| batch.requests.iter());
+            forms.extend(requests.map(|request| (request.body.nonce.0, is_nested(request))));
+        }
+    }
+    forms.sort_unstable();
+    forms.dedup();
+    assert_eq!(forms, [(1, true), (2, true), (3, false), (4, true)]);
+}
+
+/// M12 to M16. These seeds switch while their faults occur, and again after each membership change.
 #[test]
 fn random_faults_and_liars_neither_fork_nor_stall_a_cluster_that_switches() {
     for seed in [400, 401, 404, 405, 408, 409] {

@@ -1,12 +1,13 @@
-//! Limits the work that a replica does for one operation, under four loads. Counts do not depend
+//! Limits the work that a replica does for one operation, under five loads. Counts do not depend
 //! on the machine, so they show a small regression that a timed benchmark would miss.
 //!
 //! The replicas run without a `World`, whose checkers add work and whose replicas share decoded
 //! messages and hashes. Clients send only to the leader, and their own work is not counted. Each
-//! load spans two checkpoints, so that postponed work is included.
+//! load spans two checkpoints, so that postponed work is included. The replicas use the latest
+//! engine rules.
 
 use super::SWITCH;
-use outvote_crypto::{Check, Ed25519, RequestChecker, Scheme, sign_request};
+use outvote_crypto::{Check, Ed25519, RequestChecker, Scheme, sign_nested_request, sign_request};
 use outvote_ledger::archive::bundles;
 use outvote_ledger::{ArchivedBlock, HashMemo, Input, Output};
 use outvote_replica::{Action, Event, Recipients, ReplySigner};
@@ -16,8 +17,8 @@ use outvote_sim::plan::START_US;
 use outvote_sim::{Plan, keys};
 use outvote_types::counters::{self, Counter};
 use outvote_types::{
-    Blob, BoundedVec, Committee, Domain, Nonce, Operation, PublicKey, ReplicaId, Request, RequestBody,
-    ResultKind, Signature, encode,
+    Blob, BoundedVec, Committee, Domain, EngineRules, Nonce, Operation, PublicKey, ReplicaId, Request,
+    RequestBody, ResultKind, Signature, encode,
 };
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -37,6 +38,9 @@ const FIGURES: [&str; 6] = [
     "bytes stored",
 ];
 
+/// Signs a request in one of its two forms (M15).
+type Sign = fn(&Ed25519, &Domain, RequestBody) -> Request;
+
 /// In each round, every client sends one request and waits for its result.
 #[derive(Clone, Copy)]
 struct Load {
@@ -49,31 +53,37 @@ struct Load {
 #[test]
 fn a_lone_write_stays_within_its_limits() {
     let load = Load { clients: 1, operations_per_request: 1, rounds: 128, blocks_per_checkpoint: 64 };
-    assert_costs_at_most(load, [74.0, 3.3, 5.8, 1.05, 105.0, 3_920.0]);
+    assert_costs_at_most(load, sign_request, [72.0, 3.3, 5.8, 1.05, 105.0, 3_920.0]);
 }
 
 #[test]
 fn a_write_among_64_stays_within_its_limits() {
     let load = Load { clients: 64, operations_per_request: 1, rounds: 32, blocks_per_checkpoint: 16 };
-    assert_costs_at_most(load, [26.6, 0.053, 1.08, 0.21, 14.7, 975.0]);
+    assert_costs_at_most(load, sign_request, [24.3, 0.053, 1.08, 0.21, 14.7, 975.0]);
 }
 
 #[test]
 fn a_write_among_1024_stays_within_its_limits() {
     let load = Load { clients: 1_024, operations_per_request: 1, rounds: 4, blocks_per_checkpoint: 4 };
-    assert_costs_at_most(load, [26.6, 0.007, 1.02, 1.53, 18.8, 1_145.0]);
+    assert_costs_at_most(load, sign_request, [24.3, 0.007, 1.02, 1.53, 18.8, 1_145.0]);
 }
 
 #[test]
 fn a_batched_write_stays_within_its_limits() {
     let load = Load { clients: 8, operations_per_request: 110, rounds: 32, blocks_per_checkpoint: 16 };
-    assert_costs_at_most(load, [17.5, 0.004, 0.015, 0.01, 5.5, 339.0]);
+    assert_costs_at_most(load, sign_request, [15.3, 0.004, 0.015, 0.01, 5.5, 339.0]);
+}
+
+#[test]
+fn a_nested_write_stays_within_its_limits() {
+    let load = Load { clients: 8, operations_per_request: 110, rounds: 32, blocks_per_checkpoint: 16 };
+    assert_costs_at_most(load, sign_nested_request, [11.4, 0.004, 0.015, 0.01, 5.5, 339.0]);
 }
 
 /// Runs the load, prints its costs, and compares them with `limits`, in the order of [`FIGURES`].
 /// Allocations need a margin, because processors without SHA instructions cause a few more.
-fn assert_costs_at_most(load: Load, limits: [f64; 6]) {
-    let costs = costs_of(load);
+fn assert_costs_at_most(load: Load, sign: Sign, limits: [f64; 6]) {
+    let costs = costs_of(load, sign);
     let mut table = String::new();
     for ((name, cost), limit) in FIGURES.iter().zip(costs).zip(limits) {
         assert!(cost > 0.0, "the counter of {name} is not connected");
@@ -87,13 +97,14 @@ fn assert_costs_at_most(load: Load, limits: [f64; 6]) {
     );
 }
 
-fn costs_of(load: Load) -> [f64; 6] {
+fn costs_of(load: Load, sign: Sign) -> [f64; 6] {
     let _guard = SWITCH.lock().unwrap_or_else(PoisonError::into_inner);
     let mut plan = Plan { real_signatures: true, ..Plan::quiet(1, REPLICAS) };
     plan.parameters.checkpoint_interval = load.blocks_per_checkpoint;
     plan.tunables = outvote_replica::Tunables::default();
+    plan.tunables.engine_rules_max = EngineRules::LATEST;
     let (committee, _) = plan.committee();
-    let rounds = signed_requests(load, &committee);
+    let rounds = signed_requests(load, sign, &committee);
     let mut cluster = Cluster::start(&plan, &committee);
     let take_all = |cluster: &mut Cluster| {
         let Signatures { made, verified } = &*cluster.signatures;
@@ -119,7 +130,7 @@ fn costs_of(load: Load) -> [f64; 6] {
 }
 
 /// Returns the requests of each round.
-fn signed_requests(load: Load, committee: &Committee) -> Vec<Vec<Request>> {
+fn signed_requests(load: Load, sign: Sign, committee: &Committee) -> Vec<Vec<Request>> {
     let domain = Domain::clients(&committee.cluster_id());
     let clients: Vec<Ed25519> = (0..load.clients).map(|at| keys::uncached(1, 1_000 + at as u64)).collect();
     let request = |client: &Ed25519, nonce: u64| {
@@ -129,7 +140,7 @@ fn signed_requests(load: Load, committee: &Committee) -> Vec<Vec<Request>> {
         };
         let operations = BoundedVec::truncated((0..load.operations_per_request).map(operation).collect());
         let body = RequestBody { session: client.public_key(), nonce: Nonce(nonce), operations };
-        sign_request(client, &domain, body)
+        sign(client, &domain, body)
     };
     (1..=load.rounds).map(|nonce| clients.iter().map(|client| request(client, nonce)).collect()).collect()
 }
@@ -172,7 +183,7 @@ struct Cluster {
 }
 
 impl Cluster {
-    /// Starts the replicas, and waits for the empty block that opens the first view.
+    /// Starts the replicas, and waits for their first block and the latest engine rules.
     fn start(plan: &Plan, committee: &Committee) -> Self {
         let signatures = Arc::new(Signatures::default());
         let ids = || (0..REPLICAS as u16).map(ReplicaId);
@@ -205,7 +216,9 @@ impl Cluster {
             cluster.perform(at, actions);
             cluster.perform_ledger_outputs(at, outputs);
         }
-        cluster.run_until(|cluster| cluster.all(|status| status.executed.0 > 0));
+        cluster.run_until(|cluster| {
+            cluster.all(|status| status.executed.0 > 0 && status.engine_rules == EngineRules::LATEST)
+        });
         cluster
     }
 

@@ -10,7 +10,7 @@ use outvote_crypto::{Check, check_delegation};
 use outvote_ledger::{Input, Reading};
 use outvote_types::caller::{CallerQuery, Purpose, introduction_bytes};
 use outvote_types::client::{FEATURES_ID, FEATURES_REPORT};
-use outvote_types::{Blob, PublicKey, Signature, ToClient, ToReplica};
+use outvote_types::{Blob, EngineRules, PublicKey, Signature, ToClient, ToReplica};
 
 /// The codes and messages of the rejections of caller queries. They must never change, because
 /// clients accept a response only if several replicas send the same bytes.
@@ -108,8 +108,11 @@ impl<'a> Callers<'a> {
     }
 
     fn send_features(&self) {
+        let state = &self.context.state;
+        // M16: nested requests are accepted from the switch of the engine rules on.
+        let nested = state.status.engine_rules() >= EngineRules::V2.number();
         let features =
-            serde_json::json!({"watches": true, "private": self.context.state.proven_keys.is_private});
+            serde_json::json!({"watches": true, "private": state.proven_keys.is_private, "nested": nested});
         let json = Blob::new(features.to_string().into_bytes()).unwrap_or_default();
         self.send(ToClient::Report { id: FEATURES_ID, json });
     }

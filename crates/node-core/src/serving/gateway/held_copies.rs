@@ -8,7 +8,7 @@
 //! either that request or a forgery, so dropping it loses nothing. Held messages never leave their
 //! connection, and so cannot displace another connection's requests.
 
-use outvote_types::{Nonce, PublicKey, Request};
+use outvote_types::{Nonce, PublicKey, Request, nested};
 use outvote_util::bounds::{Budget, RecentMap, Reservation};
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -112,7 +112,7 @@ fn has_query(message: &[u8]) -> Option<bool> {
     for _ in 0..requests {
         let (operations, tail) = split_length(rest.get(SESSION_AND_NONCE_BYTES..)?)?;
         rest = tail;
-        for _ in 0..operations {
+        for _ in 0..operations & !(nested::MARK as usize) {
             let (has_author, tail) = rest.split_first()?;
             let author_bytes = if *has_author == 0 { 0 } else { AUTHOR_BYTES };
             let (is_query, tail) = tail.get(author_bytes..)?.split_first()?;

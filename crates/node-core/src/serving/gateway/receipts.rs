@@ -6,10 +6,8 @@ use crate::process::NodeError;
 use crate::serving::reply_on;
 use outvote_ledger::ArchivedBlock;
 use outvote_types::client::{MAX_PROOF_HEADERS, ReceiptParts};
-use outvote_types::merkle::Tree;
 use outvote_types::{
-    Blob, BoundedVec, Certificate, Digest, Nonce, Operation, PayloadLeaf, PublicKey, ResultLeaf, Sequence,
-    Signature, SignedHeader,
+    Blob, BoundedVec, Certificate, Digest, Nonce, PublicKey, Sequence, Signature, SignedHeader, nested,
 };
 
 /// Identifies the operation that a receipt is requested for.
@@ -46,9 +44,8 @@ impl Lookups {
             return Ok(None);
         }
         let Some(ordered) = self.archive.block(result.ordered_at)? else { return Ok(None) };
-        let Some((payload_position, leaf, operation)) = operation_of(&ordered, &result.leaf) else {
-            return Ok(None);
-        };
+        let proven = nested::prove(ordered.block(), &result.leaf.request, result.leaf.index);
+        let Some((operation, leaf, payload_path)) = proven else { return Ok(None) };
         // R14: a receipt contains the query and its response.
         if operation.query && !self.state.query_senders.has_sent(requester, result.leaf.request) {
             return Ok(None);
@@ -60,11 +57,7 @@ impl Lookups {
             let Some(proof) = self.proof(executed.sequence())? else { return Ok(None) };
             Some(proof)
         };
-        let payload_path = Tree::new(ordered.block().payload_leaves()).path(payload_position);
-        let result_path = executed.tree().path(position);
-        let (Some(payload_path), Some(result_path)) = (payload_path, result_path) else {
-            return Ok(None);
-        };
+        let Some(result_path) = executed.tree().path(position) else { return Ok(None) };
         // Anyone can get the proof for a concealed operation, but only the session's owner gets its
         // bytes.
         let is_shown = !result.is_concealed()
@@ -136,19 +129,4 @@ impl Lookups {
         headers.extend(above.map(|body| SignedHeader { body, signature: Signature::default() }));
         Some((BoundedVec::new(headers)?, proof.certificate.clone()))
     }
-}
-
-/// Finds the operation that a result belongs to. Returns its position in the block, its payload
-/// leaf and the operation itself.
-fn operation_of<'a>(
-    ordered: &'a ArchivedBlock,
-    result: &ResultLeaf,
-) -> Option<(usize, PayloadLeaf, &'a Operation)> {
-    let requests = ordered.block().batches.iter().flat_map(|batch| batch.requests.iter());
-    let leaves =
-        requests.flat_map(|request| PayloadLeaf::of_request(request).zip(request.body.operations.iter()));
-    leaves
-        .enumerate()
-        .find(|(_, (leaf, _))| leaf.request == result.request && leaf.index == result.index)
-        .map(|(position, (leaf, operation))| (position, leaf, operation))
 }

@@ -28,11 +28,12 @@ pub fn all() -> Vec<Case> {
     federated(&mut cases);
     members_keys(&mut cases);
     super::spellings::spellings(&mut cases);
+    super::nested::nested(&mut cases);
     cases.0
 }
 
 impl Cases {
-    fn add(&mut self, about: &str, holds: bool, forge: &Forge, receipt: &Receipt) {
+    pub fn add(&mut self, about: &str, holds: bool, forge: &Forge, receipt: &Receipt) {
         let receipt = serde_json::to_string(receipt).unwrap();
         self.0.push(Case { about: about.into(), committee: forge.toml(), receipt, holds });
     }

@@ -170,7 +170,7 @@ impl Forge {
 
     /// The receipt of this draft, with everything hashed and signed.
     pub fn receipt(&self, draft: Draft) -> Receipt {
-        let Draft { operation, payload_path, mut ordered, released, result, result_path } = draft;
+        let operation = &draft.operation;
         let leaf = PayloadLeaf {
             session: PublicKey(operation.session.0),
             nonce: Nonce(operation.nonce),
@@ -180,7 +180,14 @@ impl Forge {
             query: operation.query,
             payload: Digest::of(&operation.payload.0),
         };
-        ordered[0].payload_root = Hex(walk(leaf.digest(), &payload_path).0);
+        let root = walk(leaf.digest(), &draft.payload_path);
+        self.receipt_with_root(draft, root)
+    }
+
+    /// Like `receipt`, for a block with this payload root.
+    pub fn receipt_with_root(&self, draft: Draft, root: Digest) -> Receipt {
+        let Draft { operation, payload_path, mut ordered, released, result, result_path } = draft;
+        ordered[0].payload_root = Hex(root.0);
         let (format, cluster) = (FORMAT.into(), Hex(self.cluster().0));
         let (ordered, released) = (self.proof(ordered), released.map(|headers| self.proof(headers)));
         let replies = Vec::new();
@@ -272,7 +279,7 @@ pub fn path(steps: u8) -> Vec<Step> {
     (0..steps).map(step).collect()
 }
 
-fn walk(leaf: Digest, steps: &[Step]) -> Digest {
+pub fn walk(leaf: Digest, steps: &[Step]) -> Digest {
     steps.iter().fold(leaf, |node, step| match step {
         Step::Left(sibling) => Digest::of_parts(&[&[1], &sibling.0, &node.0]),
         Step::Right(sibling) => Digest::of_parts(&[&[1], &node.0, &sibling.0]),

@@ -7,7 +7,7 @@ use outvote_crypto::{Lineage, Verifier};
 use outvote_session::CommitteeFile;
 use outvote_session::epoch_changes::with_lineage;
 use outvote_session::receipt::{
-    BlockProof, HeaderPart, Hex, HexBytes, LATER_FORMAT, LineagePart, Receipt, SignaturePart,
+    BlockProof, HeaderPart, Hex, HexBytes, LATER_FORMAT, LineagePart, NESTED_FORMAT, Receipt, SignaturePart,
 };
 use outvote_types::{
     BoundedVec, Certificate, Change, Committee, Digest, EpochChangeProof, Header, Member, Mode, Phase,
@@ -141,6 +141,18 @@ fn case(about: &str, holds: bool, file: &Past, receipt: &Receipt) -> Case {
     }
 }
 
+/// M15: format 3 has a lineage after a membership change.
+fn nested(first: &Past, second: &Past) -> [Case; 3] {
+    let draft = Draft::new().with(|draft| draft.ordered = of_epoch(1, 25));
+    let mislabelled = second.answered(super::nested::receipt(&Forge::of(&second.committees[1]), draft));
+    let sound = Receipt { format: NESTED_FORMAT.into(), ..mislabelled.clone() };
+    [
+        case("nested, of the second committee", true, first, &sound),
+        case("nested, without its lineage", false, first, &Receipt { lineage: None, ..sound }),
+        case("nested, but labelled as format 2", false, first, &mislabelled),
+    ]
+}
+
 pub fn all() -> Vec<Case> {
     let first = Past::new(&Forge::new(4));
     let second = first.then(20, change(Mode::Byzantine, &[3], &[4]), |_| {});
@@ -166,6 +178,7 @@ pub fn all() -> Vec<Case> {
         case("another past, which ends before the reader's committee", false, &third, &other.receipt(1, 25)),
         case("another past than the reader's", false, &second, &other.receipt(1, 25)),
     ];
+    cases.extend(nested(&first, &second));
     let mut spoiled = |about: &str, past: Past| {
         cases.push(case(about, false, &first, &past.receipt(0, 12)));
     };

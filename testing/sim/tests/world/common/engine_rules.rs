@@ -1,6 +1,6 @@
-//! Scenarios with the engine's rules version (M12 to M14).
+//! Scenarios with the engine's rules version (M12 to M16).
 
-use super::{SECOND, crash, restart, status};
+use super::{SECOND, crash, restart, status, top_view};
 use outvote_replica::Record;
 use outvote_sim::disk::Disk;
 use outvote_sim::{Plan, World};
@@ -57,4 +57,21 @@ pub fn a_leader_that_switches_unapproved() -> Option<String> {
         _ => false,
     });
     is_unreadable.then(|| "an honest replica cannot go back to an older program".into())
+}
+
+/// Replica 3 runs an older program, and a client sends a nested request to the others. Returns a
+/// failure unless they ignore it, keep their leader, and execute its flat form.
+pub fn a_nested_request_before_the_switch() -> Option<String> {
+    let mut world = mixed_cluster(Plan::quiet(1, 4), &[3]);
+    let request = world.clients[0].nested(&world.clients[0].sign(1, b"operation 1"));
+    world.submit_to(&request, &[0, 1, 2]);
+    world.run_for(3 * SECOND);
+    if top_view(&world) > 0 {
+        return Some("the request has unseated an honest leader".into());
+    }
+    world.add_requests(0, 1);
+    let is_done = world.run_until(SECOND, |world| world.clients[0].is_done());
+    world.run_for(SECOND);
+    let is_level = status(&world, 3).executed == status(&world, 0).executed;
+    (!is_done || !is_level).then(|| "the flat form is not executed everywhere".into())
 }

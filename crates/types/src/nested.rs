@@ -1,0 +1,197 @@
+//! The nested form of a request, which has one leaf in its block's payload tree (M15).
+//!
+//! In the flat form, a replica needs five SHA-256 compressions for each operation, besides those
+//! for its payload. The nested form needs between one and two, because it names the session and
+//! the nonce once, and because a node with four children wastes less padding than one with two.
+//!
+//! Both forms of a request have the same ID, and execute alike. A client can therefore send a
+//! request again in the flat form, which every replica accepts. Older programs cannot verify the
+//! receipts of the nested form, so the session's signature covers the choice.
+
+use crate::block::Block;
+use crate::bounded::BoundedVec;
+use crate::digest::Digest;
+use crate::engine_rules::EngineRules;
+use crate::hashed::Hashed;
+use crate::id::Nonce;
+use crate::limits::{MAX_OPERATIONS_PER_BLOCK, MAX_OPERATIONS_PER_REQUEST};
+use crate::merkle::{self, Path};
+use crate::reply::PayloadLeaf;
+use crate::request::{Operation, Request, RequestBody};
+use crate::signing::PublicKey;
+use alloc::vec::Vec;
+use borsh::io::{Error, ErrorKind, Read, Result, Write};
+use borsh::{BorshDeserialize, BorshSerialize};
+
+/// The bit that marks the nested form in a request's encoded number of operations. A program that
+/// knows only the flat form sees an excessive length.
+pub const MARK: u32 = 1 << 31;
+/// The number of children of a node in a request's tree.
+const WIDTH: usize = 4;
+/// The height of every request's tree. It is fixed, so that a path need not say where it ends.
+const LEVELS: usize = 5;
+/// The number of siblings on the path from an operation to its request's leaf.
+pub const SIBLINGS: usize = LEVELS * (WIDTH - 1);
+
+const _: () = assert!(WIDTH.pow(LEVELS as u32) == MAX_OPERATIONS_PER_REQUEST);
+const _: () = assert!(SIBLINGS + MAX_OPERATIONS_PER_BLOCK.ilog2() as usize <= merkle::MAX_DEPTH);
+
+// M15: these prefixes differ from each other and from those in `merkle`, so that no leaf or node
+// can be passed off as one of another kind.
+const OPERATION: &[u8] = &[2];
+const NODE: &[u8] = &[3];
+const REQUEST: &[u8] = &[4];
+
+/// The prefix with which a request's ID is hashed for signing. Together they have 49 bytes, while
+/// an encoded body has 44 or at least 50. A signature is therefore valid for one form only.
+const SIGNED_TAG: &[u8] = b"outvote/request/2";
+
+/// Wraps `body` for a request in the nested form. [`Hashed::new`] gives the flat form.
+#[must_use]
+pub fn hashed(body: RequestBody) -> Hashed<RequestBody> {
+    let id = body.digest();
+    Hashed::with_digest(body, id, EngineRules::V2)
+}
+
+/// Returns true if `request` has the nested form.
+#[must_use]
+pub fn is_nested(request: &Request) -> bool {
+    request.body.version() == EngineRules::V2
+}
+
+/// Returns the digest that the session signs. In the flat form, this is the request's ID.
+#[must_use]
+pub fn signed_digest(body: &Hashed<RequestBody>) -> Digest {
+    match body.version() {
+        EngineRules::V1 => body.digest(),
+        EngineRules::V2 => Digest::of_parts(&[SIGNED_TAG, &body.digest().0]),
+    }
+}
+
+/// Encodes a request's body together with its form.
+pub(crate) fn write_body<W: Write>(body: &Hashed<RequestBody>, writer: &mut W) -> Result<()> {
+    let count = u32::try_from(body.operations.len()).map_err(|_| ErrorKind::InvalidInput)?;
+    let mark = if body.version() == EngineRules::V2 { MARK } else { 0 };
+    (body.session, body.nonce, count | mark).serialize(writer)?;
+    body.operations.iter().try_for_each(|operation| operation.serialize(writer))
+}
+
+/// Decodes the output of `write_body`.
+pub(crate) fn read_body<R: Read>(reader: &mut R) -> Result<Hashed<RequestBody>> {
+    let (session, nonce, marked) = <(PublicKey, Nonce, u32)>::deserialize_reader(reader)?;
+    let count = usize::try_from(marked & !MARK).ok().filter(|count| *count <= MAX_OPERATIONS_PER_REQUEST);
+    let count = count.ok_or_else(|| Error::new(ErrorKind::InvalidData, "a length exceeds its bound"))?;
+    let body = RequestBody { session, nonce, operations: BoundedVec::read_items(count, reader)? };
+    Ok(if marked & MARK == 0 { Hashed::new(body) } else { hashed(body) })
+}
+
+/// Hashes an operation. `author` is `None` if it is the session's key. The request's ID keeps the
+/// hashes in two receipts from showing that two other operations are equal.
+fn operation_leaf(
+    (request, index): (&Digest, u32),
+    query: bool,
+    author: Option<&PublicKey>,
+    payload: &[u8],
+) -> Digest {
+    let flags = [u8::from(query), u8::from(author.is_some())];
+    let author = author.map_or(&[][..], |key| &key.0);
+    Digest::of_parts(&[OPERATION, &request.0, &index.to_le_bytes(), &flags, author, payload])
+}
+
+fn operation_leaves(request: &Request) -> Vec<Digest> {
+    let (id, body) = (request.digest(), &request.body);
+    let leaves = body.operations.iter().zip(0..).map(|(operation, index)| {
+        let author = operation.author.as_ref().map(|author| &author.key).filter(|key| **key != body.session);
+        operation_leaf((&id, index), operation.query, author, &operation.payload)
+    });
+    leaves.collect()
+}
+
+/// Returns the children of the node at `position` above `level`. A missing child is all zeros.
+fn children(level: &[Digest], position: usize) -> [Digest; WIDTH] {
+    core::array::from_fn(|child| level.get(position * WIDTH + child).copied().unwrap_or(Digest::ZERO))
+}
+
+fn node([first, second, third, fourth]: &[Digest; WIDTH]) -> Digest {
+    Digest::of_parts(&[NODE, &first.0, &second.0, &third.0, &fourth.0])
+}
+
+/// Replaces the nodes of one level with their parents.
+fn level_up(level: &mut Vec<Digest>) {
+    let parents = level.len().div_ceil(WIDTH);
+    for position in 0..parents {
+        level[position] = node(&children(level, position));
+    }
+    level.truncate(parents);
+}
+
+fn request_leaf(session: &PublicKey, nonce: Nonce, request: &Digest, root: &Digest) -> Digest {
+    Digest::of_parts(&[REQUEST, &session.0, &nonce.0.to_le_bytes(), &request.0, &root.0])
+}
+
+/// Returns a nested request's leaf in the payload tree.
+pub(crate) fn leaf(request: &Request) -> Digest {
+    let mut level = operation_leaves(request);
+    (0..LEVELS).for_each(|_| level_up(&mut level));
+    let root = level.first().unwrap_or(&Digest::ZERO);
+    request_leaf(&request.body.session, request.body.nonce, &request.digest(), root)
+}
+
+/// Returns the siblings of operation `index`, lowest level first, and from left to right.
+fn siblings(request: &Request, index: usize) -> Vec<Digest> {
+    let (mut level, mut at, mut found) = (operation_leaves(request), index, Vec::new());
+    for _ in 0..LEVELS {
+        let family = children(&level, at / WIDTH).into_iter().enumerate();
+        found.extend(family.filter(|(child, _)| *child != at % WIDTH).map(|(_, digest)| digest));
+        level_up(&mut level);
+        at /= WIDTH;
+    }
+    found
+}
+
+/// Returns whether each sibling of operation `index` is to the left of the path.
+pub fn sides(index: u32) -> impl Iterator<Item = bool> {
+    (0..LEVELS).flat_map(move |level| {
+        let position = (index as usize >> (2 * level)) % WIDTH;
+        (0..WIDTH - 1).map(move |sibling| sibling < position)
+    })
+}
+
+/// Computes a nested request's leaf from one operation and its siblings. `payload` takes the place
+/// of `operation.payload`. Returns `None` if no request has an operation with that index.
+#[must_use]
+pub fn leaf_from(operation: &PayloadLeaf, payload: &[u8], siblings: &[Digest; SIBLINGS]) -> Option<Digest> {
+    let PayloadLeaf { session, nonce, index, request, author, query, .. } = operation;
+    let mut at = usize::try_from(*index).ok().filter(|index| *index < MAX_OPERATIONS_PER_REQUEST)?;
+    let author = Some(author).filter(|author| *author != session);
+    let mut digest = operation_leaf((request, *index), *query, author, payload);
+    for [first, second, third] in siblings.as_chunks().0 {
+        let mut family = [digest, *first, *second, *third];
+        family[..=at % WIDTH].rotate_left(1);
+        (digest, at) = (node(&family), at / WIDTH);
+    }
+    Some(request_leaf(session, *nonce, request, &digest))
+}
+
+/// Finds operation `index` of the request with the ID `id`, and returns it with its path to the
+/// block's payload root. For a nested request, the path's position is that of the request's leaf,
+/// and the operation's own [`SIBLINGS`] siblings precede those of that leaf.
+#[must_use]
+pub fn prove<'a>(block: &'a Block, id: &Digest, index: u32) -> Option<(&'a Operation, PayloadLeaf, Path)> {
+    let requests = || block.batches.iter().flat_map(|batch| batch.requests.iter());
+    let request = requests().find(|request| request.digest() == *id)?;
+    let earlier = requests().take_while(|request| request.digest() != *id).map(leaf_count).sum::<usize>();
+    let index = usize::try_from(index).ok()?;
+    let (operation, leaf) =
+        request.body.operations.iter().zip(PayloadLeaf::of_request(request)).nth(index)?;
+    let (offset, mut all) =
+        if is_nested(request) { (0, siblings(request, index)) } else { (index, Vec::new()) };
+    let path = merkle::Tree::new(block.payload_leaves()).path(earlier + offset)?;
+    all.extend(&path.siblings);
+    Some((operation, leaf, Path { siblings: BoundedVec::new(all)?, ..path }))
+}
+
+/// Returns the number of leaves that a request of either form has in the payload tree.
+pub(crate) fn leaf_count(request: &Request) -> usize {
+    if is_nested(request) { 1 } else { request.body.operations.len() }
+}
