@@ -1,9 +1,24 @@
 //! Test-only access to the archive's rows for blocks and finished requests.
 
 use super::finished::{self, FinishedRequests};
-use super::{ArchiveStore, Row, rows};
+use super::stored::{self, StoredBlock};
+use super::{ArchiveStore, ArchivedBlock, Row, rows};
 use crate::error::ExecutionError;
-use outvote_types::{Nonce, PublicKey, Sequence};
+use outvote_types::{Nonce, PublicKey, Sequence, decode};
+
+/// Returns a block's encoding in the database, which may be the compact one.
+#[must_use]
+pub fn stored_bytes(block: &ArchivedBlock) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    stored::write(block, &mut bytes);
+    bytes
+}
+
+/// Decodes a block from either of its encodings in the database.
+#[must_use]
+pub fn stored_block(bytes: &[u8]) -> Option<ArchivedBlock> {
+    decode::<StoredBlock>(bytes).ok().map(|block| block.0)
+}
 
 /// Returns the rows in which an encoded block is stored.
 #[must_use]
