@@ -29,7 +29,8 @@ pub(crate) type Listener = Arc<dyn Fn(bool, String) + Send + Sync>;
 #[derive(Clone, Debug, Args)]
 pub(crate) struct UserOptions {
     /// A replica directory, or the directory of a demo, a test network or `outvote join`. Defaults
-    /// to `outvote-chat` if that exists and no demo is running here, and otherwise `outvote-demo`.
+    /// to `outvote-chat` if that exists and no demo is running here, then to `outvote-demo` if that
+    /// exists, and then to the directory of `outvote gather`.
     #[arg(id = "home", long, global = true, env = "OUTVOTE_HOME")]
     pub(crate) home: Option<PathBuf>,
     /// The name to act as, if this directory has several. Defaults to the most recently registered
