@@ -15,6 +15,9 @@ pub async fn connect(dir: &ClientDir, signer: Option<SessionKey>) -> Result<Clie
     let seen = seen::load(dir, &file);
     let (follows, own_dir) = (following::may_follow(dir).await?, dir.clone());
     let builder = Client::builder(file).tunables(tunables()?).seen(seen).follow_changes(follows);
+    // Other users may check these operations' receipts with an earlier release, which cannot read
+    // those of nested requests.
+    let builder = builder.nest_requests(false);
     let builder = builder.on_change(move |latest| following::save_if_possible(&own_dir, latest));
     let builder = match signer {
         Some(signer) => builder.identity(signer),

@@ -27,6 +27,8 @@ pub(crate) struct Nesting {
 pub(crate) struct Support {
     ask_at: Instant,
     is_accepted: bool,
+    /// Whether a request that has no flat form is waiting for this replica's report.
+    is_awaited: bool,
 }
 
 impl Nesting {
@@ -45,7 +47,8 @@ impl Pool {
     /// Records whether a replica's report on its features says that it accepts the nested form.
     pub fn on_nesting_support(&mut self, from: ReplicaId, is_accepted: bool) {
         if self.links.is_up(from) {
-            self.nesting.replicas.entry(from).or_default().is_accepted = is_accepted;
+            let support = self.nesting.replicas.entry(from).or_default();
+            (support.is_accepted, support.is_awaited) = (is_accepted, false);
         }
     }
 
@@ -59,8 +62,7 @@ impl Pool {
             let support = self.nesting.replicas.entry(to).or_default();
             if support.ask_at <= now {
                 support.ask_at = after_ms(now, ASK_INTERVAL_MS);
-                let what = Blob::new(FEATURES_REPORT.to_vec()).unwrap_or_default();
-                self.outputs.push(Output::Send { to, message: ToReplica::Inspect { id: FEATURES_ID, what } });
+                self.outputs.push(ask_for_features(to));
             }
         }
         // M17: require f + 1 replicas, so that an honest one has confirmed the switch.
@@ -79,6 +81,9 @@ impl Pool {
             // M17: an older replica would close the connection.
             self.flatten(request_id);
             self.queue_request(to, request_id);
+        } else if !std::mem::replace(&mut self.nesting.replicas.entry(to).or_default().is_awaited, true) {
+            // If the replica reports support, the next retransmission delivers the request.
+            self.outputs.push(ask_for_features(to));
         }
     }
 
@@ -88,4 +93,9 @@ impl Pool {
             state.flatten(self.verifier.keyring().client_domain(), request_id.nonce);
         }
     }
+}
+
+fn ask_for_features(to: ReplicaId) -> Output {
+    let what = Blob::new(FEATURES_REPORT.to_vec()).unwrap_or_default();
+    Output::Send { to, message: ToReplica::Inspect { id: FEATURES_ID, what } }
 }

@@ -201,8 +201,10 @@ impl Pool {
             pending.resend_at = after_ms(now, self.jitter.around(pending.backoff_ms));
         }
         if is_due || is_resend {
-            // M17: the replicas may have dropped a nested request, because a new epoch has started.
-            self.flatten(request_id);
+            if pending.is_sent {
+                // M17: the replicas may have dropped a nested request, because a new epoch began.
+                self.flatten(request_id);
+            }
             self.send(request_id, is_resend);
         }
         self.rearm(request_id);

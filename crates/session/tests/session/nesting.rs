@@ -129,9 +129,11 @@ fn a_replica_that_reconnects_gets_the_flat_form_because_it_may_be_older() {
 #[test]
 fn a_nested_request_from_elsewhere_is_never_signed_again() {
     let cluster = Cluster::new(4);
-    let (mut pool, request) = (pool_with(&cluster, &[2]), nested_request(&cluster, &["x"]));
+    let (mut pool, request) = (pool_with(&cluster, &[]), nested_request(&cluster, &["x"]));
     let _ = pool.submit_signed(at(0), request.clone()).unwrap();
-    let _ = pool.drain();
+    let outputs = pool.drain();
+    assert_eq!((sent(&outputs).len(), questions(&outputs)), (0, 2), "the pool must ask for support first");
+    pool.on_nesting_support(ReplicaId(2), true);
     pool.tick(at(2_000));
     assert_eq!(sent(&pool.drain()), [(2, request)]);
 }

@@ -12,6 +12,9 @@ const NESTED_FORMAT = 'outvote-receipt/3';
 
 export class ReceiptError extends Error {}
 
+/** The receipt may be valid, but has the format of a later release. */
+export class NewerFormatError extends ReceiptError {}
+
 export type SignaturePart = { replica: number; signature: Uint8Array };
 export type BatchPart = { author: number; laneSequence: bigint; digest: Uint8Array; count: number; bytes: number };
 export type Header = {
@@ -215,10 +218,12 @@ export function readReceipt(value: Json): Receipt {
   const format = field(value, 'format');
   const isNested = format === NESTED_FORMAT;
   const isLater = isNested ? field(value, 'lineage') !== undefined : format === LATER_FORMAT;
-  const part = object(value, 'the receipt', isLater ? [...FIELDS, 'lineage'] : FIELDS);
   if (!isLater && !isNested && format !== FORMAT) {
-    throw new ReceiptError(`its format is not ${FORMAT}, ${LATER_FORMAT} or ${NESTED_FORMAT}`);
+    const isNewer = typeof format === 'string' && /^outvote-receipt\/[1-9]\d*$/.test(format);
+    const Failure = isNewer ? NewerFormatError : ReceiptError;
+    throw new Failure(`its format is not ${FORMAT}, ${LATER_FORMAT} or ${NESTED_FORMAT}`);
   }
+  const part = object(value, 'the receipt', isLater ? [...FIELDS, 'lineage'] : FIELDS);
   return {
     cluster: hex(part['cluster'], 'cluster', 32),
     lineage: isLater ? lineage(part['lineage'] ?? null) : null,

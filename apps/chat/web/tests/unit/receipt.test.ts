@@ -3,7 +3,7 @@ import test from 'node:test';
 import { toHex, utf8 } from 'outvote-client/encoding/bytes';
 import { parseJson } from 'outvote-client/encoding/json';
 import { digest } from 'outvote-client/verify/digest';
-import { type OperationPart, ReceiptError } from 'outvote-client/verify/format';
+import { NewerFormatError, type OperationPart, ReceiptError } from 'outvote-client/verify/format';
 import { verifyReceipt } from 'outvote-client/verify/receipt';
 import { type Loose, makeCluster, makeReceipt } from '../support/cluster.ts';
 
@@ -137,6 +137,12 @@ for (const [what, text, change] of TAMPERING) {
     await assert.rejects(async () => verify(changed(text, change)), ReceiptError);
   });
 }
+
+test('a receipt of a later release is told apart from a false one', async () => {
+  const withFormat = (format: string) => verify(sound.replace('outvote-receipt/1', format));
+  await assert.rejects(withFormat('outvote-receipt/4'), NewerFormatError);
+  await assert.rejects(withFormat('other'), (error) => error instanceof ReceiptError && !(error instanceof NewerFormatError));
+});
 
 test('a change that changes nothing leaves the receipt sound', async () => {
   await verify(changed(sound, () => undefined));

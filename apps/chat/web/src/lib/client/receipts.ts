@@ -4,7 +4,7 @@ import { type Entry, isReceiptOf } from '../chat/entries.ts';
 import type { Json } from 'outvote-client/encoding/json';
 import { type OnLie, type Replicas } from 'outvote-client/client/replicas';
 import type { Committee } from 'outvote-client/verify/committee';
-import { ReceiptError } from 'outvote-client/verify/format';
+import { NewerFormatError, ReceiptError } from 'outvote-client/verify/format';
 import { type VerifiedReceipt, verifyReceipt } from 'outvote-client/verify/receipt';
 
 export type Checked =
@@ -45,7 +45,8 @@ export class Receipts {
           }
           return { kind: 'checked', verdict, receipt };
         } catch (error) {
-          if (error instanceof ReceiptError) {
+          // An honest replica of a later release may use a format that this app cannot read.
+          if (error instanceof ReceiptError && !(error instanceof NewerFormatError)) {
             this.#onLie(origin.id, `it sent an invalid proof for a message in ${entry.room}: ${error.message}`);
           }
           throw error;
