@@ -13,7 +13,7 @@ use crate::nightly::{self, growth, peers, torture};
 use crate::package;
 use crate::proof;
 use crate::report::Report;
-use crate::runner::{list, print, run};
+use crate::runner::{Steps, list, print, run};
 use crate::schedules;
 use crate::tree::Tree;
 use crate::upgrade;
@@ -22,7 +22,8 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 const HELP: &str = "cargo xtask check              run the CI checks that follow `cargo test --release`
-cargo xtask check --only STEP  run one step
+cargo xtask check --only STEP  run only this step, or several that are separated by commas
+cargo xtask check --skip STEP  run all steps except these
 cargo xtask check --list       list the steps
 cargo xtask api --list [DIR]   print the public API of this checkout, or of the rustdoc JSON files in DIR
 cargo xtask api --check DIR    compare the rustdoc JSON files in DIR with the released API
@@ -59,8 +60,9 @@ cargo xtask fuzz               run every fuzz target: [--executions N | --minute
 pub fn main_with(arguments: &[String]) -> ExitCode {
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let outcome = match words.as_slice() {
-        ["check"] => run(&Tree::own(), None, &mut io::stdout().lock()),
-        ["check", "--only", step] => run(&Tree::own(), Some(step), &mut io::stdout().lock()),
+        ["check"] => run(&Tree::own(), Steps::All, &mut io::stdout().lock()),
+        ["check", "--only", names] => run(&Tree::own(), Steps::Only(names), &mut io::stdout().lock()),
+        ["check", "--skip", names] => run(&Tree::own(), Steps::Except(names), &mut io::stdout().lock()),
         ["api", "--list", directory @ ..] if directory.len() < 2 => {
             api::print(&Tree::own(), directory.first().copied(), &mut io::stdout().lock()).map(|()| true)
         }

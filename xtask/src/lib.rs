@@ -53,7 +53,7 @@ pub use nightly::requires_coverage;
 pub use programs::{Program, programs_in, sort_longest_first};
 pub use report::Report;
 pub use rule_citations::{Citations, RuleSet, cited_in, coverage, read_rules, unknown};
-pub use runner::{prerequisites, run};
+pub use runner::{Steps, prerequisites, run};
 pub use rust_source::{Split, split};
 pub use scenario_list::{Scenarios, read_scenarios, scenario_coverage, scenarios_in};
 pub use steps::{purity, tests, tidy};

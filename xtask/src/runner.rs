@@ -21,19 +21,45 @@ pub fn prerequisites(can_use_idle_time: bool) -> impl Iterator<Item = (&'static 
     steps::ALL.iter().map(move |step| (step.name, step.prerequisites(can_use_idle_time)))
 }
 
-/// Runs every step, or only the named one. Prints a line as each step finishes, and then the
-/// totals. Returns true if nothing failed.
+/// The steps to run. Names are separated by commas.
+#[derive(Clone, Copy, Debug)]
+pub enum Steps<'a> {
+    /// Every step.
+    All,
+    /// Only the named steps.
+    Only(&'a str),
+    /// Every step except the named ones.
+    Except(&'a str),
+}
+
+impl<'a> Steps<'a> {
+    /// Returns the selected steps, or the first name that no step has.
+    fn select(self) -> Result<Vec<&'static Step>, &'a str> {
+        let names: Vec<&str> = match self {
+            Self::All => Vec::new(),
+            Self::Only(names) | Self::Except(names) => names.split(',').collect(),
+        };
+        if let Some(unknown) = names.iter().find(|name| steps::ALL.iter().all(|step| step.name != **name)) {
+            return Err(unknown);
+        }
+        let is_wanted = |step: &&Step| names.contains(&step.name) == matches!(self, Self::Only(_));
+        Ok(steps::ALL.iter().filter(is_wanted).collect())
+    }
+}
+
+/// Runs the selected steps. Prints a line as each step finishes, and then the totals. Returns true
+/// if nothing failed.
 ///
 /// # Errors
 /// Fails if writing to `out` fails.
-pub fn run(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> io::Result<bool> {
-    let steps: Vec<&Step> =
-        steps::ALL.iter().filter(|step| only.is_none_or(|name| name == step.name)).collect();
-    if steps.is_empty() {
-        writeln!(out, "There is no step {:?}. These steps exist:", only.unwrap_or_default())?;
-        list(out)?;
-        return Ok(false);
-    }
+pub fn run(tree: &Tree, selection: Steps<'_>, out: &mut impl Write) -> io::Result<bool> {
+    let steps = match selection.select() {
+        Ok(steps) => steps,
+        Err(unknown) => {
+            writeln!(out, "There is no step {unknown:?}. These steps exist:")?;
+            return list(out).map(|()| false);
+        }
+    };
     let (mut checks, mut tests, mut failed) = (None::<Report>, None::<Report>, Vec::new());
     run_concurrently(
         steps,

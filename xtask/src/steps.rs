@@ -43,7 +43,7 @@ const fn build_step(
 }
 
 /// The steps that count tests. The others count checks, such as citations and solver queries.
-pub(crate) const TESTS: &[&str] = &["page", "tests", "docs", "browser", "measuring"];
+pub(crate) const TESTS: &[&str] = &["units", "tests", "docs", "browser", "measuring"];
 
 /// The long steps that only compute, and have no timeout that a busy machine could miss. They call
 /// `use_idle_time`, and run while the real-time tests wait.
@@ -84,7 +84,8 @@ pub(crate) const ALL: &[Step] = &[
         &[],
     ),
     build_step("build", "the tools, NAT traversal and their tests compile", tests::build, &[]),
-    build_step("page", "the web app: types, lints, unit tests, and an up-to-date build", web_app::run, &[]),
+    build_step("page", "the web app: types, lints, and an up-to-date build", web_app::run, &[]),
+    build_step("units", "the unit tests of the web app", web_app::unit_tests, &["page"]),
     build_step(
         "tests",
         "the tests of the tools, NAT traversal and the manual's commands",
@@ -110,7 +111,7 @@ pub(crate) const ALL: &[Step] = &[
         "browser",
         "the web app's tests in Chromium, and its main scenes in Firefox and WebKit",
         web_app::tests,
-        &["crates", "page", "tests", "docs"],
+        &["crates", "units", "tests", "docs"],
     ),
     build_step(
         "measuring",

@@ -1,5 +1,5 @@
-//! Checks the web app: type checks it, builds it, verifies that the committed build is up to date,
-//! and runs its unit tests. A separate step runs the browser tests.
+//! Checks the web app: type checks it, builds it, and verifies that the committed build is up to
+//! date. Separate steps run its unit tests and its browser tests.
 
 use super::tests::not_run;
 use crate::libtest::Ignored;
@@ -54,17 +54,24 @@ pub(crate) fn run(tree: &Tree) -> Report {
             "{SOURCE}/package.json is missing, so the web app cannot be checked"
         ));
     }
-    let mut report = match lint(tree) {
+    let report = match lint(tree) {
         Ok(()) => check_build_is_current(tree).unwrap_or_else(Report::one_failed),
         Err(reason) => return Report::one_failed(reason),
     };
-    let tested = capture(&mut npm(tree, &["run", "test:unit"]));
-    if let Ok(finished) = &tested {
-        report.add(count(spec_results(&finished.stdout)));
-    }
-    report.failures.extend(tested.and_then(|finished| finished.stdout_or(&failure_of("test:unit"))).err());
     // Install the browsers while other steps compile. The browser tests report any failure.
     let _ = BROWSER.find_or_install(tree).and_then(|_| install_missing(tree, &MORE_BROWSERS));
+    report
+}
+
+/// Runs the unit tests.
+pub(crate) fn unit_tests(tree: &Tree) -> Report {
+    if !tree.path(SOURCE).join("node_modules").is_dir() {
+        return Report::one_failed("the web app's dependencies are missing; run the step `page` first");
+    }
+    let tested = capture(&mut npm(tree, &["run", "test:unit"]));
+    let mut report =
+        tested.as_ref().map(|finished| count(spec_results(&finished.stdout))).unwrap_or_default();
+    report.failures.extend(tested.and_then(|finished| finished.stdout_or(&failure_of("test:unit"))).err());
     report
 }
 

@@ -44,7 +44,7 @@ fn a_step_depends_only_on_earlier_steps() {
 
 #[test]
 fn only_steps_that_use_idle_time_run_beside_the_real_time_tests() {
-    let long = ["crates", "proof", "build", "page", "tests", "clippy", "docs", "api", "mistakes"];
+    let long = ["crates", "proof", "build", "page", "units", "tests", "clippy", "docs", "api", "mistakes"];
     for (can_use_idle_time, expected) in [(true, &["proof", "api", "mistakes"][..]), (false, &[])] {
         let mut earlier = BTreeMap::<&str, BTreeSet<&str>>::new();
         for (name, after) in prerequisites(can_use_idle_time) {

@@ -3,11 +3,11 @@
 
 use std::fs;
 use std::process::ExitCode;
-use xtask::{Tree, main_with, requires_coverage, run};
+use xtask::{Steps, Tree, main_with, prerequisites, requires_coverage, run};
 
 fn run_step(tree: &Tree, step: &str) -> (bool, String) {
     let mut out = Vec::new();
-    let is_good = run(tree, Some(step), &mut out).expect("written to memory");
+    let is_good = run(tree, Steps::Only(step), &mut out).expect("written to memory");
     (is_good, String::from_utf8(out).expect("text"))
 }
 
@@ -87,9 +87,20 @@ fn citations_in_the_simulator_do_not_count() {
 
 #[test]
 fn an_unknown_step_fails_and_the_steps_are_named() {
-    let (is_good, text) = run_step(&Tree::own(), "polish");
+    let (is_good, text) = run_step(&Tree::own(), "rules,polish");
     assert!(!is_good);
-    assert!(text.contains("licences"), "{text}");
+    assert!(text.contains("no step \"polish\"") && text.contains("licences"), "{text}");
+}
+
+#[test]
+fn skipping_steps_runs_exactly_the_others() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let others: Vec<&str> =
+        prerequisites(true).map(|(name, _)| name).filter(|name| *name != "rules").collect();
+    let mut out = Vec::new();
+    assert!(!run(&Tree::at(folder.path()), Steps::Except(&others.join(",")), &mut out).expect("in memory"));
+    let text = String::from_utf8(out).expect("text");
+    assert!(text.ends_with("\nChecks: 0 passed, 1 failed, 0 skipped\nFailed steps: rules\n"), "{text}");
 }
 
 #[test]
