@@ -1,5 +1,6 @@
-//! Measures all loads in turn, round by round, so that background activity on the machine affects
-//! all systems alike.
+//! Measures all loads round by round, so that background activity on the machine affects all
+//! systems alike. Each round has a new random order, because one load may leave work for the disk
+//! that slows down the next.
 //!
 //! The closed loops run first. The open loops follow, because their rates depend on the maximum
 //! throughputs.
@@ -17,6 +18,7 @@ use crate::systems::{Bench, Kind, Programs, System};
 use crate::workload::{Load, Workload, machine};
 use crate::{goals, latency};
 use outvote_bench::document::{host, today};
+use rand::seq::SliceRandom as _;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::{Path, PathBuf};
@@ -158,6 +160,7 @@ impl Campaign<'_> {
                 self.progress
                     .say(&format!("{kind} loops: about {} measurements remain in all", self.progress.left));
             }
+            loads.shuffle(&mut rand::rng());
             for load in &loads {
                 for setting in self.missing(*load, round) {
                     self.take_sample(*load, round, setting).await?;

@@ -42,9 +42,10 @@ const LATENCY_INTRODUCTION: &str = "Writes start at a constant rate on one share
     the scheduled start, so a stall is charged to every write that it delays. A round in which any write \
     fails counts as overloaded. The chart's axes are logarithmic, and its vertical lines span the rounds.";
 
-const SETTINGS_INTRODUCTION: &str = "Outvote runs with its defaults, and the other systems with their best \
-    setting for each load. The first round tries all settings, the second repeats those within 10 % of the \
-    best, and later rounds measure only the winner. All systems write to the same number of keys.";
+const SETTINGS_INTRODUCTION: &str = "Each round measures the systems in a new random order. Outvote runs \
+    with its defaults, and the other systems with their best setting for each load. To find that setting, the \
+    first round tries all of them, and the second repeats those within 10 % of the best. All systems write \
+    to the same number of keys. The list describes each system's clients at saturation, and its settings.";
 
 const GAPS_INTRODUCTION: &str =
     "These measurements failed or are incomplete. Only the first failure of each system is listed:";

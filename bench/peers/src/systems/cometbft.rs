@@ -96,12 +96,13 @@ pub(super) fn rows() -> Vec<System> {
     let default = about(
         COMETBFT,
         "default timeouts",
-        "JSON-RPC to all validators, ten transactions in a post, 4,096 in flight (its pool takes 5,000)",
+        "clients send JSON-RPC requests of ten writes to all validators. They keep 4,096 writes in flight, \
+         because the mempool holds only 5,000",
     );
     let tuned = about(
         COMETBFT_TUNED,
-        "tuned: no wait after a commit, short timeouts, large pool that is not checked again, no index",
-        "JSON-RPC to all validators, up to 100 transactions in a post, 8,192 in flight",
+        "tuned: no wait after a commit, short timeouts, large mempool without rechecks, no index",
+        "each request has up to 100 writes, and 8,192 writes are in flight",
     );
     vec![System { about: default, kind: foreign(&[DEFAULT]) }, System { about: tuned, kind: foreign(TUNED) }]
 }

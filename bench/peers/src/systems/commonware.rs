@@ -26,12 +26,13 @@ pub(super) fn rows() -> Vec<System> {
     let about = SystemInfo {
         name: COMMONWARE,
         system: "commonware",
-        variant: "Simplex: a stable leader, and a store of ours around it",
+        variant: "Simplex: with a stable leader and our key-value store",
         members: 4,
         tolerates: "1 lying",
         switched_off: &["client signatures", "TLS to clients", "checked answers", "detection of repeats"],
         durable: "votes and blocks synced, as it ships; the state is in memory; its own encrypted links between validators",
-        client: "frames over TCP to the leader, who alone answers, 16,384 clients on 8 connections; what waits becomes one block",
+        client: "16,384 clients share 8 TCP connections to the leader, which puts all waiting writes into one \
+                 block. Only the leader responds",
     };
     let foreign = ExternalSystem { get, prepare, settings: SETTINGS };
     vec![System { about, kind: Kind::Foreign(foreign) }]

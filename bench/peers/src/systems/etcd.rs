@@ -18,8 +18,7 @@ const DEFAULT: Setting =
 /// The election timeout equals Outvote's view timeout.
 const TUNED: Setting = Setting {
     name: "tuned",
-    description: "`GOGC=400`, `--snapshot-count=100000` and `--election-timeout=500`, saturated by 1,024 \
-                  clients",
+    description: "`GOGC=400`, `--snapshot-count=100000` and `--election-timeout=500`, with 1,024 clients",
     environment: &[LESS_COLLECTION],
     arguments: &[RARE_SNAPSHOTS, SHORT_ELECTIONS],
     load: LoadProfile { clients: 1024, ..DEFAULT.load },
@@ -29,7 +28,7 @@ const RARE_SNAPSHOTS: &str = "--snapshot-count=100000";
 const SHORT_ELECTIONS: &str = "--election-timeout=500";
 
 const SETTINGS: &[Setting] = &[
-    Setting { description: "as it ships, saturated by 256 clients", ..DEFAULT },
+    Setting { description: "the default configuration, with 256 clients", ..DEFAULT },
     TUNED,
     Setting {
         name: "one-thread",
@@ -63,7 +62,7 @@ fn row(name: &'static str, members: usize) -> System {
             tolerates: "1 crashed",
             switched_off: SWITCHED_OFF,
             durable: "log synced by a majority before the answer, as it ships",
-            client: "gRPC to the leader over 8 connections",
+            client: "the clients share 8 gRPC connections to the leader",
         },
         kind: Kind::Foreign(ExternalSystem { get, prepare, settings: SETTINGS }),
     }

@@ -16,12 +16,13 @@ pub(super) fn rows() -> Vec<System> {
     let about = SystemInfo {
         name: OPENRAFT,
         system: "openraft",
-        variant: "with a store of ours around it",
+        variant: "with our key-value store",
         members: 3,
         tolerates: "1 crashed",
         switched_off: &["client signatures", "TLS", "checked answers", "liars"],
         durable: "log synced by a majority before the answer; the state is in memory",
-        client: "frames over TCP to the leader, 1,024 clients on 8 connections; what waits becomes one entry",
+        client: "1,024 clients share 8 TCP connections to the leader, which combines all waiting writes into \
+                 one log entry",
     };
     let foreign = ExternalSystem { get, prepare, settings: SETTINGS };
     vec![System { about, kind: Kind::Foreign(foreign) }]

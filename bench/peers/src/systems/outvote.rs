@@ -113,12 +113,9 @@ fn row(
         },
         durable: "every vote and block synced before anything depends on it",
         client: match signed {
-            SigningMode::Each => "`outvote bench`: TLS, 256 keys, 4 requests of each in flight",
-            SigningMode::Envelope50 => "`outvote bench`: TLS, 256 keys, 1 envelope of each in flight",
-            SigningMode::Automatic => {
-                "`outvote bench`: TLS, 16,384 callers of `execute` on 8 clients, each with one key and \
-                 one connection to every replica"
-            }
+            SigningMode::Each => "256 clients each keep 4 requests in flight",
+            SigningMode::Envelope50 => "256 clients each keep one request of 50 writes in flight",
+            SigningMode::Automatic => "16,384 tasks call `execute` on 8 shared clients",
         },
     };
     System { about, kind: Kind::Ours(OutvoteSystem { trust, members, signed }) }
