@@ -22,7 +22,7 @@ const fn title(series: ScalingSeries) -> &'static str {
         ScalingSeries::Payload => "With the payload",
         ScalingSeries::Batch => "With the batch",
         ScalingSeries::Clients => "With clients",
-        ScalingSeries::History => "With its history",
+        ScalingSeries::History => "Long histories",
         ScalingSeries::CatchUp => "A replica that lost its disk",
     }
 }
@@ -95,8 +95,8 @@ fn paragraph(words: &str) -> String {
 
 fn history(row: &HistoryRow) -> String {
     let about = format!(
-        "{} operations of {} bytes, {} under one signature, in {:.0} s; replicas keep the last {} blocks (`limits.retain_blocks`; by \
-         default they keep all).",
+        "Clients wrote {} operations of {} bytes, {} per request, in {:.0} s. The replicas kept only the \
+         last {} blocks (`limits.retain_blocks`). By default, they keep all blocks.",
         group_digits(row.operations as f64),
         row.payload_bytes,
         row.envelope_ops,
@@ -107,7 +107,7 @@ fn history(row: &HistoryRow) -> String {
     if !row.restarts_s.is_empty() {
         let restarts: Vec<String> = row.restarts_s.iter().map(|seconds| format!("{seconds:.2}")).collect();
         let about = format!(
-            "A replica that was killed (SIGKILL) at the end had caught up {:.2} s after its restart (the median of {}).",
+            "After the last operation, one replica was repeatedly killed and restarted. It needed {:.2} s to catch up (the median of {}).",
             median(&row.restarts_s),
             restarts.join(", ")
         );
@@ -195,7 +195,7 @@ fn drawings(series: ScalingSeries, record: &Record) -> Vec<Drawing> {
 }
 
 fn history_drawing(row: &HistoryRow) -> Drawing {
-    let title = "With its history: memory and disk of the largest replica";
+    let title = "Memory and disk use of the largest replica";
     let samples = row.samples.as_slice();
     let place = |value: fn(&super::HistorySample) -> f64| {
         move |sample: &super::HistorySample| Some((sample.operations as f64, value(sample)))

@@ -343,7 +343,7 @@ async function javaScriptClient({ tunnel, all }: World): Promise<void> {
 }
 
 const missing = missingPrograms().join(', ');
-test.skip(missing !== '', `needs a host with ${missing}; docs/testing.md has the install command`);
+test.skip(missing !== '', `needs a host with ${missing}; cargo xtask check prints the install command`);
 test.describe.configure({ timeout: TIMEOUT_MS });
 
 test('Chromium, Firefox and WebKit chat with each other', async ({ world }) => {

@@ -15,7 +15,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: CLIENTS,
         does: "1,000 clients send requests with invalid signatures, 256 per message, and reconnect \
                when they are disconnected",
-        defence: "a bad signature ends its connection, which keeps its place for 2 s; a connection has so many checks a second (P8, P9)",
+        defence: "an invalid signature blocks its connection for 2 s and then closes it, and each \
+                  connection has a rate limit for verification (P8, P9)",
         is_long: false,
     },
     // Faults: F-K02
@@ -26,7 +27,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: CLIENTS,
         does: "250 clients send a request with a valid signature to half of the replicas and with an \
                invalid one to the rest",
-        defence: "a signature is part of the request: what is valid for one replica is valid for all (M6, N8)",
+        defence: "a request includes its signatures, so all replicas agree on whether it is valid (M6, N8)",
         is_long: false,
     },
     // Faults: F-K03
@@ -37,7 +38,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: CLIENTS,
         does: "250 clients sign two different requests with the same nonce and send one to each half \
                of the replicas",
-        defence: "one of the two is ordered and the other is never executed; no leader is blamed (E5)",
+        defence: "only one of the two requests is executed, and no leader is blamed (E5)",
         is_long: false,
     },
     // Faults: F-K04
@@ -47,7 +48,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Crowd("old-requests"),
         goal: CLIENTS,
         does: "250 clients keep resending requests that were executed long ago",
-        defence: "a number is executed once; known signatures cost nothing, and looking up gives way to all else (E4, P8, P9)",
+        defence: "each nonce is executed once, known signatures are not verified again, and lookups have \
+                  the lowest priority (E4, P8, P9)",
         is_long: false,
     },
     // Faults: F-K07
@@ -58,7 +60,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: CLIENTS,
         does: "100 clients send valid requests to all replicas but the leader, so that it is blamed \
                for not proposing them",
-        defence: "the others relay them and start to count only then (P1, V2)",
+        defence: "followers relay the requests to the leader, and only then start to time it (P1, V2)",
         is_long: false,
     },
     // Faults: F-K10
@@ -68,7 +70,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Crowd("slow-loris"),
         goal: CLIENTS,
         does: "1,000 connections send their handshake one byte at a time",
-        defence: "five seconds for a handshake, 512 strangers in it at once, places of their own for members (B1)",
+        defence: "at most 512 handshakes run at once, each for five seconds, and members have reserved \
+                  connection slots (B1)",
         is_long: false,
     },
     // Faults: F-K11
@@ -79,7 +82,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: Goal { hangover_s: Some(20.0), ..CLIENTS },
         does: "1,000 clients keep resending 16 valid requests each to every replica without waiting; \
                the first 16,000 are ordinary work",
-        defence: "a connection repeats as much as it brought that was new, and beyond it stands in one line with all others (P9)",
+        defence: "a connection may resend as many requests as it has sent new ones, and further repeats \
+                  share one rate limit (P9)",
         is_long: true,
     },
     // Faults: F-K12
@@ -89,7 +93,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Crowd("deaf"),
         goal: CLIENTS,
         does: "250 clients request all committed blocks and never read the response",
-        defence: "what waits for one connection is bounded; whoever does not read is dropped (B1, B3)",
+        defence: "each connection's send queue is bounded, and a client that does not read is disconnected \
+                  (B1, B3)",
         is_long: false,
     },
     // Faults: F-K17
@@ -100,7 +105,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: Goal { p99_ratio: Some(1.5), ..CLIENTS },
         does: "one client keeps 64 valid requests in flight at every replica, and sends more as soon \
                as some are executed",
-        defence: "a session has no more under way, and each batch takes requests in turn across users (E6, P6)",
+        defence: "each session's requests in flight are limited, and sessions take turns in each batch \
+                  (E6, P6)",
         is_long: false,
     },
 ];

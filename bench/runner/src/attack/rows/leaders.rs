@@ -15,7 +15,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Leader("equivocate"),
         goal: Goal { evidence: true, ..Goal::keep(0.95) },
         does: "proposes different blocks with the same sequence number to two halves of the cluster",
-        defence: "every vote carries the leader's header, so the two meet and prove the lie; the leader is replaced (N4, V4)",
+        defence: "each PREPARE carries the leader's signed header, so replicas see both versions and \
+                  replace the leader (N4, V4)",
         is_long: true,
     },
     // Faults: F-L03
@@ -35,7 +36,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Leader("slow-1ms"),
         goal: SLOW,
         does: "adds a millisecond to each proposal",
-        defence: "the same; a millisecond lies within what any leader may take (P10)",
+        defence: "a delay of one millisecond is too small to replace a leader (P10)",
         is_long: true,
     },
     // Faults: F-L04
@@ -76,7 +77,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: Goal::keep(0.90),
         does: "sends the requests of a block to only half of its peers, withholds them from the \
                rest, and goes silent for 3 s at a time",
-        defence: "nobody votes for what it does not hold; what is missing is fetched from others (N9)",
+        defence: "a replica votes only for blocks that it has, and fetches missing batches from its peers \
+                  (N9)",
         is_long: true,
     },
     // Faults: F-L12
@@ -86,7 +88,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Leader("mute"),
         goal: Goal::keep(0.95),
         does: "goes silent while it is the leader",
-        defence: "a leader must be heard from within the window, or it is replaced (V1)",
+        defence: "a leader that is silent for one view timeout is replaced (V1)",
         is_long: true,
     },
     // Faults: F-L16
@@ -97,7 +99,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: Goal::keep(0.90),
         does: "exploits the rule against slow leaders by sending half of its proposals on time and \
                half of them 400 ms late",
-        defence: "patience with the requests that wait is counted apart from the number of late rounds (V2, P10)",
+        defence: "replicas time waiting requests separately from slow rounds (V2, P10)",
         is_long: true,
     },
     // Faults: F-L17
@@ -117,7 +119,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Followers("storm"),
         goal: Goal { view_changes: Some(0), ..Goal::keep(0.80) },
         does: "f replicas constantly suspect the honest leader and demand a view change",
-        defence: "f accusations move nobody: f + 1 are needed to join in, a quorum to change the leader (V8, V11)",
+        defence: "f suspicions have no effect, because replicas join in only after f + 1 and change the \
+                  leader after a quorum (V8, V11)",
         is_long: false,
     },
 ];

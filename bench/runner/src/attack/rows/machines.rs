@@ -11,7 +11,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Crowd("idle-sockets"),
         goal: Goal { view_changes: Some(0), ..Goal::keep(0.95) },
         does: "10,000 connections send nothing, and are reopened whenever they are closed",
-        defence: "five seconds for a greeting, 512 of them at once, members first (B1)",
+        defence: "at most 512 handshakes run at once, each for five seconds, and members have priority \
+                  (B1)",
         is_long: false,
     },
     // Faults: F-X02
@@ -21,7 +22,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Crowd("handshakes"),
         goal: Goal { view_changes: Some(0), ..Goal::keep(0.80) },
         does: "repeatedly connects, completes the cryptographic handshake and disconnects",
-        defence: "500 greetings of strangers a second, on the network's own threads (B3)",
+        defence: "the network threads accept at most 500 handshakes a second from unknown clients (B3)",
         is_long: false,
     },
     // Faults: F-X08
@@ -31,7 +32,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Overload,
         goal: Goal { measure: Metric::PeakGoodput, view_changes: Some(0), ..Goal::keep(0.90) },
         does: "honest clients send ten times as many requests as the cluster can process",
-        defence: "what does not fit is refused with a time to try again, before it costs anything (P5)",
+        defence: "a replica refuses excess requests early, and tells the client when to retry (P5)",
         is_long: false,
     },
     // Faults: F-X11
@@ -42,7 +43,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: Goal { view_changes: Some(1), ..Goal::keep(0.0) },
         does: "another program on the same machine keeps all cores busy (with no CPU limit; this \
                tests stability, not speed)",
-        defence: "patience grows with what is measured, so a slow machine is no liar (V3, P11)",
+        defence: "timeouts grow with the measured delays, so a slow machine is not taken for a liar (V3, \
+                  P11)",
         is_long: false,
     },
     // Faults: F-R30
@@ -53,7 +55,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: Goal { view_changes: Some(0), ..Goal::keep(0.80) },
         does: "attackers run on the same processors as the replicas and use up the CPU share that a \
                control group allows them",
-        defence: "shares keep them apart: what is theirs is theirs, and the rest is enough",
+        defence: "CPU limits",
         is_long: false,
     },
     // Faults: F-X20
@@ -64,7 +66,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: Goal { hangover_s: Some(30.0), ..Goal::keep(0.0) },
         does: "the leader is killed and restarts with cold caches, while 1,000 clients keep \
                resending 16 requests each without waiting",
-        defence: "nobody repeats without bound, and answers that are looked up give way; so it comes back without help (P8, P9, P14, P15, R4)",
+        defence: "repeats are limited, lookups have the lowest priority, and established sessions go first \
+                  (P8, P9, P14, P15, R4)",
         is_long: false,
     },
     // Faults: F-X13
@@ -74,7 +77,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Crowd("http-flood"),
         goal: Goal { view_changes: Some(0), ..Goal::keep(0.95) },
         does: "64 connections request the status, the metrics and nonexistent pages as fast as they can",
-        defence: "HTTP runs on the network's threads, behind the replica's own, with bounds on connections (B3)",
+        defence: "HTTP has lower priority than consensus, and its connections are limited (B3)",
         is_long: false,
     },
     AttackScenario {
@@ -84,7 +87,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: Goal::keep(0.50),
         does: "f flooding replicas, 1,000 users with broken signatures, and an honest replica whose disk takes 20 ms longer \
                for each sync, while 5 % of all that honest machines send comes 10 ms to 200 ms late, as after lost packets",
-        defence: "all of the above together",
+        defence: "several of the rules above",
         is_long: false,
     },
 ];

@@ -11,7 +11,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Followers("mute"),
         goal: Goal::keep(0.99),
         does: "stops sending messages to anybody",
-        defence: "a quorum suffices: nobody waits for the last f (Q1)",
+        defence: "a quorum suffices, so no replica waits for the last f votes (Q1)",
         is_long: false,
     },
     // Faults: F-R03
@@ -31,7 +31,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Followers("replay"),
         goal: Goal::keep(0.95),
         does: "resends old messages from itself and from other replicas",
-        defence: "a vote counts once for its place; what is known or old is dropped before its signature is looked at (N16, B2)",
+        defence: "each vote counts once, and known or old votes are dropped before verification (N16, B2)",
         is_long: false,
     },
     // Faults: F-R08
@@ -41,7 +41,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Followers("forge"),
         goal: Goal::keep(0.95),
         does: "sends invalid signatures, votes in the names of other replicas, and claims without proof",
-        defence: "no message counts before its signature holds under the key of whoever it names (M4, M8)",
+        defence: "a message counts only if the replica that it names has signed it (M4, M8)",
         is_long: false,
     },
     // Faults: F-R14
@@ -51,7 +51,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Followers("jump"),
         goal: Goal { view_changes: Some(0), ..Goal::keep(0.95) },
         does: "claims in every message to be 2^60 views ahead",
-        defence: "a view is entered with the signatures of a quorum alone; one place for each sender (V12, B2)",
+        defence: "entering a view needs a quorum's signatures, and only one message per sender is stored \
+                  (V12, B2)",
         is_long: false,
     },
     // Faults: F-R18
@@ -61,7 +62,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Followers("ask-for-state"),
         goal: Goal::keep(0.95),
         does: "requests the whole state and all blocks from its peers, thousands of times",
-        defence: "each peer has so many answers a second and no more; bulk never delays votes (C10, B3)",
+        defence: "responses to each peer have a rate limit, and bulk data uses another connection than \
+                  votes (C10, B3)",
         is_long: false,
     },
     // Faults: F-R19
@@ -81,7 +83,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         attacker: Attacker::Followers("corrupt-answers"),
         goal: Goal::keep(0.98),
         does: "sends clients false but correctly signed replies, and sends peers false data",
-        defence: "a user believes what f + 1 replicas say alike; peers check data against signed digests (R2, C10)",
+        defence: "a client needs f + 1 matching replies, and replicas check fetched data against signed \
+                  digests (R2, C10)",
         is_long: false,
     },
     // Faults: F-R25
@@ -92,7 +95,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: Goal::keep(0.85),
         does: "sends sixteen valid but useless messages to every peer for each message that the \
                protocol requires",
-        defence: "what waits for a peer is bounded by its own quota; old votes are dropped unread (B2, B3)",
+        defence: "each peer has its own bounded queue, and old votes are dropped without verification (B2, \
+                  B3)",
         is_long: false,
     },
     // Faults: F-R31
@@ -103,7 +107,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: Goal::keep(0.95),
         does: "omits one kind of message, starting with COMMIT, and switches to another kind after \
                ten seconds",
-        defence: "a quorum suffices, and what one member does not send is asked of the next (Q1, C10, D23)",
+        defence: "a quorum suffices, and a replica asks the next peer if one withholds data (Q1, C10, D23)",
         is_long: false,
     },
     // Faults: F-R32
@@ -114,7 +118,8 @@ pub(super) const ROWS: &[AttackScenario] = &[
         goal: Goal::keep(0.95),
         does: "helps to certify blocks but sends no COMMIT, and advertises its state and blocks \
                without serving them",
-        defence: "a quorum suffices, and whoever comes back gets what it lacks from the others (Q1, C9, C11)",
+        defence: "a quorum suffices, and a returning replica fetches missing data from the others (Q1, C9, \
+                  C11)",
         is_long: false,
     },
 ];
