@@ -314,6 +314,10 @@ impl MembershipState {
     }
 
     /// H25: a proposed new machine signs its own address, so that the members can check it.
+    ///
+    /// The machine signs as soon as a change proposes it. It signs the address that `outvote init`
+    /// recorded in its directory, and signs again if that record changes. Without a valid record,
+    /// it signs the address that the proposer gave.
     pub(crate) fn confirm_address(&mut self, key: &dyn Scheme, saved: Option<&SavedAddress>) {
         let of = key.public_key();
         let place = self.addresses.unconfirmed(&of, saved).filter(|_| self.peers().contains_key(&of));

@@ -81,6 +81,8 @@ impl Replica {
     }
 
     /// M13: sends this replica's approval, for as long as it has no certificate.
+    ///
+    /// The approval is sent on each new connection, and with each periodic STATUS message.
     pub(crate) fn send_engine_approval(&mut self, to: Recipients) {
         let version = EngineRules::LATEST;
         if self.approves(version) && self.engine.certificate.is_none() {

@@ -16,6 +16,9 @@ use sha2::block_api::compress256;
 pub type Sha256Function = fn(&[u8]) -> Digest;
 
 /// The implementation that replaces the built-in one, if any.
+///
+/// The choice is kept in a `once_cell`, so that this crate needs neither `std` nor AWS-LC, which is
+/// slow to build.
 static REPLACEMENT: OnceRef<'static, Sha256Function> = OnceRef::new();
 
 /// Makes this process compute all further digests with `function`, which must implement SHA-256.

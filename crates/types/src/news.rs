@@ -2,6 +2,10 @@
 //!
 //! Anyone may request or deliver this gossip, because each item carries the signatures needed to
 //! verify it.
+//!
+//! Peer connections cannot carry this gossip, for two reasons (H19). They exist only between
+//! replicas of the same epoch. Also, a replica that was offline may know none of the current
+//! connection keys, and then cannot open a peer connection at all.
 
 use crate::bounded::{Blob, BoundedVec};
 use crate::change::Change;

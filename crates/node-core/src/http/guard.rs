@@ -82,6 +82,8 @@ struct Guard {
     hosts: Vec<String>,
     origins: Vec<Origin>,
     /// The origins of removed members, each with the time until which it is allowed.
+    ///
+    /// These origins may send requests, but are not added to the content security policy.
     former_origins: Vec<(Origin, WallTime)>,
     policy: HeaderValue,
 }

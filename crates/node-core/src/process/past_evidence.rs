@@ -13,6 +13,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// The size limit for each of the two reported lists, in hexadecimal digits. The status report must
 /// fit into one message and leave room for evidence of the current epoch. The shortest proofs are
 /// listed first. A proof usually takes a few KiB at most, but a liar can pad one to about 66 KiB.
+///
+/// A liar can therefore inflate the proofs against itself to crowd another proof out of the report.
+/// The omitted proof stays on disk.
 const REPORTED_DIGITS_MAX: usize = 192 * 1024;
 
 /// A proof whose signatures were verified against the committee of its epoch.

@@ -1,4 +1,7 @@
 //! Updates the request pool when blocks are proposed, committed or dropped (P7, N17).
+//!
+//! A repeated request has no effect when it is executed, so it is no reason to reject a block or to
+//! blame its leader.
 
 use crate::agreement::bytes_of;
 use crate::replica::Replica;

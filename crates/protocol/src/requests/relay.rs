@@ -11,6 +11,10 @@ use outvote_types::limits::MAX_MESSAGE_BYTES;
 use outvote_types::{BoundedVec, Instant, Message, Nonce, Request};
 
 /// V2: a relayed request is overdue after one view timeout plus this multiple of the average wait.
+///
+/// An overloaded leader is occasionally replaced if it needs three view timeouts to order all
+/// requests that may be relayed to it. Suspecting leaders later would avoid this, but would let a
+/// censoring leader delay requests for longer.
 const TIMEOUT_IN_WAITS: u64 = 4;
 /// The maximum wait in view timeouts, so that a censor cannot hide behind a feigned overload.
 pub(super) const TIMEOUT_IN_VIEW_TIMEOUTS: u64 = 8;

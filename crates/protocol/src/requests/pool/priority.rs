@@ -35,6 +35,9 @@ impl Pool {
 
     /// P15: returns the number of own clients' unproposed requests that count towards congestion.
     /// Newcomers hardly delay requests with priority, so they must not slow those clients down.
+    ///
+    /// While requests with priority are waiting, any other request therefore counts as a tenth of
+    /// one.
     pub(crate) fn congestion(&self) -> usize {
         let (all, with_priority) = (self.unproposed_own(), self.unproposed.with_priority());
         if with_priority == 0 {

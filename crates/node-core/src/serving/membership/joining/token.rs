@@ -90,6 +90,7 @@ impl JoinToken {
     ///
     /// # Errors
     /// Fails if the text is not a complete and unaltered token.
+    /// A token with a wrong checksum is thus rejected before anything is created or sent (H26).
     pub fn parse(text: &str) -> Result<Self, TokenError> {
         let characters = text.chars().filter(|character| !character.is_whitespace());
         let text = characters.take(CHARACTERS_MAX + 1).collect::<String>().to_ascii_lowercase();
