@@ -1,4 +1,7 @@
 //! `GET /api/v1/statements`: returns each replica's signed statement of its own status.
+//!
+//! A signed response contains no timestamp, so that one signature can serve every client until the
+//! next block. Clients use these statements to check that a response is recent.
 
 use super::answers::{json_response, with_slot};
 use super::error::stopping;

@@ -16,6 +16,9 @@ const SLOW_SYNC_US: u32 = 20_000;
 const NICENESS: &str = "19";
 
 /// The CPU limit of each attacker, which models a separate machine of its own.
+///
+/// A campaign with `n` replicas gives an attacker `1 / (n + 1)` of the CPU time, which is a fifth
+/// with four replicas.
 #[derive(Clone, Debug)]
 pub(crate) struct CpuShare {
     cores: f64,

@@ -19,6 +19,9 @@ pub const RECOVERY_KEYS: &[(&str, &str)] = &[(
 #[non_exhaustive]
 pub struct RecoveryConfig {
     /// H34: whether to approve a restored member's new keys without asking the operator.
+    ///
+    /// Releases that lack this setting never approve automatically, so their operators must run
+    /// `outvote committee approve`.
     pub approve_rejoining: bool,
 }
 

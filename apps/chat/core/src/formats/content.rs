@@ -162,6 +162,8 @@ impl Reported {
 ///
 /// Like [`Reported`], it is an optional trailing field. In a text message it follows the `Reported`
 /// field, and in a file message it follows the file's key.
+///
+/// Older programs ignore this field, and so show the message as the importing user's own.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, serde::Serialize)]
 pub struct Nick(#[borsh(deserialize_with = "outvote_types::bounded::text")] pub String);
 

@@ -1,4 +1,8 @@
 //! Reserves, posts and releases blobs, which hold files that are too large for the log.
+//!
+//! Blobs need rules version 6. A chat with an older version limits files to 1 MiB and has no voice
+//! messages. In such a chat, the web app sends only a reduced copy of a photo, and loses an unsent
+//! file when it closes.
 
 use super::{DAY_US, Outcome, Result, post, quota};
 use crate::formats::{BlobRefusal, ChatAnswer, Content, EncryptedMessage, GivenApproval, Refusal, Rules};

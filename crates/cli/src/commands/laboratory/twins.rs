@@ -1,5 +1,8 @@
 //! `outvote twins`: simulates two replica instances that share one key, under changing network
 //! partitions. It enumerates all short scenarios or samples longer ones.
+//!
+//! With four replicas, one twin and four rounds, `--sets 5` allows every partition of the network.
+//! That gives 1,871,773,696 scenarios in 160,117,923 classes.
 
 use super::mutate::MINUTES_MAX;
 use crate::failure::Failure;

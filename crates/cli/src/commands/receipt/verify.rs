@@ -125,6 +125,9 @@ pub(super) fn check(file: &Path, known: &Lineage) -> Result<Result<Checked, Stri
     }))
 }
 
+/// Converts a verified operation to JSON. After a move to a new cluster, a block has two numbers.
+/// `sequence` counts only the new cluster's blocks. The caller adds `number`, which continues the
+/// old cluster's count, as other commands do.
 fn to_json_value(verdict: &ProvenOperation) -> Value {
     let answer = match &verdict.answer {
         Answer::Done(bytes) => json!({"done": hex::encode(&bytes[..])}),

@@ -38,6 +38,9 @@ const QUERIES_PER_CONNECTION_MAX: usize = 64;
 /// The burst allowance of a connection's rate limit, as a duration at the full rate.
 const BURST: Duration = Duration::from_millis(250);
 /// The rate per second, and the burst, up to which status statements cost less than a lookup.
+///
+/// All connections share this rate. Above it, the default settings limit each connection to 1,000
+/// statements per second.
 const CHEAP_STATEMENTS: (u32, Duration) = (5_000, Duration::from_millis(20));
 /// How long a connection that sent an invalid signature is left unread before it is closed. It
 /// occupies a connection slot meanwhile, which slows down a flood of invalid signatures without

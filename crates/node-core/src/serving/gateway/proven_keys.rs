@@ -10,6 +10,8 @@ use std::sync::Mutex;
 /// The maximum number of keys that one connection may prove.
 const KEYS_PER_CONNECTION_MAX: usize = 16_384;
 /// The number of keys that every connection may prove, even if the table is full.
+///
+/// A client should therefore act for at most this many different callers.
 const KEYS_GUARANTEED: usize = 128;
 /// Once the table has this many keys, connections get only their guaranteed ones.
 const KEYS_MAX: usize = 262_144;

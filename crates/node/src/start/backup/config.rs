@@ -1,4 +1,7 @@
 //! The `[backup]` section of `config/config.toml`.
+//!
+//! Remove this section before you downgrade to a release without backups, because such a release
+//! rejects the section.
 
 use crate::start::config::ConfigFile;
 use crate::start::environment;

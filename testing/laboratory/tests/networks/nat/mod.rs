@@ -1,4 +1,6 @@
 //! Real replicas behind simulated home routers. CI runs two networks, and `cargo xtask nat` all.
+//!
+//! A test also fails if a packet or a name lookup tries to leave the simulated network.
 
 mod friends;
 mod idle;
