@@ -191,13 +191,27 @@ impl Delete {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room, message: index } = self.old;
         let room = context.resolve_room(&room).await?;
-        let entry =
-            subject(context, &room, index).await.ok().flatten().filter(|_| context.is_encrypted(&room));
+        let entry = subject(context, &room, index).await.ok().flatten();
         let (answer, _) = context.execute(&ChatOperation::HideMessage { room: room.clone(), index }).await?;
         if let Some(entry) = entry {
-            delete_edits(context, &room, &entry).await?;
+            delete_file(context, &room, &entry).await?;
+            if context.is_encrypted(&room) {
+                delete_edits(context, &room, &entry).await?;
+            }
         }
         CommandOutput::of(&answer, format!("message {index} is deleted"))
+    }
+}
+
+/// Deletes a message's file if the replicas store it in their state. They release a blob by
+/// themselves.
+async fn delete_file(context: &CommandContext, room: &str, message: &EntryView) -> Result<(), CommandError> {
+    let Some(Content::File(attachment)) = Content::read(&message.content) else { return Ok(()) };
+    let operation = ChatOperation::DropFile { room: room.into(), author: message.key, file: attachment.file };
+    match context.execute(&operation).await {
+        // The file may have been deleted with another message that had it too.
+        Err(error) if !error.has_code("no-such-file") => Err(error),
+        _ => Ok(()),
     }
 }
 

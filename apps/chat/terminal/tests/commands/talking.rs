@@ -1,7 +1,10 @@
 //! Tests files, replies, reactions, edits, reports, and exporting a room into another.
 
 use crate::PROGRAM;
-use outvote_testkit::Demo;
+use crate::door::get;
+use outvote::{Digest, PublicKey};
+use outvote_chat::ChatQuestion;
+use outvote_testkit::{Demo, PATIENCE, until};
 use serde_json::Value;
 use std::fs;
 
@@ -270,4 +273,22 @@ fn a_member_is_mentioned_in_any_case_without_spaces_and_by_an_edit() {
     let opened = demo.stage.json(&[&proof[..], &[shown["secret"].as_str().unwrap()]].concat());
     assert_eq!(opened["message"]["text"], "hello @olga, the ladder?");
     assert_eq!(demo.stage.run(&[&proof[..], &[&"0".repeat(64)]].concat()).code, 1);
+}
+
+#[test]
+fn deleting_an_imported_message_deletes_its_file() {
+    let demo = demo_of(&["ada"]);
+    fs::write(demo.stage.path("cat.gif"), GIF).unwrap();
+    demo.done(&["chat", "send", "lobby", "--file", "cat.gif"]);
+    demo.done(&["chat", "export", "lobby", "-o", "kept"]);
+    demo.done(&["chat", "create", "porch"]);
+    demo.done(&["chat", "import", "kept", "--room", "porch"]);
+    let message = &messages(&demo, "porch", "ada")[0];
+    let author = PublicKey(hex::decode(message["key"].as_str().unwrap()).unwrap().try_into().unwrap());
+    let query = ChatQuestion::File { room: "porch".into(), author, file: Digest::of(GIF), from: 0 };
+    let path = format!("/api/v1/ask?question={}", hex::encode(query.encode()));
+    let is_served = || get(demo.port, &path).1.contains(&hex::encode(GIF));
+    until("the file is served", PATIENCE, || is_served().then_some(()));
+    demo.done(&["chat", "delete", "porch", &message["index"].to_string()]);
+    until("the file is gone", PATIENCE, || get(demo.port, &path).1.contains("no-such-file").then_some(()));
 }
