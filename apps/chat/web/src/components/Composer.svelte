@@ -8,6 +8,7 @@
   import { sendDraft, sendFiles } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { lazy } from '../state/lazy.svelte.ts';
+  import { peopleFinder } from '../state/people-finder.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { Upload } from '../state/upload.svelte.ts';
   import { view } from '../state/view.svelte.ts';
@@ -44,8 +45,11 @@
           .slice(0, MAX_NAMES),
   );
 
+  // Each mention gets a new finder, so that users who have just registered are suggested too.
+  let isMentioning = $derived(asked !== undefined);
+  let findPeople = $derived(isMentioning ? peopleFinder(chat) : null);
   $effect(() => {
-    void chat.findPeople(asked ?? '');
+    void findPeople?.(asked ?? '');
   });
 
   // Load the room's members, because a mention may be pasted or name a member who never wrote.

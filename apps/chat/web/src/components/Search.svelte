@@ -10,6 +10,7 @@
   import { openDirectMessage } from '../state/actions.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
+  import { peopleFinder } from '../state/people-finder.ts';
   import { Searching } from '../state/searching.svelte.ts';
   import { shownTitle, titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
@@ -131,8 +132,9 @@
   });
   let hits = $derived([...rooms, ...people, ...messages, ...other]);
 
+  const findPeople = peopleFinder(chat);
   $effect(() => {
-    void chat.findPeople(wanted.trim());
+    void findPeople(wanted.trim());
   });
 
   $effect(() => {

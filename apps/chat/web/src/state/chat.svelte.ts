@@ -440,7 +440,10 @@ export class Chat {
     await this.#live.survey();
   }
 
-  /** Loads the users whose names start with this prefix, including those who have never posted. */
+  /**
+   * Loads the users whose names start with this prefix, including those who have never posted. The
+   * replicas see the prefix, so use `peopleFinder` for text that may be anything but a name.
+   */
   async findPeople(startsWith: string): Promise<void> {
     // Replicas compare names case-sensitively, and users often type in lower case.
     const spellings = new Set([startsWith, startsWith.replace(/^./u, (first) => first.toUpperCase())].filter(Boolean));

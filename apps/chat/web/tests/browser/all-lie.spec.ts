@@ -79,8 +79,8 @@ test('all replicas together cannot write in a member’s name, or pass a strange
 
   await test.step('an invitation by name goes to the verified key', async () => {
     // Every name that is asked for is the spy's.
-    replicas.lie(({ kind, bytes }, response) => {
-      const isSwapped = kind === QUERY.identityByName || (kind === QUERY.directory && bytes.includes('ben'));
+    replicas.lie(({ kind }, response) => {
+      const isSwapped = kind === QUERY.identityByName || kind === QUERY.directory;
       return isSwapped ? replaced(response, bytesOf(ben.key), bytesOf(spy.key)) : undefined;
     });
     await createRoom(vera, 'Attic', 'invite-only');

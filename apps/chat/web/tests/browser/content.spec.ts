@@ -171,6 +171,16 @@ test('a mention that an edit adds notifies the user, also in capitals', async ({
   expect(gateways.chat.messages.at(-1)?.notify).toHaveLength(1);
 });
 
+test('searches and drafts find a user who never wrote, without sending the typed text', async ({ page }) => {
+  const sent: string[] = [];
+  page.on('request', (request) => sent.push(request.url() + (request.postData() ?? '')));
+  await composer(page).fill('@secret');
+  await search(page, 'secret plan');
+  await page.getByRole('dialog').getByRole('combobox').fill('GRA');
+  await expect(page.getByRole('option', { name: /grace.*Write a message/ })).toBeVisible();
+  expect(sent.filter((request) => request.includes(Buffer.from('ecret').toString('hex')))).toEqual([]);
+});
+
 test('typing @ suggests a name, and the mentioned user is notified', async ({ page }) => {
   await post(other, 'hello');
   await expect(lines(page, 'hello')).toBeVisible();

@@ -1,0 +1,28 @@
+/** Suggests users for text that must stay on this device, such as a search or a draft. */
+
+import type { Chat } from './chat.svelte.ts';
+
+/** The maximum number of users that are searched. It is the size of one page of the directory. */
+const MAX_SEARCHED = 500;
+/** The maximum number of users that are added for one text. */
+const MAX_FOUND = 10;
+
+/**
+ * Returns a function that adds the users whose names start with a text to `chat.people`. The text
+ * may quote an encrypted room, so the function loads the directory once and searches it locally.
+ */
+export function peopleFinder(chat: Chat): (text: string) => Promise<void> {
+  let directory: ReturnType<Chat['source']['directory']> | null = null;
+  return async (text) => {
+    if (text === '') {
+      return;
+    }
+    directory ??= chat.source.directory('', MAX_SEARCHED).catch(() => {
+      directory = null;
+      return [];
+    });
+    const start = text.toLocaleLowerCase();
+    const found = (await directory).filter(({ name }) => name.toLocaleLowerCase().startsWith(start));
+    found.slice(0, MAX_FOUND).forEach(({ key, name }) => chat.people.noteName(key, name));
+  };
+}
