@@ -59,7 +59,7 @@ impl Workload {
         match self {
             Self::Saturated => "saturated".to_owned(),
             Self::Writes { clients, in_flight } => format!("{} writing", clients * in_flight),
-            Self::Offered { rate } => format!("{rate} offered a second"),
+            Self::Offered { rate } => format!("{rate} writes a second"),
             Self::Reads { readers, writers, reads } => {
                 format!("{readers} reading ({reads:?}), {writers} writing")
             }
