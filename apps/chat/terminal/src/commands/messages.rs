@@ -210,7 +210,7 @@ async fn delete_file(context: &CommandContext, room: &str, message: &EntryView) 
     let operation = ChatOperation::DropFile { room: room.into(), author: message.key, file: attachment.file };
     match context.execute(&operation).await {
         // The file may have been deleted with another message that had it too.
-        Err(error) if !error.has_code("no-such-file") => Err(error),
+        Err(error) if error.rejection_code() != Some("no-such-file") => Err(error.into()),
         _ => Ok(()),
     }
 }
