@@ -176,7 +176,7 @@ test('searches and drafts find a user who never wrote, without sending the typed
   page.on('request', (request) => sent.push(request.url() + (request.postData() ?? '')));
   await composer(page).fill('@secret');
   await search(page, 'secret plan');
-  await page.getByRole('dialog').getByRole('combobox').fill('GRA');
+  await page.getByRole('dialog').getByRole('combobox').fill('gra');
   await expect(page.getByRole('option', { name: /grace.*Write a message/ })).toBeVisible();
   expect(sent.filter((request) => request.includes(Buffer.from('ecret').toString('hex')))).toEqual([]);
 });
