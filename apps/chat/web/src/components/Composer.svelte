@@ -8,7 +8,6 @@
   import { sendDraft, sendFiles } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { lazy } from '../state/lazy.svelte.ts';
-  import { peopleFinder } from '../state/people-finder.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { Upload } from '../state/upload.svelte.ts';
   import { view } from '../state/view.svelte.ts';
@@ -47,7 +46,7 @@
 
   // Each mention gets a new finder, so that users who have just registered are suggested too.
   let isMentioning = $derived(asked !== undefined);
-  let findPeople = $derived(isMentioning ? peopleFinder(chat) : null);
+  let findPeople = $derived(isMentioning ? lazy.parts?.peopleFinder(chat) : null);
   $effect(() => {
     void findPeople?.(asked ?? '');
   });

@@ -2,6 +2,7 @@
   import { openDirectMessage } from '../state/actions.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
+  import { askForPeople } from '../state/people-finder.ts';
   import { view } from '../state/view.svelte.ts';
   import Avatar from './Avatar.svelte';
   import Dialog from './Dialog.svelte';
@@ -27,7 +28,7 @@
     (found) => found.forEach(({ key, name }) => chat.people.noteName(key, name)),
     () => undefined,
   );
-  $effect(() => void chat.findPeople(wanted));
+  $effect(() => void askForPeople(chat, wanted));
 
   async function write(key: string) {
     errorText = '';

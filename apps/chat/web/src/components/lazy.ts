@@ -26,6 +26,7 @@ export { default as Machines } from './Machines.svelte';
 export { default as MessageActions } from './MessageActions.svelte';
 export { default as Restart } from './Restart.svelte';
 export { default as UploadRow } from './UploadRow.svelte';
+export { peopleFinder } from '../state/people-finder.ts';
 export { emojiName } from '../lib/text/emoji.ts';
 export { supplyCode } from '../state/devices/changes.ts';
 export { finishSignIn } from '../state/devices/sign-in.svelte.ts';

@@ -9,6 +9,7 @@ import { StoryLog } from '../lib/stage/story-log.ts';
 import { type Story, summary } from '../lib/stage/story.ts';
 import type { Chat } from '../state/chat.svelte.ts';
 import { demo } from '../state/demo.svelte.ts';
+import { onRestart } from './reset-countdown.ts';
 
 const EVENTS = ['heard', 'start-over'];
 
@@ -38,7 +39,7 @@ class Recorder {
         sources.forEach((source) => EVENTS.forEach((event) => source.addEventListener(event, onEvent)));
         return () => sources.forEach((source) => source.close());
       },
-      onEvent: ([event, data]) => (event === 'heard' ? hasStage && this.#onEvent(storyLog, key, data) : demo.onRestart(data)),
+      onEvent: ([event, data]) => (event === 'heard' ? hasStage && this.#onEvent(storyLog, key, data) : onRestart(data)),
     });
     // Keep the event streams open only while the tab is visible.
     const onVisibility = () => (document.visibilityState === 'visible' ? stream.start() : stream.stop());

@@ -4,9 +4,9 @@
  */
 
 import { forceReload } from '../lib/browser/leaving.ts';
-import { skeletonOf, splitNameAndTag } from '../lib/text/lookalike-names.ts';
+import { skeletonOf } from '../lib/text/lookalike-names.ts';
 import { ChatQueryClient } from '../lib/client/chat-client.ts';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding/bytes';
 import { provenEntry } from '../lib/chat/entries.ts';
 import type { Operation } from '../lib/chat/operations.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
@@ -47,8 +47,6 @@ import { Sender } from './sender.svelte.ts';
 import type { OutgoingRequest, OutgoingState } from './outgoing-request.svelte.ts';
 import { view } from './view.svelte.ts';
 
-/** The maximum number of users requested for a name prefix. */
-const MAX_FOUND = 10;
 /** The maximum number of user names that are searched for lookalikes. */
 const MAX_COMPARED = 500;
 /** How long startup waits for the user's name, which decides which screen is shown. */
@@ -440,30 +438,12 @@ export class Chat {
     await this.#live.survey();
   }
 
-  /**
-   * Loads the users whose names start with this prefix, including those who have never posted. The
-   * replicas see the prefix, so use `peopleFinder` for text that may be anything but a name.
-   */
-  async findPeople(startsWith: string): Promise<void> {
-    // Replicas compare names case-sensitively, and users often type in lower case.
-    const spellings = new Set([startsWith, startsWith.replace(/^./u, (first) => first.toUpperCase())].filter(Boolean));
-    const found = await Promise.all([...spellings].map((start) => this.source.directory(start, MAX_FOUND).catch(() => [])));
-    found.flat().forEach(({ key, name }) => this.people.noteName(key, name));
-  }
-
   /** Returns other users' names that look like this one. */
   async findLookalikes(name: string): Promise<string[]> {
     const found = await this.source.directory('', MAX_COMPARED).catch(() => []);
     return found
       .filter((other) => other.key !== this.me && other.name !== name && skeletonOf(other.name) === skeletonOf(name))
       .map((other) => other.name);
-  }
-
-  /** Resolves a hexadecimal key or a user name, optionally with a key tag, to the user's key. */
-  async memberKey(text: string): Promise<Uint8Array | null> {
-    const { name, tag } = splitNameAndTag(text);
-    const key = /^[0-9a-f]{64}$/.test(name) ? name : await this.people.keyOf(name);
-    return key?.startsWith(tag) === true ? fromHex(key) : null;
   }
 }
 

@@ -1,4 +1,4 @@
-/** Suggests users for text that must stay on this device, such as a search or a draft. */
+/** Finds users by the start of their names, including those who have never posted. */
 
 import type { Chat } from './chat.svelte.ts';
 
@@ -25,4 +25,15 @@ export function peopleFinder(chat: Chat): (text: string) => Promise<void> {
     const found = (await directory).filter(({ name }) => name.toLocaleLowerCase().startsWith(start));
     found.slice(0, MAX_FOUND).forEach(({ key, name }) => chat.people.noteName(key, name));
   };
+}
+
+/**
+ * Adds the users whose names start with `prefix` to `chat.people`, however many users there are.
+ * The replicas see the prefix, so use this only for a field that takes nothing but a name.
+ */
+export async function askForPeople(chat: Chat, prefix: string): Promise<void> {
+  // Replicas compare names case-sensitively, and users often type in lower case.
+  const spellings = new Set([prefix, prefix.replace(/^./u, (first) => first.toUpperCase())].filter(Boolean));
+  const found = await Promise.all([...spellings].map((start) => chat.source.directory(start, MAX_FOUND).catch(() => [])));
+  found.flat().forEach(({ key, name }) => chat.people.noteName(key, name));
 }

@@ -178,7 +178,7 @@ test('K13: an invitation pins the registered form of a name, which the roster wi
   const invite = async (registered: string) => {
     const source = { nameOf: () => Promise.resolve(registered), keyOf: () => Promise.resolve(bob) };
     const people = new People(source);
-    const chat = { people, source, memberKey: () => Promise.resolve(signer.publicKey) } as unknown as Chat;
+    const chat = { people, source } as unknown as Chat;
     return [typeof (await findInvitee(chat, 'Ren\u00e9')), people.verifiedName(bob)];
   };
   assert.deepEqual(await invite('Rene\u0301'), ['object', 'Rene\u0301']);

@@ -120,7 +120,7 @@ export async function findInvitee(chat: Chat, typed: string): Promise<{ key: str
   }
   // "klaus" means the verified Klaus, even if the replicas offer a "klaus". A tag overrides that.
   const verified = tag === '' ? people.verifiedLike(wanted) : [];
-  const isExact = verified.length > 0 ? verified.includes(wanted) : (await chat.memberKey(typed)) !== null;
+  const isExact = verified.length > 0 ? verified.includes(wanted) : (await people.keyOf(wanted))?.startsWith(tag) === true;
   const names = isExact ? [wanted] : verified.length > 0 ? verified : await chat.findLookalikes(wanted);
   const [name = wanted] = names;
   const key = names.length === 1 ? await people.keyOf(name) : null;
