@@ -54,7 +54,7 @@ fn each_series_shows_its_table_command_and_missing_measurements() {
     for series in ScalingSeries::ALL {
         assert!(text.contains(&format!("`cargo xtask bench growth --only {}`", series.name())), "{text}");
     }
-    for words in ["`outvote bench --replicas 31`", "| 12.5 |", "1.25 s after"] {
+    for words in ["`outvote bench --replicas 31`", "| 12.5 |", "It needed 1.25 s"] {
         assert!(text.contains(words), "{words}: {text}");
     }
     assert!(text.contains("- `64`: no port \\| is free"), "{text}");
