@@ -8,7 +8,7 @@ use crate::world::World;
 use outvote_replica::SharedFrame;
 use outvote_types::batch_digest::{version_of, version_of_block};
 use outvote_types::nested::is_nested;
-use outvote_types::{Data, EngineRules, Message};
+use outvote_types::{Data, EngineRules, Message, ReplicaId};
 
 /// The seeds below this one are the budget of the searches for injected bugs. They keep version 1,
 /// so that the messages of the switch do not change which seed finds a bug.
@@ -25,10 +25,12 @@ impl Plan {
 }
 
 impl World {
-    /// Returns true if the first running replica has the engine certificate. The others may still
-    /// lack it, so the scripted clients nest their requests earlier than a real client would.
+    /// Returns true if the first running honest replica has the engine certificate. The others may
+    /// still lack it, so the scripted clients nest their requests earlier than a real client would.
+    /// Like a real client, they do not believe a liar alone (M17).
     pub(crate) fn has_switched(&self) -> bool {
-        let mut running = (0..self.machines.len()).filter_map(|index| self.status(index));
+        let honest = (0..self.machines.len()).filter(|index| !self.plan.lies(ReplicaId(*index as u16)));
+        let mut running = honest.filter_map(|index| self.status(index));
         running.next().is_some_and(|status| status.engine_rules >= EngineRules::V2)
     }
 }
