@@ -25,6 +25,7 @@ impl Replica {
         }
         self.complete_lock(&certificate);
         if certificate.phase == Phase::Commit && certificate.sequence <= self.chain.committed {
+            self.replace_unproven_lock(&certificate);
             return self.on_late_commit(certificate);
         }
         // Q7: a prepare certificate that ranks no higher than the lock cannot raise it.
@@ -67,10 +68,27 @@ impl Replica {
             // D9: fast-forward, as a restart would if it found the certificate on disk.
             self.fast_forward(certificate);
         }
+        self.send_delayed_view_change();
+    }
+
+    /// D23: raises a lock that lacks its certificate to the last committed block. If the state is
+    /// ahead of the log, peers may have nothing newer to offer, and no longer have the lost one.
+    fn replace_unproven_lock(&mut self, certificate: &Certificate) {
+        if self.lock.lacks_proof()
+            && certificate.id == self.chain.committed_id
+            && certificate.rank() > self.lock.rank
+            && certificate.view < self.current.view
+        {
+            self.raise_lock(certificate);
+            self.send_delayed_view_change();
+        }
+    }
+
+    /// V14: sends the VIEWCHANGE that had to wait for the lock's certificate.
+    fn send_delayed_view_change(&mut self) {
         if let Justification::Timeout(timeout) = &self.current.justification
             && self.current.mode == Mode::Changing
         {
-            // V14: the VIEWCHANGE could not be sent without this certificate.
             self.send_view_change(timeout.clone());
         }
     }

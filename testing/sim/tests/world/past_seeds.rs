@@ -8,9 +8,10 @@ use outvote_sim::{Fault, Mode, Plan, Run};
 use outvote_types::Mode as Trust;
 
 /// Pairs of seed and replica count.
-const PAST_FAILURES: [(u64, usize); 28] = [
+const PAST_FAILURES: [(u64, usize); 29] = [
     (1_008, 4),
     (2_339, 4),
+    (3_864, 4),
     (20_624, 4),
     (60_116, 4),
     (100_202, 4),
