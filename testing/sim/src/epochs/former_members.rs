@@ -164,13 +164,15 @@ impl Epochs {
         let fork = forger.extend(past.clone());
         let longer = (former..self.lineage.proofs().len()).fold(fork.clone(), |own, _| forger.extend(own));
         let is_few = past.present().quorum().is_ok_and(|sizes| sizes.quorum() < honest);
+        // H31: a lone former member can tie with a lone honest server, and the client then refuses.
+        let is_claim_outvoted = honest > 1 || past.present().quorum().is_ok_and(|sizes| sizes.quorum() > 1);
         let chain = |lineage: &Lineage| Chain::new(verifier, lineage.clone(), &[]);
         [
             ("forged_handover", forger.hand_over(past.present(), first), true),
             ("withheld_proofs", chain(&past), true),
             ("forged_final_block", chain(&fork), is_few),
             ("forged_longer_chain", chain(&longer), is_few),
-            ("handover_of_forged_committee", forger.hand_over(fork.present(), first), true),
+            ("handover_of_forged_committee", forger.hand_over(fork.present(), first), is_claim_outvoted),
         ]
         .map(|(name, chain, is_outvoted)| Forgery { name, chain, is_outvoted })
     }

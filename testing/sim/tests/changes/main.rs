@@ -51,6 +51,12 @@ fn former_members_cannot_mislead_a_client_that_joins_late() {
     former_members::the_founder_lies_to_late_clients().unwrap();
 }
 
+// H31
+#[test]
+fn a_late_client_may_refuse_when_a_lone_former_member_ties_with_a_lone_honest_server() {
+    assert_eq!(run_seed(110).failures, []);
+}
+
 // H18
 #[test]
 fn blocks_are_kept_for_a_new_machine_that_the_next_quorum_needs() {
