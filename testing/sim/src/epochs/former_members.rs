@@ -147,7 +147,7 @@ impl Epochs {
                 for (_, committee) in real.committees() {
                     let (anchor, name) = (Anchor::of(&committee), forgery.name);
                     let is_replaced = anchor.epoch > Epoch(former as u64);
-                    if let Some(problem) = join(anchor, is_replaced, &forgery, &honest) {
+                    if let Some(problem) = join(&committee, is_replaced, &forgery, &honest) {
                         let detail = format!("{name} of epoch {former}, link of epoch {}", anchor.epoch);
                         self.present().checkers.report("late-client", format!("{detail}: {problem}"));
                     }
@@ -164,23 +164,26 @@ impl Epochs {
         let fork = forger.extend(past.clone());
         let longer = (former..self.lineage.proofs().len()).fold(fork.clone(), |own, _| forger.extend(own));
         let is_few = past.present().quorum().is_ok_and(|sizes| sizes.quorum() < honest);
-        // H31: a lone former member can tie with a lone honest server, and the client then refuses.
-        let is_claim_outvoted = honest > 1 || past.present().quorum().is_ok_and(|sizes| sizes.quorum() > 1);
         let chain = |lineage: &Lineage| Chain::new(verifier, lineage.clone(), &[]);
         [
             ("forged_handover", forger.hand_over(past.present(), first), true),
             ("withheld_proofs", chain(&past), true),
             ("forged_final_block", chain(&fork), is_few),
             ("forged_longer_chain", chain(&longer), is_few),
-            ("handover_of_forged_committee", forger.hand_over(fork.present(), first), is_claim_outvoted),
+            ("handover_of_forged_committee", forger.hand_over(fork.present(), first), true),
         ]
         .map(|(name, chain, is_outvoted)| Forgery { name, chain, is_outvoted })
     }
 }
 
-/// Lets clients with this anchor join, and describes the first wrong outcome. `is_replaced` is true
-/// if the forgers' committee had been replaced when the link was made.
-fn join(anchor: Anchor, is_replaced: bool, forgery: &Forgery, honest: &[Chain]) -> Option<&'static str> {
+/// Lets clients join with a link that names `linked`, and describes the first wrong outcome.
+/// `is_replaced` is true if the forgers' committee had been replaced when the link was made.
+fn join(linked: &Committee, is_replaced: bool, forgery: &Forgery, honest: &[Chain]) -> Option<&'static str> {
+    let anchor = Anchor::of(linked);
+    // H31: a client refuses if a reported move ties with a chain that one member could have forged.
+    let is_tie = honest.len() == 1
+        && !forgery.chain.handovers().is_empty()
+        && linked.quorum().is_ok_and(|sizes| sizes.quorum() == 1);
     let outcome = |named_honest: usize, named_liars: usize, honest: &[Chain]| {
         let honest = honest.iter().enumerate().map(|(at, chain)| (chain, at < named_honest));
         // The liars list further addresses of their own, so they always outnumber the members.
@@ -192,7 +195,7 @@ fn join(anchor: Anchor, is_replaced: bool, forgery: &Forgery, honest: &[Chain]) 
     let real = Some(Anchor::of(honest.first()?.lineage().present()));
     // Each case has the outcome, and whether the client must succeed.
     let mut cases = vec![
-        (outcome(NAMED - 1, 1, honest), is_replaced || forgery.is_outvoted),
+        (outcome(NAMED - 1, 1, honest), is_replaced || (forgery.is_outvoted && !is_tie)),
         (outcome(1, 0, honest), true),
         (outcome(1, 1, &honest[..1]), is_replaced),
         (outcome(0, 0, honest), is_replaced),

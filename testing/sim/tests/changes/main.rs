@@ -54,7 +54,7 @@ fn former_members_cannot_mislead_a_client_that_joins_late() {
 // H31
 #[test]
 fn a_late_client_may_refuse_when_a_lone_former_member_ties_with_a_lone_honest_server() {
-    assert_eq!(run_seed(110).failures, []);
+    assert_eq!([110, 506].map(|seed| run_seed(seed).failures), [[], []]);
 }
 
 // H18
