@@ -211,7 +211,7 @@ impl Replica {
     }
 
     /// N11, D1, D15: raises the lock to `certificate`, and persists it in one write with any
-    /// unwritten blocks. The block and its ancestors must be stored.
+    /// unwritten blocks. The block and its ancestors must be stored, or already committed.
     pub(crate) fn raise_lock(&mut self, certificate: &Certificate) -> WriteId {
         // Q5: ranks compare by view, then by sequence number. D21: the lock never decreases.
         let mut records = self.unwritten_blocks(certificate.id);
