@@ -138,7 +138,7 @@ for (const [what, text, change] of TAMPERING) {
   });
 }
 
-test('a receipt of a later release is told apart from a false one', async () => {
+test('a receipt in a later format fails with a different error than an invalid receipt', async () => {
   const withFormat = (format: string) => verify(sound.replace('outvote-receipt/1', format));
   await assert.rejects(withFormat('outvote-receipt/4'), NewerFormatError);
   await assert.rejects(withFormat('other'), (error) => error instanceof ReceiptError && !(error instanceof NewerFormatError));
