@@ -18,12 +18,15 @@ use crate::schedules;
 use crate::tree::Tree;
 use crate::upgrade;
 use std::io::{self, Write};
+use std::path::Path;
 use std::process::ExitCode;
 use std::time::Instant;
 
 const HELP: &str = "cargo xtask check              run the CI checks that follow `cargo test --release`
 cargo xtask check --only STEP  run only this step, or several that are separated by commas
 cargo xtask check --skip STEP  run all steps except these
+cargo xtask check --beside FILE
+                               share the machine with `cargo test` until FILE is removed
 cargo xtask check --list       list the steps
 cargo xtask api --list [DIR]   print the public API of this checkout, or of the rustdoc JSON files in DIR
 cargo xtask api --check DIR    compare the rustdoc JSON files in DIR with the released API
@@ -60,9 +63,10 @@ cargo xtask fuzz               run every fuzz target: [--executions N | --minute
 pub fn main_with(arguments: &[String]) -> ExitCode {
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let outcome = match words.as_slice() {
-        ["check"] => run(&Tree::own(), Steps::All, &mut io::stdout().lock()),
-        ["check", "--only", names] => run(&Tree::own(), Steps::Only(names), &mut io::stdout().lock()),
-        ["check", "--skip", names] => run(&Tree::own(), Steps::Except(names), &mut io::stdout().lock()),
+        ["check"] => check(Steps::All, None),
+        ["check", "--only", names] => check(Steps::Only(names), None),
+        ["check", "--skip", names] => check(Steps::Except(names), None),
+        ["check", "--beside", marker] => check(Steps::All, Some(marker.as_ref())),
         ["api", "--list", directory @ ..] if directory.len() < 2 => {
             api::print(&Tree::own(), directory.first().copied(), &mut io::stdout().lock()).map(|()| true)
         }
@@ -112,6 +116,10 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+fn check(selection: Steps<'_>, marker: Option<&Path>) -> io::Result<bool> {
+    run(&Tree::own(), selection, marker, &mut io::stdout().lock())
 }
 
 fn help(out: &mut impl Write) -> io::Result<()> {

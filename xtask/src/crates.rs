@@ -9,6 +9,7 @@ pub use contents::{missing_files, unpublished_dependencies};
 pub(crate) use verify::verify;
 
 use crate::metadata::metadata;
+use crate::priority::use_idle_time;
 use crate::process::{cargo_path, run};
 use crate::report::Report;
 use crate::tree::Tree;
@@ -24,6 +25,7 @@ struct Unpacked {
 
 /// The CI step.
 pub(crate) fn check(tree: &Tree) -> Report {
+    use_idle_time();
     let inspect = || {
         let (metadata, mut report) = (metadata(tree, &["--no-deps"])?, Report::default());
         report.check(unpublished_dependencies(&metadata));

@@ -4,7 +4,7 @@ use crate::crate_graph::Package;
 use crate::process::{cargo, output};
 use crate::tree::Tree;
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const UNKNOWN_SHAPE: &str = "cargo metadata has an unknown shape";
 
@@ -22,6 +22,23 @@ pub(crate) fn default_members(tree: &Tree) -> Result<Vec<String>, String> {
     let packages = value["packages"].as_array().ok_or(UNKNOWN_SHAPE)?.iter();
     let packages = packages.filter(|package| selected.contains(&package["id"]));
     Ok(packages.filter_map(|package| package["name"].as_str().map(str::to_owned)).collect())
+}
+
+/// Returns the names of the test programs that no default member has. Cargo selects test programs
+/// by name, and builds a package's binaries with them.
+pub(crate) fn tool_tests(tree: &Tree) -> Result<Vec<String>, String> {
+    let value = metadata(tree, &["--no-deps"])?;
+    let defaults = value["workspace_default_members"].as_array().ok_or(UNKNOWN_SHAPE)?;
+    let packages = value["packages"].as_array().ok_or(UNKNOWN_SHAPE)?;
+    let names = |is_default: bool| -> BTreeSet<&str> {
+        let selected = packages.iter().filter(|package| defaults.contains(&package["id"]) == is_default);
+        let targets = selected.filter_map(|package| package["targets"].as_array()).flatten();
+        let tests = targets.filter(|target| target["kind"][0] == "test");
+        // Cargo refuses to build a named test whose features are off.
+        let tests = tests.filter(|target| is_default || target.get("required-features").is_none());
+        tests.filter_map(|target| target["name"].as_str()).collect()
+    };
+    Ok(names(false).difference(&names(true)).map(|name| (*name).to_owned()).collect())
 }
 
 /// Runs `cargo metadata` with these further options.

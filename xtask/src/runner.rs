@@ -4,21 +4,35 @@ use crate::priority::can_use_idle_time;
 use crate::report::Report;
 use crate::steps::{self, Step};
 use crate::tree::Tree;
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::panic::{self, AssertUnwindSafe};
+use std::path::Path;
 use std::sync::mpsc;
 use std::thread;
-use std::time::Instant;
+use std::time::{Duration, Instant};
+
+/// How often to check whether `cargo test` has finished.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Prints the name and description of each step.
 pub(crate) fn list(out: &mut impl Write) -> io::Result<()> {
     steps::ALL.iter().try_for_each(|step| writeln!(out, "{:<10} {}", step.name, step.about))
 }
 
-/// Returns the name of each step with the names of its prerequisites, on a system that can or
-/// cannot restrict a step to idle CPU time.
-pub fn prerequisites(can_use_idle_time: bool) -> impl Iterator<Item = (&'static str, Vec<&'static str>)> {
-    steps::ALL.iter().map(move |step| (step.name, step.prerequisites(can_use_idle_time)))
+/// Returns the name of each step with the names of its direct and indirect prerequisites, on a
+/// system that can or cannot restrict a step to idle CPU time. Thanks to the indirect ones, a step
+/// keeps its place in the order when its direct prerequisite is skipped.
+#[must_use]
+pub fn prerequisites(can_use_idle_time: bool) -> BTreeMap<&'static str, Vec<&'static str>> {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for step in steps::ALL {
+        let direct = step.prerequisites(can_use_idle_time);
+        let indirect = direct.iter().filter_map(|name| all.get(name)).flatten();
+        let both = indirect.chain(&direct).copied().collect();
+        all.insert(step.name, both);
+    }
+    all
 }
 
 /// The steps to run. Names are separated by commas.
@@ -50,9 +64,17 @@ impl<'a> Steps<'a> {
 /// Runs the selected steps. Prints a line as each step finishes, and then the totals. Returns true
 /// if nothing failed.
 ///
+/// While the file `marker` exists, `cargo test` is assumed to be running. Until then, nothing is
+/// printed, and only the steps that do not disturb those tests start.
+///
 /// # Errors
 /// Fails if writing to `out` fails.
-pub fn run(tree: &Tree, selection: Steps<'_>, out: &mut impl Write) -> io::Result<bool> {
+pub fn run(
+    tree: &Tree,
+    selection: Steps<'_>,
+    marker: Option<&Path>,
+    out: &mut impl Write,
+) -> io::Result<bool> {
     let steps = match selection.select() {
         Ok(steps) => steps,
         Err(unknown) => {
@@ -63,6 +85,7 @@ pub fn run(tree: &Tree, selection: Steps<'_>, out: &mut impl Write) -> io::Resul
     let (mut checks, mut tests, mut failed) = (None::<Report>, None::<Report>, Vec::new());
     run_concurrently(
         steps,
+        || marker.is_some_and(Path::exists),
         |step| (step.run)(tree),
         |name, report, seconds| {
             let totals = if steps::TESTS.contains(&name) { &mut tests } else { &mut checks };
@@ -88,18 +111,23 @@ pub fn run(tree: &Tree, selection: Steps<'_>, out: &mut impl Write) -> io::Resul
 /// its duration in seconds to the callback.
 fn run_concurrently(
     mut waiting: Vec<&'static Step>,
+    are_tests_running: impl Fn() -> bool,
     run: impl Fn(&Step) -> Report + Sync,
     mut on_finished: impl FnMut(&str, Report, f64) -> io::Result<()>,
 ) -> io::Result<()> {
     let (done, all) = mpsc::channel();
     let mut running: Vec<&str> = Vec::new();
     let can_use_idle_time = can_use_idle_time();
+    let prerequisites = prerequisites(can_use_idle_time);
+    let mut finished = Vec::new();
     thread::scope(|scope| {
         loop {
+            let is_beside_tests = are_tests_running();
             let unfinished: Vec<&str> =
                 waiting.iter().map(|step| step.name).chain(running.iter().copied()).collect();
             let (later, ready): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|step| {
-                step.prerequisites(can_use_idle_time).iter().any(|name| unfinished.contains(name))
+                prerequisites[step.name].iter().any(|name| unfinished.contains(name))
+                    || (is_beside_tests && !step.can_run_beside_tests(can_use_idle_time))
             });
             waiting = later;
             for step in ready {
@@ -113,12 +141,18 @@ fn run_concurrently(
                     let _ = done.send((step.name, report, start.elapsed().as_secs_f64()));
                 });
             }
-            if running.is_empty() {
-                return Ok(());
+            if !is_beside_tests {
+                finished
+                    .drain(..)
+                    .try_for_each(|(name, report, seconds)| on_finished(name, report, seconds))?;
+                if running.is_empty() {
+                    return Ok(());
+                }
             }
-            let Ok((name, report, seconds)) = all.recv() else { return Ok(()) };
-            running.retain(|other| *other != name);
-            on_finished(name, report, seconds)?;
+            if let Ok((name, report, seconds)) = all.recv_timeout(POLL_INTERVAL) {
+                running.retain(|other| *other != name);
+                finished.push((name, report, seconds));
+            }
         }
     })
 }

@@ -43,11 +43,11 @@ const fn build_step(
 }
 
 /// The steps that count tests. The others count checks, such as citations and solver queries.
-pub(crate) const TESTS: &[&str] = &["units", "tests", "docs", "browser", "measuring"];
+pub(crate) const TESTS: &[&str] = &["units", "examples", "tests", "browser", "measuring"];
 
 /// The long steps that only compute, and have no timeout that a busy machine could miss. They call
 /// `use_idle_time`, and run while the real-time tests wait.
-const BACKGROUND: &[&str] = &["proof", "api", "mistakes"];
+const BACKGROUND: &[&str] = &["proof", "clippy", "docs", "api", "mistakes"];
 
 impl Step {
     /// Returns the steps that must finish first. The browser tests run in real time. Next to a
@@ -55,6 +55,12 @@ impl Step {
     pub(crate) fn prerequisites(&self, can_use_idle_time: bool) -> Vec<&'static str> {
         let must_wait = self.name == "browser" && !can_use_idle_time;
         [self.after, if must_wait { BACKGROUND } else { &[] }].concat()
+    }
+
+    /// Returns true if the step can start while `cargo test` is running. `build` cannot, because it
+    /// replaces the programs that those tests start.
+    pub(crate) fn can_run_beside_tests(&self, can_use_idle_time: bool) -> bool {
+        can_use_idle_time && self.name != "build" && !TESTS.contains(&self.name)
     }
 }
 
@@ -77,13 +83,14 @@ pub(crate) const ALL: &[Step] = &[
         crates::check,
         &["licences"],
     ),
+    build_step("tools", "the tools, NAT traversal and their tests compile", tests::build_tools, &[]),
     build_step(
         "proof",
         "Z3 proves safety for every cluster size, and refutes each injected bug",
         proof::run,
-        &[],
+        &["tools"],
     ),
-    build_step("build", "the tools, NAT traversal and their tests compile", tests::build, &[]),
+    build_step("build", "the program and its examples compile with NAT traversal", tests::build, &["tools"]),
     build_step("page", "the web app: types, lints, and an up-to-date build", web_app::run, &[]),
     build_step("units", "the unit tests of the web app", web_app::unit_tests, &["page"]),
     build_step(
@@ -92,26 +99,27 @@ pub(crate) const ALL: &[Step] = &[
         tests::run,
         &["build"],
     ),
+    build_step("examples", "the examples in the tools' documentation pass", docs::examples, &["build"]),
+    // The next steps hold Cargo's lock for minutes, so they start after the last urgent build.
     build_step(
         "clippy",
         "clippy has no warnings, with and without the demo feature",
         clippy::run,
-        &["build"],
+        &["examples"],
     ),
-    build_step("docs", "rustdoc has no warnings, and the examples pass", docs::run, &["clippy"]),
+    build_step("docs", "rustdoc has no warnings", docs::run, &["clippy"]),
     build_step("api", "the released API is unchanged, and new public types can grow", api::run, &["docs"]),
-    // This step starts last, because it holds Cargo's lock for minutes.
     build_step(
         "mistakes",
         "the tests detect the injected bugs that take seconds to find",
         injected_bugs::run,
-        &["docs"],
+        &["examples"],
     ),
     build_step(
         "browser",
         "the web app's tests in Chromium, and its main scenes in Firefox and WebKit",
         web_app::tests,
-        &["crates", "units", "tests", "docs"],
+        &["crates", "units", "tests", "examples"],
     ),
     build_step(
         "measuring",

@@ -1,6 +1,7 @@
 //! Runs clippy on every target of every crate, and on the packaged build, which lacks the `demo`
 //! feature.
 
+use crate::priority::use_idle_time;
 use crate::process::{low_priority_cargo, output};
 use crate::report::Report;
 use crate::tree::Tree;
@@ -15,6 +16,7 @@ const EVERYTHING: &[&str] = &["--workspace", "--lib", "--bins", "--tests", "--ex
 const WITHOUT_DEMO: &[&str] = &["--workspace", "--lib", "--bins", "--no-default-features", "--release"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
+    use_idle_time();
     let mut report = Report::default();
     for selection in [EVERYTHING, WITHOUT_DEMO] {
         let problem = format!("clippy reported problems; see `cargo clippy {}`", selection.join(" "));

@@ -3,7 +3,8 @@
 
 use super::clippy::cargo_with_clippy;
 use super::tests::{exclusions, judge};
-use crate::process::{capture, low_priority_cargo, output};
+use crate::priority::use_idle_time;
+use crate::process::{capture, cargo, output};
 use crate::report::Report;
 use crate::tree::Tree;
 use std::fs;
@@ -32,13 +33,16 @@ pub(crate) fn document(tree: &Tree) -> Result<PathBuf, String> {
 }
 
 pub(crate) fn run(tree: &Tree) -> Report {
-    let mut report = document(tree).err().map(Report::one_failed).unwrap_or_default();
-    report.add(examples(tree).unwrap_or_else(Report::one_failed));
-    report
+    use_idle_time();
+    Report::of(document(tree))
 }
 
-fn examples(tree: &Tree) -> Result<Report, String> {
-    let finished = capture(low_priority_cargo(tree, EXAMPLES).args(exclusions(tree)?))?;
+pub(crate) fn examples(tree: &Tree) -> Report {
+    run_examples(tree).unwrap_or_else(Report::one_failed)
+}
+
+fn run_examples(tree: &Tree) -> Result<Report, String> {
+    let finished = capture(cargo(tree, EXAMPLES).args(exclusions(tree)?))?;
     let mut report = judge(&finished.stdout, &[]);
     if report.is_good() {
         report.failures.extend(finished.stdout_or("the documentation examples exited with an error").err());

@@ -3,6 +3,7 @@
 
 use crate::libtest::{self, Ignored};
 use crate::metadata;
+use crate::priority::use_idle_time;
 use crate::process::is_ci;
 use crate::programs::{self, Program, ProgramRun};
 use crate::report::Report;
@@ -73,7 +74,18 @@ fn build_selected(tree: &Tree) -> Result<Vec<Program>, String> {
     Ok(programs)
 }
 
-/// Builds the binaries and the test programs.
+/// Builds as much as possible without replacing a program that `cargo test` may be running.
+pub(crate) fn build_tools(tree: &Tree) -> Report {
+    use_idle_time();
+    let build = || {
+        let mut selection = exclusions(tree)?;
+        selection.extend(metadata::tool_tests(tree)?.iter().map(|name| format!("--test={name}")));
+        programs::build(tree, &selection.iter().map(String::as_str).collect::<Vec<_>>())
+    };
+    Report::of(build())
+}
+
+/// Builds the remaining binaries and test programs.
 pub(crate) fn build(tree: &Tree) -> Report {
     match built(tree) {
         Ok(programs) if programs.is_empty() => Report::one_failed("there is no test program"),

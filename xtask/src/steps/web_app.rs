@@ -3,6 +3,7 @@
 
 use super::tests::not_run;
 use crate::libtest::Ignored;
+use crate::priority::use_idle_time;
 use crate::process::{capture, command, is_ci, output};
 use crate::report::Report;
 use crate::system_package::{SystemPackage, install_missing};
@@ -54,13 +55,15 @@ pub(crate) fn run(tree: &Tree) -> Report {
             "{SOURCE}/package.json is missing, so the web app cannot be checked"
         ));
     }
-    let report = match lint(tree) {
-        Ok(()) => check_build_is_current(tree).unwrap_or_else(Report::one_failed),
-        Err(reason) => return Report::one_failed(reason),
-    };
+    if let Err(reason) = install_dependencies(tree) {
+        return Report::one_failed(reason);
+    }
     // Install the browsers while other steps compile. The browser tests report any failure.
     let _ = BROWSER.find_or_install(tree).and_then(|_| install_missing(tree, &MORE_BROWSERS));
-    report
+    // The downloads above must not be slowed down, because they could time out.
+    use_idle_time();
+    let linted = output(&mut npm(tree, &["run", "check"]), &failure_of("check"));
+    linted.and_then(|_| check_build_is_current(tree)).unwrap_or_else(Report::one_failed)
 }
 
 /// Runs the unit tests.
@@ -93,16 +96,11 @@ fn failure_of(script: &str) -> String {
     format!("`npm run {script}` fails in {SOURCE}/")
 }
 
-/// Installs the web app's dependencies, and checks its format, lints and types.
-fn lint(tree: &Tree) -> Result<(), String> {
+fn install_dependencies(tree: &Tree) -> Result<String, String> {
     let mut install = npm(tree, &["ci", "--no-audit", "--no-fund"]);
     // The tests use the system's browser, so Playwright must not download its own.
     install.env("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1");
-    output(
-        &mut install,
-        &format!("`npm ci` fails in {SOURCE}/; update package-lock.json with `npm install`"),
-    )?;
-    output(&mut npm(tree, &["run", "check"]), &failure_of("check")).map(drop)
+    output(&mut install, &format!("`npm ci` fails in {SOURCE}/; update package-lock.json with `npm install`"))
 }
 
 /// Checks that a fresh build equals the committed one byte for byte. It builds into another

@@ -1,6 +1,5 @@
 //! Tests finding the test programs, and their order and that of the CI steps.
 
-use std::collections::{BTreeMap, BTreeSet};
 use xtask::{Program, prerequisites, programs_in, sort_longest_first};
 
 const MESSAGES: &str = r#"{"reason":"compiler-artifact","manifest_path":"/x/crates/cli/Cargo.toml","target":{"src_path":"/x/crates/cli/src/main.rs"},"profile":{"test":false},"executable":"/x/outvote"}
@@ -33,27 +32,25 @@ fn the_longest_programs_start_first() {
 }
 
 #[test]
-fn a_step_depends_only_on_earlier_steps() {
-    let mut above = BTreeSet::new();
-    for (name, after) in prerequisites(false) {
-        assert!(after.iter().all(|other| above.contains(other)), "{name} waits for {after:?}");
-        assert!(above.insert(name), "{name} is there twice");
+fn prerequisites_exist_and_include_the_indirect_ones() {
+    let all = prerequisites(false);
+    for (name, after) in &all {
+        assert!(!after.contains(name), "{name} waits for itself");
+        for indirect in after.iter().flat_map(|other| &all[other]) {
+            assert!(after.contains(indirect), "{name} does not wait for {indirect}");
+        }
     }
-    assert!(above.contains("browser") && above.contains("tests"));
+    assert!(all["docs"].contains(&"build"));
 }
 
 #[test]
 fn only_steps_that_use_idle_time_run_beside_the_real_time_tests() {
-    let long = ["crates", "proof", "build", "page", "units", "tests", "clippy", "docs", "api", "mistakes"];
-    for (can_use_idle_time, expected) in [(true, &["proof", "api", "mistakes"][..]), (false, &[])] {
-        let mut earlier = BTreeMap::<&str, BTreeSet<&str>>::new();
-        for (name, after) in prerequisites(can_use_idle_time) {
-            let indirect = after.iter().flat_map(|other| &earlier[other]);
-            let all = indirect.chain(&after).copied().collect();
-            earlier.insert(name, all);
-        }
+    let idle = ["proof", "clippy", "docs", "api", "mistakes"];
+    let long = [&idle[..], &["crates", "tools", "build", "page", "units", "tests", "examples"]].concat();
+    for (can_use_idle_time, expected) in [(true, &idle[..]), (false, &[])] {
+        let earlier = prerequisites(can_use_idle_time);
         let beside = |step: &str| -> Vec<&str> {
-            long.into_iter().filter(|other| !earlier[step].contains(other)).collect()
+            long.iter().copied().filter(|other| !earlier[step].contains(other)).collect()
         };
         assert_eq!(beside("browser"), expected);
         assert_eq!(beside("measuring"), expected);

@@ -7,7 +7,7 @@ use xtask::{Steps, Tree, main_with, prerequisites, requires_coverage, run};
 
 fn run_step(tree: &Tree, step: &str) -> (bool, String) {
     let mut out = Vec::new();
-    let is_good = run(tree, Steps::Only(step), &mut out).expect("written to memory");
+    let is_good = run(tree, Steps::Only(step), None, &mut out).expect("written to memory");
     (is_good, String::from_utf8(out).expect("text"))
 }
 
@@ -95,12 +95,30 @@ fn an_unknown_step_fails_and_the_steps_are_named() {
 #[test]
 fn skipping_steps_runs_exactly_the_others() {
     let folder = tempfile::tempdir().expect("a folder");
-    let others: Vec<&str> =
-        prerequisites(true).map(|(name, _)| name).filter(|name| *name != "rules").collect();
+    let others: Vec<&str> = prerequisites(true).into_keys().filter(|name| *name != "rules").collect();
     let mut out = Vec::new();
-    assert!(!run(&Tree::at(folder.path()), Steps::Except(&others.join(",")), &mut out).expect("in memory"));
+    assert!(
+        !run(&Tree::at(folder.path()), Steps::Except(&others.join(",")), None, &mut out).expect("in memory")
+    );
     let text = String::from_utf8(out).expect("text");
     assert!(text.ends_with("\nChecks: 0 passed, 1 failed, 0 skipped\nFailed steps: rules\n"), "{text}");
+}
+
+#[test]
+fn no_test_starts_and_nothing_is_printed_until_cargo_test_has_finished() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (tree, marker) = (Tree::at(folder.path()), folder.path().join("marker"));
+    fs::write(&marker, "").expect("the marker");
+    let mut out = Vec::new();
+    std::thread::scope(|scope| {
+        let checks = scope.spawn(|| run(&tree, Steps::Only("rules,units"), Some(&marker), &mut out));
+        // A run of the same steps without the marker finishes in the meantime.
+        assert!(run_step(&tree, "rules,units").1.contains("dependencies are missing"));
+        assert!(!checks.is_finished());
+        fs::remove_file(&marker).expect("the marker");
+    });
+    let text = String::from_utf8(out).expect("text");
+    assert!(text.contains("dependencies are missing") && text.contains("rules.md is missing"), "{text}");
 }
 
 #[test]
