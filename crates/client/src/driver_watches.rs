@@ -2,7 +2,7 @@
 
 use crate::command::Responder;
 use crate::driver::{Driver, respond};
-use outvote_types::client::{FEATURES_ID, FEATURES_REPORT, MAX_WATCHED_QUERY_BYTES, MAX_WATCHES};
+use outvote_types::client::{MAX_WATCHED_QUERY_BYTES, MAX_WATCHES};
 use outvote_types::{Blob, Digest, Instant, ReplicaId, Sequence, ToReplica};
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::sync::watch;
@@ -101,8 +101,7 @@ impl Driver {
     pub(crate) fn ask_for_features(&mut self) {
         for to in (0..).map(ReplicaId).take(self.links.len()) {
             if !self.watches.is_empty() && !self.links[to.index()].features.is_asked {
-                let what = Blob::new(FEATURES_REPORT.to_vec()).unwrap_or_default();
-                let is_sent = self.send_now(to, ToReplica::Inspect { id: FEATURES_ID, what });
+                let is_sent = self.send_now(to, ToReplica::features_request());
                 self.links[to.index()].features.is_asked = is_sent;
             }
         }

@@ -3,9 +3,9 @@
 use crate::output::{Output, RequestId};
 use crate::pool::Pool;
 use crate::timers::after_ms;
-use outvote_types::client::{FEATURES_ID, FEATURES_REPORT, ToReplica};
+use outvote_types::client::ToReplica;
 use outvote_types::nested::is_nested;
-use outvote_types::{Blob, Instant, ReplicaId};
+use outvote_types::{Instant, ReplicaId};
 use std::collections::BTreeMap;
 
 /// The fewest operations for which the nested form is used. It costs about 20 SHA-256 compressions
@@ -96,6 +96,5 @@ impl Pool {
 }
 
 fn ask_for_features(to: ReplicaId) -> Output {
-    let what = Blob::new(FEATURES_REPORT.to_vec()).unwrap_or_default();
-    Output::Send { to, message: ToReplica::Inspect { id: FEATURES_ID, what } }
+    Output::Send { to, message: ToReplica::features_request() }
 }

@@ -191,6 +191,12 @@ pub enum ToReplica {
 }
 
 impl ToReplica {
+    /// Returns the request for the report [`FEATURES_REPORT`].
+    #[must_use]
+    pub fn features_request() -> Self {
+        Self::Inspect { id: FEATURES_ID, what: Blob::new(FEATURES_REPORT.to_vec()).unwrap_or_default() }
+    }
+
     /// Returns true if an encoded message is a `Submit`. Looks only at the first byte, so it can be
     /// called before decoding.
     #[must_use]
