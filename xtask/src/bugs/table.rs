@@ -61,6 +61,7 @@ pub const ROWS: &[Row] = &[
     campaign("VotesAgainAfterRestart", 60),
     slow_campaign("NewViewAfterRestart", 400),
     scenario("LockLoweredByTransfer", "a_lock_lowered_by_state_transfer_is_caught"),
+    scenario("UnprovenLockKept", "keeping_a_lock_whose_certificate_is_lost_is_caught"),
     scenario("ViewChangeSentOnce", "a_view_change_sent_once_is_caught"),
     scenario("SlowsDownUnasked", "slowing_down_beside_older_programs_is_caught"),
     scenario("PeersStayQuiet", "staying_quiet_while_a_peer_has_a_request_is_caught"),

@@ -78,6 +78,7 @@ impl Replica {
             && certificate.id == self.chain.committed_id
             && certificate.rank() > self.lock.rank
             && certificate.view < self.current.view
+            && !injected_bugs::is_on(Bug::UnprovenLockKept)
         {
             self.raise_lock(certificate);
             self.send_delayed_view_change();

@@ -37,6 +37,7 @@ bugs! {
     VotesAgainAfterRestart: "D7", "A restarted replica resumes voting instead of abstaining";
     NewViewAfterRestart: "V21", "A NEWVIEW is accepted after a restart in the same view";
     LockLoweredByTransfer: "C7", "A state transfer lowers the lock to the fetched checkpoint";
+    UnprovenLockKept: "D23", "A lock without its certificate is not replaced by the last committed block";
     ViewChangeSentOnce: "T6", "VIEWCHANGE is never retransmitted";
     VotesSentOnce: "T6", "Votes and proposals are never retransmitted";
     ParentUnchecked: "N6", "A header need not extend the previously prepared block";
