@@ -35,17 +35,21 @@ pub const BEGIN: &str = "<!-- peers: what stands from here is written by `cargo 
 /// The marker after the table of systems.
 pub const END: &str = "<!-- peers: end -->";
 
-const RATIOS_INTRODUCTION: &str = "These ratios are for four replicas in Byzantine mode. Outvote's clients \
-    batch automatically in the first row, and sign each operation in the others.";
+const RATIOS_INTRODUCTION: &str = "These ratios are for four replicas in Byzantine mode. In the table's \
+                                   first row, Outvote's clients automatically combine several operations \
+                                   under one signature. In the other rows, they sign each operation \
+                                   separately.";
 
-const LATENCY_INTRODUCTION: &str = "Writes start at a constant rate on one shared machine. Latency counts from \
-    the scheduled start, so a stall is charged to every write that it delays. A round in which any write \
-    fails counts as overloaded. The chart's axes are logarithmic, and its vertical lines span the rounds.";
+const LATENCY_INTRODUCTION: &str = "Clients send writes at a fixed rate, the *offered load*, on one shared \
+    machine. We measure each write's latency from the time at which it was due to be sent. If any write \
+    fails, the round counts as overloaded. Both axes of the chart are logarithmic. Each vertical line runs \
+    from the lowest to the highest p99 among the rounds.";
 
 const SETTINGS_INTRODUCTION: &str = "Each round measures the systems in a new random order. Outvote runs \
-    with its defaults, and the other systems with their best setting for each load. To find that setting, the \
-    first round tries all of them, and the second repeats those within 10 % of the best. All systems write \
-    to the same number of keys. The list describes each system's clients at saturation, and its settings.";
+    with its defaults. For the other systems we try several configurations, and report the best result in \
+    each test. The first round measures every configuration, and the second repeats those whose result was \
+    within 10 % of the best. All systems write to the same number of keys. The following list describes the \
+    clients that reached each system's peak throughput, and the configurations that we tried.";
 
 const GAPS_INTRODUCTION: &str =
     "These measurements failed or are incomplete. Only the first failure of each system is listed:";
@@ -81,13 +85,9 @@ pub fn section(report: &PeersReport, table: Table) -> String {
         }
         _ => [figures].into_iter().chain(images).collect(),
     };
-    match table {
-        Table::Systems => blocks.extend([
-            paragraph(&method(report, table)),
-            paragraph(SETTINGS_INTRODUCTION),
-            settings(report, &loads),
-        ]),
-        _ => blocks.push(paragraph(&(method(report, table) + &best_settings(report, &loads)))),
+    blocks.push(paragraph(&(method(report, table) + &best_settings(report, &loads))));
+    if table == Table::Systems {
+        blocks.extend([paragraph(SETTINGS_INTRODUCTION), settings(report, &loads)]);
     }
     blocks.push(gaps(report, &loads));
     blocks.retain(|block| !block.is_empty());
@@ -150,19 +150,17 @@ fn best_settings(report: &PeersReport, loads: &[Load]) -> String {
     if systems.is_empty() {
         String::new()
     } else {
-        format!(" Versions and best settings: {}.", systems.join(", "))
+        format!(" Versions, with the configurations that won at least one test: {}.", systems.join(", "))
     }
 }
 
-/// Lists each system's version and clients, and how often each of its settings was the best.
+/// Lists each system's clients and settings.
 fn settings(report: &PeersReport, loads: &[Load]) -> String {
     let mut text = String::new();
-    for (system, row, winners) in measured_systems(report, loads) {
-        text += &item("", &format!("`{}`, {} {}: {}.", row.name, row.system, row.version, row.client));
+    for (system, row, _) in measured_systems(report, loads) {
+        text += &item("", &format!("`{}`: {}.", row.name, row.client));
         for setting in system.settings().iter().filter(|_| system.settings().len() > 1) {
-            let wins = winners.iter().filter(|winner| **winner == setting.name).count();
-            let score = format!("best for {wins} of {} loads", winners.len());
-            text += &item("  ", &format!("`{}`, {score}: {}.", setting.name, setting.description));
+            text += &item("  ", &format!("`{}`: {}.", setting.name, setting.description));
         }
     }
     text

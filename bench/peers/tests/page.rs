@@ -160,8 +160,7 @@ fn a_section_names_its_rounds_and_the_settings_that_won() {
 fn only_the_table_of_systems_describes_the_settings() {
     for table in TABLES {
         let text = words_of(&report(), table);
-        let is_described =
-            text.contains("`one-thread`, best for 0 of 3 loads: like `tuned`, with `GOMAXPROCS=1`");
+        let is_described = text.contains("`one-thread`: like `tuned`, with `GOMAXPROCS=1`");
         assert_eq!([is_described, text.contains("GOMAXPROCS")], [table == Table::Systems; 2], "{text}");
     }
 }

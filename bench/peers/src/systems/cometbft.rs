@@ -47,8 +47,8 @@ const DEFAULT: Setting =
 
 const RELAYING: Setting = Setting {
     name: "relaying",
-    description: "`GOGC=400`, 64 KiB packets, no stored ABCI responses, and an application lock for each \
-                  ABCI connection",
+    description: "replicas forward pending writes to each other, and do not store the application's \
+                  responses. They use `GOGC=400`, 64 KiB packets and `persistent_kvstore_connsync`",
     environment: &[FAST_NETWORK, LESS_COLLECTION],
     arguments: &["--proxy_app", "persistent_kvstore_connsync"],
     load: LoadProfile { clients: 8192, arguments: &["--batch", "100"], ..DEFAULT.load },
@@ -59,7 +59,7 @@ const TUNED: &[Setting] = &[
     RELAYING,
     Setting {
         name: "direct",
-        description: "like `relaying`, but validators do not relay transactions (`mempool.broadcast`)",
+        description: "like `relaying`, but replicas do not forward writes (`mempool.broadcast`)",
         environment: &[FAST_NETWORK, LESS_COLLECTION, NO_RELAY],
         ..RELAYING
     },
@@ -71,7 +71,8 @@ const TUNED: &[Setting] = &[
     },
     Setting {
         name: "short-pauses",
-        description: "for a single client only, like `relaying` with `GOMAXPROCS=1` and gossip pauses of 1 ms",
+        description: "like `relaying`, with `GOMAXPROCS=1`, but replicas wait only 1 ms before they send \
+                      pending messages. We tried this only with a single client",
         environment: &[FAST_NETWORK, LESS_COLLECTION, SHORT_PAUSES, ONE_THREAD],
         is_for_one_client: true,
         ..RELAYING
@@ -96,8 +97,8 @@ pub(super) fn rows() -> Vec<System> {
     let default = about(
         COMETBFT,
         "default timeouts",
-        "clients send JSON-RPC requests of ten writes to all validators. They keep 4,096 writes in flight, \
-         because the mempool holds only 5,000",
+        "clients send JSON-RPC requests of ten writes to each replica in turn. Only 4,096 writes are in \
+         flight, because CometBFT's queue of pending writes holds at most 5,000",
     );
     let tuned = about(
         COMETBFT_TUNED,

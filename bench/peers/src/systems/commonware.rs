@@ -16,7 +16,7 @@ const SETTINGS: &[Setting] = &[
     Setting { description: "the leader proposes once the previous block has its votes", ..DEFAULT },
     Setting {
         name: "pipelined",
-        description: "the leader proposes one block ahead",
+        description: "the leader proposes a block while replicas still vote on the previous one",
         arguments: &["--ahead", "1"],
         ..DEFAULT
     },

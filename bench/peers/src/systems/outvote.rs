@@ -115,7 +115,10 @@ fn row(
         client: match signed {
             SigningMode::Each => "256 clients each keep 4 requests in flight",
             SigningMode::Envelope50 => "256 clients each keep one request of 50 writes in flight",
-            SigningMode::Automatic => "16,384 tasks call `execute` on 8 shared clients",
+            SigningMode::Automatic => {
+                "16,384 tasks share 8 client objects, whose `execute` method batches \
+    their writes automatically"
+            }
         },
     };
     System { about, kind: Kind::Ours(OutvoteSystem { trust, members, signed }) }

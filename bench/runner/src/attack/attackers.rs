@@ -36,7 +36,7 @@ impl CpuShare {
     /// Describes the limit for the report.
     pub(crate) fn to_text(&self) -> String {
         match self.group {
-            Some(group) => format!("each attacker is held to {:.2} cores ({group})", self.cores),
+            Some(group) => format!("each attacker was limited to {:.2} cores ({group})", self.cores),
             None => {
                 "attackers run at the lowest priority (nice 19): no control group can be made here".into()
             }

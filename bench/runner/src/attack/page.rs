@@ -24,7 +24,7 @@ const SHOWN: [&str; 9] = [
     "overload",
     "everything",
 ];
-const HEAD: [&str; 7] = ["row", "attack", "kept", "p99", "recovery", "memory", "defence by"];
+const HEAD: [&str; 7] = ["ID", "attack", "kept", "p99", "recovery", "memory", "defence"];
 
 fn percent(share: f64) -> String {
     format!("{:.1} %", share * 100.0)
@@ -54,8 +54,9 @@ fn shown(report: &AttackReport) -> impl Iterator<Item = &RowReport> {
 /// Formats the text between the markers.
 fn section(report: &AttackReport) -> String {
     let about = format!(
-        "Measured with {} replicas on {} cores, which also ran the clients. The maximum throughput was {:.0} \
-         operations a second, and {}. The load average was {:.1} before the run and {:.1} after it.{}",
+        "Measured with {} replicas on {} cores, which also ran the clients. Without an attack, the maximum \
+         throughput was {:.0} operations a second, and {}. The load average was {:.1} before the run and \
+         {:.1} after it.{}",
         report.n,
         report.cores,
         report.saturation_ops_per_s,
