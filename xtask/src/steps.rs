@@ -9,6 +9,7 @@ mod injected_bugs;
 mod layers;
 mod licences;
 pub mod purity;
+mod python;
 mod rules;
 pub mod tests;
 pub mod tidy;
@@ -76,6 +77,7 @@ pub(crate) const ALL: &[Step] = &[
     source_step("rules", "each rule is cited by the code, and each rule and scenario by a test", rules::run),
     source_step("faults", "each fault in testing/faults.md has a test, or a reason why not", faults::run),
     source_step("tidy", "links, machine paths, file lengths, leftover notes and dates", tidy::run),
+    build_step("python", "the Python programs: format, lints and types", python::run, &[]),
     build_step("licences", "licences, bans, sources and advisories of dependencies", licences::run, &[]),
     build_step(
         "crates",

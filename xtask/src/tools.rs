@@ -1,6 +1,6 @@
-//! Builds third-party tools at pinned versions, and caches them.
+//! Installs third-party tools at pinned versions, and caches them.
 
-use crate::process::{cargo, output};
+use crate::process::{cargo, command, output};
 use crate::tree::Tree;
 use std::path::PathBuf;
 
@@ -19,4 +19,17 @@ pub(crate) fn tool(tree: &Tree, name: &str, version: &str) -> Result<PathBuf, St
         output(&mut install, &format!("{name} {version} cannot be installed from crates.io:"))?;
     }
     Ok(tool)
+}
+
+/// Returns the directory of a PyPI package that has the program `bin/NAME`, and installs the package
+/// first if necessary.
+pub(crate) fn python_tool(tree: &Tree, name: &str, package: &str, version: &str) -> Result<PathBuf, String> {
+    let folder = tree.target().join(FOLDER).join(format!("{name}-{version}"));
+    if !folder.join("bin").join(name).is_file() {
+        let package = format!("{package}=={version}");
+        let mut pip = command(tree.root(), "python3", &["-m", "pip", "install", "--quiet", "--no-compile"]);
+        pip.args(["--only-binary", ":all:", &package, "-t"]).arg(&folder);
+        output(&mut pip, &format!("pip cannot install {package}:"))?;
+    }
+    Ok(folder)
 }

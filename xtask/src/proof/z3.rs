@@ -1,7 +1,8 @@
 //! Installs the Z3 solver from its official PyPI package, and runs it.
 
 use super::term::{Term, read};
-use crate::process::{capture, command, output};
+use crate::process::{capture, command};
+use crate::tools::python_tool;
 use crate::tree::Tree;
 use std::path::PathBuf;
 
@@ -15,14 +16,7 @@ pub(crate) struct Z3 {
 impl Z3 {
     /// Installs Z3 in the target directory, unless it is already there.
     pub(crate) fn install(tree: &Tree) -> Result<Self, String> {
-        let z3 = Self { folder: tree.target().join("tools").join(format!("z3-{VERSION}")) };
-        if !z3.program().is_file() {
-            let package = format!("z3-solver=={VERSION}");
-            let mut pip = command(tree.root(), "python3", &["-m", "pip", "install", "--quiet", "--no-deps"]);
-            pip.args(["--only-binary", ":all:", &package, "-t"]).arg(&z3.folder);
-            output(&mut pip, &format!("pip cannot install {package}:"))?;
-        }
-        Ok(z3)
+        python_tool(tree, "z3", "z3-solver", VERSION).map(|folder| Self { folder })
     }
 
     fn program(&self) -> PathBuf {

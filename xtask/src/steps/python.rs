@@ -1,0 +1,29 @@
+//! Checks the format, lints and types of the few Python programs.
+
+use crate::process::{command, output};
+use crate::report::Report;
+use crate::tools::python_tool;
+use crate::tree::Tree;
+
+/// The versions are pinned, because newer ones may report different problems.
+const RUFF: &str = "0.17.8";
+const MYPY: &str = "2.5.0";
+const PROGRAMS: &[&str] = &["docs/verify_receipt.py", "packaging/check"];
+
+pub(crate) fn run(tree: &Tree) -> Report {
+    let checks = [
+        ("ruff", RUFF, &["format", "--check", "--no-cache"][..]),
+        ("ruff", RUFF, &["check", "--no-cache"]),
+        ("mypy", MYPY, &["--strict", "--cache-dir=/dev/null"]),
+    ];
+    let mut report = Report::default();
+    for (name, version, arguments) in checks {
+        let check = |folder: std::path::PathBuf| {
+            let mut tool = command(tree.root(), folder.join("bin").join(name), arguments);
+            let problem = format!("`{name} {}` reported problems", arguments.join(" "));
+            output(tool.args(PROGRAMS).env("PYTHONPATH", folder), &problem)
+        };
+        report.add(Report::of(python_tool(tree, name, name, version).and_then(check)));
+    }
+    report
+}
