@@ -102,6 +102,7 @@ fn check_that_forged_blocks_change_nothing(stage: &Stage) {
 }
 
 // H35, H36, H37, H38, H39
+// Faults: F-O12
 #[test]
 fn two_survivors_continue_with_the_longer_history_and_a_guest_follows_only_after_agreeing() {
     let stage = Stage::new(PROGRAM);
