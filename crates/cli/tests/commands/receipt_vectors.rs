@@ -1,5 +1,5 @@
-//! Checks that the program and the verifier listed in `docs/reference/receipt.md` agree on every
-//! vector in `docs/receipt-vectors.json`.
+//! Checks that the program and `docs/verify_receipt.py` agree on every vector in
+//! `docs/receipt-vectors.json`.
 
 use crate::PROGRAM;
 use crate::receipts::{can_run_python, document, documents_verifier};
@@ -11,18 +11,15 @@ use std::process::Command;
 /// What mail does to a file. The program undoes it first, and the format knows nothing of it.
 const MAILED: [&str; 2] = ["a byte order mark", "a line break among digits"];
 
-/// Runs the documented verifier on each pair of files as if it were restarted, and prints its last
-/// word.
+/// Runs the Python verifier on each pair of files, and prints its conclusion or `refused`.
 const EACH: &str = r#"
 import contextlib, io, sys
-program = compile(open("verify.py").read(), "verify.py", "exec")
+sys.path.insert(0, ".")
+import verify
 for at in range(int(sys.argv[1])):
-    sys.argv[1:] = [f"{at}.json", f"{at}.toml"]
     said = io.StringIO()
-    try:
-        with contextlib.redirect_stdout(said): exec(program, {"__name__": "__main__"})
-        print(said.getvalue().split()[-1])
-    except Exception: print("refused")
+    with contextlib.redirect_stdout(said): code = verify.main([f"{at}.json", f"{at}.toml"])
+    print(said.getvalue().split()[-1] if code == 0 else "refused")
 "#;
 
 /// The text that a vector describes.

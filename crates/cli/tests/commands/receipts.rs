@@ -1,5 +1,5 @@
-//! Runs the verifier listed in `docs/reference/receipt.md` alongside the program's own, and checks
-//! that both reject the same receipts.
+//! Runs `docs/verify_receipt.py` alongside the program's own verifier, and checks that both reject
+//! the same receipts.
 
 use crate::PROGRAM;
 use outvote_testkit::{Ended, Stage, cannot_be_done_here, ended};
@@ -14,11 +14,9 @@ pub(crate) fn document(name: &str) -> String {
     fs::read_to_string(format!("{DOCS}{name}")).unwrap()
 }
 
-/// The program in `docs/reference/receipt.md`.
+/// The source of the Python verifier.
 pub(crate) fn documents_verifier() -> String {
-    let text = document("reference/receipt.md");
-    let (_, program) = text.split_once("```python\n").unwrap();
-    program.split_once("```").unwrap().0.into()
+    document("verify_receipt.py")
 }
 
 /// Whether this machine can run it.
@@ -37,7 +35,7 @@ struct Verifiers {
 }
 
 impl Verifiers {
-    /// `None` where there is no Python that can run the document's program.
+    /// `None` where there is no Python that can run the verifier.
     fn new(test: &str) -> Option<Self> {
         if !can_run_python(test) {
             return None;
@@ -67,7 +65,7 @@ impl Verifiers {
         self.write(receipt);
         let (python, program) = (self.python(), self.program());
         assert!(python.code == 1 && python.out.is_empty(), "{what}, in Python: {python:?}");
-        assert!(python.err.contains("Error"), "{what}, in Python: {python:?}");
+        assert!(python.err.starts_with("invalid: "), "{what}, in Python: {python:?}");
         assert!(program.code == 1 && program.out.is_empty(), "{what}, in the program: {program:?}");
     }
 }
