@@ -21,15 +21,14 @@ pub(crate) fn tool(tree: &Tree, name: &str, version: &str) -> Result<PathBuf, St
     Ok(tool)
 }
 
-/// Returns the directory of a PyPI package that has the program `bin/NAME`, and installs the package
-/// first if necessary.
-pub(crate) fn python_tool(tree: &Tree, name: &str, package: &str, version: &str) -> Result<PathBuf, String> {
-    let folder = tree.target().join(FOLDER).join(format!("{name}-{version}"));
+/// Returns the directory of a program from PyPI, which is `bin/NAME` there, and installs it first if
+/// necessary. Each package has the form `PACKAGE==VERSION`.
+pub(crate) fn python_tool(tree: &Tree, name: &str, packages: &[&str]) -> Result<PathBuf, String> {
+    let folder = tree.target().join(FOLDER).join(packages.join("+").replace("==", "-"));
     if !folder.join("bin").join(name).is_file() {
-        let package = format!("{package}=={version}");
         let mut pip = command(tree.root(), "python3", &["-m", "pip", "install", "--quiet", "--no-compile"]);
-        pip.args(["--only-binary", ":all:", &package, "-t"]).arg(&folder);
-        output(&mut pip, &format!("pip cannot install {package}:"))?;
+        pip.args(["--only-binary", ":all:"]).args(packages).arg("--target").arg(&folder);
+        output(&mut pip, &format!("pip cannot install {}:", packages.join(" and ")))?;
     }
     Ok(folder)
 }

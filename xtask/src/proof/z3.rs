@@ -7,7 +7,7 @@ use crate::tree::Tree;
 use std::path::PathBuf;
 
 /// The pinned version.
-const VERSION: &str = "5.5.0.0";
+const PACKAGE: &str = "z3-solver==5.5.0.0";
 
 pub(crate) struct Z3 {
     folder: PathBuf,
@@ -16,7 +16,7 @@ pub(crate) struct Z3 {
 impl Z3 {
     /// Installs Z3 in the target directory, unless it is already there.
     pub(crate) fn install(tree: &Tree) -> Result<Self, String> {
-        python_tool(tree, "z3", "z3-solver", VERSION).map(|folder| Self { folder })
+        python_tool(tree, "z3", &[PACKAGE]).map(|folder| Self { folder })
     }
 
     fn program(&self) -> PathBuf {

@@ -4,10 +4,11 @@ use crate::process::{command, output};
 use crate::report::Report;
 use crate::tools::python_tool;
 use crate::tree::Tree;
+use std::path::PathBuf;
 
 /// The versions are pinned, because newer ones may report different problems.
-const RUFF: &str = "0.17.8";
-const MYPY: &str = "2.5.0";
+const RUFF: &[&str] = &["ruff==0.17.8"];
+const MYPY: &[&str] = &["mypy==2.5.0", "types-PyYAML==6.0.12.20261229"];
 const PROGRAMS: &[&str] = &["docs/verify_receipt.py", "packaging/check"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
@@ -17,13 +18,13 @@ pub(crate) fn run(tree: &Tree) -> Report {
         ("mypy", MYPY, &["--strict", "--cache-dir=/dev/null"]),
     ];
     let mut report = Report::default();
-    for (name, version, arguments) in checks {
-        let check = |folder: std::path::PathBuf| {
+    for (name, packages, arguments) in checks {
+        let check = |folder: PathBuf| {
             let mut tool = command(tree.root(), folder.join("bin").join(name), arguments);
             let problem = format!("`{name} {}` reported problems", arguments.join(" "));
             output(tool.args(PROGRAMS).env("PYTHONPATH", folder), &problem)
         };
-        report.add(Report::of(python_tool(tree, name, name, version).and_then(check)));
+        report.add(Report::of(python_tool(tree, name, packages).and_then(check)));
     }
     report
 }

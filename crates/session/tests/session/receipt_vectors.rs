@@ -1,5 +1,5 @@
 //! Generates and checks `docs/receipt-vectors.json`, the test vectors for receipt verifiers. The
-//! web app's verifier and the one in `docs/reference/receipt.md` are tested against the same file.
+//! web app's verifier and `docs/verify_receipt.py` are tested against the same file.
 //!
 //! Each vector has the text of a `committee` file and of a `receipt`, and `holds`, which says
 //! whether the receipt is valid. Valid receipts also have a `conclusion` and an `explanation`.
