@@ -31,7 +31,7 @@ const FAILURES_MAX: usize = 6;
 /// The typical number of points in a system's latency curve.
 const POINTS_PER_CURVE: usize = 5;
 /// Describes a failed open loop in the report. The progress messages have the system's own error.
-const OVERLOADED: &str = "the clients stopped with an error, so this round counts as overloaded";
+pub(crate) const OVERLOADED: &str = "the clients stopped with an error, so this round counts as overloaded";
 
 /// The programs and files that a run uses.
 #[derive(Clone, Debug)]
@@ -134,7 +134,7 @@ fn conditions(plan: &Plan, system: &System, programs: &Programs) -> u64 {
     hasher.finish()
 }
 
-const fn is_open(load: &Load) -> bool {
+pub(crate) const fn is_open(load: &Load) -> bool {
     matches!(load.work, Workload::Offered { .. })
 }
 

@@ -1,11 +1,12 @@
 //! Writes a run's results and plots into the performance documentation. Each section describes its
 //! own method, so that the page never describes a method that was not run.
 
+use crate::campaign::{OVERLOADED, is_open};
 use crate::concurrency::ThroughputPair;
 use crate::error::PeerError;
 use crate::plan::Table;
 use crate::plots::{BarChart, bars, ratios};
-use crate::report::{PeersReport, Row};
+use crate::report::{PeersReport, Row, Skipped};
 use crate::results::THROUGHPUT;
 use crate::systems::System;
 use crate::workload::{Load, machine};
@@ -169,9 +170,10 @@ fn settings(report: &PeersReport, loads: &[Load]) -> String {
 /// Lists the errors, and the loads whose figures come from fewer rounds than planned.
 fn gaps(report: &PeersReport, loads: &[Load]) -> String {
     let mut text = String::new();
-    for skipped in
-        report.skipped.iter().filter(|skipped| loads.iter().any(|load| load.system == skipped.name))
-    {
+    let affects = |skipped: &Skipped, load: &Load| {
+        load.system == skipped.name && (is_open(load) || !skipped.reason.ends_with(OVERLOADED))
+    };
+    for skipped in report.skipped.iter().filter(|skipped| loads.iter().any(|load| affects(skipped, load))) {
         text += &item("", &format!("`{}`: {}", skipped.name, cell(&without_folders(&skipped.reason))));
     }
     for load in loads {

@@ -290,6 +290,15 @@ fn a_failed_open_loop_is_reported_as_an_overload() {
 }
 
 #[test]
+fn an_overload_is_listed_only_with_a_table_of_open_loops() {
+    let mut report = report();
+    let reason = "the clients stopped with an error, so this round counts as overloaded";
+    report.skipped.push(Skipped::new(&select(&["etcd-3".to_owned()]).unwrap()[0], reason.to_owned()));
+    let is_listed = |table| words_of(&report, table).contains(reason);
+    assert_eq!([Table::Latency, Table::Ladder].map(is_listed), [true, false]);
+}
+
+#[test]
 fn a_results_file_is_reused_until_the_program_or_the_duration_changes() {
     let folder = tempfile::tempdir().unwrap();
     write_program(folder.path(), 10_000);

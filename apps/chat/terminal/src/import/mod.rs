@@ -54,7 +54,7 @@ An import cannot be undone, so check it with --dry-run first, which also shows w
 of public rooms create a public room. Everything else creates an end-to-end encrypted room, unless you pass --public.
 
 Messages that are already in the room are skipped, so you can run the same command again after an interruption. You post each message, \
-labelled with its original sender. In a demo's public rooms, each sender becomes a user whose key is kept in client/import.
+labelled with its original sender. In a demo's unencrypted rooms, each sender becomes a user whose key is kept in client/import.
 
 Example: outvote chat import _chat.txt --room family --dry-run
          outvote chat import today.log --room garden --date 2026-12-14";
