@@ -21,8 +21,8 @@ pub(crate) fn tool(tree: &Tree, name: &str, version: &str) -> Result<PathBuf, St
     Ok(tool)
 }
 
-/// Returns the directory of a program from PyPI, which is `bin/NAME` there, and installs it first if
-/// necessary. Each package has the form `PACKAGE==VERSION`.
+/// Returns the directory of a program from PyPI, which is `bin/NAME` there, and installs it first
+/// if necessary. Each package has the form `PACKAGE==VERSION`.
 pub(crate) fn python_tool(tree: &Tree, name: &str, packages: &[&str]) -> Result<PathBuf, String> {
     let folder = tree.target().join(FOLDER).join(packages.join("+").replace("==", "-"));
     if !folder.join("bin").join(name).is_file() {
