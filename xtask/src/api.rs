@@ -18,7 +18,7 @@ pub use listing::list;
 
 use crate::priority::use_idle_time;
 use crate::report::Report;
-use crate::steps::docs::document;
+use crate::steps::clippy::document;
 use crate::tree::Tree;
 use std::io::{self, Write};
 use std::path::Path;

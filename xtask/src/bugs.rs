@@ -15,7 +15,7 @@ use crate::report::Report;
 use crate::tree::Tree;
 use declarations::declared_bugs;
 use detection::{Detection, detect};
-pub(crate) use programs::INJECTED_BUG_FEATURES;
+pub(crate) use programs::{INJECTED_BUG_BUILD, INJECTED_BUG_FEATURES};
 use std::io::{self, Write};
 use table::{Detector, ROWS, Row};
 

@@ -2,7 +2,7 @@
 //! compilers can use the CPU while tests wait.
 
 pub(crate) mod clippy;
-pub(crate) mod docs;
+mod examples;
 mod faults;
 mod format;
 mod injected_bugs;
@@ -48,7 +48,7 @@ pub(crate) const TESTS: &[&str] = &["units", "examples", "tests", "browser", "me
 
 /// The long steps that only compute, and have no timeout that a busy machine could miss. They call
 /// `use_idle_time`, and run while the real-time tests wait.
-const BACKGROUND: &[&str] = &["proof", "clippy", "docs", "api", "mistakes"];
+const BACKGROUND: &[&str] = &["proof", "clippy", "api", "mistakes"];
 
 impl Step {
     /// Returns the steps that must finish first. The browser tests run in real time. Next to a
@@ -101,16 +101,15 @@ pub(crate) const ALL: &[Step] = &[
         tests::run,
         &["build"],
     ),
-    build_step("examples", "the examples in the tools' documentation pass", docs::examples, &["build"]),
+    build_step("examples", "the examples in the tools' documentation pass", examples::run, &["build"]),
     // The next steps hold Cargo's lock for minutes, so they start after the last urgent build.
     build_step(
         "clippy",
-        "clippy has no warnings, with and without the demo feature",
+        "clippy and rustdoc have no warnings, with and without the demo feature",
         clippy::run,
         &["examples"],
     ),
-    build_step("docs", "rustdoc has no warnings", docs::run, &["clippy"]),
-    build_step("api", "the released API is unchanged, and new public types can grow", api::run, &["docs"]),
+    build_step("api", "the released API is unchanged, and new public types can grow", api::run, &["clippy"]),
     build_step(
         "mistakes",
         "the tests detect the injected bugs that take seconds to find",

@@ -9,11 +9,16 @@ use std::collections::BTreeSet;
 /// `types`.
 pub(crate) const INJECTED_BUG_FEATURES: &str = "outvote-sim/injected-bugs,outvote-storage/injected-bugs";
 
+/// The arguments that build the injected bugs. Their tests are short, so a lower optimisation level
+/// saves more time than it costs.
+pub(crate) const INJECTED_BUG_BUILD: [&str; 3] =
+    ["--features", INJECTED_BUG_FEATURES, "--config=profile.release.opt-level='s'"];
+
 /// Builds the programs that the table names.
 pub(super) fn build(tree: &Tree) -> Result<Vec<Program>, String> {
     let wanted: BTreeSet<&str> = ROWS.iter().map(|row| program_of(row.detector).1).collect();
     let selection = wanted.iter().flat_map(|name| ["--test", name]);
-    programs::build(tree, &selection.chain(["--features", INJECTED_BUG_FEATURES]).collect::<Vec<_>>())
+    programs::build(tree, &selection.chain(INJECTED_BUG_BUILD).collect::<Vec<_>>())
 }
 
 /// Returns the program that contains the detector's test.

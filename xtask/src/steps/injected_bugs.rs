@@ -3,7 +3,7 @@
 //! work, so this step also checks the limits on the cost of an operation.
 
 use super::tests::run_programs;
-use crate::bugs::{self, INJECTED_BUG_FEATURES, Selection};
+use crate::bugs::{self, INJECTED_BUG_BUILD, Selection};
 use crate::instructions;
 use crate::priority::use_idle_time;
 use crate::programs;
@@ -15,12 +15,12 @@ const SELF_INJECTING_TESTS: &[&str] = &["--test", "shrink", "--test", "injected_
 
 pub(crate) fn run(tree: &Tree) -> Report {
     use_idle_time();
-    let selection = [SELF_INJECTING_TESTS, &["--features", INJECTED_BUG_FEATURES]].concat();
+    let selection = [SELF_INJECTING_TESTS, &INJECTED_BUG_BUILD].concat();
     let mut report = match programs::build(tree, &selection) {
         Ok(programs) => run_programs(tree, "injected_bugs", programs, 1),
         Err(reason) => return Report::one_failed(reason),
     };
-    match instructions::build_loads(tree) {
+    match instructions::build_loads(tree, &INJECTED_BUG_BUILD) {
         Ok(program) => report.add(run_programs(tree, "operation_costs", vec![program], 1)),
         Err(reason) => report.failures.push(reason),
     }
