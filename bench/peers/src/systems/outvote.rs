@@ -116,8 +116,8 @@ fn row(
             SigningMode::Each => "256 clients each keep 4 requests in flight",
             SigningMode::Envelope50 => "256 clients each keep one request of 50 writes in flight",
             SigningMode::Automatic => {
-                "16,384 tasks share 8 client objects, whose `execute` method batches \
-    their writes automatically"
+                "16,384 tasks share 8 client objects, whose `execute` method batches their writes \
+                 automatically"
             }
         },
     };
