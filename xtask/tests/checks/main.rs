@@ -12,6 +12,7 @@ mod imports;
 mod install_commands;
 mod layers;
 mod libtest;
+mod lint;
 mod package;
 mod programs;
 mod purity;
