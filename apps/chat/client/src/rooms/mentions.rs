@@ -1,5 +1,6 @@
 //! Finds the users that a text mentions with `@`.
 
+use crate::e2ee::Device;
 use crate::session::ChatSession;
 use outvote_chat_core::view::{after_mention_marks, name_at, split_tag};
 use outvote_chat_core::{Invitation, MAX_NOTIFIED, PersonInRoom, composed, is_name};
@@ -10,24 +11,37 @@ const NAME_WORDS: usize = 3;
 /// The number of words in the tag that may follow a name: a dot, and digits of the key.
 const TAG_WORDS: usize = 2;
 
-/// Returns the users that a text mentions. Any user matches by exact name. Room members also match
-/// in a different case, or without a space after the name. The longest match wins.
+/// Returns the users that a text mentions. Room members match even in a different case, or without
+/// a space after the name. In an unencrypted room, any other user matches by exact name. The
+/// longest match wins.
 pub(crate) async fn mentioned_in(session: &ChatSession, room: &str, text: &str) -> Vec<PublicKey> {
     let marked: Vec<&str> = after_mention_marks(text).take(MAX_NOTIFIED).collect();
     if marked.is_empty() {
         return Vec::new();
     }
-    // If the member list is unavailable, exact names still match.
+    // If the member list is unavailable, exact names still match in an unencrypted room.
     let (members, _) = async { session.reader().await?.members(room).await }.await.unwrap_or_default();
+    // A lookup shows the words after the `@` to the replicas.
+    let may_look_up = is_unencrypted(session, room).await;
     let mut found = Vec::new();
     for rest in marked {
-        let named = [member_at(rest, &members), exactly_at(session, rest).await];
+        let exact =
+            if may_look_up { exact_user_at(session, rest).await } else { exact_member_at(rest, &members) };
+        let named = [member_at(rest, &members), exact];
         // On a tie `max_by_key` returns the last element, so the exact match wins.
         found.extend(named.into_iter().flatten().max_by_key(|(length, _)| *length).and_then(|(_, key)| key));
     }
     found.sort_unstable();
     found.dedup();
     found
+}
+
+/// Returns true only if the room's messages are known to reach the replicas as plain text.
+async fn is_unencrypted(session: &ChatSession, room: &str) -> bool {
+    let Some(device) = session.reader().await.ok().and_then(|reader| Device::of(&reader)) else {
+        return false;
+    };
+    !session.is_encrypted(room) && matches!(device.requires_encryption(room).await, Ok(false))
 }
 
 /// The length of a matched name in characters, and its user's key. The key is `None` if the tag
@@ -40,7 +54,18 @@ fn member_at(rest: &str, members: &[PersonInRoom]) -> Option<Named> {
     Some((name.chars().count(), Some(member.key)))
 }
 
-async fn exactly_at(session: &ChatSession, rest: &str) -> Option<Named> {
+/// Finds a member by key, or by exact name with an optional tag, without asking the replicas.
+fn exact_member_at(rest: &str, members: &[PersonInRoom]) -> Option<Named> {
+    names_at(&composed(rest)).find_map(|typed| {
+        let (name, tag) = split_tag(typed).unwrap_or((typed, ""));
+        let key = PublicKey::from_hex(typed);
+        let member =
+            members.iter().find(|member| Some(member.key) == key || composed(&member.name) == name)?;
+        Some((typed.chars().count(), member.key.to_hex().starts_with(tag).then_some(member.key)))
+    })
+}
+
+async fn exact_user_at(session: &ChatSession, rest: &str) -> Option<Named> {
     for name in names_at(rest) {
         match session.find_person(name).await {
             Err(unknown) if unknown.is_rejection() => {}

@@ -15,6 +15,7 @@ mod invitations;
 mod keys;
 mod long_rooms;
 mod lying;
+mod mentions;
 mod new_devices;
 #[path = "../parsers/mod.rs"]
 mod parsers;
