@@ -88,8 +88,8 @@ pub(super) fn may_contain_location(bytes: &[u8], file: &mut (impl Read + Seek)) 
         return video_has_marker(file);
     }
     // TIFF has the same structure as Exif, and camera raw files are based on it, so assume that
-    // they have metadata.
-    let is_tiff = bytes.starts_with(b"II*\0") || bytes.starts_with(b"MM\0*");
+    // they have metadata. The `+` marks BigTIFF.
+    let is_tiff = matches!(bytes.first_chunk(), Some(b"II*\0" | b"MM\0*" | b"II+\0" | b"MM\0+"));
     Ok(is_tiff || imagesize::image_type(bytes).is_ok() && has_marker(bytes, &METADATA_MARKERS))
 }
 

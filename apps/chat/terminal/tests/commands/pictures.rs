@@ -70,8 +70,11 @@ fn a_photo_loses_its_location_and_keeps_its_orientation() {
         terminal.until_shown("--original");
         assert_eq!(terminal.ended(), Some(2));
     }
-    let script = demo.done(&["chat", "send", "lobby", "--file", "IMG_1.HEIC"]);
-    assert!(script.err.contains("may contain the location"), "{script:?}");
+    fs::write(demo.stage.path("big.tif"), b"II+\0\x08\0\0\0\x10\0\0\0\0\0\0\0").unwrap();
+    for name in ["IMG_1.HEIC", "big.tif"] {
+        let script = demo.done(&["chat", "send", "lobby", "--file", name]);
+        assert!(script.err.contains("may contain the location"), "{script:?}");
+    }
 
     // A video's frames can contain a metadata tag by chance. A long video is not read into memory.
     let long = [&10_008_u32.to_be_bytes()[..], b"mdat", &b"loci\0".repeat(2000)].concat();
