@@ -297,6 +297,9 @@ impl ConfigFile {
         let Self { mut network, batch, timeouts, limits, log, https, .. } = self;
         // The guard accepts these hosts, and invitation links lead to the first one.
         if let Some(url) = https.map(|https| https.host.url()) {
+            // An entry with a path on this host is where a proxy serves the web app.
+            let with_path = network.http_hosts.iter().find(|host| host.starts_with(&format!("{url}/")));
+            let url = with_path.cloned().unwrap_or(url);
             network.http_hosts.retain(|host| *host != url);
             network.http_hosts.insert(0, url);
         }

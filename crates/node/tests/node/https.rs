@@ -42,6 +42,20 @@ fn a_host_is_normalised_or_refused() {
 }
 
 #[test]
+fn the_public_url_keeps_a_configured_path_only_on_the_https_host() {
+    for (entry, url) in [
+        ("https://example.org/chat", "https://example.org/chat"),
+        ("https://example.org.test/chat", "https://example.org"),
+        ("https://example.org:8443/chat", "https://example.org"),
+    ] {
+        let hosts = format!("http_hosts = [\"old.example.org\", \"{entry}\"]");
+        let config = file(&format!("[network]\n{hosts}\n[https]\nhost = \"example.org\"\n"));
+        let loaded = NodeConfig::load_with(config.path(), std::iter::empty()).unwrap();
+        assert_eq!(public_url(&loaded.network, "ada.example.org:4100").unwrap(), url);
+    }
+}
+
+#[test]
 fn the_https_host_becomes_the_public_url_also_from_the_environment() {
     let config =
         file("[network]\nhttp_hosts = [\"old.example.org\"]\n[https]\nhost = \"chat.example.org\"\n");
