@@ -1,7 +1,7 @@
 //! Decides whether a follower leaves a proposal's client signatures to the block's verifiers, and
 //! how long it waits for them (C21).
 //!
-//! Waiting adds a network trip, so it pays only if a verifier's PREPARE arrives about when this
+//! Waiting adds a network trip, so it pays only if a verifier's PREPARE arrives soon after this
 //! replica would have finished verifying. The replica times the verifiers of large proposals
 //! even if it does not trust them. It therefore finds out at no cost whether a verifier is distant,
 //! overloaded or offline, and when it has recovered.
@@ -26,6 +26,9 @@ const SCORE_MAX: usize = SCORE_TRUSTED + 4 * PENALTY - 1;
 const TIMED_PER_REPLICA: usize = 16;
 /// The longest wait is the initial view timeout divided by this number.
 const WAITS_PER_VIEW_TIMEOUT: u64 = 10;
+/// A verifier may take this many times as long as this replica expects to need. On a saturated
+/// machine, the time varies so much that a smaller factor makes honest verifiers seem late.
+const WAIT_FACTOR: u64 = 3;
 
 /// A verifier's PREPARE that has not arrived yet.
 struct AwaitedVote {
@@ -88,13 +91,14 @@ impl Delegation {
             return None;
         }
         let (rank, id) = (header.rank(), propose.prepare.body.id);
-        let wait_us = self.wait_us(signatures);
+        let verifying_us = self.signature_ns.saturating_mul(signatures as u64) / 1_000;
+        let wait_us = verifying_us.saturating_mul(WAIT_FACTOR).saturating_add(self.slack_us);
+        // A wait that ends too soon costs little, because the endorsement can still overtake this
+        // replica's own verification.
         let due = now.plus(wait_us.min(self.wait_max_us));
-        // An overloaded replica does not wait at all, because a shortened wait would probably be
-        // missed. Nor does it wait for a vote that it cannot time, which could be late for free.
+        // The replica does not wait for a vote that it cannot time, which could be late for free.
         let room = TIMED_PER_REPLICA * self.scores.len() - self.awaited.len();
-        let verifiers =
-            rules.other_verifiers(header).filter(|all| wait_us <= self.wait_max_us && all.len() <= room);
+        let verifiers = rules.other_verifiers(header).filter(|all| all.len() <= room);
         for verifier in verifiers.iter().flatten().copied() {
             self.awaited.push(AwaitedVote { verifier, rank, id, due });
         }
@@ -103,12 +107,6 @@ impl Delegation {
             rules.may_await_endorsement() && verifiers.is_some_and(|all| all.iter().all(is_trusted));
         // A replica that gets the proposal after its endorsement has nothing to wait for.
         (may_wait || rules.is_endorsed(rank, id)).then_some(due)
-    }
-
-    /// C21: returns one and a half times the expected verification time, plus the slack.
-    fn wait_us(&self, signatures: usize) -> u64 {
-        let verifying_us = self.signature_ns.saturating_mul(signatures as u64) / 1_000;
-        verifying_us.saturating_add(verifying_us / 2).saturating_add(self.slack_us)
     }
 
     /// Returns true if the message is a verifier's timely PREPARE. Such a vote is verified even

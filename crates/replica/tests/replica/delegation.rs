@@ -170,7 +170,7 @@ impl Follower {
 }
 
 /// C21: the wait for a block of `SIGNATURES_MIN` requests.
-const WAIT_US: u64 = VERIFYING_US * 3 / 2 + 1_000;
+const WAIT_US: u64 = VERIFYING_US * 3 + 1_000;
 
 #[test]
 fn an_endorsed_block_is_prepared_without_verifying_it() {
@@ -243,16 +243,17 @@ fn a_block_is_verified_once_its_endorsement_is_overdue() {
     assert!(follower.prepares() == 1 && !follower.has_fetched());
 }
 
-// C21: 261 signatures make the wait just shorter than its limit of 50 ms.
+// C21
 #[test]
-fn a_block_that_would_need_too_long_a_wait_is_verified_at_once() {
-    for (signatures, jobs) in [(261, 0), (262, 1)] {
+fn the_wait_grows_with_the_block_up_to_50_ms() {
+    for (signatures, wait_us) in [(130, 49_750), (131, 50_000), (401, 50_000)] {
         let mut follower = Follower::warmed_up(4);
         let requests = (1..=signatures).map(|nonce| follower.family.request(1, nonce, b"many"));
         follower.hear_proposal(requests.collect());
-        assert_eq!(follower.jobs.len(), jobs, "{signatures} signatures");
-        follower.pass(50_000);
-        assert_eq!(follower.jobs.len(), 1);
+        follower.pass(wait_us - 1);
+        assert!(follower.is_waiting(), "{signatures} signatures");
+        follower.pass(1);
+        assert_eq!(follower.jobs.len(), 1, "{signatures} signatures");
     }
 }
 
