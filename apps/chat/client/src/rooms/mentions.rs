@@ -19,10 +19,15 @@ pub(crate) async fn mentioned_in(session: &ChatSession, room: &str, text: &str) 
     if marked.is_empty() {
         return Vec::new();
     }
+    let Ok(reader) = session.reader().await else { return Vec::new() };
+    let Some(device) = Device::of(&reader) else { return Vec::new() };
+    // An unresolved name may be the title of an encrypted room.
+    let room = if session.is_unresolved(room) { device.find_room(room).await } else { Ok(Some(room.into())) };
+    let Ok(Some(room)) = room else { return Vec::new() };
     // If the member list is unavailable, exact names still match in an unencrypted room.
-    let (members, _) = async { session.reader().await?.members(room).await }.await.unwrap_or_default();
-    // A lookup shows the words after the `@` to the replicas.
-    let may_look_up = is_unencrypted(session, room).await;
+    let (members, _) = reader.members(&room).await.unwrap_or_default();
+    // A lookup shows the words after the `@` to the replicas, so an error here forbids it too.
+    let may_look_up = matches!(device.requires_encryption(&room).await, Ok(false));
     let mut found = Vec::new();
     for rest in marked {
         let exact =
@@ -34,14 +39,6 @@ pub(crate) async fn mentioned_in(session: &ChatSession, room: &str, text: &str) 
     found.sort_unstable();
     found.dedup();
     found
-}
-
-/// Returns true only if the room's messages are known to reach the replicas as plain text.
-async fn is_unencrypted(session: &ChatSession, room: &str) -> bool {
-    let Some(device) = session.reader().await.ok().and_then(|reader| Device::of(&reader)) else {
-        return false;
-    };
-    !session.is_encrypted(room) && matches!(device.requires_encryption(room).await, Ok(false))
 }
 
 /// The length of a matched name in characters, and its user's key. The key is `None` if the tag
