@@ -36,6 +36,12 @@ impl Replica {
         self.relays.len() == 0
     }
 
+    /// Returns true if `peer` leads this replica's current view.
+    #[must_use]
+    pub fn is_led_by(&self, peer: ReplicaId) -> bool {
+        self.quorum.leader(self.current.view) == peer
+    }
+
     /// Returns true if a PREPARE from `voter` for block `id` has been counted.
     #[must_use]
     pub fn has_prepare_from(&self, voter: ReplicaId, rank: Rank, id: Digest) -> bool {

@@ -14,6 +14,7 @@ use crate::filter::Filter;
 use crate::frame::Frame;
 use crate::sizes::Sizes;
 use outvote_crypto::{CheckedMessage, Checker, PendingMessage, Rejected, Scheme};
+use outvote_protocol::Replica as Rules;
 use outvote_types::limits::MAX_MESSAGE_BYTES;
 use outvote_types::{Instant, Message, Propose, ReplicaId, Request, Verified};
 use queue::{Peer, Waiting};
@@ -113,7 +114,7 @@ impl Intake {
     }
 
     /// Stores a job's results, and returns the peer whose queue can now advance.
-    pub(crate) fn checked(&mut self, job: JobId, verdicts: Vec<bool>) -> Option<ReplicaId> {
+    pub(crate) fn checked(&mut self, job: JobId, verdicts: Vec<bool>, rules: &Rules) -> Option<ReplicaId> {
         let (from, started) = self.jobs.remove(&job)?;
         let peer = self.peers.get_mut(from.index())?;
         peer.jobs -= 1;
@@ -126,7 +127,10 @@ impl Intake {
                     pending.count(),
                     "a verification job returned the wrong number of results"
                 );
-                self.delegation.measure(pending, &verdicts, self.now.since(started));
+                // C21: another peer could queue its jobs behind each other to extend the wait.
+                if rules.is_led_by(from) {
+                    self.delegation.measure(pending, &verdicts, self.now.since(started));
+                }
                 *slot = Some(verdicts);
                 break;
             }

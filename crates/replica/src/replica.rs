@@ -139,7 +139,7 @@ impl Replica {
             Event::Checked { job, verdicts } if self.intake.deferred.has_job(job) => {
                 self.on_deferred_checked(at, job, &verdicts, &mut actions);
             }
-            Event::Checked { job, verdicts } => match self.intake.checked(job, verdicts) {
+            Event::Checked { job, verdicts } => match self.intake.checked(job, verdicts, &self.rules) {
                 Some(from) => self.drain(at, from, &mut actions),
                 None => ignore(self.me, UNKNOWN_JOB, &mut actions),
             },

@@ -259,6 +259,22 @@ fn the_wait_grows_with_the_block_up_to_50_ms() {
 
 // C21
 #[test]
+fn a_slow_job_for_another_follower_does_not_extend_the_wait() {
+    let mut follower = Follower::warmed_up(4);
+    let forwarded = follower.next_proposal(follower.requests(SIGNATURES_MIN));
+    follower.step(frame(1, &Message::Propose(Box::new(forwarded))));
+    assert_eq!(follower.jobs.len(), 1);
+    follower.now_us += 20 * VERIFYING_US;
+    follower.finish_jobs();
+    follower.commit_block(false);
+    follower.hear_proposal(follower.requests(SIGNATURES_MIN));
+    assert!(follower.jobs.is_empty());
+    follower.pass(WAIT_US);
+    assert_eq!(follower.jobs.len(), 1);
+}
+
+// C21
+#[test]
 fn a_verifier_may_be_late_for_one_block_in_five_but_not_more() {
     for (period, stays_trusted) in [(3, false), (4, false), (5, true), (6, true)] {
         let waits = Follower::warmed_up(4).waits_for_replica_1(48, |index| index % period == period - 1);
