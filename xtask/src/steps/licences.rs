@@ -3,6 +3,7 @@
 //! takes minutes to build, so it is skipped on other hosts.
 
 use crate::dependencies::{Dependency, Rules, any_version, foreign_sources, read_dependencies};
+use crate::priority::use_idle_time;
 use crate::process::{cargo, command, output, run as run_program};
 use crate::report::Report;
 use crate::tools::tool;
@@ -66,6 +67,8 @@ fn advisories(tree: &Tree) -> Report {
             "advisories: needs a host that reaches {ADVISORY_DATABASE}; this one does not"
         ));
     }
+    // Building cargo-deny takes minutes, and real-time tests may be running.
+    use_idle_time();
     let arguments = ["--log-level", "error", "check", "--hide-inclusion-graph", "advisories"];
     let problem = "advisories: update the crate; `cargo update -p NAME`";
     let deny = tool(tree, "cargo-deny", VERSION);

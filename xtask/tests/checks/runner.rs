@@ -105,7 +105,7 @@ fn skipping_steps_runs_exactly_the_others() {
 }
 
 #[test]
-fn no_test_starts_and_nothing_is_printed_until_cargo_test_has_finished() {
+fn the_checks_finish_and_report_only_after_cargo_test_has_finished() {
     let folder = tempfile::tempdir().expect("a folder");
     let (tree, marker) = (Tree::at(folder.path()), folder.path().join("marker"));
     fs::write(&marker, "").expect("the marker");
@@ -113,9 +113,12 @@ fn no_test_starts_and_nothing_is_printed_until_cargo_test_has_finished() {
     std::thread::scope(|scope| {
         let checks = scope.spawn(|| run(&tree, Steps::Only("rules,units"), Some(&marker), &mut out));
         // A run of the same steps without the marker finishes in the meantime.
-        assert!(run_step(&tree, "rules,units").1.contains("dependencies are missing"));
-        assert!(!checks.is_finished());
+        let other_output = run_step(&tree, "rules,units").1;
+        let has_finished_early = checks.is_finished();
+        // Remove the marker before asserting, or a failure would leave the thread waiting.
         fs::remove_file(&marker).expect("the marker");
+        assert!(other_output.contains("dependencies are missing"));
+        assert!(!has_finished_early);
     });
     let text = String::from_utf8(out).expect("text");
     assert!(text.contains("dependencies are missing") && text.contains("rules.md is missing"), "{text}");
