@@ -2,6 +2,7 @@
 
 import { toHex } from 'outvote-client/encoding/bytes';
 import { fileName, MAX_FILE_BYTES, type Ready, formatSize } from '../media/files.ts';
+import { mayContainLocation } from '../media/location.ts';
 import { digest } from 'outvote-client/verify/digest';
 import { hasCameraMetadata } from './formats.ts';
 import type { Drawn } from './redraw.ts';
@@ -24,7 +25,8 @@ export async function prepare(file: File): Promise<Prepared> {
   }
   mustFit(file.size);
   const bytes = new Uint8Array(await file.arrayBuffer());
-  return prepared(file.name, { bytes, media: file.type, width: 0, height: 0 }, hasCameraMetadata(bytes));
+  const mayRevealLocation = hasCameraMetadata(bytes) || (await mayContainLocation(file));
+  return prepared(file.name, { bytes, media: file.type, width: 0, height: 0 }, mayRevealLocation);
 }
 
 /**
