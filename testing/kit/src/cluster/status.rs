@@ -258,7 +258,8 @@ impl Cluster {
         let until = Instant::now() + HEALTHY_TIMEOUT;
         loop {
             let all = self.statuses().await;
-            let answered: Vec<&ReplicaStatus> = all.iter().flatten().collect();
+            // A replica that has just started reports an empty digest.
+            let answered: Vec<_> = all.iter().flatten().filter(|own| !own.digest.0.is_empty()).collect();
             for (one, other) in answered.iter().zip(answered.iter().skip(1)) {
                 if one.digest.1 == other.digest.1 && one.digest.0 != other.digest.0 {
                     return Err(ClusterError::Unhealthy(format!("has two states that differ: {answered:?}")));
