@@ -19,6 +19,8 @@ const ROOM_BYTES: u64 = 256 << 10;
 /// Larger writes do not preallocate. Their metadata cost is relatively small, and the zeros would
 /// double the bytes written.
 const SMALL_WRITE_BYTES: usize = 16 << 10;
+/// Synced data is dropped from the page cache in units of this size.
+const UNCACHE_BYTES: u64 = 2 << 20;
 
 /// An open file. It stays open while it has unsynced writes, because the operating system reports a
 /// failed write-back only to open handles.
@@ -28,6 +30,8 @@ struct Handle {
     /// The physical length, including preallocated zeros.
     length: u64,
     has_unsynced_writes: bool,
+    /// The length of the part that has been dropped from the page cache.
+    uncached: u64,
 }
 
 impl Handle {
@@ -45,6 +49,18 @@ impl Handle {
             self.length += room;
         }
         Ok(())
+    }
+
+    /// Drops synced data from Linux's page cache, except near the end, where the next write lands.
+    /// A log is rarely read, and the kernel reuses its pages faster than it provides new ones.
+    fn uncache(&mut self) {
+        let end = self.length.saturating_sub(ROOM_BYTES) / UNCACHE_BYTES * UNCACHE_BYTES;
+        if end > std::mem::replace(&mut self.uncached, end) {
+            // This is only advice, so a failure changes nothing.
+            #[cfg(target_os = "linux")]
+            let _ =
+                rustix::fs::fadvise(&self.file, 0, std::num::NonZero::new(end), rustix::fs::Advice::DontNeed);
+        }
     }
 
     /// Returns the end of the last sector that is not all zeros.
@@ -141,7 +157,10 @@ impl RealDisk {
             let opened = opened.and_then(|opened| Ok((opened.metadata()?.len(), opened)));
             let (length, opened) = opened.map_err(|error| self.error("open", file, &error))?;
             close_idle(&mut files);
-            files.insert(file.to_owned(), Handle { file: opened, length, has_unsynced_writes: false });
+            files.insert(
+                file.to_owned(),
+                Handle { file: opened, length, has_unsynced_writes: false, uncached: 0 },
+            );
         }
         let handle = files.get_mut(file);
         let handle = handle.ok_or_else(|| self.error("open", file, &io::ErrorKind::NotFound.into()))?;
@@ -227,7 +246,10 @@ impl Disk for RealDisk {
         let opened = self.poison.keep(opened.map_err(|error| self.error("create", file, &error)))?;
         let mut files = self.files.borrow_mut();
         close_idle(&mut files);
-        files.insert(file.to_owned(), Handle { file: opened, length: 0, has_unsynced_writes: true });
+        files.insert(
+            file.to_owned(),
+            Handle { file: opened, length: 0, has_unsynced_writes: true, uncached: 0 },
+        );
         Ok(())
     }
 
@@ -255,6 +277,7 @@ impl Disk for RealDisk {
         let result = self.with_file("sync", file, |handle| {
             handle.file.sync_data()?;
             handle.has_unsynced_writes = false;
+            handle.uncache();
             Ok(())
         });
         self.poison.keep(result)
