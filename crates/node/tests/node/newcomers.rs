@@ -87,6 +87,20 @@ fn newcomers_get_more_turns_while_the_cluster_keeps_up() {
     }
 }
 
+#[test]
+fn late_requests_halve_the_newcomers_turns_and_pause_their_growth() {
+    let start = Instant::now();
+    let mut schedule = with_established_session(start);
+    let lost = demand(&mut schedule, start, PublicKey([3; 32]), 3).unwrap();
+    assert!(schedule.try_admit(start, VIEW_TIMEOUT, lost));
+    for (nonce, lates, expected) in [(3, 1, 32), (6, 2, 32), (9, 10, 32), (12, 11, 64)] {
+        let now = start + LATE * lates;
+        let message = demand(&mut schedule, now, NEW, nonce).unwrap();
+        assert_eq!(admit_all(&mut schedule, now, message), expected, "nonce {nonce}");
+        schedule.note_executed(now, one(NEW, nonce));
+    }
+}
+
 #[tokio::test]
 async fn a_waiting_connection_continues_when_earlier_requests_are_executed() {
     // No turn can end by being late, because the admissions are dated an hour ahead.

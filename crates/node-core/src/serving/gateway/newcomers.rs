@@ -33,6 +33,9 @@ const WINDOW: (usize, usize, usize) = (16, 128, 4_096);
 const LATE_DIVISOR: u32 = 5;
 /// The minimum and maximum time after which they are late.
 const LATE_AFTER: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
+/// After a late request, the window does not grow for this many times that limit. Otherwise it
+/// would regrow within milliseconds, on the requests that reach the leader through other replicas.
+const GROWTH_PAUSE_FACTOR: u32 = 10;
 /// How often the first waiting connection checks whether its turn has come.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
@@ -69,14 +72,16 @@ pub(crate) struct Schedule {
     /// The total turns in `admitted`.
     in_flight: usize,
     /// The limit on `in_flight`, beyond which newcomers get only the turns that `earned` pays for.
-    /// Like TCP's congestion window, it grows while the cluster keeps up, and shrinks otherwise.
+    /// It grows while the cluster keeps up, and each late message halves it.
     window: usize,
+    /// When an admitted message last became late.
+    late_at: Option<Instant>,
 }
 
 impl Default for Schedule {
     fn default() -> Self {
         let (executed, admitted) = (RecentMap::new(REMEMBERED), VecDeque::new());
-        Self { executed, active_at: None, earned: 0, admitted, in_flight: 0, window: WINDOW.1 }
+        Self { executed, active_at: None, earned: 0, admitted, in_flight: 0, window: WINDOW.1, late_at: None }
     }
 }
 
@@ -147,9 +152,10 @@ impl Schedule {
         let is_window_used = self.in_flight * 2 >= self.window;
         while let Some(&(since, Demand { turns, last: (session, nonce) })) = self.admitted.front() {
             if self.last_executed(&session) >= nonce {
-                self.window += if is_window_used { turns } else { 0 };
+                let is_paused = self.late_at.is_some_and(|at| now < at + late_after * GROWTH_PAUSE_FACTOR);
+                self.window += if is_window_used && !is_paused { turns } else { 0 };
             } else if now.saturating_duration_since(since) >= late_after {
-                self.window = self.window.saturating_sub(turns);
+                (self.window, self.late_at) = (self.window / 2, Some(since + late_after));
             } else {
                 break;
             }
