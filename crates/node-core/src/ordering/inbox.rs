@@ -18,8 +18,8 @@ use tokio::sync::oneshot;
 const EVENTS_PER_ROUND: usize = 4096;
 /// The maximum number of client requests per round. Each costs the core several microseconds. An
 /// unbounded round would delay votes, and replicas suspect the leader if a slot stays open too
-/// long.
-const REQUESTS_PER_ROUND: usize = 32;
+/// long. Shorter rounds would split the requests that were verified together between two blocks.
+const REQUESTS_PER_ROUND: usize = 128;
 
 /// An input to the core thread.
 pub enum CoreEvent {

@@ -19,12 +19,12 @@ use outvote_types::{Batch, BatchRef, BoundedVec, Hashed, Header, Instant, Reques
 const RETURN_COMMITS: u64 = 2;
 /// N2: how long the leader waits for such clients, in multiples of the fastest commit time.
 const GATHER_COMMITS: u64 = 2;
-/// N2: the leader stops waiting once this many full batches are pending. Voting is then a small
-/// share of the cost, and waiting could leave the processors idle.
-const GATHER_BATCHES: usize = 2;
-/// N2: `GATHER_BATCHES` for crash-tolerant mode, whose single round of voting finishes before as
-/// many clients have sent again.
-const GATHER_BATCHES_ONE_ROUND: usize = 6;
+/// N2: `GATHER_COMMITS` under a light load whose clients rarely return. Without any wait, the many
+/// tiny blocks would keep the processors so busy that latency rose again.
+const GATHER_COMMITS_LIGHT_LOAD: u64 = 1;
+/// N2: the leader stops waiting once this many times `batch_count_max` requests are pending. Voting
+/// is then a small share of the cost, and waiting could leave the processors idle.
+const GATHER_BATCHES: usize = 6;
 
 impl Replica {
     /// Proposes as many blocks as the rules allow.
@@ -124,16 +124,15 @@ impl Replica {
     fn gathers_until(&self, since: Instant) -> Instant {
         let committed_at = self.timers.committed_at;
         let is_late = since.since(committed_at) > self.timers.commit_time_us.saturating_mul(RETURN_COMMITS);
-        let is_one_round = self.quorum.prepares_alone();
-        let batches = if is_one_round { GATHER_BATCHES_ONE_ROUND } else { GATHER_BATCHES };
-        let many = self.config.tunables.batch_count_max.saturating_mul(batches);
+        let many = self.config.tunables.batch_count_max.saturating_mul(GATHER_BATCHES);
         // P10: never delay requests that peers have relayed.
         let has_nothing_to_await = !self.returning.is_expected() || self.pool.relayed() > 0;
         if has_nothing_to_await || is_late || self.pool.unproposed() >= many {
             return self.now;
         }
         let is_fixed = self.config.tunables.batch_growth <= 1;
-        let rounds_us = if is_fixed { 0 } else { self.batch_size.least_us().saturating_mul(GATHER_COMMITS) };
+        let commits = if self.returning.is_light_load() { GATHER_COMMITS_LIGHT_LOAD } else { GATHER_COMMITS };
+        let rounds_us = if is_fixed { 0 } else { self.batch_size.least_us().saturating_mul(commits) };
         since.max(committed_at).plus(rounds_us.min(self.view_timeout_us() / 16))
     }
 

@@ -64,6 +64,48 @@ fn concurrent_clients_share_blocks() {
     assert_eq!(cluster.all_suspicions(), vec![]);
 }
 
+// N2: a second round of votes would cost more than the short wait.
+#[test]
+fn hundreds_of_concurrent_clients_share_one_block() {
+    let mut cluster = Cluster::running(4);
+    let thinks_us: Vec<u64> = (0..200).map(|client| 100 + client * 4).collect();
+    closed_loop(&mut cluster, &thinks_us, 30);
+    let blocks = blocks(&cluster);
+    assert!(blocks.len() > 10 && blocks[5..].iter().all(|size| *size == 200), "{blocks:?}");
+}
+
+/// Commits a block of requests from `clients`, and returns how long that took in microseconds.
+fn time_to_commit(cluster: &mut Cluster, clients: std::ops::Range<u8>, nonce: u64) -> u64 {
+    let (start, goal) = (cluster.now, cluster.ordered(0).len() + clients.len());
+    clients.for_each(|client| cluster.request(0, request(client, nonce, b"x")));
+    while cluster.ordered(0).len() < goal {
+        assert!(cluster.now < start + 100_000, "the requests were not committed");
+        cluster.run_us(STEP_US);
+    }
+    cluster.now - start
+}
+
+// N2
+#[test]
+fn the_wait_for_clients_that_do_not_return_is_halved_only_under_a_light_load() {
+    for (clients, commit_times) in [(4, 2), (20, 3)] {
+        let mut cluster = Cluster::running(4);
+        let groups = (1..5).map(|group| group * clients..(group + 1) * clients);
+        let took_us: Vec<u64> = groups.map(|group| time_to_commit(&mut cluster, group, 1)).collect();
+        assert_eq!(took_us[3] / (3 * HOP_US), commit_times, "{clients} clients: {took_us:?}");
+    }
+}
+
+// N2: otherwise two groups of clients could keep missing each other's blocks.
+#[test]
+fn a_client_that_returns_one_block_late_restores_the_full_wait() {
+    let mut cluster = Cluster::running(4);
+    for first in [4, 8, 12, 16] {
+        time_to_commit(&mut cluster, first..first + 4, 1);
+    }
+    assert_eq!(time_to_commit(&mut cluster, 12..16, 2) / (3 * HOP_US), 3);
+}
+
 // N2: a client that sends nothing more is waited for once, and only briefly.
 #[test]
 fn a_departed_client_is_waited_for_only_once() {
