@@ -34,7 +34,7 @@ const LATE_DIVISOR: u32 = 5;
 /// The minimum and maximum time after which they are late.
 const LATE_AFTER: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
 /// After a late request, the window does not grow for this many times that limit. Otherwise it
-/// would regrow within milliseconds, on the requests that reach the leader through other replicas.
+/// would regrow at once, and newcomers would take far more than their share during a storm.
 const GROWTH_PAUSE_FACTOR: u32 = 10;
 /// How often the first waiting connection checks whether its turn has come.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
