@@ -137,14 +137,15 @@ fn a_row_fails_for_each_missed_goal_and_names_it() {
     assert_eq!(report.verdict, GoalResult::Failed, "a leader was deposed");
 
     let row = rows::select(&["X20".to_owned()]).unwrap().remove(0);
-    let judged = |hangover_s| {
-        let mut report = RowReport { hangover_s, ..RowReport::of(&row, 1000.0) };
+    let judged = |kept, hangover_s| {
+        let mut report = RowReport { kept, hangover_s, ..RowReport::of(&row, 1000.0) };
         report.judge(&row.goal);
         report.verdict
     };
-    assert_eq!(judged(Some(2.0)), GoalResult::Passed);
+    assert_eq!(judged(0.9, Some(2.0)), GoalResult::Passed);
+    assert_eq!(judged(0.8, Some(2.0)), GoalResult::Failed, "honest clients kept too little throughput");
     assert_eq!(
-        [judged(Some(31.0)), judged(None)],
+        [judged(1.0, Some(31.0)), judged(1.0, None)],
         [GoalResult::Failed; 2],
         "users never stopped noticing it"
     );

@@ -63,7 +63,7 @@ pub(super) const ROWS: &[AttackScenario] = &[
         ids: &["X20"],
         name: "cold-storm",
         attacker: Attacker::ColdStart("retry-storm"),
-        goal: Goal { hangover_s: Some(30.0), ..Goal::keep(0.0) },
+        goal: Goal { hangover_s: Some(30.0), ..Goal::keep(0.9) },
         does: "the leader is killed and restarts with cold caches, while 1,000 clients keep \
                resending 16 requests each without waiting",
         defence: "repeats are limited, lookups have the lowest priority, and established sessions go first \
