@@ -194,7 +194,7 @@ impl Campaign<'_> {
         let (systems, points) =
             match (self.plan.tables.contains(&Table::Latency), self.plan.tables.contains(&Table::Goals)) {
                 (true, _) => (latency::SYSTEMS.as_slice(), POINTS_PER_CURVE),
-                (_, true) => (goals::OPEN_LOOP_SYSTEMS.as_slice(), 1),
+                (_, true) => (goals::OPEN_LOOP_SYSTEMS.as_slice(), goals::OPEN_LOOP_RATES),
                 _ => return 0,
             };
         // No system is ever offered a rate of 0, so all rounds of this load count as remaining.

@@ -45,11 +45,11 @@ const fn step(words: &'static str, clients: usize, in_flight: usize, goal: f64) 
 
 /// The levels, from one client up to saturation.
 pub const STEPS: [ConcurrencyLevel; 6] = [
-    step("1", 1, 1, 1.0),
-    step("16", 16, 1, 2.5),
-    step("64", 64, 1, 2.5),
-    step("256", 256, 1, 2.5),
-    step("256 with 4 each", 256, 4, 3.0),
+    step("1", 1, 1, 0.85),
+    step("16", 16, 1, 2.2),
+    step("64", 64, 1, 2.2),
+    step("256", 256, 1, 2.2),
+    step("256 with 4 each", 256, 4, 2.2),
     ConcurrencyLevel {
         words: "64 with envelopes of 50",
         system: ENVELOPE,

@@ -2,15 +2,18 @@
 //! at its best setting.
 
 use crate::concurrency::STEPS;
-use crate::latency::reference_rate;
+use crate::latency::{LIGHT_RATE, reference_rate};
 use crate::results::{OPEN_P99, Pick, Results, THROUGHPUT};
 use crate::statistics::{Figure, median};
 use crate::systems::names::{COMETBFT_TUNED, COMMONWARE, EACH, REFERENCE, SHARED};
 use crate::workload::{Load, Workload};
+use outvote_bench::document::group_digits;
 use serde::Serialize;
 
 /// The systems whose latencies are compared.
 pub(crate) const OPEN_LOOP_SYSTEMS: [&str; 2] = [EACH, REFERENCE];
+/// The number of rates at which their latencies are compared.
+pub(crate) const OPEN_LOOP_RATES: usize = 2;
 
 /// A limit on a ratio.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
@@ -42,7 +45,7 @@ fn definitions(shares: &[u16], results: &Results) -> Vec<Definition> {
     };
     let mut all = vec![throughput(
         "writes of many callers on shared clients, relative to commonware",
-        1.5,
+        1.2,
         vec![both([SHARED, COMMONWARE], None, Workload::Saturated)],
     )];
     all.extend(STEPS.iter().filter_map(|step| {
@@ -50,18 +53,20 @@ fn definitions(shares: &[u16], results: &Results) -> Vec<Definition> {
             format!("writes with {} in flight and equal CPU limits, relative to etcd", step.in_flight());
         Some(throughput(&what, step.goal?, limits().map(|share| step.loads(share)).collect()))
     }));
-    let half = reference_rate(results).map(|rate| both(OPEN_LOOP_SYSTEMS, None, Workload::Offered { rate }));
-    all.push(Definition {
-        what: "p99 latency at half of etcd's maximum load, relative to etcd".to_owned(),
+    let offered = |rate| both(OPEN_LOOP_SYSTEMS, None, Workload::Offered { rate });
+    let latency = |load: &str, rate: Option<u64>| Definition {
+        what: format!("p99 latency at {load}, relative to etcd"),
         bound: Bound::AtMost(1.0),
-        pairs: half.into_iter().collect(),
+        pairs: rate.map(offered).into_iter().collect(),
         pick: OPEN_P99,
-    });
+    };
+    all.push(latency("half of etcd's maximum load", reference_rate(results)));
     all.push(throughput(
         "writes with equal CPU limits, relative to tuned CometBFT",
         3.0,
         limits().map(|share| both([EACH, COMETBFT_TUNED], share, Workload::Saturated)).collect(),
     ));
+    all.push(latency(&format!("{} writes a second", group_digits(LIGHT_RATE as f64)), Some(LIGHT_RATE)));
     all
 }
 

@@ -12,7 +12,7 @@ use serde::Serialize;
 pub(crate) const SYSTEMS: [&str; 7] =
     [EACH, SHARED, FEDERATED, REFERENCE, OPENRAFT, COMETBFT_TUNED, COMMONWARE];
 /// A light load that every system is offered, in writes per second.
-const LIGHT_RATE: u64 = 1000;
+pub(crate) const LIGHT_RATE: u64 = 1000;
 /// The other loads, as fractions of the system's own maximum.
 const FRACTIONS: [f64; 3] = [0.5, 0.75, 0.9];
 /// Such a load is left out if it differs from an earlier one by less than this factor.

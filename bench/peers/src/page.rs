@@ -142,10 +142,11 @@ fn best_settings(report: &PeersReport, loads: &[Load]) -> String {
         let best = choices.filter(|setting| winners.contains(&setting.name));
         let names: Vec<String> = best.map(|setting| format!("`{}`", setting.name)).collect();
         let names = if names.is_empty() { String::new() } else { format!(" ({})", names.join(", ")) };
-        let entry = format!("{} {}{names}", row.system, row.version);
-        // Outvote is measured with several kinds of client, but has only one version.
-        if !systems.contains(&entry) {
-            systems.push(entry);
+        let version = format!("{} {}", row.system, row.version);
+        // Outvote and CometBFT are measured in several variants, but each has only one version.
+        match systems.iter_mut().find(|entry| entry.starts_with(&version)) {
+            Some(entry) => *entry += &names,
+            None => systems.push(version + &names),
         }
     }
     if systems.is_empty() {

@@ -190,7 +190,7 @@ fn each_goal_is_decided_by_its_own_pair_of_loads() {
     let mut results = Results::default();
     let limited = |system| Load { share: Some(40), ..saturated(system) };
     for (load, rate) in [
-        (saturated(SHARED), 90_000.0),
+        (saturated(SHARED), 72_000.0),
         (saturated(COMMONWARE), 60_000.0),
         (saturated(REFERENCE), 8000.0),
         (limited(EACH), 10_000.0),
@@ -198,29 +198,31 @@ fn each_goal_is_decided_by_its_own_pair_of_loads() {
     ] {
         add_rates(&mut results, load, &[rate]);
     }
-    for (step, ours) in STEPS.iter().zip([80.0, 250.0, 240.0, 260.0, 290.0]) {
+    for (step, ours) in STEPS.iter().zip([80.0, 220.0, 210.0, 260.0, 190.0]) {
         let [outvote, etcd] = step.loads(Some(40));
         add_rates(&mut results, outvote, &[ours]);
         add_rates(&mut results, etcd, &[100.0]);
     }
     add(&mut results, offered(EACH, 4000), [measure(4000.0, 3.0, 9.0)]);
     add(&mut results, offered(REFERENCE, 4000), [measure(4000.0, 2.0, 12.0)]);
+    add(&mut results, offered(EACH, 1000), [measure(1000.0, 3.0, 9.0)]);
+    add(&mut results, offered(REFERENCE, 1000), [measure(1000.0, 2.0, 6.0)]);
     let found = goals(&[40], &results);
     let ratios: Vec<_> = found.iter().map(|goal| goal.measured.unwrap().value).collect();
-    assert_eq!(ratios, [1.5, 0.8, 2.5, 2.4, 2.6, 2.9, 0.75, 2.5]);
+    assert_eq!(ratios, [1.2, 0.8, 2.2, 2.1, 2.6, 1.9, 0.75, 2.5, 1.5]);
     let verdicts: Vec<_> = found.iter().map(|goal| goal.is_met.unwrap()).collect();
-    assert_eq!(verdicts, [true, false, true, false, true, false, true, false]);
+    assert_eq!(verdicts, [true, false, true, false, true, false, true, false, false]);
     // The table of goals measures these loads and no others.
     let loads = Plan::full(select(&[]).unwrap()).loads(&[Table::Goals], &results);
     assert_eq!(loads.len(), results.0.len());
     assert!(loads.iter().all(|load| results.best_setting(*load).is_some()));
-    assert_eq!(goals(&[], &results).iter().filter(|goal| goal.is_met.is_some()).count(), 2);
+    assert_eq!(goals(&[], &results).iter().filter(|goal| goal.is_met.is_some()).count(), 3);
 }
 
 #[test]
 fn with_several_cpu_limits_a_goal_uses_the_median_ratio_and_needs_all_of_them() {
     let mut results = Results::default();
-    for (share, ours) in [(20, 900.0), (30, 200.0), (40, 240.0)] {
+    for (share, ours) in [(20, 900.0), (30, 200.0), (40, 210.0)] {
         let [outvote, etcd] = STEPS[2].loads(Some(share));
         add_rates(&mut results, outvote, &[ours]);
         add_rates(&mut results, etcd, &[100.0]);
@@ -228,7 +230,7 @@ fn with_several_cpu_limits_a_goal_uses_the_median_ratio_and_needs_all_of_them() 
     let goal = &goals(&[20, 30, 40], &results)[3];
     assert_eq!(
         (goal.measured, goal.is_met),
-        (Some(Figure { value: 2.4, lowest: 2.0, highest: 9.0 }), Some(false))
+        (Some(Figure { value: 2.1, lowest: 2.0, highest: 9.0 }), Some(false))
     );
     assert_eq!(goals(&[20, 50], &results)[3].is_met, None);
 }

@@ -87,7 +87,7 @@ fn each_row_says_what_it_switches_off() {
 #[test]
 fn the_terminal_shows_goals_next_to_the_measurements() {
     let text = report().to_text();
-    assert!(text.contains("relative to commonware | 1.00 | at least 1.5 | **missed** |"), "{text}");
+    assert!(text.contains("relative to commonware | 1.00 | at least 1.2 | **missed** |"), "{text}");
     assert!(text.contains("maximum load, relative to etcd | 1.00 | at most 1 | met |"), "{text}");
 }
 
@@ -141,6 +141,24 @@ fn each_factor_of_ten_in_single_client_latency_adds_the_same_length() {
     let lengths: Vec<&str> = bars.filter_map(|bar| bar.split("width=\"").nth(1)?.split('"').next()).collect();
     assert_eq!(lengths, ["100.0", "200.0", "400.0"], "{chart}");
     assert!(chart.contains(">0.1 ms<") && chart.contains(">1,000 ms<"), "{chart}");
+}
+
+#[test]
+fn a_system_with_several_variants_has_its_version_listed_once() {
+    let mut report = report();
+    for sample in report.samples.0.iter_mut().filter(|sample| sample.system == "cometbft-tuned") {
+        sample.setting = "direct".into();
+    }
+    let tuned = report.samples.0.iter().filter(|sample| sample.system == "cometbft-tuned");
+    let untuned: Vec<_> =
+        tuned.map(|sample| Sample { system: "cometbft".into(), ..sample.clone() }).collect();
+    report.samples.0.extend(untuned);
+    let mut row = report.rows.iter().find(|row| row.name == "cometbft-tuned").unwrap().clone();
+    row.name = "cometbft";
+    report.rows.push(row);
+    let text = words_of(&report, Table::Systems);
+    assert!(text.contains("CometBFT 1.2.3 (`direct`)"), "{text}");
+    assert_eq!(["CometBFT 1.2.3", "Outvote 1.2.3"].map(|version| text.matches(version).count()), [1, 1]);
 }
 
 #[test]
