@@ -50,7 +50,6 @@ const OVERLAY: &str = "outvote-overlay";
 const CLIENT: &str = "outvote-client";
 const CLIENT_DIR: &str = "outvote-client-dir";
 const SDK: &str = "outvote-sdk";
-const NODE_CORE: &str = "outvote-node-core";
 const NODE: &str = "outvote-node";
 const SIM: &str = "outvote-sim";
 const BENCH: &str = "outvote-bench";
@@ -98,46 +97,38 @@ pub(crate) const TABLE: &[Row] = &[
     ]),
     row(CRYPTO, &[UTIL, TYPES]).never(&[PROTOCOL, "tokio"]),
     row(REPLICA, &[PROTOCOL, CRYPTO, TYPES])
-        .never(&[STORAGE, TRANSPORT, LEDGER, NODE_CORE, "tokio", "redb", "rustls"]),
+        .never(&[STORAGE, TRANSPORT, LEDGER, NODE, "tokio", "redb", "rustls"]),
     row(APPLICATION, &[TYPES]).only_external(&["serde"]),
     row(LEDGER, &[TYPES, APPLICATION]).never(&[PROTOCOL, CRYPTO, "tokio"]),
     row(SESSION, &[TYPES, CRYPTO]).never(&[PROTOCOL, "tokio"]),
     row(MEMBERSHIP, &[TYPES, CRYPTO, LEDGER, SESSION])
         .only_external(&["serde", "serde_json", "thiserror"])
         .never(&[PROTOCOL, STORAGE, TRANSPORT, "tokio"]),
-    row(ADVERSARY, &[REPLICA, CRYPTO, TYPES]).never(&[STORAGE, TRANSPORT, NODE_CORE, "tokio"]),
+    row(ADVERSARY, &[REPLICA, CRYPTO, TYPES]).never(&[STORAGE, TRANSPORT, NODE, "tokio"]),
     row(STORAGE, &[]).never(&[TYPES, PROTOCOL, "tokio"]),
     // Clients build its manifest, so it must stay small.
     row(BLOBS, &[TYPES, UTIL]).only_external(&["rustix", "thiserror"]).never(&["tokio"]),
     // Stores a replica's records in the log, so that `replica` and `storage` stay independent.
-    row(WAL, &[REPLICA, STORAGE, TYPES]).never(&[LEDGER, NODE_CORE, "tokio"]),
+    row(WAL, &[REPLICA, STORAGE, TYPES]).never(&[LEDGER, NODE, "tokio"]),
     row(TRANSPORT, &[CRYPTO, TYPES, UTIL]).never(&[PROTOCOL]),
-    row(CLIENT, &[UTIL, SESSION, TRANSPORT, CRYPTO, TYPES, BLOBS]).never(&[PROTOCOL, NODE_CORE]),
+    row(CLIENT, &[UTIL, SESSION, TRANSPORT, CRYPTO, TYPES, BLOBS]).never(&[PROTOCOL, NODE]),
     // A client-only program must not build the server, HTTP or the database.
     row(SDK, &[UTIL, TYPES, CRYPTO, APPLICATION, LEDGER, CLIENT, BLOBS])
-        .never(&[PROTOCOL, NODE_CORE, STORAGE, "axum", "hyper", "redb"]),
+        .never(&[PROTOCOL, NODE, STORAGE, "axum", "hyper", "redb"]),
     row(
-        NODE_CORE,
+        NODE,
         &[
             UTIL, REPLICA, LEDGER, SESSION, STORAGE, WAL, TRANSPORT, CRYPTO, TYPES, ADVERSARY, BLOBS,
             MEMBERSHIP,
         ],
     )
     .never(&[SIM]),
-    row(
-        NODE,
-        &[
-            NODE_CORE, UTIL, REPLICA, LEDGER, SESSION, STORAGE, WAL, TRANSPORT, CRYPTO, TYPES, ADVERSARY,
-            BLOBS, MEMBERSHIP,
-        ],
-    )
-    .never(&[SIM]),
     row(SIM, &[REPLICA, PROTOCOL, LEDGER, SESSION, MEMBERSHIP, ADVERSARY, CRYPTO, STORAGE, WAL, TYPES])
-        .never(&["tokio", NODE_CORE, TRANSPORT]),
+        .never(&["tokio", NODE, TRANSPORT]),
     // It serves any application, and reaches the other replicas only as a client.
     row(GATEWAY, &[TYPES, CRYPTO, SESSION, CLIENT, NODE]).never(&[SIM, CHAT_CORE]),
     // Clients share the chat's formats with replicas, so they must not bring in the server.
-    row(CHAT_CORE, &[TEXT, LEDGER, CRYPTO, TYPES]).never(&[NODE_CORE, "tokio"]),
+    row(CHAT_CORE, &[TEXT, LEDGER, CRYPTO, TYPES]).never(&[NODE, "tokio"]),
     // Applications add HTTP routes to the node, so they depend on the protocol indirectly. They
     // must not use it directly.
     row(CHAT, &[CHAT_CORE, UTIL, LEDGER, SESSION, CLIENT, NODE, GATEWAY, HTTPS, CRYPTO, TYPES]).never(&[SIM]),
@@ -148,7 +139,7 @@ pub(crate) const TABLE: &[Row] = &[
     // The tests of every layer use it. It depends on our crates only with its feature `cluster`.
     row(TESTKIT, &[CLIENT, TYPES])
         .only_external(&["pty-process", "rustix", "serde_json", "tempfile", "thiserror", "tokio", "vt100"])
-        .never(&[NODE_CORE, SIM]),
+        .never(&[NODE, SIM]),
     // Its tests include source files of the node and the transport by path. The crate itself only
     // controls thread scheduling.
     row(SCHEDULES, &[]).only_external(&["shuttle", "tokio"]),
@@ -158,7 +149,7 @@ pub(crate) const TABLE: &[Row] = &[
     row(PEERS, &[BENCH, TESTKIT]).never(&[SIM]),
     row(OUTVOTE, &[SDK, TYPES, CRYPTO, LEDGER, SESSION, CLIENT, NODE, BLOBS]).never(&[SIM, HTTPS]),
     // Client libraries build on it, so it must not pull in the server or a command-line parser.
-    row(CLIENT_DIR, &[UTIL, TEXT, TYPES, CRYPTO, SESSION, CLIENT]).never(&[NODE_CORE, CHAT_CORE, "clap"]),
+    row(CLIENT_DIR, &[UTIL, TEXT, TYPES, CRYPTO, SESSION, CLIENT]).never(&[NODE, CHAT_CORE, "clap"]),
     // Users build it into their own programs, so it must not depend on our applications.
     row(
         OPERATOR,
@@ -172,7 +163,7 @@ pub(crate) const TABLE: &[Row] = &[
     row("my-chat", &[OUTVOTE, OPERATOR]).never(&[SIM, CHAT_CORE, KV]),
     // Bots and other programs use it, so it must not depend on the server or the command line.
     row(CHAT_CLIENT, &[UTIL, TYPES, CRYPTO, CLIENT, CLIENT_DIR, CHAT_CORE, BLOBS])
-        .never(&[NODE_CORE, OUTVOTE, "clap"]),
+        .never(&[NODE, OUTVOTE, "clap"]),
     row(TERMINAL, &[OUTVOTE, TYPES, CRYPTO, TEXT, CLIENT_DIR, OPERATOR, CHAT, CHAT_CLIENT])
         .never(&[SIM, BENCH]),
     row("outvote-cli", PROGRAM),
@@ -279,7 +270,7 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
         ],
     },
     LayeredCrate {
-        sources: "crates/node-core/src/",
+        sources: "crates/node/src/",
         directories: &[
             // The state of the replica process itself.
             Directory { name: "process", allowed_internal: &[] },
@@ -288,13 +279,14 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
             Directory { name: "ordering", allowed_internal: &["process", "execution", "serving"] },
             // The HTTP layer must not depend on consensus.
             Directory { name: "http", allowed_internal: &["process", "serving"] },
-        ],
-    },
-    LayeredCrate {
-        sources: "crates/node/src/",
-        directories: &[
-            Directory { name: "start", allowed_internal: &[] },
-            Directory { name: "probes", allowed_internal: &["start"] },
+            Directory {
+                name: "start",
+                allowed_internal: &["process", "execution", "serving", "ordering", "http"],
+            },
+            Directory {
+                name: "probes",
+                allowed_internal: &["process", "execution", "serving", "ordering", "http", "start"],
+            },
         ],
     },
 ];

@@ -1,22 +1,42 @@
-//! The server process around a replica (layer 3): its configuration and its directory. It starts
-//! the threads and tasks of `outvote-node-core`, moves them between epochs, and stops them. This
-//! crate is internal to Outvote: use its re-exports in the `outvote` crate.
+//! The server process around a replica (layer 3). It moves bytes between sockets, files and the
+//! sans-I/O inner layers, and makes no consensus decisions. This crate is internal to Outvote: use
+//! its re-exports in the `outvote` crate.
+//!
+//! Each directory is a module whose interface is its `mod.rs`. A module may depend only on those
+//! below it in this table:
+//!
+//! | Module | Responsibility |
+//! | --- | --- |
+//! | `start` | Reads the settings and the replica directory, and starts and stops the other parts |
+//! | `http` | Serves metrics, health checks and the application's routes |
+//! | `ordering` | Runs the consensus core, its peer connections and its write-ahead log |
+//! | `serving` | Accepts clients' requests and sends replies |
+//! | `execution` | Drives the ledger, which executes and stores blocks |
+//! | `process` | Provides shared infrastructure: identity, status, clocks and threads |
+//!
+//! The `sync` module re-exports synchronisation primitives, so that tests can replace them.
 
+mod execution;
+mod http;
+mod ordering;
+mod process;
+mod serving;
 mod start;
+mod sync;
 
 #[doc(hidden)]
 pub mod probes;
 
 #[doc(hidden)]
+pub use http::{PublicSite, TlsListener, web_url};
+#[doc(hidden)]
 pub use outvote_membership::replacement_time;
 #[doc(hidden)]
-pub use outvote_node_core::http::{PublicSite, TlsListener, web_url};
-#[doc(hidden)]
-pub use outvote_node_core::process::{CommandName, CommandRecords, CommandStage, DataLock};
-#[doc(hidden)]
-pub use outvote_node_core::serving::{BLOB_KEYS, BlobConfig, joining, recorder};
-#[doc(hidden)]
 pub use outvote_util::words::replica_list;
+#[doc(hidden)]
+pub use process::{CommandName, CommandRecords, CommandStage, DataLock};
+#[doc(hidden)]
+pub use serving::{BLOB_KEYS, BlobConfig, joining, recorder};
 #[doc(hidden)]
 pub use start::{
     HTTPS_KEYS, HttpsConfig, HttpsHost, OVERLAY_KEYS, OverlayConfig, PUSH_KEYS, PushConfig, RECOVERY_KEYS,
@@ -26,17 +46,15 @@ pub use start::{
 #[doc(hidden)]
 pub use start::{RebuildError, layout, rebuild_state, shapes, succession};
 
+pub use http::{ApiError, AppRoutes, Route, no_such_route, schema};
 #[cfg(feature = "demo")]
 pub use outvote_adversary::Behaviour;
 pub use outvote_membership::{ChangeRefusal, Newcomer, Proposal, Wish, newcomer_code};
-pub use outvote_node_core::http::{ApiError, AppRoutes, Route, no_such_route, schema};
-pub use outvote_node_core::process::{
+pub use process::{
     ChangeReport, EvidenceReport, ForkReport, NewcomerReport, NodeError, ReplicaReport, Report,
 };
-pub use outvote_node_core::serving::{Attestation, Subject};
-pub use outvote_node_core::serving::{
-    ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, NodeHandle, clocks,
-};
+pub use serving::{Attestation, Subject};
+pub use serving::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, NodeHandle, clocks};
 pub use start::{
     BatchConfig, DEMO_RESET_FILE, DemoReset, Home, HomeKeys, LiarRefusal, Limits, Listeners, LogConfig,
     LogFormat, Network, Node, NodeConfig, Operator, RunningNode, SeedError, StoppedReplica, Timeouts,

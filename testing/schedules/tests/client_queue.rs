@@ -4,8 +4,8 @@
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 #![allow(unreachable_pub, reason = "the included source files are public in their own crate")]
 
-#[path = "../../../crates/node-core/src/serving/gateway/client_queue.rs"]
-#[allow(dead_code, reason = "what the gateway asks besides")]
+#[path = "../../../crates/node/src/serving/clients/client_queue.rs"]
+#[allow(dead_code, reason = "what the dispatcher asks besides")]
 mod client_queue;
 
 use client_queue::{ClientQueue, QueueReceiver, STREAM_BYTES_MAX, queue};
@@ -65,7 +65,7 @@ fn a_paused_stream_resumes_when_its_queue_is_short_despite_other_writers() {
             let (frames, all) = (outgoing.second_handle(), Arc::clone(&all));
             sync::thread::spawn(move || stream(&frames, &all, &resumed))
         };
-        // Mimic the gateway, which sends results to the same client. They can be large too.
+        // Mimic the dispatcher, which sends results to the same client. They can be large too.
         for bytes in [BLOCK_BYTES, 1] {
             assert!(outgoing.push(vec![0; bytes], &all));
         }

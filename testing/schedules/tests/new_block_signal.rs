@@ -3,7 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-#[path = "../../../crates/node-core/src/serving/gateway/new_block_signal.rs"]
+#[path = "../../../crates/node/src/serving/clients/new_block_signal.rs"]
 mod new_block_signal;
 
 use new_block_signal::NewBlockSignal;
@@ -20,7 +20,7 @@ fn no_block_is_missed_when_notifications_are_coalesced() {
     explore(|| {
         let (new_blocks, archived) = (NewBlockSignal::default(), Arc::new(AtomicUsize::new(0)));
         let (word, words) = channel();
-        let gateway = {
+        let dispatcher = {
             let (new_blocks, archived) = (new_blocks.clone(), Arc::clone(&archived));
             sync::thread::spawn(move || {
                 for _ in 0..BLOCKS {
@@ -38,6 +38,6 @@ fn no_block_is_missed_when_notifications_are_coalesced() {
             new_blocks.heard();
             found = archived.load(Ordering::SeqCst);
         }
-        gateway.join().unwrap();
+        dispatcher.join().unwrap();
     });
 }

@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-#[path = "../../../crates/node-core/src/serving/gateway/repeat_limit.rs"]
+#[path = "../../../crates/node/src/serving/clients/repeat_limit.rs"]
 #[allow(dead_code, reason = "its other half is one lock, and the clock")]
 mod repeat_limit;
 

@@ -6,9 +6,9 @@
 
 mod common;
 
-#[path = "../../../crates/node-core/src/serving/gateway/signature_credit.rs"]
+#[path = "../../../crates/node/src/serving/clients/signature_credit.rs"]
 mod signature_credit;
-#[path = "../../../crates/node-core/src/process/workers.rs"]
+#[path = "../../../crates/node/src/process/workers.rs"]
 #[allow(dead_code, reason = "what the core asks of the workers")]
 mod workers;
 

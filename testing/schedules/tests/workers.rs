@@ -6,7 +6,7 @@
 
 mod common;
 
-#[path = "../../../crates/node-core/src/process/workers.rs"]
+#[path = "../../../crates/node/src/process/workers.rs"]
 mod workers;
 
 use common::supervisor::Supervisor;

@@ -317,7 +317,7 @@ async fn the_openapi_document_lists_exactly_the_rejections() {
 fn every_route_is_registered_with_its_description() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut makers = Vec::new();
-    for folder in ["src/http", "../../crates/node-core/src/http"] {
+    for folder in ["src/http", "../../crates/node/src/http"] {
         for entry in std::fs::read_dir(root.join(folder)).unwrap() {
             let path = entry.unwrap().path();
             let text = std::fs::read_to_string(&path).unwrap();

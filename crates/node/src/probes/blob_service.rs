@@ -1,6 +1,6 @@
 //! Direct access to a running node's blob service.
 
-use outvote_node_core::serving::{BlobService, NodeHandle};
+use crate::serving::{BlobService, NodeHandle};
 use outvote_types::blob_transfer::{BlobRequest, BlobResponse};
 use std::sync::Arc;
 

@@ -1,11 +1,11 @@
 //! The HTTP server without a replica, for fuzzers and tests.
 
 use super::first_member;
+use crate::execution::ExecutionJob;
+use crate::http::{ANSWER_TIMEOUT, AppRoutes, Caller, router, serve_stream};
+use crate::serving::{ExecutedSender, NodeHandle};
 use axum::Router;
 use outvote_ledger::{Executor, Input, LookupResult};
-use outvote_node_core::execution::ExecutionJob;
-use outvote_node_core::http::{ANSWER_TIMEOUT, AppRoutes, Caller, router, serve_stream};
-use outvote_node_core::serving::{ExecutedSender, NodeHandle};
 use outvote_session::CommitteeFile;
 use outvote_types::Origin;
 use std::net::{IpAddr, Ipv4Addr};

@@ -4,11 +4,18 @@
 mod blob_service;
 mod http_side;
 
+pub use crate::http::HandshakeRates;
+pub use crate::serving::RateController;
 pub use blob_service::TestBlobService;
 pub use http_side::HttpSide;
-pub use outvote_node_core::http::HandshakeRates;
-pub use outvote_node_core::serving::RateController;
 
+use crate::execution::{
+    DatabaseArchive, ExecutionJob, ExecutionThread, LedgerSettings, RedbBackend, ScheduledQueries,
+};
+use crate::ordering::LedgerOutputs;
+pub use crate::process::RetentionHold;
+use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
+use crate::serving::{DispatcherJob, Replies, ServingState, SharedMembership, SubscriberGuard};
 use crate::start::{Ports, queues};
 use outvote_crypto::{Ed25519, KeyPair, Lineage, Scheme};
 use outvote_ledger::archive::ArchiveStore;
@@ -17,13 +24,6 @@ use outvote_ledger::{
     PendingBlocks, Writes,
 };
 use outvote_membership::AddressBook;
-use outvote_node_core::execution::{
-    DatabaseArchive, ExecutionJob, ExecutionThread, LedgerSettings, RedbBackend, ScheduledQueries,
-};
-use outvote_node_core::ordering::LedgerOutputs;
-pub use outvote_node_core::process::RetentionHold;
-use outvote_node_core::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
-use outvote_node_core::serving::{GatewayJob, Replies, ServingState, SharedMembership, SubscriberGuard};
 use outvote_session::CommitteeFile;
 use outvote_storage::{StateReader, StateStore};
 use outvote_types::merkle::Tree;
@@ -145,7 +145,7 @@ impl TestArchive {
 pub struct TestExecution {
     jobs: Sender<ExecutionJob>,
     thread: JoinHandle<Result<(), NodeError>>,
-    gateway_jobs: UnboundedReceiver<GatewayJob>,
+    dispatcher_jobs: UnboundedReceiver<DispatcherJob>,
     /// Simulates a connected client, so that replies are produced.
     _listening: SubscriberGuard,
 }
@@ -184,14 +184,14 @@ impl TestExecution {
         state.policy.set_may_reply(true);
         let listening = state.listeners.join();
         let scheme: Arc<dyn Scheme> = Arc::new(Ed25519::new(KeyPair::from_seed([1; 32])));
-        let (Ports { core, log, gateway, fetches, .. }, receivers) = queues();
+        let (Ports { core, log, dispatcher, fetches, .. }, receivers) = queues();
         let mut thread = ExecutionThread {
             ledger,
             clock,
             status: Arc::clone(&state.status),
             policy: Arc::clone(&state.policy),
             activity: Arc::clone(&state.activity),
-            sinks: Box::new(LedgerOutputs::new(Replies::new(&state, &scheme, gateway), core, log)),
+            sinks: Box::new(LedgerOutputs::new(Replies::new(&state, &scheme, dispatcher), core, log)),
             fetches,
             leading: ScheduledQueries::default(),
             watches: Arc::clone(&state.watches),
@@ -201,7 +201,7 @@ impl TestExecution {
         let (execution, jobs) = channel();
         let thread = std::thread::Builder::new().spawn(move || thread.run(&jobs));
         let thread = thread.map_err(NodeError::Thread)?;
-        Ok(Self { jobs: execution, thread, gateway_jobs: receivers.gateway, _listening: listening })
+        Ok(Self { jobs: execution, thread, dispatcher_jobs: receivers.dispatcher, _listening: listening })
     }
 
     /// Queues the next block for execution.
@@ -221,9 +221,9 @@ impl TestExecution {
     /// Looks up a session and waits for the response. Returns false if there was none.
     #[must_use]
     pub fn ask_session(&self, key: PublicKey) -> bool {
-        let (gateway_jobs, heard) = channel();
+        let (dispatcher_jobs, heard) = channel();
         let job = ExecutionJob::session(key, move |_, _| {
-            let _ = gateway_jobs.send(());
+            let _ = dispatcher_jobs.send(());
         });
         let _ = self.jobs.send(job);
         heard.recv().is_ok()
@@ -232,7 +232,7 @@ impl TestExecution {
     /// Returns the number of blocks for which the replica has produced replies to clients.
     #[must_use]
     pub fn replied_blocks(&self) -> usize {
-        self.gateway_jobs.len()
+        self.dispatcher_jobs.len()
     }
 
     /// Stops the thread and waits for it to exit.

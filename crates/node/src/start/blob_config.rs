@@ -2,8 +2,8 @@
 
 use super::config::ConfigFile;
 use super::environment;
-use outvote_node_core::process::NodeError;
-use outvote_node_core::serving::BlobConfig;
+use crate::process::NodeError;
+use crate::serving::BlobConfig;
 use std::path::Path;
 
 /// Reads the section from a configuration file and the environment.

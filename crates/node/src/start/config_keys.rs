@@ -5,7 +5,7 @@ use super::backup::BACKUP_KEYS;
 use super::overlay_config::OVERLAY_KEYS;
 use super::push_config::PUSH_KEYS;
 use super::recovery_config::RECOVERY_KEYS;
-use outvote_node_core::serving::BLOB_KEYS;
+use crate::serving::BLOB_KEYS;
 use outvote_session::PARAMETERS;
 use toml::Table;
 

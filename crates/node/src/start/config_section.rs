@@ -3,7 +3,7 @@
 use super::atomic_file;
 use super::config::ConfigFile;
 use super::text_file::read_of_home;
-use outvote_node_core::process::NodeError;
+use crate::process::NodeError;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;

@@ -3,11 +3,11 @@
 use super::config::NodeConfig;
 use super::home::{Home, HomeKeys};
 use super::{initial_state, new_directory, single_replica, succession};
+use crate::execution::{LedgerSettings, LookupCallback, open_state};
+use crate::ordering::{Logs, OpenLog, executed_in};
+use crate::process::{CommandMonitor, DataLock, DiskWatch, Identity, NodeError, Released};
 use crate::start::shapes::{Upgrade, command_variants};
 use outvote_ledger::{Application, Ledger};
-use outvote_node_core::execution::{LedgerSettings, LookupCallback, open_state};
-use outvote_node_core::ordering::{Logs, OpenLog, executed_in};
-use outvote_node_core::process::{CommandMonitor, DataLock, DiskWatch, Identity, NodeError, Released};
 use outvote_replica::Record;
 use outvote_session::CommitteeFileError;
 use outvote_storage::{DataDir, StateOptions};

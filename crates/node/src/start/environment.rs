@@ -6,7 +6,7 @@ use super::config_keys::explain;
 use super::overlay_config::OverlayConfig;
 use super::push_config::PushConfig;
 use super::recovery_config::RecoveryConfig;
-use outvote_node_core::process::NodeError;
+use crate::process::NodeError;
 use std::collections::BTreeMap;
 use toml::{Table, Value};
 

@@ -5,21 +5,20 @@
 use super::config::NodeConfig;
 use super::home::Home;
 use super::running::Shutdown;
-use outvote_crypto::Scheme;
-use outvote_ledger::Archive;
-use outvote_node_core::execution::{
-    EpochContext, ExecutionJob, ExecutionOutputs, FetchQueues, FetchThread, NoReplica,
-};
-use outvote_node_core::ordering::{
+use crate::execution::{EpochContext, ExecutionJob, ExecutionOutputs, FetchQueues, FetchThread, NoReplica};
+use crate::ordering::{
     CoreEvent, CoreOutputs, CoreParts, CoreReport, CoreRuntime, CoreSender, CoreThread, EpochEvent, Inbox,
     LedgerOutputs, LogJob, LogQueue, LogThread, inbox, send_to_core, start_links,
 };
-use outvote_node_core::ordering::{Logs, OpenLog};
-use outvote_node_core::process::{Clock, DiskWatch, NodeError, Task, Workers};
-use outvote_node_core::serving::{
-    BlobService, ClientPorts, ConnectionContext, GatewayJob, GatewaySender, LookupJob, MembershipService,
-    Replies, Services, ServingState, accept, answerers, forward_seen, poll_members, serve_outside,
+use crate::ordering::{Logs, OpenLog};
+use crate::process::{Clock, DiskWatch, NodeError, Workers};
+use crate::serving::{
+    BlobService, ClientPorts, ConnectionContext, DispatcherJob, DispatcherSender, LookupJob,
+    MembershipService, Replies, Services, ServingState, accept, answerers, forward_seen, poll_members,
+    serve_outside,
 };
+use outvote_crypto::Scheme;
+use outvote_ledger::Archive;
 use outvote_replica::Tunables;
 use outvote_storage::RealDisk;
 use outvote_transport::{ClientConnection, LinkKey, Links, PeerSender};
@@ -56,7 +55,7 @@ pub(super) struct NodeResources {
 pub(crate) struct Ports {
     pub(crate) core: CoreSender,
     pub(crate) log: Sender<LogJob>,
-    pub(crate) gateway: GatewaySender,
+    pub(crate) dispatcher: DispatcherSender,
     pub(crate) lookups: Sender<LookupJob>,
     pub(crate) fetches: Arc<FetchQueues>,
 }
@@ -65,7 +64,7 @@ pub(crate) struct Ports {
 pub(crate) struct Receivers {
     pub(crate) core: Inbox,
     pub(crate) log: Receiver<LogJob>,
-    pub(crate) gateway: mpsc::UnboundedReceiver<GatewayJob>,
+    pub(crate) dispatcher: mpsc::UnboundedReceiver<DispatcherJob>,
     pub(crate) lookups: Receiver<LookupJob>,
 }
 
@@ -73,11 +72,11 @@ pub(crate) struct Receivers {
 pub(crate) fn queues() -> (Ports, Receivers) {
     let (core, core_inbox) = inbox();
     let (log, log_jobs) = channel();
-    let (gateway, gateway_jobs) = mpsc::unbounded_channel();
+    let (dispatcher, dispatcher_jobs) = mpsc::unbounded_channel();
     let (lookups, lookup_jobs) = channel();
     let receivers =
-        Receivers { core: core_inbox, log: log_jobs, gateway: gateway_jobs, lookups: lookup_jobs };
-    (Ports { core, log, gateway, lookups, fetches: Arc::default() }, receivers)
+        Receivers { core: core_inbox, log: log_jobs, dispatcher: dispatcher_jobs, lookups: lookup_jobs };
+    (Ports { core, log, dispatcher, lookups, fetches: Arc::default() }, receivers)
 }
 
 /// The runtime of one epoch: its threads, tasks and connections. Dropping it signals all of them to
@@ -103,7 +102,7 @@ impl EpochRuntime {
     }
 
     /// Spawns a task that is aborted when this runtime ends.
-    pub(super) fn add_task(&mut self, shutdown: &Shutdown, work: Task) {
+    pub(super) fn add_task(&mut self, shutdown: &Shutdown, work: impl Future<Output = ()> + Send + 'static) {
         self.tasks.push(shutdown.supervisor().task(&Handle::current(), work));
     }
 
@@ -183,9 +182,10 @@ impl NodeResources {
         let parts = self.core_parts(&ports, links, epoch);
         let tunables = tunables(&self.config, self.state.identity().committee.committee.demo);
         let (mut core_thread, first) = CoreThread::recover(tunables, log.recovered, scheme, parts);
-        let Ports { core, log: log_jobs, gateway, lookups, fetches } = ports;
+        let Ports { core, log: log_jobs, dispatcher, lookups, fetches } = ports;
         let log_thread = LogThread::new(log.log, core.clone(), Arc::clone(&self.watch));
-        let sinks = LedgerOutputs::new(Replies::new(state, scheme, gateway.clone()), core.clone(), log_jobs);
+        let sinks =
+            LedgerOutputs::new(Replies::new(state, scheme, dispatcher.clone()), core.clone(), log_jobs);
         self.begin_run(Box::new(sinks), Arc::clone(&fetches))?;
         let answer_thread = FetchThread {
             logged: log_thread.logged_blocks(),
@@ -194,9 +194,9 @@ impl NodeResources {
             activity: Arc::clone(&state.activity),
             on_result: Box::new(move |message| send_to_core(&core, message)),
         };
-        let (gateway_task, lookup_thread) =
-            answerers(state, scheme, self.archive.clone(), (gateway, lookups));
-        let Receivers { core: inbox, log: log_jobs, gateway, lookups } = receivers;
+        let (dispatcher_task, lookup_thread) =
+            answerers(state, scheme, self.archive.clone(), (dispatcher, lookups));
+        let Receivers { core: inbox, log: log_jobs, dispatcher, lookups } = receivers;
         let (supervisor, directory, (give_back, given_back)) =
             (shutdown.supervisor(), Arc::clone(&self.logs.data_dir), oneshot::channel());
         epoch_runtime.log = Some(given_back);
@@ -212,10 +212,10 @@ impl NodeResources {
         // is running.
         core_thread.begin(first);
         epoch_runtime.core = Some(supervisor.thread("core", move || runtime.run(core_thread, inbox))?);
-        epoch_runtime.add_task(shutdown, gateway_task.run(gateway));
+        epoch_runtime.add_task(shutdown, dispatcher_task.run(dispatcher));
         epoch_runtime.add_task(shutdown, accept(clients, context));
-        epoch_runtime.add_task(shutdown, Box::pin(forward_seen(Arc::clone(state))));
-        epoch_runtime.add_task(shutdown, Box::pin(poll_members(Arc::clone(state), Arc::clone(scheme))));
+        epoch_runtime.add_task(shutdown, forward_seen(Arc::clone(state)));
+        epoch_runtime.add_task(shutdown, poll_members(Arc::clone(state), Arc::clone(scheme)));
         Ok(())
     }
 
@@ -229,12 +229,7 @@ impl NodeResources {
         let (_, clients) = self.listen(epoch_runtime, None)?;
         epoch_runtime.add_task(
             &self.shutdown,
-            Box::pin(serve_outside(
-                clients,
-                Arc::clone(&self.state),
-                self.services(),
-                Arc::clone(&self.blobs),
-            )),
+            serve_outside(clients, Arc::clone(&self.state), self.services(), Arc::clone(&self.blobs)),
         );
         self.begin_run(Box::new(NoReplica(copier)), Arc::default())
     }
@@ -280,7 +275,7 @@ impl NodeResources {
             log: LogQueue::new(ports.log.clone()),
             execution: self.execution.clone(),
             fetches: Arc::clone(&ports.fetches),
-            gateway: ports.gateway.clone(),
+            dispatcher: ports.dispatcher.clone(),
             links,
             has_urgent: false,
             workers: self.workers.clone(),
@@ -303,7 +298,7 @@ impl NodeResources {
     fn client_ports(&self, ports: &Ports) -> ClientPorts {
         ClientPorts {
             orderer: Arc::new(ports.core.clone()),
-            gateway: ports.gateway.clone(),
+            dispatcher: ports.dispatcher.clone(),
             lookups: ports.lookups.clone(),
             execution: self.execution.clone(),
             services: self.services(),

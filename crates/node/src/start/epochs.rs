@@ -18,15 +18,15 @@ use super::evidence_files;
 use super::maintenance::MembershipMaintenance;
 use super::membership_files::{OfflineSince, identity_in, save_current_committee};
 use super::rejoining::Rejoining;
+use crate::execution::{ExecutionJob, LookupCallback, with_ledger};
+use crate::http::record_former_members;
+use crate::ordering::{CoreEvent, EpochEvent};
+use crate::ordering::{OpenLog, executed_in};
+use crate::process::{EvidenceReport, Identity, NodeError, Report};
 use outvote_ledger::{ExecutionError, Ledger};
 use outvote_membership::{
     Input, LocalNode, Membership, Role, Runtime, Transition, durable_state, newcomer_code,
 };
-use outvote_node_core::execution::{ExecutionJob, LookupCallback, with_ledger};
-use outvote_node_core::http::record_former_members;
-use outvote_node_core::ordering::{CoreEvent, EpochEvent};
-use outvote_node_core::ordering::{OpenLog, executed_in};
-use outvote_node_core::process::{EvidenceReport, Identity, NodeError, Report};
 use outvote_replica::{Record, StartupFacts, StartupStep, entry};
 use outvote_types::ToLedger;
 use std::sync::Arc;
@@ -313,14 +313,11 @@ impl Epochs {
         resources.start_outside(epoch_runtime, Some(to_copier))?;
         resources.state.changes.control(Membership::start_copying);
         let state = Arc::clone(&resources.state);
-        epoch_runtime.add_task(
-            &resources.shutdown,
-            Box::pin(async move {
-                while let Some(message) = from_ledger.recv().await {
-                    state.changes.handle(Input::FromLedger(Box::new(message)));
-                }
-            }),
-        );
+        epoch_runtime.add_task(&resources.shutdown, async move {
+            while let Some(message) = from_ledger.recv().await {
+                state.changes.handle(Input::FromLedger(Box::new(message)));
+            }
+        });
         Ok(())
     }
 

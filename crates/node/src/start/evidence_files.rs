@@ -3,9 +3,9 @@
 
 use super::epoch_runtime::NodeResources;
 use super::membership_files::replace;
+use crate::ordering::OpenLog;
+use crate::process::{NodeError, PastProof};
 use outvote_crypto::Lineage;
-use outvote_node_core::ordering::OpenLog;
-use outvote_node_core::process::{NodeError, PastProof};
 use outvote_replica::Record;
 use outvote_session::evidence_file::read_evidence;
 use outvote_types::{Epoch, Evidence, encode};

@@ -4,7 +4,7 @@
 use super::atomic_file;
 use super::home::Home;
 use super::text_file::read_of_home;
-use outvote_node_core::process::NodeError;
+use crate::process::NodeError;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 

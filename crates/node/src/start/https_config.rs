@@ -6,7 +6,7 @@
 
 use super::config::ConfigFile;
 use super::{config_section, environment};
-use outvote_node_core::process::NodeError;
+use crate::process::NodeError;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};

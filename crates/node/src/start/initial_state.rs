@@ -4,9 +4,9 @@
 //! would stop the cluster.
 
 use super::home::Home;
+use crate::ordering::OpenLog;
+use crate::process::{Identity, NodeError};
 use outvote_ledger::Executor;
-use outvote_node_core::ordering::OpenLog;
-use outvote_node_core::process::{Identity, NodeError};
 use outvote_replica::Record;
 use outvote_types::{Epoch, Sequence};
 use std::path::PathBuf;

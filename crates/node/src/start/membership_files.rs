@@ -3,11 +3,11 @@
 
 use super::home::{Home, committee_text};
 use super::{atomic_file, text_file};
+use crate::process::{Identity, NOT_A_MEMBER, NodeError};
+use crate::serving::SharedMembership;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_crypto::Lineage;
 use outvote_membership::{AddressBook, MembershipState};
-use outvote_node_core::process::{Identity, NOT_A_MEMBER, NodeError};
-use outvote_node_core::serving::SharedMembership;
 use outvote_session::CommitteeFile;
 use outvote_session::committee_file::machine_names;
 use outvote_session::epoch_changes::{lineage_in, with_lineage};

@@ -2,7 +2,7 @@
 //! keys, so the same command works once the cause is fixed. If the process is killed, the next
 //! attempt removes the leftovers.
 
-use outvote_node_core::process::NodeError;
+use crate::process::NodeError;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};

@@ -9,17 +9,15 @@ use super::home::{Home, HomeKeys};
 use super::membership_files::LoadedMembership;
 use super::rejoining::Rejoining;
 use super::running::{RunningNode, Shutdown, ShutdownOnDrop};
-use outvote_crypto::{Ed25519, KeyFile, KeyRole, Scheme};
-use outvote_ledger::{Application, Ledger};
-use outvote_node_core::execution::{
-    ExecutionJob, ExecutionThread, LookupCallback, NoReplica, ScheduledQueries,
-};
-use outvote_node_core::http::{self, AppRoutes, PublicSite};
-use outvote_node_core::process::{Clock, DiskWatch, Identity, NOT_A_MEMBER, NodeError, Released, Workers};
-use outvote_node_core::serving::{
+use crate::execution::{ExecutionJob, ExecutionThread, LookupCallback, NoReplica, ScheduledQueries};
+use crate::http::{self, AppRoutes, PublicSite};
+use crate::process::{Clock, DiskWatch, Identity, NOT_A_MEMBER, NodeError, Released, Workers};
+use crate::serving::{
     Attester, BlobService, BlobWorkers, ExecutedSender, MembershipService, NodeHandle, ServingState,
     drive_membership,
 };
+use outvote_crypto::{Ed25519, KeyFile, KeyRole, Scheme};
+use outvote_ledger::{Application, Ledger};
 use outvote_transport::{LinkKey, bind};
 use outvote_types::{Member, Sequence};
 use std::net::SocketAddr;

@@ -3,13 +3,13 @@
 
 use super::home::Home;
 use super::membership_files::LoadedMembership;
+use crate::process::NodeError;
+use crate::serving::{PeerConnection, SharedMembership};
 use futures_util::future::join_all;
 use outvote_crypto::{Ed25519, Lineage};
 use outvote_membership::{
     ChangeRefusal, Exchange, ExchangeStep, GOSSIP_TIMEOUT_US, Newcomer, Proposal, Wish,
 };
-use outvote_node_core::process::NodeError;
-use outvote_node_core::serving::{PeerConnection, SharedMembership};
 use outvote_session::CommitteeFile;
 use outvote_transport::{Limits, connect_unpinned};
 use outvote_types::news::{GossipResponse, OpenChange};

@@ -2,7 +2,7 @@
 
 use super::config::ConfigFile;
 use super::environment;
-use outvote_node_core::process::NodeError;
+use crate::process::NodeError;
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 use std::path::Path;

@@ -4,9 +4,9 @@ use super::epoch_runtime::NodeResources;
 use super::home::Home;
 use super::recovery_config::RecoveryConfig;
 use super::renewal;
+use crate::process::NodeError;
 use outvote_crypto::Ed25519;
 use outvote_membership::{LocalNode, Role};
-use outvote_node_core::process::NodeError;
 use outvote_types::ReplicaId;
 
 /// A node's part in rejoining.

@@ -6,10 +6,10 @@
 
 use super::former_key;
 use super::home::{Home, generate};
+use crate::ordering::{Logs, OpenLog};
+use crate::process::{DataLock, NodeError};
+use crate::serving::joining::Confirmation;
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
-use outvote_node_core::ordering::{Logs, OpenLog};
-use outvote_node_core::process::{DataLock, NodeError};
-use outvote_node_core::serving::joining::Confirmation;
 use outvote_storage::{DataDir, LogOptions};
 use outvote_types::{Digest, PublicKey, Sequence};
 use outvote_wal::{Executed, ReplicaLog};

@@ -1,11 +1,11 @@
 //! A running node and its shutdown, either on request or after the first failure.
 
 use super::epoch_runtime::EpochRuntime;
-use outvote_node_core::execution::ExecutionJob;
-use outvote_node_core::http::HttpRuntime;
-use outvote_node_core::ordering::{CoreEvent, CoreSender};
-use outvote_node_core::process::{NodeError, Released, Supervisor, Task, Workers};
-use outvote_node_core::serving::NodeHandle;
+use crate::execution::ExecutionJob;
+use crate::http::HttpRuntime;
+use crate::ordering::{CoreEvent, CoreSender};
+use crate::process::{NodeError, Released, Supervisor, Workers};
+use crate::serving::NodeHandle;
 use outvote_transport::{PeerSender, Port};
 use std::io;
 use std::sync::mpsc::{Sender, channel};
@@ -76,7 +76,7 @@ impl Shutdown {
 
     /// Spawns a task that is aborted when the node stops.
     pub(super) fn add_task(&self, work: impl Future<Output = ()> + Send + 'static) {
-        let task = self.supervisor().task(&Handle::current(), Box::pin(work));
+        let task = self.supervisor().task(&Handle::current(), work);
         let mut parts = self.parts();
         if parts.port.is_none() {
             task.abort();
@@ -85,7 +85,7 @@ impl Shutdown {
     }
 
     /// Like `add_task`, but runs the task on the HTTP server's own runtime.
-    pub(super) fn add_http(&self, runtime: HttpRuntime, work: Task) {
+    pub(super) fn add_http(&self, runtime: HttpRuntime, work: impl Future<Output = ()> + Send + 'static) {
         let task = runtime.handle().map(|handle| self.supervisor().task(handle, work));
         let mut parts = self.parts();
         parts.tasks.extend(task);

@@ -1,9 +1,9 @@
 //! Initialises new replica directories with the state from an earlier cluster's snapshot.
 
 use super::home::Home;
+use crate::execution::RedbBackend;
+use crate::process::{Clock, DataLock, DiskWatch, NodeError};
 use outvote_ledger::{Executor, PendingBlocks, SnapshotError, SnapshotReader, import_state};
-use outvote_node_core::execution::RedbBackend;
-use outvote_node_core::process::{Clock, DataLock, DiskWatch, NodeError};
 use outvote_storage::{StateOptions, StateStore};
 use outvote_types::{Committee, Origin};
 use std::fs::{self, File};

@@ -7,10 +7,10 @@ use super::disk::Disk;
 use super::home::{Home, HomeKeys};
 use super::membership_files::LoadedMembership;
 use super::node::{check_link_key, check_member};
+use crate::execution::LookupCallback;
+use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
 use outvote_crypto::{Keyring, Verifier, check_certificate, sign_body};
 use outvote_ledger::{Application, CheckpointState, ExecutionError, Input, KeptBlob, Ledger, StateReader};
-use outvote_node_core::execution::LookupCallback;
-use outvote_node_core::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
 use outvote_replica::{Record, Recovered, Voting, VotingState};
 use outvote_session::handovers::followed_by;
 use outvote_types::{

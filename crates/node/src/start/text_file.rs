@@ -1,6 +1,6 @@
 //! Reads the text files of a replica directory.
 
-use outvote_node_core::process::NodeError;
+use crate::process::NodeError;
 pub use outvote_util::fs::text_file::*;
 use std::io;
 use std::path::Path;

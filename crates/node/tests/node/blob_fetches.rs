@@ -1,6 +1,6 @@
 //! Tests the limit on the fetches that one member's announcements can cause.
 
-#[path = "../../../node-core/src/serving/blobs/fetch_table.rs"]
+#[path = "../../src/serving/blobs/fetch_table.rs"]
 mod fetch_table;
 
 use fetch_table::{FETCHES_PER_PEER_MAX, FetchTable};

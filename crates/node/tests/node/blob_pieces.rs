@@ -1,6 +1,6 @@
 //! Tests the assembly of chunks from pieces, and the limits on its memory.
 
-#[path = "../../../node-core/src/serving/blobs/pieces.rs"]
+#[path = "../../src/serving/blobs/pieces.rs"]
 mod pieces;
 
 use outvote_types::blob_transfer::BlobRefusal;

@@ -1,14 +1,14 @@
-//! Tests that one client of the gateway cannot exhaust memory or starve the others.
+//! Tests that one client of the dispatcher cannot exhaust memory or starve the others.
 
 // No part of the crate's face, and they know nothing of the rest of it.
-#[path = "../../../node-core/src/serving/gateway/client_queue.rs"]
+#[path = "../../src/serving/clients/client_queue.rs"]
 #[allow(dead_code, reason = "the streams of followers are tried under every order of turns")]
 mod client_queue;
-#[path = "../../../node-core/src/serving/gateway/request_budget.rs"]
+#[path = "../../src/serving/clients/request_budget.rs"]
 mod request_budget;
-#[path = "../../../node-core/src/serving/gateway/session_owners.rs"]
+#[path = "../../src/serving/clients/session_owners.rs"]
 mod session_owners;
-#[path = "../../../node-core/src/serving/gateway/subscriptions.rs"]
+#[path = "../../src/serving/clients/subscriptions.rs"]
 mod subscriptions;
 
 use client_queue::{ClientQueue, largest_queue, queue};
@@ -23,7 +23,7 @@ use std::time::Duration;
 use subscriptions::Subscriptions;
 use tokio::time::timeout;
 
-/// As the gateway has it.
+/// As the dispatcher has it.
 type ConnectionId = u64;
 
 /// As many as may be connected.

@@ -1,7 +1,7 @@
 //! Tests the fair scheduling of peers' requests for data that must be read from disk.
 
 // No part of the crate's face, and it knows nothing of the rest of it.
-#[path = "../../../node-core/src/execution/fetch_queues.rs"]
+#[path = "../../src/execution/fetch_queues.rs"]
 #[allow(dead_code, reason = "parts of a state need one")]
 mod fetch_queues;
 

@@ -1,6 +1,6 @@
 //! Tests when a follower holds, drops and releases its copies of requests (P16).
 
-#[path = "../../../node-core/src/serving/gateway/held_copies.rs"]
+#[path = "../../src/serving/clients/held_copies.rs"]
 mod source;
 
 use outvote_types::{

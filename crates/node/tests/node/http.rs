@@ -2,10 +2,10 @@
 //! it does not read.
 
 // No part of the crate's face, and they know nothing of the rest of it.
-#[path = "../../../node-core/src/http/connection_permits.rs"]
+#[path = "../../src/http/connection_permits.rs"]
 #[allow(dead_code, reason = "what the server and the routes need")]
 pub(crate) mod connection_permits;
-#[path = "../../../node-core/src/http/open_connections.rs"]
+#[path = "../../src/http/open_connections.rs"]
 #[allow(dead_code, reason = "what the server needs")]
 mod open_connections;
 

@@ -1,6 +1,6 @@
 //! Tests queries that wait for a future block.
 
-#[path = "../../../node-core/src/execution/scheduled_queries.rs"]
+#[path = "../../src/execution/scheduled_queries.rs"]
 #[allow(dead_code, reason = "the node reads the rest")]
 mod scheduled_queries;
 

@@ -7,25 +7,25 @@
 )]
 #![allow(unreachable_pub, reason = "the included source files are public in their own crate")]
 
-#[path = "../../../node-core/src/sync.rs"]
+#[path = "../../src/sync.rs"]
 #[allow(unused_imports, reason = "what others share")]
 mod sync;
 
 /// Where the node has it.
 mod process {
-    pub(crate) use crate::gateway_pieces::activity::Activity;
+    pub(crate) use crate::client_pieces::activity::Activity;
 }
 
 mod archive;
 mod blob_fetches;
 mod blob_pieces;
 mod blob_rate;
+mod client_pieces;
 mod clocks;
 mod config;
 mod connection_slots;
 mod crowds;
 mod fetch_scheduling;
-mod gateway_pieces;
 mod guard;
 mod held_copies;
 mod http;

@@ -2,7 +2,7 @@
 //! signatures slows only its own queue.
 
 // No part of the crate's face, and it knows nothing of the rest of it.
-#[path = "../../../node-core/src/ordering/frame_queue.rs"]
+#[path = "../../src/ordering/frame_queue.rs"]
 mod frame_queue;
 
 use frame_queue::{FrameQueue, PeerFeedback};

@@ -1,6 +1,6 @@
 //! Tests which requests wait while established sessions are active, and for how long (P14).
 
-#[path = "../../../node-core/src/serving/gateway/newcomers.rs"]
+#[path = "../../src/serving/clients/newcomers.rs"]
 mod source;
 
 use outvote_types::{Nonce, PublicKey};

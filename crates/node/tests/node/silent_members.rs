@@ -2,7 +2,7 @@
 //! own pause is not blamed on its peers.
 
 // No part of the crate's face, and it knows nothing of the rest of it.
-#[path = "../../../node-core/src/ordering/reachability.rs"]
+#[path = "../../src/ordering/reachability.rs"]
 mod reachability;
 
 use outvote_types::{Instant, ReplicaId};

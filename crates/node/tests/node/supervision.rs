@@ -2,9 +2,9 @@
 //! never leaves the replica half running.
 
 // No part of the crate's face, and they know nothing of the rest of it.
-#[path = "../../../node-core/src/process/supervisor.rs"]
+#[path = "../../src/process/supervisor.rs"]
 mod supervisor;
-#[path = "../../../node-core/src/process/workers.rs"]
+#[path = "../../src/process/workers.rs"]
 #[allow(dead_code, reason = "what the core asks of the workers")]
 mod workers;
 
@@ -72,8 +72,8 @@ fn a_panic_in_a_verifier_thread_stops_the_replica() {
 async fn a_panic_or_failure_of_a_thread_or_task_is_reported_and_a_normal_exit_is_not() {
     let (supervisor, failures) = watched();
     supervisor.thread("ends", || Ok(())).unwrap().join().unwrap();
-    supervisor.task(&Handle::current(), Box::pin(async {})).await.unwrap();
-    let aborted = supervisor.task(&Handle::current(), Box::pin(std::future::pending()));
+    supervisor.task(&Handle::current(), async {}).await.unwrap();
+    let aborted = supervisor.task(&Handle::current(), std::future::pending());
     aborted.abort();
     assert!(aborted.await.unwrap_err().is_cancelled());
     assert!(failures.try_recv().is_err(), "none of them failed");
@@ -81,7 +81,7 @@ async fn a_panic_or_failure_of_a_thread_or_task_is_reported_and_a_normal_exit_is
     assert!(matches!(failures.try_recv().unwrap(), NodeError::Federated));
     supervisor.thread("panics", || panic!("the injected panic")).unwrap().join().unwrap();
     assert!(matches!(failures.try_recv().unwrap(), NodeError::Panicked));
-    supervisor.task(&Handle::current(), Box::pin(async { panic!("the injected panic") })).await.unwrap();
+    supervisor.task(&Handle::current(), async { panic!("the injected panic") }).await.unwrap();
     assert!(matches!(failures.try_recv().unwrap(), NodeError::Panicked));
 }
 
@@ -120,7 +120,7 @@ fn every_thread_and_task_of_a_replica_is_started_by_the_supervisor() {
             "http/health.rs",
             "probes/mod.rs",
             "process/supervisor.rs",
-            "serving/gateway/connection.rs"
+            "serving/clients/connection.rs"
         ]
     );
 }

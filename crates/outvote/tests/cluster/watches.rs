@@ -1,6 +1,6 @@
 //! Tests watched queries.
 
-#[path = "../../../node-core/src/execution/watch_index.rs"]
+#[path = "../../../node/src/execution/watch_index.rs"]
 mod watch_index;
 
 use crate::callers::introduction;

@@ -3,9 +3,9 @@
 //! Remove this section before you downgrade to a release without backups, because such a release
 //! rejects the section.
 
+use crate::process::NodeError;
 use crate::start::config::ConfigFile;
 use crate::start::environment;
-use outvote_node_core::process::NodeError;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 

@@ -1,7 +1,7 @@
 //! The error type of backups. A running replica passes it on to the command that asked.
 
+use crate::process::NodeError;
 use outvote_ledger::ExecutionError;
-use outvote_node_core::process::NodeError;
 use serde::{Deserialize, Serialize};
 use std::fmt::Display;
 use std::io;

@@ -7,9 +7,9 @@
 use super::error::{BackupError, Cause, cannot};
 use super::files;
 use super::index::Summary;
+use crate::process::Clock;
 use crate::start::home::Home;
 use crate::start::text_file;
-use outvote_node_core::process::Clock;
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};

@@ -7,14 +7,14 @@ use super::index::{Index, MARKER, Summary, generation_name, generation_number, i
 use super::reader::summarise;
 use super::record::Record;
 use super::{Pace, UNPACED, files};
+use crate::execution::LookupCallback;
+use crate::process::Clock;
 use crate::start::home::Home;
 use crate::start::stopped::StoppedReplica;
 use crate::start::{layout, new_directory, renewal};
 use outvote_blobs::DIRECTORY_NAME;
 use outvote_crypto::KeyPair;
 use outvote_ledger::{Application, ExecutionError, Ledger};
-use outvote_node_core::execution::LookupCallback;
-use outvote_node_core::process::Clock;
 use outvote_types::{Sequence, encode};
 use std::fs::{self, File, Permissions, TryLockError};
 use std::io;

@@ -2,10 +2,10 @@
 
 use super::comparison::Comparison;
 use super::{Definitions, Schema, Shape, TableShape, read_rows, undescribed};
+use crate::process::NodeError;
 use crate::start::text_file::read_of_home;
 use crate::start::{Home, atomic_file};
 use outvote_ledger::Executor;
-use outvote_node_core::process::NodeError;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;

@@ -1,8 +1,8 @@
 //! H36: passes committed blocks from one stopped replica to another that has fewer.
 
 use super::StoppedReplica;
+use crate::process::NodeError;
 use outvote_crypto::{Keyring, Verifier, check_certificate};
-use outvote_node_core::process::NodeError;
 use outvote_types::{Block, Certificate, Phase, Sequence};
 use std::sync::Arc;
 

@@ -1,0 +1,54 @@
+//! Signs replies for executed blocks and passes them to the dispatcher.
+
+use super::ServingState;
+use super::clients::{DispatcherJob, DispatcherSender};
+use outvote_crypto::Scheme;
+use outvote_ledger::ArchivedBlock;
+use outvote_replica::ReplySigner;
+use outvote_types::{Reply, Signed};
+use std::sync::Arc;
+
+/// The execution thread's channel for sending blocks' results to clients.
+pub struct Replies {
+    state: Arc<ServingState>,
+    reply_signer: ReplySigner,
+    dispatcher: DispatcherSender,
+}
+
+impl Replies {
+    pub fn new(state: &Arc<ServingState>, scheme: &Arc<dyn Scheme>, dispatcher: DispatcherSender) -> Self {
+        Self { state: Arc::clone(state), reply_signer: state.identity().reply_signer(scheme), dispatcher }
+    }
+
+    /// Records a newly archived block's requests as executed, and sends the signed reply.
+    pub(crate) fn publish(&self, block: &Arc<ArchivedBlock>) {
+        // Record the requests before sending the reply. A client that resends a request and misses
+        // the reply then finds it recorded, and gets its result from the archive. In the other
+        // order, the request would briefly count as new, and the client would wait until its next
+        // retry.
+        let results = block.results.iter().map(|result| (&result.leaf, &result.answer));
+        self.state.recent_requests.note(results);
+        // P14: record each request once, by its first operation.
+        let firsts = block.results.iter().filter(|result| result.leaf.index == 0);
+        let executed = firsts.filter(|result| result.leaf.kind.is_end(&result.answer));
+        let names = executed.map(|result| (result.session, result.nonce));
+        self.state.newcomers.schedule().note_executed(std::time::Instant::now(), names);
+        self.reply(block);
+    }
+
+    /// R1: signs and sends the reply for a block, if this replica may reply (C4, D17) and any
+    /// client is subscribed.
+    pub(crate) fn reply(&self, block: &Arc<ArchivedBlock>) {
+        if self.state.policy.may_reply() && self.state.listeners.has_subscribers() {
+            let reply = reply_on(block, &self.reply_signer);
+            self.state.pending_replies.put(reply.body, block.bytes(), Arc::clone(block));
+            // Sending fails only if the node is stopping.
+            let _ = self.dispatcher.send(DispatcherJob::Reply(reply));
+        }
+    }
+}
+
+/// R1: signs this replica's reply for an executed block.
+pub(crate) fn reply_on(block: &ArchivedBlock, reply_signer: &ReplySigner) -> Signed<Reply> {
+    reply_signer.on_block(block.sequence(), block.id(), block.result_root)
+}
