@@ -43,7 +43,7 @@ pub use push::forward_seen;
 pub(crate) use recorder::Recorder;
 pub use replies::Replies;
 pub(crate) use replies::reply_on;
-pub use services::{ServiceResponse, Services};
+pub(crate) use services::Services;
 pub use state::ServingState;
 use statement::status_statement;
 pub use without_consensus::serve_outside;

@@ -17,15 +17,15 @@ const PAUSE: Duration = Duration::from_millis(1);
 pub async fn serve_outside(
     mut clients: mpsc::Receiver<ClientConnection>,
     state: Arc<ServingState>,
-    services: Arc<dyn Services>,
+    services: Services,
     blobs: Arc<BlobService>,
 ) {
     let mut serving = JoinSet::new();
     while let Some(ClientConnection { reader, writer, displaced, .. }) = clients.recv().await {
-        let (state, services, blobs) = (Arc::clone(&state), Arc::clone(&services), Arc::clone(&blobs));
+        let (state, services, blobs) = (Arc::clone(&state), services.clone(), Arc::clone(&blobs));
         serving.spawn(async move {
             tokio::select! {
-                _ = serve(reader, writer, &state, &*services, &blobs) => {}
+                _ = serve(reader, writer, &state, &services, &blobs) => {}
                 _ = displaced => {}
             }
         });
@@ -37,7 +37,7 @@ async fn serve(
     mut reader: FrameReader,
     mut writer: FrameWriter,
     state: &ServingState,
-    services: &dyn Services,
+    services: &Services,
     blobs: &BlobService,
 ) -> Option<()> {
     loop {

@@ -306,7 +306,7 @@ impl NodeResources {
         }
     }
 
-    fn services(&self) -> Arc<dyn Services> {
+    fn services(&self) -> Services {
         Arc::new((Arc::clone(&self.service), Arc::clone(&self.blobs)))
     }
 }

@@ -54,7 +54,7 @@ pub struct ClientPorts {
     pub dispatcher: DispatcherSender,
     pub lookups: LookupSender,
     pub execution: Sender<ExecutionJob>,
-    pub services: Arc<dyn Services>,
+    pub services: Services,
     pub blobs: Arc<BlobService>,
 }
 
