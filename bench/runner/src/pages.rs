@@ -10,7 +10,7 @@ use crate::load::loops::{self, Schedule};
 use crate::load::recorder::{Latency, Recorder};
 use crate::load::{LoadGenerator, connect, open_sessions, outcome, reach_all};
 use crate::measurements::{CpuSeconds, MeasurementFuture, Progress};
-use outvote_client::{Client, Outcome, Tunables};
+use outvote_client::{Client, ClientConfig, Outcome};
 use outvote_crypto::KeyPair;
 use outvote_testkit::cluster::{Cluster, Usage};
 use outvote_testkit::http::get_request;
@@ -263,7 +263,7 @@ pub(crate) async fn people(
     cluster: &Cluster,
     phrases: ChatOperations,
 ) -> Result<Vec<(Client, Arc<KeyPair>)>, BenchError> {
-    let client = connect(&cluster.files.committee, Tunables::default()).await?;
+    let client = connect(&cluster.files.committee, ClientConfig::default()).await?;
     reach_all(&client).await?;
     let people = open_sessions(&client, PEOPLE).await?;
     let named = people.iter().zip(0..).map(|((person, key), number): (_, u32)| {

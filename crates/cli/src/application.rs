@@ -4,7 +4,7 @@
 use crate::failure::Failure;
 use crate::files;
 use clap::ValueEnum;
-use outvote::{Application, Home, NodeError};
+use outvote::{Application, NodeDir, NodeError};
 use outvote_operator::snapshot_source::SnapshotSource;
 use std::io::ErrorKind;
 use std::path::Path;
@@ -42,7 +42,7 @@ impl App {
     /// Returns the application that a replica directory belongs to. For a new directory this is
     /// `wanted`, or else the chat. Fails if `wanted` differs from the recorded application.
     pub(crate) fn of_home(home: &Path, wanted: Option<Self>) -> Result<Self, Failure> {
-        let home = Home::new(home);
+        let home = NodeDir::new(home);
         let (shown, path) = (home.root().display(), home.application_file());
         let owner = match home.application() {
             // This program records the application's name before creating any state, so unnamed
@@ -95,7 +95,7 @@ impl App {
     /// starts do not need `--app`.
     pub(crate) fn claim(home: &Path, wanted: Option<Self>) -> Result<Self, Failure> {
         let app = Self::of_home(home, wanted)?;
-        let home = Home::new(home);
+        let home = NodeDir::new(home);
         if home.application()?.is_none() {
             home.set_application(app.word())?;
         }

@@ -2,7 +2,7 @@
 
 use crate::application::App;
 use clap::Args;
-use outvote::{Application, Home, Member, Network, Node, NodeHandle};
+use outvote::{Application, Member, Network, Node, NodeDir, NodeHandle};
 use outvote_chat::terminal::escape_name;
 use outvote_operator::commands::Commands;
 use outvote_operator::common::address::{addresses_for_link, anchor_for_link};
@@ -35,14 +35,14 @@ pub(crate) fn run(command: Commands<AppOption>, output: Output) -> Result<(), Fa
 }
 
 impl Hooks for AppOption {
-    fn open_node(&self, home: Home) -> Result<Node, Failure> {
+    fn open_node(&self, home: NodeDir) -> Result<Node, Failure> {
         Ok(match App::of_home(home.root(), self.app)? {
             App::Chat => Node::open(home, outvote_chat::Chat)?.routes(outvote_chat::routes),
             App::Kv => Node::open(home, outvote_kv::Kv)?,
         })
     }
 
-    fn application(&self, home: &Home, expected: Option<&str>) -> Result<Box<dyn Application>, Failure> {
+    fn application(&self, home: &NodeDir, expected: Option<&str>) -> Result<Box<dyn Application>, Failure> {
         check_application(home)?;
         Ok(App::of_home(home.root(), expected.and_then(App::named))?.boxed())
     }
@@ -109,7 +109,7 @@ impl Hooks for AppOption {
 
 /// Fails if the directory belongs to an application that this program lacks. Saving executes the
 /// last blocks, which requires that application.
-fn check_application(home: &Home) -> Result<(), Failure> {
+fn check_application(home: &NodeDir) -> Result<(), Failure> {
     // Read errors are ignored here and reported by the code that needs the file.
     let owner = match home.application() {
         Ok(Some(name)) if App::named(&name).is_none() => format!("the application `{name}`"),

@@ -2,9 +2,9 @@
 
 use crate::error::Error;
 use crate::files;
-use outvote_crypto::Lineage;
+use outvote_crypto::CommitteeChain;
 use outvote_session::{CommitteeFile, epoch_changes, handovers_in};
-use outvote_types::Origin;
+use outvote_types::SequenceOffset;
 use outvote_types::handover::origin_of;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -15,7 +15,7 @@ pub(crate) const OF_CLUSTER: &str = "committee.toml";
 
 /// Returns the point from which the application's block numbers continue, given a committee file or
 /// its directory.
-pub fn origin_in(committee: &Path) -> Origin {
+pub fn origin_in(committee: &Path) -> SequenceOffset {
     let path = if committee.is_dir() { &committee.join(OF_CLUSTER) } else { committee };
     origin_of(&committee_text(path).map(|text| handovers_in(&text)).unwrap_or_default())
 }
@@ -25,7 +25,7 @@ pub fn origin_in(committee: &Path) -> Origin {
 ///
 /// # Errors
 /// Fails if the file is not a committee file, or if its proofs are invalid.
-pub fn lineage_at(committee: &Path) -> Result<Lineage, Error> {
+pub fn lineage_at(committee: &Path) -> Result<CommitteeChain, Error> {
     Ok(load_verified(committee)?.lineage.clone())
 }
 
@@ -33,7 +33,7 @@ pub fn lineage_at(committee: &Path) -> Result<Lineage, Error> {
 pub(crate) struct VerifiedFile {
     text: String,
     pub(crate) file: CommitteeFile,
-    pub(crate) lineage: Lineage,
+    pub(crate) lineage: CommitteeChain,
 }
 
 /// Reads and verifies a committee file, given its path or directory. Clients call this repeatedly,

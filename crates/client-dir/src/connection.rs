@@ -3,7 +3,9 @@
 use crate::dir::ClientDir;
 use crate::error::Error;
 use crate::{following, seen};
-use outvote_client::{Client, ClientError, Committed, Finished, Outcome, SessionKey, Ticket, Tunables};
+use outvote_client::{
+    Client, ClientConfig, ClientError, Committed, Outcome, RequestId, SessionKey, SubmitResult,
+};
 use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpStream};
 
@@ -61,14 +63,14 @@ pub fn is_stopped(address: &str) -> bool {
 
 /// Returns the default client settings with a random jitter seed, so that clients rejected at the
 /// same time do not all retry at the same time.
-pub fn tunables() -> Result<Tunables, Error> {
+pub fn tunables() -> Result<ClientConfig, Error> {
     let mut seed = [0; 8];
     getrandom::fill(&mut seed).map_err(|error| Error::Random(error.to_string()))?;
-    Ok(Tunables { seed: u64::from_le_bytes(seed), ..Tunables::default() })
+    Ok(ClientConfig { seed: u64::from_le_bytes(seed), ..ClientConfig::default() })
 }
 
 /// Converts a finished submission into a result. A rejection and a missed deadline become errors.
-pub fn settled(Finished { ticket, outcome }: Finished) -> Result<(Ticket, Committed), Error> {
+pub fn settled(SubmitResult { ticket, outcome }: SubmitResult) -> Result<(RequestId, Committed), Error> {
     match outcome {
         Outcome::Committed(committed) => Ok((ticket, committed)),
         Outcome::Rejected(rejected) => Err(Error::rejected(rejected.code, rejected.reason)),

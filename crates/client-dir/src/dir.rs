@@ -6,7 +6,7 @@ use crate::files::{self, written_at};
 use outvote_session::committee_file::machine_names;
 use outvote_session::{CommitteeFile, handovers_in};
 use outvote_types::handover::origin_of;
-use outvote_types::{Digest, Handovers, Origin};
+use outvote_types::{Digest, Handovers, SequenceOffset};
 use std::path::{Path, PathBuf};
 
 /// The path of the installed committee file in a replica directory.
@@ -79,7 +79,7 @@ impl ClientDir {
     }
 
     /// Returns the point from which the application's block numbers continue.
-    pub fn origin(&self) -> Origin {
+    pub fn origin(&self) -> SequenceOffset {
         origin_of(&self.handovers())
     }
 

@@ -12,7 +12,7 @@ use crate::dir::ClientDir;
 use crate::error::Error;
 use crate::{files, following, seen};
 use outvote_client::LatestCommittee;
-use outvote_crypto::Lineage;
+use outvote_crypto::CommitteeChain;
 pub use outvote_session::chain_selection::Anchor;
 use outvote_session::epoch_changes::with_lineage;
 use outvote_session::handovers::with_handovers;
@@ -38,7 +38,7 @@ impl Discovered {
     }
 
     /// Returns true if membership changes alone lead here from the last committee of `known`.
-    pub fn continues(&self, known: &Lineage) -> bool {
+    pub fn continues(&self, known: &CommitteeChain) -> bool {
         self.latest.lineage.committee(known.epoch()) == Some(known.present())
     }
 

@@ -6,7 +6,7 @@ use crate::files;
 use outvote_client::SessionKey;
 use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole};
 use outvote_text::composed;
-use outvote_types::{Digest, Handover};
+use outvote_types::{Digest, MigrationCertificate};
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -67,7 +67,7 @@ impl Identity {
 
     /// Renames this identity's data files from a predecessor cluster so that they apply to
     /// `cluster`. This preserves pending requests, read positions and room keys across a snapshot.
-    pub fn migrate_files(&self, cluster: &Digest, handovers: &[Handover]) {
+    pub fn migrate_files(&self, cluster: &Digest, handovers: &[MigrationCertificate]) {
         for extension in
             [OUTBOX, READ, NOTIFICATION_LEVELS, DEVICES, DRAFTS, KEYRING, UNSENT, UPLOADS, EVENTS]
         {

@@ -5,7 +5,7 @@ use crate::dir::ClientDir;
 use crate::error::Error;
 use crate::identities::{Identity, OUTBOX};
 use crate::seen;
-use outvote_client::{Client, CommitteeFile, Finished, Outbox, OutboxEvent, Outcome};
+use outvote_client::{Client, CommitteeFile, Outbox, OutboxEvent, Outcome, SubmitResult};
 use outvote_crypto::KeyPair;
 use outvote_types::PublicKey;
 use std::path::PathBuf;
@@ -144,12 +144,16 @@ impl Sender {
 
     /// Sends an operation after all pending ones, and waits for its outcome without a timeout. The
     /// operation is saved to disk first.
-    pub async fn submit(&self, operation: Vec<u8>) -> Result<Finished, Error> {
+    pub async fn submit(&self, operation: Vec<u8>) -> Result<SubmitResult, Error> {
         self.submit_by(None, operation).await
     }
 
     /// Like `submit`, but additionally signed by `author` if given.
-    pub async fn submit_by(&self, author: Option<&KeyPair>, operation: Vec<u8>) -> Result<Finished, Error> {
+    pub async fn submit_by(
+        &self,
+        author: Option<&KeyPair>,
+        operation: Vec<u8>,
+    ) -> Result<SubmitResult, Error> {
         let mut connecting = pin!(self.connected());
         // If connecting fails immediately, as it does for a stopped demo, the operation is not
         // saved.

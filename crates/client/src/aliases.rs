@@ -4,7 +4,7 @@ use crate::builder::ClientBuilder;
 use crate::client::{Client, ConnectionState};
 use crate::error::ClientError;
 use crate::outbox::{Outbox, OutboxError, StoredRequest};
-use crate::submission::Finished;
+use crate::submission::SubmitResult;
 use outvote_crypto::KeyPair;
 use outvote_session::{Receipt, RequestId};
 use outvote_types::{ReplicaId, Sequence};
@@ -21,7 +21,7 @@ impl ClientBuilder {
 #[allow(clippy::missing_errors_doc, reason = "the methods that these call document the errors")]
 impl Client {
     /// The original name of [`Client::retry`].
-    pub async fn ask_again(&self, request_id: RequestId) -> Result<Finished, ClientError> {
+    pub async fn ask_again(&self, request_id: RequestId) -> Result<SubmitResult, ClientError> {
         self.retry(request_id).await
     }
 

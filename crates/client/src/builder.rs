@@ -9,7 +9,7 @@ use crate::error::ClientError;
 use crate::latest_committee::LatestCommittee;
 use crate::link;
 use outvote_crypto::Verifier;
-use outvote_session::{CommitteeFile, Pool, SessionKey, Tunables};
+use outvote_session::{ClientConfig, CommitteeFile, Pool, SessionKey};
 use outvote_types::{Nonce, Sequence};
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
@@ -36,7 +36,7 @@ pub(crate) struct Timeouts {
 pub struct ClientBuilder {
     committee: CommitteeFile,
     identity: Option<(SessionKey, Option<Nonce>)>,
-    tunables: Tunables,
+    tunables: ClientConfig,
     timeouts: Timeouts,
     seen: Sequence,
     follows_changes: bool,
@@ -47,7 +47,7 @@ pub struct ClientBuilder {
 
 impl ClientBuilder {
     pub(crate) fn new(committee: CommitteeFile) -> Self {
-        let tunables = Tunables::default();
+        let tunables = ClientConfig::default();
         let timeouts = Timeouts {
             connect: Duration::from_secs(10),
             execute: Duration::from_secs(30),
@@ -92,7 +92,7 @@ impl ClientBuilder {
 
     /// Sets the deadlines, the retry intervals and the random seed for retry jitter.
     #[must_use]
-    pub fn tunables(mut self, tunables: Tunables) -> Self {
+    pub fn tunables(mut self, tunables: ClientConfig) -> Self {
         self.tunables = tunables;
         self
     }

@@ -72,7 +72,7 @@ impl Client {
     }
 
     /// Returns the bytes that a handle from [`as_caller`](Self::as_caller) sends for `query`. Pass
-    /// them to [`SignedAnswer::verify`](crate::SignedAnswer::verify) to check such a response.
+    /// them to [`SignedResponse::verify`](crate::SignedResponse::verify) to check such a response.
     /// Returns `None` if the query is too long.
     #[must_use]
     pub fn caller_query(caller: PublicKey, query: impl Into<Vec<u8>>) -> Option<Vec<u8>> {

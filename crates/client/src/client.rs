@@ -7,7 +7,7 @@ use crate::callers::{QueryIdentity, Signer};
 use crate::command::{Command, Responder, Work};
 use crate::discovery::CommitteeHistory;
 use crate::error::ClientError;
-use crate::submission::{Finished, Submission};
+use crate::submission::{Submission, SubmitResult};
 use outvote_session::{CommitteeFile, Receipt, RequestId, SessionKey, SubmitError};
 use outvote_types::{Blob, Nonce, Operation, PublicKey, ReplicaId, Request, Sequence};
 use std::sync::Arc;
@@ -185,7 +185,7 @@ impl Client {
     }
 
     /// Submits one operation and waits for its outcome, or until the deadline in
-    /// [`Tunables`](crate::Tunables) has passed. The operation gets its own request and signature.
+    /// [`ClientConfig`](crate::ClientConfig) has passed. The operation gets its own request and signature.
     /// [`Client::execute`] is much faster when many tasks share the client, and retries by itself.
     ///
     /// Do not wrap this call in a shorter timeout. You would lose the request's ID although the
@@ -195,7 +195,7 @@ impl Client {
     /// # Errors
     /// Fails if the request could not be submitted, or if replicas disagree on its result. A
     /// rejected or pending request is reported as an outcome, not as an error.
-    pub async fn submit(&self, operation: Operation) -> Result<Finished, ClientError> {
+    pub async fn submit(&self, operation: Operation) -> Result<SubmitResult, ClientError> {
         self.start(vec![operation]).finished().await
     }
 
@@ -203,14 +203,14 @@ impl Client {
     ///
     /// # Errors
     /// See [`Client::submit`].
-    pub async fn submit_bytes(&self, payload: impl Into<Vec<u8>>) -> Result<Finished, ClientError> {
+    pub async fn submit_bytes(&self, payload: impl Into<Vec<u8>>) -> Result<SubmitResult, ClientError> {
         let payload = Blob::new(payload.into()).ok_or(SubmitError::TooLarge)?;
         self.submit(Operation { author: None, query: false, payload }).await
     }
 
     /// Submits each list of operations as one request. All requests are in flight concurrently, and
     /// their outcomes are returned in order.
-    pub async fn submit_many(&self, requests: Vec<Vec<Operation>>) -> Vec<Result<Finished, ClientError>> {
+    pub async fn submit_many(&self, requests: Vec<Vec<Operation>>) -> Vec<Result<SubmitResult, ClientError>> {
         let started: Vec<Submission> =
             requests.into_iter().map(|operations| self.start(operations)).collect();
         let mut finished = Vec::with_capacity(started.len());
@@ -257,7 +257,7 @@ impl Client {
     ///
     /// # Errors
     /// Fails if the client does not know the request.
-    pub async fn retry(&self, request_id: RequestId) -> Result<Finished, ClientError> {
+    pub async fn retry(&self, request_id: RequestId) -> Result<SubmitResult, ClientError> {
         self.ask(|responder| Command::Retry { request_id, responder }).await
     }
 

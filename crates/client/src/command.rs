@@ -3,8 +3,8 @@
 use crate::client::ConnectionState;
 use crate::driver_watches::WatchCommand;
 use crate::error::ClientError;
-use crate::submission::Finished;
-use outvote_session::{Answered, CommittedBlock, Receipt, RequestId, SessionKey};
+use crate::submission::SubmitResult;
+use outvote_session::{CommittedBlock, QueryResponse, Receipt, RequestId, SessionKey};
 use outvote_types::{Nonce, Operation, PublicKey, ReplicaId, Request, Sequence};
 use std::time::SystemTime;
 use tokio::sync::{mpsc, oneshot};
@@ -62,7 +62,7 @@ pub(crate) enum Command {
     Submit {
         session: PublicKey,
         work: Work,
-        responder: Responder<Finished>,
+        responder: Responder<SubmitResult>,
     },
     /// The session's queue of commands to batch is no longer empty.
     CommandsQueued {
@@ -70,24 +70,24 @@ pub(crate) enum Command {
     },
     Retry {
         request_id: RequestId,
-        responder: Responder<Finished>,
+        responder: Responder<SubmitResult>,
     },
     Query {
         via: Option<PublicKey>,
         query: Vec<u8>,
         min_sequence: Option<Sequence>,
-        responder: Responder<Answered>,
+        responder: Responder<QueryResponse>,
     },
     QueryLatest {
         via: Option<PublicKey>,
         query: Vec<u8>,
-        responder: Responder<Answered>,
+        responder: Responder<QueryResponse>,
     },
     Read {
         via: Option<PublicKey>,
         query: Vec<u8>,
         is_latest: bool,
-        responder: Responder<Answered>,
+        responder: Responder<QueryResponse>,
     },
     /// A command for the watch with this ID.
     Watch(u64, WatchCommand),

@@ -7,7 +7,7 @@
 use crate::driver::{Driver, LinkSlot};
 use crate::latest_committee::LatestCommittee;
 use crate::link::{self, LinkEvent};
-use outvote_crypto::{Lineage, Verifier};
+use outvote_crypto::{CommitteeChain, Verifier};
 use outvote_session::CommitteeFile;
 use outvote_types::Instant;
 use std::sync::{Arc, OnceLock};
@@ -125,7 +125,7 @@ async fn search(
     mut requests: mpsc::Receiver<bool>,
     found: mpsc::Sender<LatestCommittee>,
 ) {
-    let mut proven = Lineage::new(file.committee.clone()).ok();
+    let mut proven = CommitteeChain::new(file.committee.clone()).ok();
     let mut moved_at: Option<tokio::time::Instant> = None;
     while let Some(is_urgent) = requests.recv().await {
         if !follows && proven.is_some() {

@@ -10,12 +10,12 @@ use crate::error::ClientError;
 use crate::latest_committee::LatestCommittee;
 use crate::link::LinkEvent;
 use crate::send_queue::SendQueue;
-use crate::submission::Finished;
+use crate::submission::SubmitResult;
 use crate::waiting_submissions::WaitingSubmissions;
 use outvote_crypto::Verifier;
 use outvote_session::{
-    Answered, BlockSubscriber, Outcome, Output, Pool, QueryId, Receipt, ReceiptId, RequestId, SessionKey,
-    SubmitError,
+    BlockSubscriber, Outcome, Output, Pool, QueryId, QueryResponse, Receipt, ReceiptId, RequestId,
+    SessionKey, SubmitError,
 };
 use outvote_types::{Instant, PublicKey, ReplicaId, Sequence};
 use std::collections::{BTreeMap, BTreeSet};
@@ -58,10 +58,10 @@ pub(crate) struct Driver {
     waiting: BTreeMap<PublicKey, WaitingSubmissions>,
     pub(crate) batches: Batches,
     pub(crate) opening: BTreeMap<PublicKey, Vec<Responder<()>>>,
-    pub(crate) outcome_waiters: BTreeMap<RequestId, Vec<Responder<Finished>>>,
+    pub(crate) outcome_waiters: BTreeMap<RequestId, Vec<Responder<SubmitResult>>>,
     /// The time after which each expiring request must no longer be sent.
     pub(crate) expiries: BTreeMap<RequestId, SystemTime>,
-    pub(crate) query_waiters: BTreeMap<QueryId, Responder<Answered>>,
+    pub(crate) query_waiters: BTreeMap<QueryId, Responder<QueryResponse>>,
     pub(crate) receipts: BTreeMap<ReceiptId, Responder<Receipt>>,
     pub(crate) reports: BTreeMap<u64, (ReplicaId, Responder<String>)>,
     pub(crate) subscribers: BTreeMap<u64, (BlockSubscriber, Blocks)>,
@@ -257,14 +257,20 @@ impl Driver {
         }
     }
 
-    fn await_response(&mut self, query: Option<QueryId>, responder: Responder<Answered>) {
+    fn await_response(&mut self, query: Option<QueryId>, responder: Responder<QueryResponse>) {
         match query {
             Some(query) => drop(self.query_waiters.insert(query, responder)),
             None => respond(responder, Err(ClientError::QuestionTooLong)),
         }
     }
 
-    fn on_submit(&mut self, now: Instant, session: PublicKey, work: Work, responder: Responder<Finished>) {
+    fn on_submit(
+        &mut self,
+        now: Instant,
+        session: PublicKey,
+        work: Work,
+        responder: Responder<SubmitResult>,
+    ) {
         if self.pool.has_room(&session) && !self.waiting.contains_key(&session) {
             // Fast path: the nonce window has room and no earlier submission is queued.
             return self.begin(now, session, work, responder);
@@ -298,7 +304,7 @@ impl Driver {
     }
 
     /// Submits `work` immediately and registers the caller to receive the outcome.
-    fn begin(&mut self, now: Instant, session: PublicKey, work: Work, responder: Responder<Finished>) {
+    fn begin(&mut self, now: Instant, session: PublicKey, work: Work, responder: Responder<SubmitResult>) {
         match self.submit(now, session, work) {
             Ok(request_id) => self.outcome_waiters.entry(request_id).or_default().push(responder),
             Err(error) => respond(responder, Err(error.into())),
@@ -388,7 +394,7 @@ impl Driver {
         for (outcome, responder) in std::iter::repeat_n(outcome, responders.len()).zip(responders) {
             let result = match is_lost {
                 true => Err(ClientError::Contradicted { ticket: request_id }),
-                false => Ok(Finished { ticket: request_id, outcome }),
+                false => Ok(SubmitResult { ticket: request_id, outcome }),
             };
             respond(responder, result);
         }

@@ -2,7 +2,7 @@
 //! resend them until they have an outcome.
 
 use crate::driver::{Driver, respond};
-use crate::submission::Finished;
+use crate::submission::SubmitResult;
 use outvote_session::{Outcome, RequestId, SubmitError};
 use outvote_types::{Instant, Request};
 use std::time::SystemTime;
@@ -48,7 +48,7 @@ impl Driver {
         self.pool.withdraw(request_id);
         self.batches.abandon(request_id);
         for responder in self.outcome_waiters.remove(&request_id).unwrap_or_default() {
-            respond(responder, Ok(Finished { ticket: request_id, outcome: Outcome::Pending }));
+            respond(responder, Ok(SubmitResult { ticket: request_id, outcome: Outcome::Pending }));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Discovers a cluster's current committee, starting from a known one (H22).
 
 use crate::error::ClientError;
-use outvote_crypto::{Check, Lineage, Verifier};
+use outvote_crypto::{Check, CommitteeChain, Verifier};
 use outvote_session::CommitteeFile;
 use outvote_session::committee_file::{NOWHERE, is_machine_name, is_plain_address};
 use outvote_session::epoch_changes::with_lineage;
@@ -31,7 +31,7 @@ pub struct LatestCommittee {
     /// member has not announced one.
     pub names: Vec<String>,
     /// The proven chain of committees, starting with the genesis.
-    pub lineage: Lineage,
+    pub lineage: CommitteeChain,
 }
 
 /// A responding replica's link key and the messages that it sent.
@@ -56,7 +56,7 @@ impl LatestCommittee {
     #[doc(hidden)]
     pub async fn find_after(
         known: &CommitteeFile,
-        proven: &Lineage,
+        proven: &CommitteeChain,
         extra_addresses: &[String],
     ) -> Result<Self, ClientError> {
         Self::search(known, Some(proven.clone()), extra_addresses, false).await
@@ -70,14 +70,14 @@ impl LatestCommittee {
 
     pub(crate) async fn search(
         known: &CommitteeFile,
-        mut proven: Option<Lineage>,
+        mut proven: Option<CommitteeChain>,
         extra_addresses: &[String],
         is_urgent: bool,
     ) -> Result<Self, ClientError> {
         let (mut file, mut announcements, verifier) = (known.clone(), Vec::new(), Verifier::default());
-        proven = proven.or_else(|| Lineage::new(known.committee.clone()).ok());
+        proven = proven.or_else(|| CommitteeChain::new(known.committee.clone()).ok());
         loop {
-            let from = proven.as_ref().map_or(Epoch(0), Lineage::epoch);
+            let from = proven.as_ref().map_or(Epoch(0), CommitteeChain::epoch);
             let responses = ask_all(file.addresses.iter().chain(extra_addresses), from, is_urgent).await;
             let lineage =
                 proven.or_else(|| responses.iter().find_map(|(_, pages)| chain_to(&known.committee, pages)));
@@ -102,7 +102,7 @@ impl LatestCommittee {
     /// H25: chooses each member's address. A member that has just responded keeps its known
     /// address. Otherwise, its most recently announced address is used.
     fn with_addresses(
-        lineage: Lineage,
+        lineage: CommitteeChain,
         old: &CommitteeFile,
         announcements: &[SignedAddress],
         responses: &[Response],
@@ -131,10 +131,10 @@ impl LatestCommittee {
 }
 
 /// H12: builds a lineage from one replica's proofs, if they lead from the genesis to `known`.
-fn chain_to(known: &Committee, pages: &[GossipResponse]) -> Option<Lineage> {
+fn chain_to(known: &Committee, pages: &[GossipResponse]) -> Option<CommitteeChain> {
     let proofs = pages.iter().flat_map(|news| news.gossip.epoch_proofs.iter().cloned());
     let proofs = proofs.take(usize::try_from(known.epoch.0).ok()?);
-    let lineage = Lineage::of(&Verifier::default(), pages.first()?.first.clone()?, proofs).ok()?;
+    let lineage = CommitteeChain::of(&Verifier::default(), pages.first()?.first.clone()?, proofs).ok()?;
     (lineage.present() == known).then_some(lineage)
 }
 

@@ -49,23 +49,19 @@ pub use latest_committee::LatestCommittee;
 pub use outbox::{Outbox, OutboxError, OutboxEvent, StoredRequest};
 pub use outvote_blobs::{Manifest, ManifestBuilder, ManifestError};
 pub use outvote_session::{
-    AnswerError, Answered, Committed, CommittedBlock, CommitteeFile, CommitteeFileError, Conclusion,
-    MemberEntry, OperationResult, Outcome, ProvenOperation, Receipt, ReceiptError, Rejected, RequestId,
-    SessionKey, SignedAnswer, SignedStatement, SubmitError, Tunables,
+    ClientConfig, Committed, CommittedBlock, CommitteeFile, CommitteeFileError, MemberEntry, OperationResult,
+    Outcome, ProvenOperation, QueryResponse, Receipt, ReceiptError, ReceiptOutcome, Rejected, RequestId,
+    SessionKey, SignedResponse, SignedResponseError, SignedStatement, SubmitError,
 };
 pub use relay::{Relay, RelayError};
-pub use submission::{Finished, Submission};
+pub use submission::{Submission, SubmitResult};
 pub use watch::{Watch, WatchError};
 
-/// The original name of [`BlockStream`].
-pub use BlockStream as Follow;
-/// The original name of [`ConnectionState`].
-pub use ConnectionState as LinkState;
-/// The original name of [`RequestId`].
-pub use RequestId as Ticket;
-/// The original name of [`StoredRequest`].
-pub use StoredRequest as KeptRequest;
-
-// The former name, kept for compatibility with programs that use a released version.
+// Programs written for earlier releases use these names.
 #[doc(hidden)]
-pub use ProvenOperation as Verdict;
+pub use self::{
+    BlockStream as Follow, ClientConfig as Tunables, ConnectionState as LinkState,
+    ProvenOperation as Verdict, QueryResponse as Answered, ReceiptOutcome as Conclusion, RequestId as Ticket,
+    SignedResponse as SignedAnswer, SignedResponseError as AnswerError, StoredRequest as KeptRequest,
+    SubmitResult as Finished,
+};

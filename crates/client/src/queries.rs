@@ -5,7 +5,7 @@ use crate::client::Client;
 use crate::command::Command;
 use crate::error::ClientError;
 use outvote_crypto::{Keyring, Verifier};
-use outvote_session::{Answered, SignedStatement};
+use outvote_session::{QueryResponse, SignedStatement};
 use outvote_types::{Challenge, PublicKey, ReplicaId, Sequence};
 
 impl Client {
@@ -17,7 +17,7 @@ impl Client {
 
     /// Sends a query to the application and returns a response on which `f + 1` replicas agree. The
     /// response is at least as recent as every commit and every response that this client has seen.
-    /// No other client sees the query or its response. [`Answered::signed`] returns the response in
+    /// No other client sees the query or its response. [`QueryResponse::signed`] returns the response in
     /// a form that a third party can verify.
     ///
     /// The response may miss *another* client's most recent writes. Use [`Client::query_latest`] if
@@ -25,7 +25,7 @@ impl Client {
     ///
     /// # Errors
     /// Fails if no such response arrives before the deadline.
-    pub async fn query(&self, query: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
+    pub async fn query(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
         let (via, query) = (self.ordering_session(), self.wire_query(query.into())?);
         self.ask(|responder| Command::Query { via, query, min_sequence: None, responder }).await
     }
@@ -38,7 +38,7 @@ impl Client {
         &self,
         query: impl Into<Vec<u8>>,
         min_sequence: Sequence,
-    ) -> Result<Answered, ClientError> {
+    ) -> Result<QueryResponse, ClientError> {
         let (via, query, min_sequence) =
             (self.ordering_session(), self.wire_query(query.into())?, Some(min_sequence));
         self.ask(|responder| Command::Query { via, query, min_sequence, responder }).await
@@ -52,7 +52,7 @@ impl Client {
     ///
     /// # Errors
     /// Fails if no such response arrives before the deadline.
-    pub async fn query_latest(&self, query: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
+    pub async fn query_latest(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
         let (via, query) = (self.ordering_session(), self.wire_query(query.into())?);
         self.ask(|responder| Command::QueryLatest { via, query, responder }).await
     }
@@ -60,11 +60,11 @@ impl Client {
     /// A cheaper [`Client::query`] for responses that you do not need to prove to a third party.
     /// The response is equally recent and is verified against as many replicas, but each replica
     /// signs once for all queries that were sent together. This saves most of the work when many
-    /// queries are in flight. [`Answered::proof`] is empty.
+    /// queries are in flight. [`QueryResponse::proof`] is empty.
     ///
     /// # Errors
     /// Fails if no such response arrives before the deadline.
-    pub async fn read(&self, query: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
+    pub async fn read(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
         let (via, query) = (self.ordering_session(), self.wire_query(query.into())?);
         self.ask(|responder| Command::Read { via, query, is_latest: false, responder }).await
     }
@@ -74,7 +74,7 @@ impl Client {
     ///
     /// # Errors
     /// Fails if no such response arrives before the deadline.
-    pub async fn read_latest(&self, query: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
+    pub async fn read_latest(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
         let (via, query) = (self.ordering_session(), self.wire_query(query.into())?);
         self.ask(|responder| Command::Read { via, query, is_latest: true, responder }).await
     }

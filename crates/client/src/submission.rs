@@ -6,7 +6,7 @@ use tokio::sync::oneshot;
 
 /// The outcome of a submission, with the ID that you need to retry it or to fetch its receipt.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finished {
+pub struct SubmitResult {
     /// Identifies the request.
     pub ticket: RequestId,
     /// Committed, rejected or pending.
@@ -19,7 +19,7 @@ pub struct Finished {
 /// Dropping a submission does not cancel the request. Keep a clone of the `Client` until the
 /// submission has finished.
 #[derive(Debug)]
-pub struct Submission(pub(crate) oneshot::Receiver<Result<Finished, ClientError>>);
+pub struct Submission(pub(crate) oneshot::Receiver<Result<SubmitResult, ClientError>>);
 
 impl Submission {
     /// Waits for the outcome.
@@ -27,7 +27,7 @@ impl Submission {
     /// # Errors
     /// Fails if the request could not be submitted, replicas disagree on its result, or the client
     /// has shut down.
-    pub async fn finished(self) -> Result<Finished, ClientError> {
+    pub async fn finished(self) -> Result<SubmitResult, ClientError> {
         self.0.await.unwrap_or(Err(ClientError::Closed))
     }
 }

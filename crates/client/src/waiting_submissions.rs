@@ -2,7 +2,7 @@
 
 use crate::command::{Responder, Work};
 use crate::error::ClientError;
-use crate::submission::Finished;
+use crate::submission::SubmitResult;
 use std::collections::VecDeque;
 
 /// The maximum number of queued submissions per session.
@@ -13,7 +13,7 @@ const MAX_BYTES: usize = 64 << 20;
 /// A bounded queue of submissions, in the order in which they were started.
 #[derive(Default)]
 pub(crate) struct WaitingSubmissions {
-    queue: VecDeque<(Work, Responder<Finished>)>,
+    queue: VecDeque<(Work, Responder<SubmitResult>)>,
     bytes: usize,
 }
 
@@ -29,7 +29,7 @@ impl WaitingSubmissions {
         Ok(())
     }
 
-    pub(crate) fn push(&mut self, work: Work, responder: Responder<Finished>) {
+    pub(crate) fn push(&mut self, work: Work, responder: Responder<SubmitResult>) {
         self.bytes += work.bytes();
         self.queue.push_back((work, responder));
     }
@@ -39,7 +39,7 @@ impl WaitingSubmissions {
         self.queue.front().map(|(work, _)| work)
     }
 
-    pub(crate) fn pop(&mut self) -> Option<(Work, Responder<Finished>)> {
+    pub(crate) fn pop(&mut self) -> Option<(Work, Responder<SubmitResult>)> {
         let (work, responder) = self.queue.pop_front()?;
         self.bytes -= work.bytes();
         Some((work, responder))
@@ -47,7 +47,7 @@ impl WaitingSubmissions {
 
     /// Discards the queued work and returns the callers' result channels, so that the driver can
     /// report an error.
-    pub(crate) fn into_responders(self) -> impl Iterator<Item = Responder<Finished>> {
+    pub(crate) fn into_responders(self) -> impl Iterator<Item = Responder<SubmitResult>> {
         self.queue.into_iter().map(|(_, responder)| responder)
     }
 }

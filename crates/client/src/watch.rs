@@ -4,7 +4,7 @@ use crate::client::Client;
 use crate::command::Command;
 use crate::driver_watches::{Listening, WatchCommand};
 use crate::error::ClientError;
-use outvote_session::Answered;
+use outvote_session::QueryResponse;
 use outvote_types::client::{MAX_WATCHED_QUERY_BYTES, MAX_WATCHES};
 use outvote_types::{Blob, Digest, Sequence};
 use std::future::poll_fn;
@@ -40,7 +40,7 @@ pub enum WatchError {
     Client(#[from] ClientError),
 }
 
-type Step = Pin<Box<dyn Future<Output = (Option<Watcher>, Result<Answered, WatchError>)> + Send>>;
+type Step = Pin<Box<dyn Future<Output = (Option<Watcher>, Result<QueryResponse, WatchError>)> + Send>>;
 
 /// The responses to one query: the current one, and then each one that differs from the last.
 /// Create it with [`Client::watch`]. Dropping it ends the watch.
@@ -75,12 +75,15 @@ impl Client {
 impl Watch {
     /// Waits for the next response. Returns `None` after an error that ends the watch. This method
     /// is cancel safe: cancelling it loses no response.
-    pub async fn next(&mut self) -> Option<Result<Answered, WatchError>> {
+    pub async fn next(&mut self) -> Option<Result<QueryResponse, WatchError>> {
         poll_fn(|context| self.poll_next(context)).await
     }
 
     /// Polls for the next response, for use in a `Stream`.
-    pub fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Option<Result<Answered, WatchError>>> {
+    pub fn poll_next(
+        &mut self,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<QueryResponse, WatchError>>> {
         let Some(step) = &mut self.0 else { return Poll::Ready(None) };
         let (watcher, result) = ready!(step.as_mut().poll(context));
         self.0 = watcher.map(Watcher::step);
@@ -121,7 +124,7 @@ impl Watcher {
         })
     }
 
-    async fn next_change(&mut self) -> Result<Answered, WatchError> {
+    async fn next_change(&mut self) -> Result<QueryResponse, WatchError> {
         let id = self.id;
         if self.listening.is_none() {
             let query = Blob::new(self.client.wire_query(self.query.clone())?).ok_or(WatchError::TooLong)?;

@@ -5,7 +5,7 @@ use crate::keyring::Keyring;
 use crate::requests::form_error;
 use crate::scheme::{Check, Verify};
 use outvote_types::{
-    Certificate, CheckpointCertificate, QueryResponse, Reply, Request, Signable, Signed, SignedHeader,
+    Certificate, CheckpointCertificate, Reply, Request, ResponseStatement, Signable, Signed, SignedHeader,
 };
 
 fn all_valid<V: Verify + ?Sized>(verifier: &V, checks: &[Check]) -> bool {
@@ -48,7 +48,7 @@ pub fn check_reply<V: Verify + ?Sized>(verifier: &V, keyring: &Keyring, reply: &
 pub fn check_outcome<V: Verify + ?Sized>(
     verifier: &V,
     keyring: &Keyring,
-    outcome: &Signed<QueryResponse>,
+    outcome: &Signed<ResponseStatement>,
 ) -> bool {
     is_signed(verifier, keyring, outcome)
 }

@@ -5,7 +5,7 @@ use crate::key_rules::check_committee;
 use crate::keyring::Keyring;
 use crate::scheme::{Check, Verify};
 use outvote_types::vote::is_ascending_quorum;
-use outvote_types::{Committee, Epoch, Handover, HandoverRecord, Signable as _, SnapshotHead};
+use outvote_types::{Committee, Epoch, HandoverRecord, MigrationCertificate, Signable as _, SnapshotHead};
 
 /// Verifies a handover record. Returns a description of the problem, or `None` if the record is
 /// valid.
@@ -35,12 +35,12 @@ pub fn handover_record_error<V: Verify + ?Sized>(
 #[must_use]
 pub fn authorises_successor<V: Verify + ?Sized>(
     verifier: &V,
-    handover: &Handover,
+    handover: &MigrationCertificate,
     successor: &Committee,
 ) -> bool {
     let record = &handover.record;
     let Some(signature) = handover.signature else { return false };
-    let naming = Handover::naming(successor);
+    let naming = MigrationCertificate::naming(successor);
     let bytes = record.committee.domain().signing_bytes(naming.kind(), &naming.digest());
     record.digest().0 == successor.genesis_salt
         && verifier.verify_one(&Check { key: record.successor_key, bytes, signature })
@@ -67,9 +67,9 @@ pub fn snapshot_head_error<V: Verify + ?Sized>(verifier: &V, head: &SnapshotHead
 /// A committee has a different salt after a membership change (H11), so that link cannot be
 /// checked. For the history before it, only the block numbering is proven, because the members
 /// signed it.
-fn handover_chain_error(handovers: &[Handover], committee: &Committee) -> Option<&'static str> {
+fn handover_chain_error(handovers: &[MigrationCertificate], committee: &Committee) -> Option<&'static str> {
     let mut successor = committee;
-    for Handover { record, .. } in handovers {
+    for MigrationCertificate { record, .. } in handovers {
         if successor.epoch == Epoch(0) && record.digest().0 != successor.genesis_salt {
             return Some("one of its earlier committees did not hand over to the next one");
         }

@@ -44,7 +44,7 @@ pub use key::KeyPair;
 pub use key_file::{KeyFile, KeyRole};
 pub use key_rules::{check_committee, is_usable_key};
 pub use keyring::Keyring;
-pub use lineage::Lineage;
+pub use lineage::CommitteeChain;
 // Deterministic crates must not depend on `outvote-util` directly, because it also writes files.
 #[doc(hidden)]
 pub use outvote_util::bounds::RecentMap;
@@ -52,3 +52,7 @@ pub use requests::{PendingRequests, RequestChecker};
 pub use scheme::{Check, Ed25519, Scheme, Sign, Verify};
 pub use sign::{sign_author, sign_author_salted, sign_body, sign_nested_request, sign_request};
 pub use verify::Verifier;
+
+// Programs written for earlier releases use this name.
+#[doc(hidden)]
+pub use CommitteeChain as Lineage;

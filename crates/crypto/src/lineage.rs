@@ -10,14 +10,14 @@ use outvote_types::{
 /// A verified chain of committees: the genesis committee, and each later committee with the epoch
 /// change proof that introduced it. The chain only ever grows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Lineage {
+pub struct CommitteeChain {
     /// One committee per epoch. Never empty.
     committees: Vec<Committee>,
     /// One proof per ended epoch.
     proofs: Vec<EpochChangeProof>,
 }
 
-impl Lineage {
+impl CommitteeChain {
     /// Starts a chain at the genesis committee `first`, which must have passed
     /// [`crate::check_committee`].
     ///

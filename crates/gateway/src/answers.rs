@@ -12,7 +12,7 @@ use axum::body::Bytes;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use outvote_client::Answered;
+use outvote_client::QueryResponse;
 use outvote_node::schema::{count, hexadecimal, list, maybe, object, one_of, text, up_to};
 use outvote_node::{ApiError, NodeHandle, Route};
 use outvote_session::ANSWER_FORMAT;
@@ -117,7 +117,7 @@ pub fn json_response(json: Bytes) -> Response {
 
 /// Serialises a signed response. The gateway's clients have no identity and so never order a query
 /// through consensus, which means that their responses are always signed.
-pub(crate) fn json_of(answered: &Answered) -> Bytes {
+pub(crate) fn json_of(answered: &QueryResponse) -> Bytes {
     answered.signed().map(|signed| signed.to_json()).unwrap_or_default().into()
 }
 
@@ -138,7 +138,7 @@ pub async fn with_slot<T: Send + 'static>(
 
 /// A cached response with its signatures.
 struct CachedResponse {
-    answered: Answered,
+    answered: QueryResponse,
     json: Bytes,
     asked_at: Instant,
     /// The epoch in which the response was signed. The signatures are invalid in later epochs.

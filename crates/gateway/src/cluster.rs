@@ -3,7 +3,9 @@
 use axum::Json;
 use axum::extract::State;
 use outvote_node::schema::{count, flag, hexadecimal, list, maybe, object, one_of, text};
-use outvote_node::{Home, NodeConfig, NodeHandle, Route, demo_directory, newcomer_code, public_url, web_url};
+use outvote_node::{
+    NodeConfig, NodeDir, NodeHandle, Route, demo_directory, learner_code, public_url, web_url,
+};
 use outvote_session::committee_file::machine_names;
 use outvote_types::{Digest, Domain, Kind, Member, Quorum, encode};
 use serde_json::{Value, json};
@@ -68,7 +70,7 @@ pub async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         (handle.origin(), handle.handovers().iter().map(|item| hex::encode(encode(item))));
     // Read the committee file itself, because the replicas' display names are not part of the
     // signed committee.
-    let path = Home::new(handle.home()).present_committee();
+    let path = NodeDir::new(handle.home()).present_committee();
     let text = outvote_node::text_file::read(&path, outvote_session::epoch_changes::MAX_CHARACTERS as u64)
         .unwrap_or_default();
     let names = if committee.epoch.0 == 0 { machine_names(&text) } else { handle.machine_names() };
@@ -124,8 +126,8 @@ pub async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
 /// If this node is waiting to join the committee, returns the verification code that its owner
 /// reads out to the other operators.
 fn own_code(handle: &NodeHandle) -> Option<String> {
-    let keys = handle.place().is_none().then(|| Home::new(handle.home()).keys().ok())??;
-    Some(newcomer_code(&Member {
+    let keys = handle.place().is_none().then(|| NodeDir::new(handle.home()).keys().ok())??;
+    Some(learner_code(&Member {
         consensus_key: keys.consensus.public_key(),
         link_key: keys.link.public_key(),
     }))
@@ -139,6 +141,6 @@ fn domain_hex(domain: &Domain) -> String {
 
 /// [`public_url`] for a running replica, according to its configuration file.
 pub fn own_public_url(handle: &NodeHandle) -> Option<String> {
-    let network = NodeConfig::load(&Home::new(handle.home()).config()).ok()?.network;
+    let network = NodeConfig::load(&NodeDir::new(handle.home()).config()).ok()?.network;
     public_url(&network, handle.committee().address(handle.me())?)
 }

@@ -3,10 +3,10 @@
 
 use crate::error::from_client;
 use axum::http::StatusCode;
-use outvote_client::{Client, ClientError, CommitteeFile, Finished, SessionKey, Tunables};
+use outvote_client::{Client, ClientConfig, ClientError, CommitteeFile, SessionKey, SubmitResult};
 use outvote_crypto::{Check, Sign, Verifier, Verify};
 use outvote_node::{ApiError, NodeHandle, Report};
-use outvote_types::{Domain, Origin, PublicKey, Request, Signature};
+use outvote_types::{Domain, PublicKey, Request, SequenceOffset, Signature};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -50,7 +50,7 @@ pub struct Gateway {
 
 struct Inner {
     handle: NodeHandle,
-    tunables: Tunables,
+    tunables: ClientConfig,
     timeout: Option<Duration>,
     client: tokio::sync::Mutex<Option<Connected>>,
     /// The number of pending requests per session. A session is closed when its last request
@@ -81,10 +81,10 @@ impl Gateway {
     /// Creates a gateway. `timeout` replaces the default timeouts for other replicas' responses.
     pub fn new(handle: &NodeHandle, timeout: Option<Duration>) -> Self {
         let with = |tunables| Arc::new(Inner::new(handle.clone(), tunables, timeout));
-        let inner = || with(Tunables::default());
+        let inner = || with(ClientConfig::default());
         // Use short timeouts, because after this long the web app tries another replica anyway.
         let short_timeouts =
-            || with(Tunables { deadline_ms: 2_000, query_patience_ms: 200, ..Tunables::default() });
+            || with(ClientConfig { deadline_ms: 2_000, query_patience_ms: 200, ..ClientConfig::default() });
         let (handle, verifier) = (handle.clone(), Arc::default());
         Self {
             handle,
@@ -119,7 +119,7 @@ impl Gateway {
     }
 
     /// Returns the point from which this cluster continues a predecessor's block numbers.
-    pub fn origin(&self) -> Origin {
+    pub fn origin(&self) -> SequenceOffset {
         self.handle.origin()
     }
 
@@ -147,7 +147,7 @@ impl Gateway {
 
     /// Submits a browser's request and waits for its outcome. The signatures are verified first, so
     /// that a forged request cannot use up a genuine request's nonce in the shared client.
-    pub async fn submit(&self, request: Request) -> Result<(Client, Finished), ApiError> {
+    pub async fn submit(&self, request: Request) -> Result<(Client, SubmitResult), ApiError> {
         self.check(&request).await?;
         let (session, nonce) = (request.body.session, request.body.nonce);
         let is_repeated = self.handle.next_nonce(session).await.is_some_and(|next| nonce < next);
@@ -205,7 +205,7 @@ fn bad_signature() -> ApiError {
 }
 
 impl Inner {
-    fn new(handle: NodeHandle, mut tunables: Tunables, timeout: Option<Duration>) -> Self {
+    fn new(handle: NodeHandle, mut tunables: ClientConfig, timeout: Option<Duration>) -> Self {
         if let Some(timeout) = timeout {
             tunables.deadline_ms = timeout.as_millis().try_into().unwrap_or(tunables.deadline_ms);
         }

@@ -7,7 +7,7 @@ use crate::files::{CertificateFiles, FileWatcher};
 use crate::listener;
 use crate::resolver::Resolver;
 use axum::Router;
-use outvote_node::{Home, HttpsConfig, HttpsHost, Node, PublicSite, TlsListener};
+use outvote_node::{HttpsConfig, HttpsHost, Node, NodeDir, PublicSite, TlsListener};
 use rustls::server::ResolvesServerCert;
 use std::path::Path;
 use std::pin::Pin;
@@ -53,7 +53,7 @@ impl Server {
     ///
     /// # Errors
     /// See [`enable`].
-    pub fn open(home: &Home) -> Result<Option<Self>, Error> {
+    pub fn open(home: &NodeDir) -> Result<Option<Self>, Error> {
         let Some(config) = HttpsConfig::load(&home.config())? else { return Ok(None) };
         let tls = (!config.behind_proxy).then(|| listen(home.root(), &config)).transpose()?;
         Ok(Some(Self { host: config.host, tls, routes: Router::new() }))

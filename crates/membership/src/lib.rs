@@ -38,8 +38,15 @@ pub use copy::{LedgerQuery, NOT_A_MEMBER, durable_state};
 pub use exchange::{Exchange, ExchangeStep, GOSSIP_TIMEOUT_US};
 pub use interface::{Channel, Completion, ConfirmationQuery, Input, Notice, Output, Request};
 pub use machine::{Duties, LocalNode, Membership, Role, Runtime, Transition};
-pub use readiness::newcomer_code;
+pub use readiness::learner_code;
 pub use rejoining::replacement_time;
-pub use report::{ChangeReport, ForkReport, NewcomerReport};
-pub use signing::{ChangeRefusal, Newcomer, Proposal, Wish};
+pub use report::{ChangeReport, ForkReport, LearnerReport};
+pub use signing::{ChangeRejection, Learner, MembershipChangeRequest, Proposal};
 pub use state::{Forged, Fork, LedgerStatus, MembershipState};
+
+// Programs written for earlier releases use these names.
+#[doc(hidden)]
+pub use self::{
+    ChangeRejection as ChangeRefusal, Learner as Newcomer, LearnerReport as NewcomerReport,
+    MembershipChangeRequest as Wish, learner_code as newcomer_code,
+};

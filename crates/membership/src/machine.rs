@@ -6,7 +6,7 @@ use crate::gossip::Gossip;
 use crate::interface::{Channel, Completion, Input, Outbox, Outcome, Output};
 use crate::state::NodeStatus;
 use crate::{LedgerStatus, MembershipState, SavedAddress};
-use outvote_crypto::{Lineage, Scheme, check_signed_change};
+use outvote_crypto::{CommitteeChain, Scheme, check_signed_change};
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::{Instant, Member, PublicKey, Sequence, SignedChange, Verified};
 use std::sync::Arc;
@@ -33,7 +33,7 @@ impl Role {
     /// Returns the role of the node with this consensus key while its consensus core is not
     /// running.
     #[must_use]
-    pub fn outside(lineage: &Lineage, key: &PublicKey) -> Self {
+    pub fn outside(lineage: &CommitteeChain, key: &PublicKey) -> Self {
         if lineage.present().members.iter().any(|member| member.consensus_key == *key) {
             Self::Behind
         } else if lineage.base().former_keys.contains(key) {
@@ -73,7 +73,7 @@ pub struct Runtime {
     /// The node's identity and settings.
     pub node: LocalNode,
     /// The committees up to the epoch in which the node runs.
-    pub lineage: Arc<Lineage>,
+    pub lineage: Arc<CommitteeChain>,
     /// The node's role in that epoch.
     pub role: Role,
     /// Whether the node's voting state is intact.

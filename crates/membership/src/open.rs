@@ -3,9 +3,9 @@
 
 use crate::Forged;
 use crate::withdrawals::Withdrawals;
-use outvote_crypto::{Check, Lineage, Verify, check_approval, check_change, check_consent};
+use outvote_crypto::{Check, CommitteeChain, Verify, check_approval, check_change, check_consent};
 use outvote_types::injected_bugs::{self, Bug};
-use outvote_types::news::{MAX_CHANGES_PER_MEMBER, MembershipStatement, OpenChange};
+use outvote_types::news::{MAX_CHANGES_PER_MEMBER, MembershipStatement, PendingChange};
 use outvote_types::{
     BoundedVec, Change, Committee, Digest, Domain, PublicKey, ReplicaId, Signature, SignedChange, WallTime,
 };
@@ -67,12 +67,12 @@ impl Entry {
     }
 
     /// Returns the change for display, without the withdrawn approvals.
-    pub(crate) fn shown(&self) -> OpenChange {
-        OpenChange { approvals: BoundedVec::truncated(self.approvals().collect()), ..self.to_gossip() }
+    pub(crate) fn shown(&self) -> PendingChange {
+        PendingChange { approvals: BoundedVec::truncated(self.approvals().collect()), ..self.to_gossip() }
     }
 
-    fn to_gossip(&self) -> OpenChange {
-        OpenChange {
+    fn to_gossip(&self) -> PendingChange {
+        PendingChange {
             change: self.change.clone(),
             approvals: BoundedVec::truncated(self.approvals.clone().into_iter().collect()),
             withdrawals: BoundedVec::truncated(self.withdrawals.clone().into_iter().collect()),
@@ -89,7 +89,7 @@ impl Entry {
         &mut self,
         verifier: &dyn Verify,
         committee: &Committee,
-        received: &OpenChange,
+        received: &PendingChange,
     ) -> Result<(), Forged> {
         let change = &self.change;
         // Process withdrawals first. Otherwise, a forged approval could abort the update and leave
@@ -157,7 +157,7 @@ impl OpenChanges {
         self.entries.get(id)
     }
 
-    pub(crate) fn to_gossip(&self) -> Vec<OpenChange> {
+    pub(crate) fn to_gossip(&self) -> Vec<PendingChange> {
         let withdrawn = self.withdrawn.to_gossip(|id| self.entries.contains_key(id));
         self.entries.values().map(Entry::to_gossip).chain(withdrawn).collect()
     }
@@ -172,8 +172,8 @@ impl OpenChanges {
     /// anything was new.
     pub(crate) fn take(
         &mut self,
-        (verifier, lineage, now): (&dyn Verify, &Lineage, WallTime),
-        received: &OpenChange,
+        (verifier, lineage, now): (&dyn Verify, &CommitteeChain, WallTime),
+        received: &PendingChange,
         has_changed: &mut bool,
     ) -> Result<(), Forged> {
         let (id, committee, change) = (received.change.id(), lineage.present(), &received.change);

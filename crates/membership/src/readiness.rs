@@ -5,7 +5,7 @@ use crate::MembershipState;
 use crate::obstacles::{ClusterObstacle, ContactResult, Explanation, NewcomerFacts};
 use crate::open::Entry;
 use crate::state::ReceivedStatus;
-use crate::{ChangeReport, NewcomerReport};
+use crate::{ChangeReport, LearnerReport};
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::{Change, Digest, Member, PublicKey, Quorum, Sequence, SignedChange};
 
@@ -17,7 +17,7 @@ const CODE_LENGTH: u32 = 12;
 /// Returns a short fingerprint of a new machine's keys. Its owner reads the code aloud, so that the
 /// operators can confirm that they are approving the right keys.
 #[must_use]
-pub fn newcomer_code(member: &Member) -> String {
+pub fn learner_code(member: &Member) -> String {
     let digest = Digest::of_parts(&[&member.consensus_key.0, &member.link_key.0]);
     let bits = digest.0.first_chunk().map_or(0, |first| u64::from_be_bytes(*first));
     (1..=CODE_LENGTH).map(|sign| char::from(ALPHABET[(bits >> (64 - 5 * sign) & 31) as usize])).collect()
@@ -122,7 +122,7 @@ impl MembershipState {
 
     fn newcomer_obstacle(&self, entry: &Entry, member: &Member, me: &PublicKey) -> Option<Explanation> {
         let obstacle = self.newcomer_facts(entry, member, me).obstacle()?;
-        Some(obstacle.explain(&newcomer_code(member), self.address_of(member)))
+        Some(obstacle.explain(&learner_code(member), self.address_of(member)))
     }
 
     /// H6: the reason why a change has to wait, apart from missing approvals.
@@ -206,14 +206,14 @@ impl MembershipState {
         self.open.wanted().map(report).collect()
     }
 
-    fn newcomer_report(&self, entry: &Entry, member: &Member, me: &PublicKey) -> NewcomerReport {
+    fn newcomer_report(&self, entry: &Entry, member: &Member, me: &PublicKey) -> LearnerReport {
         let Explanation { code: obstacle, reason: waits_for, remedy } =
             self.newcomer_obstacle(entry, member, me).unwrap_or_default();
         let place = self.addresses.place(&member.consensus_key).cloned().unwrap_or_default();
-        NewcomerReport {
+        LearnerReport {
             consensus_key: member.consensus_key.to_hex(),
             link_key: member.link_key.to_hex(),
-            code: newcomer_code(member),
+            code: learner_code(member),
             address: place.address,
             http: place.http,
             name: place.name,

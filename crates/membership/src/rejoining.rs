@@ -4,8 +4,8 @@
 //! could already act as the member, so the request grants no new power.
 
 use crate::open::Entry;
-use crate::{LocalNode, MembershipState, Newcomer, Notice, Wish};
-use outvote_crypto::{Lineage, Scheme};
+use crate::{Learner, LocalNode, MembershipChangeRequest, MembershipState, Notice};
+use outvote_crypto::{CommitteeChain, Scheme};
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::{Digest, Member, Quorum, ReplicaId, SignedChange, WallTime};
 
@@ -16,7 +16,7 @@ const REJOIN_INTERVAL_US: u64 = 24 * 60 * 60 * 1_000_000;
 
 /// Returns the time at which this member took the place of another one, if it did.
 #[must_use]
-pub fn replacement_time(lineage: &Lineage, member: &Member) -> Option<WallTime> {
+pub fn replacement_time(lineage: &CommitteeChain, member: &Member) -> Option<WallTime> {
     let mut final_blocks = lineage.proofs().iter().filter_map(|proof| proof.border());
     let is_replacement =
         |signed: SignedChange| !signed.change.leave.is_empty() && signed.change.come.contains(member);
@@ -34,9 +34,9 @@ impl MembershipState {
         }
         let (address, http, name) =
             (saved.place.address.clone(), saved.place.http.clone(), saved.place.name.clone());
-        let come = vec![Newcomer { member: node.member, address, http, name }];
+        let come = vec![Learner { member: node.member, address, http, name }];
         let proposed = self
-            .draft(Wish { mode: None, leave: vec![old], come })
+            .draft(MembershipChangeRequest { mode: None, leave: vec![old], come })
             .and_then(|proposal| self.propose(previous, &proposal));
         let refusal = proposed.err();
         if refusal != self.rejoining_refusal {

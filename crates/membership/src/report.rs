@@ -13,7 +13,7 @@ pub struct ChangeReport {
     /// The members that leave.
     pub leave: Vec<u16>,
     /// The machines that join.
-    pub come: Vec<NewcomerReport>,
+    pub come: Vec<LearnerReport>,
     /// The members whose operators have approved the change.
     pub approved_by: Vec<u16>,
     /// The number of approvals required.
@@ -25,7 +25,7 @@ pub struct ChangeReport {
     pub copied_percent: u8,
     /// Why the change waits although a quorum has approved it. Empty until a quorum has approved.
     pub waits_for: String,
-    /// The same reason as a code: the code of a [`NewcomerReport::obstacle`], `too-few-members`,
+    /// The same reason as a code: the code of a [`LearnerReport::obstacle`], `too-few-members`,
     /// `previous-change`, `forbidden`, `next-members-not-ready` or `ordering`.
     pub obstacle: &'static str,
     /// What an operator can do about that reason. Empty if no action is needed.
@@ -35,7 +35,7 @@ pub struct ChangeReport {
 /// A machine that joins the committee in a membership change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
-pub struct NewcomerReport {
+pub struct LearnerReport {
     /// The key with which the machine will vote, in hexadecimal.
     pub consensus_key: String,
     /// The key that authenticates the machine's connections, in hexadecimal.

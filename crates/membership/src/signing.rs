@@ -4,7 +4,7 @@
 use crate::open::{OPEN_FOR_US, withdrawal_bytes};
 use crate::{MembershipState, NodeAddress, SavedAddress};
 use outvote_crypto::{Scheme, check_change, sign_body};
-use outvote_types::news::{Address, MAX_CHANGES_PER_MEMBER, MembershipGossip, OpenChange, SignedAddress};
+use outvote_types::news::{Address, MAX_CHANGES_PER_MEMBER, MembershipGossip, PendingChange, SignedAddress};
 use outvote_types::{
     Blob, BoundedVec, Change, ChangeError, Committee, Digest, Domain, Member, Mode, PublicKey, QuorumError,
     ReplicaId, WallTime,
@@ -12,7 +12,7 @@ use outvote_types::{
 
 /// A new machine that is to join the committee.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Newcomer {
+pub struct Learner {
     /// The machine's public keys.
     pub member: Member,
     /// The address on which the machine listens, as `host:port`.
@@ -25,14 +25,14 @@ pub struct Newcomer {
 
 /// A membership change request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Wish {
+pub struct MembershipChangeRequest {
     /// The fault tolerance mode after the change, or `None` to keep the current mode.
     pub mode: Option<Mode>,
     /// The members that leave.
     pub leave: Vec<ReplicaId>,
     /// The machines that join. They take over the indices of the leaving members, and any further
     /// ones are appended.
-    pub come: Vec<Newcomer>,
+    pub come: Vec<Learner>,
 }
 
 /// A membership change request that has been checked against the rules but not signed yet.
@@ -42,14 +42,14 @@ pub struct Proposal {
     pub change: Change,
     /// The digest of the committee to which the change's replica IDs refer.
     committee: Digest,
-    come: Vec<Newcomer>,
+    come: Vec<Learner>,
 }
 
 /// An error in proposing, approving or withdrawing a membership change, or in announcing an
 /// address.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
-pub enum ChangeRefusal {
+pub enum ChangeRejection {
     /// The membership rules do not allow the change.
     #[error(transparent)]
     Forbidden(#[from] ChangeError),
@@ -106,15 +106,15 @@ pub enum ChangeRefusal {
     Unheard(String),
 }
 
-pub(crate) fn replica_id_in(committee: &Committee, key: &PublicKey) -> Result<ReplicaId, ChangeRefusal> {
+pub(crate) fn replica_id_in(committee: &Committee, key: &PublicKey) -> Result<ReplicaId, ChangeRejection> {
     let found =
         (0..).map(ReplicaId).zip(committee.members.iter()).find(|(_, member)| member.consensus_key == *key);
-    found.map(|(id, _)| id).ok_or(ChangeRefusal::NoMember)
+    found.map(|(id, _)| id).ok_or(ChangeRejection::NoMember)
 }
 
-fn unsigned(change: &Change) -> OpenChange {
+fn unsigned(change: &Change) -> PendingChange {
     let (approvals, withdrawals, consents) = Default::default();
-    OpenChange { change: change.clone(), approvals, withdrawals, consents }
+    PendingChange { change: change.clone(), approvals, withdrawals, consents }
 }
 
 impl MembershipState {
@@ -140,7 +140,7 @@ impl MembershipState {
             members.filter(|(id, _)| !is_replaced(*id)).map(|(id, member)| (member, format!("replica {id}")));
         let newcomers = self
             .newcomers()
-            .map(|member| (member, format!("the new machine {}", crate::newcomer_code(member))));
+            .map(|member| (member, format!("the new machine {}", crate::learner_code(member))));
         let mut machines = members.chain(newcomers);
         machines.find(|(member, _)| member.consensus_key != *me && is_present(member)).map(|(_, name)| name)
     }
@@ -153,11 +153,16 @@ impl MembershipState {
     ///
     /// # Errors
     /// Fails if the key is not a member's.
-    pub fn place_of(&self, key: &dyn Scheme) -> Result<ReplicaId, ChangeRefusal> {
+    pub fn place_of(&self, key: &dyn Scheme) -> Result<ReplicaId, ChangeRejection> {
         replica_id_in(&self.present(), &key.public_key())
     }
 
-    fn take_own(&mut self, committee: &Committee, changes: Vec<OpenChange>, addresses: Vec<SignedAddress>) {
+    fn take_own(
+        &mut self,
+        committee: &Committee,
+        changes: Vec<PendingChange>,
+        addresses: Vec<SignedAddress>,
+    ) {
         let (changes, addresses) = (BoundedVec::truncated(changes), BoundedVec::truncated(addresses));
         // Ignore the result, because the caller checks whether the data was accepted.
         let _ = self.take(&MembershipGossip {
@@ -173,7 +178,7 @@ impl MembershipState {
         key: &dyn Scheme,
         of: PublicKey,
         place: &NodeAddress,
-    ) -> Result<SignedAddress, ChangeRefusal> {
+    ) -> Result<SignedAddress, ChangeRejection> {
         let time = self.addresses.next_time(&of, self.wall);
         let body = || {
             let (address, http) =
@@ -196,8 +201,8 @@ impl MembershipState {
     ///
     /// # Errors
     /// Fails if the rules do not allow the change, or if an address is invalid.
-    pub fn draft(&self, request: Wish) -> Result<Proposal, ChangeRefusal> {
-        let Wish { mode, mut leave, come } = request;
+    pub fn draft(&self, request: MembershipChangeRequest) -> Result<Proposal, ChangeRejection> {
+        let MembershipChangeRequest { mode, mut leave, come } = request;
         if let Some(place) = come.iter().map(place_of).find(|place| !place.is_sound()) {
             return Err(bad_address(&place));
         }
@@ -218,17 +223,17 @@ impl MembershipState {
     ///
     /// # Errors
     /// Fails if the key is not a member's, the committee has changed, or the quota is used up.
-    pub fn propose(&mut self, key: &dyn Scheme, proposal: &Proposal) -> Result<Digest, ChangeRefusal> {
+    pub fn propose(&mut self, key: &dyn Scheme, proposal: &Proposal) -> Result<Digest, ChangeRejection> {
         let present = self.present();
         if present.config_digest() != proposal.committee {
-            return Err(ChangeRefusal::Outdated);
+            return Err(ChangeRejection::Outdated);
         }
         let address =
-            |newcomer: &Newcomer| self.sign_address(key, newcomer.member.consensus_key, &place_of(newcomer));
+            |newcomer: &Learner| self.sign_address(key, newcomer.member.consensus_key, &place_of(newcomer));
         let addresses = proposal.come.iter().map(address).collect::<Result<_, _>>()?;
         self.take_own(&present, vec![approved(key, &present, &proposal.change)?], addresses);
         let id = proposal.change.id();
-        self.open.get(&id).map(|_| id).ok_or(ChangeRefusal::TooMany)
+        self.open.get(&id).map(|_| id).ok_or(ChangeRejection::TooMany)
     }
 
     /// Returns an open change, the current committee, and this member's index in it.
@@ -236,20 +241,20 @@ impl MembershipState {
         &self,
         key: &dyn Scheme,
         id: Digest,
-    ) -> Result<(crate::open::Entry, Committee, ReplicaId), ChangeRefusal> {
+    ) -> Result<(crate::open::Entry, Committee, ReplicaId), ChangeRejection> {
         let present = self.present();
         let me = replica_id_in(&present, &key.public_key())?;
-        Ok((self.open.get(&id).cloned().ok_or(ChangeRefusal::Unknown(id))?, present, me))
+        Ok((self.open.get(&id).cloned().ok_or(ChangeRejection::Unknown(id))?, present, me))
     }
 
     /// H2: signs this member's approval of a change.
     ///
     /// # Errors
     /// Fails if the change is not open, or the key is not a member's or has withdrawn.
-    pub fn approve(&mut self, key: &dyn Scheme, id: Digest) -> Result<(), ChangeRefusal> {
+    pub fn approve(&mut self, key: &dyn Scheme, id: Digest) -> Result<(), ChangeRejection> {
         let (entry, present, me) = self.find(key, id)?;
         if entry.has_withdrawn(me) {
-            return Err(ChangeRefusal::Withdrawn);
+            return Err(ChangeRejection::Withdrawn);
         }
         self.take_own(&present, vec![approved(key, &present, &entry.change)?], Vec::new());
         Ok(())
@@ -260,14 +265,14 @@ impl MembershipState {
     ///
     /// # Errors
     /// Fails if the change is not open, or if this member has not approved it.
-    pub fn withdraw(&mut self, key: &dyn Scheme, id: Digest) -> Result<(), ChangeRefusal> {
+    pub fn withdraw(&mut self, key: &dyn Scheme, id: Digest) -> Result<(), ChangeRejection> {
         let (entry, present, me) = self.find(key, id)?;
         if !entry.has_withdrawn(me) && !entry.is_approved_by(me) {
-            return Err(ChangeRefusal::NotApproved);
+            return Err(ChangeRejection::NotApproved);
         }
         let withdrawals =
             BoundedVec::truncated(vec![(me, key.sign(&withdrawal_bytes(&present, &entry.change)))]);
-        self.take_own(&present, vec![OpenChange { withdrawals, ..unsigned(&entry.change) }], Vec::new());
+        self.take_own(&present, vec![PendingChange { withdrawals, ..unsigned(&entry.change) }], Vec::new());
         Ok(())
     }
 
@@ -281,9 +286,9 @@ impl MembershipState {
         key: &dyn Scheme,
         address: &str,
         answered: Option<PublicKey>,
-    ) -> Result<(), ChangeRefusal> {
+    ) -> Result<(), ChangeRejection> {
         match self.address_owner(&key.public_key(), address, answered) {
-            Some(owner) => Err(ChangeRefusal::AddressTaken { address: address.into(), owner }),
+            Some(owner) => Err(ChangeRejection::AddressTaken { address: address.into(), owner }),
             None => Ok(()),
         }
     }
@@ -298,9 +303,9 @@ impl MembershipState {
         key: &dyn Scheme,
         address: &str,
         http: Option<&str>,
-    ) -> Result<SignedAddress, ChangeRefusal> {
+    ) -> Result<SignedAddress, ChangeRejection> {
         let of = key.public_key();
-        self.peers().get(&of).ok_or(ChangeRefusal::NoMember)?;
+        self.peers().get(&of).ok_or(ChangeRejection::NoMember)?;
         let before = self.addresses.place(&of).cloned().unwrap_or_default();
         let place = NodeAddress {
             address: address.into(),
@@ -310,7 +315,7 @@ impl MembershipState {
         let signed = self.sign_address(key, of, &place)?;
         self.take_own(&self.present(), Vec::new(), vec![signed.clone()]);
         let is_taken = self.addresses.place(&of) == Some(&place);
-        if is_taken { Ok(signed) } else { Err(ChangeRefusal::TooSoon) }
+        if is_taken { Ok(signed) } else { Err(ChangeRejection::TooSoon) }
     }
 
     /// H25: a proposed new machine signs its own address, so that the members can check it.
@@ -333,25 +338,29 @@ impl MembershipState {
         let consent = |change: &Change| {
             let consents =
                 BoundedVec::truncated(vec![(of, key.sign(&change.consent_bytes(&present.domain(), &of)))]);
-            OpenChange { consents, ..unsigned(change) }
+            PendingChange { consents, ..unsigned(change) }
         };
         self.take_own(present, changes.iter().map(consent).collect(), Vec::new());
     }
 }
 
-fn approved(key: &dyn Scheme, present: &Committee, change: &Change) -> Result<OpenChange, ChangeRefusal> {
+fn approved(
+    key: &dyn Scheme,
+    present: &Committee,
+    change: &Change,
+) -> Result<PendingChange, ChangeRejection> {
     let me = replica_id_in(present, &key.public_key())?;
     let signature = sign_body(key, &present.domain(), change.approval_of(me)).signature;
-    Ok(OpenChange { approvals: BoundedVec::truncated(vec![(me, signature)]), ..unsigned(change) })
+    Ok(PendingChange { approvals: BoundedVec::truncated(vec![(me, signature)]), ..unsigned(change) })
 }
 
-fn place_of(newcomer: &Newcomer) -> NodeAddress {
-    let Newcomer { address, http, name, .. } = newcomer.clone();
+fn place_of(newcomer: &Learner) -> NodeAddress {
+    let Learner { address, http, name, .. } = newcomer.clone();
     NodeAddress { address, http, name }
 }
 
-fn bad_address(place: &NodeAddress) -> ChangeRefusal {
+fn bad_address(place: &NodeAddress) -> ChangeRejection {
     let parts = [&place.address, &place.http, &place.name].into_iter().filter(|part| !part.is_empty());
     let parts: Vec<String> = parts.map(|part| part.escape_debug().to_string()).collect();
-    ChangeRefusal::BadAddress(parts.join(", "))
+    ChangeRejection::BadAddress(parts.join(", "))
 }

@@ -3,10 +3,10 @@
 use crate::contacts::Contacts;
 use crate::obstacles::CopyProgress;
 use crate::open::OpenChanges;
-use crate::{AddressBook, ChangeRefusal, ForkReport, Notice};
-use outvote_crypto::{Keyring, Lineage, Verify, check_checkpoint};
+use crate::{AddressBook, ChangeRejection, ForkReport, Notice};
+use outvote_crypto::{CommitteeChain, Keyring, Verify, check_checkpoint};
 use outvote_session::SharedVerify;
-use outvote_types::news::{MAX_EPOCH_PROOFS_PER_MESSAGE, MembershipGossip, OpenChange};
+use outvote_types::news::{MAX_EPOCH_PROOFS_PER_MESSAGE, MembershipGossip, PendingChange};
 use outvote_types::{
     BoundedVec, CheckpointCertificate, Committee, Digest, Domain, Epoch, EpochChangeError, EpochChangeProof,
     Instant, Member, PublicKey, ReplicaId, Sequence, SignedChange, WallTime, encode,
@@ -68,7 +68,7 @@ pub struct Fork {
 /// The node's membership state. Every signature in it has been verified.
 pub struct MembershipState {
     /// The proven committees.
-    pub lineage: Arc<Lineage>,
+    pub lineage: Arc<CommitteeChain>,
     /// The epoch up to which this node has followed the lineage. The node never returns to an
     /// earlier epoch.
     pub(crate) followed: Epoch,
@@ -101,7 +101,7 @@ pub struct MembershipState {
     /// H34: the open requests that this process has approved, each with its leaving member.
     pub(crate) approved_rejoinings: BTreeMap<Digest, ReplicaId>,
     /// H33: why this node's last request to rejoin was not possible.
-    pub(crate) rejoining_refusal: Option<ChangeRefusal>,
+    pub(crate) rejoining_refusal: Option<ChangeRejection>,
     pub(crate) verifier: SharedVerify,
     pub(crate) now: Instant,
     pub(crate) wall: WallTime,
@@ -112,7 +112,7 @@ pub struct MembershipState {
 impl MembershipState {
     /// Creates the state for a node that has followed `lineage` to its end.
     #[must_use]
-    pub fn new(lineage: Arc<Lineage>, addresses: AddressBook, verifier: SharedVerify) -> Self {
+    pub fn new(lineage: Arc<CommitteeChain>, addresses: AddressBook, verifier: SharedVerify) -> Self {
         Self {
             followed: lineage.epoch(),
             follows_at: Instant(0),
@@ -158,7 +158,7 @@ impl MembershipState {
     }
 
     /// Returns the changes that are still wanted, without the withdrawn approvals.
-    pub fn open_changes(&self) -> impl Iterator<Item = OpenChange> {
+    pub fn open_changes(&self) -> impl Iterator<Item = PendingChange> {
         self.open.wanted().map(|entry| entry.shown())
     }
 
@@ -309,7 +309,7 @@ impl MembershipState {
         if is_forked || final_block.epoch > self.lineage.epoch() {
             return Ok(false);
         }
-        let mut lineage = Lineage::clone(&self.lineage);
+        let mut lineage = CommitteeChain::clone(&self.lineage);
         match (lineage.take(verifier, proof.clone()), held) {
             (Ok(_), _) => {
                 let change = SignedChange::of(final_block).map(|control| control.change.id());
@@ -348,7 +348,7 @@ impl MembershipState {
         }
         self.notices.push(Notice::Fork(error.to_string()));
         let before = self.lineage.proofs().iter().take_while(|proof| proof.epoch() < Some(*epoch)).cloned();
-        if is_open && let Ok(common) = Lineage::of(verifier, self.lineage.first().clone(), before) {
+        if is_open && let Ok(common) = CommitteeChain::of(verifier, self.lineage.first().clone(), before) {
             self.switch_to(common);
         }
         let report = ForkReport { epoch: epoch.0, signed_both: signers.iter().map(|id| id.0).collect() };
@@ -356,7 +356,7 @@ impl MembershipState {
         true
     }
 
-    fn switch_to(&mut self, lineage: Lineage) {
+    fn switch_to(&mut self, lineage: CommitteeChain) {
         self.earlier_stable = self.stable.take().or_else(|| self.earlier_stable.take());
         (self.lineage, self.open) = (Arc::new(lineage), OpenChanges::default());
     }

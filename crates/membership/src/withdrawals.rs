@@ -6,8 +6,8 @@
 
 use crate::Forged;
 use crate::open::check_withdrawal;
-use outvote_crypto::{Lineage, Verify, check_change};
-use outvote_types::news::OpenChange;
+use outvote_crypto::{CommitteeChain, Verify, check_change};
+use outvote_types::news::PendingChange;
 use outvote_types::{BoundedVec, Change, Digest, ReplicaId, Signature, WallTime};
 use std::collections::BTreeMap;
 
@@ -26,9 +26,9 @@ impl Withdrawals {
     /// known withdrawals.
     pub(crate) fn complete(
         &mut self,
-        (verifier, lineage): (&dyn Verify, &Lineage),
-        received: &OpenChange,
-    ) -> Result<OpenChange, Forged> {
+        (verifier, lineage): (&dyn Verify, &CommitteeChain),
+        received: &PendingChange,
+    ) -> Result<PendingChange, Forged> {
         let (change, key) = (&received.change, (received.change.expires, received.change.id()));
         let committee = lineage.present();
         let known = self.0.iter().filter_map(|(member, held)| Some((*member, held.get(&key)?.1)));
@@ -46,17 +46,20 @@ impl Withdrawals {
                 held.pop_first();
             }
         }
-        Ok(OpenChange { withdrawals: BoundedVec::truncated(all.into_iter().collect()), ..received.clone() })
+        Ok(PendingChange {
+            withdrawals: BoundedVec::truncated(all.into_iter().collect()),
+            ..received.clone()
+        })
     }
 
     /// Returns the withdrawals of the changes that are no longer stored, for gossip.
-    pub(crate) fn to_gossip(&self, has_place: impl Fn(&Digest) -> bool) -> Vec<OpenChange> {
+    pub(crate) fn to_gossip(&self, has_place: impl Fn(&Digest) -> bool) -> Vec<PendingChange> {
         let mut received = Vec::new();
         for (member, held) in &self.0 {
             for (_, (change, signature)) in held.iter().filter(|((_, id), _)| !has_place(id)) {
                 let withdrawals = BoundedVec::truncated(vec![(*member, *signature)]);
                 let (approvals, consents) = Default::default();
-                received.push(OpenChange { change: change.clone(), approvals, withdrawals, consents });
+                received.push(PendingChange { change: change.clone(), approvals, withdrawals, consents });
             }
         }
         received

@@ -49,14 +49,21 @@ pub use start::{RebuildError, layout, rebuild_state, shapes, succession};
 pub use http::{ApiError, AppRoutes, Route, no_such_route, schema};
 #[cfg(feature = "demo")]
 pub use outvote_adversary::Behaviour;
-pub use outvote_membership::{ChangeRefusal, Newcomer, Proposal, Wish, newcomer_code};
+pub use outvote_membership::{ChangeRejection, Learner, MembershipChangeRequest, Proposal, learner_code};
 pub use process::{
-    ChangeReport, EvidenceReport, ForkReport, NewcomerReport, NodeError, ReplicaReport, Report,
+    ChangeReport, EvidenceReport, ForkReport, LearnerReport, NodeError, ReplicaReport, Report,
 };
 pub use serving::{Attestation, Subject};
 pub use serving::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, NodeHandle, clocks};
 pub use start::{
-    BatchConfig, DEMO_RESET_FILE, DemoReset, Home, HomeKeys, LiarRefusal, Limits, Listeners, LogConfig,
-    LogFormat, Network, Node, NodeConfig, Operator, RunningNode, SeedError, StoppedReplica, Timeouts,
+    BatchConfig, DEMO_RESET_FILE, DemoReset, LiarRefusal, Limits, Listeners, LogConfig, LogFormat, Network,
+    Node, NodeConfig, NodeDir, NodeKeys, Operator, RunningNode, SeedError, StoppedReplica, Timeouts,
     before_seeding, demo_directory, liar_refusal, load_committee, lock_liar_changes, seed_directories,
+};
+
+// Programs written for earlier releases use these names.
+#[doc(hidden)]
+pub use self::{
+    ChangeRejection as ChangeRefusal, Learner as Newcomer, LearnerReport as NewcomerReport,
+    MembershipChangeRequest as Wish, NodeDir as Home, NodeKeys as HomeKeys, learner_code as newcomer_code,
 };

@@ -3,7 +3,7 @@
 
 use crate::membership::{is_offline, list};
 use crate::overlay::key_in_address;
-use outvote::{CommitteeFile, Home};
+use outvote::{CommitteeFile, NodeDir};
 use outvote_crypto::shell::shell_word;
 use serde_json::Value;
 use std::fs::{File, TryLockError};
@@ -22,7 +22,7 @@ pub(crate) fn is_running(home: &Path) -> Option<bool> {
 
 /// Returns the number of the member whose keys are in this replica directory.
 pub(crate) fn member_in(home: &Path, file: &CommitteeFile) -> Option<usize> {
-    let link_key = Home::new(home).keys().ok()?.link.public_key();
+    let link_key = NodeDir::new(home).keys().ok()?.link.public_key();
     file.committee.members.iter().position(|member| member.link_key == link_key)
 }
 
@@ -44,7 +44,7 @@ impl StoppedReplicas {
     /// out, because its directory here is a copy that must not be started. So are the replicas
     /// inside a demo's directory, which `outvote demo` starts together.
     pub(crate) fn find(home: &Path, inner: Vec<PathBuf>, file: &CommitteeFile, report: &Value) -> Self {
-        let homes = match (Home::new(home).config().is_file(), report["demo"] == true) {
+        let homes = match (NodeDir::new(home).config().is_file(), report["demo"] == true) {
             (true, _) => vec![home.to_owned()],
             (false, true) => Vec::new(),
             (false, false) => inner,

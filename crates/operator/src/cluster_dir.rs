@@ -7,7 +7,7 @@ use crate::common::files::{self, CONFIG_BYTES_MAX};
 use crate::common::home_dir::{committee_text, lineage_at};
 use crate::snapshot_source::SnapshotSource;
 use outvote::InitialState;
-use outvote::{CommitteeFile, Home, HomeKeys, Member, NodeConfig, NodeError};
+use outvote::{CommitteeFile, Member, NodeConfig, NodeDir, NodeError, NodeKeys};
 use outvote_client::MemberEntry;
 use outvote_node::DemoReset;
 use outvote_node::atomic_file::DRAFT_ENDING;
@@ -15,7 +15,7 @@ use outvote_node::new_directory::{self, NewDirectory};
 use outvote_session::committee_file::machine_names;
 use outvote_session::epoch_changes::with_lineage;
 use outvote_session::handovers::{handovers_in, with_handovers};
-use outvote_types::{Handovers, Mode, Parameters, Quorum, marked_salt};
+use outvote_types::{Handovers, Mode, Parameters, Quorum, salt_with_rules_version};
 use std::fs::{self, File, TryLockError};
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -126,7 +126,7 @@ impl ClusterDir {
             return self.numbered_replica_dirs();
         }
         let placed = |home: PathBuf| {
-            let key = Home::new(&home).keys().ok()?.consensus.public_key();
+            let key = NodeDir::new(&home).keys().ok()?.consensus.public_key();
             Some((file.committee.members.iter().position(|member| member.consensus_key == key)?, home))
         };
         let mut homes: Vec<_> = self.homes().into_iter().filter_map(placed).collect();
@@ -187,7 +187,7 @@ impl ClusterDir {
         let (mut members, mut http_addresses) = (Vec::new(), Vec::new());
         for id in 0..replicas {
             let (ListenAddresses { peer, http }, address) = self.new_addresses(first_port, id)?;
-            let (_, keys) = Home::init(self.home(id), peer, http)?;
+            let (_, keys) = NodeDir::init(self.home(id), peer, http)?;
             members.push(entry(&keys, address));
             http_addresses.push(http.to_string());
         }
@@ -216,7 +216,7 @@ impl ClusterDir {
     /// Writes the committee file into every replica directory, and into the cluster directory for
     /// clients.
     fn install(&self, text: &str) -> Result<(), Failure> {
-        let own = self.homes().into_iter().map(|home| Home::new(home).committee());
+        let own = self.homes().into_iter().map(|home| NodeDir::new(home).committee());
         // The top-level file marks the cluster as complete, so it is written last.
         for path in own.chain([self.committee_path()]) {
             // Skip unchanged files, so that a normal start needs no fsync.
@@ -312,7 +312,7 @@ impl ClusterDir {
         }
         for (home, listen_addr) in self.homes().into_iter().zip(listen_addrs) {
             if configured_addresses(&home)? != *listen_addr {
-                let path = Home::new(&home).config();
+                let path = NodeDir::new(&home).config();
                 let text = files::read(&path, CONFIG_BYTES_MAX)?;
                 // Replace the file atomically, because a truncated configuration would silently
                 // have different settings.
@@ -357,7 +357,7 @@ pub fn check_ports(listen_addrs: &[ListenAddresses]) -> Result<(), Failure> {
 
 /// Returns the listen addresses in a replica's configuration file, ignoring environment variables.
 pub(crate) fn configured_addresses(home: &Path) -> Result<ListenAddresses, Failure> {
-    let network = NodeConfig::load_with(&Home::new(home).config(), [])?.network;
+    let network = NodeConfig::load_with(&NodeDir::new(home).config(), [])?.network;
     Ok(ListenAddresses { peer: network.listen, http: network.http })
 }
 
@@ -413,18 +413,18 @@ fn addresses(first_port: u16, id: usize) -> Result<ListenAddresses, Failure> {
     Ok(ListenAddresses { peer, http })
 }
 
-fn entry(keys: &HomeKeys, address: String) -> MemberEntry {
+fn entry(keys: &NodeKeys, address: String) -> MemberEntry {
     MemberEntry { member: public_keys(keys), address }
 }
 
-pub(crate) fn public_keys(keys: &HomeKeys) -> Member {
+pub(crate) fn public_keys(keys: &NodeKeys) -> Member {
     Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() }
 }
 
 /// Generates the random salt that makes this cluster's ID unique, marked with the application's
 /// initial rules version and initial state.
 pub(crate) fn salt(rules: u16, state: &InitialState) -> Result<[u8; 32], Failure> {
-    Ok(state.mark_salt(marked_salt(random_bytes()?, rules)))
+    Ok(state.mark_salt(salt_with_rules_version(random_bytes()?, rules)))
 }
 
 pub(crate) fn random_bytes<const N: usize>() -> Result<[u8; N], Failure> {

@@ -1,7 +1,7 @@
 //! The parts of the operator commands that depend on the application.
 
 use crate::common::failure::Failure;
-use outvote::{Application, Home, InitialState, Member, Network, Node, NodeHandle};
+use outvote::{Application, InitialState, Member, Network, Node, NodeDir, NodeHandle};
 use std::path::Path;
 use std::pin::Pin;
 
@@ -22,11 +22,11 @@ pub type InvitationFuture<'a> = Pin<Box<dyn Future<Output = Option<Invitation>> 
 /// with a single application that keeps no keys of its own in the replica directory.
 pub trait Hooks: Send + Sync {
     /// Creates the replica that `start` runs in this directory.
-    fn open_node(&self, home: Home) -> Result<Node, Failure>;
+    fn open_node(&self, home: NodeDir) -> Result<Node, Failure>;
 
     /// Creates the application with which `snapshot` opens a stopped replica. `expected` is the
     /// name of the application of the other replicas in the same snapshot.
-    fn application(&self, home: &Home, expected: Option<&str>) -> Result<Box<dyn Application>, Failure>;
+    fn application(&self, home: &NodeDir, expected: Option<&str>) -> Result<Box<dyn Application>, Failure>;
 
     /// Called by `testnet` for each replica directory that it has created.
     fn prepare_directory(&self, _home: &Path) -> Result<(), Failure> {

@@ -5,7 +5,7 @@ use crate::common::output::confirm;
 use crate::overlay::Endpoint;
 use crate::service::system_install_command;
 use clap::Args;
-use outvote::{Home, Node};
+use outvote::{Node, NodeDir};
 use outvote_crypto::shell::shell_word;
 use outvote_https::{Error, Server};
 use outvote_node::{HttpsConfig, HttpsHost};
@@ -62,7 +62,7 @@ impl HttpsOptions {
 
     /// Saves the options in the replica directory, in place of any earlier ones. Asks the owner to
     /// accept the authority's terms if necessary. Does nothing if no option was given.
-    pub(crate) fn save(&self, home: &Home) -> Result<(), Failure> {
+    pub(crate) fn save(&self, home: &NodeDir) -> Result<(), Failure> {
         self.check()?;
         let mut config = self.config()?;
         if let Some(config) = config.as_mut().filter(|config| config.uses_acme() && !config.accept_acme_terms)
@@ -97,7 +97,7 @@ impl HttpsOptions {
 }
 
 /// Asks the owner to accept the terms, unless they accepted those of the same authority before.
-fn accept_terms(home: &Home, config: &mut HttpsConfig) -> Result<(), Failure> {
+fn accept_terms(home: &NodeDir, config: &mut HttpsConfig) -> Result<(), Failure> {
     let saved = HttpsConfig::load(&home.config())?;
     let terms = outvote_https::terms_of_service(config);
     let question = format!(
@@ -113,7 +113,7 @@ fn accept_terms(home: &Home, config: &mut HttpsConfig) -> Result<(), Failure> {
 
 /// Opens the HTTPS port if the replica directory has HTTPS settings, and makes the node serve it,
 /// together with a relay for the cluster.
-pub(crate) fn attach(node: Node, home: &Home, endpoint: &mut Endpoint) -> Result<Node, Failure> {
+pub(crate) fn attach(node: Node, home: &NodeDir, endpoint: &mut Endpoint) -> Result<Node, Failure> {
     Ok(match open(home, endpoint)? {
         Some(server) => server.attach(node),
         None => node,
@@ -121,7 +121,7 @@ pub(crate) fn attach(node: Node, home: &Home, endpoint: &mut Endpoint) -> Result
 }
 
 /// Like `attach`, but leaves the serving to the caller.
-pub(crate) fn open(home: &Home, endpoint: &mut Endpoint) -> Result<Option<Server>, Failure> {
+pub(crate) fn open(home: &NodeDir, endpoint: &mut Endpoint) -> Result<Option<Server>, Failure> {
     let opened = Server::open(home).map_err(|error| match error {
         Error::PortNotPermitted(address) if cfg!(target_os = "linux") => not_permitted(address.port(), home),
         _ => failure(error),
@@ -133,7 +133,7 @@ pub(crate) fn open(home: &Home, endpoint: &mut Endpoint) -> Result<Option<Server
 }
 
 /// Suggests `setcap` first, because `gather` has to run the replica itself while it joins.
-fn not_permitted(port: u16, home: &Home) -> Failure {
+fn not_permitted(port: u16, home: &NodeDir) -> Failure {
     let program = std::env::current_exe().unwrap_or_else(|_| "PROGRAM".into());
     Failure::usage(format!(
         "this user is not permitted to listen on port {port}. Grant that permission to the program, and \

@@ -158,7 +158,7 @@ pub(crate) fn describe_fork(fork: &Value) -> String {
 }
 
 /// Adds to each replica's entry the time at which it took the place of another one, if it did.
-pub(crate) fn add_replacements(report: &mut Value, lineage: &outvote_crypto::Lineage) {
+pub(crate) fn add_replacements(report: &mut Value, lineage: &outvote_crypto::CommitteeChain) {
     let replicas = report["replicas"].as_array_mut().into_iter().flatten();
     for (replica, member) in replicas.zip(lineage.present().members.iter()) {
         replica["replaced_at_us"] = outvote_node::replacement_time(lineage, member).map(|time| time.0).into();

@@ -7,7 +7,7 @@ use crate::hooks::Hooks;
 use crate::memory;
 use crate::web::Web;
 use clap::{FromArgMatches as _, Subcommand as _};
-use outvote::{AppRoutes, Application, Home, Node, NodeConfig, NodeHandle};
+use outvote::{AppRoutes, Application, Node, NodeConfig, NodeDir, NodeHandle};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -153,7 +153,7 @@ struct ProgramHooks {
 }
 
 impl Hooks for ProgramHooks {
-    fn open_node(&self, home: Home) -> Result<Node, Failure> {
+    fn open_node(&self, home: NodeDir) -> Result<Node, Failure> {
         let (mut config, routes) = (NodeConfig::load(&home.config())?, Arc::clone(&self.routes));
         config.network.http_hosts.extend_from_slice(&self.web.hosts);
         let web = self.web.routes()?;
@@ -169,7 +169,7 @@ impl Hooks for ProgramHooks {
         outvote::InitialState::of(&*(self.application)())
     }
 
-    fn application(&self, _: &Home, _: Option<&str>) -> Result<Box<dyn Application>, Failure> {
+    fn application(&self, _: &NodeDir, _: Option<&str>) -> Result<Box<dyn Application>, Failure> {
         // The replica itself rejects a directory that belongs to another application.
         Ok((self.application)())
     }

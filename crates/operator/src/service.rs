@@ -9,7 +9,7 @@ pub use launchd::reload_job;
 use crate::common::failure::Failure;
 use crate::common::files::{self, CONFIG_BYTES_MAX};
 use crate::common::program_name;
-use outvote::{Home, NodeConfig};
+use outvote::{NodeConfig, NodeDir};
 use outvote_crypto::shell::shell_word;
 use outvote_node::HttpsConfig;
 use rustix::process::geteuid;
@@ -93,7 +93,7 @@ pub(crate) fn check_https_port(home: &Path, scope: Scope) -> Result<(), Failure>
     }
     let setting = fs::read_to_string("/proc/sys/net/ipv4/ip_unprivileged_port_start").unwrap_or_default();
     let first_unprivileged = setting.trim().parse().unwrap_or(1024);
-    let https = HttpsConfig::load(&Home::new(home).config())?.filter(|https| !https.behind_proxy);
+    let https = HttpsConfig::load(&NodeDir::new(home).config())?.filter(|https| !https.behind_proxy);
     match https.map(|https| https.listen.map_or(https.host.port(), |listen| listen.port())) {
         Some(port) if port < first_unprivileged => Err(Failure::usage(format!(
             "a user service is not permitted to listen on port {port}, even after setcap. To start the \
@@ -118,7 +118,7 @@ impl Service {
     /// Describes the service for a replica directory, without changing anything.
     pub fn for_home(home: &Path, scope: Scope) -> Result<Self, Failure> {
         // Only the owner can look inside the directory, but anyone may print its service file.
-        if Home::new(home).config().try_exists().is_ok_and(|exists| !exists) {
+        if NodeDir::new(home).config().try_exists().is_ok_and(|exists| !exists) {
             return Err(Failure::usage(format!(
                 "{} is not a replica directory, because it has no config/config.toml. Pass one \
                  replica's directory with --home, or create it with `outvote gather` or `outvote init`",
@@ -186,7 +186,7 @@ impl Service {
                 system_install_command(self.home.as_ref())
             )));
         }
-        let home = Home::new(&self.home);
+        let home = NodeDir::new(&self.home);
         // The service does not inherit this process's environment variables.
         NodeConfig::load_with(&home.config(), [])?;
         home.load_committee()?;
@@ -197,7 +197,7 @@ impl Service {
     /// files, the replica would exit with the code that prevents restarts. Without its data, it
     /// would give up its vote.
     fn mount_check(&self) -> String {
-        let home = Home::new(&self.home);
+        let home = NodeDir::new(&self.home);
         let mut files = vec![home.config(), home.link_key()];
         // A restored backup has no data, so it is only required if it has a disk of its own.
         let device = |path: &Path| fs::metadata(path).map(|found| found.dev()).ok();

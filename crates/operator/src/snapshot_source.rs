@@ -3,9 +3,9 @@
 use crate::common::failure::Failure;
 use crate::common::output::note;
 use indicatif::ProgressBar;
-use outvote::{Committee, CommitteeFile, Home, MemberEntry, Mode, Parameters, Snapshot, SnapshotError};
+use outvote::{Committee, CommitteeFile, MemberEntry, Mode, NodeDir, Parameters, Snapshot, SnapshotError};
 use outvote_session::handovers_in;
-use outvote_types::{Handover, Handovers};
+use outvote_types::{Handovers, MigrationCertificate};
 use std::path::{Path, PathBuf};
 
 /// The approximate size of a replica's database per byte of snapshot.
@@ -34,7 +34,7 @@ impl SnapshotSource {
     }
 
     /// Returns true if a cluster with these handovers started from exactly this snapshot.
-    pub fn is_origin_of(&self, handovers: &[Handover]) -> bool {
+    pub fn is_origin_of(&self, handovers: &[MigrationCertificate]) -> bool {
         self.snapshot.is_origin_of(handovers)
     }
 
@@ -86,9 +86,9 @@ impl SnapshotSource {
         &self,
         homes: &[PathBuf],
         committee: &Committee,
-        handovers: &[Handover],
+        handovers: &[MigrationCertificate],
     ) -> Result<(), Failure> {
-        let homes: Vec<Home> = homes.iter().map(Home::new).collect();
+        let homes: Vec<NodeDir> = homes.iter().map(NodeDir::new).collect();
         let copied = with_spinner("copying the state", |on_progress| {
             self.snapshot.fill(&homes, committee, handovers, on_progress)
         });
@@ -97,7 +97,7 @@ impl SnapshotSource {
 
     /// Restores a cluster's initial state into one replica directory. Returns the number of blobs
     /// that were skipped.
-    pub fn restore(&self, home: &Home, skips_missing_blobs: bool) -> Result<usize, Failure> {
+    pub fn restore(&self, home: &NodeDir, skips_missing_blobs: bool) -> Result<usize, Failure> {
         let restored = with_spinner("copying the state", |on_progress| {
             self.snapshot.restore_or_skip(home, skips_missing_blobs, on_progress)
         });

@@ -4,7 +4,7 @@
 use crate::advice::{is_running, member_in};
 use crate::common::home_dir::HomeDir;
 use crate::membership::list;
-use outvote::{CommitteeFile, Home};
+use outvote::{CommitteeFile, NodeDir};
 use outvote_node::{CommandName, CommandRecords, CommandStage};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -40,7 +40,7 @@ impl Outcome {
 /// Adds what only the replica directories on this machine show: the command during which a process
 /// ended, and the author that a private application's replica does not tell clients.
 pub(crate) fn add_local_records(report: &mut Value, home_dir: &HomeDir, file: &CommitteeFile) {
-    let is_replica = Home::new(home_dir.path()).config().is_file();
+    let is_replica = NodeDir::new(home_dir.path()).config().is_file();
     for home in if is_replica { vec![home_dir.path().to_owned()] } else { home_dir.homes() } {
         let unfinished = CommandRecords::read(&home).ok().and_then(|records| records.unfinished());
         let Some((stage, command)) = unfinished else { continue };

@@ -7,10 +7,10 @@ pub(crate) mod ports;
 use outvote_client::{Client, ClientError, CommitteeFile, MemberEntry};
 use outvote_ledger::{Application, InitialState};
 use outvote_node::{
-    AppRoutes, Home, HomeKeys, Newcomer, Node, NodeConfig, NodeError, NodeHandle, Report, RunningNode,
+    AppRoutes, Learner, Node, NodeConfig, NodeDir, NodeError, NodeHandle, NodeKeys, Report, RunningNode,
 };
 use outvote_session::epoch_changes::with_lineage;
-use outvote_types::{Member, Mode, Parameters, PublicKey, Quorum, ReplicaId, marked_salt};
+use outvote_types::{Member, Mode, Parameters, PublicKey, Quorum, ReplicaId, salt_with_rules_version};
 use ports::Ports;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -71,7 +71,7 @@ pub struct Cluster {
 }
 
 struct LocalReplica {
-    home: Home,
+    home: NodeDir,
     config: NodeConfig,
     running: Option<RunningNode>,
     ports: Ports,
@@ -89,7 +89,7 @@ impl LocalReplica {
         configure.lock().unwrap_or_else(PoisonError::into_inner)(&mut config);
         (config.network.listen, config.network.http) = (ports.links, ports.http);
         let (home, keys) =
-            Home::init(directory.path().join(format!("replica-{index}")), ports.links, ports.http)?;
+            NodeDir::init(directory.path().join(format!("replica-{index}")), ports.links, ports.http)?;
         let member = entry(&keys, ports.links);
         Ok((Self { home, config, running: None, ports, key: keys.consensus.public_key() }, member))
     }
@@ -203,7 +203,7 @@ impl ClusterBuilder {
         let is_present = |index: &usize| self.absent.iter().all(|id| id.index() != *index);
         let present: Vec<_> = (0..self.count).filter(is_present).map(|index| (index, make())).collect();
         let rules = present.iter().map(|(_, application)| application.newest_rules().unwrap_or(1)).min();
-        let salt = marked_salt(salt()?, self.initial_rules.or(rules).unwrap_or(1));
+        let salt = salt_with_rules_version(salt()?, self.initial_rules.or(rules).unwrap_or(1));
         let salt = present.first().map_or(salt, |(_, first)| InitialState::of(&**first).mark_salt(salt));
         let http_addresses: Vec<String> =
             replicas.iter().map(|replica| replica.config.network.http.to_string()).collect();
@@ -293,7 +293,7 @@ impl Cluster {
     ///
     /// # Errors
     /// Fails if ports, keys or temporary files cannot be created.
-    pub async fn add_machine(&mut self) -> Result<(ReplicaId, Newcomer), ClusterError> {
+    pub async fn add_machine(&mut self) -> Result<(ReplicaId, Learner), ClusterError> {
         let index = self.replicas.len();
         let id = ReplicaId(u16::try_from(index).map_err(|_| {
             ClusterError::Committee("the cluster has too many replicas to add another".into())
@@ -307,8 +307,7 @@ impl Cluster {
             replica.home.committee(),
             latest.map_or_else(|| self.committee.to_toml(), with_proofs),
         )?;
-        let newcomer =
-            Newcomer { member, address, http: replica.ports.http.to_string(), name: String::new() };
+        let newcomer = Learner { member, address, http: replica.ports.http.to_string(), name: String::new() };
         replica.home.note_address(&newcomer.address, &newcomer.http, "")?;
         self.replicas.push(replica);
         self.start_replica(id).await?;
@@ -417,7 +416,7 @@ pub(crate) fn salt() -> Result<[u8; 32], NodeError> {
     Ok(salt)
 }
 
-pub(crate) fn entry(keys: &HomeKeys, address: SocketAddr) -> MemberEntry {
+pub(crate) fn entry(keys: &NodeKeys, address: SocketAddr) -> MemberEntry {
     let member = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
     MemberEntry { member, address: address.to_string() }
 }

@@ -7,7 +7,7 @@ use crate::snapshot::{Snapshot, SnapshotError};
 use outvote_client::{Client, CommitteeFile, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_ledger::Application;
-use outvote_node::{Home, Network, Node, NodeError, NodeHandle, RunningNode, atomic_file, load_committee};
+use outvote_node::{Network, Node, NodeDir, NodeError, NodeHandle, RunningNode, atomic_file, load_committee};
 use outvote_types::{Mode, Parameters};
 use std::fs::{File, TryLockError};
 use std::io;
@@ -54,9 +54,9 @@ impl Embedded {
     /// See [`Embedded::open`].
     pub async fn open_with(
         dir: impl AsRef<Path>,
-        make: impl FnOnce(Home) -> Result<Node, NodeError>,
+        make: impl FnOnce(NodeDir) -> Result<Node, NodeError>,
     ) -> Result<Self, ClusterError> {
-        let home = Home::new(dir.as_ref());
+        let home = NodeDir::new(dir.as_ref());
         let lock = if home.committee().is_file() {
             lock_directory(home.root())?
         } else {
@@ -99,7 +99,7 @@ impl Embedded {
     /// failed call leaves no files behind.
     pub fn create_from(dir: impl AsRef<Path>, snapshot: &Snapshot) -> Result<(), SnapshotError> {
         let any = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
-        let (_, _, created) = Home::make_with(dir.as_ref(), any, any, |home, keys| {
+        let (_, _, created) = NodeDir::make_with(dir.as_ref(), any, any, |home, keys| {
             let (members, parameters) = (vec![entry(keys, any)], Parameters::default());
             let text = snapshot.successor(Mode::Federated, members, false, parameters)?;
             let path = home.committee();
@@ -113,7 +113,7 @@ impl Embedded {
 
     /// Stops the replica and fails if it has lost its persisted voting state. Such a replica may
     /// only follow other replicas, and this cluster has no others.
-    async fn ensure_can_vote(mut self, home: &Home) -> Result<Self, ClusterError> {
+    async fn ensure_can_vote(mut self, home: &NodeDir) -> Result<Self, ClusterError> {
         let mut reports = self.node.handle().reports();
         let has_lost_voting_state = tokio::select! {
             error = self.node.failure() => Err(error),
@@ -180,7 +180,7 @@ fn bind_error(network: &Network, source: io::Error) -> NodeError {
 /// Atomically creates the replica directory for a committee with one member, and returns its lock.
 fn create_directory(dir: &Path) -> Result<File, ClusterError> {
     let (salt, any) = (salt()?, SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
-    let (_, _, created) = Home::make_with(dir, any, any, |home, keys| {
+    let (_, _, created) = NodeDir::make_with(dir, any, any, |home, keys| {
         let members = vec![entry(keys, any)];
         let file = CommitteeFile::create_in(Mode::Federated, members, salt, false, Parameters::default());
         home.install(&file.map_err(|error| NodeError::Committee { path: home.committee(), error })?)

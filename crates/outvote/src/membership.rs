@@ -5,9 +5,8 @@
 //! is a new replica that does not vote yet.
 
 pub use outvote_node::{
-    ChangeRefusal as ChangeRejection, ChangeReport, ForkReport, Newcomer as Learner,
-    NewcomerReport as LearnerReport, Operator, Proposal, Wish as MembershipChangeRequest,
-    newcomer_code as learner_code,
+    ChangeRejection, ChangeReport, ForkReport, Learner, LearnerReport, MembershipChangeRequest, Operator,
+    Proposal, learner_code,
 };
-pub use outvote_types::news::OpenChange as PendingChange;
+pub use outvote_types::news::PendingChange;
 pub use outvote_types::{Change, ChangeError};

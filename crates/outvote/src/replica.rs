@@ -35,8 +35,7 @@
 pub use crate::embedded::Embedded;
 pub use outvote_ledger::InitialState;
 pub use outvote_node::{
-    ApiError, AppRoutes, BatchConfig, EvidenceReport, ExecutedBlock, ExecutedBlocks, ExecutedResult,
-    Home as NodeDir, HomeKeys as NodeKeys, Limits, Listeners, LogConfig, LogFormat, Network, Node,
-    NodeConfig, NodeError, NodeHandle, ReplicaReport, Report, Route, RunningNode, Timeouts, load_committee,
-    schema,
+    ApiError, AppRoutes, BatchConfig, EvidenceReport, ExecutedBlock, ExecutedBlocks, ExecutedResult, Limits,
+    Listeners, LogConfig, LogFormat, Network, Node, NodeConfig, NodeDir, NodeError, NodeHandle, NodeKeys,
+    ReplicaReport, Report, Route, RunningNode, Timeouts, load_committee, schema,
 };

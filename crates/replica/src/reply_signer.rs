@@ -6,7 +6,7 @@
 use outvote_crypto::{Scheme, sign_body};
 use outvote_types::reply::QueryResponses;
 use outvote_types::{
-    Answer, BoundedVec, Committee, Digest, Domain, QueryResponse, ReplicaId, Reply, Sequence, Signed,
+    Answer, BoundedVec, Committee, Digest, Domain, ReplicaId, Reply, ResponseStatement, Sequence, Signed,
     StatusStatement, ToClient,
 };
 use std::sync::Arc;
@@ -42,8 +42,9 @@ impl ReplySigner {
         query: Digest,
         sequence: Sequence,
         answer: &Answer,
-    ) -> Signed<QueryResponse> {
-        let outcome = QueryResponse { question: query, sequence, answer: answer.digest(), replica: self.me };
+    ) -> Signed<ResponseStatement> {
+        let outcome =
+            ResponseStatement { question: query, sequence, answer: answer.digest(), replica: self.me };
         sign_body(&*self.scheme, &self.domain, outcome)
     }
 
@@ -54,7 +55,15 @@ impl ReplySigner {
     pub fn sign_query_responses(&self, answered: Vec<(u64, Digest, Sequence, Answer)>) -> ToClient {
         let word = |(id, query, sequence, answer): (_, _, _, Answer)| {
             (
-                (id, QueryResponse { question: query, sequence, answer: answer.digest(), replica: self.me }),
+                (
+                    id,
+                    ResponseStatement {
+                        question: query,
+                        sequence,
+                        answer: answer.digest(),
+                        replica: self.me,
+                    },
+                ),
                 answer,
             )
         };

@@ -39,9 +39,8 @@ pub use crate::typed_client::{
     TypedClient, TypedExecution, TypedWatch,
 };
 pub use outvote_client::{
-    Answered as QueryResponse, Client, ClientBuilder, ClientError, Committed, CommittedBlock, ExecuteError,
-    Executed, Execution, Finished as SubmitResult, Follow as BlockStream, KeptRequest as StoredRequest,
-    LinkState as ConnectionState, OperationResult, Outbox, OutboxError, OutboxEvent, Outcome,
-    PendingExecution, Rejected, Relay, RelayError, Submission, SubmitError, Ticket as RequestId,
-    Tunables as ClientConfig, Watch, WatchError,
+    BlockStream, Client, ClientBuilder, ClientConfig, ClientError, Committed, CommittedBlock,
+    ConnectionState, ExecuteError, Executed, Execution, OperationResult, Outbox, OutboxError, OutboxEvent,
+    Outcome, PendingExecution, QueryResponse, Rejected, Relay, RelayError, RequestId, StoredRequest,
+    Submission, SubmitError, SubmitResult, Watch, WatchError,
 };

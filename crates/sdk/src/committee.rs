@@ -5,7 +5,5 @@
 
 pub use crate::committee_loading::{ReadCommitteeError, read_committee};
 pub use outvote_client::{CommitteeFile, CommitteeFileError, LatestCommittee, MemberEntry};
-pub use outvote_crypto::Lineage as CommitteeChain;
-pub use outvote_types::{
-    Committee, Epoch, Member, Mode, Parameters, ReplicaId, marked_salt as salt_with_rules_version,
-};
+pub use outvote_crypto::CommitteeChain;
+pub use outvote_types::{Committee, Epoch, Member, Mode, Parameters, ReplicaId, salt_with_rules_version};

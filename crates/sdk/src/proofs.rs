@@ -5,7 +5,7 @@
 
 pub use crate::typed_client::ProvenResponse;
 pub use outvote_client::{
-    AnswerError as SignedResponseError, Conclusion as ReceiptOutcome, ProvenOperation, Receipt, ReceiptError,
-    SignedAnswer as SignedResponse, SignedStatement,
+    ProvenOperation, Receipt, ReceiptError, ReceiptOutcome, SignedResponse, SignedResponseError,
+    SignedStatement,
 };
 pub use outvote_types::{Challenge, StatusStatement};

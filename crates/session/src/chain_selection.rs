@@ -3,9 +3,9 @@
 //! A replaced committee can still sign, if its members have kept their keys. A valid chain is
 //! therefore not necessarily the real one, and its length proves nothing.
 
-use outvote_crypto::{Lineage, Verify, authorises_successor};
+use outvote_crypto::{CommitteeChain, Verify, authorises_successor};
 use outvote_types::injected_bugs::{self, Bug};
-use outvote_types::{Committee, Digest, Epoch, Handover, Handovers};
+use outvote_types::{Committee, Digest, Epoch, Handovers, MigrationCertificate};
 
 /// The start of the hint that carries an anchor in an invitation link.
 const HINT_PREFIX: &str = "c=";
@@ -61,7 +61,7 @@ impl Anchor {
 /// One server's account of its cluster's history, with every signature verified.
 #[derive(Clone, Debug)]
 pub struct Chain {
-    lineage: Lineage,
+    lineage: CommitteeChain,
     handovers: Handovers,
     /// The committees, oldest first. Each has authorised the next, by a handover or a final block.
     committees: Vec<(Anchor, Committee)>,
@@ -71,7 +71,11 @@ impl Chain {
     /// Joins a cluster's committees with the `listed` handovers that led to it, newest first.
     /// Handovers that are not proven are dropped.
     #[must_use]
-    pub fn new<V: Verify + ?Sized>(verifier: &V, lineage: Lineage, listed: &[Handover]) -> Self {
+    pub fn new<V: Verify + ?Sized>(
+        verifier: &V,
+        lineage: CommitteeChain,
+        listed: &[MigrationCertificate],
+    ) -> Self {
         let successors =
             std::iter::once(lineage.first()).chain(listed.iter().map(|one| &one.record.committee));
         let linked = listed.iter().zip(successors).take_while(|(one, successor)| precedes(one, successor));
@@ -86,7 +90,7 @@ impl Chain {
 
     /// Returns the committees of the cluster in which the chain ends.
     #[must_use]
-    pub const fn lineage(&self) -> &Lineage {
+    pub const fn lineage(&self) -> &CommitteeChain {
         &self.lineage
     }
 
@@ -118,7 +122,7 @@ impl Chain {
 /// Returns true if `next` proves that `entry` comes before it. The salt of a cluster's first
 /// committee is the digest of the handover before it. A later committee names the first one, which
 /// an entry without signatures supplies. That entry authorises nothing.
-fn precedes(entry: &Handover, next: &Committee) -> bool {
+fn precedes(entry: &MigrationCertificate, next: &Committee) -> bool {
     let record = &entry.record;
     if next.epoch() == Epoch(0) {
         return record.digest().0 == next.genesis_salt;
@@ -189,7 +193,7 @@ fn is_outdated(anchor: Anchor, candidates: &[Candidate<'_>]) -> bool {
     let Some((committee, _)) = candidates.iter().find_map(|one| one.chain.step_from(anchor)) else {
         return false;
     };
-    let is_later = |handover: &Handover| {
+    let is_later = |handover: &MigrationCertificate| {
         let last = &handover.record.committee;
         last.cluster_id() == committee.cluster_id() && last.epoch() > anchor.epoch
     };

@@ -3,7 +3,7 @@
 
 use crate::committee_fields::Fields;
 use crate::{committee_parameters, epoch_changes, handovers};
-use outvote_crypto::{CommitteeError, Lineage, check_committee};
+use outvote_crypto::{CommitteeChain, CommitteeError, check_committee};
 use outvote_types::{
     BoundedVec, Committee, Digest, Epoch, Member, Mode, Parameters, PublicKey, QuorumError, ReplicaId,
 };
@@ -191,7 +191,7 @@ impl CommitteeFile {
     ///
     /// # Errors
     /// See [`CommitteeFileError`].
-    pub fn parse_with_lineage(text: &str) -> Result<(Self, Lineage), CommitteeFileError> {
+    pub fn parse_with_lineage(text: &str) -> Result<(Self, CommitteeChain), CommitteeFileError> {
         let is_long = text.len() > MAX_FILE_CHARACTERS;
         if is_long
             && (text.len() > epoch_changes::MAX_CHARACTERS || !epoch_changes::has_epoch_change_proofs(text))

@@ -3,7 +3,7 @@
 
 use crate::committee_fields::Fields;
 use crate::committee_file::{CommitteeFile, CommitteeFileError, HOW_TO_CHANGE};
-use outvote_crypto::{Lineage, Verifier, check_committee};
+use outvote_crypto::{CommitteeChain, Verifier, check_committee};
 use outvote_types::{Committee, EpochChangeProof, decode, encode};
 use toml::de::DeValue;
 
@@ -24,13 +24,13 @@ pub fn has_epoch_change_proofs(text: &str) -> bool {
 /// # Errors
 /// Fails if `text` is not a valid committee file, or if its proofs are missing or do not lead to
 /// its committee.
-pub fn lineage_in(text: &str) -> Result<Lineage, CommitteeFileError> {
+pub fn lineage_in(text: &str) -> Result<CommitteeChain, CommitteeFileError> {
     Ok(CommitteeFile::parse_with_lineage(text)?.1)
 }
 
 /// H12: verifies that the file's proofs lead from genesis to `committee`. The cluster ID that a
 /// later committee claims proves nothing by itself.
-pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<Lineage, CommitteeFileError> {
+pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<CommitteeChain, CommitteeFileError> {
     let invalid = |reason: &dyn std::fmt::Display| {
         let advice = "Get the file again with the operator command `committee fetch`";
         top.bad(
@@ -52,7 +52,7 @@ pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<Lineage, 
             )),
         };
     check_committee(&first).map_err(|error| invalid(&error))?;
-    let lineage = Lineage::of(&Verifier::default(), first, proofs).map_err(|error| invalid(&error))?;
+    let lineage = CommitteeChain::of(&Verifier::default(), first, proofs).map_err(|error| invalid(&error))?;
     if lineage.present() == committee {
         Ok(lineage)
     } else {
@@ -63,7 +63,7 @@ pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<Lineage, 
 /// Adds the epoch change proofs from `lineage` to `text`, which must be the committee file of the
 /// lineage's current committee.
 #[must_use]
-pub fn with_lineage(text: &str, lineage: &Lineage) -> String {
+pub fn with_lineage(text: &str, lineage: &CommitteeChain) -> String {
     if lineage.proofs().is_empty() {
         return text.into();
     }

@@ -1,7 +1,7 @@
 //! Collects the parts of one receipt from the replicas.
 
 use crate::receipt::Receipt;
-use outvote_crypto::{Lineage, Verify};
+use outvote_crypto::{CommitteeChain, Verify};
 use outvote_types::client::{ReceiptParts, ToReplica};
 use outvote_types::limits::MAX_OPERATION_BYTES;
 use outvote_types::{Blob, Digest, Instant, ReplicaId};
@@ -69,7 +69,11 @@ impl ReceiptRequest {
     }
 
     /// Builds the receipt, or returns `None` if there are not enough matching parts yet.
-    pub(crate) fn build(&self, lineage: &Lineage, verify: &(dyn Verify + Send + Sync)) -> Option<Receipt> {
+    pub(crate) fn build(
+        &self,
+        lineage: &CommitteeChain,
+        verify: &(dyn Verify + Send + Sync),
+    ) -> Option<Receipt> {
         if self.parts.len() < lineage.present().quorum().ok()?.weak() {
             return None;
         }

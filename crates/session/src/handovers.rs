@@ -4,7 +4,7 @@
 use crate::committee_fields::Fields;
 use crate::committee_file::CommitteeFileError;
 use outvote_types::handover::MAX_HANDOVERS;
-use outvote_types::{BoundedVec, Committee, Handover, Handovers, decode, encode};
+use outvote_types::{BoundedVec, Committee, Handovers, MigrationCertificate, decode, encode};
 use toml::de::{DeTable, DeValue};
 
 pub(crate) const KEY: &str = "handovers";
@@ -22,7 +22,7 @@ pub fn handovers_in(text: &str) -> Handovers {
 
 /// Returns the committee file `text` with `handovers` added.
 #[must_use]
-pub fn with_handovers(text: &str, handovers: &[Handover]) -> String {
+pub fn with_handovers(text: &str, handovers: &[MigrationCertificate]) -> String {
     if handovers.is_empty() {
         return text.into();
     }
@@ -37,8 +37,8 @@ pub fn with_handovers(text: &str, handovers: &[Handover]) -> String {
 /// Returns the handover list for a successor cluster: `latest`, followed by as many of `earlier` as
 /// fit in a committee file.
 #[must_use]
-pub fn followed_by(latest: Handover, earlier: &[Handover]) -> Handovers {
-    let mut all: Vec<Handover> = std::iter::once(latest).chain(earlier.iter().cloned()).collect();
+pub fn followed_by(latest: MigrationCertificate, earlier: &[MigrationCertificate]) -> Handovers {
+    let mut all: Vec<MigrationCertificate> = std::iter::once(latest).chain(earlier.iter().cloned()).collect();
     all.truncate(MAX_HANDOVERS);
     while all.len() > 1 && encode(&all).len() > BYTES_MAX {
         all.pop();

@@ -60,21 +60,24 @@ pub use committee_file::{CommitteeFile, CommitteeFileError, MemberEntry};
 pub use committee_parameters::PARAMETERS;
 pub use handovers::handovers_in;
 pub use output::{
-    Answered, BatchResults, Committed, OperationResult, Outcome, Output, QueryId, ReceiptId, Rejected,
+    BatchResults, Committed, OperationResult, Outcome, Output, QueryId, QueryResponse, ReceiptId, Rejected,
     RequestId, SubmitError,
 };
 pub use pool::Pool;
-pub use receipt::{Conclusion, ProvenOperation, Receipt, ReceiptError};
+pub use receipt::{ProvenOperation, Receipt, ReceiptError, ReceiptOutcome};
 pub use session::Session;
 pub use session_state::SessionKey;
-pub use signed_answer::{ANSWER_FORMAT, AnswerError, AnswerSignature, SignedAnswer, SignedStatement};
+pub use signed_answer::{
+    ANSWER_FORMAT, AnswerSignature, SignedResponse, SignedResponseError, SignedStatement,
+};
 pub use subscriber_output::{CommittedBlock, SubscriberOutput};
-pub use tunables::Tunables;
+pub use tunables::ClientConfig;
 pub use verifier::{ReplyVerifier, SharedVerify};
 
-/// The original name of [`RequestId`].
-pub use RequestId as Ticket;
-
-// The type's former name, kept for backward compatibility.
+// Programs written for earlier releases use these names.
 #[doc(hidden)]
-pub use ProvenOperation as Verdict;
+pub use self::{
+    ClientConfig as Tunables, ProvenOperation as Verdict, QueryResponse as Answered,
+    ReceiptOutcome as Conclusion, RequestId as Ticket, SignedResponse as SignedAnswer,
+    SignedResponseError as AnswerError,
+};

@@ -1,7 +1,7 @@
 //! The outputs of a `Pool`: messages to send, outcomes, and errors.
 
 use outvote_types::client::ToReplica;
-use outvote_types::reply::QueryResponse as SignedOutcome;
+use outvote_types::reply::ResponseStatement;
 use outvote_types::{
     Answer, Digest, Nonce, PublicKey, ReplicaId, Reply, Request, ResultKind, Sequence, Signed,
 };
@@ -66,7 +66,7 @@ pub enum Output {
         /// The query's ID.
         query: QueryId,
         /// The response on which `f + 1` replicas agree, or `None` if the deadline passed first.
-        answer: Option<Answered>,
+        answer: Option<QueryResponse>,
     },
     /// A request for a receipt has finished.
     Receipt {
@@ -161,7 +161,7 @@ pub enum Outcome {
 
 /// The verified response to a query.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answered {
+pub struct QueryResponse {
     /// The application's response.
     pub answer: Answer,
     /// The response reflects the state at this sequence number or later.
@@ -170,9 +170,9 @@ pub struct Answered {
     /// time.
     pub ordered: bool,
     /// The signed statements of the replicas that agreed. Empty if the query went through consensus
-    /// or was made with `read` or `read_latest`. [`Answered::signed`] converts them to a proof that
+    /// or was made with `read` or `read_latest`. [`QueryResponse::signed`] converts them to a proof that
     /// can be shared.
-    pub proof: Vec<Signed<SignedOutcome>>,
+    pub proof: Vec<Signed<ResponseStatement>>,
 }
 
 /// The reason why a request could not be submitted.

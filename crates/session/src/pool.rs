@@ -14,9 +14,9 @@ use crate::salt::Unsalted;
 use crate::session_state::{SessionKey, SessionState};
 use crate::subscriptions::watches;
 use crate::timers::{Timer, Timers, after_ms};
-use crate::tunables::Tunables;
+use crate::tunables::ClientConfig;
 use crate::verifier::{ReplyVerifier, SharedVerify};
-use outvote_crypto::{Keyring, Lineage};
+use outvote_crypto::{CommitteeChain, Keyring};
 use outvote_types::client::{MAX_REQUESTS_PER_MESSAGE, ToReplica};
 use outvote_types::limits::MAX_MESSAGE_BYTES;
 use outvote_types::{
@@ -31,7 +31,7 @@ use std::sync::Arc;
 /// Feed it events with [`Pool::on_link`], [`Pool::on_message`] and [`Pool::tick`]. After each
 /// event, or after a few, call [`Pool::drain`] and carry out the outputs.
 pub struct Pool {
-    pub(crate) tunables: Tunables,
+    pub(crate) tunables: ClientConfig,
     pub(crate) verifier: ReplyVerifier,
     pub(crate) links: Links,
     pub(crate) sessions: BTreeMap<PublicKey, SessionState>,
@@ -54,7 +54,7 @@ pub struct Pool {
     pub(crate) receipt_requests: BTreeMap<u64, ReceiptRequest>,
     /// The chain of committees to include in receipts. After the first epoch it is `None` until
     /// `set_committee_chain` supplies it.
-    pub(crate) lineage: Option<Lineage>,
+    pub(crate) lineage: Option<CommitteeChain>,
     pub(crate) timers: Timers,
     pub(crate) jitter: Jitter,
     pub(crate) outputs: Vec<Output>,
@@ -75,7 +75,11 @@ impl Pool {
     ///
     /// # Errors
     /// Fails if the committee's size is not supported in its mode.
-    pub fn new(committee: &Committee, verify: SharedVerify, tunables: Tunables) -> Result<Self, QuorumError> {
+    pub fn new(
+        committee: &Committee,
+        verify: SharedVerify,
+        tunables: ClientConfig,
+    ) -> Result<Self, QuorumError> {
         let quorum = committee.quorum()?;
         let tunables = tunables.sane();
         let keyring = Arc::new(Keyring::new(committee.clone()));
@@ -95,7 +99,7 @@ impl Pool {
             locks_outstanding: BTreeMap::new(),
             ordered: BTreeMap::new(),
             receipt_requests: BTreeMap::new(),
-            lineage: Lineage::new(committee.clone()).ok(),
+            lineage: CommitteeChain::new(committee.clone()).ok(),
             timers: Timers::default(),
             jitter: Jitter::new(tunables.seed),
             outputs: Vec::new(),

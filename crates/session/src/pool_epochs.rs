@@ -3,7 +3,7 @@
 use crate::links::Links;
 use crate::output::{Output, RequestId};
 use crate::pool::Pool;
-use outvote_crypto::{Keyring, Lineage};
+use outvote_crypto::{CommitteeChain, Keyring};
 use outvote_types::{Instant, QuorumError};
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ impl Pool {
     ///
     /// # Errors
     /// Fails if the new committee's size is not supported in its mode.
-    pub fn switch_committee(&mut self, now: Instant, lineage: Lineage) -> Result<(), QuorumError> {
+    pub fn switch_committee(&mut self, now: Instant, lineage: CommitteeChain) -> Result<(), QuorumError> {
         self.links = Links::new(lineage.present().quorum()?, self.tunables.seed);
         self.verifier = self.verifier.with_keyring(Arc::new(Keyring::new(lineage.present().clone())));
         // Replica IDs may now belong to different replicas, so discard everything that is keyed by

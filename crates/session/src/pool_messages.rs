@@ -1,6 +1,6 @@
 //! The pool's handling of messages from replicas.
 
-use crate::output::{Answered, Outcome, Output, QueryId, ReceiptId, RequestId};
+use crate::output::{Outcome, Output, QueryId, QueryResponse, ReceiptId, RequestId};
 use crate::pending::{FollowUp, NONCE_REUSED_CODE, Pending};
 use crate::pool::Pool;
 use crate::tally::BlockResult;
@@ -211,13 +211,13 @@ impl Pool {
         let Some(query) = self.queries.remove(&id) else { return };
         self.timers.cancel(query.timer_at, Timer::Query(id));
         let answer = match outcome {
-            Outcome::Committed(committed) => committed.answer().cloned().map(|answer| Answered {
+            Outcome::Committed(committed) => committed.answer().cloned().map(|answer| QueryResponse {
                 answer,
                 sequence: committed.sequence,
                 ordered: true,
                 proof: Vec::new(),
             }),
-            Outcome::Rejected(rejected) => Some(Answered {
+            Outcome::Rejected(rejected) => Some(QueryResponse {
                 answer: Answer::refused(&rejected.code, &rejected.reason),
                 sequence: query.min_sequence,
                 ordered: true,

@@ -8,7 +8,7 @@ use crate::timers::{Timer, after_ms};
 use crate::verifier::ReplyVerifier;
 use outvote_types::client::{SHARES_SIGNATURE, ToReplica, id_and_lead};
 use outvote_types::limits::{MAX_OPERATION_BYTES, MAX_QUERY_BYTES};
-use outvote_types::reply::QueryResponse as SignedOutcome;
+use outvote_types::reply::ResponseStatement;
 use outvote_types::{
     Answer, Blob, Challenge, Instant, Operation, PublicKey, ReplicaId, Sequence, Signed, StatusStatement,
     decode,
@@ -164,7 +164,7 @@ impl Pool {
         now: Instant,
         from: ReplicaId,
         id: u64,
-        outcome: Signed<SignedOutcome>,
+        outcome: Signed<ResponseStatement>,
         answer: Answer,
     ) {
         self.on_response(now, from, id, (outcome, answer), |verifier, outcome| {
@@ -180,7 +180,7 @@ impl Pool {
         from: ReplicaId,
         id: u64,
         (outcome, answer): BlockResult,
-        is_signed: impl FnOnce(&ReplyVerifier, &Signed<SignedOutcome>) -> bool,
+        is_signed: impl FnOnce(&ReplyVerifier, &Signed<ResponseStatement>) -> bool,
     ) {
         let (quorum, (id, lead)) = (self.keyring().quorum(), id_and_lead(id & !SHARES_SIGNATURE));
         let Some(query) = self.queries.get_mut(&id) else { return };

@@ -4,7 +4,7 @@ use crate::fetch_receipt::ReceiptRequest;
 use crate::output::{Output, ReceiptId, RequestId};
 use crate::pool::Pool;
 use crate::timers::{Timer, after_ms};
-use outvote_crypto::Lineage;
+use outvote_crypto::CommitteeChain;
 use outvote_types::client::ToReplica;
 use outvote_types::{Instant, Sequence};
 
@@ -15,7 +15,7 @@ const RECEIPT_REPEAT_MS: u64 = 200;
 impl Pool {
     /// Supplies the chain of committees that leads to this pool's committee. After the first epoch,
     /// the pool cannot build receipts without it (H24).
-    pub fn set_committee_chain(&mut self, lineage: Lineage) {
+    pub fn set_committee_chain(&mut self, lineage: CommitteeChain) {
         if lineage.present() == self.verifier.keyring().committee() {
             self.lineage = Some(lineage);
             self.receipt_requests.values_mut().for_each(ReceiptRequest::reset);

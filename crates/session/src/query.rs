@@ -1,10 +1,10 @@
 //! Queries that bypass consensus and are accepted once `f + 1` replicas give the same response.
 
-use crate::output::{Answered, RequestId};
+use crate::output::{QueryResponse, RequestId};
 use crate::pending::ReplicaSet;
 use outvote_types::client::{MAX_LEAD, SHARES_SIGNATURE, ToReplica, id_with_lead};
 use outvote_types::injected_bugs::{self, Bug};
-use outvote_types::reply::QueryResponse as SignedOutcome;
+use outvote_types::reply::ResponseStatement;
 use outvote_types::{Answer, Blob, Digest, Instant, PublicKey, Quorum, ReplicaId, Sequence, Signed};
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ const REPEATS_PER_ROUND: u8 = 3;
 
 /// One replica's response. For a read, the signature may be blank because a shared signature has
 /// already been verified.
-pub(crate) type BlockResult = (Signed<SignedOutcome>, Answer);
+pub(crate) type BlockResult = (Signed<ResponseStatement>, Answer);
 
 /// A query in flight.
 #[derive(Debug)]
@@ -112,13 +112,13 @@ impl Query {
 
     /// Returns true if the response is for this query and is recent enough. Called before verifying
     /// its signature.
-    pub(crate) fn fits(&self, outcome: &SignedOutcome, answer: &Answer) -> bool {
+    pub(crate) fn fits(&self, outcome: &ResponseStatement, answer: &Answer) -> bool {
         outcome.question == self.digest
             && outcome.sequence >= self.min_sequence
             && outcome.answer == answer.digest()
     }
 
-    pub(crate) fn on_answer(&mut self, lead: u16, outcome: Signed<SignedOutcome>, answer: Answer) {
+    pub(crate) fn on_answer(&mut self, lead: u16, outcome: Signed<ResponseStatement>, answer: Answer) {
         if lead == self.round.lead {
             self.round.answered.add(outcome.body.replica);
         }
@@ -178,12 +178,12 @@ impl Query {
 
     /// R7: returns the response on which `f + 1` replicas agree, if any, with the lowest of their
     /// sequence numbers.
-    pub(crate) fn decided(&self, quorum: Quorum) -> Option<Answered> {
+    pub(crate) fn decided(&self, quorum: Quorum) -> Option<QueryResponse> {
         let floor = self.floor(quorum)?;
         let responses = || self.answers.values().filter(|(outcome, _)| outcome.body.sequence >= floor);
         responses().find_map(|(first, answer)| {
             let matching = responses().filter(|(outcome, _)| outcome.body.answer == first.body.answer);
-            let mut proof: Vec<Signed<SignedOutcome>> =
+            let mut proof: Vec<Signed<ResponseStatement>> =
                 matching.map(|(outcome, _)| outcome.clone()).collect();
             proof.dedup_by_key(|outcome| outcome.body.replica);
             if proof.len() < quorum.weak() {
@@ -192,7 +192,7 @@ impl Query {
             proof.truncate(quorum.weak());
             let sequence = proof.iter().map(|outcome| outcome.body.sequence).min()?;
             let proof = if self.is_read { Vec::new() } else { proof };
-            Some(Answered { answer: answer.clone(), sequence, ordered: false, proof })
+            Some(QueryResponse { answer: answer.clone(), sequence, ordered: false, proof })
         })
     }
 

@@ -3,7 +3,7 @@
 use crate::output::{Output, QueryId, ReceiptId, RequestId, SubmitError};
 use crate::pool::Pool;
 use crate::session_state::SessionKey;
-use crate::tunables::Tunables;
+use crate::tunables::ClientConfig;
 use crate::verifier::SharedVerify;
 use outvote_types::client::ToClient;
 use outvote_types::{
@@ -27,7 +27,7 @@ impl Session {
         verify: SharedVerify,
         signer: SessionKey,
         next: Option<Nonce>,
-        tunables: Tunables,
+        tunables: ClientConfig,
     ) -> Result<Self, QuorumError> {
         let mut pool = Pool::new(committee, verify, tunables)?;
         let key = pool.open(Instant(0), signer, next);

@@ -1,11 +1,11 @@
 //! Transferable proofs of query responses and status statements, which anyone who knows the
 //! committee can verify. `docs/reference/answers.md` specifies both formats byte by byte.
 
-use crate::output::Answered;
+use crate::output::QueryResponse;
 use crate::receipt::{Hex, HexBytes};
 use outvote_crypto::{Keyring, Verifier, Verify, check_committee, check_outcome};
 use outvote_types::{
-    Answer, Committee, Digest, QueryResponse, ReplicaId, Sequence, Signature, Signed, StatusStatement,
+    Answer, Committee, Digest, ReplicaId, ResponseStatement, Sequence, Signature, Signed, StatusStatement,
     decode, encode,
 };
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,7 @@ pub const ANSWER_FORMAT: &str = "outvote-answer/1";
 /// A query response with the signatures of `f + 1` replicas, which can be verified offline (R7).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct SignedAnswer {
+pub struct SignedResponse {
     /// The format version, which must be [`ANSWER_FORMAT`].
     pub format: String,
     /// The SHA-256 digest of the query. The query itself is omitted because it may contain a
@@ -36,7 +36,7 @@ pub struct AnswerSignature {
     pub replica: u16,
     /// The last block that the signer had executed when it responded.
     pub sequence: u64,
-    /// The signature on the replica's [`QueryResponse`].
+    /// The signature on the replica's [`ResponseStatement`].
     pub signature: Hex<64>,
 }
 
@@ -53,7 +53,7 @@ pub struct SignedStatement {
 /// The reason why a signed response or status statement is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
-pub enum AnswerError {
+pub enum SignedResponseError {
     /// The text is not JSON, has the wrong fields, or contains a non-canonical encoding.
     #[error("this is not a valid signed response or status statement: {0}")]
     Malformed(String),
@@ -83,14 +83,14 @@ pub enum AnswerError {
     },
 }
 
-impl Answered {
+impl QueryResponse {
     /// Returns the response as a proof that third parties can verify. Returns `None` for a `read`,
     /// and for a query that went through consensus, which a client must opt in to.
     #[must_use]
-    pub fn signed(&self) -> Option<SignedAnswer> {
+    pub fn signed(&self) -> Option<SignedResponse> {
         let mut signatures: Vec<AnswerSignature> = self.proof.iter().map(AnswerSignature::from).collect();
         signatures.sort_by_key(|signature| signature.replica);
-        Some(SignedAnswer {
+        Some(SignedResponse {
             format: ANSWER_FORMAT.into(),
             question: Hex(self.proof.first()?.body.question.0),
             answer: HexBytes(encode(&self.answer)),
@@ -99,13 +99,13 @@ impl Answered {
     }
 }
 
-impl From<&Signed<QueryResponse>> for AnswerSignature {
-    fn from(Signed { body, signature }: &Signed<QueryResponse>) -> Self {
+impl From<&Signed<ResponseStatement>> for AnswerSignature {
+    fn from(Signed { body, signature }: &Signed<ResponseStatement>) -> Self {
         Self { replica: body.replica.0, sequence: body.sequence.0, signature: Hex(signature.0) }
     }
 }
 
-impl SignedAnswer {
+impl SignedResponse {
     /// Serialises the response as one line of JSON.
     #[must_use]
     pub fn to_json(&self) -> String {
@@ -116,7 +116,7 @@ impl SignedAnswer {
     ///
     /// # Errors
     /// Fails if `text` is not a signed response.
-    pub fn from_json(text: &str) -> Result<Self, AnswerError> {
+    pub fn from_json(text: &str) -> Result<Self, SignedResponseError> {
         serde_json::from_str(text).map_err(malformed)
     }
 
@@ -127,34 +127,34 @@ impl SignedAnswer {
     ///
     /// # Errors
     /// Returns the first check that fails.
-    pub fn verify(&self, committee: &Committee, query: &[u8]) -> Result<Answered, AnswerError> {
+    pub fn verify(&self, committee: &Committee, query: &[u8]) -> Result<QueryResponse, SignedResponseError> {
         if self.format != ANSWER_FORMAT {
-            return Err(AnswerError::OtherFormat(self.format.chars().take(64).collect()));
+            return Err(SignedResponseError::OtherFormat(self.format.chars().take(64).collect()));
         }
         let (keyring, query) = (keyring_of(committee)?, Digest::of(query));
         if self.question.0 != query.0 {
-            return Err(AnswerError::OtherQuestion);
+            return Err(SignedResponseError::OtherQuestion);
         }
         let answer: Answer = decode(&self.answer.0).map_err(malformed)?;
         let needed = keyring.quorum().weak();
         let is_ascending = self.signatures.is_sorted_by(|a, b| a.replica < b.replica);
         if self.signatures.len() != needed || !is_ascending {
-            return Err(AnswerError::NotSigned { needed });
+            return Err(SignedResponseError::NotSigned { needed });
         }
         let (digest, verifier) = (answer.digest(), Verifier::default());
         let outcome_of = |signed: &AnswerSignature| {
             let (sequence, replica) = (Sequence(signed.sequence), ReplicaId(signed.replica));
-            let body = QueryResponse { question: query, sequence, answer: digest, replica };
+            let body = ResponseStatement { question: query, sequence, answer: digest, replica };
             Signed { body, signature: Signature(signed.signature.0) }
         };
-        let proof: Vec<Signed<QueryResponse>> = self.signatures.iter().map(outcome_of).collect();
+        let proof: Vec<Signed<ResponseStatement>> = self.signatures.iter().map(outcome_of).collect();
         if !proof.iter().all(|outcome| check_outcome(&verifier, &keyring, outcome)) {
-            return Err(AnswerError::NotSigned { needed });
+            return Err(SignedResponseError::NotSigned { needed });
         }
         // R7: report the lowest sequence number, because the only honest signer may be the one that
         // is furthest behind.
         let sequence = proof.iter().map(|outcome| outcome.body.sequence).min().unwrap_or_default();
-        Ok(Answered { answer, sequence, ordered: false, proof })
+        Ok(QueryResponse { answer, sequence, ordered: false, proof })
     }
 }
 
@@ -175,7 +175,7 @@ impl SignedStatement {
     ///
     /// # Errors
     /// Fails if `text` is not a signed statement.
-    pub fn from_json(text: &str) -> Result<Self, AnswerError> {
+    pub fn from_json(text: &str) -> Result<Self, SignedResponseError> {
         serde_json::from_str(text).map_err(malformed)
     }
 
@@ -184,7 +184,7 @@ impl SignedStatement {
     ///
     /// # Errors
     /// Returns the first check that fails.
-    pub fn verify(&self, committee: &Committee) -> Result<StatusStatement, AnswerError> {
+    pub fn verify(&self, committee: &Committee) -> Result<StatusStatement, SignedResponseError> {
         self.verify_with(&keyring_of(committee)?, &Verifier::default())
     }
 
@@ -196,19 +196,19 @@ impl SignedStatement {
         &self,
         keyring: &Keyring,
         verifier: &V,
-    ) -> Result<StatusStatement, AnswerError> {
+    ) -> Result<StatusStatement, SignedResponseError> {
         let body: StatusStatement = decode(&self.body.0).map_err(malformed)?;
         let signed = Signed { body, signature: Signature(self.signature.0) };
         let holds = keyring.check_signed(&signed).is_some_and(|check| verifier.verify_one(&check));
-        if holds { Ok(signed.body) } else { Err(AnswerError::NotSigned { needed: 1 }) }
+        if holds { Ok(signed.body) } else { Err(SignedResponseError::NotSigned { needed: 1 }) }
     }
 }
 
-fn keyring_of(committee: &Committee) -> Result<Keyring, AnswerError> {
-    check_committee(committee).map_err(|error| AnswerError::Committee(error.to_string()))?;
+fn keyring_of(committee: &Committee) -> Result<Keyring, SignedResponseError> {
+    check_committee(committee).map_err(|error| SignedResponseError::Committee(error.to_string()))?;
     Ok(Keyring::new(committee.clone()))
 }
 
-fn malformed(error: impl ToString) -> AnswerError {
-    AnswerError::Malformed(error.to_string())
+fn malformed(error: impl ToString) -> SignedResponseError {
+    SignedResponseError::Malformed(error.to_string())
 }

@@ -5,14 +5,14 @@ use outvote_types::limits::NONCE_WINDOW;
 
 /// A client's timeouts and limits. All times are in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Tunables {
+pub struct ClientConfig {
     /// How long to wait for an outcome before reporting a request as pending. The actual deadline
     /// is at least four view timeouts (R4), so that a view change never looks like an error.
     pub deadline_ms: u64,
     /// The retry timeout. After half of it, a request goes to all replicas instead of only `f + 1`,
     /// but never sooner than one view timeout (R4).
     pub patience_ms: u64,
-    /// The initial retransmission interval. It doubles up to [`Tunables::retransmit_max_ms`].
+    /// The initial retransmission interval. It doubles up to [`ClientConfig::retransmit_max_ms`].
     pub retransmit_ms: u64,
     /// The maximum retransmission interval.
     pub retransmit_max_ms: u64,
@@ -34,7 +34,7 @@ pub struct Tunables {
     pub seed: u64,
 }
 
-impl Default for Tunables {
+impl Default for ClientConfig {
     fn default() -> Self {
         Self {
             deadline_ms: 10_000,
@@ -59,7 +59,7 @@ const DEADLINE_VIEW_TIMEOUTS: u64 = 4;
 /// The minimum retry timeout, in view timeouts.
 const RETRY_VIEW_TIMEOUTS: u64 = 2;
 
-impl Tunables {
+impl ClientConfig {
     /// Derives the seed from `key`, unless a non-zero seed is already set.
     #[must_use]
     pub fn seeded_by(mut self, key: &PublicKey) -> Self {

@@ -2,7 +2,7 @@
 
 use outvote_crypto::{Keyring, RecentMap, Verify, check_outcome, check_reply, check_request};
 use outvote_types::client::Bundle;
-use outvote_types::reply::{QueryResponse, QueryResponses};
+use outvote_types::reply::{QueryResponses, ResponseStatement};
 use outvote_types::{Digest, ReplicaId, Reply, Request, Signed};
 use std::sync::Arc;
 
@@ -66,7 +66,7 @@ impl ReplyVerifier {
 
     /// Returns true if the query response names `from` as its signer and has a valid signature.
     #[must_use]
-    pub fn is_response_signed_by(&self, from: ReplicaId, outcome: &Signed<QueryResponse>) -> bool {
+    pub fn is_response_signed_by(&self, from: ReplicaId, outcome: &Signed<ResponseStatement>) -> bool {
         outcome.body.replica == from && check_outcome(&*self.verify, &self.keyring, outcome)
     }
 

@@ -10,7 +10,8 @@ use crate::limits::{MAX_OPERATION_BYTES, MAX_OPERATIONS_PER_REQUEST, MAX_QUERY_B
 use crate::merkle::{MultiProof, Path};
 use crate::news::{CopyRequest, CopyResponse, GossipResponse, MembershipGossip};
 use crate::reply::{
-    Answer, MAX_QUERY_RESPONSES, PayloadLeaf, QueryResponse, QueryResponses, Reply, ResultKind, ResultLeaf,
+    Answer, MAX_QUERY_RESPONSES, PayloadLeaf, QueryResponses, Reply, ResponseStatement, ResultKind,
+    ResultLeaf,
 };
 use crate::request::Request;
 use crate::signing::{PublicKey, Signature, Signed};
@@ -387,7 +388,7 @@ pub enum ToClient {
         /// The query's ID.
         id: u64,
         /// The replica's signature on the digests of the query and the response.
-        outcome: Signed<QueryResponse>,
+        outcome: Signed<ResponseStatement>,
         /// The application's response.
         answer: Answer,
     },

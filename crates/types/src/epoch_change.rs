@@ -11,7 +11,7 @@ use crate::evidence::is_header_allowed;
 use crate::id::{Epoch, Rank, ReplicaId, Sequence, View, WallTime};
 use crate::injected_bugs::{self, Bug};
 use crate::quorum::Quorum;
-use crate::rules_mark::marked_salt;
+use crate::rules_mark::salt_with_rules_version;
 use crate::signing::PublicKey;
 use crate::vote::{Certificate, Phase};
 use alloc::collections::BTreeSet;
@@ -137,7 +137,7 @@ impl Committee {
         // history.
         let salt = Digest::of_parts(&[b"outvote/border", &self.config_digest().0, &final_block.id().0]);
         let next = Self {
-            genesis_salt: marked_salt(salt.0, self.initial_rules()),
+            genesis_salt: salt_with_rules_version(salt.0, self.initial_rules()),
             epoch: self.epoch.next(),
             mode: if injected_bugs::is_on(Bug::OldQuorumCounts) && change.come.len() >= change.leave.len() {
                 self.mode

@@ -27,14 +27,14 @@ pub const MAX_APPLICATION_NAME_BYTES: usize = 64;
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
 )]
-pub struct Origin {
+pub struct SequenceOffset {
     /// The application's number for the last block of the previous cluster.
     pub sequence: Sequence,
     /// The timestamp of the previous cluster's last block.
     pub time: WallTime,
 }
 
-impl Origin {
+impl SequenceOffset {
     /// Converts a protocol sequence number to the application's block number.
     #[must_use]
     pub const fn number_of(&self, block: Sequence) -> Sequence {
@@ -77,7 +77,7 @@ pub struct HandoverRecord {
     /// The checkpoint certificate for the outgoing committee's final state.
     pub checkpoint: CheckpointCertificate,
     /// The block number and time from which the successor continues.
-    pub origin: Origin,
+    pub origin: SequenceOffset,
     /// The key whose holder may designate the successor. A checkpoint alone cannot authorise a
     /// successor, because every replica has checkpoints.
     pub successor_key: PublicKey,
@@ -108,15 +108,15 @@ impl HandoverRecord {
 /// A migration certificate: a handover record together with the signature that designates the
 /// successor cluster.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Handover {
+pub struct MigrationCertificate {
     /// The record signed by the outgoing committee.
     pub record: HandoverRecord,
-    /// The successor key's signature on [`Handover::naming`]. If it is missing, the state was
+    /// The successor key's signature on [`MigrationCertificate::naming`]. If it is missing, the state was
     /// imported without authorisation, and clients of the old cluster do not follow automatically.
     pub signature: Option<Signature>,
 }
 
-impl Handover {
+impl MigrationCertificate {
     /// Returns the message that the successor key signs, in the old committee's signing domain, to
     /// designate `successor`.
     #[must_use]
@@ -127,7 +127,7 @@ impl Handover {
 }
 
 /// The most recent handovers that led to a committee, newest first.
-pub type Handovers = BoundedVec<Handover, MAX_HANDOVERS>;
+pub type Handovers = BoundedVec<MigrationCertificate, MAX_HANDOVERS>;
 
 /// The header of a snapshot file. The state's key-value pairs follow it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -148,13 +148,13 @@ pub struct SnapshotHead {
 impl SnapshotHead {
     /// Returns the block numbering offset of the committee that wrote this snapshot.
     #[must_use]
-    pub fn origin(&self) -> Origin {
+    pub fn origin(&self) -> SequenceOffset {
         origin_of(&self.earlier)
     }
 }
 
 /// Returns the block numbering offset of the committee that `handovers` led to.
 #[must_use]
-pub fn origin_of(handovers: &[Handover]) -> Origin {
+pub fn origin_of(handovers: &[MigrationCertificate]) -> SequenceOffset {
     handovers.first().map(|latest| latest.record.origin).unwrap_or_default()
 }

@@ -71,18 +71,25 @@ pub use engine_rules::{EngineApproval, EngineCertificate, EngineRules};
 pub use epoch_change::{EpochBase, EpochChangeError, EpochChangeProof};
 pub use evidence::{Evidence, Rule};
 pub use fetch::{Data, Fetch, Snapshot};
-pub use handover::{Handover, HandoverRecord, Handovers, Origin, SnapshotHead};
+pub use handover::{HandoverRecord, Handovers, MigrationCertificate, SequenceOffset, SnapshotHead};
 pub use hashed::Hashed;
 pub use id::{Epoch, Instant, Nonce, Rank, ReplicaId, Sequence, View, WallTime};
 pub use message::{Body, Heartbeat, Message, Pace, Prepare, Propose, Status};
 pub use ordered::{FromLedger, OrderedBlock, ToLedger};
 pub use quorum::{Quorum, QuorumError};
 pub use reminder::Reminder;
-pub use reply::{Answer, PayloadLeaf, QueryResponse, Reply, ResultKind, ResultLeaf};
+pub use reply::{Answer, PayloadLeaf, Reply, ResponseStatement, ResultKind, ResultLeaf};
 pub use request::{Author, Operation, Request, RequestBody};
-pub use rules_mark::marked_salt;
+pub use rules_mark::salt_with_rules_version;
 pub use signing::{Domain, Kind, PublicKey, Signable, Signature, Signed};
 pub use status_statement::{Challenge, StatusStatement};
 pub use verified::Verified;
 pub use view_change::{NewView, NewViewBody, Suspect, TimeoutCertificate, ViewChange, ViewChangeHead};
 pub use vote::{Certificate, Phase, Vote};
+
+// Programs written for earlier releases use these names.
+#[doc(hidden)]
+pub use self::{
+    MigrationCertificate as Handover, ResponseStatement as QueryResponse, SequenceOffset as Origin,
+    salt_with_rules_version as marked_salt,
+};

@@ -34,7 +34,7 @@ pub type Signatures = BoundedVec<(ReplicaId, Signature), MAX_REPLICAS>;
 
 /// A pending membership change that is not yet in a block, with the signatures collected so far.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct OpenChange {
+pub struct PendingChange {
     /// The proposed change.
     pub change: Change,
     /// The members that have approved the change (H2).
@@ -91,7 +91,7 @@ pub struct MembershipGossip {
     /// Epoch change proofs for consecutive epochs, earliest first.
     pub epoch_proofs: BoundedVec<EpochChangeProof, MAX_EPOCH_PROOFS_PER_MESSAGE>,
     /// The pending membership changes.
-    pub changes: BoundedVec<OpenChange, { MAX_CHANGES_PER_MEMBER * MAX_REPLICAS }>,
+    pub changes: BoundedVec<PendingChange, { MAX_CHANGES_PER_MEMBER * MAX_REPLICAS }>,
     /// The latest known address announcements.
     pub addresses: BoundedVec<SignedAddress, MAX_ADDRESSES>,
     /// The latest stable checkpoint of the committee identified by `committee`.
@@ -192,3 +192,7 @@ pub enum CopyResponse {
     /// The replica cannot serve the request at the moment, or does not serve this requester.
     Refused,
 }
+
+// Programs written for earlier releases use this name.
+#[doc(hidden)]
+pub use PendingChange as OpenChange;

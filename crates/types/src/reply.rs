@@ -212,7 +212,7 @@ impl Signable for Reply {
 
 /// A replica's statement of its response to a query that did not go through consensus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
-pub struct QueryResponse {
+pub struct ResponseStatement {
     /// The digest of the query.
     pub question: Digest,
     /// The sequence number of the last executed block when the query was answered.
@@ -223,7 +223,7 @@ pub struct QueryResponse {
     pub replica: ReplicaId,
 }
 
-impl Signable for QueryResponse {
+impl Signable for ResponseStatement {
     fn kind(&self) -> Kind {
         Kind::Outcome
     }
@@ -239,8 +239,8 @@ pub const MAX_QUERY_RESPONSES: usize = 64;
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct QueryResponses {
     /// The responses, each paired with the ID of its query.
-    pub each: BoundedVec<(u64, QueryResponse), MAX_QUERY_RESPONSES>,
-    /// The signer. Every `QueryResponse` in `each` names the same replica.
+    pub each: BoundedVec<(u64, ResponseStatement), MAX_QUERY_RESPONSES>,
+    /// The signer. Every `ResponseStatement` in `each` names the same replica.
     pub replica: ReplicaId,
 }
 

@@ -12,7 +12,7 @@ const MARK: &[u8; 8] = b"rules of";
 /// Returns the genesis salt for a cluster that starts with rules version `rules`: a fixed prefix,
 /// the version, and 22 of the random bytes. For version 1 the random bytes are returned unchanged.
 #[must_use]
-pub fn marked_salt(mut random: [u8; 32], rules: u16) -> [u8; 32] {
+pub fn salt_with_rules_version(mut random: [u8; 32], rules: u16) -> [u8; 32] {
     if rules > 1 {
         random[..8].copy_from_slice(MARK);
         random[8..10].copy_from_slice(&rules.to_be_bytes());

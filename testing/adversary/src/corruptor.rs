@@ -8,8 +8,8 @@ use outvote_types::fetch::Snapshot;
 use outvote_types::merkle::MultiProof;
 use outvote_types::reply::QueryResponses;
 use outvote_types::{
-    Answer, Batch, Blob, BoundedVec, Data, Digest, Hashed, Instant, Message, QueryResponse, Reply, Signed,
-    ToClient,
+    Answer, Batch, Blob, BoundedVec, Data, Digest, Hashed, Instant, Message, Reply, ResponseStatement,
+    Signed, ToClient,
 };
 
 /// Falsifies results, query responses and fetched data.
@@ -97,13 +97,13 @@ impl Liar for Corruptor {
             }
             ToClient::Answer { id, outcome, .. } => {
                 let answer = Answer::done(b"all is well".to_vec());
-                let outcome = context.sign(QueryResponse { answer: answer.digest(), ..outcome.body });
+                let outcome = context.sign(ResponseStatement { answer: answer.digest(), ..outcome.body });
                 Some(ToClient::Answer { id: *id, outcome, answer })
             }
             ToClient::Answers { outcomes, answers } => {
                 let lie = Answer::done(b"all is well".to_vec());
-                let word = |(id, truth): &(u64, QueryResponse)| {
-                    (*id, QueryResponse { answer: lie.digest(), ..*truth })
+                let word = |(id, truth): &(u64, ResponseStatement)| {
+                    (*id, ResponseStatement { answer: lie.digest(), ..*truth })
                 };
                 let each = BoundedVec::truncated(outcomes.body.each.iter().map(word).collect());
                 let outcomes = context.sign(QueryResponses { each, replica: outcomes.body.replica });

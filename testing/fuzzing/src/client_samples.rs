@@ -5,12 +5,12 @@ use outvote_types::blob_transfer::{BlobAction, BlobCredential, BlobRequest, Blob
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult, ReceiptParts, StreamedOperation};
 use outvote_types::joining::{Applicant, JoinPlan, JoinRequest, JoinResponse, SignedApplicant, WaitingList};
 use outvote_types::news::{
-    Address, CopyRequest, CopyResponse, GossipResponse, MembershipGossip, OpenChange, SignedAddress,
+    Address, CopyRequest, CopyResponse, GossipResponse, MembershipGossip, PendingChange, SignedAddress,
 };
 use outvote_types::reply::QueryResponses;
 use outvote_types::{
     Answer, Change, Digest, Epoch, EpochChangeProof, Member, Mode, Nonce, PayloadLeaf, Phase, PublicKey,
-    QueryResponse, ReplicaId, Reply, ResultKind, ResultLeaf, Sequence, Signature, Signed, ToClient,
+    ReplicaId, Reply, ResponseStatement, ResultKind, ResultLeaf, Sequence, Signature, Signed, ToClient,
     ToReplica, View, WallTime, merkle,
 };
 
@@ -77,7 +77,7 @@ fn gossip() -> MembershipGossip {
         (committee(), WallTime(5), || bounded_list(vec![(ReplicaId(1), SIGNATURE)]));
     let (leave, come) = (bounded_list(vec![ReplicaId(0)]), bounded_list(committee.members[..1].to_vec()));
     let change = Change { mode: committee.mode, expires: time, leave, come };
-    let change = OpenChange {
+    let change = PendingChange {
         change,
         approvals: by_one(),
         withdrawals: by_one(),
@@ -165,7 +165,7 @@ pub fn to_client() -> Vec<ToClient> {
         answer: Answer::done(vec![1, 2]),
     };
     let (query, sequence, replica) = (Digest([4; 32]), Sequence(9), ReplicaId(2));
-    let outcome = signed(QueryResponse { question: query, sequence, answer: answer.digest(), replica });
+    let outcome = signed(ResponseStatement { question: query, sequence, answer: answer.digest(), replica });
     let outcomes = signed(QueryResponses { each: bounded_list(vec![(1, outcome.body)]), replica });
     vec![
         ToClient::Results { reply: reply(), hint, bundle },

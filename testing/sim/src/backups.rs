@@ -6,8 +6,8 @@ use outvote_ledger::{
     import_checkpoint, write_snapshot,
 };
 use outvote_types::{
-    Blob, BoundedVec, CheckpointCertificate, Digest, HandoverRecord, Instant, Origin, PublicKey, Sequence,
-    SnapshotHead, ToLedger,
+    Blob, BoundedVec, CheckpointCertificate, Digest, HandoverRecord, Instant, PublicKey, Sequence,
+    SequenceOffset, SnapshotHead, ToLedger,
 };
 use std::error::Error;
 use std::sync::Arc;
@@ -96,7 +96,7 @@ impl World {
                 state_root,
                 votes: BoundedVec::default(),
             },
-            origin: Origin::default().after(&header.body),
+            origin: SequenceOffset::default().after(&header.body),
             successor_key: PublicKey::default(),
             approvals: BoundedVec::default(),
             salt: [0; 32],
@@ -114,7 +114,7 @@ impl World {
         import_checkpoint(
             SnapshotReader::open(&file[..])?,
             to,
-            (self.committee.genesis_id(), Origin::default()),
+            (self.committee.genesis_id(), SequenceOffset::default()),
         )
     }
 }

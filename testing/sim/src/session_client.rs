@@ -2,9 +2,9 @@
 //! `outvote-session`.
 
 use crate::client::Accepted;
-use outvote_session::tunables::Tunables;
+use outvote_session::tunables::ClientConfig;
 use outvote_session::{
-    Answered, Committed, Outcome, Output, QueryId, Rejected, Session, SharedVerify, Ticket,
+    Committed, Outcome, Output, QueryId, QueryResponse, Rejected, RequestId, Session, SharedVerify,
 };
 use outvote_types::client::{ToClient, ToReplica};
 use outvote_types::{
@@ -74,7 +74,7 @@ impl SessionClient {
         window: u64,
         think_us: u64,
     ) -> Option<Self> {
-        let tunables = Tunables { seed, ..Tunables::default() };
+        let tunables = ClientConfig { seed, ..ClientConfig::default() };
         // The session asks for its next nonce, as it must when its key may have been used before.
         let session = Session::new(committee, verify, key, None, tunables).ok()?;
         Some(Self {
@@ -222,7 +222,7 @@ impl SessionClient {
     fn on_outcome(
         &mut self,
         now_us: u64,
-        ticket: Ticket,
+        ticket: RequestId,
         outcome: Outcome,
         actions: &mut Vec<SessionAction>,
     ) {
@@ -255,7 +255,7 @@ impl SessionClient {
         }
     }
 
-    fn on_committed(&mut self, ticket: Ticket, committed: &Committed, actions: &mut Vec<SessionAction>) {
+    fn on_committed(&mut self, ticket: RequestId, committed: &Committed, actions: &mut Vec<SessionAction>) {
         let number = self.numbers.get(&ticket.nonce).copied().unwrap_or_default();
         self.written = self.written.max(number);
         // R2: f + 1 different replicas, which agree on everything but their own names.
@@ -283,7 +283,7 @@ impl SessionClient {
 
     /// R7: the answer shows the session's own operations up to the one that it had seen committed,
     /// and none that it never submitted.
-    fn on_answer(&mut self, query: QueryId, answer: Option<Answered>, actions: &mut Vec<SessionAction>) {
+    fn on_answer(&mut self, query: QueryId, answer: Option<QueryResponse>, actions: &mut Vec<SessionAction>) {
         let (floor, block) = self.asked.remove(&query).unwrap_or_default();
         let Some(answered) = answer else { return };
         self.answered += 1;

@@ -8,7 +8,7 @@ use crate::error::RoundError;
 use crate::history::{Call, HistoryOperation, Response};
 use crate::recorder::{CertifiedRead, HistoryRecorder};
 use outvote_bench::load::{connect, loops, open_sessions, outcome};
-use outvote_client::{Client, CommitteeFile, Outcome, Submission, Tunables};
+use outvote_client::{Client, ClientConfig, CommitteeFile, Outcome, Submission};
 use outvote_kv::{KvAnswer, KvOperation, KvQuery};
 use outvote_testkit::proxy::Random;
 use outvote_types::{Blob, Operation};
@@ -46,7 +46,7 @@ pub struct LoadPlan {
 
 /// Connects a client with the settings that all rounds use.
 pub(crate) async fn connected(committee: &CommitteeFile, seed: u64) -> Result<Client, RoundError> {
-    Ok(connect(committee, Tunables { seed, deadline_ms: DEADLINE_MS, ..Tunables::default() }).await?)
+    Ok(connect(committee, ClientConfig { seed, deadline_ms: DEADLINE_MS, ..ClientConfig::default() }).await?)
 }
 
 /// The running client tasks.

@@ -10,7 +10,7 @@ use axum::extract::State;
 use futures_util::future::join_all;
 use outvote_node::schema::{self, count, hexadecimal, list, object, text};
 use outvote_node::{ApiError, AppRoutes, Attestation, Route, Subject};
-use outvote_types::news::OpenChange;
+use outvote_types::news::PendingChange;
 use outvote_types::{ReplicaId, encode};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -123,7 +123,7 @@ async fn changes(State(collector): State<Collector>) -> Json<Value> {
 }
 
 /// Returns `None` if every approval of the change was withdrawn.
-fn open_change(open: &OpenChange) -> Option<Value> {
+fn open_change(open: &PendingChange) -> Option<Value> {
     let approvals: Vec<Value> = (open.approvals.iter())
         .filter(|(id, _)| open.withdrawals.iter().all(|(withdrawn, _)| withdrawn != id))
         .map(|(id, signature)| json!({"replica": id.0, "signature": hex::encode(signature.0)}))

@@ -4,7 +4,7 @@
 use outvote_chat_core::{ChatOperation, Invitation, LOBBY, MAX_GUESTS, Opens, owner_link_operation};
 use outvote_client::{Client, Outcome};
 use outvote_crypto::{KeyPair, sign_author};
-use outvote_node::Home;
+use outvote_node::NodeDir;
 use outvote_types::{Blob, Digest, Domain, Operation, PublicKey, WallTime};
 use std::path::Path;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use std::sync::Arc;
 pub async fn register_users(home: &Path, people: &[(Client, PublicKey, String)]) -> Result<(), String> {
     let Some((first, guests)) = people.split_first() else { return Ok(()) };
     let committee = &first.0.committee().committee;
-    let member = Home::new(home).keys().map_err(|error| error.to_string())?.consensus;
+    let member = NodeDir::new(home).keys().map_err(|error| error.to_string())?.consensus;
     let opening = owner_link_operation(committee, &member, WallTime(0))
         .ok_or("this replica directory does not belong to a member of the committee")?;
     let own = Arc::new(Invitation::of_machine(committee.cluster_id(), &member).ticket);

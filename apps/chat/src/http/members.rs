@@ -12,7 +12,7 @@ use axum::http::StatusCode;
 use outvote_chat_core::{ChatAnswer, ChatQuestion};
 use outvote_crypto::{Check, Verifier};
 use outvote_node::schema::{hexadecimal, object, text, up_to};
-use outvote_node::{ApiError, Newcomer, NodeHandle, Route, Wish};
+use outvote_node::{ApiError, Learner, MembershipChangeRequest, NodeHandle, Route};
 use outvote_types::{Digest, Domain, Kind, Member, PublicKey, ReplicaId, Signature};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -140,8 +140,8 @@ fn fulfil(handle: &NodeHandle, wanted: ChangeRequest) -> Result<Digest, ApiError
                 consensus_key: PublicKey(fixed("consensus_key", &consensus_key)?),
                 link_key: PublicKey(fixed("link_key", &link_key)?),
             };
-            let come = vec![Newcomer { member, address, http, name }];
-            handle.propose_change(Wish { mode: None, leave: vec![ReplicaId(leave)], come })
+            let come = vec![Learner { member, address, http, name }];
+            handle.propose_change(MembershipChangeRequest { mode: None, leave: vec![ReplicaId(leave)], come })
         }
     };
     done.map_err(|reason| {

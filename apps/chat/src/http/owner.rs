@@ -7,7 +7,7 @@ use outvote_chat_core::{
 };
 use outvote_client::{Client, ClientError, Outcome, SessionKey};
 use outvote_crypto::KeyPair;
-use outvote_node::{Home, NodeHandle};
+use outvote_node::{NodeDir, NodeHandle};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use std::time::Duration;
 const RETRY_AFTER: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(10)];
 
 fn own(handle: &NodeHandle) -> Option<Invitation> {
-    let keys = Home::new(handle.home()).keys().ok()?;
+    let keys = NodeDir::new(handle.home()).keys().ok()?;
     Some(Invitation::of_machine(handle.committee().committee.cluster_id(), &keys.consensus))
 }
 

@@ -11,7 +11,7 @@ use crate::wall_clock::wall;
 use outvote_chat_core::subscriptions::{devices_of, recipients, subscription, user_of};
 use outvote_chat_core::{ChatAnswer, ChatOperation, PushSubscription};
 use outvote_ledger::StateReader;
-use outvote_node::{ExecutedBlock, ExecutedBlocks, Home, NodeHandle};
+use outvote_node::{ExecutedBlock, ExecutedBlocks, NodeDir, NodeHandle};
 use outvote_types::{Blob, Domain, PublicKey, Sequence};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -39,7 +39,7 @@ const REPORT_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Reads `[push]`. A replica without a configuration file, as in a test, contacts no push service.
 pub(crate) fn load_config(handle: &NodeHandle) -> PushConfig {
-    let path = Home::new(handle.home()).config();
+    let path = NodeDir::new(handle.home()).config();
     if !path.exists() {
         return PushConfig::disabled();
     }

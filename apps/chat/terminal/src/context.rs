@@ -5,7 +5,7 @@ use crate::output::CommandOutput;
 use crate::pending::{describe_outbox_outcome, describe_queue_outcome};
 use clap::Args;
 use indicatif::ProgressFinish;
-use outvote::{Committee, Home, KeyPair, Outcome};
+use outvote::{Committee, KeyPair, NodeDir, Outcome};
 use outvote_chat::{ChatAnswer, ChatOperation};
 use outvote_chat_client::rooms::{Progress, RoomNames};
 use outvote_chat_client::session::{ChatSession, Frontend};
@@ -175,6 +175,6 @@ impl Frontend for TerminalFrontend {
 pub(crate) fn replica_keys(folder: &Path, committee: &Committee) -> Vec<KeyPair> {
     // Usually it is not a replica directory, or its keys belong to another user.
     let homes = HomeDir { home: folder.into() }.homes().into_iter();
-    let keys = homes.filter_map(|home| Some(Home::new(home).keys().ok()?.consensus));
+    let keys = homes.filter_map(|home| Some(NodeDir::new(home).keys().ok()?.consensus));
     keys.filter(|own| committee.members.iter().any(|one| one.consensus_key == own.public_key())).collect()
 }

@@ -6,7 +6,7 @@ use crate::served::{create, post, register};
 use crate::signed_answers::{entries, path};
 use crate::views::kept;
 use outvote_chat::{Access, ChatAnswer, ChatError, ChatOperation, ChatQuestion, Opens, ReadMark};
-use outvote_client::{SignedAnswer, SignedStatement};
+use outvote_client::{SignedResponse, SignedStatement};
 use outvote_crypto::KeyPair;
 use outvote_types::{Answer, BoundedVec, Committee, StatusStatement, WallTime, decode};
 use serde_json::{Value, json};
@@ -43,7 +43,7 @@ fn read(mut vectors: Value) -> Value {
     let bytes = |hex: &Value| hex::decode(hex.as_str().unwrap()).unwrap();
     let committee: Committee = decode(&bytes(&vectors["committee"])).unwrap();
     for case in vectors["answers"].as_array_mut().unwrap() {
-        let signed = SignedAnswer::from_json(&case["signed"].to_string()).unwrap();
+        let signed = SignedResponse::from_json(&case["signed"].to_string()).unwrap();
         case["says"] = says(&signed.verify(&committee, &bytes(&case["question"])).unwrap().answer);
     }
     for case in vectors["statements"].as_array_mut().unwrap() {

@@ -2,7 +2,7 @@
 
 use crate::cluster::{Cluster, Person, submission};
 use crate::served::{create, post, register};
-use outvote::{Newcomer, Wish};
+use outvote::{Learner, MembershipChangeRequest};
 use outvote_chat::{Access, NEWEST_RULES};
 use outvote_types::ReplicaId;
 use serde_json::json;
@@ -19,8 +19,10 @@ async fn browsers_keep_writing_across_an_epoch_change_and_the_new_replica_serves
     assert_eq!((cluster.get(4, "/readyz").await.status, cluster.get(4, "/metrics").await.status), (503, 200));
 
     let handle = |id| cluster.replicas.handle(ReplicaId(id)).unwrap();
-    let come = vec![Newcomer { name: "dee".into(), ..newcomer }];
-    let change = handle(0).propose_change(Wish { mode: None, leave: vec![ReplicaId(3)], come }).unwrap();
+    let come = vec![Learner { name: "dee".into(), ..newcomer }];
+    let change = handle(0)
+        .propose_change(MembershipChangeRequest { mode: None, leave: vec![ReplicaId(3)], come })
+        .unwrap();
     for id in [1, 2] {
         let shown =
             cluster.get_until(id.into(), "/status", |status| status.json()["changes"] != json!([])).await;

@@ -23,7 +23,7 @@ pub(crate) fn post(room: &str, text: &str) -> ChatOperation {
 }
 
 /// The receipt in a gateway's answer, checked as anybody can who knows the committee.
-pub(crate) fn proven(cluster: &Cluster, receipt: &Value) -> outvote_client::Verdict {
+pub(crate) fn proven(cluster: &Cluster, receipt: &Value) -> outvote_client::ProvenOperation {
     let receipt = Receipt::from_json(&receipt.to_string()).unwrap();
     receipt.verify(&cluster.committee.committee).unwrap()
 }

@@ -4,10 +4,10 @@
 use crate::cluster::{Cluster, Person, Response};
 use crate::served::{create, post, register};
 use outvote_chat::{Access, ChatAnswer, ChatError, ChatQuestion, Content};
-use outvote_client::{AnswerError, Answered, SignedAnswer, SignedStatement};
+use outvote_client::{QueryResponse, SignedResponse, SignedResponseError, SignedStatement};
 use outvote_crypto::{Check, Keyring, Verifier, check_outcome};
 use outvote_types::{
-    Answer, BoundedVec, Challenge, Committee, Digest, Domain, Kind, PublicKey, QueryResponse, ReplicaId,
+    Answer, BoundedVec, Challenge, Committee, Digest, Domain, Kind, PublicKey, ReplicaId, ResponseStatement,
     Sequence, Signature, Signed, StatusStatement,
 };
 use serde_json::{Value, json};
@@ -21,13 +21,13 @@ pub(crate) fn path(query: &[u8], from: &Value) -> String {
     format!("/api/v1/answers?question={}&from={from}", hex::encode(query))
 }
 
-fn signed(response: &Response) -> SignedAnswer {
+fn signed(response: &Response) -> SignedResponse {
     assert_eq!(response.status, 200, "{}", response.json());
-    SignedAnswer::from_json(&response.json().to_string()).unwrap()
+    SignedResponse::from_json(&response.json().to_string()).unwrap()
 }
 
 /// A replica's signed response, verified as the web app does.
-async fn proven(cluster: &Cluster, id: usize, query: &[u8], from: &Value) -> Answered {
+async fn proven(cluster: &Cluster, id: usize, query: &[u8], from: &Value) -> QueryResponse {
     let response = cluster.get(id, &path(query, from)).await;
     let answered = signed(&response).verify(&cluster.committee.committee, query).unwrap();
     assert!(answered.sequence.0 >= from.as_u64().unwrap());
@@ -46,12 +46,12 @@ fn statements(committee: &Committee, told: &Value) -> Vec<StatusStatement> {
 }
 
 /// An `entries` event as a signed response, and its query.
-fn in_event(event: &Value) -> (SignedAnswer, Vec<u8>) {
+fn in_event(event: &Value) -> (SignedResponse, Vec<u8>) {
     let mut fields = event.as_object().unwrap().clone();
     let [room, after, limit] = ["room", "after", "limit"].map(|name| fields.remove(name).unwrap());
     let limit = u32::try_from(limit.as_u64().unwrap()).unwrap();
     let query = entries(room.as_str().unwrap(), after.as_u64(), limit).encode();
-    (SignedAnswer::from_json(&json!(fields).to_string()).unwrap(), query)
+    (SignedResponse::from_json(&json!(fields).to_string()).unwrap(), query)
 }
 
 /// Ada has said "hello" in the public room "hall", in this block.
@@ -78,7 +78,7 @@ async fn any_replica_relays_a_response_with_two_signatures_and_tampering_is_dete
     assert_eq!(texts(&answered.answer), ["hello", "again"]);
 
     let good = answered.signed().unwrap();
-    let changes: [fn(&mut SignedAnswer); 6] = [
+    let changes: [fn(&mut SignedResponse); 6] = [
         |answer| *answer.answer.0.last_mut().unwrap() ^= 1,
         |answer| answer.signatures[0].sequence += 1,
         |answer| answer.signatures[1].replica += 1,
@@ -89,13 +89,13 @@ async fn any_replica_relays_a_response_with_two_signatures_and_tampering_is_dete
     for change in changes {
         let mut changed = good.clone();
         change(&mut changed);
-        assert_eq!(changed.verify(committee, &query), Err(AnswerError::NotSigned { needed: 2 }));
+        assert_eq!(changed.verify(committee, &query), Err(SignedResponseError::NotSigned { needed: 2 }));
     }
     let other = entries("hall", None, 51).encode();
-    assert_eq!(good.verify(committee, &other), Err(AnswerError::OtherQuestion));
+    assert_eq!(good.verify(committee, &other), Err(SignedResponseError::OtherQuestion));
     let mut renamed = good.clone();
     renamed.question.0 = Digest::of(&other).0;
-    assert_eq!(renamed.verify(committee, &other), Err(AnswerError::NotSigned { needed: 2 }));
+    assert_eq!(renamed.verify(committee, &other), Err(SignedResponseError::NotSigned { needed: 2 }));
 
     let long = cluster.post(0, "/api/v1/answers", &json!({"question": "00".repeat(65 << 10)})).await;
     assert_eq!(long.error(), (400, "bad-input".into()));
@@ -209,7 +209,7 @@ async fn status_statements_continue_without_blocks_and_answer_a_challenge() {
     // Nobody speaks for another.
     let mut renamed = SignedStatement::from_json(&told["statements"][0].to_string()).unwrap();
     renamed.body.0[0] ^= 1;
-    assert_eq!(renamed.verify(committee), Err(AnswerError::NotSigned { needed: 1 }));
+    assert_eq!(renamed.verify(committee), Err(SignedResponseError::NotSigned { needed: 1 }));
     assert_eq!(cluster.get(3, "/api/v1/statements?challenge=a5").await.error(), (400, "bad-input".into()));
     cluster.stop().await;
 }
@@ -227,7 +227,7 @@ async fn a_replica_that_corrupts_responses_signs_alone_and_the_others_relay_the_
     assert!(lie.verify(committee, &query).is_err());
     let own = lie.signatures.iter().find(|signature| signature.replica == 3).unwrap();
     let (sequence, answer) = (Sequence(own.sequence), Digest::of(&lie.answer.0));
-    let body = QueryResponse { question: Digest::of(&query), sequence, answer, replica: ReplicaId(3) };
+    let body = ResponseStatement { question: Digest::of(&query), sequence, answer, replica: ReplicaId(3) };
     let outcome = Signed { body, signature: Signature(own.signature.0) };
     assert!(check_outcome(&Verifier::default(), &Keyring::new(committee.clone()), &outcome));
     for id in 0..3 {

@@ -7,7 +7,7 @@ use crate::error::BenchError;
 use crate::load::{connect, open_sessions, outcome, reach_all};
 use crate::measurements::median;
 use outvote::prelude::*;
-use outvote::{Answer, Blob, ClientError, Operation, Outcome, SubmitError, Tunables};
+use outvote::{Answer, Blob, ClientConfig, ClientError, Operation, Outcome, SubmitError};
 use std::fmt::Display;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
@@ -149,7 +149,7 @@ impl Caller {
 }
 
 async fn new_client(cluster: &Cluster) -> Result<Client, BenchError> {
-    let client = connect(cluster.committee(), Tunables::default()).await?;
+    let client = connect(cluster.committee(), ClientConfig::default()).await?;
     reach_all(&client).await?;
     let session = open_sessions(&client, 1).await?.pop();
     session.map(|(client, _)| client).ok_or_else(|| BenchError::Cluster("did not open a session".into()))

@@ -6,7 +6,7 @@ use super::payloads::Payloads;
 use super::recorder::Recorder;
 use crate::error::BenchError;
 use crate::options::Options;
-use outvote_client::{Client, CommitteeFile, ExecuteError, Execution, Tunables};
+use outvote_client::{Client, ClientConfig, CommitteeFile, ExecuteError, Execution};
 use outvote_kv::KvAnswer;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -29,7 +29,7 @@ impl Callers {
     ) -> Result<Self, BenchError> {
         let mut clients = Vec::new();
         for seed in 1..=options.connections.min(options.clients) as u64 {
-            let client = connect(committee, Tunables { seed, ..Tunables::default() }).await?;
+            let client = connect(committee, ClientConfig { seed, ..ClientConfig::default() }).await?;
             reach_all(&client).await?;
             clients.extend(open_sessions(&client, 1).await?.into_iter().map(|(client, _)| client));
         }

@@ -5,7 +5,7 @@ use super::payloads::Payloads;
 use super::recorder::Recorder;
 use crate::error::BenchError;
 use crate::options::Options;
-use outvote_client::{Client, ClientError, CommitteeFile, Outcome, SessionKey, Submission, Tunables};
+use outvote_client::{Client, ClientConfig, ClientError, CommitteeFile, Outcome, SessionKey, Submission};
 use outvote_crypto::{KeyPair, Keyring, sign_request};
 use outvote_kv::KvAnswer;
 use outvote_types::{BoundedVec, Domain, Nonce, RequestBody};
@@ -22,7 +22,7 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
 ///
 /// # Errors
 /// Fails if too few replicas are reachable before the timeout.
-pub async fn connect(committee: &CommitteeFile, tunables: Tunables) -> Result<Client, BenchError> {
+pub async fn connect(committee: &CommitteeFile, tunables: ClientConfig) -> Result<Client, BenchError> {
     Ok(Client::builder(committee.clone()).tunables(tunables).patience(CONNECT_TIMEOUT).connect().await?)
 }
 
@@ -91,7 +91,8 @@ pub(crate) async fn workers(
     let connections = options.connections.min(options.clients);
     let mut workers = Vec::with_capacity(options.clients);
     for shard in 0..connections {
-        let client = connect(committee, Tunables { seed: shard as u64 + 1, ..Tunables::default() }).await?;
+        let client =
+            connect(committee, ClientConfig { seed: shard as u64 + 1, ..ClientConfig::default() }).await?;
         if whole {
             reach_all(&client).await?;
         }

@@ -6,7 +6,7 @@ use super::payloads::{filler, mix};
 use super::recorder::Recorder;
 use crate::error::BenchError;
 use crate::options::PAYLOAD_MIN;
-use outvote_client::{Client, CommitteeFile, Outcome, Tunables};
+use outvote_client::{Client, ClientConfig, CommitteeFile, Outcome};
 use outvote_kv::{KvAnswer, KvOperation, KvQuery};
 use outvote_types::{Blob, Operation, Sequence};
 use std::sync::Arc;
@@ -58,7 +58,7 @@ fn query(number: u64) -> Vec<u8> {
 
 /// Creates a client with its own connections and session.
 async fn client(committee: &CommitteeFile, seed: u64) -> Result<Client, BenchError> {
-    let links = connect(committee, Tunables { seed, ..Tunables::default() }).await?;
+    let links = connect(committee, ClientConfig { seed, ..ClientConfig::default() }).await?;
     reach_all(&links).await?;
     Ok(open_sessions(&links, 1).await?.pop().map_or(links, |(client, _)| client))
 }

@@ -2,7 +2,7 @@
 
 use super::clients::{connect, reach_all};
 use crate::error::BenchError;
-use outvote_client::{CommitteeFile, Tunables, Watch};
+use outvote_client::{ClientConfig, CommitteeFile, Watch};
 use outvote_kv::KvQuery;
 
 /// The number of watches that share one set of connections.
@@ -15,7 +15,7 @@ const WATCHES_PER_CLIENT: usize = 10;
 pub async fn idle_watches(committee: &CommitteeFile, count: usize) -> Result<Vec<Watch>, BenchError> {
     let mut watches = Vec::with_capacity(count);
     while watches.len() < count {
-        let client = connect(committee, Tunables::default()).await?;
+        let client = connect(committee, ClientConfig::default()).await?;
         reach_all(&client).await?;
         for number in (watches.len()..count).take(WATCHES_PER_CLIENT) {
             let mut watch =

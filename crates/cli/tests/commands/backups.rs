@@ -1,7 +1,7 @@
 //! Tests `outvote backup`, and `outvote restore` from its backups.
 
 use crate::PROGRAM;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_kv::Kv;
 use outvote_node::StoppedReplica;
 use outvote_node::backup::{Backup, Summary};
@@ -60,7 +60,7 @@ fn generation(stage: &Stage) -> PathBuf {
 fn set_daily(stage: &Stage, home: &str, dir: &str) {
     let (_, setting) = manual_section().split_once("```toml\n").unwrap();
     let setting = setting.split("```").next().unwrap().replace(MANUAL_DIR, stage.path(dir).to_str().unwrap());
-    let path = Home::new(stage.path(home)).config();
+    let path = NodeDir::new(stage.path(home)).config();
     let text = fs::read_to_string(&path).unwrap();
     fs::write(path, format!("{}\n{setting}", text.split("[backup]").next().unwrap())).unwrap();
 }
@@ -225,7 +225,7 @@ fn assert_unpacks_to(stage: &Stage, home: &str) {
     let scratch = tempfile::tempdir().unwrap();
     let mut unpacked =
         Backup::open(&stage.path("backup")).unwrap().unpack(scratch.path(), Box::new(Kv)).unwrap();
-    let mut original = StoppedReplica::open(&Home::new(stage.path(home)), Box::new(Kv)).unwrap();
+    let mut original = StoppedReplica::open(&NodeDir::new(stage.path(home)), Box::new(Kv)).unwrap();
     assert!(unpacked.executed() == original.executed() && !unpacked.votes());
     let [unpacked, original] =
         [&mut unpacked, &mut original].map(|one| one.state().unwrap().unwrap().state_root());

@@ -6,7 +6,7 @@ use outvote::{Client, CommitteeFile, KeyPair, Operation, Sequence};
 use outvote_chat::devices::{DeviceEntry, DeviceList};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, RoomName};
 use outvote_crypto::{KeyFile, KeyRole, sign_author};
-use outvote_session::SignedAnswer;
+use outvote_session::SignedResponse;
 use outvote_testkit::proxy::{Conditions, Delay, Link, Proxy};
 use outvote_testkit::{PATIENCE, Stage, all_reach_each_other, until};
 use outvote_types::{Blob, BoundedVec, Domain, Nonce, PublicKey, ResultKind, WallTime, encode};
@@ -345,7 +345,7 @@ fn comes_signed(line: &str, file: &CommitteeFile) {
         ["asked", "before", "after", "room", "limit"].map(|name| event.remove(name).unwrap());
     let asked = hex::decode(asked.as_str().unwrap()).unwrap();
     let answered =
-        SignedAnswer::from_json(&json!(event).to_string()).unwrap().verify(&file.committee, &asked);
+        SignedResponse::from_json(&json!(event).to_string()).unwrap().verify(&file.committee, &asked);
     let Ok(ChatAnswer::Entries { entries, .. }) = ChatAnswer::parse(&answered.unwrap().answer) else {
         panic!("entries")
     };

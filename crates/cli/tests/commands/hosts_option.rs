@@ -1,7 +1,7 @@
 //! `outvote testnet --hosts`. `cargo xtask package --check` also runs such a network.
 
 use crate::PROGRAM;
-use outvote::{Home, NodeConfig};
+use outvote::{NodeConfig, NodeDir};
 use outvote_testkit::Stage;
 
 #[test]
@@ -11,7 +11,7 @@ fn each_replica_gets_its_own_host_and_the_same_ports() {
     stage.json(&["testnet", "-o", "net", "--starting-port", "5000", "--hosts", hosts]);
     let expected: Vec<String> = hosts.split(',').map(|host| format!("{host}:5100")).collect();
     for id in 0..5 {
-        let home = Home::new(stage.path(&format!("net/replica-{id}")));
+        let home = NodeDir::new(stage.path(&format!("net/replica-{id}")));
         assert_eq!(home.load_committee().unwrap().addresses, expected);
         let network = NodeConfig::load_with(&home.config(), []).unwrap().network;
         assert!(network.listen.ip().is_unspecified() && network.listen.port() == 5100, "{network:?}");

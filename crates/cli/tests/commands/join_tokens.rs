@@ -2,7 +2,7 @@
 
 use crate::PROGRAM;
 use crate::gather::{Machine, answer, token_on};
-use outvote::{Digest, Member, Newcomer, PublicKey};
+use outvote::{Digest, Learner, Member, PublicKey};
 use outvote_crypto::{Ed25519, KeyPair, Scheme as _};
 use outvote_node::joining::{
     InviterConnection, InviterRoute, JoinToken, OpenInvitation, applicant_of, sign_application,
@@ -143,7 +143,7 @@ fn a_machine_does_not_follow_a_handover_to_a_cluster_that_its_token_does_not_nam
 /// A machine that applies without running a replica.
 struct Stranger {
     key: Ed25519,
-    identity: Newcomer,
+    identity: Learner,
 }
 
 impl Stranger {
@@ -151,7 +151,7 @@ impl Stranger {
         let (key, link) = (Ed25519::new(KeyPair::generate().unwrap()), KeyPair::generate().unwrap());
         let member = Member { consensus_key: key.public_key(), link_key: link.public_key() };
         let (address, name) = (format!("127.0.0.1:{}", 1 + number), format!("stranger{number}"));
-        Self { key, identity: Newcomer { member, address, http: String::new(), name } }
+        Self { key, identity: Learner { member, address, http: String::new(), name } }
     }
 
     fn request(&self, token: &JoinToken) -> JoinRequest {

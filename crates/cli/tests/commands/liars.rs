@@ -2,7 +2,7 @@
 //! get an honest replica blamed.
 
 use crate::PROGRAM;
-use outvote::{Home, KeyFile, KeyRole, ReplicaId, load_committee};
+use outvote::{KeyFile, KeyRole, NodeDir, ReplicaId, load_committee};
 use outvote_testkit::{PATIENCE, Stage, until};
 use outvote_transport::{
     ClientConnection, Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, bind,
@@ -18,7 +18,7 @@ use tokio::sync::mpsc;
 /// about.
 fn liar(stage: &Stage, says: &str) -> (Links, Runtime) {
     let file = load_committee(&stage.path("net/committee.toml")).unwrap();
-    let key = KeyFile::load(&Home::new(stage.path("net/replica-0")).link_key(), KeyRole::Link).unwrap();
+    let key = KeyFile::load(&NodeDir::new(stage.path("net/replica-0")).link_key(), KeyRole::Link).unwrap();
     let member = |(id, address): (usize, &String)| PeerAddress {
         link_key: file.committee.members[id].link_key,
         address: address.clone(),

@@ -1,7 +1,7 @@
 //! Re-executes the blocks that an earlier release ordered, using the current chat code.
 
 use crate::released::{read, releases, second_release, unpacked};
-use outvote::{Answer, Application, Context, Digest, Home, PublicKey, Sandbox, StateReader, StateWriter};
+use outvote::{Answer, Application, Context, Digest, NodeDir, PublicKey, Sandbox, StateReader, StateWriter};
 use outvote_chat::{
     Chat, ChatAnswer, ChatOperation, Invitation, NEWEST_RULES, Registration, rules_statement,
 };
@@ -50,7 +50,7 @@ const STATES: [(&str, &str, u64, &str); 7] = [
 
 /// Without its state a replica executes its whole log: the last block, the root, and the
 /// operations.
-fn replay(home: &Home) -> (Sequence, Digest, Applied) {
+fn replay(home: &NodeDir) -> (Sequence, Digest, Applied) {
     fs::remove_file(home.root().join("data/state.redb")).unwrap();
     let watched = Watched::default();
     let mut replica = StoppedReplica::open(home, Box::new(watched.clone())).unwrap();
@@ -67,7 +67,7 @@ fn released_blocks_still_produce_the_same_state() {
         assert!(states.clone().count() > 0, "{release:?} is missing in STATES");
         for (commit, name, block, root) in states {
             let stage = unpacked(&release, name);
-            let (last, replayed, _) = replay(&Home::new(stage.path("demo/replica-1")));
+            let (last, replayed, _) = replay(&NodeDir::new(stage.path("demo/replica-1")));
             assert_eq!((last.0, replayed.to_hex().as_str()), (*block, *root), "{commit} {name}");
         }
     }
@@ -77,7 +77,7 @@ fn released_blocks_still_produce_the_same_state() {
 #[test]
 fn a_released_link_admits_users_before_and_after_an_upgrade() {
     let stage = unpacked(&second_release(), "demo");
-    let home = |id: u16| Home::new(stage.path(&format!("demo/replica-{id}")));
+    let home = |id: u16| NodeDir::new(stage.path(&format!("demo/replica-{id}")));
     let members = Members::of(&home(0).load_committee().unwrap().committee);
     let mut chat = Sandbox::new(Chat).with_members(members.clone());
     for (context, operation) in replay(&home(1)).2.into_values() {

@@ -3,7 +3,8 @@
 
 use crate::released::{releases, second_release, unpacked};
 use outvote::{
-    Application, CommitteeFile, Home, Listeners, Member, Newcomer, Node, ReplicaId, RunningNode, Wish,
+    Application, CommitteeFile, Learner, Listeners, Member, MembershipChangeRequest, Node, NodeDir,
+    ReplicaId, RunningNode,
 };
 use outvote_chat::Chat;
 use outvote_testkit::until_async;
@@ -21,7 +22,7 @@ async fn listeners() -> Listeners {
     }
 }
 
-async fn start(home: &Home, listeners: Listeners, application: impl Application) -> RunningNode {
+async fn start(home: &NodeDir, listeners: Listeners, application: impl Application) -> RunningNode {
     Node::open(home.clone(), application).unwrap().listeners(listeners).start().await.unwrap()
 }
 
@@ -30,7 +31,7 @@ pub(crate) async fn start_on_free_ports<A: Application>(
     folder: &Path,
     application: impl Fn() -> A,
 ) -> (CommitteeFile, Vec<RunningNode>) {
-    let home = |name: String| Home::new(folder.join(name));
+    let home = |name: String| NodeDir::new(folder.join(name));
     let mut file = home("replica-0".into()).load_committee().unwrap();
     let mut sockets = Vec::new();
     for address in &mut file.addresses {
@@ -53,13 +54,16 @@ async fn replace_one(folder: &Path) {
     let (file, mut nodes) = start_on_free_ports(folder, || Chat).await;
     let listeners = listeners().await;
     let (links, http) = (listeners.links.local_addr().unwrap(), listeners.http.local_addr().unwrap());
-    let (new, keys) = Home::init(folder.join("new"), links, http).unwrap();
+    let (new, keys) = NodeDir::init(folder.join("new"), links, http).unwrap();
     new.install(&file).unwrap();
     let member = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
-    let come = vec![Newcomer { member, address: links.to_string(), http: String::new(), name: "dee".into() }];
+    let come = vec![Learner { member, address: links.to_string(), http: String::new(), name: "dee".into() }];
     let stored = *nodes[1].handle().last_executed().borrow();
     nodes.push(start(&new, listeners, Chat).await);
-    let id = nodes[1].handle().propose_change(Wish { mode: None, leave: vec![ReplicaId(0)], come }).unwrap();
+    let id = nodes[1]
+        .handle()
+        .propose_change(MembershipChangeRequest { mode: None, leave: vec![ReplicaId(0)], come })
+        .unwrap();
     for node in &nodes[2..=file.committee.quorum().unwrap().quorum()] {
         until_async("the change is known", TIMEOUT, async || {
             node.handle().approve_change(id).is_ok().then_some(())

@@ -4,7 +4,7 @@ use crate::PROGRAM;
 use crate::door::{chat, until_link_is_open};
 use crate::gather::{Machine, answer, token_on};
 use crate::own_machines::{done, texts};
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_chat_client::{ChatClient, Event, Events, Remedy};
 use outvote_node::StoppedReplica;
 use outvote_node::joining::{JoinToken, TokenKind};
@@ -82,7 +82,7 @@ fn until_level(stage: &Stage, count: usize) {
 // H36
 fn check_that_forged_blocks_change_nothing(stage: &Stage) {
     let open =
-        |home| StoppedReplica::open(&Home::new(stage.path(home)), Box::new(outvote_chat::Chat)).unwrap();
+        |home| StoppedReplica::open(&NodeDir::new(stage.path(home)), Box::new(outvote_chat::Chat)).unwrap();
     let (mut behind, ahead) = (open(ADA), open(BEN));
     let before = behind.executed();
     let (blocks, commit) = ahead.page_from(before.0.next(), 256).unwrap();

@@ -2,7 +2,7 @@
 
 use crate::http;
 use outvote_client::{CommitteeFile, request_directory, request_epoch_proofs};
-use outvote_crypto::{Lineage, Verifier};
+use outvote_crypto::{CommitteeChain, Verifier};
 use outvote_session::chain_selection::Chain;
 use outvote_session::committee_file::{NOWHERE, is_machine_name, is_plain_address, machine_names};
 use outvote_session::handovers_in;
@@ -88,7 +88,8 @@ async fn from_replica(address: &str) -> Result<Directory, String> {
     let text = &report.first_committee_file;
     let first = CommitteeFile::parse_with_lineage(text).map_err(|error| error.to_string())?.1.first().clone();
     let proofs = request_epoch_proofs(address).await.ok_or("it did not send its membership changes")?;
-    let lineage = Lineage::of(&Verifier::default(), first, proofs).map_err(|error| error.to_string())?;
+    let lineage =
+        CommitteeChain::of(&Verifier::default(), first, proofs).map_err(|error| error.to_string())?;
     Ok(Directory::new(Some(sender), lineage, text, member_info))
 }
 
@@ -117,7 +118,7 @@ pub(super) fn split_host_and_port(url: &str) -> Option<(&str, Option<u16>)> {
 impl Directory {
     fn new(
         sender: Option<PublicKey>,
-        lineage: Lineage,
+        lineage: CommitteeChain,
         committee_file: &str,
         member_info: impl Iterator<Item = (PublicKey, MemberInfo)>,
     ) -> Self {

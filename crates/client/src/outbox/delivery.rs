@@ -5,7 +5,7 @@ use super::{Outbox, OutboxError, OutboxEvent, SALTED, StoredRequest, now_s};
 use crate::client::Client;
 use crate::command::Work;
 use crate::error::ClientError;
-use crate::submission::{Finished, Submission};
+use crate::submission::{Submission, SubmitResult};
 use outvote_crypto::{KeyPair, Sign, sign_author, sign_author_salted, sign_request};
 use outvote_session::{Outcome, Rejected, SubmitError};
 use outvote_types::{Blob, BoundedVec, Domain, Nonce, Operation, Request, RequestBody};
@@ -57,7 +57,7 @@ impl<'a> Delivery<'a> {
 
     /// Sends the stored requests up to and including `own`, and returns the outcome of `own`. If
     /// `own` is `None`, sends all stored requests.
-    pub(super) async fn run(&self, own: Option<u64>) -> Result<Option<Finished>, OutboxError> {
+    pub(super) async fn run(&self, own: Option<u64>) -> Result<Option<SubmitResult>, OutboxError> {
         loop {
             let (next, mut waiting) = self.assign_nonces().await?;
             if own.is_some() {
@@ -160,7 +160,7 @@ impl<'a> Delivery<'a> {
     }
 
     /// Waits for a request's outcome and removes the request from the outbox.
-    async fn finish(&self, one: InFlight<'_>, next: u64) -> Result<Option<Finished>, OutboxError> {
+    async fn finish(&self, one: InFlight<'_>, next: u64) -> Result<Option<SubmitResult>, OutboxError> {
         let InFlight { request, submission, claim } = one;
         let following = self.follow(request.clone(), submission);
         let finished = if request.nonce < Some(next) {
@@ -188,11 +188,11 @@ impl<'a> Delivery<'a> {
         &self,
         mut request: WaitingRequest,
         (mut version, submission): (Version, Submission),
-    ) -> Result<Option<Finished>, OutboxError> {
+    ) -> Result<Option<SubmitResult>, OutboxError> {
         let mut finished = submission.finished().await;
         loop {
             finished = match finished {
-                Ok(Finished { ticket: request_id, outcome: Outcome::Pending })
+                Ok(SubmitResult { ticket: request_id, outcome: Outcome::Pending })
                     if version == Version::NonExpiring =>
                 {
                     self.start_abandoned(&request).await?;
@@ -200,7 +200,7 @@ impl<'a> Delivery<'a> {
                 }
                 // Submit the request again instead of retrying by ID. Another outbox on the
                 // same client may have replaced it with a different `Version` under that ID.
-                Ok(Finished { outcome: Outcome::Pending, .. }) => {
+                Ok(SubmitResult { outcome: Outcome::Pending, .. }) => {
                     self.start_abandoned(&request).await?;
                     sleep(POLL_INTERVAL).await;
                     let again;
@@ -210,19 +210,19 @@ impl<'a> Delivery<'a> {
                     };
                     again.finished().await
                 }
-                Ok(Finished { ticket: request_id, outcome })
+                Ok(SubmitResult { ticket: request_id, outcome })
                     if version == Version::Substitute && consumed_nonce(&outcome) =>
                 {
                     let reason = "the request expired and was not executed. Send it again".into();
                     let outcome = Outcome::Rejected(Rejected { code: "expired".into(), reason });
-                    return Ok(Some(Finished { ticket: request_id, outcome }));
+                    return Ok(Some(SubmitResult { ticket: request_id, outcome }));
                 }
-                Ok(Finished { outcome, .. })
+                Ok(SubmitResult { outcome, .. })
                     if is_rejected_as(&outcome, "nonce-reused") && self.has_changed_in_move(&request)? =>
                 {
                     return Ok(None);
                 }
-                Ok(Finished { outcome, .. }) if is_rejected_as(&outcome, "nonce-reused") => {
+                Ok(SubmitResult { outcome, .. }) if is_rejected_as(&outcome, "nonce-reused") => {
                     let again;
                     (version, again) = if version == Version::Substitute {
                         (Version::Taken, self.replace(&request, None))

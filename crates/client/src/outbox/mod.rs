@@ -11,7 +11,7 @@ pub use error::OutboxError;
 
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::submission::Finished;
+use crate::submission::SubmitResult;
 use contents::{NonceStatus, WaitingRequest};
 use delivery::Delivery;
 use file::Unwritten;
@@ -178,7 +178,7 @@ impl Outbox {
         &self,
         client: &Client,
         operation: impl Into<Vec<u8>>,
-    ) -> Result<Finished, OutboxError> {
+    ) -> Result<SubmitResult, OutboxError> {
         self.store(operation)?.deliver(client).await
     }
 
@@ -277,7 +277,7 @@ impl StoredRequest<'_> {
     /// Fails if the client fails or the file cannot be read or written. If
     /// [`StoredRequest::is_waiting`] then returns true, the request will be sent later, so do not
     /// store the operation again.
-    pub async fn deliver(&self, client: &Client) -> Result<Finished, OutboxError> {
+    pub async fn deliver(&self, client: &Client) -> Result<SubmitResult, OutboxError> {
         let finished = Delivery::begin(self.outbox, client).await?.run(Some(self.id)).await?;
         finished.ok_or(OutboxError::OutcomeUnknown)
     }

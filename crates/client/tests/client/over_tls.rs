@@ -3,7 +3,7 @@
 use crate::replicas::PATIENCE;
 use crate::replicas::{BABBLED, NO_MESSAGES, Replicas, start};
 use crate::support::{answer, key, operation, request};
-use outvote_client::{Client, ClientError, Outcome, Tunables};
+use outvote_client::{Client, ClientConfig, ClientError, Outcome};
 use outvote_testkit::until_async;
 use outvote_types::limits::MAX_OPERATION_BYTES;
 use outvote_types::{Nonce, ReplicaId, Sequence};
@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 /// A client that keeps waiting for its responses if the machine stalls, and does not order a query
 /// because of that.
 async fn connect(replicas: &Replicas, seed: u8) -> Client {
-    let tunables = Tunables { deadline_ms: 60_000, query_patience_ms: 60_000, ..Tunables::default() };
+    let tunables = ClientConfig { deadline_ms: 60_000, query_patience_ms: 60_000, ..ClientConfig::default() };
     let builder = Client::builder(replicas.file.clone()).identity(Arc::new(key(seed))).tunables(tunables);
     builder.patience(Duration::from_secs(60)).connect().await.unwrap()
 }
@@ -275,7 +275,7 @@ async fn a_silent_cluster_makes_all_waiting_requests_pending() {
     let mut replicas = start(&[], None);
     let client = Client::builder(replicas.file.clone())
         .identity_at(Arc::new(key(1)), Nonce(1))
-        .tunables(Tunables { deadline_ms: 2_000, ..Tunables::default() })
+        .tunables(ClientConfig { deadline_ms: 2_000, ..ClientConfig::default() })
         .connect()
         .await
         .unwrap();

@@ -9,7 +9,7 @@ use outvote_transport::{
     ClientConnection, FrameReader, Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, bind,
 };
 use outvote_types::client::{FEATURES_ID, ToClient, ToReplica};
-use outvote_types::reply::QueryResponse as SignedOutcome;
+use outvote_types::reply::ResponseStatement;
 use outvote_types::{
     Blob, Digest, Nonce, PublicKey, ReplicaId, Request, ResultKind, Sequence, StatusStatement, decode, encode,
 };
@@ -169,7 +169,7 @@ impl State {
             }
             ToReplica::Query { id, query, .. } => {
                 let text = if self.liar == Some(replica) { "a lie" } else { self.truth };
-                let body = SignedOutcome {
+                let body = ResponseStatement {
                     question: Digest::of(&query),
                     sequence: Sequence(self.cluster.sequence),
                     answer: answer(text).digest(),

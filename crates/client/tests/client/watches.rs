@@ -2,14 +2,14 @@
 
 use crate::replicas::{PATIENCE, Replicas, WatchSupport, start};
 use crate::support::answer;
-use outvote_client::{Client, Tunables, Watch, WatchError};
+use outvote_client::{Client, ClientConfig, Watch, WatchError};
 use outvote_testkit::until_async;
 
 /// Starts replicas with a liar, and watches that have had their first response.
 async fn watching(support: WatchSupport, count: usize) -> (Replicas, Vec<Watch>) {
     let replicas = start(&[], Some(0));
     replicas.state.lock().unwrap().watch_support = Some(support);
-    let tunables = Tunables { deadline_ms: 60_000, ..Tunables::default() };
+    let tunables = ClientConfig { deadline_ms: 60_000, ..ClientConfig::default() };
     let builder = Client::builder(replicas.file.clone()).tunables(tunables).connect_timeout(PATIENCE);
     let client = builder.connect().await.unwrap();
     let mut watches: Vec<Watch> = (0..count).map(|_| client.watch("news")).collect();

@@ -2,7 +2,7 @@
 //! `docs/border-vectors.json`, for verifiers in other languages.
 
 use crate::common::key;
-use outvote_crypto::{Checker, Ed25519, Lineage, Rejected, Verifier, check_signed_change, sign_body};
+use outvote_crypto::{Checker, CommitteeChain, Ed25519, Rejected, Verifier, check_signed_change, sign_body};
 use outvote_types::*;
 use serde_json::json;
 use std::sync::Arc;
@@ -103,7 +103,7 @@ impl Vectors {
     fn case(&mut self, about: &str, first: &Committee, proofs: &[EpochChangeProof], expected: &str) {
         let bytes: Vec<String> = proofs.iter().map(|proof| hex::encode(encode(proof))).collect();
         let mut case = json!({ "about": about, "first": hex::encode(encode(first)), "proofs": bytes });
-        match Lineage::of(&Verifier::default(), first.clone(), proofs.to_vec()) {
+        match CommitteeChain::of(&Verifier::default(), first.clone(), proofs.to_vec()) {
             Ok(lineage) => {
                 assert_eq!(expected, "", "{about}");
                 let present = lineage.present();
@@ -153,7 +153,7 @@ impl Vectors {
         let weak = Change { come: BoundedVec::truncated(weak), ..change(B, &[], &[]) };
         case("a key of small order", (B, 4), &[weak], "Change(UnusableKey");
         // H11
-        let marked = Committee { genesis_salt: marked_salt([7; 32], 3), ..first(B, 4) };
+        let marked = Committee { genesis_salt: salt_with_rules_version([7; 32], 3), ..first(B, 4) };
         self.case("the mark of the rules stays", &marked, &line(&marked, &[change(B, &[], &[5])]), "");
     }
 
@@ -275,14 +275,14 @@ fn conflicting_final_blocks_are_not_followed_and_their_common_signers_are_report
     let mut junk = other.clone();
     junk.certificate.votes = BoundedVec::default();
 
-    let mut all = Lineage::new(four.clone()).unwrap();
+    let mut all = CommitteeChain::new(four.clone()).unwrap();
     let brought = [&real[2], &junk, &real[0], &real[1], &real[0]];
     assert_eq!(all.follow(&verifier, brought.map(Clone::clone)), Ok(3));
     let epochs = [10, 11, 30, 31].map(|sequence| all.committee_of_block(Sequence(sequence)).epoch.0);
     assert_eq!((epochs, all.base().sequence, all.base().former_keys.len()), ([0, 1, 2, 3], Sequence(30), 12));
 
     let fork = EpochChangeError::TwoBorders { epoch: Epoch(1), signers: [0, 1, 2].map(ReplicaId).to_vec() };
-    let mut behind = Lineage::new(four).unwrap();
+    let mut behind = CommitteeChain::new(four).unwrap();
     assert_eq!(behind.follow(&verifier, real.into_iter().chain([other.clone()])), Err(fork.clone()));
     assert_eq!(behind.epoch(), Epoch(1));
     // A client that has followed a change never goes back.

@@ -12,7 +12,7 @@ fn record(world: &World, successor_key: &KeyPair) -> (HandoverRecord, SignedHead
     let mut record = HandoverRecord {
         committee: world.committee.clone(),
         checkpoint: world.checkpoint(&header.body),
-        origin: Origin::default().after(&header.body),
+        origin: SequenceOffset::default().after(&header.body),
         successor_key: successor_key.public_key(),
         approvals: BoundedVec::default(),
         salt: [5; 32],
@@ -33,14 +33,14 @@ fn only_the_named_successor_can_continue_a_cluster() {
     assert_eq!(handover_record_error(&verifier, &record), None);
     let successor = successor_of(&record);
     let name = |key: &KeyPair, whom: &Committee| {
-        Some(sign_body(key, &world.committee.domain(), Handover::naming(whom)).signature)
+        Some(sign_body(key, &world.committee.domain(), MigrationCertificate::naming(whom)).signature)
     };
-    let named = Handover { signature: name(&chosen, &successor), record };
+    let named = MigrationCertificate { signature: name(&chosen, &successor), record };
     assert!(authorises_successor(&verifier, &named, &successor));
 
-    let unnamed = Handover { signature: None, ..named.clone() };
+    let unnamed = MigrationCertificate { signature: None, ..named.clone() };
     assert!(!authorises_successor(&verifier, &unnamed, &successor));
-    let by_stranger = Handover { signature: name(&key(71), &successor), ..named.clone() };
+    let by_stranger = MigrationCertificate { signature: name(&key(71), &successor), ..named.clone() };
     assert!(!authorises_successor(&verifier, &by_stranger, &successor));
     // Other members that use the same record are another committee.
     let mut other = successor.clone();
@@ -78,7 +78,7 @@ fn a_snapshot_head_must_match_the_signed_handover() {
     assert!(snapshot_head_error(&verifier, &other).is_some(), "another block's time");
     // A committee that came from another one has that one's record as its salt.
     let mut astray = head.clone();
-    let before = Handover { record: head.record.clone(), signature: None };
+    let before = MigrationCertificate { record: head.record.clone(), signature: None };
     astray.earlier = BoundedVec::truncated(vec![before]);
     assert!(snapshot_head_error(&verifier, &astray).is_some());
 }

@@ -221,7 +221,7 @@ fn replies_and_certificates_can_be_verified_without_a_checker() {
         result_root: Digest::ZERO,
         replica: ReplicaId(2),
     };
-    let outcome = outvote_types::QueryResponse {
+    let outcome = outvote_types::ResponseStatement {
         question: Digest::ZERO,
         sequence: Sequence(1),
         answer: Digest::ZERO,

@@ -11,8 +11,8 @@ use outvote_application::host::{self, Fault, FaultCell};
 use outvote_application::{Application, Context};
 use outvote_types::limits::MAX_VALUE_BYTES;
 use outvote_types::{
-    Answer, Blob, Digest, Nonce, Operation, Origin, PublicKey, RequestBody, ResultKind, ResultLeaf, Sequence,
-    WallTime, encode,
+    Answer, Blob, Digest, Nonce, Operation, PublicKey, RequestBody, ResultKind, ResultLeaf, Sequence,
+    SequenceOffset, WallTime, encode,
 };
 use std::any::Any;
 use std::cell::Cell;
@@ -36,7 +36,7 @@ pub(crate) struct BlockRun<'a> {
     /// The node's monitor, if it has one, and the block's ID.
     pub(crate) monitor: Option<(&'a dyn Monitor, Digest)>,
     pub(crate) execute_twice: bool,
-    pub(crate) origin: Origin,
+    pub(crate) origin: SequenceOffset,
     pub(crate) sequence: Sequence,
     /// The block's timestamp as the application sees it.
     pub(crate) time: WallTime,

@@ -22,8 +22,8 @@ use outvote_application::Application;
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::merkle::Tree;
 use outvote_types::{
-    Answer, Block, CheckpointCertificate, Committee, Data, Digest, Fetch, Origin, Parameters, PublicKey,
-    Sequence, SignedHeader, WallTime,
+    Answer, Block, CheckpointCertificate, Committee, Data, Digest, Fetch, Parameters, PublicKey, Sequence,
+    SequenceOffset, SignedHeader, WallTime,
 };
 use std::sync::Arc;
 
@@ -47,7 +47,7 @@ pub struct ExecutorConfig {
     pub is_directory_blank: bool,
     /// The offset of the application's block numbers, which is non-zero if the cluster was started
     /// from a snapshot.
-    pub origin: Origin,
+    pub origin: SequenceOffset,
 }
 
 impl ExecutorConfig {
@@ -60,7 +60,7 @@ impl ExecutorConfig {
             execute_twice: cfg!(debug_assertions),
             restarts_at_checkpoint: false,
             is_directory_blank: false,
-            origin: Origin::default(),
+            origin: SequenceOffset::default(),
         }
     }
 }

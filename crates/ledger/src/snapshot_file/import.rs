@@ -4,7 +4,7 @@ use super::{SnapshotError, SnapshotReader};
 use crate::execution::{Executed, FORMAT};
 use crate::state::{Backend, BucketSet, Buckets, CommitRows, Key, Writes, layout};
 use crate::transfer::rows_of;
-use outvote_types::{Digest, Origin, encode};
+use outvote_types::{Digest, SequenceOffset, encode};
 use std::io::Read;
 
 /// The approximate number of bytes imported per commit.
@@ -22,7 +22,7 @@ const COMMIT_BYTES: usize = 8 << 20;
 pub fn import_state(
     snapshot: SnapshotReader<impl Read>,
     backend: &mut dyn Backend,
-    cluster: (Digest, Origin),
+    cluster: (Digest, SequenceOffset),
     progress: impl FnMut(u64),
 ) -> Result<(), SnapshotError> {
     import(snapshot, backend, cluster, None, progress)
@@ -36,7 +36,7 @@ pub fn import_state(
 pub fn import_checkpoint(
     snapshot: SnapshotReader<impl Read>,
     backend: &mut dyn Backend,
-    cluster: (Digest, Origin),
+    cluster: (Digest, SequenceOffset),
 ) -> Result<(), SnapshotError> {
     let executed = Executed::at_checkpoint(snapshot.head().header.clone());
     import(snapshot, backend, cluster, Some(executed), |_| ())
@@ -45,7 +45,7 @@ pub fn import_checkpoint(
 fn import(
     mut snapshot: SnapshotReader<impl Read>,
     backend: &mut dyn Backend,
-    (genesis, origin): (Digest, Origin),
+    (genesis, origin): (Digest, SequenceOffset),
     executed: Option<Executed>,
     mut progress: impl FnMut(u64),
 ) -> Result<(), SnapshotError> {

@@ -3,7 +3,7 @@
 use super::Ledger;
 use crate::error::ExecutionError;
 use crate::state::CheckpointState;
-use outvote_types::{CheckpointCertificate, Data, Fetch, Origin, Sequence};
+use outvote_types::{CheckpointCertificate, Data, Fetch, Sequence, SequenceOffset};
 use std::sync::Arc;
 
 /// The state from which a backup starts. The archive has every block after it.
@@ -35,7 +35,7 @@ impl<T> Ledger<T> {
         {
             return Ok(Some(BackupBase::Stable(Arc::clone(state), manifest.certificate)));
         }
-        if oldest <= Sequence(1) && self.executor.config.origin == Origin::default() {
+        if oldest <= Sequence(1) && self.executor.config.origin == SequenceOffset::default() {
             return Ok(Some(BackupBase::Genesis));
         }
         Ok(self.executor.copy_state()?.map(|state| BackupBase::Own(Arc::new(state))))

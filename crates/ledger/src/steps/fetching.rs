@@ -3,7 +3,7 @@
 use super::{Ledger, LongWork, Output};
 use crate::error::ExecutionError;
 use crate::transfer::{Transfer, TransferOutput};
-use outvote_types::{CheckpointCertificate, Data, FromLedger, Origin, ReplicaId, Sequence};
+use outvote_types::{CheckpointCertificate, Data, FromLedger, ReplicaId, Sequence, SequenceOffset};
 
 impl<T> Ledger<T> {
     /// Starts a state transfer for this checkpoint, abandoning any transfer in progress.
@@ -71,7 +71,7 @@ impl<T> Ledger<T> {
     pub(super) fn require_savepoint_if_needed(&mut self) {
         let lacks_history = self.config.retain_blocks > 0
             || self.archive.oldest() > Sequence(1)
-            || self.executor.config.origin != Origin::default();
+            || self.executor.config.origin != SequenceOffset::default();
         self.executor.config.restarts_at_checkpoint |= lacks_history && self.config.quorum.n() > 1;
     }
 

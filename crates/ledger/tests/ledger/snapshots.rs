@@ -8,7 +8,8 @@ use outvote_ledger::{
 };
 use outvote_types::{
     Blob, BlobId, BoundedVec, CheckpointCertificate, Committee, Digest, Epoch, HandoverRecord, Handovers,
-    MAX_BLOB_BYTES, Mode, Origin, Parameters, PublicKey, ResultKind, Sequence, SnapshotHead, WallTime,
+    MAX_BLOB_BYTES, Mode, Parameters, PublicKey, ResultKind, Sequence, SequenceOffset, SnapshotHead,
+    WallTime,
 };
 
 const SUCCESSOR: Digest = Digest([9; 32]);
@@ -159,7 +160,7 @@ fn a_successor_cluster_keeps_its_origin_and_notices_a_lost_initial_state() {
     old.run(vec![request(1, 1, &["put a 1"])]);
     let new = successor(&saved(&mut old));
     // A committee file that omits the first committee would restart the block numbers.
-    let silent = ExecutorConfig { origin: Origin::default(), ..new.config };
+    let silent = ExecutorConfig { origin: SequenceOffset::default(), ..new.config };
     let opened = Executor::open(Box::new(new.backend.clone()), Box::new(Words), silent);
     assert!(matches!(opened, Err(ExecutionError::OtherOrigin { found: Sequence(1), .. })));
     // A replica that has lost its state must not start with an empty one.
@@ -172,5 +173,5 @@ fn a_successor_cluster_keeps_its_origin_and_notices_a_lost_initial_state() {
     // It is nobody else's either: one block was executed nowhere here.
     assert!(Executor::open(Box::new(new.backend), Box::new(Words), config(10)).is_err());
     assert_ne!(GENESIS, SUCCESSOR);
-    assert_eq!(Origin { sequence: Sequence(7), time: WallTime(9) }.block(Sequence(7)), None);
+    assert_eq!(SequenceOffset { sequence: Sequence(7), time: WallTime(9) }.block(Sequence(7)), None);
 }

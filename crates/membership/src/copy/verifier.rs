@@ -1,7 +1,7 @@
 //! Verifies data that a node copies outside the consensus protocol. Each block is verified against
 //! the committee of its epoch (H18).
 
-use outvote_crypto::{Keyring, Lineage, check_certificate, check_checkpoint, check_header};
+use outvote_crypto::{CommitteeChain, Keyring, check_certificate, check_checkpoint, check_header};
 use outvote_session::SharedVerify;
 use outvote_types::news::CopyResponse;
 use outvote_types::{
@@ -25,14 +25,14 @@ pub(crate) enum CopyAnswer {
 /// Verifies blocks and checkpoints against all known committees. It checks every signature, even
 /// for committees in crash-tolerant mode.
 pub(crate) struct CopyVerifier {
-    lineage: Arc<Lineage>,
+    lineage: Arc<CommitteeChain>,
     /// The committees' public keys, indexed by epoch.
     keyrings: Vec<Keyring>,
     verifier: SharedVerify,
 }
 
 impl CopyVerifier {
-    pub(super) fn new(lineage: Arc<Lineage>, verifier: SharedVerify) -> Self {
+    pub(super) fn new(lineage: Arc<CommitteeChain>, verifier: SharedVerify) -> Self {
         let keyrings =
             lineage.committees().into_iter().map(|(_, committee)| Keyring::new(committee)).collect();
         Self { lineage, keyrings, verifier }

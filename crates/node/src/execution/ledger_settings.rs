@@ -4,16 +4,16 @@ use super::archive_store::DatabaseArchive;
 use super::backend::{RedbBackend, turn};
 use super::execution_thread::LookupCallback;
 use crate::process::{DataLock, DiskWatch, NodeError};
-use outvote_crypto::Lineage;
+use outvote_crypto::CommitteeChain;
 use outvote_ledger::steps::FLUSH_BLOCKS;
 use outvote_ledger::{Application, Archive, Executor, ExecutorConfig, Ledger, LedgerConfig, PendingBlocks};
 use outvote_storage::StateStore;
-use outvote_types::{Origin, Quorum, ReplicaId};
+use outvote_types::{Quorum, ReplicaId, SequenceOffset};
 use std::sync::Arc;
 
 /// The identity and settings needed to open a ledger.
 pub struct LedgerSettings<'a> {
-    pub lineage: &'a Lineage,
+    pub lineage: &'a CommitteeChain,
     pub quorum: Quorum,
     pub me: ReplicaId,
     /// The number of blocks that the archive retains. 0 retains all blocks.
@@ -21,7 +21,7 @@ pub struct LedgerSettings<'a> {
     /// True if nothing else in this replica directory belongs to a cluster yet.
     pub is_directory_blank: bool,
     /// The point from which the application's block numbers continue.
-    pub origin: Origin,
+    pub origin: SequenceOffset,
 }
 
 impl LedgerSettings<'_> {

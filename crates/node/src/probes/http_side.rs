@@ -7,7 +7,7 @@ use crate::serving::{ExecutedSender, NodeHandle};
 use axum::Router;
 use outvote_ledger::{Executor, Input, LookupResult};
 use outvote_session::CommitteeFile;
-use outvote_types::Origin;
+use outvote_types::SequenceOffset;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, channel};
@@ -50,7 +50,7 @@ impl HttpSide {
     ) -> Self {
         let (execution, jobs) = channel();
         let state = first_member(committee, PathBuf::new());
-        let executed = ExecutedSender::new(1, Origin::default());
+        let executed = ExecutedSender::new(1, SequenceOffset::default());
         let handle = NodeHandle::new(state, execution, &executed);
         let routes = routes(&handle);
         Self { router: router(&handle, routes, hosts, time_limit), jobs, executor, _executed: executed }

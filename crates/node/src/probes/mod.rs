@@ -17,7 +17,7 @@ pub use crate::process::RetentionHold;
 use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
 use crate::serving::{DispatcherJob, Replies, ServingState, SharedMembership, SubscriberGuard};
 use crate::start::{Ports, queues};
-use outvote_crypto::{Ed25519, KeyPair, Lineage, Scheme};
+use outvote_crypto::{CommitteeChain, Ed25519, KeyPair, Scheme};
 use outvote_ledger::archive::ArchiveStore;
 use outvote_ledger::{
     Application, Archive, ArchivedBlock, Backend, BlockResult, ExecutedOperation, ExecutionError, Input,
@@ -28,8 +28,8 @@ use outvote_session::CommitteeFile;
 use outvote_storage::{StateReader, StateStore};
 use outvote_types::merkle::Tree;
 use outvote_types::{
-    Block, Certificate, Digest, Handovers, OrderedBlock, Origin, PublicKey, ReplicaId, Sequence, ToLedger,
-    decode, encode,
+    Block, Certificate, Digest, Handovers, OrderedBlock, PublicKey, ReplicaId, Sequence, SequenceOffset,
+    ToLedger, decode, encode,
 };
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -40,7 +40,7 @@ use tokio::sync::mpsc::UnboundedReceiver;
 
 /// Builds the serving state for member 0 of a cluster's first committee.
 fn first_member(committee: CommitteeFile, home: PathBuf) -> Arc<ServingState> {
-    let Ok(lineage) = Lineage::new(committee.committee.clone()).map(Arc::new) else {
+    let Ok(lineage) = CommitteeChain::new(committee.committee.clone()).map(Arc::new) else {
         unreachable!("tests provide a valid committee of the first epoch");
     };
     let membership = SharedMembership::new(Arc::clone(&lineage), AddressBook::default());
@@ -178,7 +178,7 @@ impl TestExecution {
             me: ReplicaId(0),
             retain_blocks: 0,
             is_directory_blank: false,
-            origin: Origin::default(),
+            origin: SequenceOffset::default(),
         };
         let (ledger, ()) = opening.open(store, Box::new(application), &directory, &watch, |_| Ok(()))?;
         state.policy.set_may_reply(true);

@@ -1,11 +1,11 @@
 //! This replica's identity: its committee and its position in that committee.
 
 use crate::process::LieCounts;
-use outvote_crypto::{Lineage, Scheme};
+use outvote_crypto::{CommitteeChain, Scheme};
 use outvote_replica::ReplySigner;
 use outvote_session::CommitteeFile;
 use outvote_types::handover::origin_of;
-use outvote_types::{Handovers, Origin, PublicKey, ReplicaId};
+use outvote_types::{Handovers, PublicKey, ReplicaId, SequenceOffset};
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
@@ -17,7 +17,7 @@ pub struct Identity {
     /// The committee and the members' addresses.
     pub committee: CommitteeFile,
     /// The proofs that lead from the cluster's first committee to this one.
-    pub lineage: Arc<Lineage>,
+    pub lineage: Arc<CommitteeChain>,
     /// The signed handovers from the clusters that preceded this one.
     pub handovers: Handovers,
     /// The replica directory.
@@ -28,7 +28,7 @@ pub struct Identity {
 
 impl Identity {
     /// Returns the point from which the application's block numbers continue.
-    pub fn origin(&self) -> Origin {
+    pub fn origin(&self) -> SequenceOffset {
         origin_of(&self.handovers)
     }
 

@@ -37,7 +37,7 @@ pub use identity::Identities;
 pub use identity::Identity;
 pub(crate) use locked::locked;
 pub use outvote_membership::NOT_A_MEMBER;
-pub use outvote_membership::{ChangeReport, ForkReport, NewcomerReport};
+pub use outvote_membership::{ChangeReport, ForkReport, LearnerReport};
 pub(crate) use past_evidence::FormerEvidence;
 pub use past_evidence::PastEvidence;
 pub use past_evidence::PastProof;

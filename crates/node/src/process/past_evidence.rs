@@ -4,7 +4,7 @@
 //! numbers can change between epochs, so these proofs are attributed by consensus key.
 
 use super::{EvidenceReport, Identity};
-use outvote_crypto::{Checker, Lineage, Scheme};
+use outvote_crypto::{Checker, CommitteeChain, Scheme};
 use outvote_types::evidence::Charge;
 use outvote_types::{Epoch, Evidence, PublicKey, encode};
 use serde::Serialize;
@@ -31,7 +31,7 @@ pub struct PastProof {
 
 impl PastProof {
     /// Returns `None` unless the evidence convicts a member of an epoch that has ended.
-    pub fn verify(lineage: &Lineage, scheme: &Arc<dyn Scheme>, evidence: Evidence) -> Option<Self> {
+    pub fn verify(lineage: &CommitteeChain, scheme: &Arc<dyn Scheme>, evidence: Evidence) -> Option<Self> {
         let (epoch, accused_key, charge) = (0..lineage.epoch().0).rev().map(Epoch).find_map(|epoch| {
             let committee = lineage.committee(epoch)?;
             let charge = Checker::new(committee.clone(), Arc::clone(scheme)).check_evidence(&evidence)?;

@@ -1,7 +1,7 @@
 //! Broadcasts executed blocks to in-process subscribers, such as the application's HTTP routes.
 
 use outvote_ledger::ArchivedBlock;
-use outvote_types::{Answer, Digest, Origin, PublicKey, ResultKind, Sequence, WallTime};
+use outvote_types::{Answer, Digest, PublicKey, ResultKind, Sequence, SequenceOffset, WallTime};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use tokio::sync::broadcast::{self, WeakSender};
@@ -19,13 +19,13 @@ pub struct ExecutedSender {
     blocks: broadcast::Sender<Executed>,
     /// The sizes of the buffered blocks in bytes, newest first.
     waiting: VecDeque<usize>,
-    origin: Origin,
+    origin: SequenceOffset,
 }
 
 impl ExecutedSender {
     /// Creates a sender that buffers up to `blocks_max` blocks. The application's block numbers
     /// continue from `origin`.
-    pub fn new(blocks_max: usize, origin: Origin) -> Self {
+    pub fn new(blocks_max: usize, origin: SequenceOffset) -> Self {
         Self { blocks: broadcast::Sender::new(blocks_max), waiting: VecDeque::new(), origin }
     }
 
@@ -49,7 +49,7 @@ impl ExecutedSender {
 /// Creates subscriptions to executed blocks. It holds the sender weakly, so that streams still end
 /// when the node stops.
 #[derive(Clone)]
-pub(super) struct ExecutedSource(WeakSender<Executed>, Origin);
+pub(super) struct ExecutedSource(WeakSender<Executed>, SequenceOffset);
 
 impl ExecutedSource {
     pub(super) fn subscribe(&self) -> ExecutedBlocks {
@@ -61,7 +61,7 @@ impl ExecutedSource {
 
 /// A stream of blocks as this replica executes them.
 #[derive(Debug)]
-pub struct ExecutedBlocks(broadcast::Receiver<Executed>, Origin);
+pub struct ExecutedBlocks(broadcast::Receiver<Executed>, SequenceOffset);
 
 impl ExecutedBlocks {
     /// Waits for the next block. Returns `Some(Err(n))` if the subscriber was too slow and missed
@@ -78,7 +78,7 @@ impl ExecutedBlocks {
 
 /// A block that this replica has executed, with its results.
 #[derive(Clone, Debug)]
-pub struct ExecutedBlock(Arc<ArchivedBlock>, Origin);
+pub struct ExecutedBlock(Arc<ArchivedBlock>, SequenceOffset);
 
 /// The result of one operation in an executed block.
 #[derive(Clone, Copy, Debug)]

@@ -6,12 +6,12 @@ use super::state::HttpReport;
 use super::{BlobConfig, BlobService, ExecutedBlocks, ExecutedSender, ServingState, status_statement};
 use crate::execution::ExecutionJob;
 use crate::process::{ChangeReport, Clock, DemoBehaviour, Identity, NOT_A_MEMBER, Report};
-use outvote_crypto::{Lineage, Scheme, sign_body};
-use outvote_membership::{ChangeRefusal, Wish};
-use outvote_session::{Answered, CommitteeFile, SignedStatement};
+use outvote_crypto::{CommitteeChain, Scheme, sign_body};
+use outvote_membership::{ChangeRejection, MembershipChangeRequest};
+use outvote_session::{CommitteeFile, QueryResponse, SignedStatement};
 use outvote_types::{
-    Answer, Approval, Challenge, Digest, Epoch, Handover, Origin, PublicKey, QueryResponse, ReplicaId,
-    Sequence, Signed, ToClient,
+    Answer, Approval, Challenge, Digest, Epoch, MigrationCertificate, PublicKey, ReplicaId,
+    ResponseStatement, Sequence, SequenceOffset, Signed, ToClient,
 };
 use std::path::Path;
 use std::sync::Arc;
@@ -115,8 +115,8 @@ impl NodeHandle {
         Some(self.state.identity()).filter(|identity| identity.me != NOT_A_MEMBER)
     }
 
-    fn key(&self) -> Result<&dyn Scheme, ChangeRefusal> {
-        self.scheme.as_deref().ok_or(ChangeRefusal::NoMember)
+    fn key(&self) -> Result<&dyn Scheme, ChangeRejection> {
+        self.scheme.as_deref().ok_or(ChangeRejection::NoMember)
     }
 
     /// Proposes a membership change, approves it on behalf of this member, and returns its ID. The
@@ -128,7 +128,7 @@ impl NodeHandle {
     ///
     /// # Errors
     /// Fails if the membership rules do not allow the change, or if this node is not a member.
-    pub fn propose_change(&self, request: Wish) -> Result<Digest, ChangeRefusal> {
+    pub fn propose_change(&self, request: MembershipChangeRequest) -> Result<Digest, ChangeRejection> {
         let key = self.key()?;
         self.state.changes.update(|machine| machine.state.propose(key, &machine.state.draft(request)?))
     }
@@ -138,7 +138,7 @@ impl NodeHandle {
     /// # Errors
     /// Fails if the change is not open, this node is not a member, or it has withdrawn its approval
     /// of this change.
-    pub fn approve_change(&self, change: Digest) -> Result<(), ChangeRefusal> {
+    pub fn approve_change(&self, change: Digest) -> Result<(), ChangeRejection> {
         let key = self.key()?;
         self.state.changes.update(|machine| machine.state.approve(key, change))
     }
@@ -149,7 +149,7 @@ impl NodeHandle {
     ///
     /// # Errors
     /// Fails if the change is not open or this member has not approved it.
-    pub fn withdraw_change(&self, change: Digest) -> Result<(), ChangeRefusal> {
+    pub fn withdraw_change(&self, change: Digest) -> Result<(), ChangeRejection> {
         let key = self.key()?;
         self.state.changes.update(|machine| machine.state.withdraw(key, change))
     }
@@ -160,7 +160,7 @@ impl NodeHandle {
     /// # Errors
     /// Fails if the address is invalid or belongs to another machine of the cluster, or if this
     /// node is neither a member nor proposed.
-    pub fn announce_address(&self, address: &str, http: Option<&str>) -> Result<(), ChangeRefusal> {
+    pub fn announce_address(&self, address: &str, http: Option<&str>) -> Result<(), ChangeRejection> {
         let key = self.key()?;
         self.state.changes.known().check_address(key, address, None)?;
         self.state.changes.update(|machine| machine.state.announce(key, address, http)).map(drop)
@@ -191,7 +191,7 @@ impl NodeHandle {
 
     /// Returns the cluster's first committee and the proofs that lead from it to the current one.
     #[must_use]
-    pub fn lineage(&self) -> Arc<Lineage> {
+    pub fn lineage(&self) -> Arc<CommitteeChain> {
         Arc::clone(&self.state.identity().lineage)
     }
 
@@ -217,14 +217,14 @@ impl NodeHandle {
     /// Returns the signed handovers from the clusters that preceded this one, newest first. The
     /// list is empty for a cluster that did not start from a snapshot.
     #[must_use]
-    pub fn handovers(&self) -> &[Handover] {
+    pub fn handovers(&self) -> &[MigrationCertificate] {
         &self.state.identity().handovers
     }
 
     /// Returns the point from which the application's block numbers continue. Messages between
     /// replicas and clients do not use this offset.
     #[must_use]
-    pub fn origin(&self) -> Origin {
+    pub fn origin(&self) -> SequenceOffset {
         self.state.identity().origin()
     }
 
@@ -299,7 +299,7 @@ impl NodeHandle {
     /// corrupt responses. It contains the replica's own lie and signature, next to the other
     /// replicas' signatures, which no longer match. Returns `None` on every other replica.
     #[must_use]
-    pub fn falsified(&self, answered: &Answered) -> Option<Answered> {
+    pub fn falsified(&self, answered: &QueryResponse) -> Option<QueryResponse> {
         DemoBehaviour::are_possible(self.state.identity()).ok()?;
         let me = self.me();
         let behaviour = self.state.status.read(|report| {
@@ -311,12 +311,12 @@ impl NodeHandle {
         let mut proof = answered.proof.clone();
         let place = proof.iter().position(|outcome| outcome.body.replica == me).unwrap_or(0);
         let own = proof.get_mut(place)?;
-        own.body = QueryResponse { replica: me, ..own.body };
+        own.body = ResponseStatement { replica: me, ..own.body };
         let honest_response =
             ToClient::Answer { id: 0, outcome: own.clone(), answer: answered.answer.clone() };
         let ToClient::Answer { outcome, answer, .. } = lies.answer(honest_response)? else { return None };
         *own = outcome;
-        (answer != answered.answer).then_some(Answered { answer, proof, ..*answered })
+        (answer != answered.answer).then_some(QueryResponse { answer, proof, ..*answered })
     }
 
     /// Returns the next nonce that this replica will execute for a session. Returns `None` while

@@ -1,7 +1,7 @@
 //! Opens and recovers a replica's data on disk.
 
 use super::config::NodeConfig;
-use super::home::{Home, HomeKeys};
+use super::home::{NodeDir, NodeKeys};
 use super::{initial_state, new_directory, single_replica, succession};
 use crate::execution::{LedgerSettings, LookupCallback, open_state};
 use crate::ordering::{Logs, OpenLog, executed_in};
@@ -29,10 +29,10 @@ pub(super) struct Disk {
 impl Disk {
     /// D11: opens and recovers all data. This must finish before the replica sends any message.
     pub(super) fn open(
-        home: &Home,
+        home: &NodeDir,
         config: &NodeConfig,
         identity: &Identity,
-        keys: &HomeKeys,
+        keys: &NodeKeys,
         application: Box<dyn Application>,
         watch: &Arc<DiskWatch>,
     ) -> Result<(Self, Released), NodeError> {
@@ -140,7 +140,11 @@ impl Owner {
 
 /// Fails if the application does not support the cluster's initial rules version. Its state would
 /// differ from its peers' from the first block on.
-fn check_rules(home: &Home, committee: &Committee, application: &dyn Application) -> Result<(), NodeError> {
+fn check_rules(
+    home: &NodeDir,
+    committee: &Committee,
+    application: &dyn Application,
+) -> Result<(), NodeError> {
     let rules = committee.initial_rules();
     let Some(known) = application.newest_rules().filter(|known| *known < rules) else { return Ok(()) };
     let error = CommitteeFileError::Unsound(format!(

@@ -3,7 +3,7 @@
 //! client port runs.
 
 use super::config::NodeConfig;
-use super::home::Home;
+use super::home::NodeDir;
 use super::running::Shutdown;
 use crate::execution::{EpochContext, ExecutionJob, ExecutionOutputs, FetchQueues, FetchThread, NoReplica};
 use crate::ordering::{
@@ -32,7 +32,7 @@ use tokio::sync::{mpsc, oneshot};
 
 /// The node's resources that persist across epochs.
 pub(super) struct NodeResources {
-    pub(super) home: Home,
+    pub(super) home: NodeDir,
     pub(super) config: NodeConfig,
     /// The `HOST:PORT` to announce for the web app, if the HTTPS settings determine it.
     pub(super) web_address: Option<String>,

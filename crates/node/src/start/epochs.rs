@@ -25,7 +25,7 @@ use crate::ordering::{OpenLog, executed_in};
 use crate::process::{EvidenceReport, Identity, NodeError, Report};
 use outvote_ledger::{ExecutionError, Ledger};
 use outvote_membership::{
-    Input, LocalNode, Membership, Role, Runtime, Transition, durable_state, newcomer_code,
+    Input, LocalNode, Membership, Role, Runtime, Transition, durable_state, learner_code,
 };
 use outvote_replica::{Record, StartupFacts, StartupStep, entry};
 use outvote_types::ToLedger;
@@ -295,7 +295,7 @@ impl Epochs {
                  init` with a new directory and ask a member to propose the new identity"
             ),
             Role::Newcomer => tracing::info!(
-                code = newcomer_code(&resources.own()),
+                code = learner_code(&resources.own()),
                 "this machine is not a member yet: a member must propose it with `outvote committee add` \
                  or `replace`. If it came with a join token, run `outvote gather` instead to continue"
             ),

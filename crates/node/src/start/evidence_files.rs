@@ -5,7 +5,7 @@ use super::epoch_runtime::NodeResources;
 use super::membership_files::replace;
 use crate::ordering::OpenLog;
 use crate::process::{NodeError, PastProof};
-use outvote_crypto::Lineage;
+use outvote_crypto::CommitteeChain;
 use outvote_replica::Record;
 use outvote_session::evidence_file::read_evidence;
 use outvote_types::{Epoch, Evidence, encode};
@@ -16,7 +16,7 @@ use std::path::Path;
 const FILE_BYTES_MAX: u64 = 64 << 20;
 
 /// The evidence in a log whose epoch has ended, with that epoch.
-pub(super) fn of_ended_log(log: &OpenLog, lineage: &Lineage) -> Vec<(Epoch, Evidence)> {
+pub(super) fn of_ended_log(log: &OpenLog, lineage: &CommitteeChain) -> Vec<(Epoch, Evidence)> {
     let records = log.recovered.records.iter().filter(|_| log.epoch < lineage.epoch());
     let evidence = records.filter_map(|record| match record {
         Record::Evidence(evidence) => Some((log.epoch, Evidence::clone(evidence))),
@@ -36,7 +36,7 @@ pub(super) fn save(resources: &NodeResources, epoch: Epoch, evidence: &Evidence)
 /// Saves the evidence of a log whose epoch has ended, then verifies and loads all saved proofs.
 pub(super) fn carry_over(
     resources: &NodeResources,
-    lineage: &Lineage,
+    lineage: &CommitteeChain,
     ended: &[(Epoch, Evidence)],
 ) -> Result<(), NodeError> {
     ended.iter().try_for_each(|(epoch, evidence)| save(resources, *epoch, evidence))?;

@@ -6,7 +6,7 @@ use super::membership_files::LoadedMembership;
 use super::new_directory::NewDirectory;
 use super::text_file::{self, read_of_home};
 use crate::process::{Clock, NodeError};
-use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole, Lineage};
+use outvote_crypto::{CommitteeChain, KeyFile, KeyFileError, KeyPair, KeyRole};
 use outvote_membership::{NodeAddress, SavedAddress};
 use outvote_replica::VotingState;
 use outvote_session::CommitteeFile;
@@ -23,11 +23,11 @@ use std::sync::Arc;
 
 /// A replica directory (`--home`), which holds one replica's keys, configuration and data.
 #[derive(Clone, Debug)]
-pub struct Home {
+pub struct NodeDir {
     root: PathBuf,
 }
 
-impl Home {
+impl NodeDir {
     /// Refers to the replica directory at `root`, without accessing the file system.
     pub fn new(root: impl Into<PathBuf>) -> Self {
         Self { root: root.into() }
@@ -52,7 +52,7 @@ impl Home {
     }
 
     /// Returns the path of the file with the current committee and its proofs. This is
-    /// [`Home::committee`] at first, and `data/committee.toml` once the members or their addresses
+    /// [`NodeDir::committee`] at first, and `data/committee.toml` once the members or their addresses
     /// have changed.
     #[must_use]
     pub fn present_committee(&self) -> PathBuf {
@@ -63,7 +63,7 @@ impl Home {
     ///
     /// # Errors
     /// Fails if the committee file is missing or invalid.
-    pub fn lineage(&self) -> Result<Arc<Lineage>, NodeError> {
+    pub fn lineage(&self) -> Result<Arc<CommitteeChain>, NodeError> {
         Ok(Arc::clone(&LoadedMembership::load(self)?.membership.known().lineage))
     }
 
@@ -86,21 +86,21 @@ impl Home {
         }
     }
 
-    /// Returns true if [`Home::note_address`] has been called for this directory. Older versions
+    /// Returns true if [`NodeDir::note_address`] has been called for this directory. Older versions
     /// did not call it.
     #[must_use]
     pub fn has_address(&self) -> bool {
         self.address_file().exists()
     }
 
-    /// Returns true if [`Home::note_address`] recorded a key address, which has no host.
+    /// Returns true if [`NodeDir::note_address`] recorded a key address, which has no host.
     #[doc(hidden)]
     #[must_use]
     pub fn has_key_address(&self) -> bool {
         self.own_place().is_some_and(|own| key_in_address(&own.place.address).is_some())
     }
 
-    /// Returns the address, HTTP address and name that [`Home::note_address`] has recorded.
+    /// Returns the address, HTTP address and name that [`NodeDir::note_address`] has recorded.
     #[doc(hidden)]
     #[must_use]
     pub fn saved_address(&self) -> Option<(String, String, String)> {
@@ -141,23 +141,23 @@ impl Home {
         root: impl Into<PathBuf>,
         listen: SocketAddr,
         http: SocketAddr,
-    ) -> Result<(Self, HomeKeys), NodeError> {
+    ) -> Result<(Self, NodeKeys), NodeError> {
         let (home, keys, directory) = Self::make(root, listen, http)?;
         directory.keep();
         Ok((home, keys))
     }
 
-    /// Like [`Home::init`], but the directory is deleted again unless the caller keeps the returned
+    /// Like [`NodeDir::init`], but the directory is deleted again unless the caller keeps the returned
     /// `NewDirectory`.
     ///
     /// # Errors
-    /// See [`Home::init`].
+    /// See [`NodeDir::init`].
     #[doc(hidden)]
     pub fn make(
         root: impl Into<PathBuf>,
         listen: SocketAddr,
         http: SocketAddr,
-    ) -> Result<(Self, HomeKeys, NewDirectory), NodeError> {
+    ) -> Result<(Self, NodeKeys, NewDirectory), NodeError> {
         Self::make_with(root, listen, http, |_, _| Ok(()))
     }
 
@@ -165,14 +165,14 @@ impl Home {
     /// complete.
     ///
     /// # Errors
-    /// Fails like [`Home::init`], or with the error from `more`.
+    /// Fails like [`NodeDir::init`], or with the error from `more`.
     #[doc(hidden)]
     pub fn make_with<E: From<NodeError>>(
         root: impl Into<PathBuf>,
         listen: SocketAddr,
         http: SocketAddr,
-        more: impl FnOnce(&Self, &HomeKeys) -> Result<(), E>,
-    ) -> Result<(Self, HomeKeys, NewDirectory), E> {
+        more: impl FnOnce(&Self, &NodeKeys) -> Result<(), E>,
+    ) -> Result<(Self, NodeKeys, NewDirectory), E> {
         let (home, keys, mut directory) = Self::begin(root.into(), listen, http)?;
         more(&home, &keys)?;
         directory.finish()?;
@@ -183,10 +183,10 @@ impl Home {
         root: PathBuf,
         listen: SocketAddr,
         http: SocketAddr,
-    ) -> Result<(Self, HomeKeys, NewDirectory), NodeError> {
+    ) -> Result<(Self, NodeKeys, NewDirectory), NodeError> {
         let home = Self::new(root);
         let directory = NewDirectory::begin(&home.root, |name| ["config", "keys", "data"].contains(&name))?;
-        let keys = HomeKeys { consensus: generate()?, link: generate()? };
+        let keys = NodeKeys { consensus: generate()?, link: generate()? };
         write(&home.config(), &NodeConfig::commented(listen, http))?;
         create_parent_dir(&home.link_key())?;
         KeyFile::save(&home.link_key(), KeyRole::Link, &keys.link)?;
@@ -256,7 +256,7 @@ impl Home {
         let mut handovers = self.handovers().unwrap_or_default();
         let lineage = committee_text(&self.committee()).ok().and_then(|text| lineage_in(&text).ok());
         let lineage = lineage.filter(|lineage| *lineage.present() == committee.committee);
-        let first = lineage.as_ref().map_or(&committee.committee, Lineage::first);
+        let first = lineage.as_ref().map_or(&committee.committee, CommitteeChain::first);
         if handovers.first().is_none_or(|latest| latest.record.digest().0 != first.genesis_salt) {
             handovers = Handovers::default();
         }
@@ -280,16 +280,16 @@ impl Home {
     ///
     /// # Errors
     /// Fails if a key file is missing, malformed, or readable by other users.
-    pub fn keys(&self) -> Result<HomeKeys, NodeError> {
+    pub fn keys(&self) -> Result<NodeKeys, NodeError> {
         let consensus = KeyFile::load(&self.consensus_key(), KeyRole::Consensus)?;
         let link = KeyFile::load(&self.link_key(), KeyRole::Link)?;
-        Ok(HomeKeys { consensus, link })
+        Ok(NodeKeys { consensus, link })
     }
 }
 
 /// A replica's two keys.
 #[derive(Debug)]
-pub struct HomeKeys {
+pub struct NodeKeys {
     /// Signs votes, headers and replies.
     pub consensus: KeyPair,
     /// Authenticates connections.

@@ -2,7 +2,7 @@
 //! interpret another's state.
 
 use super::atomic_file;
-use super::home::Home;
+use super::home::NodeDir;
 use super::text_file::read_of_home;
 use crate::process::NodeError;
 use std::io::ErrorKind;
@@ -11,7 +11,7 @@ use std::path::PathBuf;
 /// The maximum length of an application's name in bytes.
 const NAME_BYTES_MAX: usize = 64;
 
-impl Home {
+impl NodeDir {
     /// Returns the path of the file that names the application. It is in `config/`, which operators
     /// back up, or in `data/` if `config/` was read-only.
     #[must_use]

@@ -1,12 +1,12 @@
 //! Loads and saves the membership data in a replica directory. The installed committee file is in
 //! `config/`, which may be read-only, so later changes are stored in `data/`.
 
-use super::home::{Home, committee_text};
+use super::home::{NodeDir, committee_text};
 use super::{atomic_file, text_file};
 use crate::process::{Identity, NOT_A_MEMBER, NodeError};
 use crate::serving::SharedMembership;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_crypto::Lineage;
+use outvote_crypto::CommitteeChain;
 use outvote_membership::{AddressBook, MembershipState};
 use outvote_session::CommitteeFile;
 use outvote_session::committee_file::machine_names;
@@ -45,7 +45,7 @@ impl SavedMembership {
         Self { gossip, fork, offline_since }
     }
 
-    pub(super) fn save(&self, home: &Home) -> Result<(), NodeError> {
+    pub(super) fn save(&self, home: &NodeDir) -> Result<(), NodeError> {
         replace(&home.root().join(MEMBERSHIP_FILE), &encode(self))
     }
 }
@@ -63,7 +63,7 @@ pub(super) struct LoadedMembership {
 struct VerifiedCommitteeFile {
     text: String,
     file: CommitteeFile,
-    lineage: Lineage,
+    lineage: CommitteeChain,
 }
 
 impl VerifiedCommitteeFile {
@@ -77,7 +77,7 @@ impl VerifiedCommitteeFile {
 }
 
 impl LoadedMembership {
-    pub(super) fn load(home: &Home) -> Result<Self, NodeError> {
+    pub(super) fn load(home: &NodeDir) -> Result<Self, NodeError> {
         // Called only for its errors, which detect a committee file in the wrong directory.
         home.load_committee()?;
         let (given, path) =
@@ -113,7 +113,7 @@ impl LoadedMembership {
     }
 
     /// Returns the identity that the consensus key `key` has in the current committee.
-    pub(super) fn identity(&self, home: &Home, key: &PublicKey) -> Identity {
+    pub(super) fn identity(&self, home: &NodeDir, key: &PublicKey) -> Identity {
         identity_in(&self.membership.known(), key, self.handovers.clone(), home)
     }
 }
@@ -123,7 +123,7 @@ pub(super) fn identity_in(
     known: &MembershipState,
     key: &PublicKey,
     handovers: Handovers,
-    home: &Home,
+    home: &NodeDir,
 ) -> Identity {
     let (lineage, committee) =
         (Arc::clone(&known.lineage), known.addresses.file_of(known.lineage.present()).0);
@@ -134,7 +134,7 @@ pub(super) fn identity_in(
 
 /// Durably saves the current committee and its proofs.
 pub(super) fn save_current_committee(
-    home: &Home,
+    home: &NodeDir,
     identity: &Identity,
     names: &[String],
 ) -> Result<(), NodeError> {

@@ -45,7 +45,7 @@ pub use config::{BatchConfig, Limits, LogConfig, LogFormat, Network, NodeConfig,
 pub use config_keys::HTTPS_KEYS;
 pub use demo_reset::{DEMO_RESET_FILE, DemoReset};
 pub(crate) use epoch_runtime::{Ports, queues};
-pub use home::{Home, HomeKeys, load_committee};
+pub use home::{NodeDir, NodeKeys, load_committee};
 pub use https_config::{HttpsConfig, HttpsHost};
 pub use liar_limit::{LiarRefusal, demo_directory, liar_refusal, lock_liar_changes};
 pub use node::{Listeners, Node};

@@ -5,7 +5,7 @@ use super::config::{ConfigFile, NodeConfig};
 use super::disk::Disk;
 use super::epoch_runtime::NodeResources;
 use super::epochs::Epochs;
-use super::home::{Home, HomeKeys};
+use super::home::{NodeDir, NodeKeys};
 use super::membership_files::LoadedMembership;
 use super::rejoining::Rejoining;
 use super::running::{RunningNode, Shutdown, ShutdownOnDrop};
@@ -37,7 +37,7 @@ type MakeRoutes = Box<dyn FnOnce(&NodeHandle) -> AppRoutes + Send>;
 
 /// A replica that is ready to start.
 pub struct Node {
-    home: Home,
+    home: NodeDir,
     config: NodeConfig,
     application: Box<dyn Application>,
     routes: MakeRoutes,
@@ -72,20 +72,20 @@ impl Node {
     ///
     /// # Errors
     /// Fails if the configuration is missing or invalid.
-    pub fn open(home: Home, application: impl Application) -> Result<Self, NodeError> {
+    pub fn open(home: NodeDir, application: impl Application) -> Result<Self, NodeError> {
         let config = NodeConfig::load(&home.config())?;
         Ok(Self::with_config(home, config, application))
     }
 
     /// Creates a replica from its directory, using `config` instead of the configuration file.
     #[must_use]
-    pub fn with_config(home: Home, config: NodeConfig, application: impl Application) -> Self {
+    pub fn with_config(home: NodeDir, config: NodeConfig, application: impl Application) -> Self {
         Self::with_boxed(home, config, Box::new(application))
     }
 
     /// Like [`Node::with_config`], for an application that is a trait object.
     #[must_use]
-    pub fn with_boxed(home: Home, config: NodeConfig, application: Box<dyn Application>) -> Self {
+    pub fn with_boxed(home: NodeDir, config: NodeConfig, application: Box<dyn Application>) -> Self {
         let routes: MakeRoutes = Box::new(|_| AppRoutes::default());
         Self { home, config, application, routes, listeners: None, site: None, web_address: None }
     }
@@ -133,7 +133,7 @@ impl Node {
 
     /// Returns the replica directory.
     #[must_use]
-    pub const fn home(&self) -> &Home {
+    pub const fn home(&self) -> &NodeDir {
         &self.home
     }
 
@@ -265,7 +265,7 @@ async fn abandon(shutdown: &Shutdown, released: Released, error: NodeError) -> N
 }
 
 /// Reads the committee and the keys, and finds this node's place in the committee.
-fn load_identity(home: &Home) -> Result<(LoadedMembership, HomeKeys, Arc<Identity>), NodeError> {
+fn load_identity(home: &NodeDir) -> Result<(LoadedMembership, NodeKeys, Arc<Identity>), NodeError> {
     let roster = LoadedMembership::load(home)?;
     let keys = keys_of(home, &roster)?;
     let identity = Arc::new(roster.identity(home, &keys.consensus.public_key()));
@@ -328,7 +328,7 @@ fn start_execution(
 
 /// Loads the node's keys. Returns `NodeError::Left` if the consensus key was deleted because the
 /// node left the committee (H21).
-fn keys_of(home: &Home, roster: &LoadedMembership) -> Result<HomeKeys, NodeError> {
+fn keys_of(home: &NodeDir, roster: &LoadedMembership) -> Result<NodeKeys, NodeError> {
     home.keys().map_err(|error| {
         let lineage = Arc::clone(&roster.membership.known().lineage);
         let link = KeyFile::load(&home.link_key(), KeyRole::Link).ok().map(|key| key.public_key());
@@ -340,7 +340,7 @@ fn keys_of(home: &Home, roster: &LoadedMembership) -> Result<HomeKeys, NodeError
 
 /// Checks that the node's consensus key and link key belong to the same member, or both to no
 /// member.
-pub(super) fn check_link_key(home: &Home, identity: &Identity, keys: &HomeKeys) -> Result<(), NodeError> {
+pub(super) fn check_link_key(home: &NodeDir, identity: &Identity, keys: &NodeKeys) -> Result<(), NodeError> {
     let (link, committee) = (keys.link.public_key(), &identity.committee.committee);
     match committee.member(identity.me) {
         Some(member) if member.link_key != link => {
@@ -359,7 +359,7 @@ pub(super) fn check_link_key(home: &Home, identity: &Identity, keys: &HomeKeys) 
 }
 
 /// Fails unless the node is a member of the committee.
-pub(super) fn check_member(home: &Home, identity: &Identity, keys: &HomeKeys) -> Result<(), NodeError> {
+pub(super) fn check_member(home: &NodeDir, identity: &Identity, keys: &NodeKeys) -> Result<(), NodeError> {
     if identity.me == NOT_A_MEMBER {
         let key = keys.consensus.public_key().to_hex();
         return Err(NodeError::NotAMember { key, committee: home.present_committee() });

@@ -1,18 +1,18 @@
 //! Lets a replica's operator manage membership changes, using the keys in the replica directory and
 //! the members' client ports.
 
-use super::home::Home;
+use super::home::NodeDir;
 use super::membership_files::LoadedMembership;
 use crate::process::NodeError;
 use crate::serving::{PeerConnection, SharedMembership};
 use futures_util::future::join_all;
-use outvote_crypto::{Ed25519, Lineage};
+use outvote_crypto::{CommitteeChain, Ed25519};
 use outvote_membership::{
-    ChangeRefusal, Exchange, ExchangeStep, GOSSIP_TIMEOUT_US, Newcomer, Proposal, Wish,
+    ChangeRejection, Exchange, ExchangeStep, GOSSIP_TIMEOUT_US, Learner, MembershipChangeRequest, Proposal,
 };
 use outvote_session::CommitteeFile;
 use outvote_transport::{Limits, connect_unpinned};
-use outvote_types::news::{GossipResponse, OpenChange};
+use outvote_types::news::{GossipResponse, PendingChange};
 use outvote_types::{Digest, PublicKey, ReplicaId, Signature, ToClient};
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,7 +37,7 @@ impl Operator {
     ///
     /// # Errors
     /// Fails if the keys or the committee file cannot be read.
-    pub fn of(home: &Home) -> Result<Self, NodeError> {
+    pub fn of(home: &NodeDir) -> Result<Self, NodeError> {
         Ok(Self {
             membership: LoadedMembership::load(home)?.membership,
             key: Ed25519::new(home.keys()?.consensus),
@@ -63,7 +63,7 @@ impl Operator {
 
     /// Returns the proofs that lead from the genesis to the latest known committee.
     #[must_use]
-    pub fn lineage(&self) -> Arc<Lineage> {
+    pub fn lineage(&self) -> Arc<CommitteeChain> {
         Arc::clone(&self.membership.known().lineage)
     }
 
@@ -72,16 +72,16 @@ impl Operator {
     ///
     /// # Errors
     /// Fails if no member responds.
-    pub async fn changes(&self) -> Result<Vec<OpenChange>, ChangeRefusal> {
+    pub async fn changes(&self) -> Result<Vec<PendingChange>, ChangeRejection> {
         self.gossip_with_all(|_| true).await?;
         Ok(self.membership.known().open_changes().collect())
     }
 
     /// Returns the known address, HTTP address and name of a member or of a proposed new member.
     #[must_use]
-    pub fn place_of(&self, member: &outvote_types::Member) -> Option<Newcomer> {
+    pub fn place_of(&self, member: &outvote_types::Member) -> Option<Learner> {
         let place = self.membership.known().addresses.place(&member.consensus_key)?.clone();
-        Some(Newcomer { member: *member, address: place.address, http: place.http, name: place.name })
+        Some(Learner { member: *member, address: place.address, http: place.http, name: place.name })
     }
 
     /// Turns a membership change request into a proposal, which can be shown to the operator before
@@ -89,7 +89,7 @@ impl Operator {
     ///
     /// # Errors
     /// Fails if the membership rules do not allow the change.
-    pub fn draft(&self, request: Wish) -> Result<Proposal, ChangeRefusal> {
+    pub fn draft(&self, request: MembershipChangeRequest) -> Result<Proposal, ChangeRejection> {
         self.membership.known().draft(request)
     }
 
@@ -97,7 +97,7 @@ impl Operator {
     ///
     /// # Errors
     /// Fails if this replica is not a member, or if no member accepted the proposal.
-    pub async fn propose(&self, proposal: &Proposal) -> Result<usize, ChangeRefusal> {
+    pub async fn propose(&self, proposal: &Proposal) -> Result<usize, ChangeRejection> {
         let id = self.membership.update(|machine| machine.state.propose(&self.key, proposal))?;
         self.publish_signed(id, |change| &change.approvals).await
     }
@@ -108,7 +108,7 @@ impl Operator {
     /// # Errors
     /// Fails if the change is not pending, this replica is not a member, or no member accepted the
     /// approval.
-    pub async fn approve(&self, change: Digest) -> Result<usize, ChangeRefusal> {
+    pub async fn approve(&self, change: Digest) -> Result<usize, ChangeRejection> {
         self.find(change).await?;
         self.membership.update(|machine| machine.state.approve(&self.key, change))?;
         self.publish_signed(change, |change| &change.approvals).await
@@ -119,7 +119,7 @@ impl Operator {
     ///
     /// # Errors
     /// Fails if this replica has not approved the change, or if no member accepted the withdrawal.
-    pub async fn withdraw(&self, change: Digest) -> Result<usize, ChangeRefusal> {
+    pub async fn withdraw(&self, change: Digest) -> Result<usize, ChangeRejection> {
         self.changes().await?;
         self.membership.update(|machine| machine.state.withdraw(&self.key, change))?;
         self.publish_signed(change, |change| &change.withdrawals).await
@@ -131,7 +131,7 @@ impl Operator {
     /// # Errors
     /// When the address is invalid or belongs to another machine of the cluster, when this replica
     /// is neither a member nor proposed, or when no member has accepted the address.
-    pub async fn announce(&self, address: &str, http: Option<&str>) -> Result<usize, ChangeRefusal> {
+    pub async fn announce(&self, address: &str, http: Option<&str>) -> Result<usize, ChangeRejection> {
         let answered = Self::link_key_at(address).await;
         self.membership.known().check_address(&self.key, address, answered)?;
         let signed = self.membership.update(|machine| machine.state.announce(&self.key, address, http))?;
@@ -147,7 +147,7 @@ impl Operator {
 
     /// Fetches the pending changes unless `change` is already known, so that the operator signs
     /// exactly what was displayed.
-    async fn find(&self, change: Digest) -> Result<(), ChangeRefusal> {
+    async fn find(&self, change: Digest) -> Result<(), ChangeRejection> {
         if !self.membership.known().has_change(&change) {
             self.changes().await?;
         }
@@ -157,10 +157,10 @@ impl Operator {
     async fn publish_signed(
         &self,
         id: Digest,
-        part: fn(&OpenChange) -> &[(ReplicaId, Signature)],
-    ) -> Result<usize, ChangeRefusal> {
+        part: fn(&PendingChange) -> &[(ReplicaId, Signature)],
+    ) -> Result<usize, ChangeRejection> {
         let (epoch, me) = (self.lineage().epoch(), self.membership.known().place_of(&self.key)?);
-        let has_it = |change: &OpenChange| {
+        let has_it = |change: &PendingChange| {
             change.change.id() == id && part(change).iter().any(|(member, _)| *member == me)
         };
         // A later epoch also counts as success, because this may have been the last approval
@@ -192,7 +192,7 @@ impl Operator {
     async fn gossip_with_all(
         &self,
         has_taken: impl Fn(&GossipResponse) -> bool,
-    ) -> Result<usize, ChangeRefusal> {
+    ) -> Result<usize, ChangeRejection> {
         let file = self.committee();
         let publish = async |address: &String| {
             let response = tokio::time::timeout(EXCHANGE_TIMEOUT, self.exchange(address)).await;
@@ -211,7 +211,7 @@ impl Operator {
         match answers.iter().flatten().filter(|(news, key)| is_member(*key) && has_taken(news)).count() {
             0 => {
                 let reason = answers.into_iter().find_map(Result::err);
-                Err(ChangeRefusal::Unheard(reason.unwrap_or_else(|| "every member rejected it".into())))
+                Err(ChangeRejection::Unheard(reason.unwrap_or_else(|| "every member rejected it".into())))
             }
             count => Ok(count),
         }

@@ -6,14 +6,14 @@
 
 use super::config::NodeConfig;
 use super::disk::Disk;
-use super::home::Home;
+use super::home::NodeDir;
 use super::membership_files::LoadedMembership;
 use crate::execution::{LedgerSettings, LookupCallback};
 use crate::process::{Clock, DiskWatch, NodeError};
 use outvote_ledger::{Application, Archive, Input, Ledger};
 use outvote_replica::Record;
 use outvote_storage::{DataDir, StateOptions, StateStore};
-use outvote_types::{CheckpointCertificate, Digest, OrderedBlock, Origin, Sequence, ToLedger};
+use outvote_types::{CheckpointCertificate, Digest, OrderedBlock, Sequence, SequenceOffset, ToLedger};
 use outvote_wal::Executed;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -42,7 +42,7 @@ pub enum RebuildError {
 /// Fails if the replica is running, if it lacks a block, or if the application does not reproduce
 /// the state of the latest stable checkpoint.
 pub fn rebuild_state(
-    home: &Home,
+    home: &NodeDir,
     applications: [Box<dyn Application>; 2],
     mut progress: impl FnMut(u64, u64),
 ) -> Result<Option<PathBuf>, RebuildError> {
@@ -106,8 +106,8 @@ fn latest_stable(records: &[Record]) -> Option<CheckpointCertificate> {
     certificates.max_by_key(|certificate| certificate.sequence).cloned()
 }
 
-fn check_history(archive: &Archive, origin: Origin, confirmed: Sequence) -> Result<(), RebuildError> {
-    if origin != Origin::default() && confirmed == Sequence(0) {
+fn check_history(archive: &Archive, origin: SequenceOffset, confirmed: Sequence) -> Result<(), RebuildError> {
+    if origin != SequenceOffset::default() && confirmed == Sequence(0) {
         return Err(RebuildError::Refused(
             "this cluster started from a snapshot, so its blocks alone cannot produce the state. Move \
              data/state.redb away and keep it, and run `outvote snapshot restore FILE` with that snapshot. \
@@ -115,7 +115,7 @@ fn check_history(archive: &Archive, origin: Origin, confirmed: Sequence) -> Resu
                 .into(),
         ));
     }
-    if origin != Origin::default() || archive.oldest() > Sequence(1) {
+    if origin != SequenceOffset::default() || archive.oldest() > Sequence(1) {
         return Err(lacks_block(Sequence(1)));
     }
     Ok(())

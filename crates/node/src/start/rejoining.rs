@@ -1,7 +1,7 @@
 //! Asks to rejoin after a restore (H33), and approves such requests from other members (H34).
 
 use super::epoch_runtime::NodeResources;
-use super::home::Home;
+use super::home::NodeDir;
 use super::recovery_config::RecoveryConfig;
 use super::renewal;
 use crate::process::NodeError;
@@ -17,7 +17,7 @@ pub(super) struct Rejoining {
 }
 
 impl Rejoining {
-    pub(super) fn load(home: &Home, config: RecoveryConfig) -> Result<Self, NodeError> {
+    pub(super) fn load(home: &NodeDir, config: RecoveryConfig) -> Result<Self, NodeError> {
         Ok(Self {
             previous_keys: renewal::previous_keys(home)?.into_iter().map(Ed25519::new).collect(),
             config,

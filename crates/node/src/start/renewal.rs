@@ -5,7 +5,7 @@
 //! only the old one was therefore interrupted, and all other steps can be repeated.
 
 use super::former_key;
-use super::home::{Home, generate};
+use super::home::{NodeDir, generate};
 use crate::ordering::{Logs, OpenLog};
 use crate::process::{DataLock, NodeError};
 use crate::serving::joining::Confirmation;
@@ -22,7 +22,7 @@ const SET_ASIDE_PREFIX: &str = "pending-consensus-";
 
 /// Returns the path of the consensus key from before the restore.
 #[must_use]
-pub fn previous_key_file(home: &Home) -> PathBuf {
+pub fn previous_key_file(home: &NodeDir) -> PathBuf {
     home.consensus_key().with_file_name("previous-consensus.key")
 }
 
@@ -30,7 +30,7 @@ pub fn previous_key_file(home: &Home) -> PathBuf {
 ///
 /// # Errors
 /// Fails if the file is invalid or readable by other users.
-pub fn previous_key(home: &Home) -> Result<Option<KeyPair>, NodeError> {
+pub fn previous_key(home: &NodeDir) -> Result<Option<KeyPair>, NodeError> {
     let path = previous_key_file(home);
     Ok(path.exists().then(|| KeyFile::load(&path, KeyRole::Consensus)).transpose()?)
 }
@@ -40,7 +40,7 @@ pub fn previous_key(home: &Home) -> Result<Option<KeyPair>, NodeError> {
 ///
 /// # Errors
 /// Fails if a file is invalid or readable by other users.
-pub fn previous_keys(home: &Home) -> Result<Vec<KeyPair>, NodeError> {
+pub fn previous_keys(home: &NodeDir) -> Result<Vec<KeyPair>, NodeError> {
     let files = set_aside_key_files(home);
     let aside = files.iter().map(|path| KeyFile::load(path, KeyRole::Consensus));
     let mut keys = aside.collect::<Result<Vec<_>, _>>()?;
@@ -53,23 +53,23 @@ pub fn previous_keys(home: &Home) -> Result<Vec<KeyPair>, NodeError> {
 ///
 /// # Errors
 /// Fails if the key cannot be read or renamed.
-pub fn set_key_aside(home: &Home) -> Result<(), NodeError> {
+pub fn set_key_aside(home: &NodeDir) -> Result<(), NodeError> {
     let path = home.consensus_key();
     let key = KeyFile::load(&path, KeyRole::Consensus)?.public_key().to_hex();
     rename(&path, &path.with_file_name(format!("{SET_ASIDE_PREFIX}{key:.16}.key")))
 }
 
-fn set_aside_key_files(home: &Home) -> Vec<PathBuf> {
+fn set_aside_key_files(home: &NodeDir) -> Vec<PathBuf> {
     let entries = fs::read_dir(home.root().join("keys")).into_iter().flatten().flatten();
     let aside = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(SET_ASIDE_PREFIX));
     aside.map(|entry| entry.path()).collect()
 }
 
-fn previous_link_key_file(home: &Home) -> PathBuf {
+fn previous_link_key_file(home: &NodeDir) -> PathBuf {
     home.link_key().with_file_name("previous-link.key")
 }
 
-pub(super) fn delete_previous_keys(home: &Home) {
+pub(super) fn delete_previous_keys(home: &NodeDir) {
     // The link key of a former member grants nothing, so a failure needs no report.
     let _ = fs::remove_file(previous_link_key_file(home));
     set_aside_key_files(home).iter().for_each(|path| former_key::delete(path));
@@ -80,7 +80,7 @@ pub(super) fn delete_previous_keys(home: &Home) {
 ///
 /// # Errors
 /// Fails if a replica is running in the directory, or if its keys or log cannot be read.
-pub fn may_vote(home: &Home) -> Result<bool, NodeError> {
+pub fn may_vote(home: &NodeDir) -> Result<bool, NodeError> {
     let (directory, key) = (Arc::new(DataLock::open(home.root())?.0), home.keys()?.consensus.public_key());
     let logs = Logs::new(&directory, key, LogOptions::default().segment_bytes);
     // Only the voting state matters, so pretend that every block was executed.
@@ -97,7 +97,7 @@ pub fn may_vote(home: &Home) -> Result<bool, NodeError> {
 /// # Errors
 /// Fails if a replica is running in the directory, or if the directory is not writable.
 pub fn renew_keys(
-    home: &Home,
+    home: &NodeDir,
     note_address: impl FnOnce(PublicKey) -> Result<(), NodeError>,
 ) -> Result<(), NodeError> {
     let directory = DataDir::open(home.root())?;
@@ -113,7 +113,7 @@ pub fn renew_keys(
     }
     set_logs_aside(&directory)?;
     replace_key(&home.link_key(), KeyRole::Link, &link)?;
-    Home::write_first_promise(&directory, &consensus.public_key())?;
+    NodeDir::write_first_promise(&directory, &consensus.public_key())?;
     replace_key(&home.consensus_key(), KeyRole::Consensus, &consensus)
 }
 

@@ -1,11 +1,11 @@
 //! Initialises new replica directories with the state from an earlier cluster's snapshot.
 
-use super::home::Home;
+use super::home::NodeDir;
 use crate::execution::RedbBackend;
 use crate::process::{Clock, DataLock, DiskWatch, NodeError};
 use outvote_ledger::{Executor, PendingBlocks, SnapshotError, SnapshotReader, import_state};
 use outvote_storage::{StateOptions, StateStore};
-use outvote_types::{Committee, Origin};
+use outvote_types::{Committee, SequenceOffset};
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -40,10 +40,10 @@ pub enum SeedError {
 /// Fails if the snapshot is incomplete or corrupt, or if a directory already has a state or cannot
 /// be written.
 pub fn seed_directories(
-    homes: &[Home],
+    homes: &[NodeDir],
     committee: &Committee,
     snapshot: SnapshotReader<impl Read>,
-    origin: Origin,
+    origin: SequenceOffset,
     progress: impl FnMut(u64),
 ) -> Result<(), SeedError> {
     let Some((first, others)) = homes.split_first() else { return Ok(()) };
@@ -64,10 +64,10 @@ pub fn seed_directories(
 /// H37: like `seed_directories`, for a cluster's only member. Its first block is a checkpoint, so
 /// that the machines which join can copy the state.
 pub(super) fn seed_founder(
-    home: &Home,
+    home: &NodeDir,
     committee: &Committee,
     snapshot: SnapshotReader<impl Read>,
-    origin: Origin,
+    origin: SequenceOffset,
 ) -> Result<(), SeedError> {
     let application = String::from_utf8_lossy(&snapshot.head().application).into_owned();
     let write = |path: &Path| {
@@ -90,12 +90,12 @@ pub(super) fn open_draft(path: &Path) -> Result<RedbBackend, NodeError> {
 ///
 /// # Errors
 /// Fails if the directory is in use or already has a state.
-pub fn before_seeding<T>(home: &Home, write: impl FnOnce(&Path) -> T) -> Result<T, SeedError> {
+pub fn before_seeding<T>(home: &NodeDir, write: impl FnOnce(&Path) -> T) -> Result<T, SeedError> {
     let directory = lock_without_state(home)?;
     Ok(write(directory.path()))
 }
 
-fn lock_without_state(home: &Home) -> Result<DataLock, SeedError> {
+fn lock_without_state(home: &NodeDir) -> Result<DataLock, SeedError> {
     let (directory, _) = DataLock::open(home.root()).map_err(NodeError::from)?;
     if directory.has_state() { Err(SeedError::Taken { path: directory.state_path() }) } else { Ok(directory) }
 }
@@ -103,7 +103,7 @@ fn lock_without_state(home: &Home) -> Result<DataLock, SeedError> {
 /// Locks a replica directory, calls `write` to create a temporary state database, and moves that
 /// database into place.
 fn found(
-    home: &Home,
+    home: &NodeDir,
     application: &str,
     write: impl FnOnce(&Path) -> Result<(), SeedError>,
 ) -> Result<DataLock, SeedError> {

@@ -6,7 +6,7 @@ use outvote_crypto::{KeyPair, sign_body};
 use outvote_replica::{Record, Recovered, Voting, VotingState};
 use outvote_storage::{DataDir, StorageError};
 use outvote_types::{
-    BoundedVec, Certificate, Committee, Epoch, Origin, Phase, Rank, ReplicaId, Sequence, Vote,
+    BoundedVec, Certificate, Committee, Epoch, Phase, Rank, ReplicaId, Sequence, SequenceOffset, Vote,
 };
 use std::collections::BTreeMap;
 
@@ -25,10 +25,10 @@ const FIRST_STATE: &str = "The log has every block since the snapshot from which
 pub(super) fn check_log(
     directory: &DataDir,
     from_nothing: &Recovered,
-    origin: Origin,
+    origin: SequenceOffset,
     what: &str,
 ) -> Result<(), StorageError> {
-    let cure = match (gap_in(from_nothing), origin == Origin::default()) {
+    let cure = match (gap_in(from_nothing), origin == SequenceOffset::default()) {
         (None, true) => return Ok(()),
         (None, false) => FIRST_STATE.into(),
         (Some(gap), _) => format!("The state cannot be rebuilt, because the log {gap}. {LATEST_COPY}"),

@@ -4,7 +4,7 @@ mod later_blocks;
 
 use super::config::NodeConfig;
 use super::disk::Disk;
-use super::home::{Home, HomeKeys};
+use super::home::{NodeDir, NodeKeys};
 use super::membership_files::LoadedMembership;
 use super::node::{check_link_key, check_member};
 use crate::execution::LookupCallback;
@@ -28,7 +28,7 @@ const BLOBS_PER_CALL: usize = 1024;
 /// be committed. It sends no messages, and it locks the replica directory against other processes.
 pub struct StoppedReplica {
     identity: Identity,
-    keys: HomeKeys,
+    keys: NodeKeys,
     found: UnexecutedLog,
     clock: Clock,
     ledger: Ledger<LookupCallback>,
@@ -47,14 +47,14 @@ impl StoppedReplica {
     ///
     /// # Errors
     /// Fails if the replica is running, or if it could not start from this directory.
-    pub fn open(home: &Home, application: Box<dyn Application>) -> Result<Self, NodeError> {
+    pub fn open(home: &NodeDir, application: Box<dyn Application>) -> Result<Self, NodeError> {
         let (roster, keys) = (LoadedMembership::load(home)?, home.keys()?);
         check_member(home, &roster.identity(home, &keys.consensus.public_key()), &keys)?;
         Self::open_any(home, application)
     }
 
     /// Like `open`, but also accepts a replica that is not a member.
-    pub(super) fn open_any(home: &Home, application: Box<dyn Application>) -> Result<Self, NodeError> {
+    pub(super) fn open_any(home: &NodeDir, application: Box<dyn Application>) -> Result<Self, NodeError> {
         let config = NodeConfig::load_with(&home.config(), [])?;
         let (roster, keys) = (LoadedMembership::load(home)?, home.keys()?);
         let identity = roster.identity(home, &keys.consensus.public_key());
@@ -123,7 +123,7 @@ impl StoppedReplica {
     /// # Errors
     /// Fails if the replica directory cannot be read.
     pub fn application(&self) -> Result<Option<String>, NodeError> {
-        Home::new(&self.identity.home).application()
+        NodeDir::new(&self.identity.home).application()
     }
 
     /// Returns the committee that this replica belongs to.

@@ -8,7 +8,7 @@ use crate::common::output::Output;
 use crate::common::time_format::{format_duration, now_us};
 use crate::hooks::Hooks;
 use clap::{Args, Subcommand};
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_node::backup::{self, BackupConfig, BackupError, Cause, Summary};
 use serde_json::json;
 use std::path::{Path, PathBuf};
@@ -55,7 +55,7 @@ impl Backup {
         if let Some(Command::Verify { dir }) = self.command {
             return verify(&dir, output);
         }
-        let home = Home::new(self.home_dir.path());
+        let home = NodeDir::new(self.home_dir.path());
         if !files::exists(&home.config())? {
             return Err(Failure::usage(format!(
                 "{} is not a replica directory. Pass one with --home, such as replica-0 in a demo's directory",
@@ -81,7 +81,7 @@ impl Backup {
     }
 }
 
-fn save(hooks: &dyn Hooks, home: &Home, dir: &Path) -> Result<Summary, Failure> {
+fn save(hooks: &dyn Hooks, home: &NodeDir, dir: &Path) -> Result<Summary, Failure> {
     let deadline = Instant::now() + READY_TIMEOUT;
     loop {
         let failure = match backup::request(home, dir) {

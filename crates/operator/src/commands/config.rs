@@ -6,7 +6,7 @@ use crate::common::home_dir::HomeDir;
 use crate::common::output::Output;
 use crate::overlay::read_config;
 use clap::{Args, Subcommand};
-use outvote::{Home, NodeConfig};
+use outvote::{NodeConfig, NodeDir};
 use outvote_crypto::shell::shell_word;
 use outvote_node::backup::{BACKUP_KEYS, BackupConfig};
 use outvote_node::{
@@ -82,7 +82,7 @@ impl Config {
 /// Returns the configuration file of a replica directory, or those of all replicas in a cluster
 /// directory.
 fn config_files(home_dir: &HomeDir) -> Result<Vec<PathBuf>, Failure> {
-    let own = Home::new(home_dir.path()).config();
+    let own = NodeDir::new(home_dir.path()).config();
     if files::exists(&own)? {
         return Ok(vec![own]);
     }
@@ -93,7 +93,7 @@ fn config_files(home_dir: &HomeDir) -> Result<Vec<PathBuf>, Failure> {
             "{home} has no config/config.toml. Pass a replica directory with --home"
         )));
     }
-    Ok(homes.into_iter().map(|home| Home::new(home).config()).collect())
+    Ok(homes.into_iter().map(|home| NodeDir::new(home).config()).collect())
 }
 
 impl Show {

@@ -29,7 +29,7 @@ use crate::hooks::Hooks;
 use crate::snapshot_marker::SnapshotMarker;
 use inviter::Inviter;
 pub(super) use options::{Gather, SuccessorOptions};
-use outvote::{Home, Operator, newcomer_code};
+use outvote::{NodeDir, Operator, learner_code};
 use outvote_node::joining::{JoinToken, OpenInvitation, TokenKind};
 use outvote_node::succession;
 use replica_dir::ReplicaDir;
@@ -63,10 +63,10 @@ impl Gather {
         let token = self.token()?;
         self.https.check()?;
         if self.print_code {
-            let code = newcomer_code(&ReplicaDir::open_or_create(&self)?.own);
+            let code = learner_code(&ReplicaDir::open_or_create(&self)?.own);
             return output.print(&json!({"code": code}), |_| code.clone());
         }
-        successor::finish_switch(&Home::new(&self.home))?;
+        successor::finish_switch(&NodeDir::new(&self.home))?;
         let terminal = Terminal::new(output);
         let token = match token {
             Some(token) if token.kind == TokenKind::Meeting || self.successor || self.from.is_some() => {

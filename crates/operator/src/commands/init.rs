@@ -10,7 +10,7 @@ use crate::common::output::Output;
 use crate::hooks::Hooks;
 use crate::overlay::{self, OverlayConfig, RelayOptions, key_address};
 use clap::Args;
-use outvote::{Home, HomeKeys, NodeConfig, NodeError};
+use outvote::{NodeConfig, NodeDir, NodeError, NodeKeys};
 use outvote_node::new_directory::{self, NewDirectory};
 use outvote_session::committee_file::is_machine_name;
 use outvote_text::escape;
@@ -89,11 +89,11 @@ impl Init {
         let rules = hooks.newest_rules();
         let name = self.name.clone().unwrap_or_default();
         let overlay = self.overlay_config()?;
-        let note = |home: &Home, link_key: PublicKey, http: SocketAddr| {
+        let note = |home: &NodeDir, link_key: PublicKey, http: SocketAddr| {
             home.note_address(&self.address_of(link_key), &http.to_string(), &name)
         };
         let (keys, http, new_directory) = if self.again {
-            let home = Home::new(self.home_dir.path());
+            let home = NodeDir::new(self.home_dir.path());
             let keys = home.keys()?;
             // Once the keys are printed they may be in use, so a later `init` must not treat the
             // directory as unfinished.
@@ -107,9 +107,9 @@ impl Init {
         } else {
             let listen =
                 self.listen.or(self.address.as_ref().map(PublicAddress::listen)).unwrap_or(DEFAULT_LISTEN);
-            let note = |home: &Home, keys: &HomeKeys| note(home, keys.link.public_key(), self.http);
+            let note = |home: &NodeDir, keys: &NodeKeys| note(home, keys.link.public_key(), self.http);
             let (home, keys, new_directory) =
-                Home::make_with(self.home_dir.path(), listen, self.http, note).map_err(refused)?;
+                NodeDir::make_with(self.home_dir.path(), listen, self.http, note).map_err(refused)?;
             overlay.iter().try_for_each(|overlay| overlay::save_config(&home, overlay))?;
             (keys, self.http, Some(new_directory))
         };
@@ -148,7 +148,7 @@ impl Init {
         overlay::require()?;
         if self.again {
             // A forgotten option must not replace a public address.
-            if !Home::new(self.home_dir.path()).has_key_address() {
+            if !NodeDir::new(self.home_dir.path()).has_key_address() {
                 return Err(Failure::usage("this replica has a public address. Pass it with --address"));
             }
         } else if !self.relays.is_given() {
@@ -176,7 +176,7 @@ pub(super) fn machine_name(name: &str) -> Result<String, String> {
 /// Converts an error, adding a hint about `--again` if the replica directory already exists.
 fn refused(error: NodeError) -> Failure {
     match error {
-        NodeError::HomeExists { path } if Home::new(&path).consensus_key().exists() => {
+        NodeError::HomeExists { path } if NodeDir::new(&path).consensus_key().exists() => {
             Failure::usage(format!(
                 "{} is already a replica directory, and keys are never overwritten. Choose another \
                  directory with --home, or add --again to print its public identity",

@@ -5,7 +5,7 @@ use crate::common::home_dir::HomeDir;
 use crate::common::output::{Output, note};
 use crate::hooks::Hooks;
 use clap::Args;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_node::{RebuildError, rebuild_state};
 use serde_json::json;
 
@@ -26,7 +26,7 @@ pub struct Rebuild {
 
 impl Rebuild {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        let home = Home::new(self.home_dir.path());
+        let home = NodeDir::new(self.home_dir.path());
         let applications = [hooks.application(&home, None)?, hooks.application(&home, None)?];
         let progress = |done: u64, total| {
             if done.is_multiple_of(PROGRESS_BLOCKS) {

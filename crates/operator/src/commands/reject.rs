@@ -8,7 +8,7 @@ use crate::common::home_dir::HomeDir;
 use crate::common::output::Output;
 use crate::stuck_commands::Outcome;
 use clap::Args;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_node::{CommandName, CommandRecords, CommandStage, DataLock, NodeError};
 use serde_json::json;
 
@@ -33,7 +33,7 @@ impl Reject {
             Failure::usage(format!("\"{id}\" is not a command's ID. Copy the ID from `outvote doctor`"))
         })?;
         // Fail before the lock creates data/ in a directory that is not a replica's.
-        Home::new(home).lineage()?;
+        NodeDir::new(home).lineage()?;
         if is_running(home) == Some(true) {
             return Err(Failure::usage(
                 "the replica is running, so the command could still finish. Stop the replica first",

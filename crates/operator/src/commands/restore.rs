@@ -18,7 +18,7 @@ use crate::overlay::RelayOptions;
 use crate::snapshot_marker::SnapshotMarker;
 use backup::Backup;
 use clap::Args;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_node::{new_directory, renewal, succession};
 use std::path::PathBuf;
 
@@ -60,7 +60,7 @@ pub struct Restore {
 
 impl Restore {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        let home = Home::new(self.home_dir.path());
+        let home = NodeDir::new(self.home_dir.path());
         SnapshotMarker::check(home.root(), self.anyway)?;
         // The successor has started here, but the command was interrupted before the others joined.
         let is_gathering = succession::awaited_machines(&home).is_some()
@@ -69,7 +69,7 @@ impl Restore {
             return self.into_gather().run(hooks, output);
         }
         let has_files = files::exists(&home.committee())? && !new_directory::is_unfinished(home.root());
-        let source = self.backup.as_ref().map(Home::new).filter(|source| !backup::is_same(source, &home));
+        let source = self.backup.as_ref().map(NodeDir::new).filter(|source| !backup::is_same(source, &home));
         let backup = source.map(Backup::open).transpose()?;
         match &backup {
             Some(backup) if has_files => backup.check_is_copied_to(&home)?,
@@ -112,7 +112,7 @@ impl Restore {
         hooks: &dyn Hooks,
         output: Output,
     ) -> Result<(), Failure> {
-        let home = Home::new(self.home_dir.path());
+        let home = NodeDir::new(self.home_dir.path());
         match &backup {
             Some(backup) if !has_files => backup.copy_to(&home)?,
             Some(_) if case::has_state(&home)? => {
@@ -127,7 +127,7 @@ impl Restore {
         self.into_gather().found_successor(backup.and_then(Backup::into_history), hooks, output)
     }
 
-    fn restore_in_place(&self, home: &Home) -> Result<(), Failure> {
+    fn restore_in_place(&self, home: &NodeDir) -> Result<(), Failure> {
         if files::exists(&home.consensus_key())? && renewal::may_vote(home)? {
             if renewal::previous_key(home)?.is_none() {
                 return Err(Failure::usage(format!(

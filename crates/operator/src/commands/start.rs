@@ -13,7 +13,7 @@ use crate::log_writer::{FlushGuard, LogWriter};
 use crate::overlay::{Endpoint, LOG_FILTER, RelayOptions};
 use crate::snapshot_marker::SnapshotMarker;
 use clap::Args;
-use outvote::{Home, Member, Network, Node, NodeHandle, newcomer_code};
+use outvote::{Member, Network, Node, NodeDir, NodeHandle, learner_code};
 use outvote_node::{HttpsConfig, LogConfig, LogFormat};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
@@ -75,7 +75,7 @@ pub(super) fn run_replica(
     detail: LogDetail,
     task: impl AsyncFnOnce(&StartedReplica) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
-    let node = https.withdraw_address(hooks.open_node(Home::new(home))?);
+    let node = https.withdraw_address(hooks.open_node(NodeDir::new(home))?);
     let log = &node.config().log;
     let is_quiet = detail == LogDetail::ProblemsOnly && log.level == LogConfig::default().level;
     let _flushed = start_logging(if is_quiet { "warn" } else { &log.level }, log.format)?;
@@ -86,7 +86,7 @@ pub(super) fn run_replica(
              directory to a local disk"
         );
     }
-    let has_https = HttpsConfig::load(&Home::new(home).config())?.is_some_and(|https| !https.behind_proxy);
+    let has_https = HttpsConfig::load(&NodeDir::new(home).config())?.is_some_and(|https| !https.behind_proxy);
     let https_files = if has_https { HTTPS_OPEN_FILES } else { 0 };
     raise_open_files(BASE_OPEN_FILES + https_files + node.config().limits.client_connections as u64);
     // Use few network threads. On a small machine, more would only compete with the replica's
@@ -96,11 +96,11 @@ pub(super) fn run_replica(
         .enable_all()
         .build()
         .map_err(Failure::failed)?;
-    runtime.block_on(serve(&Home::new(home), node, task))
+    runtime.block_on(serve(&NodeDir::new(home), node, task))
 }
 
 async fn serve(
-    home: &Home,
+    home: &NodeDir,
     node: Node,
     task: impl AsyncFnOnce(&StartedReplica) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
@@ -134,8 +134,8 @@ async fn serve(
 impl Start {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         SnapshotMarker::check(self.home_dir.path(), self.anyway)?;
-        self.relays.save(&Home::new(self.home_dir.path()))?;
-        self.https.save(&Home::new(self.home_dir.path()))?;
+        self.relays.save(&NodeDir::new(self.home_dir.path()))?;
+        self.https.save(&NodeDir::new(self.home_dir.path()))?;
         run_replica(self.home_dir.path(), hooks, &self.https, LogDetail::Normal, async |replica| {
             let StartedReplica { handle, own, network, .. } = replica;
             // Begin here, because a membership change can take effect at any moment.
@@ -170,7 +170,7 @@ impl Start {
         let greeting = json!({
             "id": handle.place().map(|me| me.0), "pid": std::process::id(), "home": self.home_dir.path().to_string_lossy(),
             "cluster": committee.committee.cluster_id().to_hex(), "address": committee.address(handle.me()),
-            "http": format!("http://{http}"), "code": newcomer_code(own),
+            "http": format!("http://{http}"), "code": learner_code(own),
             "link": invitation.map(|invitation| &invitation.local), "public_link": invitation.and_then(|invitation| invitation.public.as_ref()),
         });
         line(&greeting.to_string())
@@ -191,7 +191,7 @@ fn membership_status(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) -> St
             "This replica is not a member yet. To add it, a member runs `outvote committee add` or \
              `outvote committee replace` with the output of this replica's `outvote init`.\n\
              Tell each approving operator this code, for example by phone: {}",
-            newcomer_code(own)
+            learner_code(own)
         ),
     }
 }

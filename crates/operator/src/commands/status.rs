@@ -14,7 +14,7 @@ use crate::overlay::{Paths, key_in_address};
 use crate::stuck_commands;
 use crate::votes::{QuorumStatus, Votes};
 use clap::Args;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_node::backup::Record;
 use outvote_text::escape_name;
 use outvote_types::{Mode, Quorum};
@@ -31,13 +31,13 @@ pub struct Status {
 impl Status {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let (latest, mut report) = runtime()?.block_on(following::survey_and_save(&self.home_dir))?;
-        let paths = Paths::of(&Home::new(self.home_dir.path()), &latest.file, &report);
+        let paths = Paths::of(&NodeDir::new(self.home_dir.path()), &latest.file, &report);
         paths.iter().for_each(|paths| paths.add_to(&mut report));
         membership::add_replacements(&mut report, &latest.lineage);
         stuck_commands::add_local_records(&mut report, &self.home_dir, &latest.file);
         let stopped =
             StoppedReplicas::find(self.home_dir.path(), self.home_dir.homes(), &latest.file, &report);
-        let backup = Record::of(&Home::new(self.home_dir.path())).last;
+        let backup = Record::of(&NodeDir::new(self.home_dir.path())).last;
         if let Some(last) = &backup {
             report["backup"] = serde_json::to_value(last).unwrap_or_default();
         }

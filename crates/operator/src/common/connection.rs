@@ -2,7 +2,7 @@
 
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
-use outvote::{Client, Committed, Finished, SessionKey, Ticket};
+use outvote::{Client, Committed, RequestId, SessionKey, SubmitResult};
 pub use outvote_client_dir::connection::tunables;
 use outvote_client_dir::{Error, connection};
 use tokio::runtime::{Builder, Runtime};
@@ -25,7 +25,7 @@ pub async fn connect(home_dir: &HomeDir, signer: Option<SessionKey>) -> Result<C
 
 /// Converts a finished submission into a result. A rejection and a missed deadline become failures
 /// with their own exit codes.
-pub fn settled(finished: Finished) -> Result<(Ticket, Committed), Failure> {
+pub fn settled(finished: SubmitResult) -> Result<(RequestId, Committed), Failure> {
     Ok(connection::settled(finished)?)
 }
 

@@ -5,8 +5,8 @@
 //! because replica numbers can change between epochs.
 
 use crate::common::failure::Failure;
-use outvote::{Committee, CommitteeFile, LatestCommittee, newcomer_code};
-use outvote_crypto::{Checker, Ed25519, Lineage};
+use outvote::{Committee, CommitteeFile, LatestCommittee, learner_code};
+use outvote_crypto::{Checker, CommitteeChain, Ed25519};
 use outvote_session::evidence_file::read_evidence;
 use outvote_types::Evidence;
 use serde_json::{Value, json};
@@ -51,7 +51,7 @@ impl EvidenceChecker {
         Some(json!({
             "id": proof.id().to_hex(), "accused": current, "rule": charge.rule.describe(), "view": charge.view.0,
             "sequence": charge.sequence.0, "epoch": committee.epoch().0, "accused_then": charge.accused.0,
-            "accused_key": liar.consensus_key.to_hex(), "accused_code": newcomer_code(liar),
+            "accused_key": liar.consensus_key.to_hex(), "accused_code": learner_code(liar),
         }))
     }
 }
@@ -102,16 +102,16 @@ pub(crate) async fn verify(file: &CommitteeFile, reports: &[Option<Value>]) -> R
 /// changes, the result has only the last committee.
 async fn committees_until(file: &CommitteeFile) -> Vec<Committee> {
     /// The full-screen view asks for a report every second, so the proofs are fetched only once.
-    static FETCHED: Mutex<Option<Lineage>> = Mutex::new(None);
+    static FETCHED: Mutex<Option<CommitteeChain>> = Mutex::new(None);
     let fetched = || FETCHED.lock().unwrap_or_else(PoisonError::into_inner);
     let (current, epoch) = (&file.committee, file.committee.epoch());
-    let includes_current = |lineage: &Lineage| lineage.committee(epoch) == Some(current);
+    let includes_current = |lineage: &CommitteeChain| lineage.committee(epoch) == Some(current);
     let mut lineage = fetched().clone().filter(includes_current);
     if lineage.is_none() && epoch.0 > 0 {
         lineage =
             LatestCommittee::find(file, &[]).await.ok().map(|latest| latest.lineage).filter(includes_current);
         fetched().clone_from(&lineage);
     }
-    let all = lineage.iter().flat_map(Lineage::committees).map(|(_, committee)| committee);
+    let all = lineage.iter().flat_map(CommitteeChain::committees).map(|(_, committee)| committee);
     all.take_while(|committee| committee.epoch() < epoch).chain([current.clone()]).collect()
 }

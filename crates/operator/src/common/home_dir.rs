@@ -4,12 +4,12 @@
 use crate::common::failure::Failure;
 use crate::common::program_name;
 use clap::Args;
-use outvote::{CommitteeFile, Home};
+use outvote::{CommitteeFile, NodeDir};
 use outvote_client_dir::ClientDir;
 pub use outvote_client_dir::committee_file::{committee_text, lineage_at, origin_in};
 use outvote_client_dir::connection::are_all_stopped;
 use outvote_crypto::shell::shell_word;
-use outvote_types::{Handovers, Origin};
+use outvote_types::{Handovers, SequenceOffset};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -47,14 +47,14 @@ impl Default for HomeDir {
 /// The default directory for commands that work on an existing replica: the demo's, unless there is
 /// no demo here and `outvote gather` has created a directory.
 pub fn default_replica_home() -> &'static str {
-    let is_gathered = !Path::new(DEFAULT_HOME).exists() && Home::new(&*GATHERED).config().is_file();
+    let is_gathered = !Path::new(DEFAULT_HOME).exists() && NodeDir::new(&*GATHERED).config().is_file();
     GATHERED.to_str().filter(|_| is_gathered).unwrap_or(DEFAULT_HOME)
 }
 
 /// The default directory for `outvote restore`: that of `outvote gather`, even though it is missing
 /// after the loss of a disk. A replica that was set up in the demo's place comes first.
 pub fn default_restore_home() -> &'static str {
-    GATHERED.to_str().filter(|_| !Home::new(DEFAULT_HOME).config().is_file()).unwrap_or(DEFAULT_HOME)
+    GATHERED.to_str().filter(|_| !NodeDir::new(DEFAULT_HOME).config().is_file()).unwrap_or(DEFAULT_HOME)
 }
 
 /// The default directory for commands that talk to a cluster: the one that `outvote join` created
@@ -117,7 +117,7 @@ impl HomeDir {
     }
 
     /// See [`ClientDir::origin`].
-    pub fn origin(&self) -> Origin {
+    pub fn origin(&self) -> SequenceOffset {
         self.dir().origin()
     }
 
@@ -174,8 +174,8 @@ pub(crate) fn no_committee_hint(dir: &Path) -> String {
 pub(crate) fn whole_cluster_hint(missing: &Path) -> Option<String> {
     let dir = missing.parent()?.parent()?;
     let mut homes = ClientDir::new(dir).replica_dirs();
-    homes.retain(|home| Home::new(home).config().is_file());
-    let is_cluster = Home::new(dir).config() == missing && !missing.exists() && !homes.is_empty();
+    homes.retain(|home| NodeDir::new(home).config().is_file());
+    let is_cluster = NodeDir::new(dir).config() == missing && !missing.exists() && !homes.is_empty();
     is_cluster.then(|| {
         let hint = selection_hint(&homes);
         format!("{} holds a whole cluster, but this command works on one replica. {hint}", dir.display())
@@ -185,7 +185,7 @@ pub(crate) fn whole_cluster_hint(missing: &Path) -> Option<String> {
 /// Returns advice for a directory that has no committee file, if it is a replica directory or if a
 /// directory nearby has such a file.
 pub fn existing_cluster_hint(dir: &Path) -> Option<String> {
-    if Home::new(dir).config().is_file() {
+    if NodeDir::new(dir).config().is_file() {
         let hint = "Copy the file that `outvote committee create` made for all members to config/committee.toml. \
              If `outvote gather` was interrupted, run it again instead";
         return Some(hint.into());
@@ -201,7 +201,7 @@ fn others_nearby(own: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(".").into_iter().flatten().flatten();
     let names = entries.map(|entry| PathBuf::from(entry.file_name()));
     let mut found: Vec<_> =
-        names.filter(|home| home != own && Home::new(home).committee().is_file()).collect();
+        names.filter(|home| home != own && NodeDir::new(home).committee().is_file()).collect();
     found.sort();
     if ClientDir::new(".").has_committee().unwrap_or(false) {
         found.push(".".into());

@@ -3,7 +3,7 @@
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
 use crate::common::output::note;
-use outvote::{Client, Finished, OutboxEvent, Outcome};
+use outvote::{Client, OutboxEvent, Outcome, SubmitResult};
 use outvote_client_dir::Error;
 use outvote_client_dir::identities::Identity;
 use outvote_client_dir::sending;
@@ -83,7 +83,7 @@ impl Sender {
     }
 
     /// Submits an operation, with the progress note and the time limit of [`with_timeout`].
-    pub async fn submit(&self, operation: Vec<u8>) -> Result<Finished, Failure> {
+    pub async fn submit(&self, operation: Vec<u8>) -> Result<SubmitResult, Failure> {
         let work = async { self.inner.submit(operation).await.map_err(|error| self.failure(error)) };
         with_timeout(work, async { self.failure(self.inner.timeout_error().await) }).await
     }

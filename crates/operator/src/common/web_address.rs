@@ -3,7 +3,7 @@
 use crate::common::address::is_loopback_address;
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
-use outvote::{CommitteeFile, Home, NodeConfig};
+use outvote::{CommitteeFile, NodeConfig, NodeDir};
 use outvote_client_dir::connection;
 use outvote_node::web_url;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -18,7 +18,7 @@ pub const DEFAULT_URL: &str = "http://127.0.0.1:4000";
 pub fn of_home(home_dir: &HomeDir) -> Result<Option<String>, Failure> {
     let file = home_dir.committee()?;
     let mut urls: Vec<String> =
-        home_dir.homes().into_iter().filter_map(|home| of_replica(&Home::new(home), &file)).collect();
+        home_dir.homes().into_iter().filter_map(|home| of_replica(&NodeDir::new(home), &file)).collect();
     let members = file.http.iter().filter(|http| !http.is_empty()).map(|http| web_url(http));
     let (secure, plain): (Vec<String>, Vec<String>) = members.partition(|url| url.starts_with("https://"));
     let has_replica = !urls.is_empty();
@@ -36,7 +36,7 @@ pub fn of_home(home_dir: &HomeDir) -> Result<Option<String>, Failure> {
 }
 
 /// Returns `None` unless this is the readable directory of a current member.
-fn of_replica(home: &Home, file: &CommitteeFile) -> Option<String> {
+fn of_replica(home: &NodeDir, file: &CommitteeFile) -> Option<String> {
     let key = home.keys().ok()?.consensus.public_key();
     let id = file.committee.members.iter().position(|member| member.consensus_key == key)?;
     let network = NodeConfig::load(&home.config()).ok()?.network;

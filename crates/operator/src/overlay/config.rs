@@ -3,7 +3,7 @@
 use super::{parse_relay, require};
 use crate::common::failure::Failure;
 use clap::Args;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_node::OverlayConfig;
 use std::path::{Path, PathBuf};
 
@@ -33,12 +33,12 @@ pub(crate) fn read_config(path: &Path) -> Result<Option<OverlayConfig>, Failure>
 }
 
 /// Reads a replica's settings.
-pub fn load_config(home: &Home) -> Result<OverlayConfig, Failure> {
+pub fn load_config(home: &NodeDir) -> Result<OverlayConfig, Failure> {
     Ok(read_config(&home.config())?.unwrap_or_default())
 }
 
 /// Saves a replica's settings, and keeps the rest of its configuration file.
-pub fn save_config(home: &Home, config: &OverlayConfig) -> Result<(), Failure> {
+pub fn save_config(home: &NodeDir, config: &OverlayConfig) -> Result<(), Failure> {
     check(config).map_err(Failure::usage)?;
     Ok(config.save(&home.config())?)
 }
@@ -89,7 +89,7 @@ impl RelayOptions {
     }
 
     /// Saves the given options in a replica's configuration. Does nothing if they change nothing.
-    pub fn save(&self, home: &Home) -> Result<(), Failure> {
+    pub fn save(&self, home: &NodeDir) -> Result<(), Failure> {
         if !self.is_given() && self.relay_ca.is_none() {
             return Ok(());
         }

@@ -3,7 +3,7 @@
 use super::config::only_refuses_relays;
 use super::{Contact, NOT_AVAILABLE, OverlayConfig, read_config, require};
 use crate::common::failure::Failure;
-use outvote::{CommitteeFile, Home, NodeConfig, NodeHandle};
+use outvote::{CommitteeFile, NodeConfig, NodeDir, NodeHandle};
 use outvote_https::Server;
 use outvote_types::{Digest, PublicKey};
 use std::net::SocketAddr;
@@ -18,7 +18,7 @@ pub struct Endpoint(());
 
 impl Endpoint {
     /// Fails if the replica needs NAT traversal.
-    pub async fn start(home: &Home, _: &NodeConfig) -> Result<Self, Failure> {
+    pub async fn start(home: &NodeDir, _: &NodeConfig) -> Result<Self, Failure> {
         let is_configured = read_config(&home.config())?
             .is_some_and(|config| config != OverlayConfig::default() && !only_refuses_relays(&config));
         // Another member's key address must not stop this replica, because a liar may announce one.
@@ -30,7 +30,7 @@ impl Endpoint {
     }
 
     /// Does nothing, because this program has no relay.
-    pub(crate) fn mount_relay(&mut self, _: &mut Server, _: &Home) {}
+    pub(crate) fn mount_relay(&mut self, _: &mut Server, _: &NodeDir) {}
 
     /// Returns at once, because there is no relay to wait for.
     pub async fn until_reachable(&self) {}

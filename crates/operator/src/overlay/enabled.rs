@@ -6,7 +6,7 @@ use super::{Contact, Files, OverlayConfig, key_in_address, read_config};
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::home_dir::HomeDir;
-use outvote::{CommitteeFile, Home, NodeConfig, NodeHandle};
+use outvote::{CommitteeFile, NodeConfig, NodeDir, NodeHandle};
 use outvote_https::Server;
 use outvote_node::HttpsConfig;
 use outvote_overlay::{AddressDiscovery, DISCOVERY_PORT, ForwardedClient, Forwarder, Peers, Relay, Settings};
@@ -92,7 +92,7 @@ pub struct Endpoint {
 impl Endpoint {
     /// Installs the endpoint of the replica in `home`, which must start afterwards. In a cluster of
     /// host addresses, it opens no socket until it first dials a key address.
-    pub async fn start(home: &Home, node: &NodeConfig) -> Result<Self, Failure> {
+    pub async fn start(home: &NodeDir, node: &NodeConfig) -> Result<Self, Failure> {
         let config = read_config(&home.config())?;
         // The replica itself explains missing keys and an unusable committee file.
         let (Ok(keys), Ok(file)) = (home.keys(), committee_in(home.root())) else {
@@ -121,7 +121,7 @@ impl Endpoint {
     }
 
     /// Serves a relay for the cluster on the replica's HTTPS listener.
-    pub(crate) fn mount_relay(&mut self, server: &mut Server, home: &Home) {
+    pub(crate) fn mount_relay(&mut self, server: &mut Server, home: &NodeDir) {
         let Ok(file) = committee_in(home.root()) else { return };
         let relay = Relay::new(file.committee.cluster_id());
         server.mount(relay.router());
@@ -151,7 +151,7 @@ impl Endpoint {
             loop {
                 let file = handle.committee();
                 if forwarder.is_none() && has_key_addresses(file) {
-                    forwarder = Some(start_forwarder(&endpoint, &Home::new(handle.home())).await);
+                    forwarder = Some(start_forwarder(&endpoint, &NodeDir::new(handle.home())).await);
                 }
                 endpoint.set_member_relays(&member_relays(&config, file));
                 if let Some(relay) = &relay {
@@ -160,7 +160,7 @@ impl Endpoint {
                 }
                 let current = paths_of(&endpoint, file);
                 if current != saved {
-                    save_paths(&Home::new(handle.home()), &current).await;
+                    save_paths(&NodeDir::new(handle.home()), &current).await;
                     saved = current;
                 }
                 tokio::time::sleep(FOLLOW_INTERVAL).await;
@@ -176,7 +176,7 @@ impl Drop for Endpoint {
     }
 }
 
-async fn start_forwarder(endpoint: &Arc<outvote_overlay::Endpoint>, home: &Home) -> Option<Forwarder> {
+async fn start_forwarder(endpoint: &Arc<outvote_overlay::Endpoint>, home: &NodeDir) -> Option<Forwarder> {
     let started = Forwarder::start(Arc::clone(endpoint), forwarding_file(&Files::of_replica(home))).await;
     started
         .inspect_err(|error| {
@@ -200,7 +200,7 @@ fn paths_of(endpoint: &outvote_overlay::Endpoint, file: &CommitteeFile) -> Saved
     SavedPaths { pid: std::process::id(), paths, relays }
 }
 
-async fn save_paths(home: &Home, paths: &SavedPaths) {
+async fn save_paths(home: &NodeDir, paths: &SavedPaths) {
     let (file, json) = (SavedPaths::file(home), serde_json::to_vec(paths).unwrap_or_default());
     if let Ok(Err(error)) = tokio::task::spawn_blocking(move || files::replace(&file, &json)).await {
         tracing::warn!("`outvote status` may show outdated paths: {error}");
@@ -281,7 +281,7 @@ pub fn dial_from(directory: PathBuf) {
 /// Returns the files of a replica directory, of the first replica in a cluster's directory, or of a
 /// guest's directory, with the settings in them.
 fn files_in(directory: &Path) -> Result<(Files, OverlayConfig), Failure> {
-    let mut homes = HomeDir { home: directory.into() }.homes().into_iter().map(Home::new);
+    let mut homes = HomeDir { home: directory.into() }.homes().into_iter().map(NodeDir::new);
     let home = homes.find(|home| home.config().is_file());
     let files = home.map_or_else(|| Files::of_guest(directory), |home| Files::of_replica(&home));
     let config = if files.config.is_file() { read_config(&files.config)? } else { None };

@@ -13,7 +13,7 @@ mod implementation;
 mod paths;
 
 use crate::common::failure::Failure;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_types::PublicKey;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -44,7 +44,7 @@ struct Files {
 }
 
 impl Files {
-    fn of_replica(home: &Home) -> Self {
+    fn of_replica(home: &NodeDir) -> Self {
         Self { config: home.config(), peers: home.root().join("data/peers") }
     }
 
@@ -55,12 +55,12 @@ impl Files {
 }
 
 /// Returns how others can reach the replica in `home`, as it last saved it.
-pub fn contact(home: &Home) -> Result<Contact, Failure> {
+pub fn contact(home: &NodeDir) -> Result<Contact, Failure> {
     contact_of(home.root(), home.keys()?.link.public_key())
 }
 
 /// Saves direct addresses of the replica with the link key `key`, for the replica in `home`.
-pub fn remember(home: &Home, key: PublicKey, addresses: &[SocketAddr]) -> Result<(), Failure> {
+pub fn remember(home: &NodeDir, key: PublicKey, addresses: &[SocketAddr]) -> Result<(), Failure> {
     implementation::save_addresses(&Files::of_replica(home).peers, key, addresses)
 }
 

@@ -3,7 +3,7 @@
 
 use super::key_in_address;
 use crate::common::files;
-use outvote::{CommitteeFile, Home};
+use outvote::{CommitteeFile, NodeDir};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -20,7 +20,7 @@ pub(super) struct SavedPaths {
 }
 
 impl SavedPaths {
-    pub(super) fn file(home: &Home) -> PathBuf {
+    pub(super) fn file(home: &NodeDir) -> PathBuf {
         home.root().join("data/paths.json")
     }
 }
@@ -48,7 +48,7 @@ pub(crate) struct Paths {
 
 impl Paths {
     /// Returns `None` unless `home` belongs to a member that responded in the cluster's `report`.
-    pub(crate) fn of(home: &Home, file: &CommitteeFile, report: &Value) -> Option<Self> {
+    pub(crate) fn of(home: &NodeDir, file: &CommitteeFile, report: &Value) -> Option<Self> {
         let (link_key, members) = (home.keys().ok()?.link.public_key(), &file.committee.members);
         let own = members.iter().position(|member| member.link_key == link_key)?;
         let entry = Some(&report["replicas"][own]).filter(|entry| entry["reachable"] == true)?;

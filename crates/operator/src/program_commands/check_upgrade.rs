@@ -5,7 +5,7 @@ use crate::common::home_dir::HomeDir;
 use crate::common::output::{Output, line, note};
 use crate::hooks::Hooks;
 use clap::Args;
-use outvote::Home;
+use outvote::NodeDir;
 use serde_json::json;
 
 /// Checks that this program's types can read a replica's stored data.
@@ -20,7 +20,7 @@ pub(crate) struct CheckUpgrade {
 
 impl CheckUpgrade {
     pub(super) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        let home = Home::new(self.home_dir.path());
+        let home = NodeDir::new(self.home_dir.path());
         let upgrade = super::upgrade_of(&home, &*hooks.application(&home, None)?)?;
         for warning in &upgrade.warnings {
             note(&format!("warning: {warning}"));

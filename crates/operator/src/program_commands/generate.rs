@@ -6,7 +6,7 @@ use crate::common::files::{cannot, replace_public};
 use crate::common::output::{Output, note};
 use crate::hooks::Hooks;
 use clap::Subcommand;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_node::shapes::{Definitions, Schema, Shape, resolved, undescribed};
 use serde_json::json;
 use std::ffi::OsStr;
@@ -44,7 +44,7 @@ impl Generate {
             }
         };
         // A user's program has one application, whatever the directory is.
-        let schema = hooks.application(&Home::new("."), None)?.schema().ok_or_else(|| {
+        let schema = hooks.application(&NodeDir::new("."), None)?.schema().ok_or_else(|| {
             Failure::usage(
                 "this program's application works with bytes. Implement `StateMachine` to give it types",
             )

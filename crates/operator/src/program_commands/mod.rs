@@ -11,7 +11,7 @@ use crate::common::failure::Failure;
 use crate::common::output::Output;
 use crate::hooks::Hooks;
 use clap::Subcommand;
-use outvote::{Application, Home};
+use outvote::{Application, NodeDir};
 use outvote_node::shapes::Upgrade;
 use std::sync::Arc;
 
@@ -42,7 +42,7 @@ impl ProgramCommands {
 }
 
 /// Compares the application's types with those that the replica in `home` has recorded.
-fn upgrade_of(home: &Home, application: &dyn Application) -> Result<Upgrade, Failure> {
+fn upgrade_of(home: &NodeDir, application: &dyn Application) -> Result<Upgrade, Failure> {
     if !home.config().is_file() {
         let home = home.root().display();
         return Err(Failure::usage(format!("{home} is not a replica directory. Pass one with --home")));

@@ -5,7 +5,7 @@ use crate::common::home_dir::HomeDir;
 use crate::common::output::{json, note, try_line};
 use crate::hooks::Hooks;
 use clap::Subcommand;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_node::StoppedReplica;
 use outvote_node::shapes::read_rows;
 use std::io::ErrorKind;
@@ -27,7 +27,7 @@ pub(crate) enum State {
 impl State {
     pub(super) fn run(self, hooks: &dyn Hooks) -> Result<(), Failure> {
         let Self::Dump { table: name, home_dir } = self;
-        let home = Home::new(home_dir.path());
+        let home = NodeDir::new(home_dir.path());
         let application = hooks.application(&home, None)?;
         let upgrade = super::upgrade_of(&home, &*application)?;
         let Some(table) = upgrade.tables().get(&name) else {

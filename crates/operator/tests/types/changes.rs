@@ -4,7 +4,7 @@ use super::Declared;
 use outvote::codec::Codec;
 use outvote::prelude::*;
 use outvote::table::{AsKey, Key};
-use outvote::{Application as _, Home};
+use outvote::{Application as _, NodeDir};
 use outvote_node::shapes::{Schema, Upgrade};
 use serde_json::json;
 use std::collections::{BTreeMap, HashMap};
@@ -75,7 +75,7 @@ fn upgrade(old: &Schema, new: Schema) -> Upgrade {
         json!({"command": "unit", "types": {}, "tables": {"items": old.tables[0].1}, "unlisted": []});
     std::fs::create_dir(directory.path().join("data")).unwrap();
     std::fs::write(directory.path().join("data/types.json"), record.to_string()).unwrap();
-    Upgrade::of(&Home::new(directory.path()), Some(new)).unwrap().unwrap()
+    Upgrade::of(&NodeDir::new(directory.path()), Some(new)).unwrap().unwrap()
 }
 
 fn problems<Old: Codec + 'static, New: Codec + 'static>() -> String {

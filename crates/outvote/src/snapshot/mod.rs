@@ -9,7 +9,7 @@ mod saving;
 
 pub use consent::Consent;
 pub use error::SnapshotError;
-pub use saving::Saving as SnapshotWriter;
+pub use saving::SnapshotWriter;
 
 use crate::cluster::salt;
 use blobs::{Listed, Sources, find_missing, open_store};
@@ -17,10 +17,10 @@ use outvote_blobs::DIRECTORY_NAME;
 use outvote_client::{CommitteeFile, MemberEntry};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole, Verifier, sign_body, snapshot_head_error};
 use outvote_ledger::{Application, SnapshotReader};
-use outvote_node::{Home, SeedError, StoppedReplica, before_seeding, seed_directories};
+use outvote_node::{NodeDir, SeedError, StoppedReplica, before_seeding, seed_directories};
 use outvote_session::handovers::{followed_by, with_handovers};
 use outvote_types::{
-    Committee, Handover, HandoverRecord, Mode, Parameters, Sequence, SnapshotHead, WallTime,
+    Committee, HandoverRecord, MigrationCertificate, Mode, Parameters, Sequence, SnapshotHead, WallTime,
 };
 use std::fs::File;
 use std::io::BufReader;
@@ -79,7 +79,7 @@ impl Snapshot {
         file: impl AsRef<Path>,
     ) -> Result<Self, SnapshotError> {
         let writer = SnapshotWriter::begin(file.as_ref())?;
-        let open = |home: &Path| StoppedReplica::open(&Home::new(home), Box::new(make()));
+        let open = |home: &Path| StoppedReplica::open(&NodeDir::new(home), Box::new(make()));
         let replicas = homes.into_iter().map(|home| open(home.as_ref())).collect::<Result<Vec<_>, _>>()?;
         Ok(writer.run(replicas, |_| ())?.0)
     }
@@ -195,9 +195,9 @@ impl Snapshot {
         let committee = CommitteeFile::create_in(mode, members, record.digest().0, demo, parameters)
             .map_err(|error| SnapshotError::Refused(error.to_string()))?;
         let domain = record.committee.domain();
-        let naming = Handover::naming(&committee.committee);
+        let naming = MigrationCertificate::naming(&committee.committee);
         let signature = self.key()?.map(|key| sign_body(&key, &domain, naming).signature);
-        let handovers = followed_by(Handover { record, signature }, &self.head.earlier);
+        let handovers = followed_by(MigrationCertificate { record, signature }, &self.head.earlier);
         Ok(with_handovers(&committee.to_toml(), &handovers))
     }
 
@@ -207,7 +207,7 @@ impl Snapshot {
     /// # Errors
     /// Fails if the directory's cluster did not start from this snapshot, if the directory already
     /// has a state, or if a blob is missing or damaged.
-    pub fn restore(&self, home: &Home) -> Result<(), SnapshotError> {
+    pub fn restore(&self, home: &NodeDir) -> Result<(), SnapshotError> {
         self.restore_with_progress(home, |_| ())
     }
 
@@ -216,7 +216,11 @@ impl Snapshot {
     /// # Errors
     /// See [`Snapshot::restore`].
     #[doc(hidden)]
-    pub fn restore_with_progress(&self, home: &Home, progress: impl FnMut(u64)) -> Result<(), SnapshotError> {
+    pub fn restore_with_progress(
+        &self,
+        home: &NodeDir,
+        progress: impl FnMut(u64),
+    ) -> Result<(), SnapshotError> {
         self.restore_or_skip(home, false, progress).map(drop)
     }
 
@@ -228,7 +232,7 @@ impl Snapshot {
     #[doc(hidden)]
     pub fn restore_or_skip(
         &self,
-        home: &Home,
+        home: &NodeDir,
         skips_missing_blobs: bool,
         progress: impl FnMut(u64),
     ) -> Result<usize, SnapshotError> {
@@ -251,9 +255,9 @@ impl Snapshot {
     #[doc(hidden)]
     pub fn fill(
         &self,
-        homes: &[Home],
+        homes: &[NodeDir],
         committee: &Committee,
-        handovers: &[Handover],
+        handovers: &[MigrationCertificate],
         progress: impl FnMut(u64),
     ) -> Result<(), SnapshotError> {
         self.fill_or_skip(homes, committee, handovers, false, progress).map(drop)
@@ -262,14 +266,14 @@ impl Snapshot {
     /// Returns the number of blobs that were left out, summed over all directories.
     fn fill_or_skip(
         &self,
-        homes: &[Home],
+        homes: &[NodeDir],
         committee: &Committee,
-        handovers: &[Handover],
+        handovers: &[MigrationCertificate],
         skips_missing_blobs: bool,
         mut progress: impl FnMut(u64),
     ) -> Result<usize, SnapshotError> {
         let snapshot = read(&self.path, &self.path)?;
-        let is_next = |latest: &&Handover| {
+        let is_next = |latest: &&MigrationCertificate| {
             latest.record == HandoverRecord { salt: latest.record.salt, ..snapshot.head().record.clone() }
         };
         let Some(latest) = handovers.first().filter(is_next) else {
@@ -309,7 +313,7 @@ impl Snapshot {
     /// Returns true if a cluster with these handovers started directly from this snapshot.
     #[doc(hidden)]
     #[must_use]
-    pub fn is_origin_of(&self, handovers: &[Handover]) -> bool {
+    pub fn is_origin_of(&self, handovers: &[MigrationCertificate]) -> bool {
         handovers.first().is_some_and(|latest| latest.record.successor_key == self.head.record.successor_key)
     }
 

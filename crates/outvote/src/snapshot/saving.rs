@@ -17,14 +17,14 @@ use std::path::{Path, PathBuf};
 /// A snapshot writer. Dropping it before the snapshot is complete deletes the partial files.
 #[doc(hidden)]
 #[derive(Debug)]
-pub struct Saving {
+pub struct SnapshotWriter {
     path: PathBuf,
     draft: Draft,
     blobs: NewDirectory,
     skips_missing_blobs: bool,
 }
 
-impl Saving {
+impl SnapshotWriter {
     /// Starts saving a snapshot to a new file.
     ///
     /// # Errors
@@ -172,7 +172,7 @@ impl Saving {
     }
 }
 
-impl Drop for Saving {
+impl Drop for SnapshotWriter {
     fn drop(&mut self) {
         self.discard();
     }

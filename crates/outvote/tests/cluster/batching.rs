@@ -2,8 +2,8 @@
 
 use crate::support::{count_of, leader, until};
 use outvote::{
-    Answer, Application, Client, ClientBuilder, ClientError, Cluster, Context, ExecuteError, Executed,
-    Execution, KeyPair, Nonce, Outcome, ReplicaId, StateReader, StateWriter, Tunables,
+    Answer, Application, Client, ClientBuilder, ClientConfig, ClientError, Cluster, Context, ExecuteError,
+    Executed, Execution, KeyPair, Nonce, Outcome, ReplicaId, StateReader, StateWriter,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -72,12 +72,12 @@ async fn expect_in_order(issued: Vec<(String, Execution)>, before: u64) -> Vec<E
     results
 }
 
-fn builder_with(cluster: &Cluster, key: &Arc<KeyPair>, tunables: Tunables) -> ClientBuilder {
+fn builder_with(cluster: &Cluster, key: &Arc<KeyPair>, tunables: ClientConfig) -> ClientBuilder {
     let builder = Client::builder(cluster.committee().clone()).tunables(tunables);
     builder.identity_at(key.clone(), Nonce(1)).patience(Duration::from_secs(120))
 }
 
-async fn client_with(cluster: &Cluster, key: &Arc<KeyPair>, tunables: Tunables) -> Client {
+async fn client_with(cluster: &Cluster, key: &Arc<KeyPair>, tunables: ClientConfig) -> Client {
     builder_with(cluster, key, tunables).connect().await.unwrap()
 }
 
@@ -175,8 +175,8 @@ async fn errors_name_their_cause(cluster: &Cluster) {
     assert!(matches!(anonymous.execute("x").await, Err(ExecuteError::Client(ClientError::NoIdentity))));
 
     let key = new_key();
-    let first = client_with(cluster, &key, Tunables::default()).await;
-    let second = client_with(cluster, &key, Tunables::default()).await;
+    let first = client_with(cluster, &key, ClientConfig::default()).await;
+    let second = client_with(cluster, &key, ClientConfig::default()).await;
     let execution = first.execute("first");
     // The command keeps the connections alive.
     drop(first);
@@ -186,7 +186,7 @@ async fn errors_name_their_cause(cluster: &Cluster) {
 
     // R13: the conflict is reported even if both commands are the same.
     let key = new_key();
-    let twins = [(); 2].map(|()| client_with(cluster, &key, Tunables::default()));
+    let twins = [(); 2].map(|()| client_with(cluster, &key, ClientConfig::default()));
     let twins = futures_util::future::join_all(twins).await;
     let twins = twins.iter().map(|twin| twin.execute("same").timeout(Duration::MAX));
     match &futures_util::future::join_all(twins).await[..] {
@@ -218,7 +218,7 @@ async fn commands_are_batched_in_order_and_do_not_affect_each_other() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn commands_wait_during_an_outage_and_resume_without_executing_twice() {
     let mut cluster = Cluster::start(4, || Echo).await.unwrap();
-    let tunables = Tunables { deadline_ms: 1, in_flight: 2, ..Tunables::default() };
+    let tunables = ClientConfig { deadline_ms: 1, in_flight: 2, ..ClientConfig::default() };
     let builder = builder_with(&cluster, &new_key(), tunables).execute_timeout(Duration::ZERO);
     let client = builder.connect().await.unwrap();
     assert_eq!(next_count(&client).await, 1);
@@ -263,7 +263,7 @@ async fn commands_wait_during_an_outage_and_resume_without_executing_twice() {
 
 /// Issues commands one by one while no batch can finish, and lets the driver see each of them.
 async fn commands_that_trickle_in_form_growing_batches(cluster: &mut Cluster) {
-    let client = client_with(cluster, &new_key(), Tunables::default()).await;
+    let client = client_with(cluster, &new_key(), ClientConfig::default()).await;
     let before = next_count(&client).await;
     for id in [2, 3] {
         cluster.stop_replica(ReplicaId(id)).await.unwrap();

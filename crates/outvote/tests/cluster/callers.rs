@@ -7,8 +7,8 @@ use crate::wire::{connect_to, receive, say};
 use outvote::blobs::{BlobError, Manifest};
 use outvote::prelude::*;
 use outvote::{
-    Answer, Blob, Codec, CommitteeFile, Digest, KeyPair, Nonce, Operation, Outcome, ProvenResponse, Relay,
-    RelayError, ReplicaId, Sequence, SubscriptionError, Tunables,
+    Answer, Blob, ClientConfig, Codec, CommitteeFile, Digest, KeyPair, Nonce, Operation, Outcome,
+    ProvenResponse, Relay, RelayError, ReplicaId, Sequence, SubscriptionError,
 };
 use outvote_crypto::{Sign, sign_caller_query, sign_request};
 use outvote_transport::{FrameReader, FrameWriter};
@@ -30,7 +30,7 @@ fn domain(cluster: &Cluster) -> Domain {
 
 async fn connect(file: &CommitteeFile, key: &Arc<KeyPair>) -> TypedClient<Messenger> {
     // Such a client would order every slow query that names no caller.
-    let tunables = Tunables { deadline_ms: 60_000, query_patience_ms: 1, ..Tunables::default() };
+    let tunables = ClientConfig { deadline_ms: 60_000, query_patience_ms: 1, ..ClientConfig::default() };
     let builder = Client::builder(file.clone()).follow_changes(false).tunables(tunables).order_queries(true);
     builder.connect_timeout(PATIENCE).identity(key.clone()).connect().await.unwrap().typed()
 }

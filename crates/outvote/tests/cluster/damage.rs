@@ -2,7 +2,7 @@
 
 use crate::support::{Counter, count_up, own, submit, until, until_caught_up};
 use crate::wire::{connect_to, say};
-use outvote::{Client, Cluster, Home, Nonce, PublicKey, ReplicaId, Sequence};
+use outvote::{Client, Cluster, NodeDir, Nonce, PublicKey, ReplicaId, Sequence};
 use outvote_storage::{
     Change, DataDir, Log, LogEntry, LogOptions, RealDisk, StateOptions, StateStore, StorageError,
 };
@@ -15,7 +15,7 @@ const LAST: ReplicaId = ReplicaId(3);
 /// The first record kind inside a log entry, which belongs to the replica layer.
 pub(crate) const REPLICAS_RECORD: u8 = 1;
 
-pub(crate) fn log_of(home: &Home) -> Log<RealDisk> {
+pub(crate) fn log_of(home: &NodeDir) -> Log<RealDisk> {
     let identity = home.keys().expect("keys").consensus.public_key().0;
     let folder = DataDir::open(home.root()).expect("free");
     Log::open(folder.log_disk().expect("a log"), identity, LogOptions::default()).expect("opened").0
@@ -42,7 +42,7 @@ async fn an_unreadable_log_is_reported_and_left_unchanged() {
     // The other three replicas formed a quorum without it.
     until("it has a block in its log", || own(&cluster, LAST).executed > 0).await;
     cluster.stop_replica(LAST).await.expect("stopped");
-    let home = Home::new(cluster.home(LAST).unwrap());
+    let home = NodeDir::new(cluster.home(LAST).unwrap());
     let folder = cluster.home(LAST).unwrap().join("data/log");
     let whole = files_in(&folder);
     let log = log_of(&home);

@@ -4,7 +4,7 @@ use crate::support::{
     Counter, PATIENCE, assert_counts, count_up, leader, own, submit, until, until_caught_up,
 };
 use crate::wire::{connect_to, receive, request_of, say};
-use outvote::{Blob, Cluster, CommitteeFile, Home, KeyPair, Node, NodeConfig, Nonce, ReplicaId};
+use outvote::{Blob, Cluster, CommitteeFile, KeyPair, Node, NodeConfig, NodeDir, Nonce, ReplicaId};
 use outvote_client::MemberEntry;
 use outvote_types::{BoundedVec, ToClient, ToReplica};
 use std::path::{Path, PathBuf};
@@ -257,7 +257,7 @@ async fn the_data_of_another_cluster_is_rejected_and_works_again_with_the_right_
     until_caught_up(&cluster, LAST, ReplicaId(0)).await;
     cluster.stop_replica(LAST).await.expect("stopped");
     let other = other_committee(&cluster, true);
-    let installed = Home::new(cluster.home(LAST).unwrap()).committee();
+    let installed = NodeDir::new(cluster.home(LAST).unwrap()).committee();
     std::fs::write(&installed, other.to_toml()).expect("installed");
     let text = cluster.start_replica(LAST).await.expect_err("of another cluster").to_string();
     let (found, expected) = (ours_id(&cluster), other.committee.cluster_id().to_hex());
@@ -320,7 +320,7 @@ async fn a_second_process_on_one_replica_directory_is_refused() {
     let mut config = NodeConfig::default();
     config.network.listen = "127.0.0.1:0".parse().unwrap();
     config.network.http = "127.0.0.1:0".parse().unwrap();
-    let home = Home::new(cluster.home(LAST).unwrap());
+    let home = NodeDir::new(cluster.home(LAST).unwrap());
     let error = Node::with_config(home, config, Counter::default()).start().await.expect_err("in use");
     let text = error.to_string();
     assert!(text.contains("data is in use by process") && text.contains("stop it first"), "{text}");

@@ -1,7 +1,7 @@
 //! Tests crash-tolerant ("federated") mode, in which a majority decides, with one or more replicas.
 
 use crate::support::{Counter, assert_counts, count_up, final_count, own, submit, until, until_caught_up};
-use outvote::{Client, Cluster, ClusterBuilder, KeyPair, Mode, Nonce, Outcome, ReplicaId, Tunables};
+use outvote::{Client, ClientConfig, Cluster, ClusterBuilder, KeyPair, Mode, Nonce, Outcome, ReplicaId};
 use outvote_node::Behaviour;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,8 +11,8 @@ fn of(n: usize) -> ClusterBuilder {
 }
 
 /// Returns the configuration with the shortest deadline that a client allows.
-fn short_deadline() -> Tunables {
-    Tunables { deadline_ms: 400, ..Tunables::default() }
+fn short_deadline() -> ClientConfig {
+    ClientConfig { deadline_ms: 400, ..ClientConfig::default() }
 }
 
 // Q1: any minority may be offline, even before the first client connects.

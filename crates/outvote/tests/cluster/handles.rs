@@ -2,7 +2,7 @@
 //! has stopped.
 
 use crate::support::{Counter, PATIENCE, count_up};
-use outvote::{Client, Cluster, Home, KeyPair, Node, ReplicaId};
+use outvote::{Client, Cluster, KeyPair, Node, NodeDir, ReplicaId};
 use outvote_testkit::until_async;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +12,7 @@ const LAST: ReplicaId = ReplicaId(3);
 
 /// Creates the node of a member that the test cluster does not start.
 fn node(cluster: &Cluster) -> Node {
-    let home = Home::new(cluster.home(LAST).expect("a member"));
+    let home = NodeDir::new(cluster.home(LAST).expect("a member"));
     Node::open(home, Counter::default()).expect("configured")
 }
 

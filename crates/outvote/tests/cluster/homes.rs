@@ -1,7 +1,7 @@
 //! Tests that a replica directory is bound to one application.
 
 use outvote::{
-    Answer, Application, CommitteeFile, Context, Home, KeyPair, Member, MemberEntry, Node, NodeError,
+    Answer, Application, CommitteeFile, Context, KeyPair, Member, MemberEntry, Node, NodeDir, NodeError,
     Parameters, StateReader, StateWriter,
 };
 use tempfile::TempDir;
@@ -24,9 +24,9 @@ impl Application for Named {
 }
 
 /// Creates one member's replica directory. The other members do not run.
-fn home(folder: &TempDir) -> Home {
+fn home(folder: &TempDir) -> NodeDir {
     let any = "127.0.0.1:0".parse().unwrap();
-    let (home, keys) = Home::init(folder.path().join("ada"), any, any).unwrap();
+    let (home, keys) = NodeDir::init(folder.path().join("ada"), any, any).unwrap();
     let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
     let key = || KeyPair::generate().unwrap().public_key();
     let others = (0..3).map(|_| Member { consensus_key: key(), link_key: key() });
@@ -38,7 +38,7 @@ fn home(folder: &TempDir) -> Home {
     home
 }
 
-async fn serve(home: &Home, name: Option<&'static str>) -> Result<(), NodeError> {
+async fn serve(home: &NodeDir, name: Option<&'static str>) -> Result<(), NodeError> {
     Node::open(home.clone(), Named(name))?.start().await?.stop().await;
     Ok(())
 }
@@ -69,7 +69,7 @@ async fn a_directory_in_which_a_replica_has_run_is_never_initialised_again() {
     std::fs::write(home.root().join(".outvote-unfinished"), "").unwrap();
     serve(&home, None).await.unwrap();
     let (own, any) = (home.keys().unwrap().consensus.public_key(), "127.0.0.1:0".parse().unwrap());
-    let again = Home::init(home.root(), any, any);
+    let again = NodeDir::init(home.root(), any, any);
     assert!(matches!(again, Err(NodeError::HomeExists { .. })), "{again:?}");
     assert_eq!(home.keys().unwrap().consensus.public_key(), own);
 }

@@ -4,7 +4,7 @@
 use crate::damage::{REPLICAS_RECORD, log_of};
 use crate::disks::copy;
 use crate::support::{Counter, assert_counts, count_up};
-use outvote::{Cluster, Embedded, Home, Mode, ReplicaId, Sequence, Snapshot};
+use outvote::{Cluster, Embedded, Mode, NodeDir, ReplicaId, Sequence, Snapshot};
 use outvote_storage::{Change, LogEntry, StateOptions, StateStore, VotingStatus};
 use std::collections::BTreeMap;
 use std::fs;
@@ -54,7 +54,7 @@ async fn a_lost_state_is_rebuilt_from_a_log_that_has_all_blocks() {
 }
 
 /// Rewrites a log without its certificates.
-fn lose_proofs(home: &Home) {
+fn lose_proofs(home: &NodeDir) {
     /// The first byte of an encoded `Record::Certificate`.
     const CERTIFICATE: u8 = 3;
     let log = log_of(home);
@@ -84,7 +84,7 @@ fn lose_proofs(home: &Home) {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_single_replica_recreates_the_certificates_that_its_log_has_lost() {
     let folder = tempfile::tempdir().unwrap();
-    let home = Home::new(folder.path().join("home"));
+    let home = NodeDir::new(folder.path().join("home"));
     for round in 0..2 {
         let counter = Embedded::open(home.root(), Counter::default()).await.unwrap();
         let client = counter.client().await.unwrap();

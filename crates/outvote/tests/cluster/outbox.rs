@@ -135,7 +135,7 @@ async fn two_outboxes_with_one_key_lose_no_request_and_an_older_file_repeats_non
 async fn tasks_get_their_own_outcomes_and_none_waits_for_one_that_gave_up() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = Cluster::start(4, || Journal).await.unwrap();
-    let tunables = outvote::Tunables { deadline_ms: 500, ..Default::default() };
+    let tunables = outvote::ClientConfig { deadline_ms: 500, ..Default::default() };
     let client = Client::builder(cluster.committee().clone()).tunables(tunables).patience(PATIENCE);
     let (outbox, client) = (outbox(folder.path()), client.connect().await.unwrap());
     outbox.connect(&client).await.unwrap();

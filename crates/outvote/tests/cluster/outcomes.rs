@@ -5,14 +5,14 @@ use outvote::{
     Answer, Application, Client, ClientError, Cluster, Context, KeyPair, Outcome, ReplicaId, Sequence,
     SessionKey, StateReader, StateWriter,
 };
-use outvote_client::Tunables;
+use outvote_client::ClientConfig;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 
 /// A client whose deadlines pass soon.
 async fn impatient(cluster: &Cluster) -> Client {
     let signer: SessionKey = Arc::new(KeyPair::generate().expect("random"));
-    let tunables = Tunables { deadline_ms: 1_500, ..Tunables::default() };
+    let tunables = ClientConfig { deadline_ms: 1_500, ..ClientConfig::default() };
     let builder = Client::builder(cluster.committee().clone()).identity(signer).tunables(tunables);
     builder.connect().await.expect("connected")
 }

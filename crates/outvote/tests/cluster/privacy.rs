@@ -3,8 +3,8 @@
 use crate::support::{PATIENCE, settled, until};
 use crate::wire::{connect_to, receive, say};
 use outvote::{
-    Answer, Application, Blob, Client, Cluster, CommitteeFile, Context, KeyPair, Nonce, Operation, Outcome,
-    ReplicaId, Sequence, StateReader, StateWriter, Tunables,
+    Answer, Application, Blob, Client, ClientConfig, Cluster, CommitteeFile, Context, KeyPair, Nonce,
+    Operation, Outcome, ReplicaId, Sequence, StateReader, StateWriter,
 };
 use outvote_crypto::sign_request;
 use outvote_transport::FrameReader;
@@ -107,7 +107,7 @@ async fn queries_stay_private(delay: Duration) {
     let (mut watcher, mut writer) = connect_to(&cluster, FIRST).await;
     assert!(say(&mut writer, &ToReplica::Watch(BoundedVec::truncated(vec![key.public_key()]))).await);
 
-    let tunables = Tunables { deadline_ms: 30_000, query_patience_ms: 1, ..Tunables::default() };
+    let tunables = ClientConfig { deadline_ms: 30_000, query_patience_ms: 1, ..ClientConfig::default() };
     let builder = Client::builder(file).follow_changes(false).tunables(tunables).connect_timeout(PATIENCE);
     let client = builder.identity(key.clone()).connect().await.unwrap();
     let answered = client.query_latest(PASSWORD).await.unwrap();

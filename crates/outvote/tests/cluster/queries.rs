@@ -1,7 +1,7 @@
 //! Tests transferable signed responses and linearizable reads, against real replicas.
 
 use crate::support::{Counter, count_of, count_up};
-use outvote::{Client, Cluster, Mode, ReplicaId, SignedAnswer};
+use outvote::{Client, Cluster, Mode, ReplicaId, SignedResponse};
 
 /// Connects a client without an identity.
 async fn stranger(cluster: &Cluster) -> Client {
@@ -39,7 +39,7 @@ async fn responses_have_transferable_proofs_under_load_and_with_a_liar() {
     let (reader, mut counts) = (stranger(&cluster).await, vec![0]);
     while counts.len() < 30 {
         let json = reader.query("count").await.expect("answered").signed().expect("not ordered").to_json();
-        let signed = SignedAnswer::from_json(&json).expect("its own form");
+        let signed = SignedResponse::from_json(&json).expect("its own form");
         let count =
             count_of(&signed.verify(&cluster.committee().committee, b"count").expect("it holds").answer);
         assert!(Some(&count) >= counts.last());

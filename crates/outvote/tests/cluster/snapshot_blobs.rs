@@ -2,7 +2,7 @@
 
 use crate::support::count_up;
 use outvote::{
-    Answer, Application, Context, Embedded, Home, Sequence, Snapshot, SnapshotError, SnapshotWriter,
+    Answer, Application, Context, Embedded, NodeDir, Sequence, Snapshot, SnapshotError, SnapshotWriter,
     StateReader, StateWriter, WallTime,
 };
 use outvote_blobs::{BlobStore, Manifest};
@@ -116,13 +116,13 @@ async fn blobs_are_restored_from_a_snapshot_and_their_loss_is_noticed() {
     fs::remove_dir_all(new.join("data")).unwrap();
     flip_last_byte(&file_of(&blobs, long));
     assert_eq!(missing(snapshot.verify()), (1, long));
-    assert_eq!(missing(snapshot.restore(&Home::new(&new))), (1, long));
-    assert_eq!(snapshot.restore_or_skip(&Home::new(&new), true, |_| ()).unwrap(), 1);
+    assert_eq!(missing(snapshot.restore(&NodeDir::new(&new))), (1, long));
+    assert_eq!(snapshot.restore_or_skip(&NodeDir::new(&new), true, |_| ()).unwrap(), 1);
     assert_eq!(intact(&new), [true, true, false]);
 
     flip_last_byte(&file_of(&blobs, long));
     fs::remove_file(new.join("data/state.redb")).unwrap();
-    snapshot.restore(&Home::new(&new)).unwrap();
+    snapshot.restore(&NodeDir::new(&new)).unwrap();
     assert_eq!(intact(&new), [true; 3]);
 }
 
@@ -144,7 +144,7 @@ async fn a_snapshot_lacks_a_blob_only_if_the_operator_allows_it() {
 
     let mut writer = SnapshotWriter::begin(&file).unwrap();
     writer.skip_missing_blobs();
-    let replica = StoppedReplica::open(&Home::new(&old), Box::new(Album)).unwrap();
+    let replica = StoppedReplica::open(&NodeDir::new(&old), Box::new(Album)).unwrap();
     let (saved, _) = writer.run(vec![replica], |_| ()).unwrap();
     drop(writer);
     assert_eq!((saved.blob_count(), saved.skipped_blobs()), (2, 1));

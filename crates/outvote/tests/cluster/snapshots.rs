@@ -3,8 +3,8 @@
 use crate::full_disks::SmallDisk;
 use crate::support::{Counter, count_of, count_up, error_of, until};
 use outvote::{
-    Blob, BoundedVec, Client, ClientError, Domain, Embedded, Home, KeyPair, Nonce, Operation, RequestBody,
-    Snapshot, Tunables, sign_request,
+    Blob, BoundedVec, Client, ClientConfig, ClientError, Domain, Embedded, KeyPair, NodeDir, Nonce,
+    Operation, RequestBody, Snapshot, sign_request,
 };
 use outvote_ledger::SnapshotReader;
 use outvote_node::{StoppedReplica, seed_directories};
@@ -39,7 +39,7 @@ fn first_request(counter: &Embedded, keys: &KeyPair) -> outvote_types::Request {
 
 async fn client_of(counter: &Embedded, keys: Arc<KeyPair>) -> Client {
     // Use the shortest deadline that a client allows.
-    let tunables = Tunables { deadline_ms: 400, ..Tunables::default() };
+    let tunables = ClientConfig { deadline_ms: 400, ..ClientConfig::default() };
     let builder = Client::builder(counter.handle().committee().clone()).identity(keys);
     builder.tunables(tunables).connect().await.unwrap()
 }
@@ -72,7 +72,7 @@ async fn a_users_application_continues_from_a_snapshot() {
     fs::remove_file(new.join("data/state.redb")).unwrap();
     let refused = Embedded::open(&new, Counter::default()).await.unwrap_err().to_string();
     assert!(refused.contains("Snapshot::restore") && refused.contains("were left unchanged"), "{refused}");
-    read.restore(&Home::new(&new)).unwrap();
+    read.restore(&NodeDir::new(&new)).unwrap();
     let counter = Embedded::open(&new, Counter::default()).await.unwrap();
     assert_eq!(count_up(&counter.client().await.unwrap()).await, 5);
     counter.stop().await;
@@ -96,7 +96,7 @@ async fn a_state_is_restored_whole_or_not_at_all_and_never_in_the_place_of_anoth
     three(&old).await;
     let saved = Snapshot::save([&old], Counter::default, &file).unwrap();
     Embedded::create_from(&new, &saved).unwrap();
-    let (home, data) = (Home::new(&new), new.join("data"));
+    let (home, data) = (NodeDir::new(&new), new.join("data"));
     let state = data.join("state.redb");
     let left = || {
         let names =
@@ -188,7 +188,8 @@ async fn a_failed_save_reports_its_cause_and_leaves_no_files() {
 #[tokio::test(flavor = "multi_thread")]
 async fn empty_blocks_do_not_count_as_pending_requests() {
     let folder = tempfile::tempdir().unwrap();
-    let stopped = || StoppedReplica::open(&Home::new(folder.path()), Box::new(Counter::default())).unwrap();
+    let stopped =
+        || StoppedReplica::open(&NodeDir::new(folder.path()), Box::new(Counter::default())).unwrap();
     three(folder.path()).await;
     let third = stopped().executed();
 

@@ -1,8 +1,8 @@
 //! Applications and helpers that the tests share.
 
 use outvote::{
-    Answer, Application, Client, ClientError, Cluster, Context, Finished, Outcome, ReplicaId, StateReader,
-    StateWriter,
+    Answer, Application, Client, ClientError, Cluster, Context, Outcome, ReplicaId, StateReader, StateWriter,
+    SubmitResult,
 };
 use outvote_testkit::{raise_open_file_limit, until_async};
 use std::ops::RangeInclusive;
@@ -61,7 +61,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Returns a request's final outcome. On a slow machine the client's deadline may pass first, so
 /// this asks again while the request is pending.
-pub(crate) async fn settled(client: &Client, mut finished: Finished) -> Finished {
+pub(crate) async fn settled(client: &Client, mut finished: SubmitResult) -> SubmitResult {
     let begun = Instant::now();
     while matches!(finished.outcome, Outcome::Pending) && begun.elapsed() < PATIENCE {
         finished = client.ask_again(finished.ticket).await.expect("known");
@@ -71,16 +71,16 @@ pub(crate) async fn settled(client: &Client, mut finished: Finished) -> Finished
 
 /// Returns the error for a request that gets no outcome. The request stays pending until enough
 /// replicas have responded.
-pub(crate) async fn error_of(client: &Client, mut asked: Result<Finished, ClientError>) -> ClientError {
+pub(crate) async fn error_of(client: &Client, mut asked: Result<SubmitResult, ClientError>) -> ClientError {
     for _ in 0..20 {
-        let Ok(Finished { ticket, outcome: Outcome::Pending }) = asked else { break };
+        let Ok(SubmitResult { ticket, outcome: Outcome::Pending }) = asked else { break };
         asked = client.ask_again(ticket).await;
     }
     asked.expect_err("nobody can say what came of it")
 }
 
 /// Returns the count after a request.
-pub(crate) async fn final_count(client: &Client, finished: Finished) -> u64 {
+pub(crate) async fn final_count(client: &Client, finished: SubmitResult) -> u64 {
     committed(settled(client, finished).await.outcome)
 }
 

@@ -2,7 +2,7 @@
 
 use crate::disks::{LAST, data, other_committee};
 use crate::support::{Counter, PATIENCE, assert_counts, count_up, until};
-use outvote::{Blob, Client, Cluster, Home, KeyPair, Nonce, Operation, ReplicaId, Sequence};
+use outvote::{Blob, Client, Cluster, KeyPair, NodeDir, Nonce, Operation, ReplicaId, Sequence};
 use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client, connect_client_over};
 use outvote_types::{BoundedVec, Request, RequestBody, Signature, ToClient, ToReplica, decode, encode};
 use std::time::{Duration, Instant};
@@ -260,7 +260,7 @@ fn requests_to_change_behaviour_occupy_no_thread() {
         // Move the last replica to a cluster that is not a demo.
         cluster.stop_replica(LAST).await.expect("stopped");
         std::fs::remove_dir_all(data(&cluster)).expect("removed");
-        let installed = Home::new(cluster.home(LAST).unwrap()).committee();
+        let installed = NodeDir::new(cluster.home(LAST).unwrap()).committee();
         std::fs::write(installed, other_committee(&cluster, false).to_toml()).expect("installed");
         cluster.start_replica(LAST).await.expect("a replica of another cluster");
         let (release, released) = std::sync::mpsc::channel::<()>();

@@ -3,7 +3,7 @@
 use crate::alone::Alone;
 use crate::family::{Family, replica_id};
 use outvote_replica::ReplySigner;
-use outvote_types::{Answer, Digest, Message, Phase, QueryResponse, Reply, Sequence, View, Vote};
+use outvote_types::{Answer, Digest, Message, Phase, Reply, ResponseStatement, Sequence, View, Vote};
 
 // R1, R7
 #[test]
@@ -14,7 +14,7 @@ fn replies_to_clients_are_signed_with_the_replicas_own_index() {
     let reply = Reply { sequence, id, result_root, replica };
     assert_eq!(word.on_block(sequence, id, result_root), family.sign(2, reply));
     let (query, answer) = (Digest::of(b"question"), Answer::done(b"7".to_vec()));
-    let outcome = QueryResponse { question: query, sequence, answer: answer.digest(), replica };
+    let outcome = ResponseStatement { question: query, sequence, answer: answer.digest(), replica };
     assert_eq!(word.sign_query_response(query, sequence, &answer), family.sign(2, outcome));
 }
 

@@ -3,7 +3,7 @@
 use crate::codec::CodecError;
 use crate::state_machine::StateMachine;
 use crate::typed_client::execute::PendingCommand;
-use outvote_client::{AnswerError, ClientError, ExecuteError, Rejected, WatchError};
+use outvote_client::{ClientError, ExecuteError, Rejected, SignedResponseError, WatchError};
 use std::fmt;
 
 /// The reason why a command or query of the state machine `M` returned no result.
@@ -49,7 +49,7 @@ pub enum CallError<M: StateMachine> {
     /// The proof that was passed to [`ProvenResponse::verify`](crate::ProvenResponse::verify) is
     /// invalid.
     #[error(transparent)]
-    InvalidProof(AnswerError),
+    InvalidProof(SignedResponseError),
     /// A watch exceeds a limit.
     #[error(transparent)]
     Watch(WatchError),

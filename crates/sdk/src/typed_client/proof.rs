@@ -4,7 +4,7 @@ use crate::codec::Codec;
 use crate::state_machine::StateMachine;
 use crate::typed_client::error::CallError;
 use crate::typed_client::results::decode_response;
-use outvote_client::{Client, ClientError, SignedAnswer};
+use outvote_client::{Client, ClientError, SignedResponse};
 use outvote_types::{Committee, PublicKey, Sequence};
 
 /// A query's response with the signatures of enough replicas to include an honest one.
@@ -15,8 +15,8 @@ pub struct ProvenResponse<R> {
     pub response: R,
     /// The response reflects the state after this block or a later one.
     pub sequence: Sequence,
-    /// The proof, which [`SignedAnswer::to_json`] turns into text that you can hand on.
-    pub proof: SignedAnswer,
+    /// The proof, which [`SignedResponse::to_json`] turns into text that you can hand on.
+    pub proof: SignedResponse,
 }
 
 impl<R> ProvenResponse<R> {
@@ -30,7 +30,7 @@ impl<R> ProvenResponse<R> {
     pub fn verify<M: StateMachine<Response = R>>(
         committee: &Committee,
         query: &M::Query,
-        proof: SignedAnswer,
+        proof: SignedResponse,
     ) -> Result<Self, CallError<M>> {
         Self::verify_bytes(committee, &query.to_bytes().map_err(CallError::Encode)?, proof)
     }
@@ -44,7 +44,7 @@ impl<R> ProvenResponse<R> {
         committee: &Committee,
         caller: PublicKey,
         query: &M::Query,
-        proof: SignedAnswer,
+        proof: SignedResponse,
     ) -> Result<Self, CallError<M>> {
         let query = Client::caller_query(caller, query.to_bytes().map_err(CallError::Encode)?);
         Self::verify_bytes(committee, &query.ok_or(ClientError::QuestionTooLong)?, proof)
@@ -53,7 +53,7 @@ impl<R> ProvenResponse<R> {
     fn verify_bytes<M: StateMachine<Response = R>>(
         committee: &Committee,
         query: &[u8],
-        proof: SignedAnswer,
+        proof: SignedResponse,
     ) -> Result<Self, CallError<M>> {
         let answered = proof.verify(committee, query).map_err(CallError::InvalidProof)?;
         Ok(Self { response: decode_response(&answered.answer)?, sequence: answered.sequence, proof })

@@ -4,7 +4,7 @@ use crate::codec::CodecError;
 use crate::typed_client::cursor::Cursor;
 use futures_core::Stream;
 use outvote_application::Answer;
-use outvote_client::{Client, ClientError, CommittedBlock, Follow};
+use outvote_client::{BlockStream, Client, ClientError, CommittedBlock};
 use outvote_types::client::StreamedOperation;
 use outvote_types::{PublicKey, ResultKind, Sequence, WallTime};
 use std::fmt;
@@ -68,7 +68,7 @@ pub enum SubscriptionError {
 /// A block stream, and the client that keeps its connections open.
 struct Source {
     client: Client,
-    blocks: Follow,
+    blocks: BlockStream,
 }
 
 type Fetched = Result<(Source, CommittedBlock), SubscriptionError>;

@@ -5,7 +5,7 @@ use super::format::{
 };
 use super::verify::ReceiptError;
 use super::{FORMAT, Hex, HexBytes, LATER_FORMAT, NESTED_FORMAT};
-use outvote_crypto::{Keyring, Lineage, Verify, check_certificate, check_reply};
+use outvote_crypto::{CommitteeChain, Keyring, Verify, check_certificate, check_reply};
 use outvote_types::client::ReceiptParts;
 use outvote_types::merkle::Path;
 use outvote_types::{BoundedVec, Certificate, Digest, ReplicaId, Signature, SignedHeader, nested};
@@ -24,7 +24,7 @@ impl Receipt {
         parts: &[&ReceiptParts],
         verify: &V,
     ) -> Result<Self, ReceiptError> {
-        Self::build_in(&Lineage::new(keyring.committee().clone())?, parts, verify)
+        Self::build_in(&CommitteeChain::new(keyring.committee().clone())?, parts, verify)
     }
 
     /// Like `build`, but for a block from any epoch. The parts must come from members of the
@@ -33,7 +33,7 @@ impl Receipt {
     /// # Errors
     /// Fails in the same cases as [`Receipt::build`].
     pub fn build_in<V: Verify + ?Sized>(
-        lineage: &Lineage,
+        lineage: &CommitteeChain,
         parts: &[&ReceiptParts],
         verify: &V,
     ) -> Result<Self, ReceiptError> {
@@ -54,7 +54,7 @@ impl Receipt {
     }
 
     fn assemble<V: Verify + ?Sized>(
-        lineage: &Lineage,
+        lineage: &CommitteeChain,
         base: &ReceiptParts,
         replies: Vec<SignaturePart>,
         verify: &V,
@@ -121,7 +121,7 @@ fn equal_replies<V: Verify + ?Sized>(
 
 /// Builds a block proof from the headers and the first `q` signatures of their certificate.
 fn block_proof<V: Verify + ?Sized>(
-    lineage: &Lineage,
+    lineage: &CommitteeChain,
     headers: &[SignedHeader],
     certificate: &Certificate,
     verify: &V,

@@ -7,7 +7,7 @@ use outvote_types::{Answer, ResultKind};
 
 /// What a valid receipt proves about whether its request was applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Conclusion {
+pub enum ReceiptOutcome {
     /// The request was applied.
     Applied,
     /// The request was permanently rejected and will never take effect.
@@ -17,7 +17,7 @@ pub enum Conclusion {
     Open,
 }
 
-impl Conclusion {
+impl ReceiptOutcome {
     /// Returns the conclusion's machine-readable name.
     #[must_use]
     pub const fn word(self) -> &'static str {
@@ -32,15 +32,15 @@ impl Conclusion {
 impl ProvenOperation {
     /// Returns what the receipt proves about whether the request was applied.
     #[must_use]
-    pub fn conclusion(&self) -> Conclusion {
+    pub fn conclusion(&self) -> ReceiptOutcome {
         match self.kind {
-            ResultKind::Applied => Conclusion::Applied,
+            ResultKind::Applied => ReceiptOutcome::Applied,
             // E3, E4: the request may be applied in a later block, or may have been applied in an
             // earlier one.
-            ResultKind::Held | ResultKind::Duplicate => Conclusion::Open,
+            ResultKind::Held | ResultKind::Duplicate => ReceiptOutcome::Open,
             // E6, E9: the request was only deferred, and may be ordered again and executed later.
-            kind if kind.is_put_off(&self.answer) => Conclusion::Open,
-            ResultKind::TooFar | ResultKind::NonceReused | ResultKind::Refused => Conclusion::NotApplied,
+            kind if kind.is_put_off(&self.answer) => ReceiptOutcome::Open,
+            ResultKind::TooFar | ResultKind::NonceReused | ResultKind::Refused => ReceiptOutcome::NotApplied,
         }
     }
 
@@ -49,11 +49,11 @@ impl ProvenOperation {
     #[must_use]
     pub fn explanation(&self) -> String {
         let (reason, other) = match (self.conclusion(), self.kind, &self.answer) {
-            (Conclusion::Applied, ..) => return "it was applied".into(),
-            (Conclusion::NotApplied, ResultKind::Refused, Answer::Refused { code, message }) => {
+            (ReceiptOutcome::Applied, ..) => return "it was applied".into(),
+            (ReceiptOutcome::NotApplied, ResultKind::Refused, Answer::Refused { code, message }) => {
                 return format!("it was refused ({code}): {message}");
             }
-            (Conclusion::NotApplied, ..) => {
+            (ReceiptOutcome::NotApplied, ..) => {
                 return "it was not applied and never will be: another request of the same session used its \
                      nonce (request number)"
                     .into();

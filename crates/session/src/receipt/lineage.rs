@@ -3,14 +3,14 @@
 use super::format::{BlockProof, HeaderPart, LineagePart, SignaturePart};
 use super::hex::HexBytes;
 use super::verify::ReceiptError;
-use outvote_crypto::{Lineage, Verify, check_committee};
+use outvote_crypto::{CommitteeChain, Verify, check_committee};
 use outvote_types::{
     BoundedVec, Certificate, Committee, Digest, EpochChangeProof, Header, Phase, decode, encode,
 };
 
 impl LineagePart {
     /// Converts `lineage` to its receipt form. Returns `None` if the membership has never changed.
-    pub(super) fn of(lineage: &Lineage) -> Option<Self> {
+    pub(super) fn of(lineage: &CommitteeChain) -> Option<Self> {
         let proof = |proof: &EpochChangeProof| {
             let quorum = lineage.committee(proof.epoch()?)?.quorum().ok()?.quorum();
             let votes = proof.certificate.votes.iter().take(quorum).copied();
@@ -27,14 +27,14 @@ impl LineagePart {
         &self,
         cluster: Digest,
         verify: &V,
-    ) -> Result<Lineage, ReceiptError> {
+    ) -> Result<CommitteeChain, ReceiptError> {
         let first = decode::<Committee>(&self.first.0).ok().filter(|first| first.config_digest() == cluster);
         let first = first.ok_or(ReceiptError::Malformed("`first` is not the cluster's first committee"))?;
         check_committee(&first)?;
         let proofs = self.borders.iter().map(epoch_change_proof).collect::<Option<Vec<_>>>();
         let proofs = proofs.filter(|proofs| !proofs.is_empty());
         let proofs = proofs.ok_or(ReceiptError::Malformed("`borders` is empty or exceeds a size limit"))?;
-        let lineage = Lineage::of(verify, first, proofs)?;
+        let lineage = CommitteeChain::of(verify, first, proofs)?;
         // Require exactly `q` signatures per proof, so that the receipt contains no signature that
         // it does not depend on.
         let is_exact = Self::of(&lineage).as_ref() == Some(self);

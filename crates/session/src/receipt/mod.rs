@@ -15,7 +15,7 @@ mod hex;
 mod lineage;
 mod verify;
 
-pub use conclusion::Conclusion;
+pub use conclusion::ReceiptOutcome;
 pub use format::{
     AnswerPart, BatchPart, BlockProof, HeaderPart, KindPart, LineagePart, OperationPart, Receipt, ResultPart,
     SignaturePart, Step,

@@ -3,7 +3,8 @@
 use super::format::{BlockProof, HeaderPart, Receipt, SignaturePart, Step};
 use super::{FORMAT, LATER_FORMAT, NESTED_FORMAT, hex::Hex};
 use outvote_crypto::{
-    CommitteeError, Keyring, Lineage, Verifier, Verify, check_certificate, check_committee, check_reply,
+    CommitteeChain, CommitteeError, Keyring, Verifier, Verify, check_certificate, check_committee,
+    check_reply,
 };
 use outvote_types::client::MAX_PROOF_HEADERS;
 use outvote_types::merkle::MAX_DEPTH;
@@ -124,7 +125,7 @@ impl Receipt {
     ///
     /// # Errors
     /// Returns the first check that fails.
-    pub fn verify_in(&self, known: &Lineage) -> Result<ProvenOperation, ReceiptError> {
+    pub fn verify_in(&self, known: &CommitteeChain) -> Result<ProvenOperation, ReceiptError> {
         check_committee(known.first())?;
         let verify = Verifier::default();
         let own = self.own_lineage(known.first(), &verify)?;
@@ -167,13 +168,13 @@ impl Receipt {
     /// relies on the committees from its block's epoch onwards. If `known` ends earlier, those in
     /// between count too, because each of them could have forged its successors (H24).
     #[must_use]
-    pub fn mode_in(&self, known: &Lineage) -> Mode {
+    pub fn mode_in(&self, known: &CommitteeChain) -> Mode {
         self.mode_from(known.first(), known.epoch().0)
     }
 
     fn mode_from(&self, first: &Committee, trusted_epoch: u64) -> Mode {
         let from = self.ordered.headers.first().map_or(0, |header| header.epoch).min(trusted_epoch);
-        let is_byzantine = |own: Lineage| {
+        let is_byzantine = |own: CommitteeChain| {
             let mut committees = own.committees().into_iter().map(|(_, committee)| committee);
             committees.all(|committee| committee.epoch().0 < from || committee.mode == Mode::Byzantine)
         };
@@ -187,7 +188,7 @@ impl Receipt {
         &self,
         known: &Committee,
         verify: &V,
-    ) -> Result<Lineage, ReceiptError> {
+    ) -> Result<CommitteeChain, ReceiptError> {
         self.check_format()?;
         let cluster = known.cluster_id();
         if self.cluster != Hex(cluster.0) {
@@ -196,7 +197,7 @@ impl Receipt {
         }
         match &self.lineage {
             Some(part) => part.check(cluster, verify),
-            None => Ok(Lineage::new(known.clone())?),
+            None => Ok(CommitteeChain::new(known.clone())?),
         }
     }
 
@@ -204,8 +205,8 @@ impl Receipt {
     /// with `own`, but may also show that the last epoch of `own` has ended.
     pub(super) fn check<V: Verify + ?Sized>(
         &self,
-        own: &Lineage,
-        longest: &Lineage,
+        own: &CommitteeChain,
+        longest: &CommitteeChain,
         verify: &V,
     ) -> Result<ProvenOperation, ReceiptError> {
         let ordered = self.ordered.check((own, longest), verify)?;
@@ -303,7 +304,7 @@ impl BlockProof {
     /// first header.
     fn check<V: Verify + ?Sized>(
         &self,
-        (own, longest): (&Lineage, &Lineage),
+        (own, longest): (&CommitteeChain, &CommitteeChain),
         verify: &V,
     ) -> Result<Header, ReceiptError> {
         if self.headers.is_empty() || self.headers.len() > MAX_PROOF_HEADERS {

@@ -2,7 +2,7 @@
 
 use crate::support::key;
 use outvote_session::{CommitteeFile, CommitteeFileError, MemberEntry};
-use outvote_types::{Member, Mode, Parameters, PublicKey, marked_salt};
+use outvote_types::{Member, Mode, Parameters, PublicKey, salt_with_rules_version};
 
 fn entries(n: u8) -> Vec<MemberEntry> {
     (0..n)
@@ -43,8 +43,14 @@ fn a_written_file_reads_back_the_same() {
 // G1
 #[test]
 fn the_cluster_id_covers_the_initial_rules_version() {
-    let file =
-        |rules| CommitteeFile::create(entries(4), marked_salt([3; 32], rules), true, Parameters::default());
+    let file = |rules| {
+        CommitteeFile::create(
+            entries(4),
+            salt_with_rules_version([3; 32], rules),
+            true,
+            Parameters::default(),
+        )
+    };
     // Older programs read a file of the first rules, and refuse any other for its key `rules`.
     assert_eq!(file(1).unwrap().to_toml(), text());
     let marked = file(4).unwrap().to_toml();

@@ -3,7 +3,7 @@
 use crate::support::single::{CLIENT, PROVEN_NEXT, finish, proven_session, session, tick_to};
 use crate::support::{Cluster, at, key, operation, submitted, verify};
 use crate::timeouts::requests_in;
-use outvote_session::{Session, SubmitError, Tunables};
+use outvote_session::{ClientConfig, Session, SubmitError};
 use outvote_types::client::{Hint, ToClient};
 use outvote_types::{Nonce, ReplicaId, View};
 use std::sync::Arc;
@@ -160,7 +160,7 @@ fn a_new_session_starts_with_four_requests_and_gains_two_for_each_completed_one(
 #[test]
 fn a_queued_request_sets_no_timer_and_keeps_its_full_timeout() {
     let mut cluster = Cluster::new(4);
-    let tunables = Tunables { retransmit_ms: 6_000, retransmit_max_ms: 6_000, ..Tunables::default() };
+    let tunables = ClientConfig { retransmit_ms: 6_000, retransmit_max_ms: 6_000, ..ClientConfig::default() };
     let signer = Arc::new(key(CLIENT));
     let mut session = Session::new(&cluster.committee, verify(), signer, Some(Nonce(1)), tunables).unwrap();
     (0..4).for_each(|replica| session.on_link(ReplicaId(replica), true));

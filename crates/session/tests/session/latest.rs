@@ -4,7 +4,7 @@
 use crate::pools::{answered, nonces, pass_time, says};
 use crate::support::{Cluster, answer, at, distrusted, key, verify};
 use outvote_crypto::sign_body;
-use outvote_session::{Output, Pool, QueryId, SignedStatement, Tunables};
+use outvote_session::{ClientConfig, Output, Pool, QueryId, SignedStatement};
 use outvote_types::client::{MAX_LEAD, id_and_lead, id_with_lead};
 use outvote_types::{Blob, Mode, Nonce, ReplicaId, Sequence, StatusStatement, ToClient, ToReplica};
 use std::sync::Arc;
@@ -18,7 +18,7 @@ struct Asking {
 
 impl Asking {
     fn new(cluster: Cluster, ask: impl FnOnce(&mut Pool, Vec<u8>) -> Option<QueryId>) -> Self {
-        let mut pool = Pool::new(&cluster.committee, verify(), Tunables::default()).unwrap();
+        let mut pool = Pool::new(&cluster.committee, verify(), ClientConfig::default()).unwrap();
         (0..).take(cluster.replicas.len()).for_each(|replica| pool.on_link(ReplicaId(replica), true));
         let id = ask(&mut pool, b"how many?".to_vec()).unwrap();
         let _ = pool.drain();

@@ -3,16 +3,16 @@
 use crate::support::{Cluster, answer, at, distrusted, key, operation, outcomes, request, result, verify};
 use outvote_crypto::{Verifier, sign_body};
 use outvote_session::{
-    Answered, Outcome, Output, Pool, QueryId, RequestId, SharedVerify, SubmitError, Tunables,
+    ClientConfig, Outcome, Output, Pool, QueryId, QueryResponse, RequestId, SharedVerify, SubmitError,
 };
 use outvote_types::client::{Hint, ToClient, ToReplica};
-use outvote_types::reply::QueryResponse as SignedOutcome;
+use outvote_types::reply::ResponseStatement;
 use outvote_types::{Answer, Digest, Mode, Nonce, PublicKey, ReplicaId, ResultKind, Sequence, View};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 pub(crate) fn connected(cluster: &Cluster, verify: SharedVerify) -> Pool {
-    let mut pool = Pool::new(&cluster.committee, verify, Tunables::default()).unwrap();
+    let mut pool = Pool::new(&cluster.committee, verify, ClientConfig::default()).unwrap();
     for replica in 0..4 {
         pool.on_link(ReplicaId(replica), true);
     }
@@ -131,7 +131,7 @@ fn if_one_reply_suffices_only_the_contacted_replica_sends_results() {
 }
 
 pub(crate) fn says(cluster: &Cluster, replica: u16, id: QueryId, sequence: u64, text: &str) -> ToClient {
-    let body = SignedOutcome {
+    let body = ResponseStatement {
         question: Digest::of(b"how many?"),
         sequence: Sequence(sequence),
         answer: answer(text).digest(),
@@ -141,7 +141,7 @@ pub(crate) fn says(cluster: &Cluster, replica: u16, id: QueryId, sequence: u64, 
     ToClient::Answer { id: id.0, outcome, answer: answer(text) }
 }
 
-pub(crate) fn answered(outputs: &[Output]) -> Vec<Option<Answered>> {
+pub(crate) fn answered(outputs: &[Output]) -> Vec<Option<QueryResponse>> {
     outputs
         .iter()
         .filter_map(|output| match output {
@@ -350,9 +350,9 @@ fn a_closed_session_leaves_no_state_for_the_next_session_with_its_key() {
 // start with the same replica besides the leader.
 #[test]
 fn a_client_without_a_seed_derives_one_from_its_key() {
-    let [first, second] = [1, 2].map(|seed| Tunables::default().seeded_by(&key(seed).public_key()));
+    let [first, second] = [1, 2].map(|seed| ClientConfig::default().seeded_by(&key(seed).public_key()));
     assert_ne!(first.seed, second.seed);
-    let chosen = Tunables { seed: 7, ..Tunables::default() };
+    let chosen = ClientConfig { seed: 7, ..ClientConfig::default() };
     assert_eq!(chosen.seeded_by(&key(1).public_key()), chosen);
 }
 

@@ -4,7 +4,7 @@ use crate::support::single::{
     CLIENT, PROVEN_NEXT, finish, is_committed, one_in_flight, proven_session, session, tick_to,
 };
 use crate::support::{Cluster, at, key, operation, outcomes, result, submitted, verify};
-use outvote_session::{Outcome, Output, Session, SubmitError, Tunables};
+use outvote_session::{ClientConfig, Outcome, Output, Session, SubmitError};
 use outvote_types::client::{Hint, ToClient, ToReplica};
 use outvote_types::{Answer, Mode, Nonce, ReplicaId, ResultKind, View};
 use std::sync::Arc;
@@ -314,7 +314,8 @@ fn a_lost_connection_immediately_reroutes_the_requests_in_flight() {
 fn a_session_starts_at_a_nonce_that_an_honest_replica_reports() {
     let cluster = Cluster::new(4);
     let signer = Arc::new(key(CLIENT));
-    let mut session = Session::new(&cluster.committee, verify(), signer, None, Tunables::default()).unwrap();
+    let mut session =
+        Session::new(&cluster.committee, verify(), signer, None, ClientConfig::default()).unwrap();
     for replica in 0..4 {
         session.on_link(ReplicaId(replica), true);
     }
@@ -345,7 +346,7 @@ fn a_session_is_ready_once_a_quorum_reports_its_nonce_whatever_liars_claim() {
             let cluster = Cluster::new(n);
             let signer = Arc::new(key(CLIENT));
             let mut session =
-                Session::new(&cluster.committee, verify(), signer, None, Tunables::default()).unwrap();
+                Session::new(&cluster.committee, verify(), signer, None, ClientConfig::default()).unwrap();
             for replica in 0..quorum {
                 session.on_link(ReplicaId(replica), true);
                 // Honest ones may have executed more or less, and no two of them the same.

@@ -6,7 +6,7 @@ use outvote_types::merkle::Tree;
 use outvote_types::reply::QueryResponses;
 use outvote_types::{
     Answer, Author, Blob, BoundedVec, Certificate, Digest, Epoch, Header, Nonce, Operation, PayloadLeaf,
-    Phase, PublicKey, QueryResponse, ReplicaId, Reply, Request, RequestBody, ResultKind, ResultLeaf,
+    Phase, PublicKey, ReplicaId, Reply, Request, RequestBody, ResponseStatement, ResultKind, ResultLeaf,
     Sequence, Signature, Signed, ToClient, ToReplica, View, WallTime, decode, encode, merkle,
 };
 use std::fmt::Debug;
@@ -180,7 +180,7 @@ fn every_word_of_a_replica() -> Vec<ToClient> {
         payload: Blob::new(b"hello".to_vec()).unwrap(),
         answer: Answer::done(vec![1, 2]),
     };
-    let outcome = QueryResponse {
+    let outcome = ResponseStatement {
         question: Digest([4; 32]),
         sequence: Sequence(9),
         answer: answer.digest(),

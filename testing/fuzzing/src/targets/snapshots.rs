@@ -4,7 +4,7 @@
 use crate::samples;
 use outvote_kv::Kv;
 use outvote_ledger::{Executor, ExecutorConfig, MemoryBackend, SnapshotReader, import_state, write_snapshot};
-use outvote_types::{Digest, HandoverRecord, Handovers, Origin, PublicKey, SnapshotHead};
+use outvote_types::{Digest, HandoverRecord, Handovers, PublicKey, SequenceOffset, SnapshotHead};
 
 const GENESIS: Digest = Digest([3; 32]);
 
@@ -19,7 +19,7 @@ fn saved() -> Option<Vec<u8>> {
     let record = HandoverRecord {
         committee: samples::committee(),
         checkpoint,
-        origin: Origin::default().after(&state.header().body),
+        origin: SequenceOffset::default().after(&state.header().body),
         successor_key: PublicKey([1; 32]),
         approvals: samples::bounded_list(Vec::new()),
         salt: [0; 32],

@@ -7,7 +7,7 @@ use crate::machine::wall_clock_at;
 use outvote_crypto::sign_body;
 use outvote_ledger::Ledger;
 use outvote_membership::{LedgerStatus, MembershipState, Request};
-use outvote_types::news::{CopyRequest, CopyResponse, GossipResponse, OpenChange};
+use outvote_types::news::{CopyRequest, CopyResponse, GossipResponse, PendingChange};
 use outvote_types::{
     Blob, BoundedVec, Change, Data, Digest, Fetch, Instant, Member, Mode, PublicKey, ReplicaId, Sequence,
     ToClient, ToReplica, WallTime,
@@ -207,7 +207,7 @@ impl Epochs {
             self.count_event("approval_of_stranger");
         }
         let (approvals, (withdrawals, consents)) = (BoundedVec::truncated(approvals), Default::default());
-        let forged = OpenChange { change, approvals, withdrawals, consents };
+        let forged = PendingChange { change, approvals, withdrawals, consents };
         news.gossip.changes =
             BoundedVec::truncated(news.gossip.changes.iter().cloned().chain([forged]).collect());
     }

@@ -5,12 +5,12 @@
 
 use super::Epochs;
 use crate::keys;
-use outvote_crypto::{Lineage, Scheme, sign_body};
+use outvote_crypto::{CommitteeChain, Scheme, sign_body};
 use outvote_session::chain_selection::{Anchor, Candidate, Chain, select};
 use outvote_types::{
     BoundedVec, Certificate, Change, CheckpointCertificate, CheckpointVote, Committee, Digest, Epoch,
-    EpochChangeProof, Handover, HandoverRecord, Header, Member, Origin, Phase, ReplicaId, Sequence, Signable,
-    Signature, SignedChange, View, Vote, WallTime, merkle,
+    EpochChangeProof, HandoverRecord, Header, Member, MigrationCertificate, Phase, ReplicaId, Sequence,
+    SequenceOffset, Signable, Signature, SignedChange, View, Vote, WallTime, merkle,
 };
 use std::sync::Arc;
 
@@ -47,7 +47,7 @@ impl Forger {
     }
 
     /// Ends the last epoch of `lineage` with a final block that replaces a member by a new key.
-    fn extend(&mut self, mut lineage: Lineage) -> Lineage {
+    fn extend(&mut self, mut lineage: CommitteeChain) -> CommitteeChain {
         let (committee, key) = (lineage.present().clone(), self.invent_key());
         let newcomer = Member { consensus_key: key.public_key(), link_key: self.invent_key().public_key() };
         let change = Change {
@@ -93,16 +93,17 @@ impl Forger {
                 state_root,
                 votes: BoundedVec::truncated(votes),
             },
-            origin: Origin::default(),
+            origin: SequenceOffset::default(),
             successor_key: key.public_key(),
             approvals: BoundedVec::default(),
             salt: [0; 32],
         };
         record.approvals = BoundedVec::truncated(self.sign_as_quorum(committee, |id| record.approval_of(id)));
         let successor = Committee { genesis_salt: record.digest().0, ..first.clone() };
-        let signature = Some(sign_body(&*key, &committee.domain(), Handover::naming(&successor)).signature);
-        let Ok(lineage) = Lineage::new(successor) else { unreachable!("it is a first committee") };
-        let chain = Chain::new(&*key, lineage, &[Handover { record, signature }]);
+        let signature =
+            Some(sign_body(&*key, &committee.domain(), MigrationCertificate::naming(&successor)).signature);
+        let Ok(lineage) = CommitteeChain::new(successor) else { unreachable!("it is a first committee") };
+        let chain = Chain::new(&*key, lineage, &[MigrationCertificate { record, signature }]);
         // The check of a handover rejects the simulator's stand-in keys.
         let is_valid = chain.anchors().any(|anchor| anchor == Anchor::of(committee));
         assert!(is_valid || !self.has_real_signatures, "a forged handover must be valid");
@@ -160,11 +161,13 @@ impl Epochs {
     fn forgeries(&self, forger: &mut Forger, former: usize, honest: usize) -> [Forgery; 5] {
         let (verifier, first) = (&*self.homes[0].scheme, self.lineage.first());
         let proofs = self.lineage.proofs()[..former].iter().cloned();
-        let Ok(past) = Lineage::of(verifier, first.clone(), proofs) else { unreachable!("it was verified") };
+        let Ok(past) = CommitteeChain::of(verifier, first.clone(), proofs) else {
+            unreachable!("it was verified")
+        };
         let fork = forger.extend(past.clone());
         let longer = (former..self.lineage.proofs().len()).fold(fork.clone(), |own, _| forger.extend(own));
         let is_few = past.present().quorum().is_ok_and(|sizes| sizes.quorum() < honest);
-        let chain = |lineage: &Lineage| Chain::new(verifier, lineage.clone(), &[]);
+        let chain = |lineage: &CommitteeChain| Chain::new(verifier, lineage.clone(), &[]);
         [
             ("forged_handover", forger.hand_over(past.present(), first), true),
             ("withheld_proofs", chain(&past), true),

@@ -7,7 +7,7 @@ use crate::keys;
 use crate::machine::{Applied, Machine, archive_of};
 use crate::plan::Plan;
 use crate::world::World;
-use outvote_crypto::{Lineage, Scheme};
+use outvote_crypto::{CommitteeChain, Scheme};
 use outvote_ledger::MemoryBackend;
 use outvote_replica::{StartupFacts, may_vote};
 use outvote_types::{Digest, Epoch, Member, Sequence};
@@ -68,7 +68,7 @@ pub struct Home {
     pub(super) scheme: Arc<dyn Scheme>,
     pub(super) member: Member,
     /// The epoch change proofs that it has stored.
-    pub lineage: Lineage,
+    pub lineage: CommitteeChain,
     /// The epoch and index of the machine that runs its replica, even if that is down. While this
     /// is set, that machine holds the newest log and the state.
     pub placement: Option<(usize, usize)>,
@@ -90,7 +90,7 @@ pub struct Home {
 
 impl Home {
     /// Creates a new member's directory, with its first voting state (D16).
-    pub(super) fn new(plan: &Plan, number: usize, lineage: &Lineage) -> Self {
+    pub(super) fn new(plan: &Plan, number: usize, lineage: &CommitteeChain) -> Self {
         let key = |actor: usize| keys::scheme(plan.seed, actor as u64, plan.real_signatures);
         let scheme = key(number);
         Self {
@@ -110,7 +110,7 @@ impl Home {
     }
 
     /// Creates the directory of a founding member, whose replica is already running.
-    pub(super) fn founder(world: &World, place: usize, lineage: &Lineage) -> Self {
+    pub(super) fn founder(world: &World, place: usize, lineage: &CommitteeChain) -> Self {
         let faulty_from = world.plan.lies(world.machines[place].id).then_some(0);
         let (placement, ran_in) = (Some((0, place)), Some(Epoch(0)));
         Self { placement, ran_in, faulty_from, logs: Vec::new(), ..Self::new(&world.plan, place, lineage) }

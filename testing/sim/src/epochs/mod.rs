@@ -31,7 +31,7 @@ use crate::outcome::{TIMEOUT_US, describe, heal_and_check_liveness};
 use crate::plan::Plan;
 use crate::random::Random;
 use crate::world::World;
-use outvote_crypto::Lineage;
+use outvote_crypto::CommitteeChain;
 use outvote_types::{SignedChange, Verified};
 
 /// How often members check for epoch changes, in microseconds.
@@ -52,7 +52,7 @@ pub struct Epochs {
     intents: Vec<operators::Intent>,
     rejoining: rejoining::Rejoining,
     /// The lineage built from the first accepted proof of each epoch.
-    lineage: Lineage,
+    lineage: CommitteeChain,
     /// The approved changes of each epoch, which are distributed among its members.
     complete: Vec<Vec<Verified<SignedChange>>>,
     /// The latest epoch in which an honest member knows of a stable checkpoint.
@@ -73,7 +73,9 @@ impl Epochs {
         let random = Random::new(plan.seed ^ 0x6570_6f63_6873_2121);
         let timing = Random::new(plan.seed ^ 0x7469_6d69_6e67_2121);
         let world = World::new(plan);
-        let Ok(lineage) = Lineage::new(world.committee.clone()) else { unreachable!("it is the first") };
+        let Ok(lineage) = CommitteeChain::new(world.committee.clone()) else {
+            unreachable!("it is the first")
+        };
         let homes = (0..world.plan.replicas).map(|place| Home::founder(&world, place, &lineage)).collect();
         Self {
             worlds: vec![world],
@@ -125,7 +127,7 @@ impl Epochs {
 
     /// The committees and proofs so far.
     #[must_use]
-    pub const fn lineage(&self) -> &Lineage {
+    pub const fn lineage(&self) -> &CommitteeChain {
         &self.lineage
     }
 

@@ -24,7 +24,7 @@ use super::Epochs;
 use super::node::Process;
 use outvote_ledger::ArchivedBlock;
 use outvote_membership::ChangeReport;
-use outvote_types::news::OpenChange;
+use outvote_types::news::PendingChange;
 use outvote_types::{Change, Committee, Sequence};
 
 /// H6: a member must have reached a new machine this recently, in microseconds. A status is valid
@@ -53,7 +53,7 @@ impl Epochs {
     }
 
     /// H2: a node counts only the approvals that members have given for this very change.
-    fn check_approvals(&mut self, home: usize, committee: &Committee, open: &OpenChange) {
+    fn check_approvals(&mut self, home: usize, committee: &Committee, open: &PendingChange) {
         for (id, _) in &open.approvals {
             let is_given = committee.member(*id).map(|member| self.home_of(member)).is_some_and(|signer| {
                 let mut intents = self.intents.iter().filter(|intent| intent.proposal.change == open.change);

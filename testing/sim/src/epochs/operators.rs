@@ -6,7 +6,7 @@ use super::client_port::address_of;
 use super::home::Home;
 use crate::disk::Disk;
 use crate::machine::wall_clock_at;
-use outvote_membership::{ChangeRefusal, Newcomer, Proposal, Wish};
+use outvote_membership::{ChangeRejection, Learner, MembershipChangeRequest, Proposal};
 use outvote_session::CommitteeFile;
 use outvote_types::{Epoch, Instant, Mode, ReplicaId};
 use std::collections::BTreeSet;
@@ -54,7 +54,7 @@ impl Epochs {
     ///
     /// # Errors
     /// Fails if the rules do not allow the change.
-    pub fn propose_removal(&mut self, mode: Mode, place: usize) -> Result<(), ChangeRefusal> {
+    pub fn propose_removal(&mut self, mode: Mode, place: usize) -> Result<(), ChangeRejection> {
         self.propose((mode, vec![place], 0), None)
     }
 
@@ -63,7 +63,7 @@ impl Epochs {
     ///
     /// # Errors
     /// Fails if the rules do not allow the change.
-    pub fn propose_replacement_by(&mut self, homes: &[usize], place: usize) -> Result<(), ChangeRefusal> {
+    pub fn propose_replacement_by(&mut self, homes: &[usize], place: usize) -> Result<(), ChangeRejection> {
         self.propose((self.lineage.present().mode, vec![place], 1), None)?;
         if let Some(intent) = self.intents.last_mut() {
             (intent.proposer, intent.approvers) = (homes[0], homes.iter().map(|home| (*home, 0)).collect());
@@ -77,7 +77,7 @@ impl Epochs {
         &mut self,
         (mode, leave, come): (Mode, Vec<usize>, usize),
         defect: Option<Defect>,
-    ) -> Result<(), ChangeRefusal> {
+    ) -> Result<(), ChangeRejection> {
         let (epoch, first, now_us) = (self.epoch(), self.homes.len(), self.now_us());
         for home in first..first + come {
             self.homes.push(Home::new(&self.worlds[0].plan, home, &self.lineage));
@@ -85,10 +85,14 @@ impl Epochs {
         }
         let newcomer = |home: usize| {
             let (http, name) = Default::default();
-            Newcomer { member: self.homes[home].member, address: address_of(home), http, name }
+            Learner { member: self.homes[home].member, address: address_of(home), http, name }
         };
         let leave = leave.into_iter().map(|place| ReplicaId(place as u16)).collect();
-        let request = Wish { mode: Some(mode), leave, come: (first..first + come).map(newcomer).collect() };
+        let request = MembershipChangeRequest {
+            mode: Some(mode),
+            leave,
+            come: (first..first + come).map(newcomer).collect(),
+        };
         let mut state = self.load_state(0);
         state.lineage = self.lineage.clone().into();
         state.set_time(Instant(now_us), wall_clock_at(Instant(now_us)));

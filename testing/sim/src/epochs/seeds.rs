@@ -9,7 +9,7 @@ use crate::panics::caught;
 use crate::plan::{Fault, Plan, START_US};
 use crate::worker_threads::in_order;
 use outvote_adversary::Behaviour;
-use outvote_membership::ChangeRefusal;
+use outvote_membership::ChangeRejection;
 use outvote_types::{Mode, Quorum, ReplicaId};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -84,7 +84,7 @@ impl Epochs {
 
     /// Proposes one or two changes. Sometimes a change with an unfit machine comes first, which
     /// must neither take effect nor block the others.
-    fn propose_changes(&mut self, calm_in_us: u64) -> Result<(), ChangeRefusal> {
+    fn propose_changes(&mut self, calm_in_us: u64) -> Result<(), ChangeRejection> {
         let change = self.draw_change();
         if change.2 > 0 && self.random.chance(UNFIT_PPM) {
             let defects = [

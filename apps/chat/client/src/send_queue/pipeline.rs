@@ -6,7 +6,7 @@ use crate::notice::Notice;
 use crate::session::ChatSession;
 use outvote_chat_core::ChatQuestion;
 use outvote_chat_core::import::Envelope;
-use outvote_client::{Client, ClientError, Finished, Outcome, Submission, SubmitError};
+use outvote_client::{Client, ClientError, Outcome, Submission, SubmitError, SubmitResult};
 use outvote_crypto::KeyPair;
 use outvote_types::{Answer, Blob, Domain, Nonce, Operation, PublicKey, ResultKind, Sequence};
 use std::collections::BTreeMap;
@@ -93,7 +93,7 @@ impl<'a> Pipeline<'a> {
     pub(super) async fn wait(&self, submission: Submission) -> Result<(RequestResult, u64), Error> {
         let mut finished = submission.finished().await;
         for retries in 0..RETRIES_MAX {
-            let Finished { ticket, outcome } = match finished {
+            let SubmitResult { ticket, outcome } = match finished {
                 Err(ClientError::Submit(SubmitError::WindowFull | SubmitError::NotReady)) => {
                     return Ok((RequestResult::NotAccepted, retries));
                 }

@@ -15,11 +15,11 @@ use outvote_chat_core::view::People;
 use outvote_chat_core::{
     ChatAnswer, ChatError, ChatQuestion, Content, EntryView, GivenApproval, MessageView, Registration,
 };
-use outvote_client::{Answered, Client};
+use outvote_client::{Client, QueryResponse};
 use outvote_client_dir::clock::now_us;
 use outvote_client_dir::{ClientDir, seen};
 use outvote_crypto::KeyPair;
-use outvote_types::{BlobId, Digest, Domain, Origin, PublicKey, Sequence, WallTime};
+use outvote_types::{BlobId, Digest, Domain, PublicKey, Sequence, SequenceOffset, WallTime};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -58,7 +58,7 @@ pub struct Reader {
     /// The IDs of this cluster and of the earlier clusters whose state it took over.
     pub(crate) clusters: Arc<[Digest]>,
     clients: Domain,
-    origin: Origin,
+    origin: SequenceOffset,
     dir: ClientDir,
     responses: Arc<seen::ResponseRecord>,
 }
@@ -211,7 +211,7 @@ impl Reader {
             let Some(signed) = self.signed(query, queried_at) else {
                 return query_unsigned(&self.client, query).await;
             };
-            let Answered { answer, sequence, .. } = self.client.query(signed.encode()).await?;
+            let QueryResponse { answer, sequence, .. } = self.client.query(signed.encode()).await?;
             self.responses.note(sequence);
             let code = match ChatAnswer::parse(&answer) {
                 Err(ChatError::Refused { code, .. }) => code,

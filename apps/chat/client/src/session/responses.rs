@@ -2,7 +2,7 @@
 
 use crate::error::{Error, ErrorKind, Remedy};
 use outvote_chat_core::{ChatAnswer, ChatError, ChatOperation, ChatQuestion};
-use outvote_client::{Answered, Client, Outcome};
+use outvote_client::{Client, Outcome, QueryResponse};
 use outvote_types::{Answer, PublicKey, Sequence};
 
 /// The error code with which an invitation-only chat rejects unregistered users.
@@ -13,7 +13,7 @@ pub(crate) async fn query_unsigned(
     client: &Client,
     query: &ChatQuestion,
 ) -> Result<(ChatAnswer, Sequence), Error> {
-    let Answered { answer, sequence, .. } = client.query(query.encode()).await?;
+    let QueryResponse { answer, sequence, .. } = client.query(query.encode()).await?;
     match ChatAnswer::parse(&answer) {
         // A replica that cannot decode this program's query must be running an older version.
         Err(ChatError::Refused { code, .. }) if code == "bad-operation" => Err(upgrade_required()),

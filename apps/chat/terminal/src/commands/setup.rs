@@ -2,7 +2,7 @@
 
 use super::invitations;
 use crate::error::CommandError;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_chat::Invitation;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::rooms::{
@@ -44,7 +44,7 @@ pub(crate) async fn set_up_from_link(
         return update_from_link(folder, link, replicas, relays, accepts_successor).await;
     }
     // A replica directory gets its committee file from its operator.
-    if Home::new(folder.path()).config().exists() {
+    if NodeDir::new(folder.path()).config().exists() {
         return Ok(());
     }
     let known = [Invitation::replicas_in(link).as_slice(), replicas].concat();

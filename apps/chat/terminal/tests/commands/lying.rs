@@ -6,7 +6,7 @@
 
 #![allow(dead_code, reason = "each test file uses its part")]
 
-use outvote::{CommitteeFile, Home, KeyFile, KeyPair, KeyRole, ReplicaId, load_committee};
+use outvote::{CommitteeFile, KeyFile, KeyPair, KeyRole, NodeDir, ReplicaId, load_committee};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_crypto::sign_body;
 use outvote_testkit::{Demo, Ended};
@@ -14,7 +14,7 @@ use outvote_transport::{
     ClientConnection, Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, bind, connect_client,
 };
 use outvote_types::client::{ToClient, ToReplica};
-use outvote_types::{Answer, Digest, Domain, PublicKey, QueryResponse, decode, encode};
+use outvote_types::{Answer, Digest, Domain, PublicKey, ResponseStatement, decode, encode};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
@@ -65,7 +65,7 @@ impl<'a> LyingReplicas<'a> {
         let (runtime, shared) = (Runtime::new().unwrap(), Arc::<Mutex<Shared>>::default());
         let start = |(id, listener): (u16, TcpListener)| {
             let _inside = runtime.enter();
-            let home = Home::new(demo.stage.path(&format!("demo/replica-{id}")));
+            let home = NodeDir::new(demo.stage.path(&format!("demo/replica-{id}")));
             start_proxy(&file, &addresses, (ReplicaId(id), &home), listener, &shared)
         };
         let links = (0..).zip(listeners).map(start).collect();
@@ -142,7 +142,7 @@ struct Proxy {
 fn start_proxy(
     file: &CommitteeFile,
     addresses: &[String],
-    (me, home): (ReplicaId, &Home),
+    (me, home): (ReplicaId, &NodeDir),
     listener: TcpListener,
     shared: &Arc<Mutex<Shared>>,
 ) -> Links {
@@ -233,7 +233,7 @@ impl Proxy {
         }
         self.shared.lock().unwrap().altered += 1;
         let answer = Answer::done(forged.encode());
-        let body = QueryResponse { answer: answer.digest(), ..outcome.body };
+        let body = ResponseStatement { answer: answer.digest(), ..outcome.body };
         let outcome = sign_body(&self.consensus_key, &self.domain, body);
         Some(encode(&ToClient::Answer { id, outcome, answer }))
     }

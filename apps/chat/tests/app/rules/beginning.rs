@@ -6,10 +6,10 @@ use outvote_chat::{
 };
 use outvote_crypto::sign_body;
 use outvote_ledger::Members;
-use outvote_types::{Approval, BoundedVec, Committee, ReplicaId, WallTime, marked_salt};
+use outvote_types::{Approval, BoundedVec, Committee, ReplicaId, WallTime, salt_with_rules_version};
 
 fn members(rules: u16) -> Members {
-    Members::of(&Committee { genesis_salt: marked_salt([7; 32], rules), ..committee() })
+    Members::of(&Committee { genesis_salt: salt_with_rules_version([7; 32], rules), ..committee() })
 }
 
 fn begun_with(rules: u16) -> Town {

@@ -9,7 +9,8 @@ use outvote_ledger::{
 };
 use outvote_types::{
     Batch, Blob, Block, BoundedVec, Committee, Digest, Epoch, Hashed, Header, Nonce, Operation, PublicKey,
-    ReplicaId, Request, RequestBody, Sequence, Signature, Signed, View, WallTime, marked_salt, merkle,
+    ReplicaId, Request, RequestBody, Sequence, Signature, Signed, View, WallTime, merkle,
+    salt_with_rules_version,
 };
 
 /// A replica's chat, and where its chain of blocks ends.
@@ -159,8 +160,11 @@ pub(super) fn a_demo_conceals_set_push_from_rules_version_6() {
     let reserve = does(&ChatOperation::ReserveBlob { room: "attic".into(), digest: Digest::ZERO, size: 1 });
     // An older program conceals none of these operations, because it cannot decode them.
     for (rules, are_shown) in [(5, true), (6, false)] {
-        let mut replica =
-            Replica::of(&Committee { genesis_salt: marked_salt([7; 32], rules), demo: true, ..committee() });
+        let mut replica = Replica::of(&Committee {
+            genesis_salt: salt_with_rules_version([7; 32], rules),
+            demo: true,
+            ..committee()
+        });
         replica.executes(vec![request(1, 1, vec![does(&ChatOperation::Register { name: "ada".into() })])]);
         let operations = vec![subscribe.clone(), truncated.clone(), reserve.clone()];
         // The first request is applied, the second comes too early, and the third is a stranger's.

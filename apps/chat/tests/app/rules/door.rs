@@ -6,10 +6,10 @@ use outvote_chat::{
     Nick, Opens, Registration, Reported, Restriction, Role, RoomName, owner_link_statement, rules_statement,
 };
 use outvote_crypto::KeyPair;
-use outvote_types::{Answer, BoundedVec, Committee, WallTime, encode, marked_salt};
+use outvote_types::{Answer, BoundedVec, Committee, WallTime, encode, salt_with_rules_version};
 
 fn begun(demo: bool) -> Town {
-    Town::of(Committee { genesis_salt: marked_salt([7; 32], NEWEST_RULES), demo, ..committee() })
+    Town::of(Committee { genesis_salt: salt_with_rules_version([7; 32], NEWEST_RULES), demo, ..committee() })
 }
 
 fn register(name: &str) -> ChatOperation {

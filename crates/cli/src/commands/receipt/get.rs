@@ -10,8 +10,8 @@ use crate::home_dir::HomeDir;
 use crate::home_dir::lineage_at;
 use crate::output::{Output, line};
 use clap::{Args, value_parser};
-use outvote::{Client, ClientError, Receipt, Sequence, Ticket};
-use outvote_types::{Nonce, Origin, PublicKey};
+use outvote::{Client, ClientError, Receipt, RequestId, Sequence};
+use outvote_types::{Nonce, PublicKey, SequenceOffset};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -95,7 +95,7 @@ impl Get {
             Failure::failed(format!("{} is not a valid receipt: {reason}", earlier.display()))
         })?;
         let operation = &known.operation;
-        let ticket = Ticket { session: PublicKey(operation.session.0), nonce: Nonce(operation.nonce) };
+        let ticket = RequestId { session: PublicKey(operation.session.0), nonce: Nonce(operation.nonce) };
         let client = connect(&self.home_dir, None).await?;
         // Supply the payload from the earlier receipt, because replicas may withhold it from
         // outsiders.
@@ -117,7 +117,7 @@ impl Get {
 
 /// Returns an error once enough replicas report that they have not reached this block. Otherwise
 /// never completes.
-async fn wait_until_known_uncommitted(client: &Client, block: Sequence, origin: Origin) -> Failure {
+async fn wait_until_known_uncommitted(client: &Client, block: Sequence, origin: SequenceOffset) -> Failure {
     let mut latest = 0;
     for pause in [REPORT_AGE_MAX, Duration::ZERO] {
         latest = match cluster_report::gather_with(client).await {
@@ -146,7 +146,12 @@ fn has_honest_response(report: &Value) -> bool {
 
 /// Returns an error if the block has no such position, is no longer retained, or conceals the
 /// operation. Otherwise never completes.
-async fn wait_until_known_absent(client: &Client, block: Sequence, position: u32, origin: Origin) -> Failure {
+async fn wait_until_known_absent(
+    client: &Client,
+    block: Sequence,
+    position: u32,
+    origin: SequenceOffset,
+) -> Failure {
     let sequence = origin.number_of(block);
     let next = match client.follow(block).await {
         Ok(mut blocks) => blocks.next().await,

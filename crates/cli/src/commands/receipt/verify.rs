@@ -5,11 +5,11 @@ use crate::files;
 use crate::home_dir::{lineage_at, origin_in};
 use crate::output::Output;
 use clap::Args;
-use outvote::{Conclusion, ProvenOperation, Receipt, ReceiptError, Sequence};
+use outvote::{ProvenOperation, Receipt, ReceiptError, ReceiptOutcome, Sequence};
 use outvote_chat::sealed::{EncryptedMessage, MessageSecret};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content};
-use outvote_crypto::Lineage;
+use outvote_crypto::CommitteeChain;
 use outvote_crypto::shell::shell_word;
 use outvote_operator::proof_file;
 use outvote_session::receipt::{KindPart, MAX_RECEIPT_CHARACTERS};
@@ -81,7 +81,7 @@ const fn trust_assumption(mode: Mode) -> &'static str {
 }
 
 /// H24: says which replaced members could have forged the receipt, which no offline check can see.
-fn former_members_caveat(known: &Lineage, block: Sequence) -> String {
+fn former_members_caveat(known: &CommitteeChain, block: Sequence) -> String {
     let epoch = known.committee_of_block(block).epoch();
     if epoch < known.epoch() {
         format!(
@@ -100,7 +100,7 @@ fn former_members_caveat(known: &Lineage, block: Sequence) -> String {
 type Checked = (Receipt, ProvenOperation, Option<MessageSecret>);
 
 /// Verifies the receipt in a file. The inner error says why it proves nothing.
-pub(super) fn check(file: &Path, known: &Lineage) -> Result<Result<Checked, String>, Failure> {
+pub(super) fn check(file: &Path, known: &CommitteeChain) -> Result<Result<Checked, String>, Failure> {
     let text = files::read_proof(file, MAX_RECEIPT_CHARACTERS)?;
     let text = proof_file::unwrap_lines(&text);
     let (text, digits) = proof_file::without_secret(&text);
@@ -138,7 +138,7 @@ fn to_json_value(verdict: &ProvenOperation) -> Value {
         "valid": true, "sequence": verdict.sequence.0, "ordered": verdict.ordered.0, "time_us": verdict.time.0,
         "author": verdict.author.to_hex(), "session": verdict.session.to_hex(), "nonce": verdict.nonce.0,
         "index": verdict.index, "query": verdict.query, "payload": hex::encode(&verdict.payload),
-        "applied": conclusion == Conclusion::Applied, "kind": KindPart::from(verdict.kind),
+        "applied": conclusion == ReceiptOutcome::Applied, "kind": KindPart::from(verdict.kind),
         "conclusion": conclusion.word(), "explanation": verdict.explanation(), "answer": answer,
     })
 }
@@ -159,7 +159,7 @@ fn message_of(verdict: &ProvenOperation, secret: Option<&MessageSecret>) -> Resu
     let index = match ChatAnswer::parse(&verdict.answer) {
         Ok(ChatAnswer::Posted { index, .. }) => Some(index),
         // The operation was applied but not posted, so it belongs to another application.
-        _ if verdict.conclusion() == Conclusion::Applied => return Ok(None),
+        _ if verdict.conclusion() == ReceiptOutcome::Applied => return Ok(None),
         _ => None,
     };
     Ok(Some(json!({"room": room, "index": index, "text": text})))
@@ -187,7 +187,7 @@ fn to_text(
     file: &Path,
 ) -> String {
     let conclusion = verdict.conclusion();
-    let verb = if conclusion == Conclusion::Applied { "executed" } else { "contains" };
+    let verb = if conclusion == ReceiptOutcome::Applied { "executed" } else { "contains" };
     let own = format!("block {} of this committee", verdict.sequence.0);
     let block = if number == verdict.sequence { own } else { format!("block {} ({own})", number.0) };
     let mut text = format!(
@@ -201,17 +201,17 @@ fn to_text(
         escape(&verdict.explanation()),
     );
     match conclusion {
-        Conclusion::Applied if verdict.query => {
+        ReceiptOutcome::Applied if verdict.query => {
             text.push_str("the operation was a query, and changed nothing\n")
         }
-        Conclusion::Applied => {}
-        Conclusion::NotApplied => {
+        ReceiptOutcome::Applied => {}
+        ReceiptOutcome::NotApplied => {
             text.push_str(
                 "the author may have sent the operation again in another request, which would have its \
                  own receipt\n",
             );
         }
-        Conclusion::Open => text.push_str(&format!(
+        ReceiptOutcome::Open => text.push_str(&format!(
             "to get the request's final outcome, run `outvote receipt get --of {}`\n",
             shell_word(file)
         )),

@@ -4,7 +4,7 @@ use super::client::{Authority, get, plain, presented};
 use super::site::{HOME, Site, assert_mentions};
 use axum::Extension;
 use axum::extract::ConnectInfo;
-use outvote::{Home, Node};
+use outvote::{Node, NodeDir};
 use outvote_testkit::{Running, until_is};
 use serde_json::Value;
 use std::io::{ErrorKind, Read as _, Write as _};
@@ -92,7 +92,7 @@ fn doctor_checks_the_certificate_and_an_expired_one_does_not_stop_the_replica() 
 #[test]
 fn a_program_with_its_own_node_serves_https_with_one_call() {
     let (site, authority) = (Site::new(1), Authority::new());
-    let home = Home::new(site.stage.path(HOME));
+    let home = NodeDir::new(site.stage.path(HOME));
     authority.issue(&home.root().join("keys/web"), "chat.test", 2999);
     let section = format!(
         "[https]\nhost = 'chat.test'\nlisten = '127.0.0.1:{}'\ncert = 'keys/web.crt'\nkey = 'keys/web.key'\n",
@@ -123,7 +123,7 @@ fn behind_a_proxy_the_host_is_accepted_and_only_local_requests_get_metrics() {
 #[test]
 fn behind_a_proxy_a_mounted_route_sees_the_address_that_the_proxy_appended() {
     let site = Site::new(1);
-    let home = Home::new(site.stage.path(HOME));
+    let home = NodeDir::new(site.stage.path(HOME));
     std::fs::write(home.config(), site.config() + "[https]\nhost = 'chat.test'\nbehind_proxy = true\n")
         .unwrap();
     let mut server = outvote_https::Server::open(&home).unwrap().unwrap();

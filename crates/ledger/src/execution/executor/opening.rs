@@ -7,7 +7,7 @@ use crate::state::{Backend, BackendError, Checkpoints, HashMemo, Store, Writes, 
 use borsh::BorshDeserialize;
 use outvote_application::Application;
 use outvote_types::injected_bugs::{self, Bug};
-use outvote_types::{BoundedVec, CheckpointCertificate, Digest, Origin, Sequence, decode, encode};
+use outvote_types::{BoundedVec, CheckpointCertificate, Digest, Sequence, SequenceOffset, decode, encode};
 
 /// The format version of the state, and of the other data that a node stores in the same database.
 pub(crate) const FORMAT: u32 = 3;
@@ -134,13 +134,13 @@ fn check_identity(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<
 /// executed on the empty database. It is then marked as an interrupted state transfer, which
 /// accepts the first stable checkpoint.
 fn check_origin(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<(), ExecutionError> {
-    let stored: Option<Origin> = read(backend, layout::ORIGIN, "the first block number")?;
+    let stored: Option<SequenceOffset> = read(backend, layout::ORIGIN, "the first block number")?;
     let is_used = backend.get(layout::EXECUTED)?.is_some() || backend.get(layout::INSTALLING)?.is_some();
     match stored {
         Some(found) if found != config.origin => {
             Err(ExecutionError::OtherOrigin { found: found.sequence, ours: config.origin.sequence })
         }
-        None if config.origin != Origin::default() && !is_used => {
+        None if config.origin != SequenceOffset::default() && !is_used => {
             let (sequence, state_root, votes) = (Sequence(0), Digest::ZERO, BoundedVec::default());
             let any = CheckpointCertificate { sequence, id: config.genesis, state_root, votes };
             Ok(backend.commit(Writes::from([

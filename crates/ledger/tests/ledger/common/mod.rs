@@ -7,8 +7,8 @@ use outvote_ledger::{
     StateWriter,
 };
 use outvote_types::{
-    Batch, Blob, Block, BoundedVec, Digest, Epoch, Hashed, Header, Nonce, Operation, Origin, Parameters,
-    PublicKey, ReplicaId, Request, RequestBody, ResultKind, Sequence, Signature, Signed, View, WallTime,
+    Batch, Blob, Block, BoundedVec, Digest, Epoch, Hashed, Header, Nonce, Operation, Parameters, PublicKey,
+    ReplicaId, Request, RequestBody, ResultKind, Sequence, SequenceOffset, Signature, Signed, View, WallTime,
     merkle,
 };
 
@@ -128,7 +128,7 @@ pub(crate) fn config(checkpoint_interval: u64) -> ExecutorConfig {
         execute_twice: false,
         restarts_at_checkpoint: false,
         is_directory_blank: false,
-        origin: Origin::default(),
+        origin: SequenceOffset::default(),
     }
 }
 

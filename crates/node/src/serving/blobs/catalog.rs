@@ -4,7 +4,7 @@ use crate::execution::{ExecutionJob, with_ledger};
 use crate::serving::ServingState;
 use outvote_ledger::{BlobAccess, ExecutionError, Executor, KeptBlob};
 use outvote_types::blob_transfer::BlobRefusal;
-use outvote_types::{BlobId, Origin, PublicKey, Sequence, WallTime};
+use outvote_types::{BlobId, PublicKey, Sequence, SequenceOffset, WallTime};
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
@@ -103,7 +103,7 @@ impl Catalog {
 
 fn page_of(
     executor: &Executor,
-    origin: Origin,
+    origin: SequenceOffset,
     from: BlobId,
     limit: usize,
 ) -> Result<Option<Page>, ExecutionError> {

@@ -1,7 +1,7 @@
 //! The membership state machine behind a mutex, with its clock and notifications of its changes.
 
 use crate::process::Clock;
-use outvote_crypto::{Lineage, Verifier};
+use outvote_crypto::{CommitteeChain, Verifier};
 use outvote_membership::{AddressBook, Forged, Input, Membership, MembershipState, Notice};
 use outvote_types::Instant;
 use outvote_types::news::MembershipGossip;
@@ -35,7 +35,7 @@ impl Deref for StateGuard<'_> {
 
 impl SharedMembership {
     /// Creates the state machine for a node that has followed `lineage` to its end.
-    pub fn new(lineage: Arc<Lineage>, addresses: AddressBook) -> Self {
+    pub fn new(lineage: Arc<CommitteeChain>, addresses: AddressBook) -> Self {
         let verifier = Arc::new(Verifier::default());
         Self {
             machine: Mutex::new(Membership::new(MembershipState::new(lineage, addresses, verifier.clone()))),

@@ -3,15 +3,15 @@
 use super::Pace;
 use super::error::{BackupError, cannot};
 use super::files;
-use crate::start::home::Home;
+use crate::start::home::NodeDir;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_crypto::{Keyring, Lineage, Verifier, check_certificate, check_checkpoint};
+use outvote_crypto::{CommitteeChain, Keyring, Verifier, check_certificate, check_checkpoint};
 use outvote_ledger::{Archive, BackupBase, SnapshotError, SnapshotReader, write_snapshot};
 use outvote_types::handover::origin_of;
 use outvote_types::limits::MAX_BLOCK_BYTES;
 use outvote_types::{
-    Blob, Block, BoundedVec, Certificate, CheckpointCertificate, Digest, HandoverRecord, Origin, Phase,
-    PublicKey, Sequence, SignedHeader, SnapshotHead, decode, encode,
+    Blob, Block, BoundedVec, Certificate, CheckpointCertificate, Digest, HandoverRecord, Phase, PublicKey,
+    Sequence, SequenceOffset, SignedHeader, SnapshotHead, decode, encode,
 };
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Read as _, Write};
@@ -28,7 +28,7 @@ pub(super) struct Capture {
     pub(super) archive: Archive,
 }
 
-fn ends_epoch(lineage: &Lineage, id: Digest) -> bool {
+fn ends_epoch(lineage: &CommitteeChain, id: Digest) -> bool {
     lineage.proofs().iter().filter_map(|proof| proof.border()).any(|header| header.id() == id)
 }
 
@@ -41,7 +41,10 @@ impl Capture {
     }
 
     /// Returns the last block that is provably committed, with its certificate if it needs one.
-    pub(super) fn end(&self, lineage: &Lineage) -> Result<(Sequence, Option<Certificate>), BackupError> {
+    pub(super) fn end(
+        &self,
+        lineage: &CommitteeChain,
+    ) -> Result<(Sequence, Option<Certificate>), BackupError> {
         for sequence in (self.start().0..=self.executed.0).rev().map(Sequence) {
             let certificate = self.archive.certificate(sequence)?;
             // H9: a proof of the epoch's end commits its final block.
@@ -81,7 +84,7 @@ impl Capture {
 
     /// Writes the state as a snapshot that authorises no successor. Returns false if the backup
     /// starts at the genesis, and so needs no state.
-    pub(super) fn write_state(&self, generation: &Home, pace: Pace<'_>) -> Result<bool, BackupError> {
+    pub(super) fn write_state(&self, generation: &NodeDir, pace: Pace<'_>) -> Result<bool, BackupError> {
         let (state, votes) = match &self.base {
             BackupBase::Genesis => return Ok(false),
             BackupBase::Stable(state, certificate) => (state, certificate.votes.clone()),
@@ -179,7 +182,7 @@ pub(super) struct Proven {
 
 impl Proven {
     /// Reads the whole state and all blocks of a generation.
-    pub(super) fn verify(generation: &Home, pace: Pace<'_>) -> Result<Self, BackupError> {
+    pub(super) fn verify(generation: &NodeDir, pace: Pace<'_>) -> Result<Self, BackupError> {
         let lineage = generation.lineage()?;
         let mut proven = Self::verify_state(generation, &lineage, pace)?;
         let (mut blocks, certificate) = Blocks::open(generation.root())?;
@@ -225,10 +228,14 @@ impl Proven {
         Ok(Self { certificate, ..proven })
     }
 
-    fn verify_state(generation: &Home, lineage: &Lineage, pace: Pace<'_>) -> Result<Self, BackupError> {
+    fn verify_state(
+        generation: &NodeDir,
+        lineage: &CommitteeChain,
+        pace: Pace<'_>,
+    ) -> Result<Self, BackupError> {
         let path = generation.root().join(STATE);
         let Some(mut state) = open_state(generation.root())? else {
-            let starts_empty = origin_of(&generation.handovers()?) == Origin::default();
+            let starts_empty = origin_of(&generation.handovers()?) == SequenceOffset::default();
             let empty = Self { is_state_certified: true, ..Self::default() };
             return if starts_empty { Ok(empty) } else { Err(BackupError::damaged(&path, "is missing")) };
         };

@@ -7,7 +7,7 @@ use super::index::{Index, Summary, generation_name, is_backup};
 use super::writer::copy_settings;
 use super::{UNPACED, files};
 use crate::process::NodeError;
-use crate::start::home::Home;
+use crate::start::home::NodeDir;
 use crate::start::seeding::open_draft;
 use crate::start::stopped::StoppedReplica;
 use outvote_blobs::DIRECTORY_NAME;
@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug)]
 pub struct Backup {
     dir: PathBuf,
-    generation: Home,
+    generation: NodeDir,
     summary: Summary,
     proven: Proven,
     blobs: Vec<Listed>,
@@ -38,7 +38,7 @@ impl Drop for Backup {
 
 /// Replaces the facts in `summary` that follow from the backup's content.
 pub(super) fn summarise(
-    generation: &Home,
+    generation: &NodeDir,
     proven: &Proven,
     blobs: &[Listed],
     summary: Summary,
@@ -84,7 +84,7 @@ impl Backup {
                 BackupError::new(Cause::Refused, message)
             });
         };
-        let generation = Home::new(dir.join(generation_name(index.generation)));
+        let generation = NodeDir::new(dir.join(generation_name(index.generation)));
         index.files.iter().try_for_each(|entry| entry.verify(generation.root()))?;
         let (proven, blobs) = (Proven::verify(&generation, UNPACED)?, blobs::read_list(generation.root())?);
         blobs.iter().try_for_each(|blob| blobs::verify(&dir.join(DIRECTORY_NAME), *blob))?;
@@ -94,7 +94,7 @@ impl Backup {
 
     /// Returns the directory with the replica's settings, keys and committees. Do not change it.
     #[must_use]
-    pub fn home(&self) -> Home {
+    pub fn home(&self) -> NodeDir {
         self.generation.clone()
     }
 
@@ -133,7 +133,7 @@ impl Backup {
     ///
     /// # Errors
     /// Fails if a blob cannot be written.
-    pub fn copy_blobs(&self, home: &Home) -> Result<(), BackupError> {
+    pub fn copy_blobs(&self, home: &NodeDir) -> Result<(), BackupError> {
         let (from, data) = (self.blob_directory(), home.root().join("data"));
         let to = data.join(DIRECTORY_NAME);
         self.blobs.iter().try_for_each(|blob| {
@@ -164,7 +164,7 @@ impl Backup {
             .and_then(|blobs| std::os::unix::fs::symlink(blobs, &link));
         linked.map_err(cannot("create", &link))?;
         self.import_state(scratch)?;
-        let mut replica = StoppedReplica::open_any(&Home::new(scratch), application)?;
+        let mut replica = StoppedReplica::open_any(&NodeDir::new(scratch), application)?;
         let (mut blocks, _) = Blocks::open(self.generation.root())?;
         while let Some(block) = blocks.next_block()? {
             replica.execute(block)?;

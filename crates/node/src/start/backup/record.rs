@@ -3,7 +3,7 @@
 use super::error::BackupError;
 use super::files;
 use super::index::Summary;
-use crate::start::home::Home;
+use crate::start::home::NodeDir;
 use crate::start::text_file;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
@@ -34,12 +34,12 @@ pub struct Record {
 impl Record {
     /// Reads the record. A missing or unreadable one is empty.
     #[must_use]
-    pub fn of(home: &Home) -> Self {
+    pub fn of(home: &NodeDir) -> Self {
         let text = text_file::read_small(&home.root().join(RECORD)).unwrap_or_default();
         serde_json::from_str(&text).unwrap_or_default()
     }
 
-    pub(super) fn note_success(home: &Home, dir: &Path, summary: &Summary) {
+    pub(super) fn note_success(home: &NodeDir, dir: &Path, summary: &Summary) {
         let last = LastBackup {
             dir: std::path::absolute(dir).unwrap_or_else(|_| dir.into()),
             summary: summary.clone(),
@@ -47,11 +47,11 @@ impl Record {
         Self { last: Some(last), failure: None }.save(home);
     }
 
-    pub(super) fn note_failure(home: &Home, error: &BackupError) {
+    pub(super) fn note_failure(home: &NodeDir, error: &BackupError) {
         Self { failure: Some(error.to_string()), ..Self::of(home) }.save(home);
     }
 
-    fn save(&self, home: &Home) {
+    fn save(&self, home: &NodeDir) {
         let json = serde_json::to_vec(self).unwrap_or_default();
         if let Err(error) = files::write_bytes(&home.root().join(RECORD), &json) {
             tracing::warn!(%error, "`status` and `doctor` will not know about the latest backup");

@@ -8,7 +8,7 @@ use super::error::{BackupError, Cause, cannot};
 use super::files;
 use super::index::Summary;
 use crate::process::Clock;
-use crate::start::home::Home;
+use crate::start::home::NodeDir;
 use crate::start::text_file;
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File, OpenOptions, TryLockError};
@@ -34,12 +34,12 @@ struct Response {
 }
 
 /// Announces that this process serves requests, until the result is dropped.
-pub(super) fn announce(home: &Home) -> io::Result<File> {
+pub(super) fn announce(home: &NodeDir) -> io::Result<File> {
     let directory = File::open(home.root().join("data"))?;
     directory.lock_shared().map(|()| directory)
 }
 
-fn is_served(home: &Home) -> bool {
+fn is_served(home: &NodeDir) -> bool {
     let directory = File::open(home.root().join("data"));
     directory.is_ok_and(|directory| matches!(directory.try_lock(), Err(TryLockError::WouldBlock)))
 }
@@ -49,7 +49,7 @@ fn is_served(home: &Home) -> bool {
 ///
 /// # Errors
 /// Fails if this user does not own the replica, or if the backup fails.
-pub fn request(home: &Home, dir: &Path) -> Result<Option<Summary>, BackupError> {
+pub fn request(home: &NodeDir, dir: &Path) -> Result<Option<Summary>, BackupError> {
     // The replica would ignore any other user, even root.
     home.keys()?;
     if !is_served(home) {
@@ -87,14 +87,14 @@ pub fn request(home: &Home, dir: &Path) -> Result<Option<Summary>, BackupError> 
 }
 
 /// Returns true if only the owner of the replica's keys can have written this file.
-fn is_private(home: &Home, file: &File) -> bool {
+fn is_private(home: &NodeDir, file: &File) -> bool {
     let (Ok(found), Ok(key)) = (file.metadata(), fs::metadata(home.link_key())) else { return false };
     found.uid() == key.uid() && found.mode() & 0o022 == 0
 }
 
 impl Request {
     /// Returns the request of a command that is still waiting.
-    pub(super) fn pending(home: &Home) -> Option<Self> {
+    pub(super) fn pending(home: &NodeDir) -> Option<Self> {
         let path = home.root().join(REQUEST);
         fs::symlink_metadata(&path).ok().filter(|found| found.is_file() && found.len() > 0)?;
         let file = File::open(&path).ok().filter(|file| is_private(home, file))?;
@@ -104,7 +104,7 @@ impl Request {
 
     pub(super) fn respond(
         &self,
-        home: &Home,
+        home: &NodeDir,
         outcome: Result<Summary, BackupError>,
     ) -> Result<(), BackupError> {
         let json = serde_json::to_vec(&Response { id: self.id, outcome }).unwrap_or_default();

@@ -12,7 +12,7 @@ use crate::execution::{ExecutionJob, LookupCallback};
 use crate::process::{Clock, NodeError, lower_priority};
 use crate::serving::ServingState;
 use crate::start::epoch_runtime::NodeResources;
-use crate::start::home::Home;
+use crate::start::home::NodeDir;
 use crate::start::stopped::list_posted_blobs;
 use outvote_ledger::{ExecutionError, Ledger};
 use outvote_types::PublicKey;
@@ -39,7 +39,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// The state of the backup thread. It holds no file of the database between backups.
 pub(in crate::start) struct Service {
-    home: Home,
+    home: NodeDir,
     key: PublicKey,
     state: Arc<ServingState>,
     execution: Sender<ExecutionJob>,

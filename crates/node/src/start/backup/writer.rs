@@ -9,7 +9,7 @@ use super::record::Record;
 use super::{Pace, UNPACED, files};
 use crate::execution::LookupCallback;
 use crate::process::Clock;
-use crate::start::home::Home;
+use crate::start::home::NodeDir;
 use crate::start::stopped::StoppedReplica;
 use crate::start::{layout, new_directory, renewal};
 use outvote_blobs::DIRECTORY_NAME;
@@ -23,7 +23,7 @@ use std::path::{Path, PathBuf};
 
 /// A replica that is being backed up.
 pub(super) struct Source<'a> {
-    pub(super) home: &'a Home,
+    pub(super) home: &'a NodeDir,
     pub(super) capture: Option<Capture>,
     /// Lists the posted blobs in ascending order, or returns `None` if the application fails to.
     pub(super) blobs: &'a dyn Fn() -> Result<Option<Vec<Listed>>, BackupError>,
@@ -42,7 +42,7 @@ pub(super) fn capture(ledger: &mut Ledger<LookupCallback>) -> Result<Option<Capt
 /// # Errors
 /// Fails if the replica is running or `dir` is unsuitable. The previous backup then stays whole.
 pub fn of_stopped(
-    home: &Home,
+    home: &NodeDir,
     application: Box<dyn Application>,
     dir: &Path,
 ) -> Result<Summary, BackupError> {
@@ -117,7 +117,7 @@ fn fill(
     generation: u64,
 ) -> Result<(Index, Vec<Listed>), BackupError> {
     let (home, pace, taken_us) = (source.home, source.pace, Clock::wall().0);
-    let (target, blob_dir) = (Home::new(dir.join(generation_name(generation))), dir.join(DIRECTORY_NAME));
+    let (target, blob_dir) = (NodeDir::new(dir.join(generation_name(generation))), dir.join(DIRECTORY_NAME));
     files::create_dir(target.root())?;
     files::create_dir(&blob_dir)?;
     let end = capture.end(&*home.lineage()?)?;
@@ -167,7 +167,7 @@ fn refused(dir: &Path, reason: &str) -> BackupError {
 }
 
 /// Creates the backup directory or checks an existing one, makes it private, and locks it.
-fn claim(home: &Home, dir: &Path) -> Result<File, BackupError> {
+fn claim(home: &NodeDir, dir: &Path) -> Result<File, BackupError> {
     let own = fs::canonicalize(home.root()).map_err(cannot("read", home.root()))?;
     let absolute = std::path::absolute(dir).map_err(cannot("find", dir))?;
     if absolute
@@ -196,7 +196,7 @@ fn claim(home: &Home, dir: &Path) -> Result<File, BackupError> {
 }
 
 /// Fails unless a backup that ends at `last` has everything that the previous one is needed for.
-fn check_replaces(home: &Home, last: Sequence, previous: &Summary, dir: &Path) -> Result<(), BackupError> {
+fn check_replaces(home: &NodeDir, last: Sequence, previous: &Summary, dir: &Path) -> Result<(), BackupError> {
     let lineage = home.lineage()?;
     if previous.cluster != lineage.first().cluster_id().to_hex() {
         let handovers = home.handovers()?;

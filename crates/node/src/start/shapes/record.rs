@@ -4,7 +4,7 @@ use super::comparison::Comparison;
 use super::{Definitions, Schema, Shape, TableShape, read_rows, undescribed};
 use crate::process::NodeError;
 use crate::start::text_file::read_of_home;
-use crate::start::{Home, atomic_file};
+use crate::start::{NodeDir, atomic_file};
 use outvote_ledger::Executor;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,7 +39,7 @@ impl Upgrade {
     ///
     /// # Errors
     /// Fails if the record cannot be read.
-    pub fn of(home: &Home, schema: Option<Schema>) -> Result<Option<Self>, NodeError> {
+    pub fn of(home: &NodeDir, schema: Option<Schema>) -> Result<Option<Self>, NodeError> {
         let Some(Schema { interface: [(_, command), ..], types, tables, .. }) = schema else {
             return Ok(None);
         };

@@ -9,7 +9,7 @@ mod messages;
 
 pub use messages::{Offer, PAGE_BLOCKS, Page, Reply};
 
-use super::home::{Home, committee_text};
+use super::home::{NodeDir, committee_text};
 use super::membership_files::replace;
 use super::seeding::{SeedError, seed_founder};
 use super::stopped::StoppedReplica;
@@ -22,7 +22,8 @@ use outvote_session::{CommitteeFile, MemberEntry};
 use outvote_storage::DataDir;
 use outvote_types::handover::origin_of;
 use outvote_types::{
-    Blob, BoundedVec, CheckpointCertificate, Digest, Handover, HandoverRecord, Mode, PublicKey, SnapshotHead,
+    Blob, BoundedVec, CheckpointCertificate, Digest, HandoverRecord, MigrationCertificate, Mode, PublicKey,
+    SnapshotHead,
 };
 use outvote_util::fs::{atomic_file::Replacement, sync_directory};
 use std::fs::{self, File};
@@ -35,24 +36,24 @@ const MACHINES: &str = "machines";
 
 /// Returns the directory in which the successor is prepared.
 #[must_use]
-pub fn work_directory(home: &Home) -> PathBuf {
+pub fn work_directory(home: &NodeDir) -> PathBuf {
     home.root().join("data/successor")
 }
 
 /// Returns the directory that receives the log and the state of the cluster `old`.
 #[must_use]
-pub fn retired_directory(home: &Home, old: &Digest) -> PathBuf {
+pub fn retired_directory(home: &NodeDir, old: &Digest) -> PathBuf {
     home.root().join(format!("data/retired-{:.16}", old.to_hex()))
 }
 
 /// Returns true if the directory is bound to a successor, but [`finish`] has not completed.
 #[must_use]
-pub fn is_unfinished(home: &Home) -> bool {
+pub fn is_unfinished(home: &NodeDir) -> bool {
     work_directory(home).join(COMMITTEE).exists()
 }
 
 /// H38: a half-retired directory could have a new voting state beside the old committee.
-pub(super) fn refuse_if_unfinished(home: &Home) -> Result<(), NodeError> {
+pub(super) fn refuse_if_unfinished(home: &NodeDir) -> Result<(), NodeError> {
     if !is_unfinished(home) {
         return Ok(());
     }
@@ -62,13 +63,13 @@ pub(super) fn refuse_if_unfinished(home: &Home) -> Result<(), NodeError> {
 
 /// Returns the number of other machines that the founder of this successor still has to admit.
 #[must_use]
-pub fn awaited_machines(home: &Home) -> Option<usize> {
+pub fn awaited_machines(home: &NodeDir) -> Option<usize> {
     let text = text_file::read_small(&work_directory(home).join(MACHINES)).ok()?;
     text.strip_prefix(&home.load_committee().ok()?.committee.cluster_id().to_hex())?.trim().parse().ok()
 }
 
 /// Deletes what remains of the preparations, once the successor has its members.
-pub fn clean_up(home: &Home) {
+pub fn clean_up(home: &NodeDir) {
     // The leftovers are small and harmless.
     let _ = fs::remove_dir_all(work_directory(home));
 }
@@ -80,7 +81,7 @@ pub fn clean_up(home: &Home) {
 /// # Errors
 /// Fails if `history` has no state, or if the directory cannot be written.
 pub fn found(
-    home: &Home,
+    home: &NodeDir,
     history: &mut StoppedReplica,
     (founder, http, name): (MemberEntry, String, String),
     (salt, machines): ([u8; 32], usize),
@@ -102,7 +103,7 @@ pub fn found(
         CommitteeFile::create_in(Mode::Federated, vec![founder], record.digest().0, false, old.parameters)
             .map_err(|error| NodeError::Committee { path: home.committee(), error })?
             .with_http([http]);
-    let handovers = followed_by(Handover { record: record.clone(), signature: None }, &earlier);
+    let handovers = followed_by(MigrationCertificate { record: record.clone(), signature: None }, &earlier);
     let application = Blob::new(history.application()?.unwrap_or_default().into_bytes()).unwrap_or_default();
     let buckets = BoundedVec::truncated(state.buckets().to_vec());
     let head = SnapshotHead { application, record, header, buckets, earlier };
@@ -124,7 +125,7 @@ pub fn found(
 ///
 /// # Errors
 /// Fails if the directory cannot be written.
-pub fn follow(home: &Home, committee: &str) -> Result<(), NodeError> {
+pub fn follow(home: &NodeDir, committee: &str) -> Result<(), NodeError> {
     // An attempt to found a successor here may have left a state behind.
     clean_up(home);
     create_directory(&work_directory(home))?;
@@ -136,7 +137,7 @@ pub fn follow(home: &Home, committee: &str) -> Result<(), NodeError> {
 ///
 /// # Errors
 /// Fails if a replica is running in the directory, or if the directory cannot be written.
-pub fn finish(home: &Home) -> Result<(), SeedError> {
+pub fn finish(home: &NodeDir) -> Result<(), SeedError> {
     if !is_unfinished(home) {
         return Ok(());
     }
@@ -156,7 +157,7 @@ pub fn finish(home: &Home) -> Result<(), SeedError> {
         retire(directory.path(), &retired).map_err(|error| cannot_write(&retired, error))?;
         replace(&home.committee(), text.as_bytes())?;
         // The key has never voted in the successor, which has its own signing domain.
-        Home::write_first_promise(&directory, &home.keys()?.consensus.public_key())?;
+        NodeDir::write_first_promise(&directory, &home.keys()?.consensus.public_key())?;
     }
     if state.exists() {
         seed_founder(home, &file.committee, open_state(&state)?, origin_of(&handovers))?;

@@ -16,7 +16,9 @@ use crate::hooks::Hooks;
 use crate::membership::{list, short};
 use crate::mode_option::ModeOption;
 use clap::Args;
-use outvote::{ChangeRefusal, Home, Member, Newcomer, OpenChange, Operator, ReplicaId, Wish};
+use outvote::{
+    ChangeRejection, Learner, Member, MembershipChangeRequest, NodeDir, Operator, PendingChange, ReplicaId,
+};
 use outvote_crypto::shell::shell_word;
 use outvote_types::SignedChange;
 use serde_json::{Value, json};
@@ -48,7 +50,7 @@ struct OperatorSession {
     runtime: Runtime,
     operator: Operator,
     me: u16,
-    open: Vec<OpenChange>,
+    open: Vec<PendingChange>,
 }
 
 impl OperatorSession {
@@ -56,14 +58,15 @@ impl OperatorSession {
         let (runtime, operator) = (runtime()?, operator_of(home_dir)?);
         runtime.block_on(following::may_follow(home_dir))?;
         let open = runtime.block_on(operator.changes()).map_err(refused)?;
-        let (key, file) = (Home::new(home_dir.path()).keys()?.consensus.public_key(), operator.committee());
+        let (key, file) =
+            (NodeDir::new(home_dir.path()).keys()?.consensus.public_key(), operator.committee());
         let own = (0..).zip(file.committee.members.iter()).find(|(_, member)| member.consensus_key == key);
-        let me = own.ok_or_else(|| refused(ChangeRefusal::NoMember))?.0;
+        let me = own.ok_or_else(|| refused(ChangeRejection::NoMember))?.0;
         Ok(Self { runtime, operator, me, open })
     }
 
     /// Returns a warning if a new replica has the name of another replica that stays or joins.
-    fn name_warning(&self, joining: &[Newcomer], leave: &[u16]) -> Option<String> {
+    fn name_warning(&self, joining: &[Learner], leave: &[u16]) -> Option<String> {
         let members = self.operator.committee().committee.members;
         let staying = (0..).zip(members.iter()).filter(|(id, _)| !leave.contains(id));
         let old = staying.filter_map(|(_, member)| self.operator.place_of(member)).map(|place| place.name);
@@ -110,7 +113,7 @@ impl OperatorSession {
 
     /// Refuses a new machine that has the address of a member that stays. Returns a warning for
     /// each new machine that does not answer at its address.
-    fn check_addresses(&self, joining: &[Newcomer], leave: &[u16]) -> Result<Vec<String>, Failure> {
+    fn check_addresses(&self, joining: &[Learner], leave: &[u16]) -> Result<Vec<String>, Failure> {
         let (file, mut warnings) = (self.operator.committee(), Vec::new());
         for new in joining {
             let (address, answered) =
@@ -139,8 +142,8 @@ impl OperatorSession {
     }
 
     /// Returns the open change whose ID begins with these digits, and its summary.
-    fn find(&self, hooks: &dyn Hooks, digits: &str) -> Result<(&OpenChange, ChangeSummary), Failure> {
-        let is_selected = |open: &&OpenChange| open.change.id().to_hex().starts_with(digits);
+    fn find(&self, hooks: &dyn Hooks, digits: &str) -> Result<(&PendingChange, ChangeSummary), Failure> {
+        let is_selected = |open: &&PendingChange| open.change.id().to_hex().starts_with(digits);
         let open = match self.open.iter().filter(is_selected).collect::<Vec<_>>()[..] {
             [open] => open,
             [] => return Err(Failure::usage(self.explain_not_open(digits))),
@@ -153,9 +156,9 @@ impl OperatorSession {
         };
         let place = |member: &Member| {
             let (address, http, name) = Default::default();
-            self.operator.place_of(member).unwrap_or(Newcomer { member: *member, address, http, name })
+            self.operator.place_of(member).unwrap_or(Learner { member: *member, address, http, name })
         };
-        let joining: Vec<Newcomer> = open.change.come.iter().map(place).collect();
+        let joining: Vec<Learner> = open.change.come.iter().map(place).collect();
         let mut summary =
             ChangeSummary::of(hooks, &open.change, &joining, &self.operator.committee(), &self.report()?)?;
         let is_valid = |id: &ReplicaId| open.withdrawals.iter().all(|(other, _)| other != id);
@@ -184,7 +187,8 @@ impl SigningOptions {
         }
         let unreached = session.check_addresses(&joining, &wanted.leave)?;
         let leave = wanted.leave.iter().copied().map(ReplicaId).collect();
-        let request = Wish { mode: wanted.mode.map(Into::into), leave, come: joining.clone() };
+        let request =
+            MembershipChangeRequest { mode: wanted.mode.map(Into::into), leave, come: joining.clone() };
         let proposal = session.operator.draft(request).map_err(refused)?;
         // Reject a duplicate proposal. It would have a different expiry time, so approvals of the
         // two would not add up.
@@ -224,7 +228,7 @@ impl SigningOptions {
         let session = OperatorSession::open(&self.home_dir)?;
         let (open, mut summary) = session.find(hooks, digits)?;
         if !summary.approved_by.contains(&session.me) {
-            return Err(refused(ChangeRefusal::NotApproved));
+            return Err(refused(ChangeRejection::NotApproved));
         }
         summary.warnings.clear();
         self.ask(&summary, "Withdraw your approval? You cannot approve this change again afterwards.")?;
@@ -269,12 +273,12 @@ fn print_approval(mut summary: ChangeSummary, me: u16, output: Output) -> Result
     })
 }
 
-fn newcomers(given: &[String]) -> Result<Vec<Newcomer>, Failure> {
+fn newcomers(given: &[String]) -> Result<Vec<Learner>, Failure> {
     let parts = given.iter().map(|text| PublicIdentity::read(text)).collect::<Result<Vec<_>, _>>()?;
     check_distinct(given, &parts)?;
     let newcomer = |(given, part): (&String, &PublicIdentity)| {
         let (entry, http) = (entry(part)?, public_web_address(&part.http, &part.address).unwrap_or_default());
-        Ok(Newcomer {
+        Ok(Learner {
             member: entry.member,
             address: entry.address,
             http: http.into(),
@@ -286,7 +290,7 @@ fn newcomers(given: &[String]) -> Result<Vec<Newcomer>, Failure> {
 
 fn operator_of(home_dir: &HomeDir) -> Result<Operator, Failure> {
     home_dir.committee_path()?;
-    let home = Home::new(home_dir.path());
+    let home = NodeDir::new(home_dir.path());
     if !home.config().exists() {
         let homes = ClusterDir::new(home_dir.path()).homes();
         let example = homes.first().map(|home| format!(", such as --home {}", shell_word(home)));
@@ -300,9 +304,9 @@ fn operator_of(home_dir: &HomeDir) -> Result<Operator, Failure> {
     Ok(Operator::of(&home)?)
 }
 
-pub(crate) fn refused(refusal: ChangeRefusal) -> Failure {
+pub(crate) fn refused(refusal: ChangeRejection) -> Failure {
     match refusal {
-        ChangeRefusal::Unheard(_) | ChangeRefusal::TooSoon => Failure::failed(refusal),
+        ChangeRejection::Unheard(_) | ChangeRejection::TooSoon => Failure::failed(refusal),
         _ => Failure::usage(refusal),
     }
 }
@@ -339,7 +343,7 @@ impl Announce {
         runtime.block_on(following::may_follow(&self.home_dir))?;
         let announcing = operator.announce(address, self.http.as_ref().map(PublicAddress::as_str));
         let notified = runtime.block_on(announcing).map_err(refused)?;
-        let keys = Home::new(self.home_dir.path()).keys()?;
+        let keys = NodeDir::new(self.home_dir.path()).keys()?;
         let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
         self.update_saved_address(&operator, &own);
         self.warn_of_shared_web_address(&operator, &own);
@@ -377,7 +381,7 @@ impl Announce {
     /// A new machine signs the address in its `config/address` whenever it is proposed again, so
     /// that file must not keep the old address. The announcement is valid even if this fails.
     fn update_saved_address(&self, operator: &Operator, own: &Member) {
-        let home = Home::new(self.home_dir.path());
+        let home = NodeDir::new(self.home_dir.path());
         let is_newcomer = !operator.committee().committee.members.contains(own);
         if let Some(place) = operator.place_of(own).filter(|_| is_newcomer)
             && let Err(error) = home.note_address(&place.address, &place.http, &place.name)

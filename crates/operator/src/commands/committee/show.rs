@@ -12,7 +12,7 @@ use crate::common::seen;
 use crate::common::{files, following};
 use crate::membership::{self, list, replica_label};
 use clap::Args;
-use outvote::newcomer_code;
+use outvote::learner_code;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
@@ -34,7 +34,7 @@ impl Show {
         let file = &latest.file;
         let members = file.committee.members.iter().zip(&file.addresses).enumerate();
         let members = members.map(|(id, (member, address))| {
-            json!({"id": id, "name": latest.names.get(id), "address": address, "code": newcomer_code(member)})
+            json!({"id": id, "name": latest.names.get(id), "address": address, "code": learner_code(member)})
         });
         let mut shown = json!({"members": members.collect::<Vec<_>>(), "answered": has_answered(&report)});
         for field in ["cluster", "committee", "epoch", "mode", "n", "f", "quorum", "changes"] {

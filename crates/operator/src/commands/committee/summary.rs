@@ -6,7 +6,7 @@ use crate::common::failure::Failure;
 use crate::common::time_format::day;
 use crate::hooks::Hooks;
 use crate::membership::{Obstacle, is_offline, list, replica_label, short};
-use outvote::{Change, CommitteeFile, Member, Newcomer, newcomer_code};
+use outvote::{Change, CommitteeFile, Learner, Member, learner_code};
 use outvote_node::replica_list;
 use outvote_text::escape_name;
 use outvote_types::{Mode, Quorum};
@@ -62,7 +62,7 @@ impl ChangeSummary {
     pub(super) fn of(
         hooks: &dyn Hooks,
         change: &Change,
-        come: &[Newcomer],
+        come: &[Learner],
         file: &CommitteeFile,
         report: &Value,
     ) -> Result<Self, Failure> {
@@ -81,11 +81,11 @@ impl ChangeSummary {
                 Some(_) => {}
             }
         }
-        let joining = |new: &Newcomer| JoiningReplica {
+        let joining = |new: &Learner| JoiningReplica {
             id: place(&new.member),
             name: new.name.clone(),
             address: new.address.clone(),
-            code: newcomer_code(&new.member),
+            code: learner_code(&new.member),
         };
         let come: Vec<JoiningReplica> = come.iter().map(joining).collect();
         for JoiningReplica { id, name, address, code } in &come {

@@ -3,14 +3,14 @@
 use super::Finding;
 use crate::commands::backup::describe;
 use crate::common::time_format::{DAY_US, now_us};
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_node::backup::{BackupConfig, Record, Summary};
 
 const ADVICE: &str = "run `outvote backup DIR`, or set backup.dir for a daily backup";
 /// A daily backup that is older than this has been missed.
 const AGE_MAX_US: u64 = 2 * DAY_US;
 
-pub(super) fn examine(name: &str, home: &Home, findings: &mut Vec<Finding>) {
+pub(super) fn examine(name: &str, home: &NodeDir, findings: &mut Vec<Finding>) {
     // Only the owner can read the record.
     let Ok(keys) = home.keys() else { return };
     let (subject, record) = (format!("{name}: backup"), Record::of(home));

@@ -2,13 +2,13 @@
 
 use super::Finding;
 use crate::common::connection::runtime;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_https::Check;
 use outvote_node::HttpsConfig;
 use std::io::ErrorKind;
 
 /// Adds nothing if the replica has no HTTPS settings.
-pub(super) fn examine(name: &str, home: &Home, is_running: bool, findings: &mut Vec<Finding>) {
+pub(super) fn examine(name: &str, home: &NodeDir, is_running: bool, findings: &mut Vec<Finding>) {
     // Another finding reports an invalid configuration.
     let (Ok(Some(config)), Ok(runtime)) = (HttpsConfig::load(&home.config()), runtime()) else { return };
     let is_denied = |error: std::io::Error| error.kind() == ErrorKind::PermissionDenied;

@@ -19,7 +19,7 @@ use crate::hooks::Hooks;
 use crate::overlay::Paths;
 use crate::stuck_commands;
 use clap::Args;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_text::escape_name;
 use serde::Serialize;
 use serde_json::json;
@@ -104,7 +104,7 @@ impl Doctor {
                 let stuck = stuck_commands::problems(&report).into_iter();
                 findings.extend(stuck.map(|(message, fix)| Finding::fail("application", message, fix)));
                 services::examine(&report, &mut findings);
-                if let Some(paths) = Paths::of(&Home::new(home), &latest.file, &report) {
+                if let Some(paths) = Paths::of(&NodeDir::new(home), &latest.file, &report) {
                     paths::examine(&paths, &mut findings);
                 }
                 names = latest.names;

@@ -5,9 +5,9 @@ use crate::advice::{self, member_in, start_hint};
 use crate::file_system::{data_dir, unsuitable_file_system};
 use crate::hooks::Hooks;
 use crate::membership::{is_offline, list, retirement_advice};
-use outvote::{Home, LatestCommittee, Member, NodeConfig, NodeError, newcomer_code};
+use outvote::{LatestCommittee, Member, NodeConfig, NodeDir, NodeError, learner_code};
 use outvote_crypto::shell::shell_word;
-use outvote_crypto::{KeyFile, KeyFileError, KeyRole, Lineage};
+use outvote_crypto::{CommitteeChain, KeyFile, KeyFileError, KeyRole};
 use rustix::fs::statvfs;
 use rustix::process::geteuid;
 use serde_json::Value;
@@ -36,7 +36,7 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
     let name = path
         .file_name()
         .map_or_else(|| path.display().to_string(), |name| name.to_string_lossy().into_owned());
-    let home = Home::new(path);
+    let home = NodeDir::new(path);
     let (consensus, link) = (home.consensus_key(), home.link_key());
     let keys = [(&consensus, KeyRole::Consensus), (&link, KeyRole::Link)];
     let mut public = Vec::new();
@@ -92,7 +92,7 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
 }
 
 /// Returns the committees that this directory knows, extended by the changes that it has missed.
-fn latest_lineage(home: &Home, survey: Option<&Survey>) -> Result<Lineage, NodeError> {
+fn latest_lineage(home: &NodeDir, survey: Option<&Survey>) -> Result<CommitteeChain, NodeError> {
     let own = home.lineage()?;
     let latest = survey.map(|(latest, _)| &latest.lineage);
     Ok(latest.filter(|latest| latest.committee(own.epoch()) == Some(own.present())).unwrap_or(&own).clone())
@@ -100,7 +100,7 @@ fn latest_lineage(home: &Home, survey: Option<&Survey>) -> Result<Lineage, NodeE
 
 /// Returns true if this replica has left the committee. It checks the link key, because a former
 /// member deletes its consensus key (H21).
-fn has_left(home: &Home, user: u32, survey: Option<&Survey>) -> bool {
+fn has_left(home: &NodeDir, user: u32, survey: Option<&Survey>) -> bool {
     let link = KeyFile::load_as(&home.link_key(), KeyRole::Link, user).map(|pair| pair.public_key());
     let (Ok(link), Ok(lineage)) = (link, latest_lineage(home, survey)) else { return false };
     lineage.base().former_keys.contains(&link) && lineage.present().keys().all(|key| key != link)
@@ -108,7 +108,7 @@ fn has_left(home: &Home, user: u32, survey: Option<&Survey>) -> bool {
 
 /// Returns the ID of the user who owns this replica directory.
 fn owner_of(home: &Path) -> u32 {
-    let key = fs::metadata(Home::new(home).consensus_key()).or_else(|_| fs::metadata(home));
+    let key = fs::metadata(NodeDir::new(home).consensus_key()).or_else(|_| fs::metadata(home));
     key.map_or_else(|_| geteuid().as_raw(), |found| found.uid())
 }
 
@@ -118,7 +118,7 @@ pub(super) fn run_as_owner_hint(home: &Path) -> String {
     format!("run this command as the directory's owner: `sudo -u '#{owner}' outvote doctor --home {home}`")
 }
 
-fn membership(name: &str, home: &Home, own: Member, survey: Option<&Survey>) -> Finding {
+fn membership(name: &str, home: &NodeDir, own: Member, survey: Option<&Survey>) -> Finding {
     let subject = format!("{name}: committee");
     let lineage = match latest_lineage(home, survey) {
         Ok(lineage) => lineage,
@@ -128,7 +128,7 @@ fn membership(name: &str, home: &Home, own: Member, survey: Option<&Survey>) -> 
             return Finding::fail(subject, error.to_string(), fix);
         }
     };
-    let (members, code) = (&lineage.present().members, newcomer_code(&own));
+    let (members, code) = (&lineage.present().members, learner_code(&own));
     let mut newcomers =
         survey.iter().flat_map(|(_, report)| list(report, "changes")).flat_map(|change| list(change, "come"));
     match members.iter().position(|member| *member == own) {

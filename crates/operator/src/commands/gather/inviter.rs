@@ -13,7 +13,9 @@ use crate::common::output::note;
 use crate::common::time_format::{DAY_US, day};
 use crate::membership::short;
 use crate::overlay::{IS_AVAILABLE, key_in_address};
-use outvote::{Change, Committee, Digest, Member, Operator, ReplicaId, Wish, newcomer_code};
+use outvote::{
+    Change, Committee, Digest, Member, MembershipChangeRequest, Operator, ReplicaId, learner_code,
+};
 use outvote_node::joining::{InviterConnection, JoinToken, OpenInvitation, TokenKind, newcomer_of};
 use outvote_node::succession;
 use outvote_types::joining::{Applicant, JoinPlan, JoinRefusal, JoinRequest, JoinResponse};
@@ -111,7 +113,7 @@ impl<'a> Inviter<'a> {
 
     /// Returns the codes in `--expect` that do not belong to members.
     fn expected_newcomers(&self) -> Vec<&String> {
-        let members: Vec<String> = self.present.members.iter().map(newcomer_code).collect();
+        let members: Vec<String> = self.present.members.iter().map(learner_code).collect();
         let mut codes: Vec<_> =
             self.context.options.expect.iter().filter(|code| !members.contains(code)).collect();
         codes.sort();
@@ -183,7 +185,7 @@ impl<'a> Inviter<'a> {
         let (wanted, mut is_offering_three) = (self.wanted(), false);
         loop {
             let mut machines = self.applicants(&mut replica).await?;
-            let is_expected = |one: &Applicant| options.expect.contains(&newcomer_code(&one.member));
+            let is_expected = |one: &Applicant| options.expect.contains(&learner_code(&one.member));
             machines.retain(|one| options.expect.is_empty() || is_expected(one));
             if machines.len() >= wanted {
                 machines.truncate(wanted);
@@ -310,8 +312,10 @@ impl<'a> Inviter<'a> {
             Some(open) => open.change.id(),
             None => {
                 let (leave, come) = (plan.leave.into_iter().collect(), self.roster(plan)?.newcomers);
-                let proposal =
-                    self.operator.draft(Wish { mode: Some(plan.mode), leave, come }).map_err(refused)?;
+                let proposal = self
+                    .operator
+                    .draft(MembershipChangeRequest { mode: Some(plan.mode), leave, come })
+                    .map_err(refused)?;
                 self.operator.propose(&proposal).await.map_err(refused)?;
                 proposal.change.id()
             }

@@ -1,11 +1,11 @@
 //! Tells a new member how phones reach the web app.
 
-use outvote::{CommitteeFile, Home};
+use outvote::{CommitteeFile, NodeDir};
 use outvote_node::{HttpsConfig, web_url};
 use outvote_text::escape_name;
 
 /// Returns one line that names an HTTPS address of the cluster, or says how to get one.
-pub(super) fn advice(home: &Home, file: &CommitteeFile) -> String {
+pub(super) fn advice(home: &NodeDir, file: &CommitteeFile) -> String {
     // The committee file may not have this replica's own address yet.
     let own = HttpsConfig::load(&home.config()).ok().flatten().map(|config| config.host.url());
     let announced = file.http.iter().filter(|http| !http.is_empty()).map(|http| web_url(http));

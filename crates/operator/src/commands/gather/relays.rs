@@ -6,14 +6,14 @@ use crate::common::failure::Failure;
 use crate::common::output::note;
 use crate::overlay::consent::{PUBLIC, WHAT_RELAYS_SEE, ask_for_consent};
 use crate::overlay::{self, IS_AVAILABLE, OverlayConfig, key_address, key_in_address, parse_relay};
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_node::joining::{InviterRoute, JoinToken};
 use outvote_types::BoundedVec;
 use std::net::{IpAddr, SocketAddr};
 
 /// Returns the settings for a directory, with the options applied. `home` is `None` if the
 /// directory does not exist yet.
-pub(super) fn settings(options: &Gather, home: Option<&Home>) -> Result<OverlayConfig, Failure> {
+pub(super) fn settings(options: &Gather, home: Option<&NodeDir>) -> Result<OverlayConfig, Failure> {
     let mut config = OverlayConfig::default();
     if let Some(home) = home {
         config = OverlayConfig::load_saved(&home.config())?.unwrap_or_default();
@@ -28,13 +28,13 @@ pub(super) fn settings(options: &Gather, home: Option<&Home>) -> Result<OverlayC
 }
 
 /// Saves the settings if they differ from those in the directory.
-pub(super) fn save(home: &Home, config: &OverlayConfig) -> Result<(), Failure> {
+pub(super) fn save(home: &NodeDir, config: &OverlayConfig) -> Result<(), Failure> {
     let saved = OverlayConfig::load_saved(&home.config())?.unwrap_or_default();
     if *config == saved { Ok(()) } else { overlay::save_config(home, config) }
 }
 
 /// Offers the public relays to a founder who has neither a public address nor a relay.
-pub(super) fn offer_public_relays(options: &Gather, home: &Home) -> Result<(), Failure> {
+pub(super) fn offer_public_relays(options: &Gather, home: &NodeDir) -> Result<(), Failure> {
     let mut config = settings(options, Some(home))?;
     let has_chosen = options.relays.is_given() || !options.expect.is_empty() || !config.relays.is_empty();
     if home.has_key_address() && !has_chosen && wants_public_relays() {
@@ -72,7 +72,7 @@ fn wants_public_relays() -> bool {
 /// inviter. Returns the settings to save.
 pub(super) fn adopt(
     options: &Gather,
-    home: Option<&Home>,
+    home: Option<&NodeDir>,
     token: &JoinToken,
 ) -> Result<OverlayConfig, Failure> {
     let mut config = settings(options, home)?;
@@ -126,7 +126,7 @@ pub(super) struct Routes {
 
 impl Routes {
     /// Returns the routes to the running replica in `home`, which has announced `address`.
-    pub(super) fn of(home: &Home, address: String) -> Result<Self, Failure> {
+    pub(super) fn of(home: &NodeDir, address: String) -> Result<Self, Failure> {
         let (contact, configured) = (overlay::contact(home)?, overlay::load_config(home)?.relays);
         let (outside, members) = contact.relays.into_iter().partition(|relay| configured.contains(relay));
         let route = match key_in_address(&address) {

@@ -12,7 +12,7 @@ use crate::common::files::{self, CONFIG_BYTES_MAX};
 use crate::common::output::note;
 use crate::hooks::Hooks;
 use crate::overlay::key_address;
-use outvote::{CommitteeFile, Home, Member, Newcomer, NodeConfig, NodeHandle, Operator};
+use outvote::{CommitteeFile, Learner, Member, NodeConfig, NodeDir, NodeHandle, Operator};
 use outvote_client::MemberEntry;
 use outvote_client_dir::ClientDir;
 use outvote_crypto::Ed25519;
@@ -32,7 +32,7 @@ pub(super) fn default_name() -> Option<String> {
 }
 
 pub(super) struct ReplicaDir {
-    pub(super) home: Home,
+    pub(super) home: NodeDir,
     /// The replica's public keys.
     pub(super) own: Member,
 }
@@ -40,7 +40,7 @@ pub(super) struct ReplicaDir {
 impl ReplicaDir {
     /// Opens the directory if it exists, and saves the options that differ from its settings.
     pub(super) fn open(options: &Gather) -> Result<Option<Self>, Failure> {
-        let home = Home::new(&options.home);
+        let home = NodeDir::new(&options.home);
         if !files::exists(&home.link_key())? || new_directory::is_unfinished(home.root()) {
             return Ok(None);
         }
@@ -54,7 +54,7 @@ impl ReplicaDir {
     /// Opens the directory of a member that continues in a successor. It keeps its keys, and the
     /// address and name that its old cluster knew.
     pub(super) fn open_survivor(options: &Gather) -> Result<Self, Failure> {
-        let (home, dir) = (Home::new(&options.home), ClientDir::new(&options.home));
+        let (home, dir) = (NodeDir::new(&options.home), ClientDir::new(&options.home));
         let (own, file) = (public_keys(&home.keys()?), dir.committee()?);
         if let Some(id) = file.committee.members.iter().position(|member| *member == own)
             && !home.has_address()
@@ -75,7 +75,7 @@ impl ReplicaDir {
         let listen = options.listen.or(address.map(PublicAddress::listen)).unwrap_or(DEFAULT_LISTEN);
         let http = options.http.unwrap_or(NodeConfig::default().network.http);
         let name = options.name.clone().or_else(default_name).unwrap_or_default();
-        let (home, keys, directory) = Home::make_with(&options.home, listen, http, |home, keys| {
+        let (home, keys, directory) = NodeDir::make_with(&options.home, listen, http, |home, keys| {
             Confirmation::require(home.root())?;
             let by_key = key_address(&keys.link.public_key());
             home.note_address(address.map_or(&by_key, PublicAddress::as_str), &http.to_string(), &name)?;
@@ -119,7 +119,7 @@ impl ReplicaDir {
     }
 
     /// Returns this machine's public identity.
-    pub(super) fn identity(&self) -> Result<Newcomer, Failure> {
+    pub(super) fn identity(&self) -> Result<Learner, Failure> {
         let (address, http, name) = self.noted();
         if address.is_empty() {
             return Err(Failure::usage(
@@ -130,7 +130,7 @@ impl ReplicaDir {
             Some(https) => https.host.address(),
             None => public_web_address(&http, &address).unwrap_or_default().into(),
         };
-        Ok(Newcomer { member: self.own, address, http, name })
+        Ok(Learner { member: self.own, address, http, name })
     }
 
     /// Tells the other members if the owner has passed a new address for a member.
@@ -188,7 +188,7 @@ impl ReplicaDir {
             )));
         }
         relays::offer_public_relays(options, &self.home)?;
-        let Newcomer { member, address, http, name } = self.identity()?;
+        let Learner { member, address, http, name } = self.identity()?;
         let members = vec![MemberEntry { member, address }];
         let salt = salt(hooks.newest_rules(), &hooks.initial_state())?;
         let file = CommitteeFile::create_in(Mode::Federated, members, salt, false, Parameters::default());

@@ -3,7 +3,7 @@
 use super::Context;
 use crate::common::failure::Failure;
 use crate::common::output::note;
-use outvote::{Change, Committee, Member, Newcomer, newcomer_code};
+use outvote::{Change, Committee, Learner, Member, learner_code};
 use outvote_node::joining::newcomer_of;
 use outvote_text::escape_name;
 use outvote_types::joining::JoinPlan;
@@ -22,7 +22,7 @@ pub(super) const fn usual_mode(replicas: usize) -> Mode {
 pub(super) struct Roster {
     pub(super) mode: Mode,
     pub(super) members: Vec<Member>,
-    pub(super) newcomers: Vec<Newcomer>,
+    pub(super) newcomers: Vec<Learner>,
     names: Vec<String>,
     quorum: Quorum,
 }
@@ -52,7 +52,7 @@ impl Roster {
     /// Returns true if `codes` names only machines in this roster, and all of them except those in
     /// `trusted`.
     pub(super) fn matches(&self, codes: &[String], trusted: &[Member]) -> bool {
-        let listed: Vec<String> = self.members.iter().map(newcomer_code).collect();
+        let listed: Vec<String> = self.members.iter().map(learner_code).collect();
         let is_expected = |(member, code)| trusted.contains(member) || codes.contains(code);
         codes.iter().all(|code| listed.contains(code)) && self.members.iter().zip(&listed).all(is_expected)
     }
@@ -64,7 +64,7 @@ impl Roster {
         let row = |(member, name): (&Member, &String)| {
             let mark = if *member == context.dir.own { "  (this machine)" } else { "" };
             // The code comes first, so that a name cannot imitate one.
-            format!("\n  {}  {name:width$}{mark}", newcomer_code(member)).trim_end().to_string()
+            format!("\n  {}  {name:width$}{mark}", learner_code(member)).trim_end().to_string()
         };
         let count = self.members.len();
         let guarantee = match self.quorum.f() {
@@ -77,7 +77,7 @@ impl Roster {
              Talk by phone or in person. Each owner reads out the code of their own machine:{}",
             self.members.iter().zip(&names).map(row).collect::<String>()
         );
-        let machine = |(member, name)| json!({"code": newcomer_code(member), "name": name});
+        let machine = |(member, name)| json!({"code": learner_code(member), "name": name});
         let machines: Vec<Value> = self.members.iter().zip(&self.names).map(machine).collect();
         context
             .terminal
@@ -90,7 +90,7 @@ impl Roster {
         let question = match &self.newcomers[..] {
             [new] if checked == 1 => {
                 note("The new machine's owner needs to hear all of these codes.");
-                format!("Did the new machine's owner read out exactly {}?", newcomer_code(&new.member))
+                format!("Did the new machine's owner read out exactly {}?", learner_code(&new.member))
             }
             _ => format!("Did {checked} different people read out exactly these codes?"),
         };

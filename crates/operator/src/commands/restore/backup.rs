@@ -7,7 +7,7 @@ use crate::common::files;
 use crate::common::time_format::format_duration;
 use crate::hooks::Hooks;
 use crate::overlay::{key_address, key_in_address};
-use outvote::{CommitteeFile, Home, NodeConfig};
+use outvote::{CommitteeFile, NodeConfig, NodeDir};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
 use outvote_node::new_directory::{self, NewDirectory};
 use outvote_node::{backup, layout, renewal};
@@ -21,7 +21,7 @@ const COMMITTEE_BYTES_MAX: u64 = outvote_session::epoch_changes::MAX_CHARACTERS 
 
 /// The keys and settings of a member.
 pub(super) struct Backup {
-    home: Home,
+    home: NodeDir,
     file: CommitteeFile,
     /// The member's consensus key.
     key: PublicKey,
@@ -33,7 +33,7 @@ pub(super) struct Backup {
 
 impl Backup {
     /// Checks everything that can be checked without the other replicas.
-    pub(super) fn open(home: Home) -> Result<Self, Failure> {
+    pub(super) fn open(home: NodeDir) -> Result<Self, Failure> {
         let verified =
             backup::is_backup(home.root()).then(|| backup::Backup::open(home.root())).transpose()?;
         let home = verified.as_ref().map_or(home, backup::Backup::home);
@@ -68,7 +68,7 @@ impl Backup {
     }
 
     /// Returns the directory with the settings and the keys.
-    pub(super) const fn home(&self) -> &Home {
+    pub(super) const fn home(&self) -> &NodeDir {
         &self.home
     }
 
@@ -112,13 +112,13 @@ impl Backup {
     }
 
     /// Fails unless `home` is an earlier attempt to restore this backup.
-    pub(super) fn check_is_copied_to(&self, home: &Home) -> Result<(), Failure> {
+    pub(super) fn check_is_copied_to(&self, home: &NodeDir) -> Result<(), Failure> {
         let is_copied = consensus_keys(home)?.contains(&self.key);
         if is_copied { Ok(()) } else { Err(occupied(home)) }
     }
 
     /// Fills an empty directory. If this is interrupted, the next attempt starts again.
-    pub(super) fn copy_to(&self, home: &Home) -> Result<(), Failure> {
+    pub(super) fn copy_to(&self, home: &NodeDir) -> Result<(), Failure> {
         let mut directory = NewDirectory::begin(home.root(), is_part)?;
         for name in layout::copied() {
             let (from, to) = (self.home.root().join(name), home.root().join(name));
@@ -172,7 +172,7 @@ pub(super) fn describe_age(summary: &backup::Summary) -> String {
 
 /// Returns the directory's consensus key, and then those from before an unfinished restore. The
 /// list is never empty.
-fn consensus_keys(home: &Home) -> Result<Vec<PublicKey>, Failure> {
+fn consensus_keys(home: &NodeDir) -> Result<Vec<PublicKey>, Failure> {
     let (path, previous) = (home.consensus_key(), renewal::previous_keys(home)?);
     let is_needed = previous.is_empty() || files::exists(&path)?;
     let own =
@@ -181,14 +181,14 @@ fn consensus_keys(home: &Home) -> Result<Vec<PublicKey>, Failure> {
 }
 
 /// Copies the latest committee to `config`, so that a backup of that directory names every member.
-pub(in crate::commands) fn install_latest_committee(home: &Home) {
+pub(in crate::commands) fn install_latest_committee(home: &NodeDir) {
     let latest = files::read(&home.present_committee(), COMMITTEE_BYTES_MAX);
     // The replica does not need this, and `config` may be read-only.
     let _ = latest.and_then(|text| files::replace_public(&home.committee(), text.as_bytes()));
 }
 
 /// Copies the users' keys and files, unless `to` has some of its own.
-pub(in crate::commands) fn copy_client_files(from: &Home, to: &Home) -> Result<(), Failure> {
+pub(in crate::commands) fn copy_client_files(from: &NodeDir, to: &NodeDir) -> Result<(), Failure> {
     let [from, draft, to] =
         [from.root().join("client"), to.root().join("client.new"), to.root().join("client")];
     if !files::exists(&from)? || files::exists(&to)? {
@@ -199,18 +199,18 @@ pub(in crate::commands) fn copy_client_files(from: &Home, to: &Home) -> Result<(
 }
 
 /// Returns true if both name the same directory.
-pub(super) fn is_same(one: &Home, other: &Home) -> bool {
+pub(super) fn is_same(one: &NodeDir, other: &NodeDir) -> bool {
     fs::canonicalize(one.root())
         .is_ok_and(|one| fs::canonicalize(other.root()).is_ok_and(|other| one == other))
 }
 
 /// Fails if a backup cannot be copied to `home`, because that would overwrite something.
-pub(super) fn check_target(home: &Home) -> Result<(), Failure> {
+pub(super) fn check_target(home: &NodeDir) -> Result<(), Failure> {
     let is_free = new_directory::is_unfinished(home.root()) || !files::exists(&home.link_key())?;
     if is_free { Ok(()) } else { Err(occupied(home)) }
 }
 
-fn occupied(home: &Home) -> Failure {
+fn occupied(home: &NodeDir) -> Failure {
     Failure::usage(format!(
         "{} belongs to another replica, so nothing was changed. Pass an empty directory with --home",
         home.root().display()

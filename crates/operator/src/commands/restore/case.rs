@@ -6,7 +6,7 @@ use crate::commands::gather::successor::{attendance, refuse_rival};
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::{confirm, note};
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_node::renewal;
 
 const NO_HISTORY: &str = "A successor needs the history, which is only in a surviving replica's directory \
@@ -16,7 +16,7 @@ const UNCERTIFIED: &str = "warning: no quorum has signed this backup's state, so
     a quorum's signatures for the whole history.";
 
 /// Returns true if the directory has a replica's state.
-pub(super) fn has_state(home: &Home) -> Result<bool, Failure> {
+pub(super) fn has_state(home: &NodeDir) -> Result<bool, Failure> {
     files::exists(&home.root().join("data/state.redb"))
 }
 
@@ -25,7 +25,7 @@ impl Restore {
     /// `has_files` is true if `home` is a replica directory already.
     pub(super) fn wants_successor(
         &self,
-        home: &Home,
+        home: &NodeDir,
         has_files: bool,
         backup: Option<&Backup>,
     ) -> Result<bool, Failure> {

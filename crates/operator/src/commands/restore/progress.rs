@@ -6,7 +6,7 @@ use crate::common::failure::Failure;
 use crate::common::output::{Output, line, note};
 use crate::hooks::Hooks;
 use crate::membership::short;
-use outvote::{ChangeReport, Home, NodeHandle};
+use outvote::{ChangeReport, NodeDir, NodeHandle};
 use outvote_crypto::KeyPair;
 use outvote_node::renewal;
 use serde_json::json;
@@ -21,7 +21,7 @@ pub(super) async fn follow(
     output: Output,
 ) -> Result<(), Failure> {
     let StartedReplica { handle, own, .. } = replica;
-    let home = Home::new(handle.home());
+    let home = NodeDir::new(handle.home());
     let previous: Vec<_> = renewal::previous_keys(&home)?.iter().map(KeyPair::public_key).collect();
     let mut shown = String::new();
     let id = loop {

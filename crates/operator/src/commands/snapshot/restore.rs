@@ -5,7 +5,7 @@ use crate::common::home_dir::HomeDir;
 use crate::common::output::{Output, note};
 use crate::snapshot_source::SnapshotSource;
 use clap::Args;
-use outvote::Home;
+use outvote::NodeDir;
 use serde_json::json;
 use std::path::PathBuf;
 
@@ -26,7 +26,7 @@ pub struct Restore {
 
 impl Restore {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let home = Home::new(self.home_dir.path());
+        let home = NodeDir::new(self.home_dir.path());
         let (source, shown) = (SnapshotSource::open(&self.file)?, home.root().display());
         source.check_disk_space(home.root(), 1)?;
         let skipped = source.restore(&home, self.skip_missing_blobs)?;

@@ -13,7 +13,7 @@ use crate::hooks::Hooks;
 use crate::snapshot_marker::SnapshotMarker;
 use crate::snapshot_source::{suggest_skipping, with_spinner};
 use clap::Args;
-use outvote::{Home, Saving, Snapshot};
+use outvote::{NodeDir, Snapshot, SnapshotWriter};
 use outvote_node::StoppedReplica;
 use serde_json::json;
 use std::fs::File;
@@ -48,9 +48,9 @@ pub struct Save {
 impl Save {
     pub(super) fn run(self, hooks: &Arc<dyn Hooks>, output: Output) -> Result<(), Failure> {
         let saving = if self.signed.is_empty() {
-            Saving::begin(&self.file)
+            SnapshotWriter::begin(&self.file)
         } else {
-            Saving::begin_requested(&self.file)
+            SnapshotWriter::begin_requested(&self.file)
         };
         let mut saving = saving?;
         if self.skip_missing_blobs {
@@ -85,7 +85,7 @@ impl Save {
         })
     }
 
-    fn write(&self, hooks: &dyn Hooks, saving: &Saving) -> Result<Snapshot, Failure> {
+    fn write(&self, hooks: &dyn Hooks, saving: &SnapshotWriter) -> Result<Snapshot, Failure> {
         let consents = self.signed.iter().map(|path| read_signed(path)).collect::<Result<Vec<_>, _>>()?;
         // Hold the locks until the end, so that no demo starts in these directories meanwhile.
         let (homes, _locks) = self.homes()?;
@@ -152,7 +152,7 @@ pub(super) fn open_replica(
     path: &Path,
     expected: Option<&str>,
 ) -> Result<StoppedReplica, Failure> {
-    let home = Home::new(path);
+    let home = NodeDir::new(path);
     if !files::exists(&home.config())? {
         return Err(Failure::usage(format!(
             "{} is neither a cluster directory nor a replica directory. Pass the right one with --home",

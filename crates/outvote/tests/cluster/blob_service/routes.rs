@@ -163,7 +163,7 @@ fn peer_credential(fixture: &Fixture, signer: &Ed25519, to: PublicKey) -> BlobCr
 
 /// Returns the keys of replica 1 and of a stranger.
 fn member_and_stranger(fixture: &Fixture) -> (Ed25519, Ed25519) {
-    let home = outvote::Home::new(fixture.cluster.home(ReplicaId(1)).unwrap());
+    let home = outvote::NodeDir::new(fixture.cluster.home(ReplicaId(1)).unwrap());
     (Ed25519::new(home.keys().unwrap().consensus), Ed25519::new(KeyPair::generate().unwrap()))
 }
 

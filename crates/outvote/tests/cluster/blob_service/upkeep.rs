@@ -5,7 +5,7 @@ use crate::blob_app::{Access, Command, content, reserve};
 use crate::support::until;
 use outvote::blobs::{BlobId, Manifest};
 use outvote::prelude::*;
-use outvote::{ReplicaId, Sequence, Wish};
+use outvote::{MembershipChangeRequest, ReplicaId, Sequence};
 use serde_json::json;
 use std::fs;
 use std::os::unix::fs::FileExt as _;
@@ -101,7 +101,7 @@ async fn replace(fixture: &mut Fixture, members: &[u16], index: u16) -> u16 {
         report.epoch == epoch && report.standing == "member"
     };
     until("the members run", || members.iter().all(|member| has_entered(*member, epoch))).await;
-    let request = Wish { mode: None, leave: vec![ReplicaId(index)], come: vec![newcomer] };
+    let request = MembershipChangeRequest { mode: None, leave: vec![ReplicaId(index)], come: vec![newcomer] };
     let change = handle(members[0]).propose_change(request).unwrap();
     for member in &members[1..3] {
         until("the change is known", || handle(*member).approve_change(change).is_ok()).await;

@@ -3,7 +3,7 @@
 
 use super::fleet::{Fleet, copy_folder};
 use crate::support::Counter;
-use outvote::{Cluster, Home, Mode, Newcomer, Node, ReplicaId};
+use outvote::{Cluster, Learner, Mode, Node, NodeDir, ReplicaId};
 
 // H19, H20, H25: the replica knows none of the current members, so they contact it.
 // Faults: F-T05
@@ -66,7 +66,7 @@ async fn a_learner_that_computes_a_different_state_does_not_consent() {
     let (new, newcomer) = fleet.add_machine().await;
     fleet.kill(new).await;
     fleet.write(3).await;
-    let home = Home::new(fleet.cluster.home(ReplicaId(new)).unwrap());
+    let home = NodeDir::new(fleet.cluster.home(ReplicaId(new)).unwrap());
     let other = Node::open(home, Counter::default()).unwrap().start().await.unwrap();
     let epoch = fleet.agree(None, &[], vec![newcomer]).await;
     // The new machine has compared digests by the time that it has copied twice more.
@@ -103,7 +103,7 @@ async fn a_learner_signs_its_own_address_and_copies_again_if_its_state_is_lost()
     let (new, newcomer) = fleet.add_machine().await;
     // The proposer gives another machine's address.
     let address = fleet.cluster.committee().addresses[0].clone();
-    let epoch = fleet.agree(None, &[], vec![Newcomer { address, ..newcomer.clone() }]).await;
+    let epoch = fleet.agree(None, &[], vec![Learner { address, ..newcomer.clone() }]).await;
     fleet.until_changed(epoch).await;
     assert_eq!(fleet.handle(0).committee().addresses[1], newcomer.address);
     fleet.write(3).await;

@@ -1,7 +1,7 @@
 //! Evidence outlives membership changes and restarts, and follows the liar's key.
 
 use super::fleet::Fleet;
-use outvote::{Committee, Home, Mode, ReplicaId};
+use outvote::{Committee, Mode, NodeDir, ReplicaId};
 use outvote_crypto::sign_body;
 use outvote_types::{Blob, BoundedVec, Digest, Epoch, Evidence, Header, Sequence, View, WallTime, encode};
 use serde_json::Value;
@@ -56,7 +56,7 @@ async fn evidence_follows_a_liar_to_its_new_number_until_it_leaves() {
 
 /// Stores a proof of about 64 KiB against a member of `committee` on machine 0, and returns its ID.
 fn store_large_proof(fleet: &Fleet, committee: &Committee, liar: u16, control_bytes: usize) -> String {
-    let key = Home::new(fleet.cluster.home(ReplicaId(liar)).unwrap()).keys().unwrap().consensus;
+    let key = NodeDir::new(fleet.cluster.home(ReplicaId(liar)).unwrap()).keys().unwrap().consensus;
     let [one, other] = [1, 2].map(|time| {
         let header = Header {
             epoch: Epoch(0),

@@ -3,8 +3,8 @@
 
 use crate::support::{PATIENCE, until};
 use outvote::{
-    Answer, Application, Client, Cluster, ClusterBuilder, CommitteeFile, Context, Digest, KeyPair, Mode,
-    Newcomer, NodeHandle, Nonce, Outcome, ReplicaId, Report, StateReader, StateWriter, Wish,
+    Answer, Application, Client, Cluster, ClusterBuilder, CommitteeFile, Context, Digest, KeyPair, Learner,
+    MembershipChangeRequest, Mode, NodeHandle, Nonce, Outcome, ReplicaId, Report, StateReader, StateWriter,
 };
 use outvote_testkit::{holds_within_async, raise_open_file_limit};
 use std::path::{Path, PathBuf};
@@ -92,12 +92,12 @@ impl Fleet {
 
     fn place_of(&self, machine: u16) -> Option<ReplicaId> {
         let key =
-            outvote::Home::new(self.cluster.home(ReplicaId(machine))?).keys().ok()?.consensus.public_key();
+            outvote::NodeDir::new(self.cluster.home(ReplicaId(machine))?).keys().ok()?.consensus.public_key();
         let members = &self.cluster.committee().committee.members;
         Some(ReplicaId(members.iter().position(|member| member.consensus_key == key)?.try_into().unwrap()))
     }
 
-    pub(super) async fn add_machine(&mut self) -> (u16, Newcomer) {
+    pub(super) async fn add_machine(&mut self) -> (u16, Learner) {
         let (id, newcomer) = self.cluster.add_machine().await.expect("a newcomer starts");
         self.machines += 1;
         assert_eq!((self.report(id.0).standing, self.handle(id.0).place()), ("newcomer", None));
@@ -115,14 +115,17 @@ impl Fleet {
 
     /// Proposes a change, approves it with exactly a quorum of operators, and returns the next
     /// epoch.
-    pub(super) async fn agree(&self, mode: Option<Mode>, leave: &[u16], come: Vec<Newcomer>) -> u64 {
+    pub(super) async fn agree(&self, mode: Option<Mode>, leave: &[u16], come: Vec<Learner>) -> u64 {
         let members = self.members();
         let epoch = self.cluster.committee().committee.epoch().0;
         self.until_entered(&members, epoch).await;
         let leave = leave.iter().map(|machine| self.place_of(*machine).unwrap()).collect();
         // In a cluster of one, the proposer's own approval may end the epoch.
         let quorum = self.report(members[0]).quorum;
-        let id = self.handle(members[0]).propose_change(Wish { mode, leave, come }).expect("allowed");
+        let id = self
+            .handle(members[0])
+            .propose_change(MembershipChangeRequest { mode, leave, come })
+            .expect("allowed");
         for machine in &members[1..quorum] {
             until("the change is known", || self.handle(*machine).approve_change(id).is_ok()).await;
         }

@@ -2,15 +2,15 @@
 
 use super::fleet::{Fleet, Journal};
 use outvote::{
-    Answer, Application, ChangeRefusal, Cluster, Context, Home, KeyPair, Member, Mode, Newcomer, Node,
-    Operator, ReplicaId, StateReader, StateWriter, Wish,
+    Answer, Application, ChangeRejection, Cluster, Context, KeyPair, Learner, Member,
+    MembershipChangeRequest, Mode, Node, NodeDir, Operator, ReplicaId, StateReader, StateWriter,
 };
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-fn home(fleet: &Fleet, machine: u16) -> Home {
-    Home::new(fleet.cluster.home(ReplicaId(machine)).unwrap())
+fn home(fleet: &Fleet, machine: u16) -> NodeDir {
+    NodeDir::new(fleet.cluster.home(ReplicaId(machine)).unwrap())
 }
 
 /// Waits until each of these machines reports this obstacle to the approved change.
@@ -44,7 +44,7 @@ async fn a_new_machine_with_a_wrong_address_replaces_nobody_until_it_is_correcte
 
     let taken = fleet.cluster.committee().addresses[1].clone();
     let is_refused =
-        |refusal| matches!(refusal, ChangeRefusal::AddressTaken { owner, .. } if owner == "replica 1");
+        |refusal| matches!(refusal, ChangeRejection::AddressTaken { owner, .. } if owner == "replica 1");
     assert!(is_refused(fleet.handle(0).announce_address(&taken, None).unwrap_err()));
     let alias = taken.replace("127.0.0.1", "localhost");
     assert!(is_refused(Operator::of(&home(&fleet, 0)).unwrap().announce(&alias, None).await.unwrap_err()));
@@ -73,9 +73,9 @@ async fn a_new_machine_that_consented_and_then_stopped_replaces_nobody() {
     fleet.until_executed(0).await;
     let written = *fleet.handle(0).last_executed().borrow();
     let (new, newcomer) = fleet.add_machine().await;
-    let request = Wish { mode: None, leave: vec![ReplicaId(2)], come: vec![newcomer] };
+    let request = MembershipChangeRequest { mode: None, leave: vec![ReplicaId(2)], come: vec![newcomer] };
     let id = fleet.handle(0).propose_change(request).unwrap();
-    let has = |machine: u16, holds: fn(&outvote::NewcomerReport) -> bool| {
+    let has = |machine: u16, holds: fn(&outvote::LearnerReport) -> bool| {
         fleet.handle(machine).changes().first().is_some_and(|change| holds(&change.come[0]))
     };
     fleet.until("it consents", || (0..3).all(|machine| has(machine, |new| new.consented))).await;
@@ -107,10 +107,10 @@ async fn a_liar_cannot_block_its_replacement_by_proposing_one_of_the_new_machine
     fleet.write(1).await;
     let (new, newcomer) = fleet.add_machine().await;
     fleet.kill(new).await;
-    let request = |member| Wish {
+    let request = |member| MembershipChangeRequest {
         mode: None,
         leave: vec![ReplicaId(3)],
-        come: vec![Newcomer { member, ..newcomer.clone() }],
+        come: vec![Learner { member, ..newcomer.clone() }],
     };
     let (real, random_key) = (newcomer.member, KeyPair::generate().unwrap().public_key());
     let id = fleet.handle(0).propose_change(request(real)).unwrap();
@@ -136,7 +136,7 @@ async fn a_liar_cannot_block_its_replacement_by_proposing_one_of_the_new_machine
     }
     fleet.until_changed(1).await;
     assert_eq!(fleet.members(), [0, 1, 2, new]);
-    assert!(!matches!(announced, Err(ChangeRefusal::AddressTaken { .. })), "{announced:?}");
+    assert!(!matches!(announced, Err(ChangeRejection::AddressTaken { .. })), "{announced:?}");
     fleet.assert_nothing_lost().await;
 }
 

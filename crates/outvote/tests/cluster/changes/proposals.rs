@@ -4,16 +4,16 @@
 use super::fleet::{Fleet, Journal, copy_folder};
 use crate::wire::{connect_to, receive, say};
 use outvote::{
-    BoundedVec, ChangeError, ChangeRefusal, Committee, Epoch, Home, KeyPair, Listeners, Mode, Newcomer, Node,
-    Operator, ReplicaId, Sequence, Sign as _, WallTime, Wish,
+    BoundedVec, ChangeError, ChangeRejection, Committee, Epoch, KeyPair, Learner, Listeners,
+    MembershipChangeRequest, Mode, Node, NodeDir, Operator, ReplicaId, Sequence, Sign as _, WallTime,
 };
 use outvote_crypto::sign_body;
-use outvote_types::news::{CopyRequest, CopyResponse, MembershipGossip, MembershipStatement, OpenChange};
+use outvote_types::news::{CopyRequest, CopyResponse, MembershipGossip, MembershipStatement, PendingChange};
 use outvote_types::{Certificate, Change, Data, Domain, EpochChangeProof, Fetch, ToClient, ToReplica};
 use std::net::SocketAddr;
 
-fn home(fleet: &Fleet, machine: u16) -> Home {
-    Home::new(fleet.cluster.home(ReplicaId(machine)).unwrap())
+fn home(fleet: &Fleet, machine: u16) -> NodeDir {
+    NodeDir::new(fleet.cluster.home(ReplicaId(machine)).unwrap())
 }
 
 fn key(fleet: &Fleet, machine: u16) -> KeyPair {
@@ -53,8 +53,12 @@ fn approved(
     let signature = sign_body(key, &given.domain(), change.approval_of(ReplicaId(place))).signature;
     let (approvals, (withdrawals, consents)) =
         (BoundedVec::truncated(vec![(ReplicaId(place), signature)]), Default::default());
-    let changes =
-        BoundedVec::truncated(vec![OpenChange { change: change.clone(), approvals, withdrawals, consents }]);
+    let changes = BoundedVec::truncated(vec![PendingChange {
+        change: change.clone(),
+        approvals,
+        withdrawals,
+        consents,
+    }]);
     MembershipGossip { committee: brought.config_digest(), changes, ..MembershipGossip::default() }
 }
 
@@ -71,8 +75,8 @@ async fn copy(fleet: &Fleet, key: &KeyPair, meant_for: usize) -> Option<CopyResp
     }
 }
 
-fn replacing(place: u16, newcomer: &Newcomer) -> Wish {
-    Wish { mode: None, leave: vec![ReplicaId(place)], come: vec![newcomer.clone()] }
+fn replacing(place: u16, newcomer: &Learner) -> MembershipChangeRequest {
+    MembershipChangeRequest { mode: None, leave: vec![ReplicaId(place)], come: vec![newcomer.clone()] }
 }
 
 // H1, H2, H3, H4, H6, H18
@@ -86,15 +90,19 @@ async fn a_change_reports_that_it_waits_for_a_quorum_and_its_learner() {
     fleet.kill(new).await;
     let [ada, ben, cy] = [0, 1, 2].map(|machine| Operator::of(&home(&fleet, machine)).unwrap());
     let refusal = |request| ada.draft(request).unwrap_err();
-    let two = Wish { mode: Some(Mode::Federated), leave: vec![ReplicaId(2), ReplicaId(3)], come: Vec::new() };
+    let two = MembershipChangeRequest {
+        mode: Some(Mode::Federated),
+        leave: vec![ReplicaId(2), ReplicaId(3)],
+        come: Vec::new(),
+    };
     assert_eq!(refusal(two), ChangeError::TooManyLeave { count: 2, most: 1 }.into());
     let member = ada.committee().committee.members[1];
     assert_eq!(
-        refusal(replacing(3, &Newcomer { member, ..newcomer.clone() })),
+        refusal(replacing(3, &Learner { member, ..newcomer.clone() })),
         ChangeError::UsedKey(member.consensus_key).into()
     );
-    let no_address = Newcomer { address: "dee; script-src *:1".into(), ..newcomer.clone() };
-    assert!(matches!(refusal(replacing(3, &no_address)), ChangeRefusal::BadAddress(_)));
+    let no_address = Learner { address: "dee; script-src *:1".into(), ..newcomer.clone() };
+    assert!(matches!(refusal(replacing(3, &no_address)), ChangeRejection::BadAddress(_)));
     assert_eq!(copy(&fleet, &key(&fleet, new), 0).await, Some(CopyResponse::Refused), "not proposed yet");
 
     let proposal = ada.draft(replacing(3, &newcomer)).unwrap();
@@ -102,20 +110,20 @@ async fn a_change_reports_that_it_waits_for_a_quorum_and_its_learner() {
     assert_eq!(ada.propose(&proposal).await, Ok(4));
     assert!(matches!(copy(&fleet, &key(&fleet, new), 0).await, Some(CopyResponse::Data(Data::Range { .. }))));
     assert_eq!(copy(&fleet, &key(&fleet, new), 1).await, None, "a question that was put to another");
-    assert_eq!(Operator::of(&home(&fleet, new)).unwrap().approve(id).await, Err(ChangeRefusal::NoMember));
+    assert_eq!(Operator::of(&home(&fleet, new)).unwrap().approve(id).await, Err(ChangeRejection::NoMember));
     assert_eq!((ben.approve(id).await, cy.approve(id).await), (Ok(4), Ok(4)));
     let waiting = |fleet: &Fleet| {
         fleet.report(3).changes.first().map(|change| (change.approved_by.clone(), change.waits_for.clone()))
     };
     let why = format!(
         "the new machine {} does not answer at {}",
-        outvote::newcomer_code(&newcomer.member),
+        outvote::learner_code(&newcomer.member),
         newcomer.address
     );
     fleet.until("it says for what it waits", || waiting(&fleet) == Some((vec![0, 1, 2], why.clone()))).await;
 
     assert_eq!(cy.withdraw(id).await, Ok(4));
-    assert_eq!(cy.approve(id).await, Err(ChangeRefusal::Withdrawn));
+    assert_eq!(cy.approve(id).await, Err(ChangeRejection::Withdrawn));
     fleet.restart(new).await;
     let has_consent =
         |machine| fleet.report(machine).changes.first().is_some_and(|change| change.copied_percent == 100);
@@ -142,7 +150,7 @@ async fn a_change_reports_that_it_waits_for_a_quorum_and_its_learner() {
     fleet.handle(3).approve_change(id).unwrap();
     fleet.until_changed(1).await;
     assert_eq!(ada.changes().await, Ok(Vec::new()));
-    assert_eq!(ada.propose(&proposal).await, Err(ChangeRefusal::Outdated));
+    assert_eq!(ada.propose(&proposal).await, Err(ChangeRejection::Outdated));
 
     open_changes_are_limited_and_withdrawn_ones_stay_closed(&fleet).await;
     fleet.assert_nothing_lost().await;
@@ -150,9 +158,14 @@ async fn a_change_reports_that_it_waits_for_a_quorum_and_its_learner() {
 
 /// B1: each member may have only a few open changes.
 async fn open_changes_are_limited_and_withdrawn_ones_stay_closed(fleet: &Fleet) {
-    let propose = || fleet.handle(0).propose_change(Wish { mode: Some(Mode::Federated), ..Wish::default() });
+    let propose = || {
+        fleet.handle(0).propose_change(MembershipChangeRequest {
+            mode: Some(Mode::Federated),
+            ..MembershipChangeRequest::default()
+        })
+    };
     let open: Vec<_> = (0..4).map(|_| propose().unwrap()).collect();
-    assert_eq!(propose(), Err(ChangeRefusal::TooMany));
+    assert_eq!(propose(), Err(ChangeRejection::TooMany));
     let Some(ToClient::News(kept)) = ask(fleet, 0, &[ToReplica::GetGossip { from: Epoch(1) }]).await else {
         panic!("no news");
     };
@@ -209,7 +222,7 @@ async fn a_replaced_key_has_no_authority_and_former_keys_cannot_rewrite_history(
         (fleet.cluster.committee().committee.clone(), fleet.handle(0).lineage().proofs()[0].clone());
 
     let ada = Operator::of(&home(&fleet, 0)).unwrap();
-    let back = Newcomer {
+    let back = Learner {
         member: first.members[3],
         address: "127.0.0.1:1".into(),
         http: String::new(),
@@ -217,7 +230,10 @@ async fn a_replaced_key_has_no_authority_and_former_keys_cannot_rewrite_history(
     };
     assert_eq!(ada.draft(replacing(2, &back)).unwrap_err(), ChangeError::UsedKey(stolen.public_key()).into());
     assert_eq!(copy(&fleet, stolen, 0).await, Some(CopyResponse::Refused));
-    let change = ada.draft(Wish { mode: Some(Mode::Federated), ..Wish::default() }).unwrap().change;
+    let change = ada
+        .draft(MembershipChangeRequest { mode: Some(Mode::Federated), ..MembershipChangeRequest::default() })
+        .unwrap()
+        .change;
     let (by_thief, of_before) = (
         approved(&change, (stolen, 3), &present, &present),
         approved(&change, (&keys[0].0, 0), &first, &present),

@@ -3,7 +3,7 @@
 use super::{SIZE, has_copy, start, starting_at};
 use crate::blob_app::{Access, Command, Rejection, content, download, post, reserve, upload};
 use crate::support::{own, until};
-use outvote::Wish;
+use outvote::MembershipChangeRequest;
 use outvote::blobs::{BLOB_CHUNK_BYTES, BlobError, BlobOptions, Manifest};
 use outvote::prelude::*;
 use std::io;
@@ -119,7 +119,7 @@ async fn a_repeated_upload_gets_the_approvals_of_a_new_committee() {
 
     let (_, newcomer) = cluster.add_machine().await.unwrap();
     let handle = |replica| cluster.handle(ReplicaId(replica)).unwrap();
-    let request = Wish { mode: None, leave: vec![ReplicaId(0)], come: vec![newcomer] };
+    let request = MembershipChangeRequest { mode: None, leave: vec![ReplicaId(0)], come: vec![newcomer] };
     let change = handle(1).propose_change(request).unwrap();
     for replica in [2, 3] {
         until("the change is known", || handle(replica).approve_change(change).is_ok()).await;

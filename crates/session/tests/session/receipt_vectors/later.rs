@@ -3,7 +3,7 @@
 
 use super::cases::Case;
 use super::forge::{Draft, Forge, chain, digest, key, pair_of};
-use outvote_crypto::{Lineage, Verifier};
+use outvote_crypto::{CommitteeChain, Verifier};
 use outvote_session::CommitteeFile;
 use outvote_session::epoch_changes::with_lineage;
 use outvote_session::receipt::{
@@ -99,7 +99,7 @@ impl Past {
 
     fn toml(&self) -> String {
         let proofs = self.epoch_proofs.iter().map(|(_, proof)| proof.clone());
-        let lineage = Lineage::of(&Verifier::default(), self.committees[0].clone(), proofs).unwrap();
+        let lineage = CommitteeChain::of(&Verifier::default(), self.committees[0].clone(), proofs).unwrap();
         let (committee, n) = (lineage.present().clone(), lineage.present().members.len());
         let mut file = CommitteeFile::parse(&Forge::new(n.max(4)).toml()).unwrap();
         file.addresses = (0..n).map(|id| format!("127.0.0.1:{}", 4100 + id)).collect();

@@ -1,7 +1,7 @@
 //! Test fixture: one connected session with a clock that the test controls.
 
 use super::{Cluster, at, key, operation, verify};
-use outvote_session::{Outcome, Output, RequestId, Session, Tunables};
+use outvote_session::{ClientConfig, Outcome, Output, RequestId, Session};
 use outvote_types::client::ToReplica;
 use outvote_types::{Nonce, ReplicaId};
 use std::sync::Arc;
@@ -10,7 +10,7 @@ pub const CLIENT: u8 = 1;
 
 pub fn session(cluster: &Cluster) -> Session {
     let signer = Arc::new(key(CLIENT));
-    let tunables = Tunables { seed: 3, ..Tunables::default() };
+    let tunables = ClientConfig { seed: 3, ..ClientConfig::default() };
     let mut session = Session::new(&cluster.committee, verify(), signer, Some(Nonce(1)), tunables).unwrap();
     for replica in 0..u16::try_from(cluster.replicas.len()).unwrap() {
         session.on_link(ReplicaId(replica), true);

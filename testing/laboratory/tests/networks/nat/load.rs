@@ -7,7 +7,7 @@ use outvote_bench::load::loops::{self, Schedule};
 use outvote_bench::load::recorder::Recorder;
 use outvote_bench::load::{connect, open_sessions, outcome};
 use outvote_chat::ChatOperation;
-use outvote_client::{Client, Outcome, Tunables};
+use outvote_client::{Client, ClientConfig, Outcome};
 use outvote_types::limits::NONCE_WINDOW;
 use outvote_types::{Answer, Blob, Operation};
 use std::fs::File;
@@ -43,7 +43,7 @@ async fn users(inviter: &str, count: usize) -> Vec<Client> {
     let home = home_of(WRITER);
     outvote_operator::overlay::dial_from(home.root().into());
     let committee = outvote_node::load_committee(&home.present_committee()).unwrap();
-    let client = connect(&committee, Tunables::default()).await.unwrap();
+    let client = connect(&committee, ClientConfig::default()).await.unwrap();
     let sessions = open_sessions(&client, count).await.unwrap().into_iter().zip(0..);
     let users: Vec<_> = sessions
         .map(|((user, key), number)| (user, key.public_key(), format!("{inviter}-{number}")))

@@ -2,7 +2,7 @@
 //! program there again, and that process takes its role before the test would build a network.
 
 use super::{liar, load};
-use outvote_node::Home;
+use outvote_node::NodeDir;
 use std::path::PathBuf;
 
 const VARIABLE: &str = "NAT_TEST_ROLE";
@@ -25,9 +25,9 @@ impl Role {
 }
 
 /// Returns the replica directory of a host, as a role sees it.
-pub(super) fn home_of(host: &str) -> Home {
+pub(super) fn home_of(host: &str) -> NodeDir {
     let own = PathBuf::from(std::env::var_os("HOME").unwrap());
-    Home::new(own.with_file_name(host).join(".local/share/outvote"))
+    NodeDir::new(own.with_file_name(host).join(".local/share/outvote"))
 }
 
 /// If this process was started for a role, plays it and exits.

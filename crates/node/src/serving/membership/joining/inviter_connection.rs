@@ -3,7 +3,7 @@
 
 use crate::serving::membership::PeerConnection;
 use outvote_crypto::Scheme;
-use outvote_membership::{Newcomer, NodeAddress};
+use outvote_membership::{Learner, NodeAddress};
 use outvote_types::joining::{Applicant, JoinRequest, JoinResponse, SignedApplicant};
 use outvote_types::news::MembershipStatement;
 use outvote_types::{Blob, Digest, Domain, PublicKey, ToClient, ToReplica};
@@ -42,8 +42,8 @@ impl InviterConnection {
 
 /// Converts a machine's identity to its wire format. Returns `None` if a text is too long.
 #[must_use]
-pub fn applicant_of(newcomer: &Newcomer) -> Option<Applicant> {
-    let Newcomer { member, address, http, name } = newcomer.clone();
+pub fn applicant_of(newcomer: &Learner) -> Option<Applicant> {
+    let Learner { member, address, http, name } = newcomer.clone();
     let (address, http) = (Blob::new(address.into())?, Blob::new(http.into())?);
     Some(Applicant { member, address, http, name: Blob::new(name.into())? })
 }
@@ -51,10 +51,10 @@ pub fn applicant_of(newcomer: &Newcomer) -> Option<Applicant> {
 /// Converts an identity from its wire format. Returns `None` if the name or an address would not be
 /// valid in a committee file.
 #[must_use]
-pub fn newcomer_of(applicant: &Applicant) -> Option<Newcomer> {
+pub fn newcomer_of(applicant: &Applicant) -> Option<Learner> {
     let NodeAddress { address, http, name } =
         NodeAddress::parse(&applicant.address, &applicant.http, &applicant.name)?;
-    Some(Newcomer { member: applicant.member, address, http, name })
+    Some(Learner { member: applicant.member, address, http, name })
 }
 
 /// Signs an application to the replica with the link key `inviter`.

@@ -15,7 +15,7 @@ use crate::common::connection::multi_thread_runtime;
 use crate::common::failure::Failure;
 use crate::common::output::{Output, note};
 use crate::hooks::Hooks;
-use outvote::{Home, Member, MemberEntry, Newcomer, newcomer_code};
+use outvote::{Learner, Member, MemberEntry, NodeDir, learner_code};
 use outvote_client_dir::ClientDir;
 use outvote_node::backup::Backup;
 use outvote_node::joining::{JoinToken, OpenInvitation, TokenKind};
@@ -47,7 +47,7 @@ impl Gather {
         hooks: &dyn Hooks,
         output: Output,
     ) -> Result<(), Failure> {
-        let (home, terminal) = (Home::new(&self.home), Terminal::new(output));
+        let (home, terminal) = (NodeDir::new(&self.home), Terminal::new(output));
         let history = History::open(&home, backup.as_ref(), hooks)?;
         let dir = ReplicaDir::open_survivor(&self)?;
         if history.last().0 == 0 || history.last() < home.lineage()?.base().sequence {
@@ -103,7 +103,7 @@ impl Founder<'_> {
                 unheard.join(", ")
             ));
         }
-        let Newcomer { member, address, http, name } = self.dir.identity()?;
+        let Learner { member, address, http, name } = self.dir.identity()?;
         let (founder, machines) = (MemberEntry { member, address }, self.ready().count().min(MAX_APPLICANTS));
         let cluster = succession::found(
             &home,
@@ -153,7 +153,7 @@ impl Founder<'_> {
         let text = token.to_text();
         let event = json!({
             "event": "invited", "token": text, "expires_us": expires.0,
-            "local_only": relays::is_local_only(&token), "code": newcomer_code(&self.dir.own),
+            "local_only": relays::is_local_only(&token), "code": learner_code(&self.dir.own),
         });
         let text = format!(
             "Send this command to the other owners. A survivor stops its replica first, and a new machine adds \
@@ -165,7 +165,7 @@ impl Founder<'_> {
     }
 
     fn is_expected(&self, member: &Member) -> bool {
-        self.options.expect.contains(&newcomer_code(member))
+        self.options.expect.contains(&learner_code(member))
     }
 
     /// The machines that may join, and that have no block which this one lacks.
@@ -185,7 +185,7 @@ impl Founder<'_> {
     /// H36: only keys that the founder knew beforehand can end the meeting. A count would let a
     /// liar end it with invented machines, before a survivor with later blocks has come.
     fn is_complete(&self) -> bool {
-        let here: Vec<String> = self.ready().chain([&self.dir.own]).map(newcomer_code).collect();
+        let here: Vec<String> = self.ready().chain([&self.dir.own]).map(learner_code).collect();
         match &self.options.expect[..] {
             [] => self.unheard().is_empty(),
             expected => expected.iter().all(|code| here.contains(code)),

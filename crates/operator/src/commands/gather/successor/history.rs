@@ -3,7 +3,7 @@
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::hooks::Hooks;
-use outvote::Home;
+use outvote::NodeDir;
 use outvote_node::StoppedReplica;
 use outvote_node::backup::Backup;
 use outvote_node::succession::{self, PAGE_BLOCKS, Page};
@@ -30,7 +30,7 @@ impl Drop for Unpacked {
 
 impl History {
     /// Opens `backup` in a temporary directory within `home`, or else the replica in `home`.
-    pub(super) fn open(home: &Home, backup: Option<&Backup>, hooks: &dyn Hooks) -> Result<Self, Failure> {
+    pub(super) fn open(home: &NodeDir, backup: Option<&Backup>, hooks: &dyn Hooks) -> Result<Self, Failure> {
         let Some(backup) = backup else {
             let replica = StoppedReplica::open(home, hooks.application(home, None)?)?;
             return Ok(Self { replica, last_commit: None, _unpacked: None });

@@ -15,7 +15,7 @@ use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::{confirm, note};
 use crate::hooks::Hooks;
-use outvote::{CommitteeFile, Home};
+use outvote::{CommitteeFile, NodeDir};
 use outvote_node::backup::Backup;
 use outvote_node::joining::{Confirmation, JoinToken, TokenKind};
 use outvote_node::succession::{self, Offer, Page, Reply};
@@ -37,7 +37,7 @@ pub(in super::super) fn join(
     hooks: &dyn Hooks,
     terminal: &Terminal,
 ) -> Result<JoinToken, Failure> {
-    let (home, is_meeting) = (Home::new(&options.home), token.kind == TokenKind::Meeting);
+    let (home, is_meeting) = (NodeDir::new(&options.home), token.kind == TokenKind::Meeting);
     let is_survivor = files::exists(&home.committee())?;
     if is_survivor {
         let (own, before) = (home.lineage()?.present().cluster_id(), home.handovers()?);
@@ -78,7 +78,7 @@ pub(in super::super) fn join(
 /// Checks that the cluster in `old` has no quorum, and asks the owner to give it up.
 fn check_old_cluster(
     options: &Gather,
-    old: &Home,
+    old: &NodeDir,
     is_survivor: bool,
     named: Option<Digest>,
 ) -> Result<(), Failure> {

@@ -2,7 +2,7 @@
 
 use crate::common::failure::Failure;
 use crate::overlay::Endpoint;
-use outvote::{Committee, Home, NodeConfig};
+use outvote::{Committee, NodeConfig, NodeDir};
 use outvote_node::succession::{self, Offer, Page, Reply};
 use outvote_transport::{ClientConnection, Limits, LinkEvent, LinkKey, Links, LinksConfig};
 use outvote_types::joining::JoinSecret;
@@ -32,7 +32,7 @@ pub(super) struct Arrival {
 
 /// What every connection needs.
 #[derive(Clone)]
-struct Desk {
+struct ConnectionHandler {
     old: Digest,
     secret: JoinSecret,
     arrivals: mpsc::Sender<Arrival>,
@@ -41,7 +41,7 @@ struct Desk {
 
 /// Listens with the old replica's key and addresses, and serves its relay if it has one.
 pub(super) struct Meeting {
-    desk: Desk,
+    handler: ConnectionHandler,
     clients: mpsc::Receiver<ClientConnection>,
     arrivals: mpsc::Receiver<Arrival>,
     connections: JoinSet<Option<()>>,
@@ -51,7 +51,7 @@ pub(super) struct Meeting {
 
 impl Meeting {
     /// Returns once the token's routes are known. The ports stay open until the runtime ends.
-    pub(super) async fn open(home: &Home, old: &Committee, secret: JoinSecret) -> Result<Self, Failure> {
+    pub(super) async fn open(home: &NodeDir, old: &Committee, secret: JoinSecret) -> Result<Self, Failure> {
         let config = NodeConfig::load(&home.config())?;
         let mut endpoint = Endpoint::start(home, &config).await?;
         if let Some(server) = crate::https::open(home, &mut endpoint)? {
@@ -71,15 +71,23 @@ impl Meeting {
             .map_err(Failure::failed)?;
         endpoint.until_reachable().await;
         let (sender, arrivals) = mpsc::channel(1);
-        let desk = Desk { old: old.cluster_id(), secret, arrivals: sender, successor: Arc::default() };
-        Ok(Self { desk, clients, arrivals, connections: JoinSet::new(), _links: links, _endpoint: endpoint })
+        let handler =
+            ConnectionHandler { old: old.cluster_id(), secret, arrivals: sender, successor: Arc::default() };
+        Ok(Self {
+            handler,
+            clients,
+            arrivals,
+            connections: JoinSet::new(),
+            _links: links,
+            _endpoint: endpoint,
+        })
     }
 
     /// Waits for the next valid offer. This is cancel-safe.
     pub(super) async fn next(&mut self) -> Arrival {
         loop {
             tokio::select! {
-                Some(client) = self.clients.recv() => drop(self.connections.spawn(self.desk.clone().serve(client))),
+                Some(client) = self.clients.recv() => drop(self.connections.spawn(self.handler.clone().serve(client))),
                 Some(_) = self.connections.join_next() => {}
                 Some(arrival) = self.arrivals.recv() => return arrival,
             }
@@ -88,7 +96,7 @@ impl Meeting {
 
     /// Tells the machines that are here the successor's ID, which they need for a member's relay.
     pub(super) async fn close(mut self, successor: Digest) {
-        self.desk.successor.get_or_init(|| successor);
+        self.handler.successor.get_or_init(|| successor);
         drop(self.arrivals);
         // A machine that misses this learns the ID from the successor's replica.
         let all_left = async { while self.connections.join_next().await.is_some() {} };
@@ -96,7 +104,7 @@ impl Meeting {
     }
 }
 
-impl Desk {
+impl ConnectionHandler {
     /// Serves one connection until it breaks, is evicted, or sends something else than offers.
     async fn serve(self, client: ClientConnection) -> Option<()> {
         let ClientConnection { mut reader, mut writer, mut displaced, .. } = client;

@@ -16,7 +16,7 @@ use crate::common::connection::runtime;
 use crate::common::failure::Failure;
 use crate::common::time_format::minute;
 use crate::overlay;
-use outvote::{Client, Home, NodeHandle};
+use outvote::{Client, NodeDir, NodeHandle};
 use outvote_client_dir::ClientDir;
 use outvote_client_dir::discovery::{self, Attendance};
 use outvote_crypto::KeyPair;
@@ -25,7 +25,7 @@ use outvote_types::{Blob, Epoch, HandoverRecord, Operation};
 use std::sync::Arc;
 
 /// Asks the members of the cluster whose settings are in `home` whether they are running.
-pub(in crate::commands) fn attendance(home: &Home) -> Result<Attendance, Failure> {
+pub(in crate::commands) fn attendance(home: &NodeDir) -> Result<Attendance, Failure> {
     let dir = ClientDir::new(home.root());
     let by_key = dir.committee()?.addresses.iter().find_map(|address| overlay::key_in_address(address));
     if let Some(key) = by_key.filter(|_| overlay::IS_AVAILABLE && !home.root().join("data/peers").exists()) {
@@ -47,7 +47,7 @@ pub(in crate::commands) fn refuse_rival(Attendance { reached, members, .. }: Att
 }
 
 /// Completes the switch to a successor, if the directory is bound to one.
-pub(super) fn finish_switch(home: &Home) -> Result<(), Failure> {
+pub(super) fn finish_switch(home: &NodeDir) -> Result<(), Failure> {
     succession::finish(home).map_err(seed_failure)
 }
 
