@@ -1,4 +1,4 @@
-//! Runs the commands in the README and the deployment guide on five separate hosts.
+//! Runs the commands in the README, the deployment guide and the manual setup on five hosts.
 //!
 //! In those documents, a comment such as `<!-- test: every member -->` before each code block says
 //! who runs it. The test only does what the text asks the reader to do by hand: it substitutes the
@@ -14,6 +14,7 @@ use std::fs;
 
 const README: &str = include_str!("../../../../README.md");
 const DEPLOYMENT_GUIDE: &str = include_str!("../../../../docs/deploy.md");
+const MANUAL_SETUP: &str = include_str!("../../../../docs/reference/manual-setup.md");
 const MEMBERS: [&str; 4] = ["ada", "ben", "cy", "dee"];
 const GUEST: &str = "eve";
 
@@ -183,6 +184,11 @@ impl Walkthrough {
     }
 }
 
+/// Splits the deployment guide into the creation of the cluster, and the steps after any setup.
+fn deployment_guide() -> (&'static str, &'static str) {
+    DEPLOYMENT_GUIDE.split_once("\n## Start the replica at boot").unwrap()
+}
+
 fn five_hosts(test: &str, programs: &[&str]) -> Option<Network> {
     let network = Network::create(&[&MEMBERS[..], &[GUEST]].concat(), programs);
     network.map_err(|needs| cannot_be_done_here(test, &needs)).ok()
@@ -201,18 +207,17 @@ fn the_readme_leads_from_four_machines_to_a_guests_first_message() {
 }
 
 #[test]
-fn the_deployment_guide_leads_to_a_guests_first_message() {
-    let Some(network) =
-        five_hosts("the_deployment_guide_leads_to_a_guests_first_message", &["sudo", "useradd"])
-    else {
-        return;
-    };
-    let (with_gather, by_hand) = DEPLOYMENT_GUIDE.split_once("\n## Set up a cluster by hand").unwrap();
-    assert!(
-        blocks(with_gather).iter().all(|block| README.contains(block.code)),
-        "the README's test runs these"
-    );
-    let mut walk = Walkthrough::of(by_hand, network, "/var/lib/outvote");
+fn the_deployment_guide_gathers_with_the_commands_of_the_readme() {
+    let gathering = blocks(deployment_guide().0);
+    assert!(!gathering.is_empty() && gathering.iter().all(|block| README.contains(block.code)));
+}
+
+#[test]
+fn the_manual_setup_and_the_deployment_guide_lead_to_a_guests_first_message() {
+    let test = "the_manual_setup_and_the_deployment_guide_lead_to_a_guests_first_message";
+    let Some(network) = five_hosts(test, &["sudo", "useradd"]) else { return };
+    let (setup, _) = MANUAL_SETUP.split_once("\n## Operate the replica").unwrap();
+    let mut walk = Walkthrough::of(&[setup, deployment_guide().1].concat(), network, "/var/lib/outvote");
     assert!(walk.not_run.iter().all(|line| line.starts_with("sudo systemctl enable ")), "{:?}", walk.not_run);
     let public = "https://chat.ada.example.org/#";
     assert!(walk.link.starts_with(public), "{}", walk.link);
