@@ -134,7 +134,7 @@ fn conditions(plan: &Plan, system: &System, programs: &Programs) -> u64 {
     hasher.finish()
 }
 
-pub(crate) const fn is_open(load: &Load) -> bool {
+const fn is_open(load: &Load) -> bool {
     matches!(load.work, Workload::Offered { .. })
 }
 

@@ -1,7 +1,7 @@
 //! Writes a run's results and plots into the performance documentation. Each section describes its
 //! own method, so that the page never describes a method that was not run.
 
-use crate::campaign::{OVERLOADED, is_open};
+use crate::campaign::OVERLOADED;
 use crate::concurrency::ThroughputPair;
 use crate::error::PeerError;
 use crate::plan::Table;
@@ -168,12 +168,12 @@ fn settings(report: &PeersReport, loads: &[Load]) -> String {
     text
 }
 
-/// Lists the errors, and the loads whose figures come from fewer rounds than planned.
+/// Lists the errors, and the loads whose figures come from fewer rounds than planned. An overloaded
+/// round is not listed, because it is a result that the table's medians include.
 fn gaps(report: &PeersReport, loads: &[Load]) -> String {
     let mut text = String::new();
-    let affects = |skipped: &Skipped, load: &Load| {
-        load.system == skipped.name && (is_open(load) || !skipped.reason.ends_with(OVERLOADED))
-    };
+    let affects =
+        |skipped: &Skipped, load: &Load| load.system == skipped.name && !skipped.reason.ends_with(OVERLOADED);
     for skipped in report.skipped.iter().filter(|skipped| loads.iter().any(|load| affects(skipped, load))) {
         text += &item("", &format!("`{}`: {}", skipped.name, cell(&without_folders(&skipped.reason))));
     }

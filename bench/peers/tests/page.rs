@@ -301,19 +301,17 @@ fn a_load_that_fails_loses_no_other_figure() {
 fn a_failed_open_loop_is_reported_as_an_overload() {
     let (done, page) = run_table("--latency", 12_000);
     let page = page.split_whitespace().collect::<Vec<_>>().join(" ");
-    for words in ["6,000: overloaded", "so this round counts as overloaded"] {
-        assert!(page.contains(words) && !page.contains("broken"), "{words} in {page}: {done:?}");
-    }
+    assert!(page.contains("6,000: overloaded") && !page.contains("broken"), "{page}: {done:?}");
     assert!(String::from_utf8_lossy(&done.stderr).contains("broken"), "{done:?}");
 }
 
 #[test]
-fn an_overload_is_listed_only_with_a_table_of_open_loops() {
+fn an_overload_is_not_listed_as_a_failed_measurement() {
     let mut report = report();
     let reason = "the clients stopped with an error, so this round counts as overloaded";
     report.skipped.push(Skipped::new(&select(&["etcd-3".to_owned()]).unwrap()[0], reason.to_owned()));
     let is_listed = |table| words_of(&report, table).contains(reason);
-    assert_eq!([Table::Latency, Table::Ladder].map(is_listed), [true, false]);
+    assert_eq!([Table::Latency, Table::Ladder].map(is_listed), [false, false]);
 }
 
 #[test]

@@ -55,14 +55,11 @@ fn shown(report: &AttackReport) -> impl Iterator<Item = &RowReport> {
 fn section(report: &AttackReport) -> String {
     let about = format!(
         "Measured with {} replicas on {} cores, which also ran the clients. Without an attack, the maximum \
-         throughput was {:.0} operations a second, and {}. The load average was {:.1} before the run and \
-         {:.1} after it.{}",
+         throughput was {:.0} operations a second, and {}.{}",
         report.n,
         report.cores,
         report.saturation_ops_per_s,
         report.cap,
-        report.load_average.0,
-        report.load_average.1,
         if report.quick { " A quick run: its figures are rough." } else { "" },
     );
     let mut text = format!("{}\n\n```sh\n{}\n```\n\n", wrap_text(&about, ""), report.command);

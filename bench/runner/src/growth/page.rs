@@ -94,9 +94,14 @@ fn paragraph(words: &str) -> String {
 }
 
 fn history(row: &HistoryRow) -> String {
+    let retention = if row.samples.iter().any(|sample| sample.blocks > row.retain_blocks) {
+        "The replicas were set to keep only the last"
+    } else {
+        "The run ended before the replicas reached their limit of"
+    };
     let about = format!(
-        "Clients wrote {} operations of {} bytes, {} per request, in {:.0} s. The replicas kept only the \
-         last {} blocks (`limits.retain_blocks`). By default, they keep all blocks.",
+        "Clients wrote {} operations of {} bytes, {} per request, in {:.0} s. {retention} {} blocks \
+         (`limits.retain_blocks`). By default, they keep all blocks.",
         group_digits(row.operations as f64),
         row.payload_bytes,
         row.envelope_ops,

@@ -63,6 +63,18 @@ fn each_series_shows_its_table_command_and_missing_measurements() {
 }
 
 #[test]
+fn a_history_that_is_too_short_to_discard_blocks_says_so() {
+    let says_so = |blocks| {
+        let samples = vec![HistorySample { operations: 20_000, blocks, ..HistorySample::default() }];
+        let row = HistoryRow { operations: 20_000, retain_blocks: 100, samples, ..HistoryRow::default() };
+        let record = Record::new(&Plan::full(), ScalingSeries::History, Rows::History(vec![row]), Vec::new());
+        let text = section(&Records::from([(ScalingSeries::History, record)]), "");
+        text.replace('\n', " ").contains("ended before the replicas reached their limit of 100 blocks")
+    };
+    assert_eq!([99, 101].map(says_so), [true, false]);
+}
+
+#[test]
 fn a_quick_run_never_replaces_a_full_one() {
     let folder = tempfile::tempdir().unwrap();
     let (whole, short) =
