@@ -1,7 +1,6 @@
 //! Builds all test programs with one Cargo command and then runs them directly, so that programs
 //! that mostly wait can share the CPU with others.
 
-use crate::bugs::INJECTED_BUG_FEATURES;
 use crate::process::{Finished, capture, cargo, command};
 use crate::tree::Tree;
 use serde_json::Value;
@@ -50,10 +49,6 @@ pub(crate) struct ProgramRun {
 /// they start.
 pub(crate) fn build(tree: &Tree, selection: &[&str]) -> Result<Vec<Program>, String> {
     let mut build = cargo(tree, &["test", "--workspace", "--release", "--no-run"]);
-    if selection.contains(&INJECTED_BUG_FEATURES) {
-        // Each injected bug runs a single test. xtask/scripts/rustc-wrapper reads this variable.
-        build.env("OUTVOTE_FEW_TESTS", "1");
-    }
     let finished = capture(build.args(["--message-format", "json-render-diagnostics"]).args(selection))?;
     if !finished.success {
         return Err(format!("the tests cannot be built\n{}", finished.stderr));

@@ -6,7 +6,7 @@ use crate::process::{cargo, command, succeeds};
 use crate::tree::Tree;
 use std::io;
 
-const LAST_RELEASE: &str = "86cc97e4";
+const LAST_RELEASE: &str = "6005dc19";
 
 /// Builds the release below the target directory if necessary, and returns true if the test passes.
 pub(crate) fn run(tree: &Tree) -> io::Result<bool> {

@@ -81,9 +81,7 @@ pub(crate) fn line_at(text: &str, byte: usize) -> usize {
 
 /// Returns a hint for an unknown key: the most similar known key, or the list of all known keys if
 /// none is close.
-#[cfg_attr(not(feature = "suggestions"), allow(unused_variables))]
 fn suggestion(key: &str, known: &[&str]) -> String {
-    #[cfg(feature = "suggestions")]
     if let Some((changes, nearest)) = known.iter().map(|name| (strsim::levenshtein(key, name), name)).min()
         && changes <= nearest.len() / 2
     {

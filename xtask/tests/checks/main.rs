@@ -12,7 +12,6 @@ mod imports;
 mod install_commands;
 mod layers;
 mod libtest;
-mod lint;
 mod package;
 mod programs;
 mod purity;
