@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test stops at the first failure")]
 
 mod liar;
+mod rules;
 
 use outvote_testkit::{KillOnDrop, free_ports, holds_within};
 use std::io::{BufRead as _, BufReader};

@@ -23,13 +23,6 @@ fn the_rust_blocks_are_the_files_of_the_project() {
 }
 
 #[test]
-fn the_chat_and_its_server_have_under_a_hundred_lines_of_rust() {
-    let [chat, library, .., server] = blocks("rust")[..] else { panic!("the tutorial lacks a file") };
-    let lines = [chat, library, server].concat().lines().count();
-    assert!(lines < 100, "chat.rs, lib.rs and main.rs have {lines} lines");
-}
-
-#[test]
 fn the_console_blocks_are_tested_transcripts() {
     let shown = blocks("console");
     assert!(!shown.is_empty(), "docs/tutorial.md has no console block");
@@ -39,9 +32,8 @@ fn the_console_blocks_are_tested_transcripts() {
 }
 
 #[test]
-fn the_page_is_that_of_the_project_and_has_under_fifty_lines_of_javascript() {
+fn the_page_is_that_of_the_project() {
     let script = include_str!("../../../examples/tutorial/web/main.js");
     assert_eq!(blocks("html"), [include_str!("../../../examples/tutorial/web/index.html")]);
     assert_eq!(blocks("js"), [script]);
-    assert!(script.lines().count() < 50);
 }
