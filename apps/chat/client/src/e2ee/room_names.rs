@@ -80,6 +80,17 @@ impl Device {
         }
     }
 
+    /// Returns the room's real name, or `None` if an unresolved name matches no room. An unresolved
+    /// name may be the title of an encrypted room, so this must come before any query or operation
+    /// that contains the name, and before the decision whether to encrypt.
+    pub(crate) async fn confirm_room(
+        &self,
+        room: &str,
+        is_unresolved: bool,
+    ) -> Result<Option<String>, Error> {
+        if is_unresolved { self.find_room(room).await } else { Ok(Some(room.into())) }
+    }
+
     /// Resolves a typed room name by querying the replicas, for names that `Keyring::known_room`
     /// cannot resolve.
     pub async fn find_room(&self, typed: &str) -> Result<Option<String>, Error> {

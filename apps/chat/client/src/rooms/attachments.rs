@@ -65,7 +65,7 @@ impl ChatSession {
             return Ok(keyring.is_encrypted(room));
         }
         let device = Device::for_session(self).await?;
-        if self.is_unresolved(room) && device.find_room(room).await?.is_some_and(|found| found != room) {
+        if self.confirm_room(room).await?.is_some_and(|found| found != room) {
             return Err(Error::new(
                 ErrorKind::Unavailable,
                 "the file was not sent, because the replicas did not respond in time when the room was \

@@ -77,6 +77,16 @@ impl ChatSession {
         Ok(if found.is_ok() { typed.into() } else { name })
     }
 
+    /// Returns the real name of a room that [`Self::resolve_room`] returned. If the replicas did
+    /// not respond to that call, this repeats the lookup, and returns `None` if no room matches.
+    /// Call it before a query that contains the name, which may be an encrypted room's title.
+    pub async fn confirm_room(&self, room: &str) -> Result<Option<String>, Error> {
+        match Device::of(&self.reader().await?) {
+            Some(device) => device.confirm_room(room, self.is_unresolved(room)).await,
+            None => Ok(Some(room.into())),
+        }
+    }
+
     /// Like `resolve_room`, but creates the direct message room if it does not exist yet.
     pub async fn resolve_room_for_sending(&self, typed: &str) -> Result<String, Error> {
         let Some((person, room)) = self.direct(typed).await? else {

@@ -10,6 +10,9 @@ use outvote_chat_core::{
 };
 use outvote_types::{Blob, BoundedVec, Digest, PublicKey};
 
+/// The record of an attempt that posts nothing, and so leaves no entry to look for later.
+const ATTEMPT_WITHOUT_MESSAGE: Attempt = Attempt { after: 0, content: Digest::ZERO };
+
 impl Device {
     /// Sends a queued operation in the form that its room currently requires.
     pub(crate) async fn attempt(
@@ -17,68 +20,106 @@ impl Device {
         session: &ChatSession,
         queued: &QueuedOperation,
     ) -> Result<Sent, Error> {
-        use ChatOperation::{Admit, CreateRoom, CreateTicket, Invite, Post, PostContent, RenameRoom};
+        use ChatOperation as Op;
         let mut operation = queued.operation.clone();
         self.resolve(&mut operation, queued.is_unresolved).await?;
-        let attempt = Attempt { after: 0, content: Digest::ZERO };
-        let room = room_of(&operation).unwrap_or_default().to_string();
+        // This match has no wildcard, so that a new operation is never unencrypted by default.
         match operation {
-            Post { ref text, .. } => {
+            Op::Post { ref room, ref text } => {
                 let content = Content::text(text).encode();
-                return self
-                    .post(session, queued, (&room, BoundedVec::default(), &content), &operation)
-                    .await;
+                self.post(session, queued, (room, BoundedVec::default(), &content), &operation).await
             }
-            PostContent { ref notify, ref content, .. } => {
-                return self.post(session, queued, (&room, notify.clone(), content), &operation).await;
+            Op::PostContent { ref room, ref notify, ref content } => {
+                self.post(session, queued, (room, notify.clone(), content), &operation).await
             }
-            ChatOperation::PostBlob { .. } => return self.post_blob(session, operation).await,
-            CreateRoom { .. } if self.keyring.is_encrypted(&room) => {
-                return self.create_room(session, &operation, &room).await;
+            Op::PostBlob { .. } => self.post_blob(session, operation).await,
+            Op::CreateRoom { ref room, .. } if self.keyring.is_encrypted(room) => {
+                self.create_room(session, &operation, room).await
             }
-            Invite { .. } | Admit { .. } | CreateTicket { .. } | RenameRoom { .. } => {}
-            _ => {
-                queued.record_attempt(attempt)?;
-                return session.submit(None, &operation).await;
+            Op::Invite { ref room, member } | Op::Admit { ref room, person: member, .. } => {
+                let has_history = matches!(operation, Op::Admit { .. });
+                match self.begin_room_change(session, queued, room).await? {
+                    Some(state) => self.admit(session, state, member, has_history).await,
+                    None => session.submit(None, &Op::Invite { room: room.clone(), member }).await,
+                }
             }
-        }
-        let state = match self.key_state_for_writing(session, &room).await? {
-            Some(state) => Some(self.make_usable(session, state).await?),
-            None => None,
-        };
-        queued.record_attempt(attempt)?;
-        match (operation, state) {
-            (Invite { member, .. }, Some(state)) => self.admit(session, state, member, false).await,
-            (Admit { person, .. }, Some(state)) => self.admit(session, state, person, true).await,
-            (Admit { person: member, .. }, None) => session.submit(None, &Invite { room, member }).await,
-            (RenameRoom { shown, .. }, Some(state)) => self.rename_room(session, state, shown).await,
-            (CreateTicket { key, opens: Opens::Room { first_key, uses, .. }, until, label }, state) => {
-                let Some(KeyState { seal, .. }) = state else {
-                    return session
-                        .submit(None, &CreateTicket { key, opens: Opens::room(room, uses), until, label })
-                        .await;
+            Op::RenameRoom { room, shown } => match self.begin_room_change(session, queued, &room).await? {
+                Some(state) => self.rename_room(session, state, shown).await,
+                None => session.submit(None, &Op::RenameRoom { room, shown }).await,
+            },
+            Op::CreateTicket { key, opens: Opens::Room { room, first_key, uses, .. }, until, label } => {
+                let Some(KeyState { seal, .. }) = self.begin_room_change(session, queued, &room).await?
+                else {
+                    let opens = Opens::room(room, uses);
+                    return session.submit(None, &Op::CreateTicket { key, opens, until, label }).await;
                 };
                 if !label.is_empty() {
                     self.keyring.update(|data| data.labels.insert(key.to_hex(), label))?;
                 }
                 let first_key = if first_key == FROM_NOW_ON { FROM_NOW_ON } else { seal.first_key };
                 let opens = Opens::Room { room, previous: seal.id, first_key, uses };
-                session
-                    .submit(Some(&self.keys), &CreateTicket { key, opens, until, label: String::new() })
-                    .await
+                let ticket = Op::CreateTicket { key, opens, until, label: String::new() };
+                session.submit(Some(&self.keys), &ticket).await
             }
-            (operation, _) => session.submit(None, &operation).await,
+            // File pieces and room keys are encrypted before they get here. The other operations
+            // contain only data that the replicas must be able to read.
+            Op::PutPiece { .. }
+            | Op::RotateKey { .. }
+            | Op::ShareKeys { .. }
+            | Op::RequestKeys { .. }
+            | Op::CreateRoom { .. }
+            | Op::Join { .. }
+            | Op::Leave { .. }
+            | Op::Remove { .. }
+            | Op::HideMessage { .. }
+            | Op::ReserveBlob { .. }
+            | Op::DropFile { .. }
+            | Op::SetRole { .. }
+            | Op::Restrict { .. }
+            | Op::ClaimRoom { .. }
+            | Op::Register { .. }
+            | Op::UseRules { .. }
+            | Op::OpenSeat { .. }
+            | Op::RedeemTicket { .. }
+            | Op::Revoke { .. }
+            | Op::SetEncryptionKey { .. }
+            | Op::SetDevices { .. }
+            | Op::OfferDevice { .. }
+            | Op::ProposeDevice { .. }
+            | Op::SetPush { .. }
+            | Op::SetCapacity { .. }
+            | Op::OpenDirect { .. } => {
+                queued.record_attempt(ATTEMPT_WITHOUT_MESSAGE)?;
+                session.submit(None, &operation).await
+            }
         }
+    }
+
+    /// Records an attempt to change a room. Returns the room's usable key state, or `None` if the
+    /// room is not encrypted.
+    async fn begin_room_change(
+        &self,
+        session: &ChatSession,
+        queued: &QueuedOperation,
+        room: &str,
+    ) -> Result<Option<KeyState>, Error> {
+        let state = match self.key_state_for_writing(session, room).await? {
+            Some(state) => Some(self.make_usable(session, state).await?),
+            None => None,
+        };
+        queued.record_attempt(ATTEMPT_WITHOUT_MESSAGE)?;
+        Ok(state)
     }
 
     /// Resolves a room name that was typed while the replicas were unreachable.
     async fn resolve(&self, operation: &mut ChatOperation, is_unresolved: bool) -> Result<(), Error> {
         let Some(room) = room_mut(operation) else { return Ok(()) };
-        // Check encrypted rooms first, because a query would reveal the title, and an unencrypted
-        // room may have the same name.
-        if is_unresolved && let Some(found) = self.find_room(room).await? {
+        if let Some(found) = self.confirm_room(room, is_unresolved).await? {
             *room = found;
-            return Ok(());
+            if is_unresolved {
+                // The replicas have just confirmed that this room exists.
+                return Ok(());
+            }
         }
         if self.keyring.read(|data| data.public.contains(room) || data.rooms.contains_key(room))
             || is_direct(room)
@@ -210,14 +251,6 @@ impl Device {
     }
 }
 
-/// Returns the room that an operation refers to.
-pub(crate) fn room_of(operation: &ChatOperation) -> Option<&str> {
-    match operation {
-        ChatOperation::CreateTicket { opens: Opens::Room { room, .. }, .. } => Some(room),
-        operation => operation.room(),
-    }
-}
-
 /// Returns the room name in an operation that refers to an existing room.
 fn room_mut(operation: &mut ChatOperation) -> Option<&mut String> {
     use ChatOperation as Op;
@@ -232,12 +265,29 @@ fn room_mut(operation: &mut ChatOperation) -> Option<&mut String> {
         | Op::ReserveBlob { room, .. }
         | Op::PostBlob { room, .. }
         | Op::PutPiece { room, .. }
+        | Op::DropFile { room, .. }
         | Op::HideMessage { room, .. }
         | Op::SetRole { room, .. }
         | Op::Restrict { room, .. }
         | Op::ClaimRoom { room }
         | Op::RenameRoom { room, .. }
         | Op::CreateTicket { opens: Opens::Room { room, .. }, .. } => Some(room),
-        _ => None,
+        // A new room has no name to resolve, and the next three are built from resolved names.
+        Op::CreateRoom { .. }
+        | Op::RotateKey { .. }
+        | Op::RequestKeys { .. }
+        | Op::ShareKeys { .. }
+        | Op::Register { .. }
+        | Op::UseRules { .. }
+        | Op::OpenSeat { .. }
+        | Op::RedeemTicket { .. }
+        | Op::Revoke { .. }
+        | Op::SetEncryptionKey { .. }
+        | Op::SetDevices { .. }
+        | Op::OfferDevice { .. }
+        | Op::ProposeDevice { .. }
+        | Op::SetPush { .. }
+        | Op::SetCapacity { .. }
+        | Op::OpenDirect { .. } => None,
     }
 }

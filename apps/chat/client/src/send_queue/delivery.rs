@@ -1,7 +1,6 @@
 //! Sends operations in the order in which they were issued, exactly once, and encrypted if their
 //! room is. An import first waits until this queue is empty.
 
-use super::attempt::room_of;
 use super::retry::{Persistence, RETRY_DELAY, retry};
 use crate::e2ee::Device;
 use crate::error::Error;
@@ -24,7 +23,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(1_200);
 /// meanwhile.
 fn needs_no_queue(operation: &ChatOperation, keyring: &Keyring) -> bool {
     use ChatOperation::{Admit, CreateRoom, CreateTicket, Invite, Post, PostBlob, PostContent, RenameRoom};
-    let Some(room) = room_of(operation) else { return true };
+    let Some(room) = operation.room() else { return true };
     let (is_public, is_known) = (keyring.is_public(room), keyring.read(|data| data.rooms.contains_key(room)));
     match operation {
         CreateRoom { .. } => !(is_known && is_random_name(room)),
@@ -94,7 +93,7 @@ impl ChatSession {
     pub(crate) async fn send_through_queue(&self, operation: &ChatOperation) -> Result<Sent, Error> {
         let (sender, queue) = (self.sender()?, self.queue()?);
         timeout(CONNECT_TIMEOUT, sender.client()).await.ok().transpose()?;
-        let is_unresolved = room_of(operation).is_some_and(|room| self.is_unresolved(room));
+        let is_unresolved = operation.room().is_some_and(|room| self.is_unresolved(room));
         let queued = match queue.push(operation, is_unresolved, None) {
             Err(error) if !error.is_usage_error() => {
                 self.frontend.notice(&Notice::RequestNotSaved { reason: error.to_string() });
@@ -155,7 +154,7 @@ impl ChatSession {
             let removed = record_if_reply(queue, &queued, &sent).and_then(|()| queued.remove());
             // If the operation had reached the outbox unchanged, the outbox has already reported
             // its outcome.
-            let is_encrypted = room_of(operation).is_some_and(|room| self.is_encrypted(room));
+            let is_encrypted = operation.room().is_some_and(|room| self.is_encrypted(room));
             let is_post = matches!(operation, ChatOperation::Post { .. } | ChatOperation::PostContent { .. });
             if !was_attempted || is_encrypted && (is_post || sent.is_ok()) {
                 self.frontend.queue_outcome(operation, sent.map(|sent| sent.answer), &self.room_names());
