@@ -30,12 +30,16 @@ pub fn reserve_ports(count: usize) -> io::Result<u16> {
     raise_open_file_limit();
     let count = u16::try_from(count).unwrap_or(u16::MAX).min(LINKS_ABOVE);
     let pages = (FIRST..END).step_by(usize::from(2 * LINKS_ABOVE));
-    let mut firsts = pages.flat_map(|page| (page..=page + LINKS_ABOVE - count).step_by(usize::from(GROUP)));
+    let all = pages.flat_map(|page| (page..=page + LINKS_ABOVE - count).step_by(usize::from(GROUP)));
+    let mut kept = KEPT.lock().unwrap_or_else(PoisonError::into_inner);
+    // A long test can outlive its reservation while many others run, and its replicas may be
+    // stopped just then. The search continues after the newest group, to reuse old ones last.
+    let newest = kept.back().and_then(|group| group.local_addr().ok()).map_or(0, |address| address.port());
+    let mut firsts = all.clone().filter(|first| *first > newest).chain(all.filter(|first| *first <= newest));
     let exhausted =
         || io::Error::other(format!("no free ports between {FIRST} and {END}; end what listens there"));
     let (first, groups) =
         firsts.find_map(|first| Some((first, claim(first, count)?))).ok_or_else(exhausted)?;
-    let mut kept = KEPT.lock().unwrap_or_else(PoisonError::into_inner);
     kept.extend(groups);
     let surplus = kept.len().saturating_sub(KEPT_MAX);
     kept.drain(..surplus);

@@ -7,8 +7,6 @@ use outvote_testkit::{Stage, free_ports};
 use serde_json::Value;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_outvote-laboratory");
-/// The maximum number of attempts. If the host stalls, the report correctly shows no activity.
-const RUNS_MAX: usize = 3;
 
 /// Performs a short run, and returns its report.
 fn measured(stage: &Stage, port: &str) -> Value {
@@ -48,14 +46,9 @@ fn has_figures(row: &Value) -> bool {
 fn a_short_run_measures_a_mute_replica_and_floods_and_writes_its_page() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();
-    let mut runs = 1;
-    let mut report = measured(&stage, &port);
-    while !report["rows"].as_array().unwrap().iter().all(has_figures) {
-        assert!(runs < RUNS_MAX, "nobody did anything in some of the figures: {report}");
-        runs += 1;
-        report = measured(&stage, &port);
-    }
+    let report = measured(&stage, &port);
     let rows = report["rows"].as_array().unwrap();
+    assert!(rows.iter().all(has_figures), "a row shows no activity: {report}");
     let names: Vec<&str> = rows.iter().map(|row| row["name"].as_str().unwrap()).collect();
     assert_eq!(names, ["mute", "half-valid", "greedy-user"]);
     let liars = rows[0]["liars"].as_array().unwrap();

@@ -25,9 +25,6 @@ const NUMBERS: [&str; 11] = [
     "fraction_of_limit",
 ];
 const WORDS: [&str; 3] = ["mode", "signatures", "limit_model"];
-/// The durations to try in turn. One second is too short if the host stalls, or one disk write
-/// takes that long.
-const SECONDS: [&str; 3] = ["1", "5", "25"];
 const PARTS: [(&str, &[&str]); 2] =
     [("latency_ms", &["p50", "p90", "p99", "max"]), ("cpu_seconds", &["replicas", "clients"])];
 
@@ -41,29 +38,13 @@ fn costs(report: &Value) -> (Vec<f64>, f64) {
     (report["costs"].as_array().unwrap().iter().map(us).collect(), report["cpu_us_per_op"].as_f64().unwrap())
 }
 
-/// Returns whether the run did enough work for every category to show. The kernel counts CPU time
-/// in units of 10 ms.
-fn is_enough(report: &Value) -> bool {
-    let (costs, whole) = costs(report);
-    let sum = costs.iter().sum::<f64>();
-    NUMBERS.iter().all(|field| is_positive(&report[*field]))
-        && costs.len() > 4
-        && (sum - whole).abs() < whole / 5.0
-}
-
 #[test]
 fn a_short_run_measures_real_processes_and_reports_every_field() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();
-    let run = |seconds: &str| {
-        stage.json(&["bench", "--clients", "4", "--seconds", seconds, "--warm-up", "1", "--port", &port])
-    };
-    let mut report = run(SECONDS[0]);
-    for seconds in &SECONDS[1..] {
-        if !is_enough(&report) {
-            report = run(seconds);
-        }
-    }
+    // The kernel counts CPU time in units of 10 ms, so a shorter run may not show every category.
+    let report =
+        stage.json(&["bench", "--clients", "4", "--seconds", "5", "--warm-up", "1", "--port", &port]);
     for field in NUMBERS {
         assert!(is_positive(&report[field]), "{field}: {report}");
     }
@@ -76,7 +57,8 @@ fn a_short_run_measures_real_processes_and_reports_every_field() {
         }
     }
     // The CPU time of the categories adds up to the total.
-    assert!(is_enough(&report), "{:?}: {report}", costs(&report));
+    let (costs, whole) = costs(&report);
+    assert!(costs.len() > 4 && (costs.iter().sum::<f64>() - whole).abs() < whole / 5.0, "{report}");
     assert_eq!((&report["fsync"], &report["tls"]), (&Value::Bool(true), &Value::Bool(true)));
     assert_eq!((report["n"].as_u64(), report["clients"].as_u64()), (Some(4), Some(4)));
     assert!(report["refused"] == 0 && report["deadlines_passed"].is_u64(), "{report}");

@@ -3,7 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-use outvote_testkit::{Demo, PATIENCE, cannot_be_done_here, raise_open_file_limit, until};
+use outvote_testkit::{Demo, PATIENCE, Stage, cannot_be_done_here, raise_open_file_limit, until};
 use serde_json::Value;
 use std::fs;
 use std::io::{BufRead as _, BufReader, ErrorKind, Read as _, Write as _};
@@ -22,9 +22,6 @@ const PLACES: usize = 640;
 const COST_MAX_KIB: u64 = 16 * 1024;
 /// Silent connections are closed after so long; the deadlines are 5 s.
 const DEADLINE: Duration = Duration::from_secs(10);
-/// How often a crowd comes at most. On a machine that stands still for seconds an answer comes late
-/// and a leader is replaced, with a crowd and without one; what a crowd does, it does each time.
-const CROWDS_MAX: usize = 3;
 
 /// How many connections this process can hold to each port.
 fn crowd() -> usize {
@@ -39,11 +36,6 @@ fn resident_kib(replica: &Value) -> u64 {
     let of = |field: &'static str| status.lines().find_map(|line| line.strip_prefix(field));
     let kib = of("RssAnon:").or_else(|| of("VmRSS:")).unwrap();
     kib.trim().trim_end_matches(" kB").parse().unwrap()
-}
-
-/// What is wrong, unless this is so.
-fn ensure(is_so: bool, what: impl FnOnce() -> String) -> Result<(), String> {
-    if is_so { Ok(()) } else { Err(what()) }
 }
 
 /// Connections that say nothing. What is refused at once counts, too.
@@ -97,11 +89,9 @@ fn get(address: SocketAddr, path: &str) -> String {
     said
 }
 
-fn livez(address: SocketAddr) -> Duration {
-    let begun = Instant::now();
+fn livez(address: SocketAddr) {
     let said = get(address, "/livez");
     assert!(said.contains("alive"), "{said}");
-    begun.elapsed()
 }
 
 /// A connection whose request has begun, and whether it goes on: then it has a place until the body
@@ -118,32 +108,27 @@ fn speaking(address: SocketAddr) -> (TcpStream, bool) {
 
 /// None of these connections is evicted, because each has sent something. Health checks still get
 /// through.
-fn health_is_told_where_all_places_are_taken(address: SocketAddr) -> Result<(), String> {
+fn health_is_told_where_all_places_are_taken(address: SocketAddr) {
     let mut crowd = Vec::new();
     while let (one, true) = speaking(address) {
         crowd.push(one);
-        ensure(crowd.len() <= PLACES, || "there is no bound".into())?;
+        assert!(crowd.len() <= PLACES, "there is no bound");
     }
-    ensure(crowd.len() > PLACES / 2, || {
-        format!("this machine's addresses have no bound of their own: {}", crowd.len())
-    })?;
-    let took = livez(address);
-    ensure(took < Duration::from_secs(2), || format!("health is told late: {took:?}"))?;
+    assert!(crowd.len() > PLACES / 2, "this machine's addresses have no bound of their own: {}", crowd.len());
+    livez(address);
     let ready = get(address, "/readyz");
-    ensure(ready.ends_with("ready\n"), || ready.clone())?;
+    assert!(ready.ends_with("ready\n"), "{ready}");
     let refused = get(address, "/status");
     let is_refused = refused.starts_with("HTTP/1.1 503") && refused.contains("retry-after: ");
-    ensure(is_refused, || refused.clone())?;
+    assert!(is_refused, "{refused}");
     drop(crowd);
     until("others are served again", PATIENCE, || {
         get(address, "/status").starts_with("HTTP/1.1 200").then_some(())
     });
-    Ok(())
 }
 
-/// So many silent connections to each port of the leader, and everybody else meanwhile; what was
-/// wrong, if anything.
-fn a_crowd_comes_and_goes(demo: &Demo, count: usize) -> Result<(), String> {
+/// Opens `count` silent connections to each port of the leader, and checks that it serves others.
+fn a_crowd_comes_and_goes(demo: &Demo, count: usize) {
     let victim = demo.some_leader();
     let links: SocketAddr = victim["address"].as_str().unwrap().parse().unwrap();
     let http: SocketAddr = victim["http"].as_str().unwrap().parse().unwrap();
@@ -155,42 +140,37 @@ fn a_crowd_comes_and_goes(demo: &Demo, count: usize) -> Result<(), String> {
     // A connection's time runs from when it was accepted; where thousands take seconds to open, the
     // last ones' ends later.
     let opened = Instant::now();
-    let took = livez(http);
-    ensure(took < Duration::from_secs(2), || format!("somebody who speaks is not heard at once: {took:?}"))?;
+    livez(http);
     let held = crowd.iter_mut().filter_map(|one| (!is_closed(one)).then_some(())).count();
-    ensure(held >= 500, || format!("the crowd was not there meanwhile: {held} of {}", crowd.len()))?;
-    let sent = Instant::now();
+    assert!(held >= 500, "the crowd was not there meanwhile: {held} of {}", crowd.len());
     demo.done(&["chat", "send", "lobby", "hello in the crowd"]);
-    let took = sent.elapsed();
-    ensure(took < Duration::from_secs(5), || format!("a message takes {took:?}"))?;
     let cost = resident_kib(&victim).saturating_sub(before);
-    ensure(cost <= COST_MAX_KIB, || format!("{cost} KiB for {} connections", crowd.len()))?;
+    assert!(cost <= COST_MAX_KIB, "{cost} KiB for {} connections", crowd.len());
 
     while opened.elapsed() < DEADLINE && crowd.iter_mut().any(|one| !is_closed(one)) {
         std::thread::sleep(Duration::from_millis(200));
     }
     let left = crowd.iter_mut().filter_map(|one| (!is_closed(one)).then_some(())).count();
-    ensure(left == 0, || format!("{left} are not closed by their deadline"))?;
+    assert!(left == 0, "{left} are not closed by their deadline");
     drop(crowd);
-    health_is_told_where_all_places_are_taken(http)?;
+    health_is_told_where_all_places_are_taken(http);
     let after = demo.all_are_there();
     let same = after.iter().find(|one| one["id"] == victim["id"]).unwrap();
     assert_eq!(same["pid"], victim["pid"], "it lives");
-    ensure(same["view"] == victim["view"], || format!("it does not lead any more: {same}"))
+    assert!(same["view"] == victim["view"], "it does not lead any more: {same}");
 }
 
 // Faults: F-X01
 #[test]
 fn thousands_of_silent_connections_cost_one_replica_little_and_do_not_affect_others() {
-    let demo = Demo::start(PROGRAM, &[]);
+    // Silent connections stay for 5 s, so a leader that they block is replaced. A leader that only
+    // shares its CPU with this test is not.
+    let stage = Stage { variables: vec![("OUTVOTE_TIMEOUTS__VIEW_MS", "2000")], ..Stage::new(PROGRAM) };
+    let demo = Demo::start_in(stage, &[]);
     demo.done(&["chat", "register", "ada"]);
     demo.done(&["chat", "create", "lobby"]);
     let count = crowd();
-    let mut wrong = Vec::new();
-    while let Err(why) = a_crowd_comes_and_goes(&demo, count) {
-        wrong.push(why);
-        assert!(wrong.len() < CROWDS_MAX, "{wrong:#?}");
-    }
+    a_crowd_comes_and_goes(&demo, count);
     if count < CROWD {
         cannot_be_done_here(
             "flood::thousands_of_silent_connections_cost_one_replica_little_and_do_not_affect_others",

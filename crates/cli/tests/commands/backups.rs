@@ -5,7 +5,9 @@ use outvote::NodeDir;
 use outvote_kv::Kv;
 use outvote_node::StoppedReplica;
 use outvote_node::backup::{Backup, Summary};
-use outvote_testkit::{PATIENCE, Running, Stage, all_reach_each_other, chat_goes_on, free_ports, until};
+use outvote_testkit::{
+    PATIENCE, Running, Stage, all_reach_each_other, chat_goes_on, free_ports, until, wait_for_quorum,
+};
 use outvote_types::Digest;
 use serde_json::Value;
 use std::fs::{self, File};
@@ -204,7 +206,7 @@ fn the_manuals_commands_back_up_a_busy_replica_and_restore_its_dead_disk() {
     // From here on, every quorum needs the restored member.
     first.stop();
     fs::remove_file(stage.path("kept")).unwrap();
-    stage.done_when_ready(&words("chat send lobby again --home net"));
+    stage.done(&words("chat send lobby again --home net"));
     json(&stage, &format!("chat fetch lobby {index} --home net"));
     assert!(fs::read_to_string(stage.path("kept")).unwrap() == "kept".repeat(100_000));
     let _first = Running::start(&stage, "net/replica-0");
@@ -255,13 +257,14 @@ fn unsuitable_directories_are_refused(stage: &Stage, home: &str) {
 #[test]
 fn a_backup_has_every_block_of_a_young_stopped_or_moved_cluster_and_survives_interruptions() {
     let (stage, home) = (Stage::new(PROGRAM), "one/replica-0");
-    let put = |net: &str, key: &str| stage.done_when_ready(&["kv", "put", key, "value", "--home", net]);
+    let put = |net: &str, key: &str| stage.done(&["kv", "put", key, "value", "--home", net]);
     let (save, doctor) =
         (format!("backup backup --home {home}"), || stage.run(&["doctor", "--home", home]).out);
     testnet(&stage, "-o one --mode federated -n 1 --app kv --checkpoint-interval 8");
     assert!(doctor().contains("no backup is known"));
     assert_eq!(json(&stage, &save)["block"], 0);
     let replica = Running::start(&stage, home);
+    wait_for_quorum(&stage, "one");
     put("one", "young");
     assert!(json(&stage, &save)["checkpoint"].is_null());
     // The offset is inside the first signature of the certificate.
@@ -301,6 +304,7 @@ fn a_backup_has_every_block_of_a_young_stopped_or_moved_cluster_and_survives_int
     json(&stage, "snapshot save --home one -o state.snapshot");
     testnet(&stage, "-o moved --from state.snapshot --mode federated");
     let replicas = [0, 1, 2].map(|id| Running::start(&stage, &format!("moved/replica-{id}")));
+    wait_for_quorum(&stage, "moved");
     put("moved", "moved");
     all_reach_each_other(&stage, "moved");
     let save = "backup backup --home moved/replica-1";
@@ -309,7 +313,7 @@ fn a_backup_has_every_block_of_a_young_stopped_or_moved_cluster_and_survives_int
     replicas.into_iter().for_each(Running::stop);
     json(&stage, save);
     assert_unpacks_to(&stage, "moved/replica-1");
-    let asked = stage.run_once(&words("restore backup --home new"));
+    let asked = stage.run(&words("restore backup --home new"));
     let says = |text: &str| asked.err.contains(text);
     assert!(says("no quorum has signed this backup's state") && says("old, and ends at block"), "{asked:?}");
 }

@@ -104,8 +104,8 @@ fn operators_see_missing_blobs_and_push_failures_and_a_file_survives_a_snapshot(
     let mut demo = start_demo();
     let file: Vec<u8> = (0..300_000_u32).flat_map(u32::to_le_bytes).collect();
     fs::write(demo.stage.path("numbers"), &file).unwrap();
-    demo.done_when_ready(&["chat", "register", "ada"]);
-    demo.done_when_ready(&["chat", "create", "lobby"]);
+    demo.done(&["chat", "register", "ada"]);
+    demo.done(&["chat", "create", "lobby"]);
     subscribe_to_unlisted_host(&demo);
     let index = demo.json(&["chat", "send", "lobby", "--file", "numbers"])["index"].to_string();
     problems_are_reported(&demo.stage);
@@ -121,7 +121,7 @@ fn operators_see_missing_blobs_and_push_failures_and_a_file_survives_a_snapshot(
         stage,
         &["--from", snapshot.to_str().unwrap(), "--mode", "federated", "--replicas", "1"],
     );
-    new.done_when_ready(&["chat", "register", "cy"]);
+    new.done(&["chat", "register", "cy"]);
     new.done(&["chat", "fetch", "lobby", &index]);
     assert!(fs::read(new.stage.path("numbers")).unwrap() == file);
 }

@@ -2,7 +2,7 @@
 
 use crate::PROGRAM;
 use crate::door::get;
-use outvote_testkit::{PATIENCE, Running, Stage, cannot_be_done_here, clock_library, until};
+use outvote_testkit::{PATIENCE, Running, Stage, cannot_be_done_here, clock_library, until, wait_for_quorum};
 use serde_json::Value;
 use std::path::Path;
 
@@ -73,8 +73,9 @@ fn timestamps_in_the_future_are_explained() {
     };
     let stage = Stage::with_testnet(PROGRAM, "net");
     let ahead: Vec<Running> = (0..4).map(|id| start_off(&stage, id, &library, "+400d")).collect();
+    wait_for_quorum(&stage, "net");
     for words in [&["register", "ada"][..], &["create", "lobby"], &["send", "lobby", "from next year"]] {
-        stage.done_when_ready(&[&["chat"], words, &["--home", "net"]].concat());
+        stage.done(&[&["chat"], words, &["--home", "net"]].concat());
     }
     drop(ahead);
     let running: Vec<Running> = (0..4).map(|id| start(&stage, id)).collect();
@@ -82,6 +83,6 @@ fn timestamps_in_the_future_are_explained() {
     let agree = "clocks: the clocks of replicas 0, 1, 2 and 3 agree";
     says(&stage, "doctor", &["FAIL  dates: new messages are dated 20", agree]);
     running[0].says(&["WARN", "a timestamp in the future"]);
-    let history = stage.done_when_ready(&["chat", "history", "lobby", "--home", "net"]).err;
+    let history = stage.done(&["chat", "history", "lobby", "--home", "net"]).err;
     assert!(history.contains("some messages are dated in the future"), "{history}");
 }

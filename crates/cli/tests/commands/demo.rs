@@ -81,12 +81,8 @@ fn the_demo_keeps_working_through_a_leader_crash_a_liar_and_a_restart() {
 /// user's.
 fn it_knows_the_keys_of_no_other_application(demo: &Demo) {
     let key = demo.stage.path("demo/client/identities/kv.key");
-    let refused = || {
-        // One whose fate was open for too long left it.
-        let _ = fs::remove_file(&key);
-        Some(demo.run(&["kv", "put", "a", "b"])).filter(|done| done.err.contains("--app kv"))
-    };
-    assert_eq!(until("the chat stores no values", PATIENCE, refused).code, 1);
+    let refused = demo.run(&["kv", "put", "a", "b"]);
+    assert!(refused.code == 1 && refused.err.contains("--app kv"), "{refused:?}");
     assert!(!key.exists());
 }
 
@@ -120,7 +116,7 @@ fn a_demo_whose_port_is_taken_reports_it_and_suggests_another() {
 fn a_liar_is_convicted_and_follows_from_then_on(demo: &mut Demo) {
     let accused = demo.some_leader()["id"].clone();
     let liar = accused.to_string();
-    demo.done_when_ready(&["traitor", &liar, "equivocate"]);
+    demo.done(&["traitor", &liar, "equivocate"]);
     for count in 0..5 {
         send(demo, &format!("m{count}"), &[]);
     }
@@ -135,7 +131,7 @@ fn a_liar_is_convicted_and_follows_from_then_on(demo: &mut Demo) {
     });
     demo.proof_holds_against(&accused);
 
-    demo.done_when_ready(&["traitor", &liar, "honest"]);
+    demo.done(&["traitor", &liar, "honest"]);
     let entry = |all: Vec<Value>| all.into_iter().find(|one| one["id"] == accused);
     let observer = || {
         let own = demo.replicas().and_then(entry)?;
@@ -186,7 +182,7 @@ fn its_vote_is_missed(demo: &Demo, observer: &Value) {
     let frozen = all.iter().find(|one| one["id"] != *observer && one["id"] != leader["id"]).unwrap();
     let pid = u32::try_from(frozen["pid"].as_u64().unwrap()).unwrap();
     signal(pid, "STOP");
-    let sent = demo.run_once(&["chat", "send", "lobby", "waits for a quorum"]);
+    let sent = demo.run(&["chat", "send", "lobby", "waits for a quorum"]);
     signal(pid, "CONT");
     assert_eq!(sent.code, 4, "agreed with an observer's vote, or given up: {sent:?}");
     assert!(sent.out.is_empty() && sent.err.contains("still pending"), "{sent:?}");

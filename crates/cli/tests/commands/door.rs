@@ -40,9 +40,9 @@ pub(crate) fn get(port: u16, path: &str) -> (u16, String) {
     answer(request(port, &format!("GET {path}"), "", ""))
 }
 
-/// Runs `outvote chat` in this directory once the cluster is ready, and returns the output.
+/// Runs `outvote chat` in this directory, expects success, and returns the output.
 pub(crate) fn chat(stage: &Stage, home: &str, words: &[&str]) -> String {
-    stage.done_when_ready(&[&["chat"], words, &["--home", home]].concat()).out
+    stage.done(&[&["chat"], words, &["--home", home]].concat()).out
 }
 
 /// The link that a replica prints, once it works.

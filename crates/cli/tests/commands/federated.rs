@@ -19,10 +19,10 @@ fn three_replicas_continue_when_one_fails() {
     let status = demo.json(&["status"]);
     let told = ["mode", "n", "f", "quorum"].map(|field| status[field].to_string());
     assert_eq!(told, ["\"federated\"", "3", "0", "2"]);
-    demo.done_when_ready(&["chat", "register", "ada"]);
-    demo.done_when_ready(&["chat", "send", "lobby", "all three are here"]);
+    demo.done(&["chat", "register", "ada"]);
+    demo.done(&["chat", "send", "lobby", "all three are here"]);
     kill(&demo.some_leader());
-    demo.done_when_ready(&["chat", "send", "lobby", "two are enough"]);
+    demo.done(&["chat", "send", "lobby", "two are enough"]);
     is_last(&demo, "two are enough");
     demo.all_are_there();
     let doctor = demo.run(&["doctor"]).out;
@@ -37,9 +37,9 @@ fn one_lying_leader_splits_three_replicas() {
     // With the longest view timeout, a pause of this machine does not replace the liar early.
     let stage = Stage { variables: vec![("OUTVOTE_TIMEOUTS__VIEW_MS", "10000")], ..Stage::new(PROGRAM) };
     let demo = Demo::start_in(stage, &["--mode", "federated", "--replicas", "3"]);
-    demo.done_when_ready(&["chat", "register", "ada"]);
+    demo.done(&["chat", "register", "ada"]);
     let liar = demo.some_leader()["id"].to_string();
-    let told = demo.done_when_ready(&["traitor", &liar, "equivocate"]);
+    let told = demo.done(&["traitor", &liar, "equivocate"]);
     assert!(told.err.contains(&format!("cannot outvote replica {liar}")), "{told:?}");
     let split = format!("Both were signed by replica {liar}, which the others trusted");
     // Whether it is agreed on does not matter: it gives the liar something to lie about.
@@ -78,14 +78,14 @@ fn lobby_at(port: u16) -> String {
 #[test]
 fn a_single_replica_runs_a_chat_with_receipts() {
     let demo = Demo::start(PROGRAM, &["--mode", "federated", "--replicas", "1"]);
-    demo.done_when_ready(&["chat", "register", "ada"]);
-    demo.done_when_ready(&["chat", "send", "lobby", "alone", "--receipt", "alone.json"]);
+    demo.done(&["chat", "register", "ada"]);
+    demo.done(&["chat", "send", "lobby", "alone", "--receipt", "alone.json"]);
     let verify = ["receipt", "verify", "alone.json", "--committee", "demo/committee.toml"];
     let verdict = demo.stage.run(&verify);
     assert!(verdict.code == 0 && verdict.out.contains("only if you trust every replica"), "{verdict:?}");
     assert!(demo.done(&["status"]).out.contains("1 replica decides alone, and is believed"));
     kill(&demo.some_leader());
     demo.all_are_there();
-    demo.done_when_ready(&["chat", "send", "lobby", "and back"]);
+    demo.done(&["chat", "send", "lobby", "and back"]);
     is_last(&demo, "and back");
 }

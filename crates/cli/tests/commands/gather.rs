@@ -172,8 +172,8 @@ fn four_commands_give_a_byzantine_cluster_that_outlives_its_founder() {
     at_ben.until_shown("Without a domain, use a tunnel");
     let http_port = |machine: &Machine<'_>| machine.http.rsplit(':').next().unwrap().parse().unwrap();
     until_link_is_open(&link, [&ben, &cy, &dee].map(http_port));
-    stage.done_when_ready(&["join", &link, "--as", "ben", "--home", "bens-phone"]);
-    stage.done_when_ready(&["chat", "send", "lobby", "Ada is gone", "--home", "bens-phone"]);
+    stage.done(&["join", &link, "--as", "ben", "--home", "bens-phone"]);
+    stage.done(&["chat", "send", "lobby", "Ada is gone", "--home", "bens-phone"]);
     assert_eq!(ben.json(&["gather", &token])["mode"], "byzantine", "a finished command only reports");
 
     let at_eve = invite(&ben, &["--replace", "0"], &eve, &[&cy, &dee]);
@@ -203,7 +203,7 @@ fn the_defaults_start_three_crash_tolerant_replicas_and_a_fourth_makes_them_byza
         (&["--expect", &expected, "--mode", "byzantine"], 1, "the mode federated instead of byzantine"),
         (&[], 2, "the codes need your confirmation"),
     ] {
-        let ended = stage.run_once(&cy.arguments(more));
+        let ended = stage.run(&cy.arguments(more));
         assert!(ended.code == code && ended.err.contains(reason), "{ended:?}");
     }
 
@@ -212,7 +212,7 @@ fn the_defaults_start_three_crash_tolerant_replicas_and_a_fourth_makes_them_byza
     for terminal in [&at_ada, &at_ben, &at_cy] {
         terminal.until_shown("The cluster is federated: 3 replicas");
     }
-    let late = stage.run_once(&dee.arguments(&[&token]));
+    let late = stage.run(&dee.arguments(&[&token]));
     assert!(late.code == 3 && late.err.contains("has gone ahead without this machine"), "{late:?}");
     let _at_dee = invite(&cy, &[], &dee, &[&ben]);
     if IS_AVAILABLE {

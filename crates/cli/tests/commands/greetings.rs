@@ -2,7 +2,7 @@
 //! replica directory.
 
 use crate::PROGRAM;
-use outvote_testkit::{KillOnDrop, PATIENCE, Stage, signal, until};
+use outvote_testkit::{KillOnDrop, PATIENCE, Stage, signal, until, wait_for_quorum};
 use serde_json::Value;
 use std::fs;
 use std::io::{BufRead as _, BufReader};
@@ -85,10 +85,8 @@ fn a_demo_starts_the_replicas_whose_directories_exist() {
     let replicas = greeting["replicas"].as_array().unwrap();
     let ids: Vec<u64> = replicas.iter().map(|replica| replica["id"].as_u64().unwrap()).collect();
     assert_eq!(ids, [1, 2, 3]);
-    until("the three are a quorum", PATIENCE, || {
-        let done = stage.run(&["chat", "register", "ada", "--home", "net"]);
-        (done.code == 0).then_some(())
-    });
+    wait_for_quorum(&stage, "net");
+    stage.done(&["chat", "register", "ada", "--home", "net"]);
     assert_eq!(demo.stop(), Some(0));
 }
 

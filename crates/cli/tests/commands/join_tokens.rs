@@ -8,7 +8,7 @@ use outvote_node::joining::{
     InviterConnection, InviterRoute, JoinToken, OpenInvitation, applicant_of, sign_application,
 };
 use outvote_session::chain_selection::Anchor;
-use outvote_testkit::{KillOnDrop, Running, Stage, Terminal, free_ports};
+use outvote_testkit::{KillOnDrop, Running, Stage, Terminal, free_ports, wait_for_quorum};
 use outvote_transport::{Limits, connect_client};
 use outvote_types::joining::{JoinRefusal, JoinRequest, JoinResponse};
 use outvote_types::news::{CopyRequest, CopyResponse, MembershipStatement};
@@ -24,7 +24,7 @@ fn a_bad_token_has_its_own_exit_code_and_creates_nothing() {
     let text = token_on(&at_ada);
     let token = JoinToken::parse(&text.to_uppercase()).unwrap();
     let check = |text: &str, code: i32, reason: &str| {
-        let ended = stage.run_once(&ben.arguments(&[text, "--timeout", if code == 4 { "0" } else { "60" }]));
+        let ended = stage.run(&ben.arguments(&[text, "--timeout", if code == 4 { "0" } else { "60" }]));
         assert!(ended.code == code && ended.err.contains(reason), "{ended:?}");
         assert!(!stage.path("ben").exists());
     };
@@ -41,7 +41,7 @@ fn a_bad_token_has_its_own_exit_code_and_creates_nothing() {
     check(&text[..text.len() - 8], 2, "incomplete");
     check(&format!("https://chat.example.org/#{}", &text[4..]), 2, "`outvote join 'LINK' --as NAME`");
     for command in [&["join"][..], &["chat", "join"], &["chat", "devices", "join"]] {
-        let ended = stage.run_once(&[command, &[&text, "--home", "ben"]].concat());
+        let ended = stage.run(&[command, &[&text, "--home", "ben"]].concat());
         assert!(ended.code == 2 && ended.err.contains("`outvote gather TOKEN`"), "{ended:?}");
     }
     check(&text.replace("ov1-", "ov4-"), 2, "newer version");
@@ -111,7 +111,7 @@ fn a_machine_joins_neither_a_demo_nor_a_cluster_that_lists_it_without_consent() 
     ]);
     for (home, reason) in [("ada", "you never confirmed"), ("net/replica-0", "is a demo")] {
         let inviter = Terminal::start(&stage, Some((100, 400)), &["gather", "--invite", "--home", home]);
-        let ended = stage.run_once(&ben.arguments(&[&token_on(&inviter)]));
+        let ended = stage.run(&ben.arguments(&[&token_on(&inviter)]));
         assert!(ended.code == 3 && ended.err.contains(reason), "{ended:?}");
         assert!(!stage.path("ben/config/committee.toml").exists());
     }
@@ -124,7 +124,8 @@ fn a_machine_does_not_follow_a_handover_to_a_cluster_that_its_token_does_not_nam
     let [ada, ben] = ["ada", "ben"].map(|name| Machine::new(&stage, name));
     let at_ada = ada.gather(&[]);
     let cluster = JoinToken::parse(&token_on(&at_ada)).unwrap().cluster;
-    stage.done_when_ready(&["chat", "register", "ada", "--home", "ada"]);
+    wait_for_quorum(&stage, "ada");
+    stage.done(&["chat", "register", "ada", "--home", "ada"]);
     drop(at_ada);
     stage.json(&["snapshot", "save", "--home", "ada", "-o", "saved"]);
     let port = free_ports().to_string();
@@ -135,7 +136,7 @@ fn a_machine_does_not_follow_a_handover_to_a_cluster_that_its_token_does_not_nam
 
     // The successor proves that it took over, but nobody has confirmed its keys.
     let token = JoinToken { cluster, ..JoinToken::parse(&token_on(&inviter)).unwrap() };
-    let ended = stage.run_once(&ben.arguments(&[&token.to_text()]));
+    let ended = stage.run(&ben.arguments(&[&token.to_text()]));
     assert!(ended.code == 3 && ended.err.contains("now runs another cluster"), "{ended:?}");
     assert!(!stage.path("ben").exists());
 }
@@ -227,7 +228,7 @@ fn a_chosen_name_that_is_taken_is_refused_and_a_default_one_gets_a_number() {
     let token = token_on(&at_ada);
     let mut with_name = ben.arguments(&[&token]);
     with_name[5] = "Ada";
-    let ended = stage.run_once(&with_name);
+    let ended = stage.run(&with_name);
     assert!(ended.code == 2 && ended.err.contains("is already called Ada"), "{ended:?}");
 
     let mut without_name = cy.arguments(&[&token]);

@@ -51,7 +51,7 @@ fn a_link_is_enough_to_join_after_it_is_reformatted_or_the_members_change() {
     let _newcomer = replace_first_member(&stage);
     let _restarted = a_removed_members_web_app_stays_allowed_for_90_days(&stage, port, running.remove(1));
     running.remove(0).stop();
-    stage.done_when_ready(&["join", &link, "--as", "gus", "--home", "gus"]);
+    stage.done(&["join", &link, "--as", "gus", "--home", "gus"]);
     assert_eq!(committee_in(&stage, "gus").committee.epoch().0, 1);
     chat(&stage, "gus", &["send", "lobby", "late"]);
     until_is(&["hello", "late"], || texts(&stage, "lobby", "gus"));

@@ -5,7 +5,9 @@ use crate::PROGRAM;
 use crate::own_machines::{PEOPLE, agree_on_a_committee, done, texts};
 use outvote_chat::Invitation;
 use outvote_operator::overlay::IS_AVAILABLE;
-use outvote_testkit::{PATIENCE, Running, Stage, all_reach_each_other, free_ports, until, until_is};
+use outvote_testkit::{
+    PATIENCE, Running, Stage, all_reach_each_other, free_ports, until, until_is, wait_for_quorum,
+};
 use serde_json::json;
 use std::fs;
 
@@ -47,7 +49,7 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
     until_is(&direct, || stage.json(&words("status --home dee"))["paths"].clone());
     until_doctor_says(&stage, "dee", &[&format!("relay {relay}: it works"), "only one independent relay"]);
 
-    stage.done_when_ready(&words("chat register ben --home ben"));
+    stage.done(&words("chat register ben --home ben"));
     let invitation = stage.json(&words("chat invite lobby --home ben"));
     let link = invitation["link"].as_str().unwrap();
     assert_eq!(Invitation::replicas_in(link).len(), 3);
@@ -58,8 +60,8 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
     assert!(link.starts_with(Invitation::NO_WEB_ADDRESS), "{link}");
     let join = format!("join {link} --as eve --home eve");
     assert_refused(&stage, &join, &format!("To agree, add --relays {relay}"));
-    stage.done_when_ready(&words(&format!("{join} --relays {relay}")));
-    stage.done_when_ready(&words("chat send lobby hello --home eve"));
+    stage.done(&words(&format!("{join} --relays {relay}")));
+    stage.done(&words("chat send lobby hello --home eve"));
 
     // Without the relay, a restarted replica finds the others at the addresses that it saved.
     until_is(&4, || {
@@ -69,7 +71,8 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
     ada.stop();
     others.pop().unwrap().stop();
     let _dee = Running::start(&stage, "dee");
-    stage.done_when_ready(&words("chat send lobby again --home ben"));
+    wait_for_quorum(&stage, "ben");
+    stage.done(&words("chat send lobby again --home ben"));
     until_is(&["hello", "again"], || texts(&stage, "lobby", "dee"));
     until_doctor_says(&stage, "dee", &["the relay is unreachable", "replica 0: path", "to 1: direct"]);
     // These operators have neither public addresses nor identity files.
@@ -85,8 +88,7 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
     }
     until_is(&json!([false, true, true, true]), || {
         let status: serde_json::Value =
-            serde_json::from_str(&stage.run_once(&words("status --home stripped --output json")).out)
-                .unwrap();
+            serde_json::from_str(&stage.run(&words("status --home stripped --output json")).out).unwrap();
         (0..4).map(|id| status["replicas"][id]["reachable"].clone()).collect::<serde_json::Value>()
     });
 }

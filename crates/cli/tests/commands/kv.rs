@@ -1,7 +1,7 @@
 //! `outvote kv` at a live cluster of the key-value application.
 
 use crate::PROGRAM;
-use outvote_testkit::{Demo, PATIENCE, PENDING, Stage, until};
+use outvote_testkit::{Demo, PATIENCE, Stage, until};
 use serde_json::{Value, json};
 use std::fs;
 use std::process::Stdio;
@@ -114,8 +114,7 @@ fn of_two_at_once_one_wins(demo: &Demo) {
     let winner = until("a rival holds the lock", PATIENCE, || {
         Some(demo.json(&["kv", "get", "lock"])["value"].take()).filter(|value| value != "free")
     });
-    // A command that stopped waiting reports that its outcome is unknown, which is never wrong.
-    for (name, code) in codes.into_iter().filter(|(_, code)| *code != Some(PENDING)) {
+    for (name, code) in codes {
         assert_eq!(code, Some(if winner == name { 0 } else { 3 }), "{winner} won, but {codes:?}");
     }
 }

@@ -2,8 +2,10 @@
 //! release wrote.
 
 use crate::PROGRAM;
-use crate::released::{second_release, unpacked};
-use outvote_testkit::{Demo, Ended, PATIENCE, Running, Stage, all_reach_each_other, free_ports, until};
+use crate::released::{second_release, unpacked, wait_for_newest_rules};
+use outvote_testkit::{
+    Demo, Ended, PATIENCE, Running, Stage, all_reach_each_other, free_ports, until, wait_for_quorum,
+};
 use serde_json::{Value, json};
 use std::fs::{self, File};
 use std::process::Command;
@@ -23,7 +25,7 @@ fn says(stage: &Stage, line: &str, code: i32, words: &[&str]) -> Ended {
     done
 }
 
-/// The same for a line that only looks: replicas of a busy machine answer late.
+/// Waits until a command that only reads reports this state of the cluster.
 fn comes_to_say(stage: &Stage, line: &str, codes: &[i32], words: &[&str]) {
     until(&format!("{line} says {words:?}"), PATIENCE, || {
         let done = stage.run(&line.split(' ').collect::<Vec<_>>());
@@ -65,7 +67,8 @@ fn write(stage: &Stage, going_on: &Receiver<()>) -> Vec<String> {
 #[test]
 fn a_dead_replica_is_replaced_while_users_write() {
     let mut demo = Demo::start_in(unpacked(&second_release(), "demo"), &[]);
-    demo.done_when_ready(&["chat", "send", "lobby", "first", "--as", "ben", "--receipt", "first.json"]);
+    wait_for_newest_rules(&demo);
+    demo.done(&["chat", "send", "lobby", "first", "--as", "ben", "--receipt", "first.json"]);
     // Replica 2 of that release was caught, and has lost its vote. Now it loses its disk.
     demo.proof_holds_against(&json!(2));
     assert_eq!(demo.stop(), Some(0));
@@ -96,7 +99,7 @@ fn a_dead_replica_is_replaced_while_users_write() {
 
     // The new machine's vote is the third.
     drop(running.remove(0));
-    stage.done_when_ready(&["chat", "register", "eve", "--home", NEW]);
+    stage.done(&["chat", "register", "eve", "--home", NEW]);
     says(stage, "chat send lobby last --as ada --home laptop --receipt last.json", 0, &[]);
     assert!(stage.path("laptop/client/committee.toml").is_file(), "what a command has learned is kept");
     let history = json(stage, "chat history lobby --limit 1000 --home laptop");
@@ -236,7 +239,8 @@ fn save_first_snapshot(stage: &Stage, port: u16) {
     let size = format!("--mode federated -n 1 --starting-port {port}");
     says(stage, &format!("testnet -o old {size}"), 0, &[]);
     let old = Running::start(stage, "old/replica-0");
-    stage.done_when_ready(&["chat", "register", "ada", "--home", "old/replica-0"]);
+    wait_for_quorum(stage, "old");
+    stage.done(&["chat", "register", "ada", "--home", "old/replica-0"]);
     old.stop();
     says(stage, "snapshot save --home old -o first.snapshot", 0, &[]);
 }
@@ -274,7 +278,7 @@ fn a_change_waits_for_a_member_that_lacks_the_first_state() {
             .any(|line| restored.said().contains(line))
             .then_some(())
     });
-    stage.done_when_ready(&["chat", "register", "ben", "--home", "net/replica-0"]);
+    stage.done(&["chat", "register", "ben", "--home", "net/replica-0"]);
 }
 
 /// A single replica `net` that began from a snapshot, and a running new machine `eve`.
@@ -299,7 +303,8 @@ fn the_advice_during_a_replacement_is_correct_and_can_be_followed() {
     let stage = &Stage::new(PROGRAM);
     let [old, new] = cluster_from_snapshot_with_newcomer(stage);
     let ada = "--home net/replica-0";
-    stage.done_when_ready(&["chat", "rooms", "--home", "net/replica-0"]);
+    wait_for_quorum(stage, "net");
+    stage.done(&["chat", "rooms", "--home", "net/replica-0"]);
     let id_of =
         |done: Ended| serde_json::from_str::<Value>(&done.out).unwrap()["id"].as_str().unwrap().to_owned();
     let other = id_of(says(
@@ -378,7 +383,8 @@ fn a_member_that_lacks_the_previous_epoch_is_reported_as_syncing_instead_of_offl
     );
 
     let [old, new] = ["net/replica-0", "eve"].map(|home| Running::start(stage, home));
-    stage.done_when_ready(&["chat", "register", "ada", "--home", "net/replica-0"]);
+    wait_for_quorum(stage, "net");
+    stage.done(&["chat", "register", "ada", "--home", "net/replica-0"]);
     says(stage, "committee add eve.json --yes --home net/replica-0", 0, &[]);
     new.says(&["This machine is now replica 1"]);
     drop((old, new));

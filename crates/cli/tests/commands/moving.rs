@@ -2,16 +2,25 @@
 //! out of its replica directory.
 
 use crate::PROGRAM;
+use crate::door::until_link_is_open;
 use crate::own_machines::{PEOPLE, agree_on_a_committee, done, public_parts, texts};
-use outvote_testkit::{PATIENCE, Running, Stage, all_reach_each_other, free_ports, until, until_is};
+use outvote_testkit::{
+    PATIENCE, Running, Stage, all_reach_each_other, free_ports, until, until_is, wait_for_quorum,
+};
 use std::fs;
 use std::process::Command;
 
 /// Four friends have talked, and all four replicas are stopped.
 fn stopped_chat(stage: &Stage) {
-    agree_on_a_committee(stage, &public_parts(stage, free_ports()));
+    let port = free_ports();
+    agree_on_a_committee(stage, &public_parts(stage, port));
     let running: Vec<Running> = PEOPLE.iter().map(|name| Running::start(stage, name)).collect();
-    stage.done_when_ready(&["chat", "register", "ada", "--home", "ada"]);
+    wait_for_quorum(stage, "ada");
+    // Each replica registers its owner link by itself, which must not happen between two stops.
+    for (replica, port) in running.iter().zip(port..) {
+        until_link_is_open(replica.says(&["http://", "/#"]).trim(), [port]);
+    }
+    stage.done(&["chat", "register", "ada", "--home", "ada"]);
     done(stage, &["chat", "create", "garden", "--home", "ada"]);
     done(stage, &["chat", "send", "garden", "before", "--home", "ada"]);
     stop_leader_last(stage, running);
@@ -24,20 +33,18 @@ fn start_anyway(stage: &Stage) -> Vec<Running> {
     PEOPLE.map(start).into()
 }
 
-/// A leader may be replaced at any time. Then nobody leads for a moment, and the next one's first
-/// block may come between two stops.
+/// Stops all replicas at the same block. The leader stops last, because the others would otherwise
+/// replace it and commit the next leader's first block.
 fn stop_leader_last(stage: &Stage, mut running: Vec<Running>) {
-    until("all four have stopped at one block", PATIENCE, || {
-        let leader = all_reach_each_other(stage, "ada").iter().position(|one| one["leader"] == true)?;
-        running.rotate_left(leader + 1);
-        running.drain(..).for_each(Running::stop);
-        let blocks = last_blocks(stage);
-        if blocks == [blocks[0]; 4] {
-            return Some(());
-        }
-        running = start_anyway(stage);
-        None
+    let leader = until("all four have the newest engine rules and a leader", PATIENCE, || {
+        let all = all_reach_each_other(stage, "ada");
+        let has_switched = all.iter().all(|one| one["engine_rules"] == 2);
+        all.iter().position(|one| one["leader"] == true).filter(|_| has_switched)
     });
+    running.rotate_left(leader + 1);
+    running.into_iter().for_each(Running::stop);
+    let blocks = last_blocks(stage);
+    assert_eq!(blocks, [blocks[0]; 4], "the replicas stopped at different blocks");
 }
 
 /// Read from copies, because signing marks a replica directory.
@@ -102,7 +109,8 @@ fn three_operators_sign_a_snapshot_separately_and_the_chat_continues_with_its_us
             .success()
     );
     let _running: Vec<Running> = PEOPLE.iter().map(|name| Running::start(&new, name)).collect();
-    new.done_when_ready(&["chat", "send", "garden", "after", "--home", "ada"]);
+    wait_for_quorum(&new, "ada");
+    new.done(&["chat", "send", "garden", "after", "--home", "ada"]);
     until_is(&["before", "after"], || texts(&new, "garden", "dee"));
     assert_eq!(new.run(&["chat", "register", "ada", "--home", "dee"]).code, 3, "her name is still hers");
 }
@@ -117,7 +125,8 @@ fn invalid_snapshot_signatures_are_reported_and_a_quorum_of_valid_ones_suffices(
 
     // They start again, and talk on.
     let running = start_anyway(&stage);
-    stage.done_when_ready(&["chat", "send", "garden", "one more", "--home", "ada"]);
+    wait_for_quorum(&stage, "ada");
+    stage.done(&["chat", "send", "garden", "one more", "--home", "ada"]);
     stop_leader_last(&stage, running);
 
     sign(&stage, &asked, "ben", "ben.signed");

@@ -262,12 +262,8 @@ fn ctrl_c_during_sending_causes_no_duplicate_and_no_gap() {
             agreed.push(text);
         }
     }
-    // The next one finds its place, whatever became of those before. One that was broken off may
-    // take that place only now, where a disk takes its time: then this one is refused, and sent
-    // anew.
-    let last = ["chat", "send", "lobby", "the last one"];
-    let sent = until("it finds its place", PATIENCE, || Some(demo.run(&last)).filter(|sent| sent.code != 3));
-    assert_eq!(sent.code, 0, "{sent:?}");
+    // The next message is sent, whatever became of the interrupted ones.
+    demo.done(&["chat", "send", "lobby", "the last one"]);
     agreed.push("the last one".into());
     let history = until("it is shown", PATIENCE, || {
         let history = demo.json(&["chat", "history", "lobby", "--limit", "100"]);

@@ -3,7 +3,9 @@
 
 use crate::PROGRAM;
 use outvote_chat::NEWEST_RULES;
-use outvote_testkit::{PATIENCE, Running, Stage, all_reach_each_other, free_ports, until, until_is};
+use outvote_testkit::{
+    PATIENCE, Running, Stage, all_reach_each_other, free_ports, until, until_is, wait_for_quorum,
+};
 use serde_json::Value;
 use std::fs;
 
@@ -150,13 +152,14 @@ fn a_chat_has_the_newest_rules_although_one_of_four_replicas_is_offline_from_the
     let stage = Stage::new(PROGRAM);
     agree_on_a_committee(&stage, &public_parts(&stage, free_ports()));
     let _running: Vec<Running> = PEOPLE[..3].iter().map(|name| Running::start(&stage, name)).collect();
-    let rooms = stage.done_when_ready(&["chat", "rooms", "--home", "ada"]).out;
+    wait_for_quorum(&stage, "ada");
+    let rooms = stage.done(&["chat", "rooms", "--home", "ada"]).out;
     assert!(rooms.starts_with("lobby "), "{rooms}");
     for words in
         ["register ada", "send lobby hello", "react lobby 0 👍", "create plans --invite-only", "invite plans"]
     {
         let words = ["chat"].into_iter().chain(words.split(' ')).chain(["--home", "ada"]);
-        stage.done_when_ready(&words.collect::<Vec<_>>());
+        stage.done(&words.collect::<Vec<_>>());
     }
 }
 

@@ -7,7 +7,7 @@ use outvote::{
     load_committee, sign_request,
 };
 use outvote_chat::ChatOperation;
-use outvote_testkit::{Demo, PATIENCE, until};
+use outvote_testkit::{Demo, all_reach_each_other};
 use serde_json::Value;
 use std::sync::Arc;
 
@@ -54,7 +54,8 @@ fn the_receipt_of_a_held_message_does_not_claim_that_it_was_posted() {
         (client, waiting, place)
     });
     let (block, position) = (block.to_string(), position.to_string());
-    demo.done_when_ready(&["receipt", "get", &block, &position, "-o", "held.json"]);
+    all_reach_each_other(&demo.stage, "demo");
+    demo.done(&["receipt", "get", &block, &position, "-o", "held.json"]);
     let verdict = verify(&demo, "held.json");
     assert_eq!((&verdict["kind"], &verdict["conclusion"]), (&"held".into(), &"open".into()), "{verdict}");
     assert_eq!((&verdict["applied"], &verdict["message"]["text"]), (&false.into(), &"I said it".into()));
@@ -64,17 +65,15 @@ fn the_receipt_of_a_held_message_does_not_claim_that_it_was_posted() {
         words.contains("outvote receipt get --of held.json") && !words.contains("not applied"),
         "{words}"
     );
-    let early = demo.run_once(&["receipt", "get", "--of", "held.json"]);
+    let early = demo.run(&["receipt", "get", "--of", "held.json"]);
     assert!(early.code == 4 && early.err.contains("the request has no outcome yet"), "{early:?}");
 
     runtime.block_on(async {
         client.start_signed(first).finished().await.unwrap();
         waiting.finished().await.unwrap();
     });
-    until("what came of it has a receipt", PATIENCE, || {
-        let got = demo.run(&["receipt", "get", "--of", "held.json", "-o", "applied.json"]);
-        (got.code == 0).then_some(())
-    });
+    all_reach_each_other(&demo.stage, "demo");
+    demo.done(&["receipt", "get", "--of", "held.json", "-o", "applied.json"]);
     let verdict = verify(&demo, "applied.json");
     assert_eq!(verdict["conclusion"], "applied", "{verdict}");
     assert_eq!(verdict["ordered"].to_string(), block, "it was ordered where it had to wait");

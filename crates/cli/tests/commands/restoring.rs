@@ -54,7 +54,7 @@ fn members_that_lost_their_disk_or_their_data_vote_again_without_the_other_opera
     chat_goes_on(&stage, "net", "ben");
     let observer = Running::start(&stage, "net/replica-2");
     all_reach_each_other(&stage, "net");
-    let beside = stage.run_once(&["restore", "--home", "net/replica-2", "--yes"]);
+    let beside = stage.run(&["restore", "--home", "net/replica-2", "--yes"]);
     assert!(
         beside.code != 0 && beside.err.contains(&format!("process {}", observer.child.id())),
         "{beside:?}"

@@ -89,8 +89,8 @@ fn a_message_has_one_number_and_no_advice_that_fails(demo: &Demo, messages: &Val
 #[test]
 fn the_chat_moves_from_four_to_three_to_one_and_back() {
     let mut demo = Demo::start(PROGRAM, &[]);
-    demo.done_when_ready(&["chat", "register", "ada"]);
-    demo.done_when_ready(&["chat", "send", "lobby", "four", "--receipt", "four.json"]);
+    demo.done(&["chat", "register", "ada"]);
+    demo.done(&["chat", "send", "lobby", "four", "--receipt", "four.json"]);
     let first_committee = demo.stage.path("demo/committee.toml");
     let verify = ["receipt", "verify", "four.json", "--committee", word(&first_committee)];
     let executed = demo.stage.json(&verify);
@@ -109,7 +109,7 @@ fn the_chat_moves_from_four_to_three_to_one_and_back() {
         let next = gone_on(&demo, &file, &saved, mode, replicas);
         earlier.push(std::mem::replace(&mut demo, next));
         // What was asked before the move is asked again with it.
-        demo.done_when_ready(&["chat", "send", "lobby", text, "--receipt", "new.json"]);
+        demo.done(&["chat", "send", "lobby", text, "--receipt", "new.json"]);
         expected.push(text.into());
         until("each was said once", PATIENCE, || (history(&demo, "lobby") == expected).then_some(()));
         let receipt = ["receipt", "verify", "new.json", "--committee", "demo/committee.toml"];
@@ -220,7 +220,7 @@ fn a_failed_snapshot_save_or_restore_gives_the_reason_and_leaves_no_files() {
 #[test]
 fn a_replica_without_the_initial_state_starts_only_on_request_and_can_be_restored() {
     let mut demo = Demo::start(PROGRAM, &["--mode", "federated", "--replicas", "1"]);
-    demo.done_when_ready(&["chat", "register", "ada"]);
+    demo.done(&["chat", "register", "ada"]);
     let (file, saved) = saved(&mut demo);
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();

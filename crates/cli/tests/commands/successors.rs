@@ -36,10 +36,10 @@ fn start_chat(stage: &Stage) -> [Running; 4] {
     let replicas = [0, 1, 2, 3].map(|id| Running::start(stage, &format!("net/replica-{id}")));
     let own = replicas[0].says(&["http://", "/#"]).trim().to_string();
     until_link_is_open(&own, port..port + 4);
-    stage.done_when_ready(&["join", &own, "--as", "ada", "--home", ADA]);
+    stage.done(&["join", &own, "--as", "ada", "--home", ADA]);
     let link = invite(stage, ADA, "lobby");
     for guest in ["gus", "hal"] {
-        stage.done_when_ready(&["join", &link, "--as", guest, "--home", guest]);
+        stage.done(&["join", &link, "--as", guest, "--home", guest]);
     }
     chat(stage, "gus", &["create", "hut", "--invite-only"]);
     chat(stage, "gus", &["invite", "hut", "hal"]);
@@ -56,10 +56,7 @@ fn send_file(stage: &Stage, text: &str) -> (String, Vec<u8>) {
 }
 
 fn check_file(stage: &Stage, (index, bytes): &(String, Vec<u8>)) {
-    until("the successor serves the file", PATIENCE, || {
-        (stage.run(&["chat", "fetch", "hut", index, "-o", "fetched", "--home", "gus"]).code == 0)
-            .then_some(())
-    });
+    stage.done(&["chat", "fetch", "hut", index, "-o", "fetched", "--home", "gus"]);
     assert!(fs::read(stage.path("fetched")).unwrap() == *bytes);
 }
 
@@ -110,7 +107,7 @@ fn two_survivors_continue_with_the_longer_history_and_a_guest_follows_only_after
     let [ada, ben, lost @ ..] = start_chat(&stage);
     until_level(&stage, 4);
     ada.stop();
-    let rival = stage.run_once(&["restore", "--successor", "--home", ADA]);
+    let rival = stage.run(&["restore", "--successor", "--home", ADA]);
     assert!(rival.code == 2 && rival.err.contains("needs no successor"), "{rival:?}");
     chat(&stage, "gus", &["send", "hut", "Ada has missed this"]);
     let file = send_file(&stage, "and this");
@@ -120,7 +117,7 @@ fn two_survivors_continue_with_the_longer_history_and_a_guest_follows_only_after
     // A replica logs a COMMIT certificate after it has executed the block, so a kill could lose it.
     ben.stop();
     check_that_forged_blocks_change_nothing(&stage);
-    let unchosen = stage.run_once(&["restore", "--yes", "--home", ADA]);
+    let unchosen = stage.run(&["restore", "--yes", "--home", ADA]);
     assert!(unchosen.code == 2 && unchosen.err.contains("pass --successor"), "{unchosen:?}");
 
     let found = || {
@@ -153,10 +150,10 @@ fn two_survivors_continue_with_the_longer_history_and_a_guest_follows_only_after
 
     let (link, before) = (invite(&stage, ADA, "lobby"), fs::read(stage.path("gus/committee.toml")).unwrap());
     let join = [manual("guest", &[("LINK", &link)]), vec!["--home", "gus"]].concat();
-    let refused = stage.run_once(&join);
+    let refused = stage.run(&join);
     assert!(refused.code != 0 && refused.err.contains("--accept-successor"), "{refused:?}");
     assert!(!refused.err.contains("has seen block"), "{refused:?}");
-    assert_ne!(stage.run_once(&["committee", "fetch", "--home", "gus"]).code, 0);
+    assert_ne!(stage.run(&["committee", "fetch", "--home", "gus"]).code, 0);
     assert_eq!(fs::read(stage.path("gus/committee.toml")).unwrap(), before);
     let mut at_gus = terminal(&join);
     answer(&at_gus, "Continue with these machines? [y/N]", "y");
@@ -219,7 +216,7 @@ fn a_chat_returns_from_backups_and_clients_keep_what_they_knew() {
     assert!(agreed.code == 0 && agreed.err.contains("This device has seen block"), "{agreed:?}");
     assert_eq!(texts(&stage, "hut", "gus"), written);
     check_file(&stage, &file);
-    let refused = stage.run_once(&["chat", "send", "hut", "not for Hal", "--home", "gus"]);
+    let refused = stage.run(&["chat", "send", "hut", "not for Hal", "--home", "gus"]);
     assert!(refused.code != 0 && refused.err.contains("hal is back in this room"), "{refused:?}");
     chat(&stage, "gus", &["remove", "hut", "hal"]);
     chat(&stage, "gus", &["send", "hut", "Hal is out again"]);

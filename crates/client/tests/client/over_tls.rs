@@ -21,21 +21,6 @@ async fn connect(replicas: &Replicas, seed: u8) -> Client {
     builder.patience(Duration::from_secs(60)).connect().await.unwrap()
 }
 
-/// The result of a query to one live replica. The query is repeated if the machine stalled until it
-/// timed out.
-async fn answered<T, F>(ask: impl Fn() -> F) -> Result<T, ClientError>
-where
-    F: Future<Output = Result<T, ClientError>>,
-{
-    let mut answer = ask().await;
-    for _ in 0..5 {
-        if matches!(answer, Err(ClientError::Unreachable { .. })) {
-            answer = ask().await;
-        }
-    }
-    answer
-}
-
 fn answer_of(outcome: &Outcome) -> outvote_types::Answer {
     let Outcome::Committed(committed) = outcome else { panic!("{outcome:?}") };
     committed.answer().unwrap().clone()
@@ -91,13 +76,8 @@ async fn a_lying_replica_changes_neither_responses_nor_nonces() {
 #[tokio::test]
 async fn waiting_for_a_session_that_too_few_replicas_know_times_out() {
     let replicas = start(&[0, 1], None);
-    let client = loop {
-        let builder = Client::builder(replicas.file.clone()).patience(Duration::from_secs(2));
-        // On a busy machine those that live may be reached later.
-        if let Ok(client) = builder.connect().await {
-            break client;
-        }
-    };
+    let builder = Client::builder(replicas.file.clone()).connect_timeout(Duration::from_secs(2));
+    let client = builder.connect().await.unwrap();
     assert_eq!(client.open(Arc::new(key(1)), None).await.err(), Some(ClientError::NotReady));
 }
 
@@ -244,28 +224,19 @@ async fn one_replica_can_be_asked_for_its_own_report() {
         (client.links().await.unwrap().iter().filter(|link| link.up).count() >= 3).then_some(())
     })
     .await;
-    let report = answered(|| client.inspect(ReplicaId(2), "status")).await.unwrap();
+    let report = client.inspect(ReplicaId(2), "status").await.unwrap();
     assert_eq!(report, "{\"replica\":2,\"page\":\"status\"}");
     let dead = client.inspect(ReplicaId(1), "status").await;
     assert!(matches!(dead, Err(ClientError::Unreachable { replica: ReplicaId(1), .. })), "{dead:?}");
-    let refused = answered(|| client.behave(ReplicaId(2), "mute")).await.unwrap_err();
+    let refused = client.behave(ReplicaId(2), "mute").await.unwrap_err();
     assert_eq!(refused.to_string(), "replica 2 refused: this is no demo cluster");
 }
 
 #[tokio::test]
 async fn too_few_reachable_replicas_are_reported_with_their_errors() {
     let replicas = start(&[0, 1, 2], None);
-    let said = loop {
-        let connecting = Client::builder(replicas.file.clone())
-            .identity(Arc::new(key(1)))
-            .patience(Duration::from_millis(300))
-            .connect();
-        let said = connecting.await.unwrap_err().to_string();
-        // On a busy machine the one that lives may be reached a moment later.
-        if !said.starts_with("only 0 ") {
-            break said;
-        }
-    };
+    let builder = Client::builder(replicas.file.clone()).identity(Arc::new(key(1)));
+    let said = builder.connect_timeout(Duration::from_secs(2)).connect().await.unwrap_err().to_string();
     assert!(said.starts_with("only 1 of the 2 required replicas"), "{said}");
     assert!(said.contains("replica 0: cannot reach 127.0.0.1:"), "{said}");
 }

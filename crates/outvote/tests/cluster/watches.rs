@@ -1,8 +1,5 @@
 //! Tests watched queries.
 
-#[path = "../../../node/src/execution/watch_index.rs"]
-mod watch_index;
-
 use crate::callers::introduction;
 use crate::messenger::{Command, Messenger, Query};
 use crate::support::PATIENCE;
@@ -12,26 +9,16 @@ use outvote::prelude::*;
 use outvote::{Answer, Blob, Codec, Digest, KeyPair, Lie, ReplicaId, Sequence, TypedWatch, WatchError};
 use outvote_transport::FrameReader;
 use outvote_types::{ToClient, ToReplica};
-use watch_index::WatchIndex;
 
 const FIRST: ReplicaId = ReplicaId(0);
 
-/// Returns a watch's next response, and skips the timeouts of a slow machine.
+/// Returns a watch's next response.
 async fn next(watch: &mut TypedWatch<Messenger>) -> Vec<String> {
-    loop {
-        match tokio::time::timeout(PATIENCE, watch.next()).await.expect("in time").expect("not ended") {
-            Err(CallError::Client(outvote::ClientError::Deadline)) => {}
-            other => return other.unwrap(),
-        }
-    }
+    tokio::time::timeout(PATIENCE, watch.next()).await.expect("in time").expect("not ended").unwrap()
 }
 
 async fn send(from: &TypedClient<Messenger>, to: PublicKey) {
-    let mut result = from.execute(Command::Send(to, "hello".into())).await;
-    while let Err(CallError::TimedOut(pending)) = result {
-        result = pending.resume().await;
-    }
-    result.unwrap();
+    from.execute(Command::Send(to, "hello".into())).await.unwrap();
 }
 
 // R17
@@ -119,26 +106,4 @@ async fn a_replica_hints_only_at_changed_responses_and_limits_the_watches() {
     watches.pop();
     assert!(client.watch("").next().await.unwrap().is_ok());
     cluster.stop().await;
-}
-
-#[test]
-fn the_index_finds_exactly_the_prefixes_of_a_key() {
-    let words = (0..4).flat_map(|length| (0..3u8.pow(length)).map(move |number| (length, number)));
-    let words: Vec<Vec<u8>> = words
-        .map(|(length, number)| (0..length).map(|place| number / 3u8.pow(place) % 3).collect())
-        .collect();
-    for step in 1..5 {
-        let mut index = WatchIndex::default();
-        words.iter().enumerate().for_each(|(watch, word)| index.insert(word, watch));
-        words
-            .iter()
-            .enumerate()
-            .filter(|(watch, _)| watch % step > 0)
-            .for_each(|(watch, word)| index.remove(word, watch));
-        for key in &words {
-            let expected =
-                (0..words.len()).rev().filter(|watch| watch % step == 0 && key.starts_with(&words[*watch]));
-            assert_eq!(index.matching(key), expected.collect::<Vec<_>>());
-        }
-    }
 }

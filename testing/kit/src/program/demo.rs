@@ -54,21 +54,10 @@ impl Demo {
         self.stage.run(&[arguments, &["--home", "demo"]].concat())
     }
 
-    /// As [`Stage::run_once`].
-    pub fn run_once(&self, arguments: &[&str]) -> Ended {
-        self.stage.run_once(&[arguments, &["--home", "demo"]].concat())
-    }
-
-    /// Runs a command and expects success.
+    /// Like [`Stage::done`], in the demo's directory.
+    #[track_caller]
     pub fn done(&self, arguments: &[&str]) -> Ended {
-        let done = self.run(arguments);
-        assert_eq!(done.code, 0, "{arguments:?}: {done:?}");
-        done
-    }
-
-    /// Like [`Stage::done_when_ready`], in the demo's directory.
-    pub fn done_when_ready(&self, arguments: &[&str]) -> Ended {
-        self.stage.done_when_ready(&[arguments, &["--home", "demo"]].concat())
+        self.stage.done(&[arguments, &["--home", "demo"]].concat())
     }
 
     /// Registers these chat users, in order.
@@ -78,14 +67,17 @@ impl Demo {
         }
     }
 
-    /// Sends queued messages until the outbox is empty.
+    /// Sends the queued messages, if there are any, and checks that the outbox is then empty.
+    #[track_caller]
     pub fn all_is_sent(&self) {
-        until("nothing waits", PATIENCE, || {
-            (self.run_once(&["chat", "send"]).code == NOTHING_WAITS).then_some(())
-        });
+        let sent = self.run(&["chat", "send"]);
+        assert!([0, NOTHING_WAITS].contains(&sent.code), "{sent:?}");
+        let left = self.run(&["chat", "send"]);
+        assert_eq!(left.code, NOTHING_WAITS, "{left:?}");
     }
 
     /// Like [`Stage::json`], in the demo's directory.
+    #[track_caller]
     pub fn json(&self, arguments: &[&str]) -> Value {
         self.stage.json(&[arguments, &["--home", "demo"]].concat())
     }
@@ -134,10 +126,7 @@ impl Demo {
         let verdict = self.stage.json(&offline);
         assert_eq!((&verdict["valid"], &verdict["accused"]), (&Value::Bool(true), accused));
         // The output for people is a valid proof too.
-        let words = until("the proof's holder responds", PATIENCE, || {
-            let shown = self.run(&["evidence", "show", shown["id"].as_str().unwrap()]);
-            (shown.code == 0).then_some(shown.out)
-        });
+        let words = self.done(&["evidence", "show", shown["id"].as_str().unwrap()]).out;
         fs::write(self.stage.path("proof.json"), words).unwrap();
         assert_eq!(self.stage.json(&offline), verdict);
     }

@@ -9,6 +9,6 @@ mod stage;
 mod terminal;
 
 pub use demo::{Demo, history, is_last, kill};
-pub use running::{Running, all_reach_each_other, chat_goes_on, show_end};
-pub use stage::{Ended, NOTHING_WAITS, PATIENCE, PENDING, Stage, ended, set_mode, time_of, until_is};
+pub use running::{Running, all_reach_each_other, chat_goes_on, show_end, wait_for_quorum};
+pub use stage::{Ended, NOTHING_WAITS, PATIENCE, Stage, ended, set_mode, time_of, until_is};
 pub use terminal::Terminal;

@@ -72,9 +72,22 @@ pub fn show_end(name: &str, path: &Path) {
     eprintln!("--- the end of {name}\n{}", lines[lines.len().saturating_sub(LINES_SHOWN)..].join("\n"));
 }
 
-/// Registers a user, which shows that a quorum still works.
+/// Waits until enough replicas for a quorum respond. Call it after starting or resuming replicas,
+/// so that their start does not count towards the next command's timeout.
+#[track_caller]
+pub fn wait_for_quorum(stage: &Stage, home: &str) {
+    until("a quorum of replicas responds", PATIENCE, || {
+        let status = stage.json(&["status", "--home", home]);
+        let responding = status["replicas"].as_array()?.iter().filter(|one| one["reachable"] == true).count();
+        (responding as u64 >= status["quorum"].as_u64()?).then_some(())
+    });
+}
+
+/// Waits until a quorum responds, and registers a user to show that the quorum works.
+#[track_caller]
 pub fn chat_goes_on(stage: &Stage, home: &str, name: &str) {
-    stage.done_when_ready(&["chat", "register", name, "--home", home]);
+    wait_for_quorum(stage, home);
+    stage.done(&["chat", "register", name, "--home", home]);
 }
 
 /// Waits until all replicas respond and have executed the same blocks, and returns their entries.

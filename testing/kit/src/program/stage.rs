@@ -8,24 +8,10 @@ use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
-/// How long the cluster may take for any one step, on a busy machine.
+/// How long a test waits for a condition before it fails.
 pub const PATIENCE: Duration = Duration::from_secs(180);
-/// The exit code of a command whose request was not committed in time.
-pub const PENDING: i32 = 4;
 /// The exit code of `chat send` when the outbox is empty.
 pub const NOTHING_WAITS: i32 = 2;
-/// Parts of the errors of commands that did nothing, because the cluster is starting or slow.
-const NOT_READY: [&str; 5] = [
-    " be reached",
-    " does not respond: ",
-    "did not report this session's next nonce",
-    "not answering: replica",
-    "this feature is not yet available",
-];
-/// Part of the error if a replica is running, but did not finish the handshake in time.
-const NO_RESPONSE: &str = ": no response yet";
-/// The chat commands that are safe to run again after they have succeeded.
-const REPEATABLE: [&str; 3] = ["register", "create", "join"];
 
 /// A directory that is removed when the test ends, and the program to run in it.
 pub struct Stage {
@@ -83,53 +69,22 @@ impl Stage {
     }
 
     /// Runs a command once, whatever its result.
-    pub fn run_once(&self, arguments: &[&str]) -> Ended {
+    pub fn run(&self, arguments: &[&str]) -> Ended {
         ended(self.command(arguments).output().unwrap())
     }
 
-    /// Runs a command, and outlasts replicas that stall for longer than the command waits. A query
-    /// is repeated, and a queued request is sent with the command that the program suggests.
-    pub fn run(&self, arguments: &[&str]) -> Ended {
-        let end = Instant::now() + PATIENCE;
-        loop {
-            let done = self.run_once(arguments);
-            let is_late = done.code == PENDING || done.err.contains(NO_RESPONSE);
-            if !is_late || Instant::now() >= end {
-                return done;
-            }
-            let named = done.err.split('`').find_map(|words| words.strip_prefix("outvote chat send"));
-            let Some(more) = named else { continue };
-            let send: Vec<&str> = ["chat", "send"].into_iter().chain(more.split_whitespace()).collect();
-            let mut sent = self.run_once(&send);
-            while sent.code == PENDING && Instant::now() < end {
-                sent = self.run_once(&send);
-            }
-            let is_agreed = [0, NOTHING_WAITS].contains(&sent.code);
-            if is_agreed && !arguments.get(1).is_some_and(|command| REPEATABLE.contains(command)) {
-                // A link or a code is printed while it still waits.
-                let out = if done.out.is_empty() { sent.out } else { done.out };
-                return Ended { code: 0, out, err: sent.err };
-            }
-        }
-    }
-
     /// Runs a command, expects success, and returns the JSON that it printed.
+    #[track_caller]
     pub fn json(&self, arguments: &[&str]) -> Value {
         let with_output: Vec<&str> = arguments.iter().copied().chain(["--output", "json"]).collect();
-        let done = self.run(&with_output);
-        assert_eq!(done.code, 0, "{arguments:?}: {done:?}");
+        let done = self.done(&with_output);
         serde_json::from_str(&done.out).unwrap_or_else(|error| panic!("{arguments:?}: {error}: {}", done.out))
     }
 
-    /// Runs a command and expects success. It waits while the cluster is not ready, and fails on
-    /// every other error.
-    pub fn done_when_ready(&self, arguments: &[&str]) -> Ended {
-        let mut last = None;
-        holds_within(PATIENCE, &mut || {
-            let done = last.insert(self.run(arguments));
-            done.code == 0 || !NOT_READY.iter().any(|part| done.err.contains(part))
-        });
-        let done = last.unwrap();
+    /// Runs a command and expects success.
+    #[track_caller]
+    pub fn done(&self, arguments: &[&str]) -> Ended {
+        let done = self.run(arguments);
         assert_eq!(done.code, 0, "{arguments:?}: {done:?}");
         done
     }

@@ -24,7 +24,7 @@ fn reads(demo: &Demo, name: &str, text: &str) -> String {
 fn commands_grant_and_revoke_access_to_an_encrypted_room() {
     let demo = Demo::start(PROGRAM, &[]);
     for name in ["ada", "ben", "cy"] {
-        demo.done_when_ready(&["chat", "register", name]);
+        demo.done(&["chat", "register", name]);
     }
     done(&demo, "ada", &["create", "plans", "--invite-only"]);
     done(&demo, "ada", &["send", "plans", "before anybody"]);

@@ -128,7 +128,7 @@ fn the_bot_answers_each_message_once_across_crashes_rotations_and_a_new_replica(
         (0..4).map(|id| Running::start(&stage, &format!("net/replica-{id}"))).collect();
     all_reach_each_other(&stage, "net");
     for name in ["ada", "ben"] {
-        stage.done_when_ready(&["chat", "register", name, "--home", "net"]);
+        stage.done(&["chat", "register", name, "--home", "net"]);
     }
     chat(&stage, "ada", &["create", "game", "--invite-only"]);
     // The bot may read this roll, but must not answer it, because it is from before it joined.
@@ -166,7 +166,7 @@ fn the_bot_answers_each_message_once_across_crashes_rotations_and_a_new_replica(
     let index = chat(&game.stage, "ada", &["send", "game", "are you there?"])["index"].as_u64().unwrap();
     run(use_the_library(game.stage.path("bot-data"), index));
 
-    game.stage.done_when_ready(&["chat", "register", "eve", "--home", "net"]);
+    game.stage.done(&["chat", "register", "eve", "--home", "net"]);
     chat(&game.stage, "eve", &["create", "game"]);
     let link = chat(&game.stage, "eve", &["invite", "game"])["link"].as_str().unwrap().to_owned();
     run(use_a_public_room_with_the_same_name(game.stage.path("bot-data"), link));
@@ -234,14 +234,7 @@ fn replace_replica_2(stage: &Stage) -> Running {
     let new = Running::start(stage, NEW_REPLICA);
     let proposal = stage.json(&["committee", "replace", "2", "new.json", "--yes", "--home", "net/replica-0"]);
     for member in ["net/replica-1", "net/replica-3"] {
-        stage.done_when_ready(&[
-            "committee",
-            "approve",
-            proposal["id"].as_str().unwrap(),
-            "--yes",
-            "--home",
-            member,
-        ]);
+        stage.done(&["committee", "approve", proposal["id"].as_str().unwrap(), "--yes", "--home", member]);
     }
     until("all replicas have entered the next epoch", PATIENCE, || {
         let status = stage.json(&["status", "--home", "net"]);

@@ -1,7 +1,7 @@
 //! Tests one user with several devices. Each replica directory acts as another device.
 
 use crate::PROGRAM;
-use outvote_testkit::{Ended, PATIENCE, Running, Stage, all_reach_each_other, ended, until};
+use outvote_testkit::{Ended, PATIENCE, Running, Stage, all_reach_each_other, ended, until, wait_for_quorum};
 use serde_json::Value;
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -103,8 +103,9 @@ fn a_user_links_a_second_device_and_recovers_with_a_recovery_code() {
     let friends = Friends(Stage::new(PROGRAM));
     friends.0.testnet("net");
     let _replicas = [LAPTOP, PHONE, FINDER, BEN].map(|home| Running::start(&friends.0, home));
+    wait_for_quorum(&friends.0, "net");
     for (home, name) in [(LAPTOP, "ada"), (BEN, "ben")] {
-        friends.0.done_when_ready(&["chat", "register", name, "--home", home]);
+        friends.0.done(&["chat", "register", name, "--home", home]);
     }
     friends.done(LAPTOP, &["create", "attic", "--invite-only"]);
     friends.done(LAPTOP, &["send", "attic", "an old line"]);

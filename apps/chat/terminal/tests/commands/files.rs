@@ -55,7 +55,7 @@ fn hut(settings: &str) -> Demo {
     let mut demo = Demo::start(PROGRAM, &[]);
     configure(&mut demo, [settings; 4]);
     for name in ["ben", "ada"] {
-        demo.done_when_ready(&["chat", "register", name]);
+        demo.done(&["chat", "register", name]);
     }
     demo.done(&["chat", "create", "hut", "--invite-only"]);
     demo.done(&["chat", "invite", "hut", "ben"]);
@@ -186,7 +186,7 @@ fn an_import_names_the_files_that_it_cannot_restore(demo: &Demo, digest: &str) {
 #[test]
 fn a_chat_below_rules_version_6_sends_small_files_through_the_log() {
     let demo = Demo::start(PROGRAM, &[]);
-    demo.done_when_ready(&["chat", "register", "ben"]);
+    demo.done(&["chat", "register", "ben"]);
     let replicas = LyingReplicas::in_front_of(&demo);
     replicas.done("ada", &["register", "ada"]);
     replicas.lie(|_, answer| {

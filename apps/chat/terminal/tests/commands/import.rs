@@ -4,14 +4,14 @@
 #![allow(clippy::print_stderr, reason = "shows the import's own report")]
 
 use crate::PROGRAM;
-use outvote_testkit::{Demo, PATIENCE, kill, until};
+use outvote_testkit::{Demo, KillOnDrop, PATIENCE, kill, signal, until};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Child;
 use std::sync::{Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// How long a whole import may take.
 const IMPORT_PATIENCE: Duration = Duration::from_secs(600);
@@ -23,9 +23,6 @@ const HONEST: [usize; 3] = [0, 1, 3];
 const COPIES: usize = 40;
 /// The most leaders that are killed while waiting for the liar to become leader.
 const ROUNDS_MAX: usize = 12;
-/// The most attempts at the scenario. If this process stalls for seconds, the import finishes
-/// before two leaders have been killed.
-const SCENES_MAX: usize = 3;
 
 /// Two concurrent clusters would only compete for the CPU.
 static ONE_CLUSTER: Mutex<()> = Mutex::new(());
@@ -33,7 +30,7 @@ static ONE_CLUSTER: Mutex<()> = Mutex::new(());
 /// Starts a cluster in which one replica lies.
 fn with_a_liar() -> Demo {
     let cluster = Demo::start(PROGRAM, &[]);
-    cluster.done_when_ready(&["traitor", &LIAR.to_string(), "equivocate"]);
+    cluster.done(&["traitor", &LIAR.to_string(), "equivocate"]);
     cluster
 }
 
@@ -79,53 +76,63 @@ fn lines_of(files: &[PathBuf]) -> Vec<(String, String, u64)> {
     found
 }
 
-/// Kills the leader's process once the room has grown, and returns the room's size at that time, or
-/// `None` if the import finished first. It spares the liar, which must lie throughout, and `dead`,
-/// the previously killed leader, which may lead again on a busy machine. Only a view after `dead`'s
-/// counts, because a restarted leader is still the leader of its old view.
-fn kill_the_leader_during_the_import(
-    cluster: &Demo,
-    import: &mut Child,
-    held: u64,
-    dead: &Value,
-) -> Option<(u64, Value)> {
-    until("the import goes on and somebody honest leads", PATIENCE, || {
-        if has_finished(import) {
-            return Some(None);
-        }
+/// Waits until the room has more than `held` messages, and returns their number. It polls without a
+/// pause, so that the import gets no further than necessary.
+fn wait_for_more_messages(cluster: &Demo, import: &mut Child, held: u64) -> u64 {
+    let deadline = Instant::now() + PATIENCE;
+    loop {
         let now = messages_held(cluster, "ubuntu");
-        let leader = cluster.leader()?;
-        let is_spared = leader["id"] == LIAR || leader["id"] == dead["id"];
-        if now <= held || is_spared || leader["view"].as_u64() <= dead["view"].as_u64() {
-            return None;
+        assert_eq!(import.try_wait().unwrap(), None, "the import ended before two leaders were killed");
+        if now > held {
+            return now;
         }
-        kill(&leader);
-        Some((!has_finished(import)).then_some((now, leader)))
+        assert!(Instant::now() < deadline, "the import is stuck at {held} messages");
+    }
+}
+
+/// Kills the leader's process while the import has requests in flight, and returns the room's size
+/// and that leader. It spares the liar, which must lie throughout, and `dead`, the previously
+/// killed leader. Only a view after `dead`'s counts, because a restarted leader is still the leader
+/// of its old view.
+///
+/// The import is paused before and after this call. Looking for the leader can take seconds, in
+/// which a running import could finish.
+fn kill_the_leader_during_the_import(cluster: &Demo, import: &mut Child, dead: &Value) -> (u64, Value) {
+    until("the import goes on and somebody honest leads", PATIENCE, || {
+        let victim = cluster.leader().filter(|leader| {
+            leader["id"] != LIAR
+                && leader["id"] != dead["id"]
+                && leader["view"].as_u64() > dead["view"].as_u64()
+        });
+        let held = messages_held(cluster, "ubuntu");
+        signal(import.id(), "CONT");
+        let held = wait_for_more_messages(cluster, import, held);
+        if let Some(leader) = &victim {
+            kill(leader);
+        }
+        signal(import.id(), "STOP");
+        Some((held, victim?))
     })
 }
 
-/// Returns true if the import has exited, and checks that it succeeded.
-fn has_finished(import: &mut Child) -> bool {
-    let ended = import.try_wait().unwrap();
-    assert!(ended.is_none_or(|ended| ended.success()), "the import ends well: {ended:?}");
-    ended.is_some()
-}
-
-/// Runs the import in the background while two leaders are killed, and returns its report. Returns
-/// `None` if the import finished first.
-fn import_while_leaders_die(cluster: &Demo, files: &[PathBuf], more: &[&str]) -> Option<Value> {
+/// Runs the import in the background while two leaders are killed, and returns its report.
+fn import_while_leaders_die(cluster: &Demo, files: &[PathBuf], more: &[&str]) -> Value {
+    let before = cluster.all_are_there();
     let files: Vec<&str> = files.iter().map(|file| file.to_str().unwrap()).collect();
     let start = ["chat", "import", "--home", "demo", "--room", "ubuntu", "--output", "json"];
-    let mut import = cluster
+    let child = cluster
         .stage
         .command(&[&start, more, &files].concat())
         .stdout(File::create(cluster.stage.path("import.out")).unwrap())
         .stderr(File::create(cluster.stage.path("import.err")).unwrap())
         .spawn()
         .unwrap();
-    let before = cluster.all_are_there();
-    let (held, first) = kill_the_leader_during_the_import(cluster, &mut import, 0, &Value::Null)?;
-    let (later, second) = kill_the_leader_during_the_import(cluster, &mut import, held, &first)?;
+    let mut child = KillOnDrop(child);
+    let import = &mut child.0;
+    signal(import.id(), "STOP");
+    let (held, first) = kill_the_leader_during_the_import(cluster, import, &Value::Null);
+    let (later, second) = kill_the_leader_during_the_import(cluster, import, &first);
+    signal(import.id(), "CONT");
     assert_ne!(first["id"], second["id"], "another leader died: {first} {second}");
     eprintln!("killed: {} with {held} messages held, {} with {later}", first["id"], second["id"]);
 
@@ -138,7 +145,7 @@ fn import_while_leaders_die(cluster: &Demo, files: &[PathBuf], more: &[&str]) ->
     let liar = usize::try_from(LIAR).unwrap();
     assert_eq!(before[liar]["pid"], after[liar]["pid"], "the liar lived through it all");
     assert_eq!(after[liar]["behaviour"], "equivocate", "and lies still");
-    Some(serde_json::from_str(&fs::read_to_string(cluster.stage.path("import.out")).unwrap()).unwrap())
+    serde_json::from_str(&fs::read_to_string(cluster.stage.path("import.out")).unwrap()).unwrap()
 }
 
 /// Checks that each line appears once, in order and under its nick, and that each nick has its own
@@ -190,10 +197,11 @@ fn liar_is_convicted(cluster: &Demo) {
         assert!(rounds < ROUNDS_MAX, "no proof after {rounds} leaders; now {leader}");
         if leader["id"] != LIAR {
             kill(&leader);
+            // Together with the liar, that is one fault more than four replicas tolerate.
+            cluster.all_are_there();
         }
         // The current leader has to propose a block, and the liar proposes two conflicting ones.
         cluster.done(&["chat", "send", "aside", &format!("round {rounds}")]);
-        cluster.all_are_there();
         rounds += 1;
     }
     cluster.proof_holds_against(&LIAR.into());
@@ -223,17 +231,10 @@ fn import_and_judge(files: &[PathBuf], more: &[&str]) {
     let lines = lines_of(files);
     let nicks = lines.iter().map(|(nick, ..)| nick).collect::<BTreeSet<_>>().len();
     let _alone = ONE_CLUSTER.lock().unwrap_or_else(PoisonError::into_inner);
-    let scene = || {
-        let cluster = with_a_liar();
-        for arguments in [["chat", "register", "bystander-of-the-import"], ["chat", "create", "aside"]] {
-            cluster.done(&arguments);
-        }
-        // Original times need the newer rules version, which is active once the lobby exists.
-        cluster.done_when_ready(&["chat", "join", "lobby"]);
-        import_while_leaders_die(&cluster, files, more).map(|report| (cluster, report))
-    };
-    let played = (0..SCENES_MAX).find_map(|_| scene());
-    let (cluster, report) = played.expect("two leaders die while the import runs");
+    let cluster = with_a_liar();
+    cluster.register(&["bystander-of-the-import"]);
+    cluster.done(&["chat", "create", "aside"]);
+    let report = import_while_leaders_die(&cluster, files, more);
     eprintln!("{report}");
     let counts =
         ["messages", "committed", "nicks", "rejected", "skipped_lines"].map(|field| report[field].as_u64());

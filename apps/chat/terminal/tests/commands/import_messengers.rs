@@ -42,7 +42,7 @@ fn private_conversations_are_imported_whole_and_stay_private() {
     let unregistered = demo.run(&["chat", "import", "chat.txt", "--room", "hut"]);
     assert!(unregistered.code == 2 && unregistered.err.contains("--public"), "{unregistered:?}");
     demo.register(&["ben", "ada"]);
-    demo.done_when_ready(&["chat", "join", "lobby"]);
+    demo.done(&["chat", "join", "lobby"]);
     whatsapp_creates_an_encrypted_room(&demo);
     exports_of_an_encrypted_room_stay_private(&demo);
     one_chat_of_a_telegram_account_is_imported(&demo);

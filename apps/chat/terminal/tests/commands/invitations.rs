@@ -8,8 +8,7 @@ use serde_json::Value;
 /// support links.
 fn invite(demo: &Demo, more: &[&str]) -> String {
     let command = ["chat", "invite", "attic", "--page", "https://chat.example.org/", "--output", "json"];
-    let made: Value =
-        serde_json::from_str(&demo.done_when_ready(&[&command, more].concat()).out).expect("one value");
+    let made: Value = serde_json::from_str(&demo.done(&[&command, more].concat()).out).expect("one value");
     made["link"].as_str().expect("a link").into()
 }
 
@@ -63,10 +62,11 @@ fn a_link_admits_a_limited_number_of_people_until_it_is_revoked() {
     let all = all_reach_each_other(&demo.stage, "demo");
     let stopped = [1, 2].map(|id| u32::try_from(all[id]["pid"].as_u64().unwrap()).unwrap());
     stopped.iter().for_each(|pid| signal(*pid, "STOP"));
-    let early = demo.run_once(&["chat", "invite", "attic", "--page", "https://chat.example.org"]);
+    let early = demo.run(&["chat", "invite", "attic", "--page", "https://chat.example.org"]);
     stopped.iter().for_each(|pid| signal(*pid, "CONT"));
     assert!(early.code == 4 && early.err.contains("still pending"), "{early:?}");
+    demo.all_are_there();
     demo.all_is_sent();
     let link = early.out.lines().next().expect("a link");
-    demo.done_when_ready(&["chat", "join", link, "--as", "eve"]);
+    demo.done(&["chat", "join", link, "--as", "eve"]);
 }

@@ -11,7 +11,7 @@ const COUNT: usize = 2300;
 fn edits_and_reactions_reach_their_messages_across_pages() {
     let demo = Demo::start(PROGRAM, &["--mode", "federated", "--replicas", "1"]);
     demo.done(&["chat", "register", "ada"]);
-    demo.done_when_ready(&["chat", "join", "lobby"]);
+    demo.done(&["chat", "join", "lobby"]);
     let import = |range: std::ops::Range<usize>| {
         let log: String = range.map(|number| format!("[10:00] <ada> message {number}\n")).collect();
         fs::write(demo.stage.path("2026-12-14.log"), log).unwrap();

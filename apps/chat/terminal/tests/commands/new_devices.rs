@@ -182,12 +182,14 @@ fn only_a_room_that_no_device_has_verified_needs_to_be_accepted(scene: &Scene<'_
     scene.done("phone", &["send", "attic", "accepted"]);
 
     replicas.done("ben", &["invite", "cellar", "ada"]);
+    all_reach_each_other(&scene.demo.stage, "demo");
     let before = keyring(scene.demo, "ada")["pins"]["set"].clone();
     until("the pins", PATIENCE, || {
         replicas.done("ada", &["rooms"]);
-        let is_written = keyring(scene.demo, "ada")["pins"]["set"] != before;
-        (is_written && scene.run("phone", &["send", "cellar", "seen on the laptop"]).code == 0).then_some(())
+        (keyring(scene.demo, "ada")["pins"]["set"] != before).then_some(())
     });
+    all_reach_each_other(&scene.demo.stage, "demo");
+    scene.done("phone", &["send", "cellar", "seen on the laptop"]);
 }
 
 fn replicas_cannot_prolong_a_room_key(scene: &Scene<'_>) {

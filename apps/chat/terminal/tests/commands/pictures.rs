@@ -33,7 +33,7 @@ fn sent(demo: &Demo, option: &str, name: &str, bytes: &[u8]) -> (Value, Vec<u8>)
 fn a_photo_loses_its_location_and_keeps_its_orientation() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
-    demo.done_when_ready(&["chat", "join", "lobby"]);
+    demo.done(&["chat", "join", "lobby"]);
     for (ending, photo) in PHOTOS {
         assert!(has(photo, b"Vienna") && has(photo, b"GPSLatitude"), "{ending}");
         let with_film = [photo, &b"a film from Vienna".repeat(300)].concat();

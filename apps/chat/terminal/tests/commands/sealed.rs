@@ -2,7 +2,7 @@
 //! replicas cannot.
 
 use crate::PROGRAM;
-use crate::released::{second_release, unpacked};
+use crate::released::{second_release, unpacked, wait_for_newest_rules};
 use outvote::{Blob, Digest, Receipt};
 use outvote_chat::sealed::{EncryptedMessage, MessageSecret, RoomKey};
 use outvote_chat::{ChatOperation, Content, Invitation};
@@ -24,7 +24,7 @@ impl Friends {
     fn new(names: &[&str]) -> Self {
         let friends = Self(Demo::start(PROGRAM, &[]));
         for name in names {
-            friends.0.done_when_ready(&["chat", "register", name]);
+            friends.0.done(&["chat", "register", name]);
         }
         friends
     }
@@ -108,6 +108,7 @@ impl Friends {
             command.wait().unwrap();
         }
         stopped.iter().for_each(|pid| signal(*pid, "CONT"));
+        self.0.all_are_there();
     }
 
     /// Returns those of the words that appear anywhere in a replica directory.
@@ -254,16 +255,7 @@ fn a_room_is_exported_and_imported(friends: &Friends, all: &[&str]) {
 
     friends.done("ada", &["create", "second-copy", "--invite-only"]);
     for _ in 0..2 {
-        friends.0.done_when_ready(&[
-            "chat",
-            "import",
-            "kept",
-            "--room",
-            "second-copy",
-            "--yes",
-            "--as",
-            "ada",
-        ]);
+        friends.0.done(&["chat", "import", "kept", "--room", "second-copy", "--yes", "--as", "ada"]);
         friends.reads("ada", "second-copy", all, None);
     }
     let file = friends.message("ada", "second-copy", "with-a-file");
@@ -450,9 +442,8 @@ fn a_deleted_message_is_not_mistaken_for_a_rejected_one(friends: &Friends) {
 fn a_room_from_an_earlier_release_keeps_working_after_its_owner_encrypts_it() {
     let friends = Friends(Demo::start_in(unpacked(&second_release(), "demo"), &[]));
     let history = |name| texts_in(&friends.done(name, &["history", "circle", "--output", "json"]));
-    let sealed = until("the newest rules", PATIENCE, || {
-        Some(friends.run("ben", &["seal", "circle"])).filter(|done| !done.err.contains("not yet available"))
-    });
+    wait_for_newest_rules(&friends.0);
+    let sealed = friends.run("ben", &["seal", "circle"]);
     assert!(sealed.code == 0 && sealed.out.contains("can still read everything before"), "{sealed:?}");
     let mut sent_texts = history("ben");
     assert!(!sent_texts.is_empty());
@@ -488,14 +479,13 @@ fn a_recovery_code_restores_a_year_old_message() {
             .each_ref()
             .map(|home| Running::of(command(offset, home, &["start", "--with-parent"]), &stage, home))
     };
-    // All of these commands are safe to repeat.
     let then = |home: &str, words: &[&str]| {
-        until(words[0], PATIENCE, || {
-            Some(ended(command("-365d", home, &[&["chat"], words].concat()).output().unwrap()))
-                .filter(|done| done.code == 0)
-        })
+        let done = ended(command("-365d", home, &[&["chat"], words].concat()).output().unwrap());
+        assert_eq!(done.code, 0, "{words:?}: {done:?}");
+        done
     };
     let replicas = start("-365d");
+    all_reach_each_other(&stage, "net");
     then(ada, &["register", "ada"]);
     then(ben, &["register", "ben"]);
     then(ada, &["create", "attic", "--invite-only"]);
@@ -506,9 +496,10 @@ fn a_recovery_code_restores_a_year_old_message() {
     drop(replicas);
 
     let _replicas = start("+0");
+    all_reach_each_other(&stage, "net");
     let secrets = || keyring(&own_file(&stage.path(ben), "ben", "keyring").unwrap())["secrets"].clone();
     let old = secrets();
-    let back = stage.done_when_ready(&["chat", "send", "attic", "today", "--home", ben]);
+    let back = stage.done(&["chat", "send", "attic", "today", "--home", ben]);
     assert!(!back.err.contains("Tell the people") && !back.err.contains("backup"), "{back:?}");
     until("the old secret is gone", PATIENCE, || {
         stage.run(&["chat", "rooms", "--home", ben]);
@@ -521,13 +512,11 @@ fn a_recovery_code_restores_a_year_old_message() {
     writeln!(recovery.stdin.take().unwrap(), "{}", code["code"].as_str().unwrap()).unwrap();
     let recovered = ended(recovery.wait_with_output().unwrap());
     assert_eq!(recovered.code, 0, "{recovered:?}");
-    let mut texts =
-        texts_in(&stage.done_when_ready(&["chat", "history", "attic", "--output", "json", "--home", new]));
-    texts.dedup();
+    let texts = texts_in(&stage.done(&["chat", "history", "attic", "--output", "json", "--home", new]));
     assert_eq!(texts, ["before the code", "a year ago", "today"]);
 
     // A notification level reaches the lost device if that device is used again.
-    stage.done_when_ready(&["chat", "notify", "attic", "never", "--home", new]);
+    stage.done(&["chat", "notify", "attic", "never", "--home", new]);
     until_is(&"never", || {
         stage.run(&["chat", "rooms", "--home", new]);
         stage.json(&["chat", "notify", "attic", "--home", ada])["level"].clone()

@@ -3,7 +3,7 @@
 
 use crate::PROGRAM;
 use outvote_testkit::{
-    Demo, PATIENCE, PENDING, all_reach_each_other, ended, history, signal, time_of, until, until_is,
+    Demo, PATIENCE, all_reach_each_other, ended, history, signal, time_of, until, until_is,
 };
 use serde_json::Value;
 use std::fs;
@@ -53,7 +53,7 @@ fn messages_sent_during_an_outage_arrive_in_order_even_if_their_commands_were_ki
         queue_and_kill(&demo, before, &["send", "lobby", text]);
     }
     // A command that times out says that its request is saved, and how to send it.
-    let timed_out = demo.run_once(&["chat", "join", "lobby"]);
+    let timed_out = demo.run(&["chat", "join", "lobby"]);
     assert!(timed_out.code == 4 && timed_out.out.is_empty(), "{timed_out:?}");
     for words in ["not committed yet", "still pending", "It is saved", "`outvote chat send --home demo`"] {
         assert!(timed_out.err.contains(words), "{words}: {timed_out:?}");
@@ -61,13 +61,7 @@ fn messages_sent_during_an_outage_arrive_in_order_even_if_their_commands_were_ki
     stopped.iter().for_each(|pid| signal(*pid, "CONT"));
     demo.all_are_there();
 
-    let mut printed = String::new();
-    until("all of it is sent", PATIENCE, || {
-        let sent = demo.run_once(&["chat", "send"]);
-        printed.push_str(&sent.out);
-        // Exit code 2 means that nothing is pending.
-        matches!(sent.code, 0 | 2).then_some(())
-    });
+    let printed = demo.done(&["chat", "send"]).out;
     assert!(printed.contains("\"one\" in lobby was pending and has now been sent"), "{printed}");
     demo.done(&["chat", "send", "lobby", "last"]);
     until_is(&["one", "two", "three", "last"], || history(&demo, "lobby"));
@@ -132,12 +126,7 @@ fn concurrent_messages_from_two_copies_of_a_directory_are_all_posted() {
         });
         for (home, command) in both {
             let done = ended(command.wait_with_output().unwrap());
-            // On a busy machine the command may time out, and the message then stays queued.
-            if done.code == PENDING {
-                demo.stage.run(&["chat", "send", "--home", home]);
-            } else {
-                assert_eq!(done.code, 0, "{done:?}");
-            }
+            assert_eq!(done.code, 0, "{home}: {done:?}");
         }
     }
     until_is(&texts, || {

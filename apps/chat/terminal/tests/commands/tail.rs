@@ -2,7 +2,7 @@
 
 use crate::PROGRAM;
 use outvote_testkit::{
-    Demo, KillOnDrop, PATIENCE, PENDING, all_reach_each_other, is_last, kill, signal, until, until_is,
+    Demo, KillOnDrop, PATIENCE, all_reach_each_other, is_last, kill, signal, until, until_is,
 };
 use serde_json::Value;
 use std::fs::{self, File};
@@ -169,12 +169,7 @@ fn tail_escapes_its_output_and_exits_when_the_pipe_closes_or_access_is_lost() {
     let all: Vec<_> = (0..4).map(|_| register()).collect();
     for one in all {
         let done = outvote_testkit::ended(one.wait_with_output().unwrap());
-        // On a busy machine the command may time out.
-        if done.code == PENDING {
-            demo.done(&["chat", "register", "cy"]);
-        } else {
-            assert_eq!(done.code, 0, "{done:?}");
-        }
+        assert_eq!(done.code, 0, "{done:?}");
     }
 
     let nowhere = demo.run(&["chat", "tail", "nowhere"]);

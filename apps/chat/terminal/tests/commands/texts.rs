@@ -67,10 +67,9 @@ fn texts_that_look_like_options_come_from_a_pipe_or_span_lines_are_sent_unchange
     assert_eq!(history(&demo, "lobby"), before, "none of these said anything");
 }
 
-/// Runs a chat command as a script would, with its text last. A new chat may not support the
-/// command yet.
+/// Runs a chat command as a script would, with its text last.
 fn run_with_text(demo: &Demo, words: &[&str]) {
-    demo.stage.done_when_ready(&[&["chat", words[0], "--home", "demo"], &words[1..]].concat());
+    demo.stage.done(&[&["chat", words[0], "--home", "demo"], &words[1..]].concat());
 }
 
 #[test]

@@ -101,13 +101,7 @@ fn the_last_word(demo: &Demo, terminal: &mut Terminal) {
     assert!(terminal.is_running());
     terminal.type_in("good night\r\u{1b}");
     assert_eq!(terminal.ended(), Some(0));
-    // If the replicas stalled at that moment, the message stays queued and the program says so.
-    until("it is said", PATIENCE, || {
-        if terminal.has_received(b"not been sent yet") {
-            demo.all_is_sent();
-        }
-        history(demo, "lobby").last().is_some_and(|text| text == "good night").then_some(())
-    });
+    is_last(demo, "good night");
     until("the terminal is as it was", PATIENCE, || {
         (!terminal.is_taken() && !terminal.is_cursor_hidden()).then_some(())
     });

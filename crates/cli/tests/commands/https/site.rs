@@ -40,7 +40,7 @@ impl Site {
 
     /// Runs `start` with options that it must refuse.
     pub(super) fn refusal(&self, options: &str) -> Ended {
-        self.stage.run_once(&arguments(options))
+        self.stage.run(&arguments(options))
     }
 
     /// Waits until the replica presents a valid certificate for `host`.
@@ -50,7 +50,7 @@ impl Site {
 
     /// Returns the finding of `doctor` about a subject.
     pub(super) fn finding(&self, subject: &str) -> Value {
-        let done = self.stage.run_once(&["doctor", "--home", HOME, "--output", "json"]);
+        let done = self.stage.run(&["doctor", "--home", HOME, "--output", "json"]);
         let report: Value = serde_json::from_str(&done.out).unwrap();
         let mut findings = report["findings"].as_array().unwrap().iter();
         let finding = findings.find(|finding| finding["about"] == format!("replica-0: {subject}"));

@@ -59,9 +59,8 @@ fn fill_the_backup_disk(friends: &mut Friends) {
 
 /// Runs the manual's `join` on the guest's machine, with a new link.
 fn join(friends: &mut Friends, option: &str) {
-    let invitation = timed("there is a new link", || {
-        friends.json(WRITER, "chat invite lobby")?["link"].as_str().map(|link| format!("'{link}'"))
-    });
+    let created = friends.json(WRITER, "chat invite lobby").unwrap();
+    let invitation = format!("'{}'", created["link"].as_str().unwrap());
     let (command, relays) = (members("guest").replace("LINK", &invitation), relay_options(friends));
     friends.internet.run(GUEST, &format!("outvote {command} {option} {relays}"));
 }
@@ -70,11 +69,8 @@ fn join(friends: &mut Friends, option: &str) {
 fn messages(friends: &mut Friends) -> Vec<(String, [Value; 3])> {
     let mut all = Vec::new();
     for room in ["lobby", "hut"] {
-        let history = timed("the guest reads a room", || {
-            friends.json(GUEST, &format!("chat history {room} --limit 100000"))?["messages"]
-                .as_array()
-                .cloned()
-        });
+        let response = friends.json(GUEST, &format!("chat history {room} --limit 100000")).unwrap();
+        let history = response["messages"].as_array().unwrap();
         let fields = |message: &Value| ["index", "author", "text"].map(|field| message[field].clone());
         all.extend(history.iter().map(|message| (room.to_owned(), fields(message))));
     }
@@ -118,7 +114,7 @@ impl Acknowledged {
         assert_eq!(messages(friends), self.messages);
         for (fetch, original) in &self.files {
             let script = format!("rm -f fetched\noutvote {fetch} -o fetched");
-            timed("the file arrives", || friends.internet.host(GUEST).try_run(&script).ok());
+            friends.internet.run(GUEST, &script);
             friends.internet.run(GUEST, &format!("cmp fetched {original}"));
         }
         let index = friends.json(GUEST, &format!("chat send hut {text}")).unwrap()["index"].take();
@@ -144,6 +140,7 @@ fn gather_successor(friends: &mut Friends, old: &[(&'static str, &str, String)])
         commands.push((name, command));
     }
     friends.meet(&commands, &codes);
+    friends.until_states_are_equal();
     join(friends, "--accept-successor");
 }
 
@@ -167,6 +164,7 @@ pub(super) fn lose_machines(friends: &mut Friends) {
     friends.start(WRITER, &format!("{} --yes --output json", operating("restore")));
     timed("the restored replica votes", || friends.event(WRITER, "restored"));
     friends.internet.run(WRITER, &format!("test -f {REPLICA_DIRECTORY}/data/state.redb"));
+    friends.until_states_are_equal();
     acknowledged.check_and_add(friends, "third");
 
     // The cluster moves for the second time.
