@@ -1,6 +1,10 @@
 //! Runs the `guestbook` example through the operator commands, each in a process of its own.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first failure")]
 
+// The released tutorial's programs import their library by this name.
+extern crate self as my_chat;
+use released_programs::library::chat;
+
 mod faults;
 #[allow(dead_code, reason = "the example's `main` would parse the test harness's arguments")]
 #[path = "../examples/guestbook.rs"]
@@ -9,6 +13,7 @@ mod guestbook;
 #[allow(dead_code, clippy::all, reason = "a released program stays as it was")]
 #[path = "../../../testing/released/86cc97e4/programs/guestbook.rs"]
 mod released;
+mod released_programs;
 mod types;
 
 use clap::{CommandFactory as _, Parser as _};

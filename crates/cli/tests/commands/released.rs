@@ -4,7 +4,7 @@
 use crate::PROGRAM;
 use crate::tools::is_tool;
 use outvote_chat::NEWEST_RULES;
-use outvote_testkit::{Demo, PATIENCE, Stage, history, until};
+use outvote_testkit::{Demo, PATIENCE, Stage, cannot_be_done_here, clock_library, history, until};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
@@ -13,6 +13,7 @@ use std::net::{Ipv4Addr, TcpStream};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::UNIX_EPOCH;
 
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../testing/released");
 const SNAPSHOT_BLOBS: &str = "chat.snapshot.blobs";
@@ -34,14 +35,21 @@ pub(crate) fn second_release() -> PathBuf {
     Path::new(RELEASED).join("23a3914d")
 }
 
-/// The first release with devices, encrypted rooms and membership changes.
-pub(crate) fn third_release() -> PathBuf {
-    Path::new(RELEASED).join("ab22915c")
-}
-
 /// The first release with blobs, typed tables and bots.
 pub(crate) fn fourth_release() -> PathBuf {
     Path::new(RELEASED).join("86cc97e4")
+}
+
+/// The first release with backups and the JavaScript client.
+pub(crate) fn fifth_release() -> PathBuf {
+    Path::new(RELEASED).join("6005dc19")
+}
+
+/// The folders of the releases that have this file.
+pub(crate) fn releases_with(file: &str) -> Vec<PathBuf> {
+    let found: Vec<PathBuf> = releases().into_iter().filter(|release| release.join(file).exists()).collect();
+    assert!(!found.is_empty(), "no release has {file}");
+    found
 }
 
 /// A stage whose folder `demo` holds the release's cluster of this name.
@@ -107,7 +115,7 @@ fn rooms_are_as_before(demo: &Demo, release: &Path) {
     }
     // The only blob of such a release is the file of message 8.
     if release.join(SNAPSHOT_BLOBS).exists() {
-        demo.done_when_ready(&["chat", "fetch", "lobby", "8", "--as", "ada", "--to", "list.txt"]);
+        demo.done(&["chat", "fetch", "lobby", "8", "--as", "ada", "--to", "list.txt"]);
         let blobs = fs::read_dir(release.join(SNAPSHOT_BLOBS)).unwrap().map(|entry| entry.unwrap().path());
         let blob = blobs.into_iter().find(|path| path.extension().unwrap() == "blob").unwrap();
         assert_eq!(fs::read(demo.stage.path("list.txt")).unwrap(), fs::read(blob).unwrap());
@@ -115,21 +123,24 @@ fn rooms_are_as_before(demo: &Demo, release: &Path) {
 }
 
 fn writes(demo: &Demo, person: &str) {
-    demo.done_when_ready(&["chat", "send", "lobby", person, "--as", person]);
+    demo.done(&["chat", "send", "lobby", person, "--as", person]);
     until("it is said", PATIENCE, || history(demo, "lobby").contains(&person.into()).then_some(()));
 }
 
-/// Its members approve the newest rules by themselves.
-fn is_upgraded(demo: &Demo) {
-    until("the newest rules", PATIENCE, || {
-        (get(demo, "/api/v1/rules")["version"] == NEWEST_RULES).then_some(())
-    });
+/// Waits until every replica uses the newest rules, which the replicas approve by themselves.
+pub(crate) fn wait_for_newest_rules(demo: &Demo) {
+    for port in (demo.port..).take(demo.all_are_there().len()) {
+        until("the newest rules", PATIENCE, || {
+            (get(port, "/api/v1/rules")["version"] == NEWEST_RULES).then_some(())
+        });
+    }
 }
 
 #[test]
 fn a_released_demo_opens_intact_and_its_users_can_continue() {
     for release in releases() {
         let mut demo = Demo::start_in(unpacked(&release, "demo"), &[]);
+        wait_for_newest_rules(&demo);
         rooms_are_as_before(&demo, &release);
         writes(&demo, "ada");
         writes(&demo, "ben");
@@ -141,9 +152,9 @@ fn a_released_demo_opens_intact_and_its_users_can_continue() {
 // G2
 #[test]
 fn a_released_federated_cluster_opens_intact_and_upgrades_to_the_newest_rules() {
-    for release in [second_release(), third_release(), fourth_release()] {
+    for release in releases_with("expected/federated-lobby.json") {
         let demo = Demo::start_in(unpacked(&release, "federated"), &[]);
-        is_upgraded(&demo);
+        wait_for_newest_rules(&demo);
         is_as_before(&demo, &release, "history lobby", "federated-lobby.json");
         writes(&demo, "dee");
     }
@@ -151,7 +162,7 @@ fn a_released_federated_cluster_opens_intact_and_upgrades_to_the_newest_rules() 
 
 #[test]
 fn a_new_cluster_continues_from_a_released_snapshot() {
-    for release in [second_release(), third_release(), fourth_release()] {
+    for release in releases_with("chat.snapshot") {
         let demo = Demo::start_in(with_snapshot_of(&release), &["--from", "chat.snapshot"]);
         let old = unpacked(&release, "demo");
         // The signing keys, and the keyrings that decrypt encrypted rooms.
@@ -163,10 +174,32 @@ fn a_new_cluster_continues_from_a_released_snapshot() {
                 fs::copy(old.path(&key), demo.stage.path(&key)).unwrap();
             }
         }
-        is_upgraded(&demo);
+        wait_for_newest_rules(&demo);
         rooms_are_as_before(&demo, &release);
         writes(&demo, "ada");
     }
+}
+
+/// The link expires, so every process sees the date on which the release wrote its messages.
+#[test]
+fn a_released_link_admits_a_user_to_an_encrypted_room() {
+    let Some(library) = clock_library() else {
+        return cannot_be_done_here("a_released_link_admits_a_user_to_an_encrypted_room", "libfaketime");
+    };
+    let release = fifth_release();
+    let written_us = read(release.join("expected/circle.json"))["messages"][0]["time_us"].as_i64().unwrap();
+    let now_s = i64::try_from(UNIX_EPOCH.elapsed().unwrap().as_secs()).unwrap();
+    let offset_s = written_us / 1_000_000 + 3600 - now_s;
+    let mut stage = unpacked(&release, "demo");
+    stage.variables = vec![
+        ("LD_PRELOAD", &*library.display().to_string().leak()),
+        ("FAKETIME", &*format!("{offset_s:+}").leak()),
+        ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
+    ];
+    let (demo, link) = (Demo::start_in(stage, &[]), read(release.join("link.json")));
+    let joined = demo.json(&["chat", "join", link["link"].as_str().unwrap(), "--as", "newcomer"]);
+    assert_eq!(joined["kind"], "ticket-redeemed", "{joined}");
+    demo.done(&["chat", "send", "circle", "thank you", "--as", "newcomer"]);
 }
 
 /// Each route with its method, and each of its parameters.
@@ -182,8 +215,8 @@ fn routes(document: &Value) -> BTreeSet<String> {
     found
 }
 
-fn get(demo: &Demo, path: &str) -> Value {
-    let mut page = TcpStream::connect((Ipv4Addr::LOCALHOST, demo.port)).unwrap();
+fn get(port: u16, path: &str) -> Value {
+    let mut page = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).unwrap();
     write!(page, "GET {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n").unwrap();
     let mut answer = String::new();
     page.read_to_string(&mut answer).unwrap();
@@ -191,7 +224,7 @@ fn get(demo: &Demo, path: &str) -> Value {
 }
 
 fn routes_are_there(demo: &Demo, before: &Value) {
-    let (now, before) = (routes(&get(demo, "/openapi.json")), routes(before));
+    let (now, before) = (routes(&get(demo.port, "/openapi.json")), routes(before));
     assert!(before.len() > 10, "{before:?}");
     assert_eq!(before.difference(&now).collect::<Vec<_>>(), Vec::<&String>::new(), "these are gone");
 }
@@ -212,8 +245,21 @@ fn a_released_receipt_verifies() {
 
 #[test]
 fn a_released_receipt_from_after_a_membership_change_verifies_with_the_first_committee() {
-    for release in [third_release(), fourth_release()] {
+    for release in releases_with("private-receipt.json") {
         receipt_verifies(&release, "private-receipt.json", "private-first-committee.toml");
+    }
+}
+
+/// The tests of the fourth release's programs therefore cover both releases.
+#[test]
+fn the_fifth_release_changed_only_comments_in_the_programs_of_the_fourth() {
+    let code = |path: &Path| -> Vec<String> {
+        let text = fs::read_to_string(path).unwrap();
+        text.lines().filter(|line| !line.starts_with("//")).map(String::from).collect()
+    };
+    for program in fs::read_dir(fourth_release().join("programs")).unwrap().map(Result::unwrap) {
+        let later = fifth_release().join("programs").join(program.file_name());
+        assert_eq!(code(&later), code(&program.path()), "{later:?}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! Tests that a cluster with the data of an earlier release starts, and can then change its
 //! membership.
 
-use crate::released::{releases, second_release, unpacked};
+use crate::released::{fifth_release, releases, second_release, unpacked};
 use outvote::{
     Application, CommitteeFile, Learner, Listeners, Member, MembershipChangeRequest, Node, NodeDir,
     ReplicaId, RunningNode,
@@ -86,8 +86,10 @@ async fn replace_one(folder: &Path) {
 #[test]
 fn a_released_cluster_replaces_a_member() {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-    let stored =
-        releases().into_iter().map(|release| (release, "demo")).chain([(second_release(), "federated")]);
+    let stored = releases()
+        .into_iter()
+        .map(|release| (release, "demo"))
+        .chain([second_release(), fifth_release()].map(|release| (release, "federated")));
     for (release, name) in stored {
         let stage = unpacked(&release, name);
         runtime.block_on(replace_one(&stage.path("demo")));

@@ -1,29 +1,33 @@
-//! A released private chat, with an encrypted room and a replaced replica, opens unchanged.
+//! A released private chat, with an encrypted room and a replaced replica, opens unchanged, and
+//! its backup can be restored.
 //!
 //! Its replicas have signed their addresses, so they run on those ports in a network namespace.
 
 use crate::PROGRAM;
 use crate::hosts::{Host, Network};
-use crate::released::{fourth_release, holds, read, third_release};
+use crate::released::{holds, read, releases_with, unpacked};
+use outvote_chat::Chat;
+use outvote_node::backup::Backup;
 use outvote_testkit::{PATIENCE, cannot_be_done_here, until};
-use serde_json::Value;
 use std::fs;
 use std::path::Path;
+
+const LARGE_DIGEST: &str = "expected/large.sha256";
 
 /// Waits until the user of this directory reads the room `plans` as the release displayed it.
 fn reads_the_room(host: &mut Host, release: &Path, home: &str) {
     let expected = read(release.join("expected/private-plans.json"));
-    let history = format!("'{PROGRAM}' chat history plans --home {home} --output json 2>/dev/null || true");
+    let history = format!("'{PROGRAM}' chat history plans --home {home} --output json >history.json");
     until("the encrypted room is readable", PATIENCE, || {
-        let shown: Value = serde_json::from_str(&host.run(&history)).ok()?;
-        holds(&shown, &expected).then_some(())
+        host.run(&history);
+        holds(&read(host.directory.join("history.json")), &expected).then_some(())
     });
 }
 
 #[test]
 fn a_released_encrypted_room_opens_with_its_keys_and_with_the_recovery_code() {
     let test = "a_released_encrypted_room_opens_with_its_keys_and_with_the_recovery_code";
-    for release in [third_release(), fourth_release()] {
+    for release in releases_with("private.tgz") {
         match Network::create(&["ada"], &[]) {
             Ok(mut network) => opens(network.host("ada"), &release),
             Err(needs) => return cannot_be_done_here(test, &needs),
@@ -31,16 +35,41 @@ fn a_released_encrypted_room_opens_with_its_keys_and_with_the_recovery_code() {
     }
 }
 
-fn opens(host: &mut Host, release: &Path) {
+fn unpack(host: &mut Host, archive: &Path) {
     // Fresh file times keep the client within its 180 days for following membership changes.
-    host.run(&format!("tar xmf '{}' --no-same-owner", release.join("private.tgz").display()));
-    for home in ["replica-0", "replica-1", "replica-2", "dee"] {
-        host.run(&format!("('{PROGRAM}' start --home private/{home} >>~/.background-output 2>&1 &)"));
+    host.run(&format!("tar xmf '{}' --no-same-owner", archive.display()));
+}
+
+/// Runs the program in the background with these arguments.
+fn spawn(host: &mut Host, arguments: &str) {
+    host.run(&format!("('{PROGRAM}' {arguments} >>~/.background-output 2>&1 &)"));
+}
+
+/// Starts the replicas of these directories, and waits until they respond.
+fn start(host: &mut Host, homes: &[&str]) {
+    for home in homes {
+        spawn(host, &format!("start --home private/{home}"));
     }
+    until("the replicas respond", PATIENCE, || {
+        host.run(&format!("'{PROGRAM}' status --home private/dee --output json >status.json"));
+        let status = read(host.directory.join("status.json"));
+        let responding = status["replicas"].as_array()?.iter().filter(|one| one["reachable"] == true).count();
+        (responding == homes.len()).then_some(())
+    });
+}
+
+fn fetches_the_large_file(host: &mut Host, release: &Path, home: &str) {
+    let digest = fs::read_to_string(release.join(LARGE_DIGEST)).unwrap();
+    host.run(&format!("'{PROGRAM}' chat fetch plans 4 --to large.bin --home {home}"));
+    assert!(host.run("sha256sum large.bin").starts_with(digest.trim()));
+}
+
+fn opens(host: &mut Host, release: &Path) {
+    unpack(host, &release.join("private.tgz"));
+    start(host, &["replica-0", "replica-1", "replica-2", "dee"]);
     reads_the_room(host, release, "private/replica-0");
-    if let Ok(digest) = fs::read_to_string(release.join("expected/large.sha256")) {
-        host.run(&format!("'{PROGRAM}' chat fetch plans 4 --to large.bin --home private/replica-0"));
-        assert!(host.run("sha256sum large.bin").starts_with(digest.trim()));
+    if release.join(LARGE_DIGEST).exists() {
+        fetches_the_large_file(host, release, "private/replica-0");
     }
 
     let code = read(release.join("recovery-code.json"));
@@ -49,4 +78,47 @@ fn opens(host: &mut Host, release: &Path) {
     host.run(&format!("'{PROGRAM}' chat recover --home new < code.txt"));
     reads_the_room(host, release, "new");
     host.run(&format!("'{PROGRAM}' chat send plans 'after the upgrade' --home new"));
+}
+
+#[test]
+fn a_released_backup_verifies_and_unpacks_to_its_last_block() {
+    for release in releases_with("backup.tgz") {
+        let stage = unpacked(&release, "backup");
+        let summary = stage.json(&["backup", "verify", "demo"]);
+        assert_eq!(summary["state_certified"], true, "{summary}");
+        assert!(summary["blobs"] == 2 && summary["missing_blobs"] == 0, "{summary}");
+        let scratch = tempfile::tempdir().unwrap();
+        let replica =
+            Backup::open(&stage.path("demo")).unwrap().unpack(scratch.path(), Box::new(Chat)).unwrap();
+        let (last_block, _) = replica.executed();
+        assert_eq!(summary["sequence"], last_block.0);
+    }
+}
+
+#[test]
+fn a_released_backup_restores_a_replica_with_the_encrypted_room_and_its_files() {
+    let test = "a_released_backup_restores_a_replica_with_the_encrypted_room_and_its_files";
+    for release in releases_with("backup.tgz") {
+        match Network::create(&["ada"], &[]) {
+            Ok(mut network) => restores(network.host("ada"), &release),
+            Err(needs) => return cannot_be_done_here(test, &needs),
+        }
+    }
+}
+
+fn restores(host: &mut Host, release: &Path) {
+    unpack(host, &release.join("private.tgz"));
+    unpack(host, &release.join("backup.tgz"));
+    // Afterwards, only the backup has Ada's keys and the files.
+    host.run("rm -r private/replica-0\nrm -r private/*/data/blobs");
+    start(host, &["replica-1", "replica-2", "dee"]);
+    spawn(host, "restore backup --home restored --yes");
+    until("the restored replica votes", PATIENCE, || {
+        host.background_output().contains("This machine is replica 0 and votes again").then_some(())
+    });
+    reads_the_room(host, release, "restored");
+    fetches_the_large_file(host, release, "restored");
+    host.run(&format!("'{PROGRAM}' chat fetch plans 3 --to list.txt --home restored"));
+    assert_eq!(fs::read(host.directory.join("list.txt")).unwrap().len(), 20);
+    host.run(&format!("'{PROGRAM}' chat send plans 'after the restore' --home restored"));
 }

@@ -120,12 +120,16 @@ fn a_released_cluster_is_upgraded_under_load_and_loses_nothing() {
     let mut replicas: Vec<Running> = homes.iter().map(|home| Running::start(&operator, home)).collect();
     all_reach_each_other(&operator, "net");
 
+    // A release that reports the engine's rules switches to version 2 before the upgrade.
+    let knows_version_2 = operator.json(&["status", "--home", "net"])["replicas"][0]["engine_rules"].is_u64();
+    let first_format = if knows_version_2 { "outvote-receipt/3" } else { "outvote-receipt/1" };
     let committee = fs::read(operator.path("net/committee.toml")).unwrap();
     let writers = [
         Writer::register(released(), "ada", &committee, &["--invite-only"]),
         Writer::register(Stage::new(PROGRAM), "bob", &committee, &[]),
     ];
     let batcher = Batcher::connect(&committee);
+    until_is(&first_format, || batcher.receipt().format);
     operator.program = Stage::new(PROGRAM).program;
     let stop = AtomicBool::new(false);
     std::thread::scope(|threads| {
@@ -135,13 +139,15 @@ fn a_released_cluster_is_upgraded_under_load_and_loses_nothing() {
         }
         for home in &homes {
             all_write_more(&writers, &format!("before {home} stops"));
-            assert!(!has_switched(&operator), "{home} still runs the released program");
-            assert_eq!(batcher.receipt().format, "outvote-receipt/1");
+            assert_eq!(has_switched(&operator), knows_version_2, "{home} still runs the released program");
+            assert_eq!(batcher.receipt().format, first_format);
             // The quorum now needs every other replica, whichever version it runs.
             replicas.remove(0).stop();
             all_write_more(&writers, &format!("without {home}"));
-            assert_eq!(batcher.receipt().format, "outvote-receipt/1");
-            replicas.push(Running::start(&operator, home));
+            assert_eq!(batcher.receipt().format, first_format);
+            let upgraded = Running::start(&operator, home);
+            upgraded.says(&["serves"]);
+            replicas.push(upgraded);
         }
         until_is(&format!("{{\"version\":{NEWEST_RULES}}}"), || get(port, "/api/v1/rules").1);
         until("the engine switches", PATIENCE, || has_switched(&operator).then_some(()));
