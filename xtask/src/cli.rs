@@ -17,6 +17,7 @@ use crate::runner::{Steps, list, print, run};
 use crate::schedules;
 use crate::tree::Tree;
 use crate::upgrade;
+use crate::workspace_hack;
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitCode;
@@ -55,7 +56,8 @@ cargo xtask rooms [SEEDS]      test encrypted rooms against lying replicas, and 
 cargo xtask nat [TEST]         run replicas behind simulated home routers; needs root
 cargo xtask acme               test certificate orders against Pebble, which is built with Go
 cargo xtask files              test files of 100 MiB, and time push notifications
-cargo xtask upgrade            build the last release, and upgrade a cluster of it under load
+cargo xtask upgrade            build the last two releases, and upgrade a cluster of each under load
+cargo xtask workspace-hack     update crates/workspace-hack after a change of dependencies
 cargo xtask fuzz               run every fuzz target: [--executions N | --minutes M] [--only TARGET]";
 
 /// Runs the command that `arguments` name.
@@ -98,6 +100,7 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["acme"] => acme::run(&Tree::own()),
         ["files"] => files(&Tree::own()),
         ["upgrade"] => upgrade::run(&Tree::own()),
+        ["workspace-hack"] => workspace_hack::generate(&Tree::own()).map(|()| true).map_err(io::Error::other),
         ["fuzz", rest @ ..] => fuzz::run(&Tree::own(), rest, &mut io::stdout().lock()),
         [] | ["help" | "--help" | "-h"] => help(&mut io::stdout().lock()).map(|()| true),
         other => match nightly::ALL.iter().find(|command| other.first() == Some(&command.name)) {

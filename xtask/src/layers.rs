@@ -174,9 +174,10 @@ pub(crate) const TABLE: &[Row] = &[
         "outvote-fuzzing",
         &[
             TYPES, CRYPTO, PROTOCOL, REPLICA, LEDGER, SESSION, ADVERSARY, STORAGE, TRANSPORT, NODE, SIM,
-            CHAT, TEXT, KV, HTTPS, SDK, OVERLAY, BLOBS,
+            CHAT, TERMINAL, KV, HTTPS, SDK, OVERLAY, BLOBS,
         ],
     ),
+    row("workspace-hack", &[]),
     // xtask reads the repository as text, and depends on none of its crates.
     row("xtask", &[]).only_external(&["serde_json", "spdx", "toml"]).never(&["tokio"]),
 ];

@@ -39,6 +39,7 @@ mod tools;
 mod tree;
 mod upgrade;
 mod web_tests;
+mod workspace_hack;
 
 pub use cli::main_with;
 pub use crate_graph::{Package, violations};
@@ -54,7 +55,7 @@ pub use programs::{Program, programs_in, sort_longest_first};
 pub use report::Report;
 pub use rule_citations::{Citations, RuleSet, cited_in, coverage, read_rules, unknown};
 pub use runner::{Steps, prerequisites, run};
-pub use rust_source::{Split, split};
+pub use rust_source::{Split, only_tests, split, without_tests};
 pub use scenario_list::{Scenarios, read_scenarios, scenario_coverage, scenarios_in};
 pub use steps::{purity, tests, tidy};
 pub use tree::Tree;

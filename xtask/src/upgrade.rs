@@ -1,20 +1,26 @@
-//! `cargo xtask upgrade`: builds the last release from this repository's history, and upgrades a
-//! cluster of it under load. It is not part of CI, because that build takes several minutes.
+//! `cargo xtask upgrade`: builds earlier releases from this repository's history, and upgrades a
+//! cluster of each under load. It is not part of CI, because those builds take several minutes.
 
 use crate::command_tests;
 use crate::process::{cargo, command, succeeds};
 use crate::tree::Tree;
 use std::io;
 
-const LAST_RELEASE: &str = "6005dc19";
+/// The last release, and the last one whose upgrade changes the engine's rules.
+const RELEASES: [&str; 2] = ["6005dc19", "86cc97e4"];
+
+/// Returns true if the upgrade from each release passes.
+pub(crate) fn run(tree: &Tree) -> io::Result<bool> {
+    RELEASES.iter().try_fold(true, |passed, release| Ok(upgrade_from(tree, release)? && passed))
+}
 
 /// Builds the release below the target directory if necessary, and returns true if the test passes.
-pub(crate) fn run(tree: &Tree) -> io::Result<bool> {
-    let directory = tree.target().join("tools").join(format!("release-{LAST_RELEASE}"));
+fn upgrade_from(tree: &Tree, release: &str) -> io::Result<bool> {
+    let directory = tree.target().join("tools").join(format!("release-{release}"));
     let archive = directory.join("source.tar");
     std::fs::create_dir_all(&directory)?;
-    if !succeeds(command(tree.root(), "git", &["archive", LAST_RELEASE, "--output"]).arg(&archive))? {
-        let message = format!("cannot read commit {LAST_RELEASE}. Run `git fetch --unshallow` first");
+    if !succeeds(command(tree.root(), "git", &["archive", release, "--output"]).arg(&archive))? {
+        let message = format!("cannot read commit {release}. Run `git fetch --unshallow` first");
         return Err(io::Error::other(message));
     }
     let mut build =
@@ -22,7 +28,7 @@ pub(crate) fn run(tree: &Tree) -> io::Result<bool> {
     if !succeeds(command(&directory, "tar", &["-xf"]).arg(&archive))?
         || !succeeds(build.current_dir(&directory))?
     {
-        return Err(io::Error::other(format!("cannot build {LAST_RELEASE}; see the messages above")));
+        return Err(io::Error::other(format!("cannot build {release}; see the messages above")));
     }
     let mut tests = command_tests::command(tree, "commands", &["--ignored", "rolling_upgrade::"]);
     succeeds(tests.env("OUTVOTE_RELEASED_PROGRAM", directory.join("target/release/outvote")))

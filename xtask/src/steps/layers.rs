@@ -1,5 +1,5 @@
 //! Checks the dependencies between crates and between directories against the tables in
-//! `xtask/src/layers.rs`.
+//! `xtask/src/layers.rs`, and that `crates/workspace-hack` is up to date.
 
 use crate::crate_graph::violations;
 use crate::imports::forbidden_imports;
@@ -7,12 +7,14 @@ use crate::layers::{LAYERED_CRATES, LayeredCrate, TABLE};
 use crate::metadata::packages;
 use crate::report::Report;
 use crate::tree::Tree;
+use crate::workspace_hack;
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let mut report = match packages(tree) {
         Ok(packages) => of(TABLE.len(), violations(TABLE, &packages)),
         Err(error) => Report::one_failed(error),
     };
+    report.add(Report::of(workspace_hack::check(tree)));
     let files = tree.files();
     for layered in LAYERED_CRATES {
         report.add(of(layered.directories.len(), directories(tree, &files, layered)));

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 /// Generated files and released data, which are never edited manually.
 const BUILT: &[&str] =
-    &["Cargo.lock", "apps/chat/web/package-lock.json", "apps/chat/dist/", "testing/released/"];
+    &["Cargo.lock", "package-lock.json", "apps/chat/dist/", "testing/released/"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let (mut report, mut known_anchors) = (Report::default(), BTreeMap::new());

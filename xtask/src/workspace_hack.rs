@@ -1,0 +1,95 @@
+//! `cargo xtask workspace-hack`: generates the dependencies of `crates/workspace-hack`. They are
+//! the crates of `cargo run` to which the rest of the workspace adds features.
+
+use crate::process::{cargo, output};
+use crate::tree::Tree;
+use std::collections::BTreeSet;
+use std::fs;
+
+const MANIFEST: &str = "crates/workspace-hack/Cargo.toml";
+const MARKER: &str = "# `cargo xtask workspace-hack` generates the rest of this file.\n";
+const EVERYTHING: &[&str] = &["--workspace", "--exclude=workspace-hack"];
+/// The result must not depend on the host, so it always describes CI's platform.
+const PLATFORM: &str = "--target=x86_64-unknown-linux-gnu";
+
+/// A third-party library, with the features that it has in one build.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Library {
+    name: String,
+    version: String,
+    features: String,
+}
+
+/// Rewrites the manifest.
+pub(crate) fn generate(tree: &Tree) -> Result<(), String> {
+    let text = tree.read(MANIFEST).unwrap_or_default();
+    let (head, _) = text.split_once(MARKER).ok_or_else(|| format!("{MANIFEST} lacks the line {MARKER}"))?;
+    let mut entries = BTreeSet::<(&str, Library)>::new();
+    // A feature can add a library whose own features differ, so repeat until nothing is added.
+    loop {
+        let mut text = format!("{head}{MARKER}");
+        for section in ["dependencies", "build-dependencies"] {
+            text.extend(["\n[", section, "]\n"]);
+            text.extend(entries.iter().filter(|entry| entry.0 == section).map(|entry| entry.1.to_toml()));
+        }
+        fs::write(tree.path(MANIFEST), text).map_err(|error| format!("cannot write {MANIFEST}: {error}"))?;
+        let known = entries.len();
+        entries.extend(differences(tree)?);
+        if entries.len() == known {
+            return check(tree);
+        }
+    }
+}
+
+/// Fails if `cargo run` and the whole workspace would build a library with different features.
+pub(crate) fn check(tree: &Tree) -> Result<(), String> {
+    let names: Vec<String> = differences(tree)?.into_iter().map(|(_, library)| library.name).collect();
+    if names.is_empty() {
+        return Ok(());
+    }
+    Err(format!("{MANIFEST} is out of date for {}; run `cargo xtask workspace-hack`", names.join(", ")))
+}
+
+/// Returns each library that differs, with its section and its features in the whole workspace.
+fn differences(tree: &Tree) -> Result<Vec<(&'static str, Library)>, String> {
+    let linked = libraries(tree, &[], "normal,no-proc-macro")?;
+    let wanted = libraries(tree, EVERYTHING, "normal,dev,no-proc-macro")?;
+    // Cargo resolves the features separately for macros and build scripts.
+    let for_macros = &libraries(tree, &[], "normal,build")? - &linked;
+    let wanted_for_macros = &libraries(tree, EVERYTHING, "normal,dev,build")? - &wanted;
+    let mut found = Vec::new();
+    for (section, present, wanted) in
+        [("dependencies", linked, wanted), ("build-dependencies", for_macros, wanted_for_macros)]
+    {
+        let is_built = |library: &&Library| {
+            present.iter().any(|other| other.name == library.name && other.version == library.version)
+        };
+        found.extend(wanted.difference(&present).filter(is_built).map(|library| (section, library.clone())));
+    }
+    Ok(found)
+}
+
+fn libraries(tree: &Tree, selection: &[&str], edges: &str) -> Result<BTreeSet<Library>, String> {
+    let mut list = cargo(tree, &["tree", PLATFORM, "--prefix=none", "--format={p}|{f}|", "--edges", edges]);
+    Ok(output(list.args(selection), "cargo tree failed")?.lines().filter_map(Library::parse).collect())
+}
+
+impl Library {
+    /// Returns `None` for macros and our own crates, which have a note after their version.
+    fn parse(line: &str) -> Option<Self> {
+        let mut columns = line.split('|');
+        let (name, version) = columns.next()?.split_once(" v").filter(|(_, rest)| !rest.contains(' '))?;
+        Some(Self { name: name.into(), version: version.into(), features: columns.next()?.into() })
+    }
+
+    fn to_toml(&self) -> String {
+        let significant = if self.version.starts_with("0.") { 2 } else { 1 };
+        let version = self.version.split('.').take(significant).collect::<Vec<_>>().join(".");
+        let (name, features) = (&self.name, self.features.split_terminator(',').collect::<Vec<_>>());
+        // The key includes the version, because a build can contain two versions of one library.
+        format!(
+            "{name}-{} = {{ package = {name:?}, version = {version:?}, default-features = false, features = {features:?} }}\n",
+            version.replace('.', "_")
+        )
+    }
+}
