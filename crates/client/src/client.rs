@@ -185,8 +185,9 @@ impl Client {
     }
 
     /// Submits one operation and waits for its outcome, or until the deadline in
-    /// [`ClientConfig`](crate::ClientConfig) has passed. The operation gets its own request and signature.
-    /// [`Client::execute`] is much faster when many tasks share the client, and retries by itself.
+    /// [`ClientConfig`](crate::ClientConfig) has passed. The operation gets its own request and
+    /// signature. [`Client::execute`] is much faster when many tasks share the client, and retries
+    /// by itself.
     ///
     /// Do not wrap this call in a shorter timeout. You would lose the request's ID although the
     /// operation may still be executed, and submitting it again would execute it twice. Instead,

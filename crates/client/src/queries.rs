@@ -17,8 +17,8 @@ impl Client {
 
     /// Sends a query to the application and returns a response on which `f + 1` replicas agree. The
     /// response is at least as recent as every commit and every response that this client has seen.
-    /// No other client sees the query or its response. [`QueryResponse::signed`] returns the response in
-    /// a form that a third party can verify.
+    /// No other client sees the query or its response. [`QueryResponse::signed`] returns the
+    /// response in a form that a third party can verify.
     ///
     /// The response may miss *another* client's most recent writes. Use [`Client::query_latest`] if
     /// you need to see them.

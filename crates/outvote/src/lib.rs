@@ -3,46 +3,61 @@
 //! Write your application as a [`StateMachine`] and run it on four servers, called replicas. One
 //! replica may crash or lie, and the other three outvote it. Clients trust no single replica.
 //!
+//! New to Outvote? The tutorial, `docs/tutorial.md` in the repository, builds a private group chat,
+//! tests it against a lying replica, deploys it and gives it a web page. It uses these parts:
+//!
+//! | Part | Purpose |
+//! | --- | --- |
+//! | `outvote` (this crate) | Write the application, test it, and call it from Rust |
+//! | `outvote-operator` | Give your program the commands that run a cluster, such as `gather`, `start`, `status` and `backup` |
+//! | `outvote-client` (JavaScript) | Call the application from browsers and Node.js, and verify the replicas' signatures there |
+//!
+//! # Example: private messages
+//!
+//! Anybody can send a message, and the replicas show it only to its recipient.
+//!
 //! ```no_run
 //! // Cargo.toml: outvote, serde, and tokio with the features "macros" and "rt-multi-thread"
 //! use outvote::prelude::*;
 //!
 //! #[derive(Serialize, Deserialize)]
-//! struct Post { room: String, text: String }
+//! struct Post { to: PublicKey, text: String }
 //!
 //! #[derive(Debug, Serialize, Deserialize)]
-//! enum ChatError { EmptyMessage }
+//! enum ChatError { InvalidLength, UnknownCaller }
 //!
-//! const COUNTS: Table<String, u64> = Table::new("counts");
-//! const MESSAGES: Table<(String, u64), (PublicKey, String)> = Table::new("messages");
+//! const COUNTS: Table<PublicKey, u64> = Table::new("counts");
+//! const INBOXES: Table<(PublicKey, u64), (PublicKey, String)> = Table::new("inboxes");
 //!
 //! struct Chat;
 //!
 //! impl StateMachine for Chat {
 //!     type Command = Post;
-//!     type Output = u64;
-//!     type Query = String;
+//!     type Output = ();
+//!     type Query = ();
 //!     type Response = Vec<(PublicKey, String)>;
 //!     type Error = ChatError;
 //!
+//!     // Clients cannot read each other's commands, and every query proves its caller's key.
+//!     const PRIVATE: bool = true;
+//!
 //!     // Every replica runs this for every command, in the same order.
 //!     fn apply(&self, context: &Context, post: Post, state: &mut StateWriter<'_>)
-//!         -> Result<u64, ChatError>
+//!         -> Result<(), ChatError>
 //!     {
-//!         if post.text.is_empty() {
-//!             return Err(ChatError::EmptyMessage);
+//!         if !(1..=1000).contains(&post.text.len()) {
+//!             return Err(ChatError::InvalidLength);
 //!         }
-//!         let index = COUNTS.get(state, &post.room).unwrap_or(0);
-//!         COUNTS.insert(state, &post.room, &(index + 1));
-//!         MESSAGES.insert(state, &(post.room, index), &(context.author, post.text));
-//!         Ok(index)
+//!         let index = COUNTS.get(state, &post.to).unwrap_or(0);
+//!         COUNTS.insert(state, &post.to, &(index + 1));
+//!         INBOXES.insert(state, &(post.to, index), &(context.author, post.text));
+//!         Ok(())
 //!     }
 //!
-//!     // Returns a room's latest 50 messages, newest first.
-//!     fn query(&self, room: String, state: &StateReader<'_>)
-//!         -> Result<Self::Response, ChatError>
-//!     {
-//!         Ok(MESSAGES.prefix(state, &room).rev().take(50).map(|(_, message)| message).collect())
+//!     // Returns the caller's latest 50 messages with their senders, newest first.
+//!     fn query(&self, (): (), state: &StateReader<'_>) -> Result<Self::Response, ChatError> {
+//!         let caller = state.caller().ok_or(ChatError::UnknownCaller)?;
+//!         Ok(INBOXES.prefix(state, &caller).rev().take(50).map(|(_, message)| message).collect())
 //!     }
 //! }
 //!
@@ -50,21 +65,26 @@
 //! async fn main() -> Result<(), Box<dyn std::error::Error>> {
 //!     // Four real replicas in this process, for experiments and tests.
 //!     let cluster = Cluster::start(4, || Chat.into_application()).await?;
-//!     let chat = cluster.client().await?.typed::<Chat>();
+//!     let ada = cluster.client().await?.typed::<Chat>();
+//!     let ben = cluster.client().await?.typed::<Chat>();
 //!
-//!     let index = chat.execute(Post { room: "lobby".into(), text: "hello".into() }).await?;
-//!     let latest = chat.query("lobby".into()).await?;
-//!     println!("message {index} is {:?}", latest[0].1);
+//!     ada.execute(Post { to: ben.public_key()?, text: "hello".into() }).await?;
 //!
-//!     // A subscription replays the history and then delivers new commands as they happen.
-//!     let mut events = chat.subscribe(Cursor::START);
-//!     if let Some(event) = events.next().await {
-//!         println!("the first message went to {}", event?.command.room);
+//!     // A watch delivers a query's response, and then a new one whenever it changes.
+//!     let mut inbox = ben.watch(());
+//!     while let Some(messages) = inbox.next().await {
+//!         if let Some((_sender, text)) = messages?.first() {
+//!             println!("Ben received {text:?}");
+//!             break;
+//!         }
 //!     }
 //!     cluster.stop().await;
 //!     Ok(())
 //! }
 //! ```
+//!
+//! Without [`StateMachine::PRIVATE`], any client that can reach the replicas can read all commands.
+//! The replicas' operators can always read them, unless you encrypt them.
 //!
 //! # Where to go next
 //!
@@ -76,7 +96,8 @@
 //! | Store photos, videos and other large values | [`blobs`] |
 //! | Keep a user's identity between runs | [`keys`] |
 //! | Test with a replica that lies | [`testing`] |
-//! | Run one replica on each machine | [`replica`] |
+//! | Run one replica on each machine | `Program` in the crate `outvote-operator`, or [`replica`] to start it from your own code |
+//! | Serve browsers | `Program::web_api` in `outvote-operator`, and `packages/client` in the repository |
 //! | Change your types or add a command later | [`codec`] and [`StateMachine::is_enabled`] |
 //! | Prove a result to a third party | [`proofs`] |
 //! | Build a client without the server | The crate `outvote-sdk`, which has the same names |
@@ -86,11 +107,9 @@
 //!
 //! In the repository, `examples/chat.rs` is a group chat with a lying replica,
 //! `examples/machines.rs` runs one replica per machine, and `examples/counter.rs` works with bytes.
-//!
-//! Any client that can reach the replicas can read the commands, unless you set
-//! [`StateMachine::PRIVATE`]. Operators can always read them, unless you encrypt them.
 
 pub mod membership;
+#[doc(hidden)]
 pub mod original_names;
 pub mod prelude;
 pub mod replica;
@@ -103,19 +122,55 @@ mod embedded;
 #[doc(inline)]
 pub use outvote_sdk::{application, blobs, client, codec, committee, keys, proofs, protocol, table};
 
-#[doc(no_inline)]
+#[doc(inline)]
 pub use {
-    application::*,
-    client::*,
+    application::{Application, Context, StateMachine, StateReader, StateWriter},
+    client::{CallError, Client, ClientExt, TypedClient},
+    committee::CommitteeFile,
+    keys::{KeyPair, PublicKey},
+    proofs::Receipt,
+    replica::{Embedded, Node},
+    table::Table,
+    testing::Cluster,
+};
+
+// These items can also be imported from the root, but are documented only in their modules.
+#[doc(hidden)]
+pub use {
+    application::{Answer, Sandbox, StateWriterExt, TimerId, TypedApplication, TypedSandbox},
+    client::{
+        BlockStream, ClientBuilder, ClientConfig, ClientError, Committed, CommittedBlock, ConnectionState,
+        Cursor, Event, ExecuteError, Executed, Execution, OperationResult, Outbox, OutboxError, OutboxEvent,
+        Outcome, ParseCursorError, PendingCommand, PendingExecution, QueryResponse, Rejected, Relay,
+        RelayError, RequestId, StoredRequest, Submission, SubmitError, SubmitResult, Subscription,
+        SubscriptionError, TypedExecution, TypedWatch, Watch, WatchError,
+    },
     codec::{Codec, CodecError},
-    committee::*,
-    keys::*,
-    membership::*,
+    committee::{
+        Committee, CommitteeChain, CommitteeFileError, Epoch, LatestCommittee, Member, MemberEntry, Mode,
+        Parameters, ReadCommitteeError, ReplicaId, read_committee, salt_with_rules_version,
+    },
+    keys::{KeyFile, KeyFileError, KeyRole, SessionKey, Sign, Signature, sign_author, sign_request},
+    membership::{
+        Change, ChangeError, ChangeRejection, ChangeReport, ForkReport, Learner, LearnerReport,
+        MembershipChangeRequest, Operator, PendingChange, Proposal, learner_code,
+    },
     original_names::*,
-    proofs::*,
-    protocol::*,
-    replica::*,
-    snapshot::*,
-    table::{ReadState, Table, TableList},
-    testing::*,
+    proofs::{
+        Challenge, ProvenOperation, ProvenResponse, ReceiptError, ReceiptOutcome, SignedResponse,
+        SignedResponseError, SignedStatement, StatusStatement,
+    },
+    protocol::{
+        Author, Blob, BoundedVec, DecodeError, Digest, Domain, Header, MigrationCertificate, Nonce,
+        Operation, Request, RequestBody, ResultKind, Sequence, SequenceOffset, StreamedOperation, View,
+        WallTime, decode, encode,
+    },
+    replica::{
+        ApiError, AppRoutes, BatchConfig, EvidenceReport, ExecutedBlock, ExecutedBlocks, ExecutedResult,
+        InitialState, Limits, Listeners, LogConfig, LogFormat, Network, NodeConfig, NodeDir, NodeError,
+        NodeHandle, NodeKeys, ReplicaReport, Report, Route, RunningNode, Timeouts, load_committee, schema,
+    },
+    snapshot::{Consent, Snapshot, SnapshotError, SnapshotWriter},
+    table::{ReadState, TableList},
+    testing::{ClusterBuilder, ClusterError, Lie},
 };

@@ -4,8 +4,8 @@
 //!
 //! One program can be both a [`Node`] and a [`Client`](crate::client::Client). Build the client
 //! from `node.handle().committee().clone()` and a separate key, and raise its
-//! [connection timeout](crate::client::ClientBuilder::patience) so that it waits until enough other
-//! replicas are online.
+//! [connection timeout](crate::client::ClientBuilder::connect_timeout) so that it waits until
+//! enough other replicas are online.
 //!
 //! # Create a cluster from your program
 //!
@@ -35,7 +35,8 @@
 pub use crate::embedded::Embedded;
 pub use outvote_ledger::InitialState;
 pub use outvote_node::{
-    ApiError, AppRoutes, BatchConfig, EvidenceReport, ExecutedBlock, ExecutedBlocks, ExecutedResult, Limits,
-    Listeners, LogConfig, LogFormat, Network, Node, NodeConfig, NodeDir, NodeError, NodeHandle, NodeKeys,
-    ReplicaReport, Report, Route, RunningNode, Timeouts, load_committee, schema,
+    ApiError, AppRoutes, BackupConfig, BatchConfig, BlobConfig, EvidenceReport, ExecutedBlock,
+    ExecutedBlocks, ExecutedResult, HttpsConfig, HttpsHost, Limits, Listeners, LogConfig, LogFormat, Network,
+    Node, NodeConfig, NodeDir, NodeError, NodeHandle, NodeKeys, OverlayConfig, PushConfig, RecoveryConfig,
+    ReplicaReport, Report, Route, RunningNode, Settings, Status, Timeouts, load_committee, schema, status,
 };

@@ -5,6 +5,10 @@
 //! database. Use it in a client, and in a crate that shares your [`StateMachine`] between your
 //! client and your replicas. The feature `sandbox` adds `TypedSandbox` for unit tests.
 //!
+//! Connect a [`Client`], and call your application through a [`TypedClient`], as below. The crate
+//! `outvote-operator` runs the replicas, and browsers use the JavaScript package `outvote-client`.
+//! The tutorial, `docs/tutorial.md` in the repository, builds a whole application.
+//!
 //! ```no_run
 //! use outvote_sdk::{KeyFile, KeyRole, prelude::*, read_committee};
 //! use std::{error::Error, sync::Arc};
@@ -46,6 +50,7 @@ pub mod client;
 pub mod codec;
 pub mod committee;
 pub mod keys;
+#[doc(hidden)]
 pub mod original_names;
 pub mod prelude;
 pub mod proofs;
@@ -61,15 +66,46 @@ mod schema;
 mod state_machine;
 mod typed_client;
 
-#[doc(no_inline)]
+#[doc(inline)]
 pub use {
-    application::*,
-    client::*,
-    codec::{Codec, CodecError},
-    committee::*,
-    keys::*,
-    original_names::*,
-    proofs::*,
-    protocol::*,
-    table::{ReadState, Table, TableList},
+    application::{Application, Context, StateMachine, StateReader, StateWriter},
+    client::{CallError, Client, ClientExt, TypedClient},
+    committee::CommitteeFile,
+    keys::{KeyPair, PublicKey},
+    proofs::Receipt,
+    table::Table,
 };
+
+// These items can also be imported from the root, but are documented only in their modules.
+#[doc(hidden)]
+pub use {
+    application::{Answer, StateWriterExt, TimerId, TypedApplication},
+    client::{
+        BlockStream, ClientBuilder, ClientConfig, ClientError, Committed, CommittedBlock, ConnectionState,
+        Cursor, Event, ExecuteError, Executed, Execution, OperationResult, Outbox, OutboxError, OutboxEvent,
+        Outcome, ParseCursorError, PendingCommand, PendingExecution, QueryResponse, Rejected, Relay,
+        RelayError, RequestId, StoredRequest, Submission, SubmitError, SubmitResult, Subscription,
+        SubscriptionError, TypedExecution, TypedWatch, Watch, WatchError,
+    },
+    codec::{Codec, CodecError},
+    committee::{
+        Committee, CommitteeChain, CommitteeFileError, Epoch, LatestCommittee, Member, MemberEntry, Mode,
+        Parameters, ReadCommitteeError, ReplicaId, read_committee, salt_with_rules_version,
+    },
+    keys::{KeyFile, KeyFileError, KeyRole, SessionKey, Sign, Signature, sign_author, sign_request},
+    original_names::*,
+    proofs::{
+        Challenge, ProvenOperation, ProvenResponse, ReceiptError, ReceiptOutcome, SignedResponse,
+        SignedResponseError, SignedStatement, StatusStatement,
+    },
+    protocol::{
+        Author, Blob, BoundedVec, DecodeError, Digest, Domain, Header, MigrationCertificate, Nonce,
+        Operation, Request, RequestBody, ResultKind, Sequence, SequenceOffset, StreamedOperation, View,
+        WallTime, decode, encode,
+    },
+    table::{ReadState, TableList},
+};
+
+#[cfg(feature = "sandbox")]
+#[doc(hidden)]
+pub use application::{Sandbox, TypedSandbox};

@@ -1,7 +1,5 @@
-//! The original names of the items that the other modules export under a standard name.
-//!
-//! Each is the same item as its alias, and both names are available at the crate's root. Function
-//! signatures and compiler messages may show the original name.
+//! The names under which earlier releases exported these items. They are hidden from the
+//! documentation, and keep working both here and at the crate's root.
 
 #[doc(no_inline)]
 pub use crate::{

@@ -111,8 +111,9 @@ impl HandoverRecord {
 pub struct MigrationCertificate {
     /// The record signed by the outgoing committee.
     pub record: HandoverRecord,
-    /// The successor key's signature on [`MigrationCertificate::naming`]. If it is missing, the state was
-    /// imported without authorisation, and clients of the old cluster do not follow automatically.
+    /// The successor key's signature on [`MigrationCertificate::naming`]. If it is missing, the
+    /// state was imported without authorisation, and clients of the old cluster do not follow
+    /// automatically.
     pub signature: Option<Signature>,
 }
 

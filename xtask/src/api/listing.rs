@@ -2,6 +2,9 @@
 //!
 //! A line has the form `SUBJECT => FACT`. Compatible changes only add lines, so a set that must not
 //! grow, such as the variants of an exhaustive enum, is written as a single line.
+//!
+//! A hidden item is internal, and is left out. Earlier names are hidden too but must keep working,
+//! so hidden re-exports, hidden `impl` blocks and the module `original_names` are listed.
 
 use super::compare::{EXHAUSTIVE, references};
 use super::index::{Index, Item, tagged, text};
@@ -13,6 +16,8 @@ const AUTO_TRAITS: &[&str] = &["Send", "Sync", "Unpin", "UnwindSafe", "RefUnwind
 /// Derives implement these traits too, but stable programs cannot name them.
 const UNSTABLE_TRAITS: &[&str] = &["StructuralPartialEq", "TrivialClone"];
 const HIDDEN: &str = "#[doc(hidden)]";
+/// The hidden module that exports renamed items under their released names.
+const ORIGINAL_NAMES: &str = "original_names";
 
 /// Lists everything that is reachable from `crates`, and the `items` with their own members. A
 /// missing crate or item contributes no lines, because an earlier release may lack it.
@@ -72,7 +77,7 @@ impl<'a, 'm> Lister<'a, 'm> {
                 continue;
             }
             if item.kind() != "use" {
-                if !item.has_attribute(HIDDEN) {
+                if !item.has_attribute(HIDDEN) || item.name() == ORIGINAL_NAMES {
                     self.export(item, &format!("{path}::{}", item.name()), root);
                 }
                 continue;

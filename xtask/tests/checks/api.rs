@@ -17,12 +17,12 @@ const INTERNAL: &str = "
     pub trait Application { fn apply(&self, block: u64); }
     pub struct Unreachable { pub a: u8 }
 ";
-static RELEASED: LazyLock<String> = LazyLock::new(|| listing(INTERNAL));
+static RELEASED: LazyLock<String> = LazyLock::new(|| listing(LIBRARY, INTERNAL));
 
-fn listing(internal: &str) -> String {
+fn listing(library: &str, internal: &str) -> String {
     let directory = tempfile::tempdir().unwrap();
     fs::write(directory.path().join("internal.rs"), internal).unwrap();
-    fs::write(directory.path().join("library.rs"), LIBRARY).unwrap();
+    fs::write(directory.path().join("library.rs"), library).unwrap();
     let rustdoc = Tree::own().path("xtask/scripts/rustdoc-json");
     for (program, arguments) in [
         ("rustc".into(), "internal.rs --emit metadata"),
@@ -42,7 +42,7 @@ fn problems_after(edits: &[(&str, &str)]) -> Vec<String> {
         assert!(source.contains(old), "{old}");
         source.replace(old, new)
     });
-    compare(std::slice::from_ref(&RELEASED), &listing(&source))
+    compare(std::slice::from_ref(&RELEASED), &listing(LIBRARY, &source))
 }
 
 #[track_caller]
@@ -110,4 +110,23 @@ fn a_constant_argument_may_move_but_not_be_replaced() {
     let released = [field("crate::sealed::MAX_BYTES")];
     assert_eq!(compare(&released, &field("super::MAX_BYTES")), [""; 0]);
     assert_eq!(compare(&released, &field("super::MIN_BYTES")).len(), 1);
+}
+
+#[test]
+fn a_hidden_earlier_name_is_still_checked() {
+    let names = "pub mod original_names { pub use internal::Client as Caller; } pub use original_names::*;";
+    let released = [listing(names, INTERNAL)];
+    let library = names.replace("pub ", "#[doc(hidden)] pub ");
+    let internal = INTERNAL.replace("impl Client", "#[doc(hidden)] impl Client");
+    assert_eq!(compare(&released, &listing(&library, &internal)), [""; 0]);
+
+    let problems = compare(&released, &listing(&library.replace(" as Caller", ""), &internal));
+    for path in ["library::Caller:", "library::original_names::Caller:"] {
+        assert!(problems.iter().any(|problem| problem.starts_with(path)), "{problems:#?}");
+    }
+}
+
+#[test]
+fn other_hidden_modules_are_not_listed() {
+    assert_eq!(listing("#[doc(hidden)] pub mod hooks { pub use internal::Client; }", INTERNAL), "");
 }

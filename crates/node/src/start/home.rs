@@ -52,8 +52,8 @@ impl NodeDir {
     }
 
     /// Returns the path of the file with the current committee and its proofs. This is
-    /// [`NodeDir::committee`] at first, and `data/committee.toml` once the members or their addresses
-    /// have changed.
+    /// [`NodeDir::committee`] at first, and `data/committee.toml` once the members or their
+    /// addresses have changed.
     #[must_use]
     pub fn present_committee(&self) -> PathBuf {
         LoadedMembership::load(self).map_or_else(|_| self.committee(), |roster| roster.path)
@@ -147,8 +147,8 @@ impl NodeDir {
         Ok((home, keys))
     }
 
-    /// Like [`NodeDir::init`], but the directory is deleted again unless the caller keeps the returned
-    /// `NewDirectory`.
+    /// Like [`NodeDir::init`], but the directory is deleted again unless the caller keeps the
+    /// returned `NewDirectory`.
     ///
     /// # Errors
     /// See [`NodeDir::init`].
