@@ -5,6 +5,7 @@ use crate::commands::advise::Measurements;
 use crate::failure::Failure;
 use crate::output::{Output, confirm, line, note};
 use clap::{Args, CommandFactory as _};
+use outvote_crypto::shell::shell_word;
 use outvote_types::Quorum;
 use serde_json::Value;
 use std::ffi::OsString;
@@ -97,32 +98,48 @@ fn sibling_executable() -> Result<PathBuf, Failure> {
     Ok(std::env::current_exe().map_err(Failure::failed)?.with_file_name(PROGRAM))
 }
 
+/// Returns true if `cargo run` started this program from its own sources. `CARGO` alone does not
+/// show that, because an installed program inherits it from any project's tests or build script.
+fn is_under_cargo_run() -> bool {
+    std::env::var_os("CARGO").is_some()
+        && std::env::var_os("CARGO_MANIFEST_DIR").is_some_and(|package| package == env!("CARGO_MANIFEST_DIR"))
+}
+
 /// Returns the command that starts `outvote-laboratory`. Under `cargo run` it is rebuilt first, so
-/// that it matches its sources.
+/// that it matches its sources. Otherwise Cargo starts only if the user agrees on a terminal.
 fn program(sibling_executable: PathBuf) -> Result<Command, Failure> {
-    let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testing/laboratory");
-    let cargo = std::env::var_os("CARGO");
-    if sibling_executable.is_file() && (cargo.is_none() || !sources.is_dir()) {
+    let is_built = sibling_executable.is_file();
+    if is_built && !is_under_cargo_run() {
         return Ok(Command::new(sibling_executable));
     }
-    if !sources.is_dir() {
-        return Err(Failure::failed(format!(
+    let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testing/laboratory/Cargo.toml");
+    let manifest = manifest.canonicalize().map_err(|_| {
+        Failure::failed(format!(
             "this program was built without the testing and benchmark commands. To install them, {INSTALL}"
-        )));
-    }
-    let mut command = Command::new(cargo.unwrap_or_else(|| "cargo".into()));
-    command.arg("run").arg("--manifest-path").arg(sources.join("Cargo.toml"));
+        ))
+    })?;
+    let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    command.arg("run").arg("--manifest-path").arg(&manifest);
     if !cfg!(debug_assertions) {
         command.arg("--release");
     }
-    if sibling_executable.is_file() {
-        command.arg("--quiet");
-    } else {
-        note(&format!("this command is part of {PROGRAM}, which is not built yet. {BUILD_TIME}"));
-        if confirm("Build it now?") == Some(false) {
-            return Err(Failure::failed("cancelled: nothing was built"));
+    command.args(is_built.then_some("--quiet")).arg("--");
+    if is_built {
+        return Ok(command);
+    }
+    note(&format!("this command is part of {PROGRAM}, which is not built yet. {BUILD_TIME}"));
+    match confirm(&format!("Build it now from {}?", manifest.display())) {
+        Some(true) => Ok(command),
+        Some(false) => Err(Failure::failed("cancelled: nothing was built")),
+        None if is_under_cargo_run() => Ok(command),
+        None => {
+            command.args(std::env::args_os().skip(1));
+            let words: Vec<_> = command.get_args().map(shell_word).collect();
+            Err(Failure::failed(format!(
+                "nothing was built, because there is no terminal on which to ask. To build and run the \
+                 command, run `cargo {}`",
+                words.join(" ")
+            )))
         }
     }
-    command.arg("--");
-    Ok(command)
 }
