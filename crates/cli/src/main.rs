@@ -41,7 +41,6 @@ static VERSION: LazyLock<String> = LazyLock::new(|| {
     name = "outvote",
     version = VERSION.as_str(),
     long_about = None,
-    max_term_width = 110,
     after_help = "Example: outvote            (runs four replicas and the chat on http://127.0.0.1:4000)\n\
          \x20        outvote status     (in another terminal: shows the state of each replica)"
 )]
@@ -68,7 +67,7 @@ enum Command {
     /// Recommends a mode and a number of replicas, and measures their cost on this machine.
     Advise(commands::advise::Advise),
     #[cfg(feature = "demo")]
-    #[command(visible_alias = "misbehave")]
+    #[command(alias = "misbehave")]
     Traitor(commands::traitor::Traitor),
     /// Fetches or verifies receipts, which prove offline that an operation was committed.
     #[command(
@@ -82,8 +81,8 @@ enum Command {
     Completions(commands::completions::Completions),
     Manual(commands::manual::Manual),
 
-    // The testing and benchmark commands. Clap supports only one list of commands, so these are
-    // hidden and `command_parser` lists them separately.
+    // The testing and benchmark commands. Packages lack them, so they are hidden from the manual
+    // pages. The help lists them under their own heading.
     /// Simulates whole clusters with faults and liars.
     #[command(hide = true)]
     Sim(commands::laboratory::Sim),
@@ -105,26 +104,8 @@ enum Command {
     Attack(commands::laboratory::Attack),
 }
 
-/// Builds the command-line parser. Its help lists the everyday commands first, and the testing and
-/// benchmark commands under their own heading.
 fn command_parser() -> clap::Command {
-    let command = Arguments::command();
-    let hidden_commands = command.get_subcommands().filter(|one| one.is_hide_set());
-    let laboratory: String = hidden_commands
-        .map(|one| {
-            let about = one.get_about().map(ToString::to_string).unwrap_or_default();
-            format!("  {:<11}  {}\n", one.get_name(), about.trim_end_matches('.'))
-        })
-        .collect();
-    let header = command.get_styles().get_header();
-    let heading = |title: &str| format!("{header}{title}:{header:#}\n");
-    let template = format!(
-        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{}{{subcommands}}\n\n{}{laboratory}\n{}{{options}}{{after-help}}",
-        heading("Commands"),
-        heading("Testing and benchmark commands"),
-        heading("Options"),
-    );
-    command.help_template(template)
+    outvote_operator::help::grouped(Arguments::command())
 }
 
 /// Parses the command line. Options without a command are passed to `demo`, as in `outvote --port

@@ -101,7 +101,7 @@ pub(crate) struct Explanation {
 }
 
 const CORRECT_ADDRESS: &str = "Start it, and check its firewall and port forwarding. If the address is wrong, run `outvote committee \
-    address HOST:PORT` on the new machine";
+    set-address HOST:PORT` on the new machine";
 
 /// Part of the address of a machine that has no public address, and is found by its key.
 const KEY_ADDRESS_DOMAIN: &str = ".outvote.alt:";
@@ -141,7 +141,7 @@ impl NewcomerObstacle {
                 "wrong-machine",
                 "cannot be reached, because a different replica answers at ADDRESS",
                 "If the new machine is meant to take over the address of an old replica, stop the old \
-                 replica and start the new one. Otherwise run `outvote committee address HOST:PORT` on \
+                 replica and start the new one. Otherwise run `outvote committee set-address HOST:PORT` on \
                  the new machine",
             ),
             Self::LostVotingState => (
@@ -179,7 +179,7 @@ impl NewcomerObstacle {
                 "few-members-reach-it",
                 "has the state, but fewer than a quorum of the members have reached it at ADDRESS",
                 "If this lasts, check that the address and the firewall let every member connect. To correct the address, run \
-                 `outvote committee address HOST:PORT` on the new machine",
+                 `outvote committee set-address HOST:PORT` on the new machine",
             ),
             Self::Unconfirmed => (
                 "unconfirmed",

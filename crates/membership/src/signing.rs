@@ -65,7 +65,7 @@ pub enum ChangeRejection {
     /// Another machine of the cluster has this address.
     #[error(
         "{address} is the address of {owner}, so nothing was announced: check the host and the port. If this replica really took \
-         over that address, start it there and run `outvote committee address` again"
+         over that address, start it there and run `outvote committee set-address` again"
     )]
     AddressTaken {
         /// The address that was refused.

@@ -4,6 +4,7 @@ use crate::arguments::prepared;
 use crate::common::home_dir::{DEFAULT_HOME, GATHERED_HOME};
 use crate::common::output::Output;
 use crate::common::program_name::{default_home_of, renamed};
+use crate::help;
 use crate::program_commands::ProgramCommands;
 use clap::builder::{Resettable, StyledStr};
 use clap::{Arg, ArgMatches, Args, FromArgMatches, Subcommand, value_parser};
@@ -15,6 +16,9 @@ const OUTPUT: &str = "outvote_output";
 /// The commands whose names a program that was written for an earlier release may use itself.
 const LATER_COMMANDS: [&str; 7] =
     ["backup", "restore", "check-upgrade", "state", "generate", "reject", "rebuild"];
+/// Where the operator commands start in the help. clap numbers the program's own commands from 0,
+/// and gives `help` the position 999.
+const FIRST_POSITION: usize = 500;
 
 thread_local! {
     /// The later commands that the command line being parsed defines itself. clap asks whether a
@@ -100,6 +104,13 @@ impl Subcommand for Command {
     }
 }
 
+/// Returns the command line of a program that has no commands of its own.
+pub(crate) fn parser(name: &'static str) -> clap::Command {
+    let program = clap::Command::new(name).subcommand_required(true).arg_required_else_help(true);
+    let commands = operator_commands(&program);
+    help::grouped(program.subcommands(commands))
+}
+
 /// Returns the operator commands for the program whose command is `parent`.
 fn operator_commands(parent: &clap::Command) -> std::vec::IntoIter<clap::Command> {
     let name = parent.get_name().to_owned();
@@ -115,7 +126,8 @@ fn operator_commands(parent: &clap::Command) -> std::vec::IntoIter<clap::Command
         .global(true);
     let commands = ProgramCommands::augment_subcommands(clap::Command::new("outvote"));
     let adapt = |command: &clap::Command| {
-        adapted(prepared(command.clone()), &name, home).arg(&output).display_order(None)
+        let position = FIRST_POSITION + help::position_of(command.get_name());
+        adapted(prepared(command.clone()), &name, home).arg(&output).display_order(position)
     };
     commands.get_subcommands().map(adapt).collect::<Vec<_>>().into_iter()
 }

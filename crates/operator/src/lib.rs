@@ -68,6 +68,7 @@ mod advice;
 mod blob_status;
 mod fork;
 mod https;
+mod log_filter;
 mod log_writer;
 mod membership;
 mod parameters;
@@ -86,6 +87,8 @@ pub mod commands;
 pub mod common;
 #[doc(hidden)]
 pub mod file_system;
+#[doc(hidden)]
+pub mod help;
 #[doc(hidden)]
 pub mod hooks;
 #[doc(hidden)]

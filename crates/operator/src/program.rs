@@ -1,13 +1,14 @@
 //! Runs the operator commands for a user's application.
 
-use crate::command::Command;
+use crate::command::{Command, parser};
 use crate::common::failure::Failure;
 use crate::common::{pid1, program_name};
 use crate::hooks::Hooks;
 use crate::memory;
 use crate::web::Web;
-use clap::{FromArgMatches as _, Subcommand as _};
-use outvote::{AppRoutes, Application, Node, NodeConfig, NodeDir, NodeHandle};
+use clap::FromArgMatches as _;
+use outvote::{AppRoutes, Application, Node, NodeDir, NodeHandle};
+use outvote_node::Settings;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -98,8 +99,7 @@ impl Program {
     /// `--help` or invalid arguments, it prints the help or the error and exits the process.
     #[must_use = "return the exit code from your `main`"]
     pub fn main(self) -> ExitCode {
-        let parser = clap::Command::new(self.name).subcommand_required(true).arg_required_else_help(true);
-        let matches = Command::augment_subcommands(parser).get_matches();
+        let matches = parser(self.name).get_matches();
         self.run(Command::from_arg_matches(&matches).unwrap_or_else(|error| error.exit()))
     }
 
@@ -154,10 +154,10 @@ struct ProgramHooks {
 
 impl Hooks for ProgramHooks {
     fn open_node(&self, home: NodeDir) -> Result<Node, Failure> {
-        let (mut config, routes) = (NodeConfig::load(&home.config())?, Arc::clone(&self.routes));
-        config.network.http_hosts.extend_from_slice(&self.web.hosts);
+        let (mut settings, routes) = (Settings::load(&home.config())?, Arc::clone(&self.routes));
+        settings.network.http_hosts.extend_from_slice(&self.web.hosts);
         let web = self.web.routes()?;
-        let node = Node::with_boxed(home, config, (self.application)());
+        let node = Node::with_settings(home, settings, (self.application)());
         Ok(node.routes(move |handle| routes(handle).merge(web(handle))))
     }
 

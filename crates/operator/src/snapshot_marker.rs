@@ -46,7 +46,7 @@ impl SnapshotMarker {
         }
         if !is_forced && !confirm("Start this replica anyway?").unwrap_or(mark == Self::Saved) {
             return Err(Failure::usage(
-                "the replica was not started. Start the new cluster's replica instead, or add --anyway",
+                "the replica was not started. Start the new cluster's replica instead, or add --force",
             ));
         }
         // If a marker cannot be removed, the next start just asks again.

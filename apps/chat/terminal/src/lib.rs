@@ -9,7 +9,7 @@ mod error;
 mod output;
 mod pending;
 
-// It is public for its tests. The fuzzer includes it by path, so it must use no other module.
+// It is public for its tests and the fuzzer.
 pub mod parsers;
 
 mod context;

@@ -30,8 +30,8 @@ pub(crate) struct Advise {
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=128))]
     replicas: Option<u16>,
     /// The round-trip time between the machines in milliseconds, as shown by `ping`.
-    #[arg(long, visible_alias = "rtt-ms", value_parser = clap::value_parser!(u32).range(..=i64::from(ROUND_TRIP_MS_MAX)))]
-    apart_ms: Option<u32>,
+    #[arg(long, alias = "apart-ms", value_parser = clap::value_parser!(u32).range(..=i64::from(ROUND_TRIP_MS_MAX)))]
+    rtt_ms: Option<u32>,
     /// The peak number of writes per second that you expect.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
     ops_per_s: Option<u32>,
@@ -56,7 +56,7 @@ pub(crate) enum Trusted {
 struct Requirements {
     trusted: Trusted,
     machines: usize,
-    apart_ms: u32,
+    rtt_ms: u32,
     ops_per_s: u32,
 }
 
@@ -115,7 +115,7 @@ impl Advise {
         Ok(Requirements {
             trusted,
             machines: usize::try_from(machines).unwrap_or(usize::MAX),
-            apart_ms: number(self.apart_ms, apart, 0..=ROUND_TRIP_MS_MAX, 0)?,
+            rtt_ms: number(self.rtt_ms, apart, 0..=ROUND_TRIP_MS_MAX, 0)?,
             ops_per_s: number(
                 self.ops_per_s,
                 "How many writes per second do you expect at peak?",

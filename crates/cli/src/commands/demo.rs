@@ -168,7 +168,7 @@ impl Demo {
             return Err(Failure::usage(format!(
                 "{home} contains a {here} cluster, and --mode applies only to a new demo. Omit --mode, \
                  or choose another --home for a {asked} cluster. To change this demo's mode, start it, and run \
-                 `outvote committee mode {asked} --home {}` (docs/members.md)",
+                 `outvote committee set-mode {asked} --home {}` (docs/members.md)",
                 shell_word(self.home_dir.path().join("replica-0"))
             )));
         }

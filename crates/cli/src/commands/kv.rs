@@ -26,14 +26,13 @@ pub(crate) enum Kv {
     /// Shows the value of a key.
     #[command(after_help = "Example: outvote kv get colour")]
     Get(Get),
-    /// Compare-and-set: stores a value only if the key has the expected value. Otherwise exits with
-    /// code 3.
+    /// Stores a value only if the key has the expected value. Otherwise exits with code 3.
     #[command(
-        visible_alias = "compare-and-set",
-        after_help = "Example: outvote kv cas colour --expect green blue\n\
+        alias = "cas",
+        after_help = "Example: outvote kv compare-and-set colour --expect green blue\n\
              Without --expect, the key must not exist. Without a value, the key is removed."
     )]
-    Cas(Cas),
+    CompareAndSet(CompareAndSet),
 }
 
 /// The arguments of `kv put`.
@@ -56,9 +55,9 @@ pub(crate) struct Get {
     key: String,
 }
 
-/// The arguments of `kv cas`.
+/// The arguments of `kv compare-and-set`.
 #[derive(Debug, Args)]
-pub(crate) struct Cas {
+pub(crate) struct CompareAndSet {
     #[command(flatten)]
     home_dir: HomeDir,
     /// The key to change.
@@ -78,7 +77,7 @@ impl Kv {
                 let operation = KvOperation::Put { key: put.key.into(), value: put.value.into() };
                 runtime.block_on(write(&put.home_dir, &operation, output))
             }
-            Self::Cas(cas) => {
+            Self::CompareAndSet(cas) => {
                 let operation = KvOperation::Cas {
                     key: cas.key.into(),
                     expected: cas.expect.map(Into::into),
@@ -113,7 +112,7 @@ async fn write(home_dir: &HomeDir, operation: &KvOperation, output: Output) -> R
     // Check for a cluster first, so that no key is created in a directory without one.
     home_dir.committee()?;
     let (writer, is_new) = Identities::of(home_dir).load_or_create(WRITER)?;
-    let next_time = "your next `outvote kv put` or `outvote kv cas`".into();
+    let next_time = "your next `outvote kv put` or `outvote kv compare-and-set`".into();
     let on_outcome =
         |operation: &[u8], outcome: Option<&Outcome>| note(&describe_earlier_write(operation, outcome));
     let sender = Sender::new(home_dir, writer, None, next_time, Box::new(on_outcome))?;

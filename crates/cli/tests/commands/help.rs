@@ -1,7 +1,7 @@
 //! Checks the help text of every command, discovering subcommands from their parent's help.
 
 use crate::PROGRAM;
-use outvote_testkit::{Stage, ended};
+use outvote_testkit::{Stage, Terminal, ended};
 use std::collections::BTreeSet;
 
 /// What `--help` says of a command.
@@ -15,7 +15,7 @@ fn help(stage: &Stage, command: &[String]) -> String {
 /// The subcommands that a help lists, those of the laboratory among them. Only their lines are
 /// indented by exactly two spaces.
 fn listed(help: &str) -> Vec<String> {
-    let lines = help.lines().skip_while(|line| *line != "Commands:").skip(1);
+    let lines = help.lines().skip_while(|line| !["Commands:", "Everyday commands:"].contains(line)).skip(1);
     let own = lines.take_while(|line| !["Arguments:", "Options:"].contains(line));
     let named = own.filter(|line| line.starts_with("  ") && !line.starts_with("   "));
     named.filter_map(|line| line.split_whitespace().next()).map(String::from).collect()
@@ -39,21 +39,53 @@ fn help_for_a_command_works_in_both_argument_orders() {
 }
 
 #[test]
-fn an_alias_selects_the_same_command_as_its_original_name() {
+fn a_hidden_alias_selects_the_same_command() {
     let stage = Stage::new(PROGRAM);
-    for names in [
-        ["traitor", "misbehave"],
-        ["committee mode", "committee set-mode"],
-        ["committee address", "committee set-address"],
-        ["chat seal", "chat encrypt"],
-        ["chat digits", "chat safety-number"],
-        ["chat go-on", "chat recreate"],
-        ["kv cas", "kv compare-and-set"],
+    for (parent, name, alias) in [
+        (None, "traitor", "misbehave"),
+        (Some("committee"), "set-mode", "mode"),
+        (Some("committee"), "set-address", "address"),
+        (Some("chat"), "encrypt", "seal"),
+        (Some("chat"), "safety-number", "digits"),
+        (Some("chat"), "recreate", "go-on"),
+        (Some("chat"), "mute", "stop-writing"),
+        (Some("kv"), "compare-and-set", "cas"),
     ] {
-        let [original, alias] =
-            names.map(|name| help(&stage, &name.split(' ').map(String::from).collect::<Vec<_>>()));
-        assert_eq!(original, alias);
+        let [of_parent, of_name, of_alias] = [None, Some(name), Some(alias)]
+            .map(|last| help(&stage, &parent.into_iter().chain(last).map(String::from).collect::<Vec<_>>()));
+        assert_eq!(of_name, of_alias);
+        let names = listed(&of_parent);
+        assert!(names.contains(&name.into()) && !names.contains(&alias.into()), "{of_parent}");
+        assert!(!of_parent.contains("[alias"), "{of_parent}");
     }
+}
+
+#[test]
+fn a_hidden_alias_selects_the_same_flag() {
+    let stage = Stage::new(PROGRAM);
+    for (command, flag, alias) in [
+        ("start", "--force", "--anyway"),
+        ("restore", "--force", "--anyway"),
+        ("advise", "--rtt-ms", "--apart-ms"),
+    ] {
+        let help = help(&stage, &[command.into()]);
+        assert!(help.contains(flag) && !help.contains(alias), "{help}");
+        // The error about an invalid value names the flag that the alias stands for.
+        let done = stage.run(&[command, &format!("{alias}=x")]);
+        assert!(done.code == 2 && done.err.contains(&format!("value 'x' for '{flag}")), "{done:?}");
+    }
+}
+
+#[test]
+fn the_help_starts_with_the_ten_everyday_commands() {
+    let help = help(&Stage::new(PROGRAM), &[]);
+    let (everyday, _) = help.split_once("\nSetup commands:").unwrap();
+    assert_eq!(
+        listed(everyday).join(" "),
+        "demo chat join gather start service status doctor committee backup"
+    );
+    let (grouped, _) = help.split_once("\nOther commands:").unwrap();
+    assert_eq!(listed(&help)[listed(grouped).len()..], ["completions", "manual", "help"]);
 }
 
 #[test]
@@ -61,7 +93,9 @@ fn every_command_shows_an_example_of_itself() {
     let mut found = Vec::new();
     walk(&Stage::new(PROGRAM), &[], &mut found);
     let names: Vec<&str> = found.iter().map(|(name, _)| name.as_str()).collect();
-    for name in ["", "demo", "committee create", "chat", "chat send", "kv cas", "config explain", "bench"] {
+    for name in
+        ["", "demo", "committee create", "chat", "chat send", "kv compare-and-set", "config explain", "bench"]
+    {
         assert!(names.contains(&name), "the walk came by {name:?}: {names:?}");
     }
     let mut told = BTreeSet::new();
@@ -104,6 +138,31 @@ fn help_builds_nothing_if_the_laboratory_feature_is_missing() {
             done.code == 0 && done.out.contains("not built yet") && done.out.contains("minutes"),
             "{done:?}"
         );
+    }
+}
+
+#[test]
+fn an_installed_program_starts_cargo_only_if_the_user_agrees() {
+    let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let program = folder.path().join("outvote");
+    std::fs::hard_link(PROGRAM, &program).unwrap();
+    let stage = Stage::new(program.to_str().unwrap());
+    // `echo` stands in for Cargo, and the variables are those of another project's tests.
+    let environment = [("CARGO", "echo"), ("CARGO_MANIFEST_DIR", "another-project")];
+    let arguments = ["sim", "--seeds", "1"];
+
+    let done = ended(stage.command(&arguments).envs(environment).output().unwrap());
+    assert!(done.code == 1 && done.out.is_empty(), "{done:?}");
+    assert!(
+        done.err.contains("`cargo run --manifest-path ") && done.err.contains("-- sim --seeds 1`"),
+        "{done:?}"
+    );
+
+    for (answer, expected) in [("\r", "nothing was built"), ("y\r", "run --manifest-path")] {
+        let terminal = Terminal::start_with(&stage, Some((24, 400)), &arguments, &environment);
+        terminal.until_shown("Build it now");
+        terminal.type_in(answer);
+        terminal.until_shown(expected);
     }
 }
 

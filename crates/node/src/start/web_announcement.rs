@@ -5,8 +5,8 @@ use outvote_types::ReplicaId;
 use std::time::{Duration, Instant};
 
 /// How long a peer must have been connected before the announcement. The announcement also repeats
-/// this replica's own address, and the peers may know a newer one: `committee address` works while
-/// the replica is stopped.
+/// this replica's own address, and the peers may know a newer one: `committee set-address` works
+/// while the replica is stopped.
 const GOSSIP_TIME: Duration = Duration::from_secs(2);
 
 /// A web address that still has to be announced.
@@ -21,7 +21,7 @@ impl WebAnnouncement {
     }
 
     /// Signs the address unless it is already known. This happens at most once per start, so that
-    /// it does not undo a later `committee address --http`.
+    /// it does not undo a later `committee set-address --http`.
     pub(super) fn try_announce(&mut self, resources: &NodeResources) {
         let Some(http) = &self.pending else { return };
         let (state, identity) = (&resources.state, resources.state.identity());

@@ -59,8 +59,8 @@ pub enum Committee {
         signing: SigningOptions,
     },
     /// Proposes a different fault tolerance mode for the same replicas, and approves the change.
-    #[command(visible_alias = "set-mode", after_help = "Example: outvote committee mode byzantine")]
-    Mode {
+    #[command(alias = "mode", after_help = "Example: outvote committee set-mode byzantine")]
+    SetMode {
         /// The fault tolerance mode after the change.
         #[arg(value_enum)]
         mode: ModeOption,
@@ -91,8 +91,8 @@ pub enum Committee {
         signing: SigningOptions,
     },
     Fetch(show::Fetch),
-    #[command(visible_alias = "set-address")]
-    Address(Announce),
+    #[command(alias = "address")]
+    SetAddress(Announce),
 }
 
 impl Committee {
@@ -101,7 +101,7 @@ impl Committee {
             Self::Create(create) => create.run(hooks, output),
             Self::Show(show) => show.run(output),
             Self::Fetch(fetch) => fetch.run(output),
-            Self::Address(announce) => announce.run(output),
+            Self::SetAddress(announce) => announce.run(output),
             Self::Replace { id, public_identity, mode, signing } => signing.propose(
                 hooks,
                 &ChangeArguments { mode, leave: vec![id], come: vec![public_identity] },
@@ -115,7 +115,7 @@ impl Committee {
             Self::Remove { ids, mode, signing } => {
                 signing.propose(hooks, &ChangeArguments { mode, leave: ids, come: Vec::new() }, output)
             }
-            Self::Mode { mode, signing } => signing.propose(
+            Self::SetMode { mode, signing } => signing.propose(
                 hooks,
                 &ChangeArguments { mode: Some(mode), leave: Vec::new(), come: Vec::new() },
                 output,

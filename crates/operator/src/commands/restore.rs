@@ -50,8 +50,8 @@ pub struct Restore {
     successor_options: SuccessorOptions,
     /// Restores even though this replica's state was saved in a snapshot, from which another
     /// cluster may be running.
-    #[arg(long)]
-    anyway: bool,
+    #[arg(long, alias = "anyway")]
+    force: bool,
     #[command(flatten)]
     relays: RelayOptions,
     #[command(flatten)]
@@ -61,7 +61,7 @@ pub struct Restore {
 impl Restore {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         let home = NodeDir::new(self.home_dir.path());
-        SnapshotMarker::check(home.root(), self.anyway)?;
+        SnapshotMarker::check(home.root(), self.force)?;
         // The successor has started here, but the command was interrupted before the others joined.
         let is_gathering = succession::awaited_machines(&home).is_some()
             && (self.successor || home.lineage()?.present().members.len() == 1);

@@ -9,19 +9,19 @@ use crate::common::pid1::defer_to_command;
 use crate::file_system::{data_dir, unsuitable_file_system};
 use crate::hooks::{Hooks, Invitation};
 use crate::https::{self, HttpsOptions};
+use crate::log_filter;
 use crate::log_writer::{FlushGuard, LogWriter};
-use crate::overlay::{Endpoint, LOG_FILTER, RelayOptions};
+use crate::overlay::{Endpoint, RelayOptions};
 use crate::snapshot_marker::SnapshotMarker;
 use clap::Args;
 use outvote::{Member, Network, Node, NodeDir, NodeHandle, learner_code};
-use outvote_node::{HttpsConfig, LogConfig, LogFormat};
+use outvote_node::{LogConfig, LogFormat, Settings};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
 use std::io::{IsTerminal as _, Read as _};
 use std::net::SocketAddr;
 use std::path::Path;
 use tokio::signal::unix::{SignalKind, signal};
-use tracing_subscriber::EnvFilter;
 
 /// The file descriptors needed besides client connections when all limits are reached: HTTP, peers,
 /// handshakes, log and database.
@@ -39,8 +39,8 @@ pub struct Start {
     home_dir: HomeDir,
     /// Starts even though this replica's state was saved in a snapshot, from which another cluster
     /// may be running.
-    #[arg(long, visible_alias = "force")]
-    anyway: bool,
+    #[arg(long, alias = "anyway")]
+    force: bool,
     /// Stops when standard input is closed, so that the replica exits with its supervisor.
     #[arg(long, hide = true)]
     with_parent: bool,
@@ -76,9 +76,15 @@ pub(super) fn run_replica(
     task: impl AsyncFnOnce(&StartedReplica) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let node = https.withdraw_address(hooks.open_node(NodeDir::new(home))?);
-    let log = &node.config().log;
-    let is_quiet = detail == LogDetail::ProblemsOnly && log.level == LogConfig::default().level;
-    let _flushed = start_logging(if is_quiet { "warn" } else { &log.level }, log.format)?;
+    let settings = node.settings()?;
+    let mut log = settings.log.clone();
+    if detail == LogDetail::ProblemsOnly && log.level == LogConfig::default().level {
+        log.level = "warn".into();
+    }
+    let _flushed = start_logging(&log)?;
+    if let Some(problem) = log_filter::unknown_level(&log) {
+        tracing::warn!("{problem}");
+    }
     if let Some(medium) = unsuitable_file_system(&data_dir(home)) {
         tracing::warn!(
             "this replica's data is stored on {medium}. A power failure could erase its persisted \
@@ -86,9 +92,9 @@ pub(super) fn run_replica(
              directory to a local disk"
         );
     }
-    let has_https = HttpsConfig::load(&NodeDir::new(home).config())?.is_some_and(|https| !https.behind_proxy);
+    let has_https = settings.https.as_ref().is_some_and(|https| !https.behind_proxy);
     let https_files = if has_https { HTTPS_OPEN_FILES } else { 0 };
-    raise_open_files(BASE_OPEN_FILES + https_files + node.config().limits.client_connections as u64);
+    raise_open_files(BASE_OPEN_FILES + https_files + settings.limits.client_connections as u64);
     // Use few network threads. On a small machine, more would only compete with the replica's
     // own threads.
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -96,20 +102,21 @@ pub(super) fn run_replica(
         .enable_all()
         .build()
         .map_err(Failure::failed)?;
-    runtime.block_on(serve(&NodeDir::new(home), node, task))
+    runtime.block_on(serve(&NodeDir::new(home), node, &settings, task))
 }
 
 async fn serve(
     home: &NodeDir,
     node: Node,
+    settings: &Settings,
     task: impl AsyncFnOnce(&StartedReplica) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
-    let network = node.config().network.clone();
+    let network = settings.network.clone();
     // Read the keys before starting, because a removed replica deletes its key. Any error is
     // deferred, because the node reports it more clearly.
     let own = home.keys().map(|keys| public_keys(&keys));
-    let mut endpoint = Endpoint::start(home, node.config()).await?;
-    let mut running = https::attach(node, home, &mut endpoint)?.start().await?;
+    let mut endpoint = Endpoint::start(home, settings).await?;
+    let mut running = https::attach(node, home, settings, &mut endpoint)?.start().await?;
     // Install the signal handlers before announcing the start, so that a signal sent in
     // response is handled.
     let mut interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
@@ -133,7 +140,7 @@ async fn serve(
 
 impl Start {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        SnapshotMarker::check(self.home_dir.path(), self.anyway)?;
+        SnapshotMarker::check(self.home_dir.path(), self.force)?;
         self.relays.save(&NodeDir::new(self.home_dir.path()))?;
         self.https.save(&NodeDir::new(self.home_dir.path()))?;
         run_replica(self.home_dir.path(), hooks, &self.https, LogDetail::Normal, async |replica| {
@@ -263,22 +270,18 @@ fn network_threads() -> usize {
 }
 
 /// Installs a `tracing` subscriber, unless the program has already installed its own.
-fn start_logging(level: &str, format: LogFormat) -> Result<Option<FlushGuard>, Failure> {
+fn start_logging(log: &LogConfig) -> Result<Option<FlushGuard>, Failure> {
     if tracing::dispatcher::has_been_set() {
         return Ok(None);
     }
-    let filter = EnvFilter::try_new(format!("{LOG_FILTER},{level}")).map_err(|error| {
-        Failure::usage(format!(
-            "log.level = \"{level}\" is not a valid log filter: {error}. Use a level such as \"info\""
-        ))
-    })?;
+    let filter = log_filter::parse(log).map_err(Failure::usage)?;
     let is_terminal = std::io::stderr().is_terminal() && !is_set("NO_COLOR");
     let (lines, flushed) = LogWriter::start().map_err(Failure::failed)?;
     let builder = tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(move || lines.clone())
         .with_ansi(is_terminal);
-    let installed = match format {
+    let installed = match log.format {
         LogFormat::Text => builder.try_init(),
         LogFormat::Json => builder.json().try_init(),
     };

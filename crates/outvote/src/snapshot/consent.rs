@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Advice for error messages: how to bring all replicas to the same block.
-const SYNC_ADVICE: &str = "Start the cluster with `outvote start --anyway`, wait until `outvote status` shows all \
+const SYNC_ADVICE: &str = "Start the cluster with `outvote start --force`, wait until `outvote status` shows all \
                      replicas at the same block, stop the leader last, and sign again";
 
 /// One member's two signatures for a snapshot. The first certifies the state in which its replica

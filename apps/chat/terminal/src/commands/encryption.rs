@@ -1,5 +1,5 @@
-//! `outvote chat seal`, `digits`, `accept` and `go-on`: the commands that manage end-to-end
-//! encrypted rooms.
+//! `outvote chat encrypt`, `safety-number`, `accept` and `recreate`: the commands that manage
+//! end-to-end encrypted rooms.
 
 use crate::context::CommandContext;
 use crate::error::CommandError;
@@ -18,8 +18,8 @@ use serde_json::json;
 /// invitation links stop working, and members need this version of Outvote or a newer one. New
 /// private rooms and direct messages are encrypted automatically.
 #[derive(Debug, Args)]
-#[command(visible_alias = "encrypt", after_help = "Example: outvote chat seal plans")]
-pub(crate) struct Seal {
+#[command(alias = "seal", after_help = "Example: outvote chat encrypt plans")]
+pub(crate) struct Encrypt {
     /// The room to encrypt.
     room: String,
 }
@@ -29,8 +29,8 @@ pub(crate) struct Seal {
 /// Compare the digits with another member in person or by phone. If they match, no replica has
 /// secretly added a reader or hidden a member's removal from either of you.
 #[derive(Debug, Args)]
-#[command(visible_alias = "safety-number", after_help = "Example: outvote chat digits plans")]
-pub(crate) struct Digits {
+#[command(alias = "digits", after_help = "Example: outvote chat safety-number plans")]
+pub(crate) struct SafetyNumber {
     /// The room, or @NAME for your direct messages with that person.
     room: String,
 }
@@ -51,7 +51,7 @@ pub(crate) struct Accept {
 /// No messages are copied. Use this if the replicas lie about who is in a room, or if you cannot
 /// remove somebody from it.
 #[derive(Debug, Args)]
-#[command(visible_alias = "recreate", after_help = "Example: outvote chat go-on plans --without mallory")]
+#[command(alias = "go-on", after_help = "Example: outvote chat recreate plans --without mallory")]
 pub(crate) struct Recreate {
     /// The encrypted room to replace.
     room: String,
@@ -72,7 +72,7 @@ fn not_encrypted(typed: &str) -> CommandError {
     ))
 }
 
-impl Seal {
+impl Encrypt {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let (room, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
         let (answer, _) = context.reader().await?.query(&ChatQuestion::Room { room: room.clone() }).await?;
@@ -105,7 +105,7 @@ impl Seal {
     }
 }
 
-impl Digits {
+impl SafetyNumber {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let (room, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
         let state = device.key_state(&room).await?.ok_or_else(|| not_encrypted(&self.room))?;

@@ -31,7 +31,6 @@ use names::NickNames;
 use outvote::KeyPair;
 use outvote_chat::import::{ImportPlan, Message};
 use outvote_chat::{composed, is_name};
-use outvote_chat_client::e2ee::Device;
 use outvote_chat_client::send_queue::{ImportMode, ImportOutcome, Importer};
 use outvote_chat_client::session::{Reader, invitation_required};
 use outvote_operator::common::identities::Identities;
@@ -119,10 +118,7 @@ impl Import {
         let mut keys = NickKeys::load(&keys::file(folder))?;
 
         let reader = context.reader().await?;
-        if let Some(device) = Device::of(&reader).filter(|_| context.is_unresolved(&self.room)) {
-            // The first lookup got no answer, and the name may be the title of an encrypted room.
-            self.room = device.find_room(&self.room).await?.unwrap_or(self.room);
-        }
+        self.room = context.confirm_room(&self.room).await?.unwrap_or(self.room);
         let resumed = match &importer {
             Some(importer) => importer.cancel_interrupted(&self.room).await?,
             None => false,

@@ -152,7 +152,7 @@ impl Advice {
     /// proposal, for each round of votes, and back to the client.
     fn distance_ms(&self, mode: &str) -> f64 {
         let delays = if mode == Mode::Byzantine.name() { 5.0 } else { 4.0 };
-        delays * f64::from(self.requirements.apart_ms) / 2.0
+        delays * f64::from(self.requirements.rtt_ms) / 2.0
     }
 }
 

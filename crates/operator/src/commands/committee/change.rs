@@ -6,6 +6,7 @@ use crate::cluster_dir::ClusterDir;
 use crate::commands::init::PublicIdentity;
 use crate::common::address::{PublicAddress, public_web_address};
 use crate::common::cluster_report::{add_machine_names, gather};
+use crate::common::cluster_status::ClusterStatus;
 use crate::common::connection::runtime;
 use crate::common::failure::Failure;
 use crate::common::following;
@@ -13,7 +14,7 @@ use crate::common::home_dir::HomeDir;
 use crate::common::output::{Output, confirm, note};
 use crate::common::time_format::day;
 use crate::hooks::Hooks;
-use crate::membership::{list, short};
+use crate::membership::short;
 use crate::mode_option::ModeOption;
 use clap::Args;
 use outvote::{
@@ -21,7 +22,7 @@ use outvote::{
 };
 use outvote_crypto::shell::shell_word;
 use outvote_types::SignedChange;
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::runtime::Runtime;
 
 const NEEDS_SNAPSHOT: &str = "this cluster started from a snapshot and has no checkpoint yet (a state \
@@ -75,7 +76,7 @@ impl OperatorSession {
     }
 
     /// Gathers the status report of all replicas, labelled with their machine names.
-    fn report(&self) -> Result<Value, Failure> {
+    fn report(&self) -> Result<ClusterStatus, Failure> {
         let file = self.operator.committee();
         let name =
             |member: &Member| self.operator.place_of(member).map(|place| place.name).unwrap_or_default();
@@ -206,8 +207,7 @@ impl SigningOptions {
         let mut summary = ChangeSummary::of(hooks, new, &joining, &file, &report)?;
         summary.warnings.extend(unreached);
         summary.warnings.extend(session.name_warning(&joining, &wanted.leave));
-        let has_checkpoint =
-            list(&report, "replicas").any(|replica| replica["stable_checkpoint"].as_u64() > Some(0));
+        let has_checkpoint = report.replicas.iter().any(|replica| replica.stable_checkpoint > 0);
         if !joining.is_empty() && !has_checkpoint && !self.home_dir.handovers().is_empty() {
             summary.warnings.push(NEEDS_SNAPSHOT.into());
         }
@@ -324,7 +324,7 @@ pub(super) fn digits(text: &str) -> Result<String, String> {
 ///
 /// For another port, also change `network.listen` in config/config.toml, and restart.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote committee address ada.example.net:4100")]
+#[command(after_help = "Example: outvote committee set-address ada.example.net:4100")]
 pub struct Announce {
     /// The address at which other replicas and clients can reach this replica.
     #[arg(value_name = "HOST:PORT", value_parser = PublicAddress::parse)]

@@ -2,21 +2,24 @@
 
 use super::Finding;
 use crate::advice::{StoppedReplicas, needs_relay, replacement_hint};
-use crate::membership::{list, offline_text};
+use crate::common::cluster_status::{ClusterStatus, MemberStatus};
+use crate::membership::offline_text;
 use crate::votes::{QuorumStatus, Votes};
 use outvote_node::replica_list;
-use serde_json::Value;
 
 /// The advice for a replica whose public address has changed.
-const NEW_ADDRESS: &str = "its operator must run `outvote committee address HOST:PORT`";
+const NEW_ADDRESS: &str = "its operator must run `outvote committee set-address HOST:PORT`";
 /// The advice for a replica that has no public address.
 const CHECK_RELAY: &str = "`outvote doctor` on the machine of a running member shows whether the relays work";
 
 /// Explains why a replica does not respond to this machine.
-pub(super) fn report_unreachable(replica: &Value, report: &Value, stopped: &StoppedReplicas) -> Finding {
-    let subject = format!("replica {}", replica["id"]);
-    let [address, other] =
-        ["address", "other_cluster"].map(|field| replica[field].as_str().unwrap_or_default());
+pub(super) fn report_unreachable(
+    replica: &MemberStatus,
+    report: &ClusterStatus,
+    stopped: &StoppedReplicas,
+) -> Finding {
+    let subject = format!("replica {}", replica.id);
+    let (address, other, reached_by) = (&replica.address, &replica.other_cluster, &replica.reached_by);
     if !other.is_empty() {
         return Finding::fail(
             subject,
@@ -28,10 +31,9 @@ pub(super) fn report_unreachable(replica: &Value, report: &Value, stopped: &Stop
              with the others' config/committee.toml and restart that replica",
         );
     }
-    let reached_by: Vec<String> = list(replica, "reached_by").map(Value::to_string).collect();
     if !reached_by.is_empty() {
         let message =
-            format!("this machine cannot connect to {address}, although {} can", replica_list(&reached_by));
+            format!("this machine cannot connect to {address}, although {} can", replica_list(reached_by));
         let fix = match needs_relay(replica) {
             true => format!(
                 "the replica is running, but it has no public address, so commands on this machine need \
@@ -50,8 +52,8 @@ pub(super) fn report_unreachable(replica: &Value, report: &Value, stopped: &Stop
 }
 
 /// Returns the advice for a replica that nobody reaches.
-fn offline_fix(replica: &Value, report: &Value) -> String {
-    let start = match report["demo"] == true {
+fn offline_fix(replica: &MemberStatus, report: &ClusterStatus) -> String {
+    let start = match report.demo {
         true => "start the demo with `outvote demo`, or check the replica's log",
         false => "its operator must start it with `outvote start`, or check its log",
     };
@@ -61,16 +63,16 @@ fn offline_fix(replica: &Value, report: &Value) -> String {
     };
     // A replacement needs a quorum.
     if Votes::count(report).quorum_status() == QuorumStatus::Available {
-        fix += &format!(". If it will not come back, {}", replacement_hint(&replica["id"], report));
+        fix += &format!(". If it will not come back, {}", replacement_hint(replica.id, report));
     }
     fix
 }
 
 /// Reports peers that this machine can reach but `replica` cannot, which indicates a network
 /// problem between them.
-pub(super) fn check_connections(replica: &Value, all: &[Value]) -> Option<Finding> {
-    let responding = |id: &Value| all.iter().find(|other| other["id"] == *id && other["reachable"] == true);
-    let missed: Vec<&Value> = list(replica, "cannot_reach").filter_map(responding).collect();
+pub(super) fn check_connections(replica: &MemberStatus, all: &[MemberStatus]) -> Option<Finding> {
+    let responding = |id: &u16| all.iter().find(|other| other.id == *id && other.reachable);
+    let missed: Vec<_> = replica.cannot_reach.iter().filter_map(responding).collect();
     if missed.is_empty() {
         return None;
     }
@@ -79,11 +81,10 @@ pub(super) fn check_connections(replica: &Value, all: &[Value]) -> Option<Findin
          machines, and check that they share a relay that works"
     } else {
         "check both replicas' logs. Either an address is wrong, which its operator can correct with \
-         `outvote committee address HOST:PORT`, or a firewall blocks the connection. In each pair, the \
+         `outvote committee set-address HOST:PORT`, or a firewall blocks the connection. In each pair, the \
          replica with the lower number opens the connection"
     };
-    let (id, names) =
-        (&replica["id"], missed.iter().map(|other| other["id"].to_string()).collect::<Vec<_>>());
+    let (id, names) = (replica.id, missed.iter().map(|other| other.id.to_string()).collect::<Vec<_>>());
     Some(Finding::fail(
         format!("replica {id}: links"),
         format!("replica {id} cannot connect to {}, although this machine can", replica_list(&names)),
