@@ -4,7 +4,7 @@
 //! that computed a deadline from a wrong local clock would make it too short or too long.
 
 use outvote_client::Client;
-use serde_json::Value;
+use serde::Deserialize;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tokio::task::JoinSet;
 
@@ -40,8 +40,14 @@ pub async fn cluster_now_us(client: &Client) -> u64 {
 
 /// The agreed time never goes back, so it can be ahead of the replica's clock (`dated_us`).
 fn reported_time(status: &str) -> Option<u64> {
-    let status: Value = serde_json::from_str(status).ok()?;
-    status["now_us"].as_u64().max(status["dated_us"].as_u64())
+    /// The clock fields of `Status`, whose crate a client does not depend on.
+    #[derive(Deserialize)]
+    struct Times {
+        now_us: Option<u64>,
+        dated_us: Option<u64>,
+    }
+    let times: Times = serde_json::from_str(status).ok()?;
+    times.now_us.max(times.dated_us)
 }
 
 /// Moves the local time to the median of the replicas' times, but only as far as more than `f`

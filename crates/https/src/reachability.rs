@@ -8,7 +8,7 @@ use crate::tls_client;
 use bytes::Bytes;
 use http_body_util::Empty;
 use hyper::Request;
-use outvote_node::{HttpsConfig, HttpsHost};
+use outvote_node::{HttpsConfig, HttpsHost, Status};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::aws_lc_rs::default_provider;
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
@@ -128,9 +128,9 @@ async fn request_status(stream: TlsStream<TcpStream>, url: &str) -> io::Result<(
     let url = format!("{}/status", url.trim_end_matches('/'));
     let request = Request::get(&url).body(Empty::<Bytes>::new()).map_err(io::Error::other)?;
     let response = within_time(async { exchange(stream, request).await.map_err(io::Error::other) }).await?;
-    let report: serde_json::Value = serde_json::from_slice(response.body()).unwrap_or_default();
+    let status = Status::from_json(String::from_utf8_lossy(response.body())).unwrap_or_default();
     // A private chat, or a proxy that asks for a password, may hide the report.
-    if report["replicas"].is_array() || matches!(response.status().as_u16(), 401 | 403) {
+    if !status.replicas.is_empty() || matches!(response.status().as_u16(), 401 | 403) {
         return Ok(());
     }
     Err(io::Error::other(format!("{url} returns {} without a status report", response.status())))

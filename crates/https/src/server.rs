@@ -22,7 +22,7 @@ use std::sync::Arc;
 /// # Errors
 /// Fails if the settings are invalid, or if the port cannot be opened.
 pub fn enable(node: Node) -> Result<Node, Error> {
-    Ok(match Server::open(node.home())? {
+    Ok(match Server::open(node.home(), node.settings()?.https)? {
         Some(server) => server.attach(node),
         None => node,
     })
@@ -49,12 +49,12 @@ pub struct Server {
 }
 
 impl Server {
-    /// Opens the port. Returns `None` if the directory has no HTTPS settings.
+    /// Opens the port. Returns `None` if there are no HTTPS settings.
     ///
     /// # Errors
     /// See [`enable`].
-    pub fn open(home: &NodeDir) -> Result<Option<Self>, Error> {
-        let Some(config) = HttpsConfig::load(&home.config())? else { return Ok(None) };
+    pub fn open(home: &NodeDir, config: Option<HttpsConfig>) -> Result<Option<Self>, Error> {
+        let Some(config) = config else { return Ok(None) };
         let tls = (!config.behind_proxy).then(|| listen(home.root(), &config)).transpose()?;
         Ok(Some(Self { host: config.host, tls, routes: Router::new() }))
     }

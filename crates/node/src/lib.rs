@@ -36,12 +36,10 @@ pub use outvote_util::words::replica_list;
 #[doc(hidden)]
 pub use process::{CommandName, CommandRecords, CommandStage, DataLock};
 #[doc(hidden)]
-pub use serving::{BLOB_KEYS, BlobConfig, joining, recorder};
+pub use serving::joining;
 #[doc(hidden)]
 pub use start::{
-    HTTPS_KEYS, HttpsConfig, HttpsHost, OVERLAY_KEYS, OverlayConfig, PUSH_KEYS, PushConfig, RECOVERY_KEYS,
-    RecoveryConfig, atomic_file, backup, config_section, load_blob_config, new_directory, public_url,
-    renewal, text_file,
+    OPTIONAL_SECTIONS, atomic_file, backup, config_section, new_directory, public_url, renewal, text_file,
 };
 #[doc(hidden)]
 pub use start::{RebuildError, layout, rebuild_state, shapes, succession};
@@ -50,16 +48,19 @@ pub use http::{ApiError, AppRoutes, Route, no_such_route, schema};
 #[cfg(feature = "demo")]
 pub use outvote_adversary::Behaviour;
 pub use outvote_membership::{ChangeRejection, Learner, MembershipChangeRequest, Proposal, learner_code};
+pub use process::status::{self, Status};
 pub use process::{
     ChangeReport, EvidenceReport, ForkReport, LearnerReport, NodeError, ReplicaReport, Report,
 };
-pub use serving::{Attestation, Subject};
+pub use serving::{Attestation, BlobConfig, PushConfig, Subject};
 pub use serving::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, NodeHandle, clocks};
+pub use start::backup::BackupConfig;
 pub use start::{
     BatchConfig, DEMO_RESET_FILE, DemoReset, LiarRefusal, Limits, Listeners, LogConfig, LogFormat, Network,
     Node, NodeConfig, NodeDir, NodeKeys, Operator, RunningNode, SeedError, StoppedReplica, Timeouts,
     before_seeding, demo_directory, liar_refusal, load_committee, lock_liar_changes, seed_directories,
 };
+pub use start::{HttpsConfig, HttpsHost, OverlayConfig, RecoveryConfig, Settings};
 
 // Programs written for earlier releases use these names.
 #[doc(hidden)]

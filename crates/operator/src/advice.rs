@@ -1,11 +1,11 @@
 //! Remedies that depend on how a replica is set up: whether its directory is on this machine, and
 //! whether it has a public address.
 
-use crate::membership::{is_offline, list};
+use crate::common::cluster_status::{ClusterStatus, MemberStatus};
+use crate::membership::is_offline;
 use crate::overlay::key_in_address;
 use outvote::{CommitteeFile, NodeDir};
 use outvote_crypto::shell::shell_word;
-use serde_json::Value;
 use std::fs::{File, TryLockError};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -43,32 +43,37 @@ impl StoppedReplicas {
     /// Looks at `home`, and at the replica directories inside it. A member that responds is left
     /// out, because its directory here is a copy that must not be started. So are the replicas
     /// inside a demo's directory, which `outvote demo` starts together.
-    pub(crate) fn find(home: &Path, inner: Vec<PathBuf>, file: &CommitteeFile, report: &Value) -> Self {
-        let homes = match (NodeDir::new(home).config().is_file(), report["demo"] == true) {
+    pub(crate) fn find(
+        home: &Path,
+        inner: Vec<PathBuf>,
+        file: &CommitteeFile,
+        report: &ClusterStatus,
+    ) -> Self {
+        let homes = match (NodeDir::new(home).config().is_file(), report.demo) {
             (true, _) => vec![home.to_owned()],
             (false, true) => Vec::new(),
             (false, false) => inner,
         };
         let stopped = homes.into_iter().filter(|home| is_running(home) == Some(false));
         let members = stopped.filter_map(|home| Some((member_in(&home, file)?, home)));
-        Self(members.filter(|(id, _)| is_offline(&report["replicas"][*id])).collect())
+        Self(members.filter(|(id, _)| report.replicas.get(*id).is_some_and(is_offline)).collect())
     }
 
     /// Says how to start this replica, if it is one of the stopped ones.
-    pub(crate) fn hint(&self, replica: &Value) -> Option<String> {
-        self.0.iter().find(|(id, _)| replica["id"] == *id).map(|(_, home)| start_hint(home))
+    pub(crate) fn hint(&self, replica: &MemberStatus) -> Option<String> {
+        self.0.iter().find(|(id, _)| usize::from(replica.id) == *id).map(|(_, home)| start_hint(home))
     }
 }
 
 /// Returns true if this replica has no public address, so that others find it through a relay.
-pub(crate) fn needs_relay(replica: &Value) -> bool {
-    replica["address"].as_str().and_then(key_in_address).is_some()
+pub(crate) fn needs_relay(replica: &MemberStatus) -> bool {
+    key_in_address(&replica.address).is_some()
 }
 
 /// Says how to replace the replica with this ID. Only operators who exchanged identity files are
 /// told about that method, and they all have public addresses.
-pub(crate) fn replacement_hint(id: &Value, report: &Value) -> String {
-    let by_hand = match list(report, "replicas").any(needs_relay) {
+pub(crate) fn replacement_hint(id: u16, report: &ClusterStatus) -> String {
+    let by_hand = match report.replicas.iter().any(needs_relay) {
         true => String::new(),
         false => format!(
             ", or with `outvote committee replace {id} NEW.json` if you have the new machine's public \

@@ -1,10 +1,10 @@
 //! Detects a fork in a crash-tolerant (federated) cluster, where a single lie can give replicas
 //! conflicting histories that each considers final.
 
+use crate::common::cluster_status::ClusterStatus;
 use outvote_node::demo_directory;
 use outvote_node::replica_list;
 use outvote_types::Mode;
-use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -14,22 +14,20 @@ pub(crate) struct Divergence {
     /// The block at which the states were compared.
     pub(crate) executed: u64,
     /// The replica IDs in each group, smallest group first.
-    pub(crate) sides: Vec<Vec<u64>>,
+    pub(crate) sides: Vec<Vec<u16>>,
 }
 
 impl Divergence {
     /// Finds diverging states in a status report.
-    pub(crate) fn detect(report: &Value) -> Option<Self> {
+    pub(crate) fn detect(report: &ClusterStatus) -> Option<Self> {
         Self::all(report).into_iter().next()
     }
 
     /// Finds a block at which so many replicas differ from each other that no state can have a
     /// quorum. Liars alone cannot cause that, and no replica can repair itself from the others.
-    pub(crate) fn without_quorum(report: &Value) -> Option<Self> {
-        let spare = report["n"].as_u64()?.checked_sub(report["quorum"].as_u64()?)?;
-        Self::all(report)
-            .into_iter()
-            .find(|one| one.sides.iter().rev().skip(1).flatten().count() as u64 > spare)
+    pub(crate) fn without_quorum(report: &ClusterStatus) -> Option<Self> {
+        let spare = report.n.checked_sub(report.quorum)?;
+        Self::all(report).into_iter().find(|one| one.sides.iter().rev().skip(1).flatten().count() > spare)
     }
 
     /// Describes the cause of a divergence without a quorum.
@@ -43,19 +41,18 @@ impl Divergence {
         )
     }
 
-    fn all(report: &Value) -> Vec<Self> {
-        let mut at: BTreeMap<u64, BTreeMap<&str, Vec<u64>>> = BTreeMap::new();
-        for replica in report["replicas"].as_array().into_iter().flatten() {
-            let digest = replica["state_digest"].as_str().unwrap_or_default();
-            if let (Some(sequence), Some(id), false) =
-                (replica["state_digest_at"].as_u64(), replica["id"].as_u64(), digest.is_empty())
-            {
-                at.entry(sequence).or_default().entry(digest).or_default().push(id);
-            }
+    fn all(report: &ClusterStatus) -> Vec<Self> {
+        let mut at: BTreeMap<u64, BTreeMap<&str, Vec<u16>>> = BTreeMap::new();
+        for replica in report.replicas.iter().filter(|replica| !replica.state_digest.is_empty()) {
+            at.entry(replica.state_digest_at)
+                .or_default()
+                .entry(&replica.state_digest)
+                .or_default()
+                .push(replica.id);
         }
         let differing = at.into_iter().filter(|(_, digests)| digests.len() > 1);
         let grouped = differing.map(|(executed, digests)| {
-            let mut sides: Vec<Vec<u64>> = digests.into_values().collect();
+            let mut sides: Vec<Vec<u16>> = digests.into_values().collect();
             sides.sort_by_key(|side| (side.len(), side.first().copied()));
             Self { executed, sides }
         });
@@ -75,7 +72,7 @@ pub(crate) struct Fork {
     /// The first block in which the histories differ.
     from: u64,
     /// The replicas that signed both histories.
-    liars: Vec<u64>,
+    liars: Vec<u16>,
     sides: Option<Divergence>,
 }
 
@@ -83,21 +80,18 @@ impl Fork {
     /// Detects a fork in a status report. The evidence identifies the block and the liar. That both
     /// versions were accepted is shown by diverging states, or by honest replicas that saw both and
     /// stopped voting (X5).
-    pub(crate) fn detect(report: &Value) -> Option<Self> {
+    pub(crate) fn detect(report: &ClusterStatus) -> Option<Self> {
         // A lie in an earlier epoch cannot have split the history that led to this one.
-        let proofs: Vec<&Value> =
-            report["evidence"].as_array()?.iter().filter(|proof| proof["epoch"] == report["epoch"]).collect();
-        let mut liars: Vec<u64> = proofs.iter().filter_map(|proof| proof["accused"].as_u64()).collect();
+        let proofs: Vec<_> = report.evidence.iter().filter(|proof| proof.epoch == report.epoch).collect();
+        let mut liars: Vec<u16> = proofs.iter().filter_map(|proof| proof.accused).collect();
         liars.sort_unstable();
         liars.dedup();
-        let is_accused = |replica: &Value| replica["id"].as_u64().is_some_and(|id| liars.contains(&id));
-        let mut replicas = report["replicas"].as_array()?.iter();
-        let has_stopped = replicas.any(|one| one["observer"] == true && !is_accused(one));
+        let has_stopped = report.replicas.iter().any(|one| one.observer && !liars.contains(&one.id));
         let sides = Divergence::detect(report);
-        if report["mode"] != Mode::Federated.name() || (sides.is_none() && !has_stopped) {
+        if report.mode != Mode::Federated || (sides.is_none() && !has_stopped) {
             return None;
         }
-        let slots = proofs.iter().filter_map(|proof| proof["sequence"].as_u64()).filter(|slot| *slot > 0);
+        let slots = proofs.iter().map(|proof| proof.sequence).filter(|slot| *slot > 0);
         Some(Self { from: slots.min()?, liars, sides })
     }
 

@@ -8,7 +8,7 @@ use clap::Args;
 use outvote::{Node, NodeDir};
 use outvote_crypto::shell::shell_word;
 use outvote_https::{Error, Server};
-use outvote_node::{HttpsConfig, HttpsHost};
+use outvote_node::{HttpsConfig, HttpsHost, Settings};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
@@ -98,7 +98,7 @@ impl HttpsOptions {
 
 /// Asks the owner to accept the terms, unless they accepted those of the same authority before.
 fn accept_terms(home: &NodeDir, config: &mut HttpsConfig) -> Result<(), Failure> {
-    let saved = HttpsConfig::load(&home.config())?;
+    let saved = Settings::load(&home.config())?.https;
     let terms = outvote_https::terms_of_service(config);
     let question = format!(
         "This replica will request a certificate for {}. Public authorities publish the names in their \
@@ -113,16 +113,25 @@ fn accept_terms(home: &NodeDir, config: &mut HttpsConfig) -> Result<(), Failure>
 
 /// Opens the HTTPS port if the replica directory has HTTPS settings, and makes the node serve it,
 /// together with a relay for the cluster.
-pub(crate) fn attach(node: Node, home: &NodeDir, endpoint: &mut Endpoint) -> Result<Node, Failure> {
-    Ok(match open(home, endpoint)? {
+pub(crate) fn attach(
+    node: Node,
+    home: &NodeDir,
+    settings: &Settings,
+    endpoint: &mut Endpoint,
+) -> Result<Node, Failure> {
+    Ok(match open(home, settings, endpoint)? {
         Some(server) => server.attach(node),
         None => node,
     })
 }
 
 /// Like `attach`, but leaves the serving to the caller.
-pub(crate) fn open(home: &NodeDir, endpoint: &mut Endpoint) -> Result<Option<Server>, Failure> {
-    let opened = Server::open(home).map_err(|error| match error {
+pub(crate) fn open(
+    home: &NodeDir,
+    settings: &Settings,
+    endpoint: &mut Endpoint,
+) -> Result<Option<Server>, Failure> {
+    let opened = Server::open(home, settings.https.clone()).map_err(|error| match error {
         Error::PortNotPermitted(address) if cfg!(target_os = "linux") => not_permitted(address.port(), home),
         _ => failure(error),
     });

@@ -9,9 +9,9 @@ pub use launchd::reload_job;
 use crate::common::failure::Failure;
 use crate::common::files::{self, CONFIG_BYTES_MAX};
 use crate::common::program_name;
-use outvote::{NodeConfig, NodeDir};
+use outvote::NodeDir;
 use outvote_crypto::shell::shell_word;
-use outvote_node::HttpsConfig;
+use outvote_node::Settings;
 use rustix::process::geteuid;
 use serde::Serialize;
 use std::os::unix::fs::MetadataExt as _;
@@ -93,7 +93,7 @@ pub(crate) fn check_https_port(home: &Path, scope: Scope) -> Result<(), Failure>
     }
     let setting = fs::read_to_string("/proc/sys/net/ipv4/ip_unprivileged_port_start").unwrap_or_default();
     let first_unprivileged = setting.trim().parse().unwrap_or(1024);
-    let https = HttpsConfig::load(&NodeDir::new(home).config())?.filter(|https| !https.behind_proxy);
+    let https = Settings::load(&NodeDir::new(home).config())?.https.filter(|https| !https.behind_proxy);
     match https.map(|https| https.listen.map_or(https.host.port(), |listen| listen.port())) {
         Some(port) if port < first_unprivileged => Err(Failure::usage(format!(
             "a user service is not permitted to listen on port {port}, even after setcap. To start the \
@@ -188,7 +188,7 @@ impl Service {
         }
         let home = NodeDir::new(&self.home);
         // The service does not inherit this process's environment variables.
-        NodeConfig::load_with(&home.config(), [])?;
+        Settings::load_with(&home.config(), [])?;
         home.load_committee()?;
         check_https_port(home.root(), self.scope)
     }

@@ -1,32 +1,32 @@
 //! Determines from a status report whether enough replicas can vote.
 
 use crate::common::address::is_loopback_address;
+use crate::common::cluster_status::{ClusterStatus, MemberStatus};
 use outvote_node::clocks::prevents_voting;
-use serde_json::Value;
 
 /// The number of replicas in each voting condition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Votes {
     /// The total number of replicas.
-    pub(crate) n: u64,
+    pub(crate) n: usize,
     /// The quorum size.
-    pub(crate) needed: u64,
+    pub(crate) needed: usize,
     /// Replicas that respond and can vote.
-    pub(crate) voting: u64,
+    pub(crate) voting: usize,
     /// Replicas that respond but have permanently lost their vote.
-    pub(crate) lost: u64,
+    pub(crate) lost: usize,
     /// Replicas that respond but cannot vote because their clock is wrong.
-    pub(crate) wrong_clocks: u64,
+    pub(crate) wrong_clocks: usize,
     /// Replicas that respond but cannot vote until they have copied the blocks of earlier epochs.
-    pub(crate) behind: u64,
+    pub(crate) behind: usize,
     /// Replicas that are certainly unavailable: they run on this machine and do not respond, or
     /// they belong to another cluster.
-    pub(crate) offline: u64,
+    pub(crate) offline: usize,
     /// Replicas that this machine cannot reach, but other replicas can.
-    pub(crate) reachable_by_peers: u64,
+    pub(crate) reachable_by_peers: usize,
     /// Replicas that neither this machine nor any responding replica can reach. They may still
     /// reach each other.
-    pub(crate) unreachable: u64,
+    pub(crate) unreachable: usize,
 }
 
 /// Whether the cluster has enough votes to commit blocks.
@@ -41,29 +41,26 @@ pub(crate) enum QuorumStatus {
 }
 
 impl Votes {
-    pub(crate) fn count(report: &Value) -> Self {
-        let number = |name: &str| report[name].as_u64().unwrap_or(0);
-        let mut votes = Self { n: number("n"), needed: number("quorum"), ..Self::default() };
-        for replica in report["replicas"].as_array().into_iter().flatten() {
+    pub(crate) fn count(report: &ClusterStatus) -> Self {
+        let mut votes = Self { n: report.n, needed: report.quorum, ..Self::default() };
+        for replica in &report.replicas {
             *votes.place(replica) += 1;
         }
         votes
     }
 
-    fn place(&mut self, replica: &Value) -> &mut u64 {
-        let text = |name: &str| replica[name].as_str().unwrap_or_default();
-        if replica["reachable"] == true {
-            let has_wrong_clock = replica["clock_wrong"] == true
-                && replica["clock_ahead_us"].as_i64().is_some_and(prevents_voting);
-            return match (replica["observer"] == true, has_wrong_clock) {
-                _ if replica["standing"] == "behind" => &mut self.behind,
+    fn place(&mut self, replica: &MemberStatus) -> &mut usize {
+        if replica.reachable {
+            let has_wrong_clock = replica.clock_wrong && replica.clock_ahead_us.is_some_and(prevents_voting);
+            return match (replica.observer, has_wrong_clock) {
+                _ if replica.is_behind() => &mut self.behind,
                 (true, _) => &mut self.lost,
                 (_, true) => &mut self.wrong_clocks,
                 _ => &mut self.voting,
             };
         }
-        let is_reached = replica["reached_by"].as_array().is_some_and(|by| !by.is_empty());
-        match (is_loopback_address(text("address")) || !text("other_cluster").is_empty(), is_reached) {
+        let is_reached = !replica.reached_by.is_empty();
+        match (is_loopback_address(&replica.address) || !replica.other_cluster.is_empty(), is_reached) {
             (true, _) => &mut self.offline,
             (_, true) => &mut self.reachable_by_peers,
             _ => &mut self.unreachable,
@@ -81,12 +78,12 @@ impl Votes {
     }
 
     /// Returns the number of replicas that do not respond to this machine, for any reason.
-    pub(crate) fn not_responding(&self) -> u64 {
+    pub(crate) fn not_responding(&self) -> usize {
         self.offline + self.reachable_by_peers + self.unreachable
     }
 
     /// Returns how many replicas may be missing without losing the quorum.
-    pub(crate) fn spare(&self) -> u64 {
+    pub(crate) fn spare(&self) -> usize {
         self.n.saturating_sub(self.needed)
     }
 

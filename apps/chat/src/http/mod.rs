@@ -42,7 +42,7 @@ mod upgrade;
 pub use enrol::register_users;
 pub use owner::owner_link;
 
-use crate::push::{Notifier, PushConfig, load_config};
+use crate::push::{Notifier, PushConfig};
 use answers::Answers;
 use authorization::ReadAuthorizer;
 use axum::extract::DefaultBodyLimit;
@@ -56,7 +56,7 @@ use std::time::Duration;
 /// be called inside a tokio runtime. It also starts the replica's push sender.
 #[must_use]
 pub fn routes(handle: &NodeHandle) -> AppRoutes {
-    routes_with_push(handle, load_config(handle))
+    routes_with_push(handle, handle.push_config())
 }
 
 /// Like [`routes`], but uses these settings instead of the section `[push]` of the configuration.
@@ -70,7 +70,7 @@ pub fn routes_with_push(handle: &NodeHandle, push: PushConfig) -> AppRoutes {
 #[doc(hidden)]
 #[must_use]
 pub fn routes_with_timeout(handle: &NodeHandle, timeout: Duration) -> AppRoutes {
-    routes_with(handle, load_config(handle), Some(timeout))
+    routes_with(handle, handle.push_config(), Some(timeout))
 }
 
 fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>) -> AppRoutes {

@@ -8,6 +8,7 @@ use axum::http::StatusCode;
 use futures_util::future::join_all;
 use outvote_client::{Client, ClientError};
 use outvote_node::schema::{behaviour, object, up_to};
+use outvote_node::status::ReplicaStatus;
 use outvote_node::{ApiError, LiarRefusal, NodeHandle, Route, liar_refusal, lock_liar_changes};
 use outvote_types::ReplicaId;
 use serde::Deserialize;
@@ -64,8 +65,9 @@ pub(crate) async fn traitor(
     let mut turn = None;
     if request.behaviour != HONEST {
         turn = lock_liar_changes(gateway.home()).await.map_err(liar_limit_error)?;
-        let report = report(&gateway, &client).await;
-        if let Some(refusal) = liar_refusal(&report, replica, gateway.home()) {
+        let replicas = own_entries(&gateway, &client).await;
+        let caught: Vec<u16> = gateway.report().evidence.iter().map(|proof| proof.accused).collect();
+        if let Some(refusal) = liar_refusal(committee, &replicas, &caught, replica, gateway.home()) {
             return Err(liar_limit_error(refusal));
         }
     }
@@ -96,22 +98,19 @@ fn check_name(name: &str) -> Result<(), ApiError> {
     Err(ApiError::bad_input(message, HELP))
 }
 
-/// Builds a cluster report from each replica's current report on itself, plus the evidence that
-/// this replica holds.
-async fn report(gateway: &Gateway, client: &Client) -> Value {
-    let report = gateway.report();
-    let replicas = report.replicas.iter().map(|entry| async {
-        let reported = client.inspect(ReplicaId(entry.id), "status").await.ok();
-        let reported: Option<Value> = reported.and_then(|reported| serde_json::from_str(&reported).ok());
-        reported.map_or(json!({"id": entry.id, "reachable": false}), |reported| {
-            let mut own = reported["replicas"][usize::from(entry.id)].clone();
-            // Overwrite the reported ID, so that a liar cannot pose as another replica.
-            if let Value::Object(fields) = &mut own {
-                fields.insert("id".into(), entry.id.into());
-            }
-            own
-        })
-    });
-    let replicas = join_all(replicas).await;
-    json!({"mode": report.mode, "quorum": report.quorum, "replicas": replicas, "evidence": report.evidence})
+/// Asks each replica about itself. A replica without a usable response counts as unreachable.
+async fn own_entries(gateway: &Gateway, client: &Client) -> Vec<ReplicaStatus> {
+    #[derive(Deserialize)]
+    struct Entries {
+        replicas: Vec<ReplicaStatus>,
+    }
+    let ask = |id: u16| async move {
+        let response = client.inspect(ReplicaId(id), "status").await.unwrap_or_default();
+        let entries = serde_json::from_slice::<Entries>(response.as_bytes()).ok();
+        let mut own = entries.and_then(|all| all.replicas.into_iter().nth(id.into())).unwrap_or_default();
+        // Overwrite the reported ID, so that a liar cannot pose as another replica.
+        own.id = id;
+        own
+    };
+    join_all((0..).take(gateway.committee().committee.members.len()).map(ask)).await
 }

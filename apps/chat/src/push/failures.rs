@@ -1,8 +1,8 @@
 //! The reasons why a push fails, and each device's last failure.
 
 use super::schedule::Outcome;
+use outvote_node::status::{PushFailure, PushStatus};
 use outvote_types::{Digest, PublicKey};
-use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
@@ -138,7 +138,7 @@ impl Failures {
     /// Returns the field `push` of the status report. Expired subscriptions are normal, so it omits
     /// them.
     #[must_use]
-    pub fn report(&self, now: Instant) -> Value {
+    pub fn report(&self, now: Instant) -> PushStatus {
         let mut groups = BTreeMap::<(&str, &str), (&Failure, u32)>::new();
         for last in self.devices.values() {
             if last.failure != Failure::Gone && now < last.time + REPORTED_FOR {
@@ -148,9 +148,17 @@ impl Failures {
         let mut groups = Vec::from_iter(groups);
         groups.sort_by_key(|(_, (_, devices))| std::cmp::Reverse(*devices));
         let failures = groups.into_iter().take(REPORTED_MAX).map(|((host, code), (failure, devices))| {
-            json!({"host": host, "code": code, "message": failure.to_string(), "devices": devices})
+            let mut entry = PushFailure::default();
+            entry.host = host.into();
+            entry.code = code.into();
+            entry.message = failure.to_string();
+            entry.devices = devices;
+            entry
         });
-        let failures: Vec<Value> = failures.collect();
-        json!({"sent": self.sent, "acknowledgements": self.acknowledgements, "failures": failures})
+        let mut status = PushStatus::default();
+        status.sent = self.sent;
+        status.acknowledgements = self.acknowledgements;
+        status.failures = failures.collect();
+        status
     }
 }

@@ -26,7 +26,7 @@ pub use crate::http::routes_with_push as routes;
 pub use backlog::{Backlog, NewMessage};
 pub use failures::{Failure, Failures};
 pub use network::{Network, Stream, SystemNetwork};
-pub(crate) use notifier::{Notifier, SeenError, load_config};
+pub(crate) use notifier::{Notifier, SeenError};
 pub use outvote_node::PushConfig;
 pub use schedule::{Outcome, Schedule, rank};
 pub use seen::{Admission, Seen, SeenLimit};

@@ -11,7 +11,7 @@ use crate::wall_clock::wall;
 use outvote_chat_core::subscriptions::{devices_of, recipients, subscription, user_of};
 use outvote_chat_core::{ChatAnswer, ChatOperation, PushSubscription};
 use outvote_ledger::StateReader;
-use outvote_node::{ExecutedBlock, ExecutedBlocks, NodeDir, NodeHandle};
+use outvote_node::{ExecutedBlock, ExecutedBlocks, NodeHandle};
 use outvote_types::{Blob, Domain, PublicKey, Sequence};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -36,18 +36,6 @@ const SEEN_LEAD_BLOCKS_MAX: u64 = 16;
 const REPORT_DELAY: Duration = Duration::from_millis(200);
 /// How often the status report is refreshed while nothing is sent.
 const REPORT_INTERVAL: Duration = Duration::from_secs(60);
-
-/// Reads `[push]`. A replica without a configuration file, as in a test, contacts no push service.
-pub(crate) fn load_config(handle: &NodeHandle) -> PushConfig {
-    let path = NodeDir::new(handle.home()).config();
-    if !path.exists() {
-        return PushConfig::disabled();
-    }
-    PushConfig::load(&path).map(Option::unwrap_or_default).unwrap_or_else(|error| {
-        tracing::error!(%error, "this replica sends no notifications: fix its configuration and restart it");
-        PushConfig::disabled()
-    })
-}
 
 /// The reason why an acknowledgement from an HTTP client was refused.
 pub(crate) enum SeenError {

@@ -66,7 +66,15 @@ impl Traitor {
             if self.behaviour != Behaviour::Honest {
                 turn = lock_liar_changes(self.home_dir.path()).await.map_err(refused)?;
                 let report = cluster_report::gather_with(&client).await?;
-                if let Some(refusal) = liar_refusal(&report, liar, self.home_dir.path()) {
+                let caught: Vec<u16> = report.proven_lies().map(|(id, _)| id).collect();
+                let replicas: Vec<_> = report.replicas.into_iter().map(|replica| replica.own).collect();
+                if let Some(refusal) = liar_refusal(
+                    &client.committee().committee,
+                    &replicas,
+                    &caught,
+                    liar,
+                    self.home_dir.path(),
+                ) {
                     return Err(refused(refusal));
                 }
             }

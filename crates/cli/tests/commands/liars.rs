@@ -145,23 +145,3 @@ fn replicas_unreachable_only_from_this_machine_are_not_reported_as_a_lost_quorum
         assert!(!table.contains("no writes can be committed"), "{table}");
     }
 }
-
-#[test]
-fn one_liar_neither_invents_an_approval_nor_hides_why_a_change_waits() {
-    let stage = Stage::with_testnet(PROGRAM, "net");
-    let committee = load_committee(&stage.path("net")).unwrap().committee;
-    let report = |approved_by: [u16; 3], reason: &str| {
-        let newcomer = json!({"waits_for": reason, "remedy": reason});
-        let change = json!({"id": "7c41", "approved_by": approved_by, "waits_for": reason, "remedy": reason, "come": [newcomer]});
-        Some(json!({"committee": committee.config_digest().to_hex(), "changes": [change]}))
-    };
-    for liar in 0..4 {
-        let mut reports = vec![report([0, 1, 2], "true"); 4];
-        reports[liar] = report([0, 1, 3], "false");
-        let mut joined = json!({"replicas": []});
-        outvote_operator::common::members_report::add(&mut joined, &committee, &reports, 1);
-        let change = &joined["changes"][0];
-        assert_eq!(change["approved_by"], json!([0, 1, 2]), "replica {liar} lies");
-        assert_eq!([&change["waits_for"], &change["remedy"], &change["come"][0]["remedy"]], ["true"; 3]);
-    }
-}

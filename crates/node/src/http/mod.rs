@@ -22,18 +22,17 @@ pub mod schema;
 mod serve;
 mod tls;
 
-pub use connection_permits::Caller;
+pub(crate) use connection_permits::Caller;
 pub use error::ApiError;
-pub use former_members::record_former_members;
-pub use host::named as host_in_setting;
+pub(crate) use former_members::record_former_members;
+pub(crate) use host::named as host_in_setting;
 pub use host::web_url;
 pub use openapi::Route;
-pub use public_site::serve_all;
+pub(crate) use public_site::serve_all;
 pub use public_site::{PublicSite, TlsListener};
 pub use routes::AppRoutes;
-pub use runtime::HttpRuntime;
-pub use serve::serve_stream;
-pub use tls::HandshakeRates;
+pub(crate) use runtime::HttpRuntime;
+pub(crate) use serve::serve_stream;
 
 use crate::process::NodeError;
 use crate::serving::NodeHandle;
@@ -54,13 +53,18 @@ use tower_http::timeout::TimeoutLayer;
 const BODY_BYTES_MAX: usize = 2 * outvote_types::limits::MAX_REQUEST_BYTES + 64 * 1024;
 /// The time limit until a response begins, including the time to receive the request's body. An
 /// event stream may continue beyond it.
-pub const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 /// How often `/readyz` checks that pending requests lead to commits.
 pub(crate) const PROGRESS_WINDOW: Duration = Duration::from_secs(5);
 
 /// Builds the router from the node's routes and the application's. `hosts` lists additional host
 /// names under which browsers may reach the server.
-pub fn router(handle: &NodeHandle, application: AppRoutes, hosts: &[String], time_limit: Duration) -> Router {
+pub(crate) fn router(
+    handle: &NodeHandle,
+    application: AppRoutes,
+    hosts: &[String],
+    time_limit: Duration,
+) -> Router {
     // The OpenAPI document is filled in once all routes are known, including its own.
     let document = Arc::new(OnceLock::new());
     // The application may have its own fallback, such as its web app. Otherwise, `to_api_error`
@@ -71,7 +75,6 @@ pub fn router(handle: &NodeHandle, application: AppRoutes, hosts: &[String], tim
 }
 
 /// Adds the limits and checks through which every request passes.
-#[inline(never)]
 fn with_middleware(router: Router, guards: Guards, time_limit: Duration) -> Router {
     router
         .method_not_allowed_fallback(|| async { error::method_not_allowed() })
@@ -116,11 +119,11 @@ fn own(handle: &NodeHandle, document: Arc<OnceLock<Value>>) -> AppRoutes {
 }
 
 async fn status(State(handle): State<NodeHandle>) -> Json<impl serde::Serialize> {
-    Json(handle.http_report())
+    Json(handle.http_status())
 }
 
 /// Binds the HTTP server's listening socket.
-pub async fn bind(address: SocketAddr) -> Result<TcpListener, NodeError> {
+pub(crate) async fn bind(address: SocketAddr) -> Result<TcpListener, NodeError> {
     let listening = async {
         let listener = TcpListener::bind(address).await?;
         socket2::SockRef::from(&listener).listen(BACKLOG)?;

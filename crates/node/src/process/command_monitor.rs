@@ -8,10 +8,10 @@
 //! block's commands.
 
 use super::command_records::{CommandName, CommandRecords, CommandStage, PROGRESS_FILE, Progress};
+use super::status::{ExecutionStatus, Stall};
 use super::{NodeError, locked};
 use outvote_ledger::{LoggedCommand, Monitor};
 use outvote_types::{Sequence, encode};
-use serde::Serialize;
 use std::fs::{File, OpenOptions};
 use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
@@ -28,31 +28,9 @@ const LOG_DELAY: Duration = Duration::from_millis(100);
 /// The number of rejected commands that the status report lists.
 const REPORTED_REJECTIONS_MAX: usize = 64;
 
-/// A call into the application that has been running for several seconds.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct Stall {
-    /// The command, or `None` for a query.
-    command: Option<CommandName>,
-}
-
-impl Stall {
-    pub(crate) fn describe(&self) -> String {
-        let call = self.command.as_ref().map_or_else(|| "a query".into(), ToString::to_string);
-        format!("the application has been stuck in {call} for several seconds")
-    }
-}
-
-/// The monitor's part of the status report.
-#[derive(Debug, Serialize)]
-pub(crate) struct ExecutionReport {
-    stalled: Option<Stall>,
-    /// The IDs of the commands that were rejected last.
-    rejected: Vec<String>,
-}
-
 /// Watches the execution thread's calls into the application.
 #[derive(Debug)]
-pub struct CommandMonitor {
+pub(crate) struct CommandMonitor {
     /// The records as they were at startup.
     records: CommandRecords,
     /// Whether strangers must not learn the authors of commands.
@@ -98,7 +76,7 @@ impl CommandMonitor {
     ///
     /// # Errors
     /// Fails if the list of rejected commands is unreadable or invalid.
-    pub fn open(home: &Path, is_private: bool, variants: Vec<String>) -> Result<Arc<Self>, NodeError> {
+    pub(crate) fn open(home: &Path, is_private: bool, variants: Vec<String>) -> Result<Arc<Self>, NodeError> {
         let (records, path) = (CommandRecords::read(home)?, home.join(PROGRESS_FILE));
         let recorder =
             Recorder { path, file: None, idle: records.progress, current: None, started_in_block: 0 };
@@ -115,7 +93,7 @@ impl CommandMonitor {
     }
 
     /// Logs the command during which the previous process ended, if there is one.
-    pub async fn log_previous_exit(&self) {
+    pub(crate) async fn log_previous_exit(&self) {
         let Some((stage, command)) = self.records.unfinished() else { return };
         let variant = self.variant_of(self.records.progress.running.map(|(_, command)| command));
         tracing::warn!(
@@ -127,7 +105,7 @@ impl CommandMonitor {
     }
 
     /// Reports stalls until the task is aborted.
-    pub async fn run(self: Arc<Self>) {
+    pub(crate) async fn run(self: Arc<Self>) {
         loop {
             self.until_stalled().await;
             while self.stall().is_some() {
@@ -138,7 +116,7 @@ impl CommandMonitor {
     }
 
     /// Completes once the current call is stalled and on record.
-    pub async fn until_stalled(self: &Arc<Self>) {
+    pub(crate) async fn until_stalled(self: &Arc<Self>) {
         let (mut seen, mut samples) = (0, 0);
         while self.stall().is_none() {
             tokio::time::sleep(SAMPLE_INTERVAL).await;
@@ -178,10 +156,10 @@ impl CommandMonitor {
     }
 
     /// Returns `None` if there is nothing to report.
-    pub(crate) fn report(&self) -> Option<ExecutionReport> {
+    pub(crate) fn report(&self) -> Option<ExecutionStatus> {
         let latest = self.records.rejected.iter().rev().take(REPORTED_REJECTIONS_MAX);
         let report =
-            ExecutionReport { stalled: self.stall(), rejected: latest.map(|(_, id)| id.clone()).collect() };
+            ExecutionStatus { stalled: self.stall(), rejected: latest.map(|(_, id)| id.clone()).collect() };
         (report.stalled.is_some() || !report.rejected.is_empty()).then_some(report)
     }
 

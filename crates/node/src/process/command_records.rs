@@ -18,10 +18,13 @@ const ID_DIGITS: usize = 16;
 
 /// Identifies a command to operators.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct CommandName {
     /// The argument of `reject`: the block, the position and the start of the block's ID.
     pub id: String,
+    /// The number of the command's block.
     pub block: u64,
+    /// The command's position in its block.
     pub position: u32,
     /// The author's public key, or `None` if the reader must not learn it.
     pub author: Option<String>,
@@ -133,6 +136,7 @@ impl CommandRecords {
         block <= self.progress.finished.0
     }
 
+    /// Returns true if the operator has rejected the command with this ID.
     pub fn is_rejected(&self, id: &str) -> bool {
         self.rejected.iter().any(|(_, rejected)| rejected == id)
     }

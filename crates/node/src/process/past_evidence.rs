@@ -3,11 +3,11 @@
 //! The protocol forgets its evidence when an epoch ends (H15), but operators still need it. Replica
 //! numbers can change between epochs, so these proofs are attributed by consensus key.
 
+use super::status::FormerEvidence;
 use super::{EvidenceReport, Identity};
 use outvote_crypto::{Checker, CommitteeChain, Scheme};
 use outvote_types::evidence::Charge;
 use outvote_types::{Epoch, Evidence, PublicKey, encode};
-use serde::Serialize;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The size limit for each of the two reported lists, in hexadecimal digits. The status report must
@@ -20,9 +20,9 @@ const REPORTED_DIGITS_MAX: usize = 192 * 1024;
 
 /// A proof whose signatures were verified against the committee of its epoch.
 #[derive(Clone, Debug)]
-pub struct PastProof {
-    pub epoch: Epoch,
-    pub evidence: Evidence,
+pub(crate) struct PastProof {
+    pub(crate) epoch: Epoch,
+    pub(crate) evidence: Evidence,
     pub(crate) accused_key: PublicKey,
     charge: Charge,
     id: String,
@@ -31,7 +31,11 @@ pub struct PastProof {
 
 impl PastProof {
     /// Returns `None` unless the evidence convicts a member of an epoch that has ended.
-    pub fn verify(lineage: &CommitteeChain, scheme: &Arc<dyn Scheme>, evidence: Evidence) -> Option<Self> {
+    pub(crate) fn verify(
+        lineage: &CommitteeChain,
+        scheme: &Arc<dyn Scheme>,
+        evidence: Evidence,
+    ) -> Option<Self> {
         let (epoch, accused_key, charge) = (0..lineage.epoch().0).rev().map(Epoch).find_map(|epoch| {
             let committee = lineage.committee(epoch)?;
             let charge = Checker::new(committee.clone(), Arc::clone(scheme)).check_evidence(&evidence)?;
@@ -40,15 +44,6 @@ impl PastProof {
         let (id, digits) = (evidence.id().to_hex(), hex::encode(encode(&evidence)));
         Some(Self { epoch, evidence, accused_key, charge, id, digits })
     }
-}
-
-/// A proof against a replica that is no longer a member.
-#[derive(Debug, Serialize)]
-pub(crate) struct FormerEvidence {
-    id: String,
-    epoch: u64,
-    accused_key: String,
-    proof: String,
 }
 
 #[derive(Debug, Default)]
@@ -60,7 +55,7 @@ struct Proofs {
 
 /// All verified proofs from earlier epochs.
 #[derive(Debug, Default)]
-pub struct PastEvidence(Mutex<Proofs>);
+pub(crate) struct PastEvidence(Mutex<Proofs>);
 
 impl PastEvidence {
     fn proofs(&self) -> MutexGuard<'_, Proofs> {
@@ -69,7 +64,7 @@ impl PastEvidence {
     }
 
     /// Adds a proof that was read from this replica's disk.
-    pub fn add_saved(&self, proof: PastProof) {
+    pub(crate) fn add_saved(&self, proof: PastProof) {
         let all = &mut self.proofs().all;
         if all.iter().all(|held| held.id != proof.id) {
             all.insert(all.partition_point(|held| held.digits.len() <= proof.digits.len()), proof);
@@ -87,12 +82,12 @@ impl PastEvidence {
     }
 
     /// Returns the fetched proofs that the caller must now write to disk.
-    pub fn take_unsaved(&self) -> Vec<PastProof> {
+    pub(crate) fn take_unsaved(&self) -> Vec<PastProof> {
         std::mem::take(&mut self.proofs().unsaved)
     }
 
     /// The proofs against current members, each under the number that the member has now.
-    pub fn against_members(&self, identity: &Identity) -> Vec<EvidenceReport> {
+    pub(crate) fn against_members(&self, identity: &Identity) -> Vec<EvidenceReport> {
         self.reported(|proof| {
             Some(EvidenceReport {
                 accused: identity.place_of(&proof.accused_key)?.0,
@@ -107,7 +102,7 @@ impl PastEvidence {
 
     /// Replaces the proofs from earlier epochs in a report's list. Appending them instead would let
     /// a liar exceed the size limit by providing ever shorter proofs.
-    pub fn refresh(&self, identity: &Identity, listed: &mut Vec<EvidenceReport>) {
+    pub(crate) fn refresh(&self, identity: &Identity, listed: &mut Vec<EvidenceReport>) {
         listed.retain(|entry| self.proofs().all.iter().all(|past| past.id != entry.id));
         listed.extend(self.against_members(identity));
     }

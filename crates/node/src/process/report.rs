@@ -6,7 +6,8 @@ use outvote_session::CommitteeFile;
 use outvote_types::ReplicaId;
 use serde::Serialize;
 
-/// One replica's report on the status of its cluster.
+/// One replica's report on the status of its cluster. This type cannot gain fields, so newer
+/// information is only in [`Status`](crate::Status).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Report {
     /// The cluster's ID in hexadecimal.
@@ -135,8 +136,7 @@ pub struct EvidenceReport {
 
 impl Report {
     /// Returns the report for a replica that has not yet heard from any peer.
-    #[doc(hidden)]
-    pub fn initial(file: &CommitteeFile, me: ReplicaId) -> Self {
+    pub(crate) fn initial(file: &CommitteeFile, me: ReplicaId) -> Self {
         let committee = &file.committee;
         let quorum = committee.quorum().ok();
         let members = file.addresses.iter().zip(&file.http).zip(0u16..);
@@ -171,8 +171,11 @@ impl Report {
     }
 
     /// Updates one replica's entry, and returns true if the entry changed.
-    #[doc(hidden)]
-    pub fn change_entry(&mut self, replica: ReplicaId, change: impl FnOnce(&mut ReplicaReport)) -> bool {
+    pub(crate) fn change_entry(
+        &mut self,
+        replica: ReplicaId,
+        change: impl FnOnce(&mut ReplicaReport),
+    ) -> bool {
         let Some(entry) = self.replicas.get_mut(replica.index()) else { return false };
         let before = entry.clone();
         change(entry);

@@ -2,9 +2,9 @@
 //! node.
 
 use super::executed_blocks::ExecutedSource;
-use super::state::HttpReport;
 use super::{BlobConfig, BlobService, ExecutedBlocks, ExecutedSender, ServingState, status_statement};
 use crate::execution::ExecutionJob;
+use crate::process::status::Status;
 use crate::process::{ChangeReport, Clock, DemoBehaviour, Identity, NOT_A_MEMBER, Report};
 use outvote_crypto::{CommitteeChain, Scheme, sign_body};
 use outvote_membership::{ChangeRejection, MembershipChangeRequest};
@@ -43,24 +43,24 @@ impl std::fmt::Debug for NodeHandle {
 }
 
 impl NodeHandle {
-    #[doc(hidden)]
-    pub fn new(state: Arc<ServingState>, execution: Sender<ExecutionJob>, executed: &ExecutedSender) -> Self {
+    pub(crate) fn new(
+        state: Arc<ServingState>,
+        execution: Sender<ExecutionJob>,
+        executed: &ExecutedSender,
+    ) -> Self {
         let query_slots = Arc::new(Semaphore::new(QUERIES_MAX));
         Self { state, execution, executed: executed.source(), query_slots, scheme: None, blobs: None }
     }
 
-    #[doc(hidden)]
-    pub fn signing_with(self, scheme: &Arc<dyn Scheme>) -> Self {
+    pub(crate) fn signing_with(self, scheme: &Arc<dyn Scheme>) -> Self {
         Self { scheme: Some(Arc::clone(scheme)), ..self }
     }
 
-    #[doc(hidden)]
-    pub fn with_blobs(self, blobs: &Arc<BlobService>) -> Self {
+    pub(crate) fn with_blobs(self, blobs: &Arc<BlobService>) -> Self {
         Self { blobs: Some(Arc::clone(blobs)), ..self }
     }
 
-    #[doc(hidden)]
-    pub const fn blobs(&self) -> Option<&Arc<BlobService>> {
+    pub(crate) const fn blobs(&self) -> Option<&Arc<BlobService>> {
         self.blobs.as_ref()
     }
 
@@ -70,8 +70,7 @@ impl NodeHandle {
         self.state.status.partition.set(members);
     }
 
-    #[doc(hidden)]
-    pub fn monitor(&self) -> Option<Arc<crate::process::CommandMonitor>> {
+    pub(crate) fn monitor(&self) -> Option<Arc<crate::process::CommandMonitor>> {
         self.state.monitor.get()?.upgrade()
     }
 
@@ -81,8 +80,8 @@ impl NodeHandle {
         stall.map(|stall| stall.describe()).or_else(|| self.state.status.comparison().problem.clone())
     }
 
-    pub(crate) fn http_report(&self) -> HttpReport {
-        self.state.http_report()
+    pub(crate) fn http_status(&self) -> Status {
+        self.state.http_status()
     }
 
     /// Returns the setting `blobs.capacity`: the bytes that this replica's operator offers for
@@ -241,7 +240,13 @@ impl NodeHandle {
         &self.state.identity().home
     }
 
-    /// Returns this replica's report on the cluster's status.
+    /// Returns everything that this replica reports about itself and its cluster.
+    #[must_use]
+    pub fn status(&self) -> Status {
+        self.state.full_status()
+    }
+
+    /// Returns the part of [`NodeHandle::status`] that concerns consensus and membership.
     #[must_use]
     pub fn report(&self) -> Report {
         self.state.status.report()

@@ -15,35 +15,37 @@ mod members;
 mod membership;
 mod orderer;
 mod push;
-pub mod recorder;
+mod push_config;
+mod recorder;
 mod replies;
 mod services;
 mod state;
 mod statement;
 mod without_consensus;
 
-pub use attestation::Attester;
+pub(crate) use attestation::Attester;
 pub use attestation::{Attestation, Subject};
-pub use blobs::{BLOB_KEYS, BlobConfig, RateController};
-pub use blobs::{BlobService, BlobWorkers, PIECE_BYTES, Pacer, Piece, PieceError};
-pub use clients::{
-    ClientPorts, ConnectionContext, DispatcherJob, DispatcherSender, LookupJob, SubscriberGuard, accept,
-    answerers,
+pub(crate) use blobs::BLOB_KEYS;
+pub use blobs::BlobConfig;
+pub(crate) use blobs::{BlobService, BlobWorkers, PIECE_BYTES, Pacer, Piece, PieceError};
+pub(crate) use clients::{
+    ClientPorts, ConnectionContext, CopyPolicy, DispatcherJob, DispatcherSender, LookupJob, QueueLatency,
+    accept, answerers,
 };
-pub use clients::{CopyPolicy, QueueLatency};
 use directory::directory_report;
-pub use executed_blocks::ExecutedSender;
+pub(crate) use executed_blocks::ExecutedSender;
 pub use executed_blocks::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult};
 pub use handle::NodeHandle;
-pub use members::poll_members;
+pub(crate) use members::poll_members;
 pub use membership::joining;
-pub use membership::{MembershipService, PeerConnection, SharedMembership, drive_membership};
-pub use orderer::Orderer;
-pub use push::forward_seen;
+pub(crate) use membership::{MembershipService, PeerConnection, SharedMembership, drive_membership};
+pub(crate) use orderer::Orderer;
+pub(crate) use push::forward_seen;
+pub(crate) use push_config::PUSH_KEYS;
+pub use push_config::PushConfig;
 pub(crate) use recorder::Recorder;
-pub use replies::Replies;
-pub(crate) use replies::reply_on;
+pub(crate) use replies::{Replies, reply_on};
 pub(crate) use services::Services;
-pub use state::ServingState;
+pub(crate) use state::ServingState;
 use statement::status_statement;
-pub use without_consensus::serve_outside;
+pub(crate) use without_consensus::serve_outside;

@@ -4,14 +4,15 @@
 //! Acknowledgements travel over client connections of their own, because an older replica closes
 //! the connection on which it receives one. Losing one causes at worst a redundant notification.
 
+use super::PushConfig;
 use super::{NodeHandle, ServingState};
 use crate::execution::with_ledger;
+use crate::process::status::PushStatus;
 use futures_util::future::join_all;
 use outvote_ledger::{ExecutionError, StateReader};
 use outvote_transport::{Limits, connect_client};
 use outvote_types::client::MAX_SEEN_BYTES;
 use outvote_types::{Blob, ReplicaId, ToReplica, encode};
-use serde_json::Value;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
@@ -29,16 +30,23 @@ const FRAME_BYTES_MAX: usize = 64 << 10;
 
 /// The channels between the node and the application's push sender.
 #[derive(Debug)]
-pub struct PushChannels {
+pub(crate) struct PushChannels {
+    /// Set when the node starts.
+    pub(crate) config: OnceLock<PushConfig>,
     outgoing: broadcast::Sender<Blob<MAX_SEEN_BYTES>>,
     incoming: OnceLock<mpsc::Sender<Vec<u8>>>,
-    status: watch::Sender<Option<Value>>,
+    status: watch::Sender<Option<PushStatus>>,
 }
 
 impl Default for PushChannels {
     fn default() -> Self {
         let outgoing = broadcast::Sender::new(OUTGOING_MAX);
-        Self { outgoing, incoming: OnceLock::new(), status: watch::Sender::default() }
+        Self {
+            config: OnceLock::new(),
+            outgoing,
+            incoming: OnceLock::new(),
+            status: watch::Sender::default(),
+        }
     }
 }
 
@@ -51,7 +59,7 @@ impl PushChannels {
         }
     }
 
-    pub fn status(&self) -> Option<Value> {
+    pub(crate) fn status(&self) -> Option<PushStatus> {
         self.status.borrow().clone()
     }
 }
@@ -90,15 +98,22 @@ impl NodeHandle {
         receiver
     }
 
+    /// Returns the `[push]` settings with which the node started.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn push_config(&self) -> PushConfig {
+        self.state.push.config.get().cloned().unwrap_or_else(PushConfig::disabled)
+    }
+
     /// Sets the field `push` of the public status report.
     #[doc(hidden)]
-    pub fn set_push_status(&self, status: Value) {
+    pub fn set_push_status(&self, status: PushStatus) {
         self.state.push.status.send_replace(Some(status));
     }
 }
 
 /// Forwards acknowledgements to the other members until the epoch ends.
-pub async fn forward_seen(state: Arc<ServingState>) {
+pub(crate) async fn forward_seen(state: Arc<ServingState>) {
     let identity = state.identity();
     let members = (0..).map(ReplicaId).take(identity.committee.committee.members.len());
     join_all(members.filter(|id| *id != identity.me).map(|id| forward_to(&state, id))).await;

@@ -1,6 +1,5 @@
 //! The state shared by all threads and tasks that serve clients.
 
-use super::blobs::BlobCounts;
 use super::clients::{
     Newcomers, PendingReplies, ProvenKeys, QueryBudget, QuerySenders, QueueLatency, RecentRequests,
     SessionOwners, SubscriberCount,
@@ -8,55 +7,30 @@ use super::clients::{
 use super::push::PushChannels;
 use super::{Attester, CopyPolicy, Recorder, SharedMembership};
 use crate::execution::Watches;
+use crate::process::status::{BlobCounts, Status};
 use crate::process::{
-    Activity, CommandMonitor, ExecutionReport, FormerEvidence, Identities, Identity, PastEvidence,
-    ReplyPolicy, Report, RetentionHold, SharedStatus,
+    Activity, CommandMonitor, Identities, Identity, PastEvidence, ReplyPolicy, RetentionHold, SharedStatus,
 };
 use outvote_ledger::ArchivedBlock;
-use serde::Serialize;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock, Weak};
 use tokio::sync::watch;
 
-/// The status report that `/status` shows. `Report` is a released type that cannot gain fields.
-#[derive(Debug, Serialize)]
-pub(crate) struct HttpReport {
-    #[serde(flatten)]
-    pub report: Report,
-    blobs: Option<BlobCounts>,
-}
-
-/// The status report that is sent to clients and other replicas.
-#[derive(Debug, Serialize)]
-pub(crate) struct FullReport {
-    #[serde(flatten)]
-    pub(crate) shown: HttpReport,
-    /// The status of the application's push sender, if it has one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) push: Option<serde_json::Value>,
-    pub(crate) former_evidence: Vec<FormerEvidence>,
-    /// The engine's rules version, which is 1 until every replica has approved a later one.
-    engine_rules: u8,
-    /// The stalled call and the rejected commands, if there are any.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    execution: Option<ExecutionReport>,
-}
-
 /// The shared serving state. Each part has its own lock, which is held only briefly.
 #[derive(Debug)]
-pub struct ServingState {
-    pub identities: Identities,
+pub(crate) struct ServingState {
+    pub(crate) identities: Identities,
     /// The node's knowledge of membership changes.
-    pub changes: SharedMembership,
-    pub past_evidence: PastEvidence,
-    pub push: PushChannels,
-    pub retention: Arc<RetentionHold>,
+    pub(crate) changes: SharedMembership,
+    pub(crate) past_evidence: PastEvidence,
+    pub(crate) push: PushChannels,
+    pub(crate) retention: Arc<RetentionHold>,
     /// The ID for the next client connection. IDs are never reused, even across epochs.
     pub(crate) next_connection: AtomicU64,
-    pub status: Arc<SharedStatus>,
-    pub policy: Arc<ReplyPolicy>,
-    pub copy_policy: Arc<CopyPolicy>,
-    pub activity: Arc<Activity>,
+    pub(crate) status: Arc<SharedStatus>,
+    pub(crate) policy: Arc<ReplyPolicy>,
+    pub(crate) copy_policy: Arc<CopyPolicy>,
+    pub(crate) activity: Arc<Activity>,
     /// The recently executed requests.
     pub(crate) recent_requests: RecentRequests,
     /// The sessions' history, and the connections of new sessions that wait for a turn.
@@ -68,9 +42,9 @@ pub struct ServingState {
     /// The keys and requests that each connection has proven.
     pub(crate) proven_keys: ProvenKeys,
     /// The queries that clients watch.
-    pub watches: Arc<Watches>,
+    pub(crate) watches: Arc<Watches>,
     /// The number of clients that want to be notified of new blocks.
-    pub listeners: SubscriberCount,
+    pub(crate) listeners: SubscriberCount,
     /// Executed blocks whose results have not been sent yet.
     pub(crate) pending_replies: PendingReplies<Arc<ArchivedBlock>>,
     /// The result of the last scan of the blobs, if this node was a member and had caught up.
@@ -78,18 +52,18 @@ pub struct ServingState {
     /// The memory budget for unanswered queries.
     pub(crate) query_budget: QueryBudget,
     /// The recent queueing delay of client requests on their way to the core.
-    pub queue_latency: Arc<QueueLatency>,
+    pub(crate) queue_latency: Arc<QueueLatency>,
     /// Signs attestations. It is set when the node starts.
-    pub attester: OnceLock<Attester>,
+    pub(crate) attester: OnceLock<Attester>,
     /// Set when the node starts. The reference is weak, so that the monitor's file is closed when
     /// the node stops.
-    pub monitor: OnceLock<Weak<CommandMonitor>>,
+    pub(crate) monitor: OnceLock<Weak<CommandMonitor>>,
     /// In a demo cluster, records the messages that this replica receives.
-    pub recorder: Option<Arc<Recorder>>,
+    pub(crate) recorder: Option<Arc<Recorder>>,
 }
 
 impl ServingState {
-    pub fn new(identity: &Arc<Identity>, changes: SharedMembership) -> Self {
+    pub(crate) fn new(identity: &Arc<Identity>, changes: SharedMembership) -> Self {
         Self {
             identities: Identities::new(Arc::clone(identity)),
             changes,
@@ -120,24 +94,30 @@ impl ServingState {
 
     /// R16: sets whether the application is private.
     #[must_use]
-    pub fn private(mut self, is_private: bool) -> Self {
+    pub(crate) fn private(mut self, is_private: bool) -> Self {
         self.proven_keys.is_private = is_private;
         self
     }
 
-    pub(crate) fn http_report(&self) -> HttpReport {
-        HttpReport { report: self.status.report(), blobs: *self.blob_counts.borrow() }
+    /// Returns the part of the status that `/status` shows.
+    pub(crate) fn http_status(&self) -> Status {
+        let blobs = *self.blob_counts.borrow();
+        Status { blobs, ..self.status.report().into() }
     }
 
-    pub(crate) fn full_report(&self) -> FullReport {
-        let former_evidence = self.past_evidence.against_former_members(self.identity());
-        let execution = self.monitor.get().and_then(|monitor| monitor.upgrade()?.report());
-        let (push, engine_rules) = (self.push.status(), self.status.engine_rules());
-        FullReport { shown: self.http_report(), push, former_evidence, engine_rules, execution }
+    /// Returns the status that is sent to clients and other replicas.
+    pub(crate) fn full_status(&self) -> Status {
+        Status {
+            push: self.push.status(),
+            former_evidence: Some(self.past_evidence.against_former_members(self.identity())),
+            engine_rules: Some(self.status.engine_rules()),
+            execution: self.monitor.get().and_then(|monitor| monitor.upgrade()?.report()),
+            ..self.http_status()
+        }
     }
 
     /// Returns this node's current identity.
-    pub fn identity(&self) -> &Arc<Identity> {
+    pub(crate) fn identity(&self) -> &Arc<Identity> {
         self.identities.present()
     }
 }

@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 const PAUSE: Duration = Duration::from_millis(1);
 
 /// Spawns a task for each client connection. Aborting this task closes all connections.
-pub async fn serve_outside(
+pub(crate) async fn serve_outside(
     mut clients: mpsc::Receiver<ClientConnection>,
     state: Arc<ServingState>,
     services: Services,
@@ -48,7 +48,7 @@ async fn serve(
         // Otherwise, two former members could keep a client in an old epoch.
         let answer = match message {
             ToReplica::Inspect { id, what } if *what == *b"status" => {
-                let json = serde_json::to_vec(&state.full_report()).ok().and_then(Blob::new);
+                let json = serde_json::to_vec(&state.full_status()).ok().and_then(Blob::new);
                 Ok(json.map(|json| ToClient::Report { id, json }))
             }
             ToReplica::Inspect { id, what } if *what == *b"directory" => {

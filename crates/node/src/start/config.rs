@@ -1,22 +1,15 @@
-//! The schema of `config/config.toml`. Every key has a default and an explanation. Unknown keys are
-//! rejected with a spelling suggestion.
+//! The five sections of `config/config.toml` that every replica has.
 
-use super::backup::BackupConfig;
-use super::config_keys::{self, explain};
-use super::environment;
-use super::https_config::HttpsConfig;
-use super::overlay_config::OverlayConfig;
-use super::push_config::PushConfig;
-use super::recovery_config::RecoveryConfig;
-use super::text_file::read_of_home;
+use super::config_keys;
+use super::settings::Settings;
 use crate::process::NodeError;
-use crate::serving::BlobConfig;
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 use std::path::Path;
 use toml::Table;
 
-/// A replica's local configuration. None of these settings can compromise the safety of consensus.
+/// The five basic sections of a replica's configuration. This type cannot gain fields, so prefer
+/// [`Settings`], which has all sections.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NodeConfig {
@@ -94,7 +87,8 @@ pub struct Limits {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LogConfig {
-    /// A `tracing` filter, such as `info` or `outvote_node=debug,warn`.
+    /// A `tracing` filter, such as `info` or `outvote_node=debug,warn`. Pass [`LogConfig::filter`]
+    /// to your subscriber instead of this text.
     pub level: String,
     /// The output format: `text` or `json`.
     pub format: LogFormat,
@@ -163,17 +157,12 @@ impl NodeConfig {
         Table::try_from(self).unwrap_or_default()
     }
 
-    /// Reads and validates a configuration file. A non-empty environment variable
-    /// `OUTVOTE_SECTION__KEY`, such as `OUTVOTE_TIMEOUTS__VIEW_MS=800`, overrides the corresponding
-    /// key. If the file has an `[https]` section, its URL becomes the first entry of
-    /// `network.http_hosts`.
+    /// Like [`Settings::load`], but returns only the basic sections.
     ///
     /// # Errors
-    /// Fails if the file cannot be read, is not valid TOML, or has an unknown key or an
-    /// out-of-range value. The error names the file and the line, and suggests a fix. Environment
-    /// variables are validated in the same way.
+    /// See [`Settings::load`].
     pub fn load(path: &Path) -> Result<Self, NodeError> {
-        Self::load_with(path, environment::settings()?)
+        Settings::load(path).map(Self::from)
     }
 
     /// Like [`Self::load`], but uses `variables` instead of the process's environment.
@@ -184,7 +173,7 @@ impl NodeConfig {
         path: &Path,
         variables: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Self, NodeError> {
-        Ok(ConfigFile::load(path, variables)?.into_node_config())
+        Settings::load_with(path, variables).map(Self::from)
     }
 
     /// Parses and validates a configuration. `path` is used only in error messages.
@@ -192,7 +181,7 @@ impl NodeConfig {
     /// # Errors
     /// See [`Self::load`].
     pub fn parse(text: &str, path: &Path) -> Result<Self, NodeError> {
-        Ok(ConfigFile::parse(text, path)?.into_node_config())
+        Settings::parse(text, path).map(Self::from)
     }
 
     /// Checks that every value is within its range. The error names the first invalid key and its
@@ -235,74 +224,5 @@ impl NodeConfig {
             }
         }
         Ok(())
-    }
-}
-
-/// All sections of the file. `NodeConfig` is a released type that cannot gain fields, so newer
-/// sections exist only here.
-#[derive(Clone, Default, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub(super) struct ConfigFile {
-    network: Network,
-    batch: BatchConfig,
-    timeouts: Timeouts,
-    limits: Limits,
-    log: LogConfig,
-    pub(super) backup: Option<BackupConfig>,
-    pub(super) blobs: BlobConfig,
-    pub(super) https: Option<HttpsConfig>,
-    pub(super) overlay: Option<OverlayConfig>,
-    pub(super) push: Option<PushConfig>,
-    pub(super) recovery: RecoveryConfig,
-}
-
-impl ConfigFile {
-    pub(super) fn load(
-        path: &Path,
-        variables: impl IntoIterator<Item = (String, String)>,
-    ) -> Result<Self, NodeError> {
-        let text = read_of_home(path, |source| NodeError::Read { path: path.into(), source })?;
-        environment::overridden(Self::parse(&text, path)?, &text, variables)
-    }
-
-    /// Reads the sections that `NodeConfig` cannot hold, which come from the file even for a node
-    /// that was configured in code. Such a node needs no valid file unless it has one of them.
-    pub(super) fn of_node(path: &Path) -> Result<Self, NodeError> {
-        environment::settings().and_then(|variables| Self::load(path, variables)).or_else(|error| {
-            let text = std::fs::read_to_string(path).unwrap_or_default();
-            let is_needed = ["[backup]", "[blobs]", "[recovery]"].iter().any(|name| text.contains(name));
-            if is_needed { Err(error) } else { Ok(Self::default()) }
-        })
-    }
-
-    pub(super) fn parse(text: &str, path: &Path) -> Result<Self, NodeError> {
-        let config: Self = toml::from_str(text).map_err(|error| {
-            let line =
-                error.span().map_or(1, |span| text[..span.start.min(text.len())].matches('\n').count() + 1);
-            NodeError::Config { path: path.into(), line, message: explain(error.message()) }
-        })?;
-        config.check().map_err(|message| NodeError::Config { path: path.into(), line: 0, message })?;
-        Ok(config)
-    }
-
-    pub(super) fn check(&self) -> Result<(), String> {
-        self.clone().into_node_config().check()?;
-        self.blobs.check()?;
-        self.backup.as_ref().map_or(Ok(()), BackupConfig::check)?;
-        self.push.as_ref().map_or(Ok(()), PushConfig::check)?;
-        self.https.as_ref().map_or(Ok(()), HttpsConfig::check)
-    }
-
-    fn into_node_config(self) -> NodeConfig {
-        let Self { mut network, batch, timeouts, limits, log, https, .. } = self;
-        // The guard accepts these hosts, and invitation links lead to the first one.
-        if let Some(url) = https.map(|https| https.host.url()) {
-            // An entry with a path on this host is where a proxy serves the web app.
-            let with_path = network.http_hosts.iter().find(|host| host.starts_with(&format!("{url}/")));
-            let url = with_path.cloned().unwrap_or(url);
-            network.http_hosts.retain(|host| *host != url);
-            network.http_hosts.insert(0, url);
-        }
-        NodeConfig { network, batch, timeouts, limits, log }
     }
 }

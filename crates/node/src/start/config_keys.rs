@@ -3,9 +3,8 @@
 
 use super::backup::BACKUP_KEYS;
 use super::overlay_config::OVERLAY_KEYS;
-use super::push_config::PUSH_KEYS;
 use super::recovery_config::RECOVERY_KEYS;
-use crate::serving::BLOB_KEYS;
+use crate::serving::{BLOB_KEYS, PUSH_KEYS};
 use outvote_session::PARAMETERS;
 use toml::Table;
 
@@ -83,7 +82,7 @@ const KEYS: &[(&str, &str, &str)] = &[
 
 /// The keys of the `[https]` section, which the generated file does not contain, and their
 /// descriptions.
-pub const HTTPS_KEYS: &[(&str, &str)] = &[
+const HTTPS_KEYS: &[(&str, &str)] = &[
     (
         "host",
         "The DNS name or IP address, with an optional port, at which users open the web app over HTTPS.",
@@ -98,6 +97,16 @@ pub const HTTPS_KEYS: &[(&str, &str)] = &[
     ),
     ("acme_directory", "The directory URL of the ACME certificate authority. Defaults to Let's Encrypt."),
     ("acme_root", "A PEM file with the root certificates of acme_directory. Defaults to the system's roots."),
+];
+
+/// The sections that the generated file does not contain, with their keys and descriptions.
+pub const OPTIONAL_SECTIONS: &[(&str, &[(&str, &str)])] = &[
+    ("backup", BACKUP_KEYS),
+    ("blobs", BLOB_KEYS),
+    ("https", HTTPS_KEYS),
+    ("overlay", OVERLAY_KEYS),
+    ("push", PUSH_KEYS),
+    ("recovery", RECOVERY_KEYS),
 ];
 
 /// Renders `values`, which has one table per section, as a `config.toml` with comments.
@@ -133,20 +142,29 @@ pub(super) fn explain(message: &str) -> String {
             .replace("address syntax", "address: write IP:PORT, such as 0.0.0.0:4100")
             .replace("expected a sequence", "expected a list, such as [\"chat.example.org\"]");
     };
-    let names = KEYS.iter().flat_map(|(section, key, _)| [*section, *key]);
-    let names =
-        names.chain(HTTPS_KEYS.iter().chain(OVERLAY_KEYS).map(|(key, _)| *key)).chain(["https", "overlay"]);
-    let names = names.chain(BLOB_KEYS.iter().map(|(key, _)| *key)).chain(["blobs"]);
-    let names = names.chain(PUSH_KEYS.iter().map(|(key, _)| *key)).chain(["push"]);
-    let names = names.chain(RECOVERY_KEYS.iter().map(|(key, _)| *key)).chain(["recovery"]);
-    let names = names.chain(BACKUP_KEYS.iter().map(|(key, _)| *key)).chain(["backup"]);
-    let best = names.map(|name| (strsim::levenshtein(unknown, name), name)).min();
-    match best {
-        Some((distance, name)) if distance <= TYPOS_MAX => {
-            format!("unknown key `{unknown}`: did you mean `{name}`?")
-        }
-        _ => format!(
-            "unknown key `{unknown}`: remove it, or see the commented file that `outvote init` writes"
-        ),
+    // After the unknown name, serde quotes the names that are allowed in this place.
+    let allowed = message.split('`').skip(3).step_by(2);
+    let nearest = allowed.map(|name| (strsim::levenshtein(unknown, name), name)).min();
+    let advice = match (nearest, misplaced(unknown)) {
+        (Some((1, name)), _) | (Some((2..=TYPOS_MAX, name)), None) => format!("did you mean `{name}`?"),
+        (_, Some(advice)) => advice,
+        _ => "remove it, or see the commented file that `outvote init` writes".into(),
+    };
+    format!("unknown key `{unknown}`: {advice}")
+}
+
+/// Says where `name` belongs, if it is a section or a key of another section.
+fn misplaced(name: &str) -> Option<String> {
+    let mut all: Vec<(&str, &str)> = KEYS.iter().map(|(section, key, _)| (*section, *key)).collect();
+    for (section, keys) in OPTIONAL_SECTIONS {
+        all.extend(keys.iter().map(|(key, _)| (*section, *key)));
     }
+    if let Some((_, key)) = all.iter().find(|(section, _)| *section == name) {
+        return Some(format!(
+            "it is a section, so write [{name}] on a line of its own, followed by keys such as `{key}`"
+        ));
+    }
+    let sections: Vec<&str> =
+        all.iter().filter(|(_, key)| *key == name).map(|(section, _)| *section).collect();
+    (!sections.is_empty()).then(|| format!("it belongs in the section [{}]", sections.join("] or [")))
 }

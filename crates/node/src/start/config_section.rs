@@ -1,7 +1,7 @@
 //! Rewrites one section of `config.toml`, and keeps the owner's other settings and comments.
 
 use super::atomic_file;
-use super::config::ConfigFile;
+use super::settings::Settings;
 use super::text_file::read_of_home;
 use crate::process::NodeError;
 use std::fs;
@@ -23,7 +23,7 @@ pub fn replace(path: &Path, name: &str, body: Option<&str>) -> Result<(), NodeEr
     }
     let Ok(mut values) = old.parse::<Table>() else {
         // This reports the line of the syntax error.
-        return ConfigFile::parse(&old, path).map(drop);
+        return Settings::parse(&old, path).map(drop);
     };
     if new.parse::<Table>().is_ok_and(|new| new == values) {
         return Ok(());
@@ -36,7 +36,7 @@ pub fn replace(path: &Path, name: &str, body: Option<&str>) -> Result<(), NodeEr
         );
         return Err(NodeError::Config { path: path.into(), line: 0, message });
     }
-    ConfigFile::parse(&new, path)?;
+    Settings::parse(&new, path)?;
     // Follow a symbolic link, so that the file stays where the owner keeps it.
     let written = fs::canonicalize(path).and_then(|target| {
         let mode = fs::metadata(&target)?.permissions().mode() & 0o777;

@@ -1,12 +1,13 @@
 //! Reads settings from environment variables. `OUTVOTE_SECTION__KEY` overrides that key in the
 //! configuration file. An empty variable counts as unset.
 
-use super::config::{ConfigFile, NodeConfig};
+use super::config::NodeConfig;
 use super::config_keys::explain;
 use super::overlay_config::OverlayConfig;
-use super::push_config::PushConfig;
 use super::recovery_config::RecoveryConfig;
+use super::settings::Settings;
 use crate::process::NodeError;
+use crate::serving::PushConfig;
 use std::collections::BTreeMap;
 use toml::{Table, Value};
 
@@ -38,10 +39,10 @@ pub(crate) fn settings() -> Result<Vec<(String, String)>, NodeError> {
 /// Returns `config`, which was parsed from `text`, with the settings in `variables` overriding its
 /// values.
 pub(super) fn overridden(
-    mut config: ConfigFile,
+    mut config: Settings,
     text: &str,
     variables: impl IntoIterator<Item = (String, String)>,
-) -> Result<ConfigFile, NodeError> {
+) -> Result<Settings, NodeError> {
     // Trim the values, because an environment file written on Windows leaves a carriage return
     // after each.
     let trimmed = variables.into_iter().map(|(name, value)| (name, value.trim().to_string()));

@@ -1,11 +1,9 @@
 //! The `[https]` section of `config/config.toml`.
 //!
-//! The section has its own type, because the released `NodeConfig` cannot gain a field. Its URL is
-//! put first in `network.http_hosts`, so the cross-site guard, the signed profile and invitation
-//! links need no second source of host names.
+//! The section's URL is put first in `network.http_hosts`, so the cross-site guard, the signed
+//! profile and invitation links need no second source of host names.
 
-use super::config::ConfigFile;
-use super::{config_section, environment};
+use super::config_section;
 use crate::process::NodeError;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -60,15 +58,6 @@ impl HttpsConfig {
             acme_directory: None,
             acme_root: None,
         }
-    }
-
-    /// Reads the section from a configuration file and from the variables `OUTVOTE_HTTPS__KEY`.
-    /// Returns `None` if HTTPS is not configured.
-    ///
-    /// # Errors
-    /// Fails if any part of the configuration is invalid.
-    pub fn load(path: &Path) -> Result<Option<Self>, NodeError> {
-        Ok(ConfigFile::load(path, environment::settings()?)?.https)
     }
 
     /// Replaces the section in a configuration file, or removes it if `config` is `None`.

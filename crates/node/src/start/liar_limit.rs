@@ -1,8 +1,8 @@
 //! Decides whether a demo cluster can tolerate one more lying replica without halting.
 
-use outvote_types::{Mode, ReplicaId};
+use crate::process::status::ReplicaStatus;
+use outvote_types::{Committee, Mode, ReplicaId};
 use outvote_util::words::replica_list;
-use serde_json::Value;
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -60,29 +60,33 @@ pub async fn lock_liar_changes(home: &Path) -> Result<Option<File>, LiarRefusal>
     Ok(Some(file))
 }
 
-/// Returns a refusal if too few honest voters would remain once `liar` lies. Each entry in `report`
-/// must come from the replica that it describes. `home` is the demo's directory or the directory of
-/// one of its replicas.
+/// Returns a refusal if too few honest voters would remain once `liar` lies. Each of the `replicas`
+/// must come from the replica that it describes, and `caught` lists the proven liars. `home` is the
+/// demo's directory or the directory of one of its replicas.
 #[must_use]
-pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<LiarRefusal> {
-    let quorum = usize::try_from(report["quorum"].as_u64()?).ok()?;
+pub fn liar_refusal(
+    committee: &Committee,
+    replicas: &[ReplicaStatus],
+    caught: &[u16],
+    liar: ReplicaId,
+    home: &Path,
+) -> Option<LiarRefusal> {
+    let quorum = committee.quorum().ok()?.quorum();
     // In crash-tolerant mode, the other replicas trust the liar, so its vote counts too.
-    let is_trusted = report["mode"] == Mode::Federated.name();
+    let is_trusted = committee.mode == Mode::Federated;
     let needed = if is_trusted { quorum - 1 } else { quorum };
-    let list = |name: &str| report[name].as_array().into_iter().flatten();
-    let others = list("replicas").filter(|other| other["id"] != liar.0);
+    let others = replicas.iter().filter(|other| other.id != liar.0);
     let others: Vec<(String, ReplicaCondition)> = others
         .map(|other| {
-            let is_caught = || list("evidence").any(|evidence| evidence["accused"] == other["id"]);
-            let condition = match &other["behaviour"] {
-                _ if other["reachable"] != true => ReplicaCondition::Offline,
+            let condition = match other.behaviour.as_str() {
+                _ if !other.reachable => ReplicaCondition::Offline,
                 // A replica whose lies were proven loses its vote as soon as it follows the
                 // protocol again.
-                _ if other["observer"] == true || is_caught() => ReplicaCondition::Voteless,
-                behaviour if behaviour == "honest" => ReplicaCondition::Honest,
+                _ if other.observer || caught.contains(&other.id) => ReplicaCondition::Voteless,
+                "honest" => ReplicaCondition::Honest,
                 _ => ReplicaCondition::Lies,
             };
-            (other["id"].to_string(), condition)
+            (other.id.to_string(), condition)
         })
         .collect();
     let ids_in = |condition: ReplicaCondition| -> Vec<&str> {

@@ -2,7 +2,6 @@
 //! shutdown.
 
 pub mod backup;
-mod blob_config;
 mod config;
 mod config_keys;
 pub mod config_section;
@@ -19,20 +18,22 @@ mod https_config;
 mod initial_state;
 pub mod layout;
 mod liar_limit;
+mod log_filter;
 mod maintenance;
 mod membership_files;
 pub mod new_directory;
 mod node;
 mod operator;
 mod overlay_config;
+mod own_keys;
 mod public_url;
-mod push_config;
 mod rebuild;
 mod recovery_config;
 mod rejoining;
 pub mod renewal;
 mod running;
 mod seeding;
+mod settings;
 pub mod shapes;
 mod single_replica;
 mod stopped;
@@ -40,10 +41,10 @@ pub mod succession;
 pub mod text_file;
 mod web_announcement;
 
-pub use blob_config::load_blob_config;
 pub use config::{BatchConfig, Limits, LogConfig, LogFormat, Network, NodeConfig, Timeouts};
-pub use config_keys::HTTPS_KEYS;
+pub use config_keys::OPTIONAL_SECTIONS;
 pub use demo_reset::{DEMO_RESET_FILE, DemoReset};
+#[cfg(test)]
 pub(crate) use epoch_runtime::{Ports, queues};
 pub use home::{NodeDir, NodeKeys, load_committee};
 pub use https_config::{HttpsConfig, HttpsHost};
@@ -51,11 +52,11 @@ pub use liar_limit::{LiarRefusal, demo_directory, liar_refusal, lock_liar_change
 pub use node::{Listeners, Node};
 pub use operator::Operator;
 pub use outvote_util::fs::atomic_file;
-pub use overlay_config::{OVERLAY_KEYS, OverlayConfig};
+pub use overlay_config::OverlayConfig;
 pub use public_url::public_url;
-pub use push_config::{PUSH_KEYS, PushConfig};
 pub use rebuild::{RebuildError, rebuild_state};
-pub use recovery_config::{RECOVERY_KEYS, RecoveryConfig};
+pub use recovery_config::RecoveryConfig;
 pub use running::RunningNode;
 pub use seeding::{SeedError, before_seeding, seed_directories};
+pub use settings::Settings;
 pub use stopped::StoppedReplica;

@@ -1,22 +1,23 @@
 //! Starts a replica's threads from its replica directory.
 
 use super::backup;
-use super::config::{ConfigFile, NodeConfig};
+use super::config::NodeConfig;
 use super::disk::Disk;
 use super::epoch_runtime::NodeResources;
 use super::epochs::Epochs;
-use super::home::{NodeDir, NodeKeys};
-use super::membership_files::LoadedMembership;
+use super::home::NodeDir;
+use super::own_keys::load_identity;
 use super::rejoining::Rejoining;
 use super::running::{RunningNode, Shutdown, ShutdownOnDrop};
+use super::settings::Settings;
 use crate::execution::{ExecutionJob, ExecutionThread, LookupCallback, NoReplica, ScheduledQueries};
 use crate::http::{self, AppRoutes, PublicSite};
-use crate::process::{Clock, DiskWatch, Identity, NOT_A_MEMBER, NodeError, Released, Workers};
+use crate::process::{Clock, DiskWatch, NodeError, Released, Workers};
 use crate::serving::{
     Attester, BlobService, BlobWorkers, ExecutedSender, MembershipService, NodeHandle, ServingState,
     drive_membership,
 };
-use outvote_crypto::{Ed25519, KeyFile, KeyRole, Scheme};
+use outvote_crypto::{Ed25519, Scheme};
 use outvote_ledger::{Application, Ledger};
 use outvote_transport::{LinkKey, bind};
 use outvote_types::{Member, Sequence};
@@ -39,6 +40,8 @@ type MakeRoutes = Box<dyn FnOnce(&NodeHandle) -> AppRoutes + Send>;
 pub struct Node {
     home: NodeDir,
     config: NodeConfig,
+    /// The source of the sections that `config` lacks. If it is `None`, they come from the file.
+    settings: Option<Settings>,
     application: Box<dyn Application>,
     routes: MakeRoutes,
     listeners: Option<Listeners>,
@@ -73,11 +76,17 @@ impl Node {
     /// # Errors
     /// Fails if the configuration is missing or invalid.
     pub fn open(home: NodeDir, application: impl Application) -> Result<Self, NodeError> {
-        let config = NodeConfig::load(&home.config())?;
-        Ok(Self::with_config(home, config, application))
+        let settings = Settings::load(&home.config())?;
+        Ok(Self::with_settings(home, settings, Box::new(application)))
     }
 
-    /// Creates a replica from its directory, using `config` instead of the configuration file.
+    /// Creates a replica from its directory, using `settings` instead of the configuration file.
+    #[must_use]
+    pub fn with_settings(home: NodeDir, settings: Settings, application: Box<dyn Application>) -> Self {
+        Self { settings: Some(settings.clone()), ..Self::with_boxed(home, settings.into(), application) }
+    }
+
+    /// Like [`Node::with_settings`], but the sections that `config` lacks still come from the file.
     #[must_use]
     pub fn with_config(home: NodeDir, config: NodeConfig, application: impl Application) -> Self {
         Self::with_boxed(home, config, Box::new(application))
@@ -87,7 +96,16 @@ impl Node {
     #[must_use]
     pub fn with_boxed(home: NodeDir, config: NodeConfig, application: Box<dyn Application>) -> Self {
         let routes: MakeRoutes = Box::new(|_| AppRoutes::default());
-        Self { home, config, application, routes, listeners: None, site: None, web_address: None }
+        Self {
+            home,
+            config,
+            settings: None,
+            application,
+            routes,
+            listeners: None,
+            site: None,
+            web_address: None,
+        }
     }
 
     /// Returns the application's initial state, for a committee that is being created.
@@ -137,7 +155,16 @@ impl Node {
         &self.home
     }
 
-    /// Returns the replica's configuration.
+    /// Returns all of the replica's settings.
+    ///
+    /// # Errors
+    /// Fails if the node was given only a [`NodeConfig`], and its file is missing or invalid.
+    pub fn settings(&self) -> Result<Settings, NodeError> {
+        let settings = self.settings.clone().map_or_else(|| Settings::load(&self.home.config()), Ok)?;
+        Ok(settings.with_config(self.config.clone()))
+    }
+
+    /// Returns the basic sections of [`Node::settings`].
     #[must_use]
     pub fn config(&self) -> &NodeConfig {
         &self.config
@@ -167,10 +194,10 @@ impl Node {
     }
 
     async fn begin(self) -> Result<RunningNode, NodeError> {
-        let Self { home, config, application, routes, listeners, site, web_address } = self;
-        let sections = check(&config).and_then(|()| ConfigFile::of_node(&home.config()))?;
+        let Self { home, config, settings, application, routes, listeners, site, web_address } = self;
+        let settings = checked_settings(&home, &config, settings)?;
         let (roster, keys, identity) = load_identity(&home)?;
-        let rejoining = Rejoining::load(&home, sections.recovery)?;
+        let rejoining = Rejoining::load(&home, settings.recovery)?;
         // Bind the sockets first, so that a port conflict is detected before anything is written.
         let sockets = Listeners::or_bind(listeners, &config).await?;
         let http_runtime = http::HttpRuntime::new()?;
@@ -182,6 +209,7 @@ impl Node {
             Disk::open(&home, &config, &identity, &keys, application, &watch)?;
         upgrade.map_or(Ok(()), |upgrade| upgrade.record(ledger.executor()))?;
         let state = Arc::new(ServingState::new(&identity, roster.membership).private(is_private));
+        state.push.config.get_or_init(|| settings.push.unwrap_or_default());
         state.monitor.get_or_init(|| Arc::downgrade(&monitor));
         monitor.log_previous_exit().await;
         let scheme: Arc<dyn Scheme> = Arc::new(Ed25519::new(keys.consensus));
@@ -201,8 +229,8 @@ impl Node {
             Arc::clone(&scheme),
         );
         let handle = NodeHandle::new(Arc::clone(&state), execution.clone(), &executed).signing_with(&scheme);
-        let workers = BlobWorkers::new(&sections.blobs, shutdown.supervisor(), Arc::clone(&logs.data_dir));
-        let blobs = BlobService::new(sections.blobs, &state, (&scheme, own.link_key), &execution, workers);
+        let workers = BlobWorkers::new(&settings.blobs, shutdown.supervisor(), Arc::clone(&logs.data_dir));
+        let blobs = BlobService::new(settings.blobs, &state, (&scheme, own.link_key), &execution, workers);
         shutdown.add_task(blobs.run());
         shutdown.add_task(monitor.run());
         let membership = drive_membership(Arc::clone(&state), execution.clone());
@@ -230,7 +258,7 @@ impl Node {
             start_execution(&resources, ledger, executed, jobs)?;
             let mut epochs = Epochs::new(resources, log, roster.offline_since, rejoining);
             epochs.start().await?;
-            backup::Service::start(epochs.resources(), sections.backup).map(|()| epochs)
+            backup::Service::start(epochs.resources(), settings.backup).map(|()| epochs)
         };
         match unless_failed(starting, &mut failures).await {
             Ok(epochs) => shutdown.add_task(epochs.run()),
@@ -264,15 +292,6 @@ async fn abandon(shutdown: &Shutdown, released: Released, error: NodeError) -> N
     error
 }
 
-/// Reads the committee and the keys, and finds this node's place in the committee.
-fn load_identity(home: &NodeDir) -> Result<(LoadedMembership, NodeKeys, Arc<Identity>), NodeError> {
-    let roster = LoadedMembership::load(home)?;
-    let keys = keys_of(home, &roster)?;
-    let identity = Arc::new(roster.identity(home, &keys.consensus.public_key()));
-    check_link_key(home, &identity, &keys)?;
-    Ok((roster, keys, identity))
-}
-
 fn member(scheme: &dyn Scheme, link: &LinkKey) -> Member {
     Member { consensus_key: scheme.public_key(), link_key: link.public_key() }
 }
@@ -288,12 +307,19 @@ fn attester(
 }
 
 /// Rejects build settings and configurations with which a replica must not start.
-fn check(config: &NodeConfig) -> Result<(), NodeError> {
+fn checked_settings(
+    home: &NodeDir,
+    config: &NodeConfig,
+    given: Option<Settings>,
+) -> Result<Settings, NodeError> {
     if cfg!(panic = "abort") {
         return Err(NodeError::PanicsAbort);
     }
+    let settings =
+        given.map_or_else(|| Settings::load_if_needed(&home.config()), Ok)?.with_config(config.clone());
     // A configuration that was built in code has not been validated yet.
-    config.check().map_err(NodeError::Unsound)
+    settings.check().map_err(NodeError::Unsound)?;
+    Ok(settings)
 }
 
 /// Starts the execution thread, which owns the ledger and keeps running across epochs.
@@ -323,47 +349,6 @@ fn start_execution(
         own,
         move |(thread, _)| thread.run(&jobs),
     )?);
-    Ok(())
-}
-
-/// Loads the node's keys. Returns `NodeError::Left` if the consensus key was deleted because the
-/// node left the committee (H21).
-fn keys_of(home: &NodeDir, roster: &LoadedMembership) -> Result<NodeKeys, NodeError> {
-    home.keys().map_err(|error| {
-        let lineage = Arc::clone(&roster.membership.known().lineage);
-        let link = KeyFile::load(&home.link_key(), KeyRole::Link).ok().map(|key| key.public_key());
-        let has_left =
-            |key| lineage.base().former_keys.contains(&key) && lineage.present().keys().all(|own| own != key);
-        if link.is_some_and(has_left) { NodeError::Left { home: home.root().into() } } else { error }
-    })
-}
-
-/// Checks that the node's consensus key and link key belong to the same member, or both to no
-/// member.
-pub(super) fn check_link_key(home: &NodeDir, identity: &Identity, keys: &NodeKeys) -> Result<(), NodeError> {
-    let (link, committee) = (keys.link.public_key(), &identity.committee.committee);
-    match committee.member(identity.me) {
-        Some(member) if member.link_key != link => {
-            let (expected, found) = (member.link_key.to_hex(), link.to_hex());
-            Err(NodeError::WrongLinkKey {
-                member: identity.me,
-                expected,
-                found,
-                committee: home.present_committee(),
-            })
-        }
-        // A node that has only a member's link key must not start as a new machine.
-        None if committee.keys().any(|key| key == link) => check_member(home, identity, keys),
-        _ => Ok(()),
-    }
-}
-
-/// Fails unless the node is a member of the committee.
-pub(super) fn check_member(home: &NodeDir, identity: &Identity, keys: &NodeKeys) -> Result<(), NodeError> {
-    if identity.me == NOT_A_MEMBER {
-        let key = keys.consensus.public_key().to_hex();
-        return Err(NodeError::NotAMember { key, committee: home.present_committee() });
-    }
     Ok(())
 }
 

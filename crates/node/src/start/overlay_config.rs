@@ -1,13 +1,12 @@
 //! The `[overlay]` section of `config/config.toml`.
 
-use super::config::ConfigFile;
-use super::{config_section, environment};
+use super::config_section;
 use crate::process::NodeError;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 
 /// The keys of the section, which the generated file does not contain, and their descriptions.
-pub const OVERLAY_KEYS: &[(&str, &str)] = &[
+pub(super) const OVERLAY_KEYS: &[(&str, &str)] = &[
     (
         "relays",
         "The relays that carry encrypted traffic when two machines cannot connect directly: URLs, or \
@@ -44,22 +43,6 @@ pub struct OverlayConfig {
 }
 
 impl OverlayConfig {
-    /// Reads the section from a configuration file and the environment, if either has it.
-    ///
-    /// # Errors
-    /// See [`NodeConfig::load`](super::NodeConfig::load).
-    pub fn load(path: &Path) -> Result<Option<Self>, NodeError> {
-        Ok(ConfigFile::load(path, environment::settings()?)?.overlay)
-    }
-
-    /// Like [`Self::load`], but ignores the environment, so that the result can be saved again.
-    ///
-    /// # Errors
-    /// See [`NodeConfig::load`](super::NodeConfig::load).
-    pub fn load_saved(path: &Path) -> Result<Option<Self>, NodeError> {
-        Ok(ConfigFile::load(path, [])?.overlay)
-    }
-
     /// Writes the section to an existing configuration file, and keeps the rest of it.
     ///
     /// # Errors

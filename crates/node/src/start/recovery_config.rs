@@ -1,13 +1,9 @@
 //! The `[recovery]` section of `config/config.toml`.
 
-use super::config::ConfigFile;
-use super::environment;
-use crate::process::NodeError;
 use serde::{Deserialize, Serialize};
-use std::path::Path;
 
 /// The keys of the section, which the generated file does not contain, and their descriptions.
-pub const RECOVERY_KEYS: &[(&str, &str)] = &[(
+pub(super) const RECOVERY_KEYS: &[(&str, &str)] = &[(
     "approve_rejoining",
     "False to approve by hand when a member that has lost its disk asks to rejoin with new keys. \
      Defaults to true.",
@@ -28,15 +24,5 @@ pub struct RecoveryConfig {
 impl Default for RecoveryConfig {
     fn default() -> Self {
         Self { approve_rejoining: true }
-    }
-}
-
-impl RecoveryConfig {
-    /// Reads the section from a configuration file and the environment.
-    ///
-    /// # Errors
-    /// See [`NodeConfig::load`](super::NodeConfig::load).
-    pub fn load(path: &Path) -> Result<Self, NodeError> {
-        Ok(ConfigFile::load(path, environment::settings()?)?.recovery)
     }
 }

@@ -6,7 +6,7 @@ use super::config::NodeConfig;
 use super::disk::Disk;
 use super::home::{NodeDir, NodeKeys};
 use super::membership_files::LoadedMembership;
-use super::node::{check_link_key, check_member};
+use super::own_keys::{check_link_key, check_member};
 use crate::execution::LookupCallback;
 use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
 use outvote_crypto::{Keyring, Verifier, check_certificate, sign_body};

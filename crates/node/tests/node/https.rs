@@ -1,10 +1,7 @@
-//! The HTTPS settings, and the rate limit of handshakes.
+//! Tests the HTTPS settings.
 
-use outvote_node::probes::HandshakeRates;
-use outvote_node::{HttpsConfig, HttpsHost, NodeConfig, public_url};
+use outvote_node::{HttpsConfig, HttpsHost, NodeConfig, Settings, public_url};
 use std::fs;
-use std::net::IpAddr;
-use std::time::{Duration, Instant};
 use tempfile::NamedTempFile;
 
 fn file(text: &str) -> NamedTempFile {
@@ -82,7 +79,7 @@ fn saving_the_settings_keeps_the_rest_of_the_file() {
     let mut https = HttpsConfig::new("new.org".parse().unwrap());
     https.behind_proxy = true;
     HttpsConfig::save(Some(&https), config.path()).unwrap();
-    assert_eq!(HttpsConfig::load(config.path()).unwrap().as_ref(), Some(&https));
+    assert_eq!(Settings::load(config.path()).unwrap().https.as_ref(), Some(&https));
     HttpsConfig::save(None, config.path()).unwrap();
     assert_eq!(
         fs::read_to_string(&config).unwrap(),
@@ -94,17 +91,4 @@ fn saving_the_settings_keeps_the_rest_of_the_file() {
     let error = HttpsConfig::save(Some(&https), config.path()).unwrap_err().to_string();
     assert!(error.contains("not in a plain [https] section"), "{error}");
     assert_eq!(fs::read_to_string(&config).unwrap(), inline);
-}
-
-#[test]
-fn each_network_has_its_own_handshake_rate() {
-    let (mut rates, start) = (HandshakeRates::default(), Instant::now());
-    let mut allowed = |from: &str, now| {
-        let from: IpAddr = from.parse().unwrap();
-        (0..1000).filter(|_| rates.try_take(from, now)).count()
-    };
-    assert_eq!(allowed("2001:db8::1", start), 200);
-    assert_eq!(allowed("2001:db8::2", start), 0);
-    assert_eq!(allowed("192.0.2.1", start), 200);
-    assert_eq!(allowed("2001:db8::1", start + Duration::from_secs(1)), 20);
 }

@@ -9,7 +9,8 @@ use crate::common::time_format::{format_duration, now_us};
 use crate::hooks::Hooks;
 use clap::{Args, Subcommand};
 use outvote::NodeDir;
-use outvote_node::backup::{self, BackupConfig, BackupError, Cause, Summary};
+use outvote_node::Settings;
+use outvote_node::backup::{self, BackupError, Cause, Summary};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -62,7 +63,7 @@ impl Backup {
                 home.root().display()
             )));
         }
-        let configured = BackupConfig::load(&home.config())?.map(|config| config.dir);
+        let configured = Settings::load(&home.config())?.backup.map(|config| config.dir);
         let dir = self.dir.or(configured).ok_or_else(|| {
             Failure::usage(
                 "the backup directory is missing. Pass it as in `outvote backup DIR`, or set backup.dir",

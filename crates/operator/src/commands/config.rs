@@ -4,20 +4,17 @@ use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::home_dir::HomeDir;
 use crate::common::output::Output;
-use crate::overlay::read_config;
+use crate::log_filter;
+use crate::overlay::check_section;
 use clap::{Args, Subcommand};
 use outvote::{NodeConfig, NodeDir};
 use outvote_crypto::shell::shell_word;
-use outvote_node::backup::{BACKUP_KEYS, BackupConfig};
-use outvote_node::{
-    BLOB_KEYS, BlobConfig, HTTPS_KEYS, HttpsConfig, OVERLAY_KEYS, OverlayConfig, PUSH_KEYS, PushConfig,
-    RECOVERY_KEYS, RecoveryConfig,
-};
+use outvote_node::{OPTIONAL_SECTIONS, Settings};
 use outvote_session::PARAMETERS;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// The subcommands of `outvote config`.
 #[derive(Debug, Subcommand)]
@@ -61,8 +58,7 @@ impl Config {
             Self::Check(check) => {
                 let paths = config_files(&check.home_dir)?;
                 for path in &paths {
-                    NodeConfig::load(path)?;
-                    read_config(path)?;
+                    check_file(path)?;
                 }
                 let files: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
                 output.print(&json!({"valid": true, "files": files}), |_| {
@@ -76,6 +72,16 @@ impl Config {
             Self::Show(show) => show.run(output),
             Self::Explain(explain) => explain.run(output),
         }
+    }
+}
+
+/// Checks every setting in a file, including those that only the commands interpret.
+pub(super) fn check_file(path: &Path) -> Result<(), Failure> {
+    let settings = Settings::load(path)?;
+    let problem = log_filter::unknown_level(&settings.log).or_else(|| log_filter::parse(&settings.log).err());
+    match problem {
+        Some(problem) => Err(Failure::usage(format!("{}: {problem}", path.display()))),
+        None => check_section(&settings, path),
     }
 }
 
@@ -106,61 +112,39 @@ impl Show {
                 shell_word(self.home_dir.path().join("replica-0"))
             )));
         };
-        let settings = Settings {
-            node: NodeConfig::load(path)?,
-            backup: BackupConfig::load(path)?,
-            blobs: outvote_node::load_blob_config(path)?,
-            https: HttpsConfig::load(path)?,
-            overlay: OverlayConfig::load(path)?,
-            push: PushConfig::load(path)?,
-            recovery: RecoveryConfig::load(path)?,
-        };
+        let settings = Settings::load(path)?;
         output.print(&settings, |settings| toml::to_string(settings).unwrap_or_default())
     }
 }
 
-/// The sections that `config show` prints.
+/// One setting, as `config explain` describes it.
 #[derive(Serialize)]
-struct Settings {
-    #[serde(flatten)]
-    node: NodeConfig,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    backup: Option<BackupConfig>,
-    blobs: BlobConfig,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    https: Option<HttpsConfig>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    overlay: Option<OverlayConfig>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    push: Option<PushConfig>,
-    recovery: RecoveryConfig,
+struct Explanation {
+    key: String,
+    default: String,
+    about: String,
 }
 
 impl Explain {
     fn run(self, output: Output) -> Result<(), Failure> {
         let address = |port| SocketAddr::from(([127, 0, 0, 1], port));
         let text = NodeConfig::commented(address(4100), address(4000));
-        let settings: Vec<Value> = explained(&text)
+        let settings: Vec<Explanation> = explained(&text)
             .into_iter()
-            .chain(optional("backup", BACKUP_KEYS))
-            .chain(optional("blobs", BLOB_KEYS))
-            .chain(optional("https", HTTPS_KEYS))
-            .chain(optional("overlay", OVERLAY_KEYS))
-            .chain(optional("push", PUSH_KEYS))
-            .chain(optional("recovery", RECOVERY_KEYS))
+            .chain(OPTIONAL_SECTIONS.iter().flat_map(|(section, keys)| optional(section, keys)))
             .chain(agreed())
             .collect();
-        let wanted: Vec<&Value> = settings
+        let wanted: Vec<&Explanation> = settings
             .iter()
             .filter(|setting| {
-                let full = setting["key"].as_str().unwrap_or_default();
+                let full = setting.key.as_str();
                 let is_wanted =
                     |key: &str| full == key || full.rsplit_once('.').is_some_and(|(_, last)| last == key);
                 self.key.as_deref().is_none_or(is_wanted)
             })
             .collect();
         if wanted.is_empty() {
-            let names: Vec<&str> = settings.iter().filter_map(|setting| setting["key"].as_str()).collect();
+            let names: Vec<&str> = settings.iter().map(|setting| setting.key.as_str()).collect();
             return Err(Failure::usage(format!(
                 "there is no setting `{}`. The settings are {}",
                 self.key.unwrap_or_default(),
@@ -168,34 +152,37 @@ impl Explain {
             )));
         }
         output.print(&json!({"settings": wanted}), |_| {
-            let lines = wanted.iter().map(|setting| {
-                let field = |name: &str| setting[name].as_str().unwrap_or_default().to_string();
-                format!("{} = {}\n  {}", field("key"), field("default"), field("about"))
-            });
+            let lines = wanted
+                .iter()
+                .map(|Explanation { key, default, about }| format!("{key} = {default}\n  {about}"));
             lines.collect::<Vec<_>>().join("\n")
         })
     }
 }
 
 /// Describes the settings of a section that is absent until an option such as `--https` saves it.
-fn optional(section: &str, keys: &[(&str, &str)]) -> impl Iterator<Item = Value> {
-    keys.iter().map(move |(key, about)| json!({"key": format!("{section}.{key}"), "default": "(not set)", "about": about}))
+fn optional(section: &str, keys: &[(&str, &str)]) -> impl Iterator<Item = Explanation> {
+    keys.iter().map(move |(key, about)| Explanation {
+        key: format!("{section}.{key}"),
+        default: "(not set)".into(),
+        about: about.to_string(),
+    })
 }
 
 /// Describes the cluster-wide parameters, which are set in the committee file instead of the
 /// configuration.
-fn agreed() -> impl Iterator<Item = Value> {
+fn agreed() -> impl Iterator<Item = Explanation> {
     PARAMETERS.iter().map(|(key, default, about)| {
         let about = format!(
             "{about} This setting is the same for all replicas. It is stored in committee.toml, and is \
              chosen when that file is created."
         );
-        json!({"key": format!("committee.{key}"), "default": default.to_string(), "about": about})
+        Explanation { key: format!("committee.{key}"), default: default.to_string(), about }
     })
 }
 
 /// Parses the commented default configuration. The comment above each setting is its explanation.
-fn explained(text: &str) -> Vec<Value> {
+fn explained(text: &str) -> Vec<Explanation> {
     let (mut section, mut about, mut found) = (String::new(), String::new(), Vec::new());
     for line in text.lines() {
         if let Some(name) = line.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
@@ -203,8 +190,29 @@ fn explained(text: &str) -> Vec<Value> {
         } else if let Some(comment) = line.strip_prefix("# ") {
             about = comment.to_string();
         } else if let Some((key, default)) = line.split_once(" = ") {
-            found.push(json!({"key": format!("{section}.{key}"), "default": default, "about": about}));
+            found.push(Explanation {
+                key: format!("{section}.{key}"),
+                default: default.into(),
+                about: about.clone(),
+            });
         }
     }
     found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_check_refuses_a_log_level_that_would_be_misread_or_prevent_a_start() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let check = |level: &str| {
+            std::fs::write(&file, format!("log.level = '{level}'")).unwrap();
+            check_file(file.path()).map_err(|failure| failure.to_string())
+        };
+        assert_eq!(check("warning"), Ok(()));
+        assert!(check("verbose").unwrap_err().contains("`verbose`, which is not a level"));
+        assert!(check("outvote_node=loud").unwrap_err().contains("is not a valid log filter"));
+    }
 }

@@ -1,18 +1,20 @@
 //! `outvote evidence`: lists, shows and verifies proofs that a replica lied.
 
+use crate::common::cluster_status::ClusterStatus;
 use crate::common::connection::runtime;
-use crate::common::evidence_report::EvidenceChecker;
+use crate::common::evidence_report::{EvidenceChecker, VerifiedProof};
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::following;
 use crate::common::home_dir::{HomeDir, lineage_at};
 use crate::common::output::Output;
-use crate::membership::{is_unreachable, list};
+use crate::membership::is_unreachable;
 use crate::proof_file;
 use clap::{Args, Subcommand};
 use outvote_session::evidence_file::read_evidence;
 use outvote_types::Evidence as Proof;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::json;
 use std::path::PathBuf;
 
 /// The maximum size of an evidence file. It fits two NEWVIEW messages with all their certificates
@@ -69,10 +71,8 @@ impl Evidence {
         match self {
             Self::List(arguments) => {
                 let report = survey(&arguments.home_dir)?;
-                let lists =
-                    json!({"evidence": report["evidence"], "former_evidence": report["former_evidence"]});
-                let lines: Vec<String> =
-                    proofs(&report).map(|proof| to_text(proof, &report["epoch"])).collect();
+                let lists = json!({"evidence": report.evidence, "former_evidence": report.former_evidence});
+                let lines: Vec<String> = proofs(&report).map(|proof| to_text(proof, report.epoch)).collect();
                 output.print(&lists, |_| {
                     if lines.is_empty() {
                         "No replica has been caught lying.".into()
@@ -88,7 +88,7 @@ impl Evidence {
 }
 
 /// Gathers the cluster's status report. Fails if no replica responds.
-fn survey(home_dir: &HomeDir) -> Result<Value, Failure> {
+fn survey(home_dir: &HomeDir) -> Result<ClusterStatus, Failure> {
     let (_, report) = runtime()?.block_on(following::survey(home_dir))?;
     if is_unreachable(&report) {
         return Err(Failure::failed(
@@ -100,40 +100,34 @@ fn survey(home_dir: &HomeDir) -> Result<Value, Failure> {
 }
 
 /// The proofs against current members, followed by those against former members.
-fn proofs(report: &Value) -> impl Iterator<Item = &Value> {
-    list(report, "evidence").chain(list(report, "former_evidence"))
+fn proofs(report: &ClusterStatus) -> impl Iterator<Item = &VerifiedProof> {
+    report.evidence.iter().chain(report.former_evidence.iter())
 }
 
 /// Formats the view and slot of the lie. The epoch is included only if it is not the current one.
-pub(crate) fn position(evidence: &Value, current_epoch: &Value) -> String {
-    let epoch = &evidence["epoch"];
+pub(crate) fn position(evidence: &VerifiedProof, current_epoch: u64) -> String {
+    let epoch = evidence.epoch;
     let earlier = if epoch == current_epoch { String::new() } else { format!("epoch {epoch}, ") };
-    format!("{earlier}view {}, slot {}", evidence["view"], evidence["sequence"])
+    format!("{earlier}view {}, slot {}", evidence.view, evidence.sequence)
 }
 
-fn to_text(evidence: &Value, current_epoch: &Value) -> String {
-    let text = |field: &str| evidence[field].as_str().unwrap_or_default();
-    let liar = match evidence["accused"].as_u64() {
+fn to_text(evidence: &VerifiedProof, current_epoch: u64) -> String {
+    let liar = match evidence.accused {
         Some(id) => format!("replica {id}"),
         // Its number may now belong to an honest replica.
-        None => format!("a former member (code {})", text("accused_code")),
+        None => format!("a former member (code {})", evidence.accused_code),
     };
-    format!("{:.16}  {liar}: {} ({})", text("id"), text("rule"), position(evidence, current_epoch))
+    format!("{:.16}  {liar}: {} ({})", evidence.id, evidence.rule, position(evidence, current_epoch))
 }
 
 impl Show {
     fn run(self, output: Output) -> Result<(), Failure> {
         let report = survey(&self.home_dir)?;
         let wanted = self.id.to_ascii_lowercase();
-        let mut found =
-            proofs(&report).filter(|entry| entry["id"].as_str().is_some_and(|id| id.starts_with(&wanted)));
+        let mut found = proofs(&report).filter(|entry| entry.id.starts_with(&wanted));
         match (found.next(), found.next()) {
             (Some(entry), None) => output.print(entry, |entry| {
-                format!(
-                    "{}\n{SIGNED_BYTES}{}",
-                    to_text(entry, &report["epoch"]),
-                    entry["proof"].as_str().unwrap_or_default()
-                )
+                format!("{}\n{SIGNED_BYTES}{}", to_text(entry, report.epoch), entry.proof)
             }),
             (None, _) => Err(Failure::usage(format!(
                 "no replica has a proof whose ID begins with `{}`. Run `outvote evidence list` to see \
@@ -146,6 +140,15 @@ impl Show {
             ))),
         }
     }
+}
+
+/// The JSON output of `evidence verify`.
+#[derive(Serialize)]
+struct ValidProof<'a> {
+    valid: bool,
+    accused_now: Option<u16>,
+    #[serde(flatten)]
+    proof: &'a VerifiedProof,
 }
 
 impl Verify {
@@ -168,13 +171,11 @@ impl Verify {
                 self.file.display()
             )));
         };
-        entry["valid"] = true.into();
         // This command has always reported the number that the proof itself contains.
-        entry["accused_now"] = entry["accused"].take();
-        entry["accused"] = entry["accused_then"].clone();
-        let current_epoch = Value::from(lineage.epoch().0);
-        let today = match entry["accused_now"].as_u64() {
-            _ if entry["epoch"] == current_epoch => String::new(),
+        let accused_now = entry.accused.replace(entry.accused_then);
+        let current_epoch = lineage.epoch().0;
+        let today = match accused_now {
+            _ if entry.epoch == current_epoch => String::new(),
             Some(id) => format!(
                 ", as the members were numbered then, before a membership change. That machine is still \
                  a member, as replica {id}"
@@ -183,7 +184,8 @@ impl Verify {
                  longer a member"
                 .into(),
         };
-        output.print(&entry, |entry| format!("the proof is valid: {}{today}", to_text(entry, &current_epoch)))
+        let result = json!(ValidProof { valid: true, accused_now, proof: &entry });
+        output.print(&result, |_| format!("the proof is valid: {}{today}", to_text(&entry, current_epoch)))
     }
 
     fn read(&self) -> Result<Proof, Failure> {

@@ -2,6 +2,7 @@
 
 use crate::advice::StoppedReplicas;
 use crate::blob_status;
+use crate::common::cluster_status::{ClusterStatus, MemberStatus};
 use crate::common::connection::runtime;
 use crate::common::failure::Failure;
 use crate::common::following;
@@ -17,7 +18,8 @@ use clap::Args;
 use outvote::NodeDir;
 use outvote_node::backup::Record;
 use outvote_text::escape_name;
-use outvote_types::{Mode, Quorum};
+use outvote_types::Quorum;
+use serde::Serialize;
 use serde_json::Value;
 
 /// The arguments of `outvote status`.
@@ -32,33 +34,43 @@ impl Status {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let (latest, mut report) = runtime()?.block_on(following::survey_and_save(&self.home_dir))?;
         let paths = Paths::of(&NodeDir::new(self.home_dir.path()), &latest.file, &report);
-        paths.iter().for_each(|paths| paths.add_to(&mut report));
         membership::add_replacements(&mut report, &latest.lineage);
         stuck_commands::add_local_records(&mut report, &self.home_dir, &latest.file);
         let stopped =
             StoppedReplicas::find(self.home_dir.path(), self.home_dir.homes(), &latest.file, &report);
         let backup = Record::of(&NodeDir::new(self.home_dir.path())).last;
-        if let Some(last) = &backup {
-            report["backup"] = serde_json::to_value(last).unwrap_or_default();
-        }
+        let json = JsonOutput {
+            cluster: &report,
+            paths: paths.as_ref().map(Paths::to_json),
+            backup: backup.as_ref().map(|last| serde_json::to_value(last).unwrap_or_default()),
+        };
+        // A `Value` prints its fields in alphabetical order.
+        let json = serde_json::to_value(json).map_err(Failure::failed)?;
         let backup = backup.map(|last| format!("\n{}", super::backup::describe(&last))).unwrap_or_default();
-        output.print(&report, |report| to_text(report, paths.as_ref(), &stopped) + &backup)
+        output.print(&json, |_| to_text(&report, paths.as_ref(), &stopped) + &backup)
     }
 }
 
+/// The cluster's status, and what only this machine's replica directory shows.
+#[derive(Serialize)]
+struct JsonOutput<'a> {
+    #[serde(flatten)]
+    cluster: &'a ClusterStatus,
+    #[serde(flatten)]
+    paths: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    backup: Option<Value>,
+}
+
 /// Describes the faults that the reported cluster tolerates in its mode.
-pub(crate) fn fault_tolerance(report: &Value) -> String {
-    let mode = report["mode"].as_str().and_then(Mode::from_name);
-    let n = report["n"].as_u64().and_then(|n| usize::try_from(n).ok());
-    let quorum = mode.zip(n).and_then(|(mode, n)| Quorum::of(mode, n).ok());
-    quorum.map(|quorum| quorum.to_string()).unwrap_or_default()
+pub(crate) fn fault_tolerance(report: &ClusterStatus) -> String {
+    Quorum::of(report.mode, report.n).map(|quorum| quorum.to_string()).unwrap_or_default()
 }
 
 /// Returns a line with the engine's rules version. The reports are unproven, so it shows the lowest
 /// one, which a liar cannot raise.
-fn engine_rules(report: &Value) -> String {
-    let replicas = report["replicas"].as_array().into_iter().flatten();
-    match replicas.filter_map(|replica| replica["engine_rules"].as_u64()).min() {
+fn engine_rules(report: &ClusterStatus) -> String {
+    match report.replicas.iter().filter_map(|replica| replica.engine_rules).min() {
         None => String::new(),
         Some(1) => "engine rules version 1, until all replicas are upgraded and online\n".into(),
         Some(version) => format!("engine rules version {version}\n"),
@@ -73,38 +85,37 @@ fn short_address(address: &str) -> String {
     }
 }
 
-fn to_text(report: &Value, paths: Option<&Paths>, stopped: &StoppedReplicas) -> String {
-    let cluster = report["cluster"].as_str().unwrap_or_default();
+fn to_text(report: &ClusterStatus, paths: Option<&Paths>, stopped: &StoppedReplicas) -> String {
+    let cluster = report.cluster.as_str();
     let mut text =
         format!("cluster {}: {}\n", cluster.get(..16).unwrap_or_default(), fault_tolerance(report));
     text.push_str(&engine_rules(report));
     text.push('\n');
     text.push_str("id  role      pid       view  committed  executed  behaviour        address                machine\n");
-    for replica in report["replicas"].as_array().into_iter().flatten() {
-        let role = match (replica["reachable"].as_bool(), replica["leader"].as_bool()) {
-            (Some(true), Some(true)) => "leader",
-            (Some(true), _) if replica["standing"] == "behind" => "syncing",
-            (Some(true), _) if replica["observer"] == true => "observer",
-            (Some(true), _) if replica["repairing"] == true => "repairing",
-            (Some(true), _) if replica["disk_stuck"] == true => "disk hung",
-            (Some(true), _) if replica["sitting_out"] == true => "abstains",
-            (Some(true), _) => "follower",
+    for replica in &report.replicas {
+        let role = match (replica.reachable, replica.leader) {
+            (true, true) => "leader",
+            (true, _) if replica.is_behind() => "syncing",
+            (true, _) if replica.observer => "observer",
+            (true, _) if replica.repairing => "repairing",
+            (true, _) if replica.disk_stuck => "disk hung",
+            (true, _) if replica.sitting_out => "abstains",
+            (true, _) => "follower",
             // Other replicas can reach this replica, but this client cannot.
-            _ if replica["reached_by"].as_array().is_some_and(|by| !by.is_empty()) => "no route",
+            _ if !replica.reached_by.is_empty() => "no route",
             _ => "offline",
         };
         // The process ID is unknown if the replica did not respond.
-        let pid =
-            replica["pid"].as_u64().filter(|pid| *pid > 0).map_or("-".to_string(), |pid| pid.to_string());
+        let pid = if replica.pid > 0 { replica.pid.to_string() } else { "-".into() };
         let row = format!(
             "{:<3} {role:<9} {pid:<9} {:<5} {:<10} {:<9} {:<16} {:<22} {}",
-            replica["id"].to_string(),
-            replica["view"].to_string(),
-            replica["committed"].to_string(),
-            replica["executed"].to_string(),
-            replica["behaviour"].as_str().unwrap_or_default(),
-            short_address(replica["address"].as_str().unwrap_or_default()),
-            escape_name(replica["name"].as_str().unwrap_or_default()),
+            replica.id,
+            replica.view,
+            replica.committed,
+            replica.executed,
+            replica.behaviour,
+            short_address(&replica.address),
+            escape_name(&replica.name),
         );
         text.push_str(row.trim_end());
         text.push('\n');
@@ -118,8 +129,7 @@ fn to_text(report: &Value, paths: Option<&Paths>, stopped: &StoppedReplicas) -> 
 }
 
 /// Returns warnings to print below the table, about problems that it hides or does not show.
-fn warnings(report: &Value, stopped: &StoppedReplicas) -> Vec<String> {
-    let list = |name: &str| report[name].as_array().into_iter().flatten();
+fn warnings(report: &ClusterStatus, stopped: &StoppedReplicas) -> Vec<String> {
     let mut warnings = Vec::new();
     let votes = Votes::count(report);
     let shortage = || {
@@ -141,11 +151,13 @@ fn warnings(report: &Value, stopped: &StoppedReplicas) -> Vec<String> {
     warnings.extend(membership::warnings(report, stopped));
     warnings.extend(blob_status::warnings(report));
     warnings.extend(
-        list("replicas").filter(|replica| replica["clock_wrong"] == true).map(|replica| {
-            format!("replica {}: its clock is {}", replica["id"], describe_wrong_clock(replica))
-        }),
+        report
+            .replicas
+            .iter()
+            .filter(|replica| replica.clock_wrong)
+            .map(|replica| format!("replica {}: its clock is {}", replica.id, describe_wrong_clock(replica))),
     );
-    if report["clocks_agree"] == false {
+    if !report.clocks_agree {
         warnings.push(format!(
             "the replicas' clocks differ, and no majority agrees on the time ({}). Run `outvote \
              doctor` for details",
@@ -153,27 +165,26 @@ fn warnings(report: &Value, stopped: &StoppedReplicas) -> Vec<String> {
         ));
     }
     warnings.extend(future_date_warning(report));
-    warnings.extend(list("replicas").filter_map(|replica| {
-        let other = replica["other_cluster"].as_str().filter(|name| !name.is_empty())?;
+    warnings.extend(report.replicas.iter().filter_map(|replica| {
+        let other = Some(&replica.other_cluster).filter(|name| !name.is_empty())?;
         Some(format!(
             "replica {} belongs to another cluster ({other}), because its committee file differs from \
              this one. Run `outvote doctor` for details",
-            replica["id"]
+            replica.id
         ))
     }));
-    let has_twin = |replica: &&Value| replica["twin_met_by"].as_array().is_some_and(|by| !by.is_empty());
-    warnings.extend(list("replicas").filter(has_twin).map(|replica| {
+    let has_twin = |replica: &&MemberStatus| !replica.twin_met_by.is_empty();
+    warnings.extend(report.replicas.iter().filter(has_twin).map(|replica| {
         format!(
             "replica {}: a second process with its keys was detected. Run `outvote doctor` for details",
-            replica["id"]
+            replica.id
         )
     }));
-    warnings.extend(list("evidence").map(|evidence| {
+    warnings.extend(report.proven_lies().map(|(liar, evidence)| {
         format!(
-            "replica {} was caught lying: {} ({})",
-            evidence["accused"],
-            evidence["rule"].as_str().unwrap_or_default(),
-            super::evidence::position(evidence, &report["epoch"])
+            "replica {liar} was caught lying: {} ({})",
+            evidence.rule,
+            super::evidence::position(evidence, report.epoch)
         )
     }));
     warnings

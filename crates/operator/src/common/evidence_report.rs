@@ -7,15 +7,42 @@
 use crate::common::failure::Failure;
 use outvote::{Committee, CommitteeFile, LatestCommittee, learner_code};
 use outvote_crypto::{Checker, CommitteeChain, Ed25519};
+use outvote_node::Status;
 use outvote_session::evidence_file::read_evidence;
 use outvote_types::Evidence;
-use serde_json::{Value, json};
+use serde::Serialize;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// The number of proofs that are read from one list, for each member and epoch. An honest replica
 /// keeps one for each member and rule (X4).
 const PROOFS_MAX: usize = 16;
+
+/// The description of a proof whose signatures this process has verified.
+#[derive(Clone, Debug, Serialize)]
+pub struct VerifiedProof {
+    /// The liar's current number, or `None` if it has left the committee.
+    pub accused: Option<u16>,
+    pub accused_code: String,
+    pub accused_key: String,
+    /// The liar's number in the proof's `epoch`.
+    pub accused_then: u16,
+    pub epoch: u64,
+    pub id: String,
+    /// The signed bytes in hexadecimal, if a replica has supplied them.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub proof: String,
+    pub rule: &'static str,
+    pub sequence: u64,
+    pub view: u64,
+}
+
+impl VerifiedProof {
+    /// Identifies the lie, of which different replicas may hold different proofs.
+    fn lie(&self) -> (&str, u64, &str, u64, u64) {
+        (&self.accused_key, self.epoch, self.rule, self.view, self.sequence)
+    }
+}
 
 /// Verifies proofs against a cluster's committees.
 pub struct EvidenceChecker {
@@ -40,61 +67,60 @@ impl EvidenceChecker {
         Ok(Self { committees: committees.into_iter().rev().map(with_checker).collect() })
     }
 
-    /// Describes a valid proof. `accused_then` is the liar's number in the proof's `epoch`, and
-    /// `accused` is its current number, or null if it has left the committee.
-    pub fn describe(&self, proof: &Evidence) -> Option<Value> {
+    /// Describes a proof, or returns `None` if it is invalid.
+    pub fn describe(&self, proof: &Evidence) -> Option<VerifiedProof> {
         let mut verdicts =
             self.committees.iter().map(|(committee, checker)| (committee, checker.check_evidence(proof)));
         let (committee, charge) = verdicts.find_map(|(committee, charge)| Some((committee, charge?)))?;
         let liar = committee.member(charge.accused)?;
         let current = self.committees.first()?.0.members.iter().position(|member| member == liar);
-        Some(json!({
-            "id": proof.id().to_hex(), "accused": current, "rule": charge.rule.describe(), "view": charge.view.0,
-            "sequence": charge.sequence.0, "epoch": committee.epoch().0, "accused_then": charge.accused.0,
-            "accused_key": liar.consensus_key.to_hex(), "accused_code": learner_code(liar),
-        }))
+        Some(VerifiedProof {
+            accused: current.and_then(|index| index.try_into().ok()),
+            accused_code: learner_code(liar),
+            accused_key: liar.consensus_key.to_hex(),
+            accused_then: charge.accused.0,
+            epoch: committee.epoch().0,
+            id: proof.id().to_hex(),
+            proof: String::new(),
+            rule: charge.rule.describe(),
+            sequence: charge.sequence.0,
+            view: charge.view.0,
+        })
     }
 }
 
 /// The verified evidence of a cluster, with one entry for each lie.
 #[derive(Debug, Default)]
 pub(crate) struct Proofs {
-    pub(crate) against_members: Vec<Value>,
-    pub(crate) against_former_members: Vec<Value>,
+    pub(crate) against_members: Vec<VerifiedProof>,
+    pub(crate) against_former_members: Vec<VerifiedProof>,
 }
 
 /// Verifies the proofs in these reports of the members of `file`.
-pub(crate) async fn verify(file: &CommitteeFile, reports: &[Option<Value>]) -> Result<Proofs, Failure> {
+pub(crate) async fn verify(file: &CommitteeFile, reports: &[Option<&Status>]) -> Result<Proofs, Failure> {
     let epochs = usize::try_from(file.committee.epoch().0).unwrap_or(usize::MAX).saturating_add(1);
     let limit = (PROOFS_MAX * file.committee.members.len()).saturating_mul(epochs);
     let mut offered = Vec::new();
     for report in reports.iter().flatten() {
-        for list in ["evidence", "former_evidence"].into_iter().filter_map(|name| report[name].as_array()) {
-            offered.extend(list.iter().take(limit).filter_map(|entry| entry["proof"].as_str()));
-        }
+        offered.extend(report.evidence.iter().take(limit).map(|entry| entry.proof.as_str()));
+        offered.extend(report.former_evidence.iter().flatten().take(limit).map(|entry| entry.proof.as_str()));
     }
     if offered.is_empty() {
         return Ok(Proofs::default());
     }
     let checker = EvidenceChecker::new(committees_until(file).await)?;
-    let (mut found, mut examined) = (Vec::<Value>::new(), BTreeSet::new());
+    let (mut found, mut examined) = (Vec::<VerifiedProof>::new(), BTreeSet::new());
     for proof in offered.into_iter().filter(|proof| examined.insert(*proof)) {
         let Some(mut entry) = read_evidence(proof).ok().and_then(|read| checker.describe(&read)) else {
             continue;
         };
-        // Different replicas may hold different proofs of the same lie.
-        let is_same = |known: &Value| {
-            ["accused_key", "epoch", "rule", "view", "sequence"]
-                .iter()
-                .all(|field| known[*field] == entry[*field])
-        };
-        if !found.iter().any(is_same) {
-            entry["proof"] = proof.into();
+        if !found.iter().any(|known| known.lie() == entry.lie()) {
+            entry.proof = proof.into();
             found.push(entry);
         }
     }
     let (against_members, against_former_members) =
-        found.into_iter().partition(|entry| entry["accused"].is_u64());
+        found.into_iter().partition(|entry| entry.accused.is_some());
     Ok(Proofs { against_members, against_former_members })
 }
 

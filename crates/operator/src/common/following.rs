@@ -1,13 +1,13 @@
 //! Follows membership changes for commands, and asks the current members for their status.
 
 use crate::common::cluster_report::{add_machine_names, gather};
+use crate::common::cluster_status::ClusterStatus;
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
 use outvote::LatestCommittee;
 pub use outvote_client_dir::following::FETCH_ADVICE;
 use outvote_client_dir::following::{self, find_from, save_if_possible, stored};
 use outvote_client_dir::{Error, seen};
-use serde_json::Value;
 
 /// H23: the error after 180 days without contact. It deliberately omits the new committee's digest,
 /// which must come from an operator.
@@ -26,12 +26,12 @@ pub async fn may_follow(home_dir: &HomeDir) -> Result<bool, Failure> {
 }
 
 /// Returns the current committee and its members' status report, without writing any file.
-pub async fn survey(home_dir: &HomeDir) -> Result<(LatestCommittee, Value), Failure> {
+pub async fn survey(home_dir: &HomeDir) -> Result<(LatestCommittee, ClusterStatus), Failure> {
     survey_from(home_dir, &stored(&home_dir.dir())?).await
 }
 
 /// Like `survey`, but also saves the committee if it has changed.
-pub async fn survey_and_save(home_dir: &HomeDir) -> Result<(LatestCommittee, Value), Failure> {
+pub async fn survey_and_save(home_dir: &HomeDir) -> Result<(LatestCommittee, ClusterStatus), Failure> {
     let known = stored(&home_dir.dir())?;
     let (latest, report) = survey_from(home_dir, &known).await?;
     // Compare with the file as it was before the survey, because a demo that started meanwhile may
@@ -45,7 +45,7 @@ pub async fn survey_and_save(home_dir: &HomeDir) -> Result<(LatestCommittee, Val
 async fn survey_from(
     home_dir: &HomeDir,
     known: &LatestCommittee,
-) -> Result<(LatestCommittee, Value), Failure> {
+) -> Result<(LatestCommittee, ClusterStatus), Failure> {
     let file = known.file.clone();
     // Run both concurrently, because each waits for the timeout if a member hangs.
     let (latest, report) = tokio::join!(find_from(known, &[]), gather(file.clone()));

@@ -20,10 +20,12 @@ pub mod stopping;
 
 // Communication with a cluster.
 pub mod cluster_report;
+pub mod cluster_status;
 pub mod connection;
 pub mod evidence_report;
 pub mod following;
-pub mod members_report;
+mod members_report;
 pub mod sending;
+mod status_response;
 
 pub use outvote_client_dir::{address, clock, discovery, http, identities, seen};

@@ -1,8 +1,8 @@
 //! Formats dates, durations and clock problems for users.
 
+use crate::common::cluster_status::{ClusterStatus, MemberStatus};
 pub use outvote_client_dir::clock::now_us;
 use outvote_node::clocks::prevents_voting;
-use serde_json::Value;
 use time::OffsetDateTime;
 
 /// One second in microseconds.
@@ -42,9 +42,8 @@ pub fn format_duration(us: u64) -> String {
 }
 
 /// Describes the offset of a replica's wrong clock from the others, and its effect on voting (W2).
-/// `replica` is an entry in a status report.
-pub fn describe_wrong_clock(replica: &Value) -> String {
-    let ahead_us = replica["clock_ahead_us"].as_i64().unwrap_or(0);
+pub fn describe_wrong_clock(replica: &MemberStatus) -> String {
+    let ahead_us = replica.clock_ahead_us.unwrap_or(0);
     let (side, consequence) = match (ahead_us < 0, prevents_voting(ahead_us)) {
         (true, _) => (
             "behind",
@@ -65,19 +64,19 @@ pub fn describe_wrong_clock(replica: &Value) -> String {
 
 /// Lists the offsets of all clocks when no majority agrees, such as `replica 0 +3.0 s, replica 1
 /// 0.0 s`.
-pub fn describe_clock_offsets(report: &Value) -> String {
-    let replicas = report["replicas"].as_array().into_iter().flatten();
+pub fn describe_clock_offsets(report: &ClusterStatus) -> String {
+    let replicas = report.replicas.iter();
     let clocks = replicas.filter_map(|replica| {
-        let ahead_us = replica["clock_ahead_us"].as_i64()?;
+        let ahead_us = replica.clock_ahead_us?;
         let sign = ["", "+", "-"][usize::from(ahead_us > 0) + 2 * usize::from(ahead_us < 0)];
-        Some(format!("replica {} {sign}{}", replica["id"], format_duration(ahead_us.unsigned_abs())))
+        Some(format!("replica {} {sign}{}", replica.id, format_duration(ahead_us.unsigned_abs())))
     });
     clocks.collect::<Vec<_>>().join(", ")
 }
 
 /// Returns a warning if new messages are getting timestamps in the future.
-pub fn future_date_warning(report: &Value) -> Option<String> {
-    let day = day(report["dated_us"].as_u64()?);
+pub fn future_date_warning(report: &ClusterStatus) -> Option<String> {
+    let day = day(report.dated_us?);
     Some(format!(
         "new messages are dated {day} (UTC), because the replicas' clocks were once set to that date. \
          The cluster's time never goes backwards, so it stays at that date until the clocks catch up"

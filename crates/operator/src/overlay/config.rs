@@ -4,7 +4,7 @@ use super::{parse_relay, require};
 use crate::common::failure::Failure;
 use clap::Args;
 use outvote::NodeDir;
-use outvote_node::OverlayConfig;
+use outvote_node::{OverlayConfig, Settings};
 use std::path::{Path, PathBuf};
 
 const NO_RELAYS: &str = "none";
@@ -26,10 +26,15 @@ pub(super) fn only_refuses_relays(config: &OverlayConfig) -> bool {
 
 /// Reads and validates the section in a configuration file, if it has one.
 pub(crate) fn read_config(path: &Path) -> Result<Option<OverlayConfig>, Failure> {
-    let config = OverlayConfig::load(path)?;
+    let settings = Settings::load(path)?;
+    check_section(&settings, path)?;
+    Ok(settings.overlay)
+}
+
+/// Validates the relays in the settings that were read from `path`.
+pub(crate) fn check_section(settings: &Settings, path: &Path) -> Result<(), Failure> {
     let invalid = |reason| Failure::usage(format!("{}: overlay.relays: {reason}", path.display()));
-    config.iter().try_for_each(check).map_err(invalid)?;
-    Ok(config)
+    settings.overlay.iter().try_for_each(check).map_err(invalid)
 }
 
 /// Reads a replica's settings.
@@ -93,7 +98,7 @@ impl RelayOptions {
         if !self.is_given() && self.relay_ca.is_none() {
             return Ok(());
         }
-        let saved = OverlayConfig::load_saved(&home.config())?.unwrap_or_default();
+        let saved = Settings::load_with(&home.config(), [])?.overlay.unwrap_or_default();
         let mut config = saved.clone();
         self.apply(&mut config)?;
         if config == saved { Ok(()) } else { save_config(home, &config) }

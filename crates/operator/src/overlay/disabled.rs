@@ -1,10 +1,11 @@
 //! The overlay's interface in a program that was built without it.
 
 use super::config::only_refuses_relays;
-use super::{Contact, NOT_AVAILABLE, OverlayConfig, read_config, require};
+use super::{Contact, NOT_AVAILABLE, OverlayConfig, check_section, require};
 use crate::common::failure::Failure;
-use outvote::{CommitteeFile, NodeConfig, NodeDir, NodeHandle};
+use outvote::{CommitteeFile, NodeDir, NodeHandle};
 use outvote_https::Server;
+use outvote_node::Settings;
 use outvote_types::{Digest, PublicKey};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -18,9 +19,12 @@ pub struct Endpoint(());
 
 impl Endpoint {
     /// Fails if the replica needs NAT traversal.
-    pub async fn start(home: &NodeDir, _: &NodeConfig) -> Result<Self, Failure> {
-        let is_configured = read_config(&home.config())?
-            .is_some_and(|config| config != OverlayConfig::default() && !only_refuses_relays(&config));
+    pub async fn start(home: &NodeDir, settings: &Settings) -> Result<Self, Failure> {
+        check_section(settings, &home.config())?;
+        let is_configured = settings
+            .overlay
+            .as_ref()
+            .is_some_and(|config| *config != OverlayConfig::default() && !only_refuses_relays(config));
         // Another member's key address must not stop this replica, because a liar may announce one.
         // Each attempt to dial it is logged with an explanation.
         if is_configured || home.has_key_address() {

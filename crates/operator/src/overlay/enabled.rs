@@ -2,13 +2,13 @@
 
 use super::config::only_refuses_relays;
 use super::paths::{RelayReport, SavedPaths};
-use super::{Contact, Files, OverlayConfig, key_in_address, read_config};
+use super::{Contact, Files, OverlayConfig, check_section, key_in_address};
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::home_dir::HomeDir;
-use outvote::{CommitteeFile, NodeConfig, NodeDir, NodeHandle};
+use outvote::{CommitteeFile, NodeDir, NodeHandle};
 use outvote_https::Server;
-use outvote_node::HttpsConfig;
+use outvote_node::Settings as NodeSettings;
 use outvote_overlay::{AddressDiscovery, DISCOVERY_PORT, ForwardedClient, Forwarder, Peers, Relay, Settings};
 use outvote_transport::overlay::{Overlay, RelayState, install_for_clients, install_for_replica};
 use outvote_types::{Digest, PublicKey};
@@ -52,13 +52,14 @@ fn member_relays(config: &OverlayConfig, file: &CommitteeFile) -> Vec<String> {
 }
 
 /// Refusing the members' relays does not cover the relay that this replica serves itself, so this
-/// adds that one to the settings. `path` is the configuration file.
-fn with_own_relay(mut config: OverlayConfig, path: &Path) -> Result<OverlayConfig, Failure> {
+/// adds that one to the settings.
+fn with_own_relay(node: &NodeSettings) -> OverlayConfig {
+    let mut config = node.overlay.clone().unwrap_or_default();
     if config.ignore_member_relays {
-        let own = HttpsConfig::load(path)?.and_then(|https| relay_at(&https.host.address()));
+        let own = node.https.as_ref().and_then(|https| relay_at(&https.host.address()));
         config.relays.extend(own.filter(|own| !config.relays.contains(own)));
     }
-    Ok(config)
+    config
 }
 
 fn settings(config: &OverlayConfig, listen: SocketAddr, cluster: Digest) -> Result<Settings, Failure> {
@@ -92,16 +93,16 @@ pub struct Endpoint {
 impl Endpoint {
     /// Installs the endpoint of the replica in `home`, which must start afterwards. In a cluster of
     /// host addresses, it opens no socket until it first dials a key address.
-    pub async fn start(home: &NodeDir, node: &NodeConfig) -> Result<Self, Failure> {
-        let config = read_config(&home.config())?;
+    pub async fn start(home: &NodeDir, node: &NodeSettings) -> Result<Self, Failure> {
+        check_section(node, &home.config())?;
         // The replica itself explains missing keys and an unusable committee file.
         let (Ok(keys), Ok(file)) = (home.keys(), committee_in(home.root())) else {
             return Ok(Self::default());
         };
-        let is_required =
-            config.as_ref().is_some_and(|config| !only_refuses_relays(config)) || home.has_key_address();
+        let is_required = node.overlay.as_ref().is_some_and(|config| !only_refuses_relays(config))
+            || home.has_key_address();
         let is_bound = is_required || has_key_addresses(&file);
-        let config = with_own_relay(config.unwrap_or_default(), &home.config())?;
+        let config = with_own_relay(node);
         let settings = settings(&config, node.network.listen, file.committee.cluster_id())?;
         let settings = settings.port_mapping(config.port_mapping).peers_file(Files::of_replica(home).peers);
         let endpoint = Arc::new(outvote_overlay::Endpoint::for_replica(&keys.link, settings));
@@ -284,9 +285,10 @@ fn files_in(directory: &Path) -> Result<(Files, OverlayConfig), Failure> {
     let mut homes = HomeDir { home: directory.into() }.homes().into_iter().map(NodeDir::new);
     let home = homes.find(|home| home.config().is_file());
     let files = home.map_or_else(|| Files::of_guest(directory), |home| Files::of_replica(&home));
-    let config = if files.config.is_file() { read_config(&files.config)? } else { None };
-    let config = with_own_relay(config.unwrap_or_default(), &files.config)?;
-    Ok((files, config))
+    let node =
+        if files.config.is_file() { NodeSettings::load(&files.config)? } else { NodeSettings::default() };
+    check_section(&node, &files.config)?;
+    Ok((files, with_own_relay(&node)))
 }
 
 fn client_endpoint(directory: &Path) -> Result<ForwardedClient, Failure> {

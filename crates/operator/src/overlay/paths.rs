@@ -2,6 +2,7 @@
 //! `doctor`. They are not part of its report, which anybody on the network may ask for.
 
 use super::key_in_address;
+use crate::common::cluster_status::ClusterStatus;
 use crate::common::files;
 use outvote::{CommitteeFile, NodeDir};
 use serde::{Deserialize, Serialize};
@@ -48,17 +49,17 @@ pub(crate) struct Paths {
 
 impl Paths {
     /// Returns `None` unless `home` belongs to a member that responded in the cluster's `report`.
-    pub(crate) fn of(home: &NodeDir, file: &CommitteeFile, report: &Value) -> Option<Self> {
+    pub(crate) fn of(home: &NodeDir, file: &CommitteeFile, report: &ClusterStatus) -> Option<Self> {
         let (link_key, members) = (home.keys().ok()?.link.public_key(), &file.committee.members);
         let own = members.iter().position(|member| member.link_key == link_key)?;
-        let entry = Some(&report["replicas"][own]).filter(|entry| entry["reachable"] == true)?;
+        let entry = report.replicas.get(own).filter(|entry| entry.reachable)?;
         let text = files::read(&SavedPaths::file(home), files::CONFIG_BYTES_MAX).unwrap_or_default();
         let saved = serde_json::from_str::<SavedPaths>(&text).ok();
-        let saved = saved.filter(|saved| entry["pid"] == saved.pid).unwrap_or_default();
+        let saved = saved.filter(|saved| entry.pid == saved.pid).unwrap_or_default();
         let has_key_address =
             |id: &usize| file.addresses.get(*id).is_some_and(|one| key_in_address(one).is_some());
         let path = |id: usize| {
-            if entry["cannot_reach"].as_array().is_some_and(|all| all.iter().any(|other| *other == id)) {
+            if entry.cannot_reach.iter().any(|other| usize::from(*other) == id) {
                 None
             } else if has_key_address(&own) || has_key_address(&id) {
                 saved.paths.get(&members[id].link_key.to_hex()).cloned()
@@ -74,10 +75,10 @@ impl Paths {
         })
     }
 
-    /// Adds the fields `paths` and `relays` to the cluster's report.
-    pub(crate) fn add_to(&self, report: &mut Value) {
-        report["paths"] = self.members.iter().map(|(id, path)| json!({"id": id, "path": path})).collect();
-        report["relays"] = json!(self.relays);
+    /// Returns the fields `paths` and `relays` of the JSON output of `status`.
+    pub(crate) fn to_json(&self) -> Value {
+        let paths: Value = self.members.iter().map(|(id, path)| json!({"id": id, "path": path})).collect();
+        json!({"paths": paths, "relays": self.relays})
     }
 
     /// Lists the paths in one line. Returns `None` if they can only be TCP.

@@ -3,6 +3,7 @@
 #![allow(clippy::print_stdout, reason = "a program that is killed has no other way to tell")]
 
 use crate::support::Counter;
+use outvote::replica::{Settings, Status};
 use outvote::{Answer, Client, Embedded, Node, NodeConfig, Outcome};
 use std::fs;
 use std::io::{BufRead as _, BufReader};
@@ -100,6 +101,24 @@ async fn a_directory_can_be_open_only_once_and_holds_a_cluster_of_one() {
     fs::write(folder.path().join("letter"), "dear Ada").unwrap();
     let strangers = Embedded::open(folder.path(), Counter::default()).await.unwrap_err().to_string();
     assert!(strangers.contains("is not empty"), "{strangers}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn settings_from_code_replace_the_file_and_a_client_reads_the_typed_status() {
+    let folder = tempfile::tempdir().unwrap();
+    let opened = Embedded::open_with(folder.path(), |home| {
+        let mut settings = Settings::load(&home.config())?;
+        settings.blobs.capacity = 7;
+        fs::write(home.config(), "[blobs]\ncapacity = -1").unwrap();
+        Ok(Node::with_settings(home, settings, Box::new(Counter::default())))
+    });
+    let counter = opened.await.unwrap();
+    assert_eq!(counter.handle().blob_capacity(), 7);
+    let client = counter.client().await.unwrap();
+    let sent = Status::from_json(client.inspect(outvote::ReplicaId(0), "status").await.unwrap()).unwrap();
+    assert_eq!(sent.cluster, counter.handle().status().cluster);
+    assert_eq!((sent.replicas[0].pid, sent.former_evidence), (std::process::id(), Some(Vec::new())));
+    counter.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

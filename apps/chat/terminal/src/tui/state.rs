@@ -7,8 +7,8 @@ use outvote_chat::view::{Outbox, People, RoomList, Timeline};
 use outvote_chat::{EntryView, MAX_TEXT_BYTES, ReadMark, RoomSummary, composed};
 use outvote_chat_client::rooms::RoomNames;
 use outvote_chat_client::session::NotifyLevel;
+use outvote_operator::common::cluster_status::ClusterStatus;
 use outvote_types::PublicKey;
-use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
@@ -51,7 +51,7 @@ pub(super) struct State {
     pub(super) room: Option<String>,
     pub(super) timeline: Timeline,
     pub(super) outbox: Outbox,
-    pub(super) status: Value,
+    pub(super) status: ClusterStatus,
     pub(super) input: Input,
     /// The drafts of the rooms that are not on screen.
     drafts: BTreeMap<String, Input>,
@@ -95,7 +95,7 @@ impl State {
             room,
             timeline: Timeline::default(),
             outbox: Outbox::default(),
-            status: Value::Null,
+            status: ClusterStatus::default(),
             input: Input::default(),
             drafts: BTreeMap::new(),
             has_focus: None,

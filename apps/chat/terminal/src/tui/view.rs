@@ -8,14 +8,13 @@ use crate::display::{clock, day, day_line, describe_change, room_title};
 use outvote_chat::import::LogTime;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{DeliveryStatus, Item, MessageItem, Outgoing};
-use outvote_operator::common::cluster_report;
+use outvote_operator::common::cluster_status::MemberStatus;
 use outvote_operator::common::time_format::is_in_future;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Paragraph, Wrap};
-use serde_json::Value;
 
 /// The widths of the room list on the left and the replica list on the right.
 const ROOMS_WIDTH: u16 = 20;
@@ -285,29 +284,27 @@ fn status_lines(state: &State) -> Vec<Line<'static>> {
 }
 
 fn replicas(frame: &mut Frame<'_>, area: Rect, state: &State) {
-    let list = |field: &str| state.status[field].as_array().cloned().unwrap_or_default();
-    let replicas = list("replicas");
-    let top = cluster_report::confirmed_progress(&state.status, "committed");
+    let replicas = &state.status.replicas;
+    let top = state.status.confirmed_maximum(|replica| replica.committed);
     let mut lines: Vec<Line<'_>> = replicas.iter().map(|entry| replica(entry, top)).collect();
-    for evidence in list("evidence") {
-        let rule = evidence["rule"].as_str().unwrap_or_default();
-        let summary = format!("caught: replica {}, {rule} (view {})", evidence["accused"], evidence["view"]);
+    for (liar, proof) in state.status.proven_lies() {
+        let summary = format!("caught: replica {liar}, {} (view {})", proof.rule, proof.view);
         lines.push(Line::styled(summary, Style::new().fg(Color::Red)));
     }
     let text = Paragraph::new(lines).wrap(Wrap { trim: false });
     frame.render_widget(text.block(Block::bordered().title(" replicas ")), area);
 }
 
-fn replica(entry: &Value, top: u64) -> Line<'static> {
-    let is_reachable = entry["reachable"] == true;
-    let behaviour = entry["behaviour"].as_str().unwrap_or_default().to_string();
-    let label = format!("{} {}", entry["id"], escape_name(entry["name"].as_str().unwrap_or_default()));
+fn replica(entry: &MemberStatus, top: u64) -> Line<'static> {
+    let is_reachable = entry.reachable;
+    let behaviour = &entry.behaviour;
+    let label = format!("{} {}", entry.id, escape_name(&entry.name));
     let label = label.trim_end();
-    let lag = top.saturating_sub(entry["committed"].as_u64().unwrap_or(0));
-    let mut text = match (is_reachable, entry["leader"] == true) {
+    let lag = top.saturating_sub(entry.committed);
+    let mut text = match (is_reachable, entry.leader) {
         (false, _) => format!("{label} offline"),
-        (true, true) => format!("{label} leads view {}", entry["view"]),
-        (true, false) => format!("{label} view {}", entry["view"]),
+        (true, true) => format!("{label} leads view {}", entry.view),
+        (true, false) => format!("{label} view {}", entry.view),
     };
     if is_reachable && lag > 0 {
         text.push_str(&format!(", {lag} behind"));

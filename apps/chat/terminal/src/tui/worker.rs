@@ -10,7 +10,7 @@ use outvote_chat_client::e2ee::Device;
 use outvote_chat_client::rooms::RoomNames;
 use outvote_chat_client::session::{Reader, check_name};
 use outvote_operator::common::cluster_report;
-use serde_json::Value;
+use outvote_operator::common::cluster_status::ClusterStatus;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -43,7 +43,7 @@ pub(super) enum Update {
         entries: Vec<EntryView>,
     },
     /// The cluster's status report, as used by `outvote status`.
-    Status(Value),
+    Status(ClusterStatus),
     /// The delivery status of one of the user's messages has changed.
     Delivery {
         /// The message's ID in the outbox.

@@ -226,8 +226,8 @@ fn a_failure_ends_with_a_success_or_a_new_subscription() {
     failures.on_failure(now, PHONE, subscription, "push.test".into(), Failure::TooLarge);
     assert_eq!(failures.of(&PHONE, subscription), Some(&Failure::TooLarge));
     assert_eq!(failures.of(&PHONE, Digest([2; 32])), None);
-    assert_eq!(failures.report(now)["failures"][0]["host"], "push.test");
-    assert!(failures.report(now + Duration::from_secs(86_400))["failures"][0].is_null());
+    assert_eq!(failures.report(now).failures[0].host, "push.test");
+    assert!(failures.report(now + Duration::from_secs(86_400)).failures.is_empty());
     failures.on_success(&PHONE);
     assert_eq!(failures.of(&PHONE, subscription), None);
 }

@@ -11,8 +11,9 @@ use crate::home_dir::lineage_at;
 use crate::output::{Output, line};
 use clap::{Args, value_parser};
 use outvote::{Client, ClientError, Receipt, RequestId, Sequence};
+use outvote_operator::common::cluster_status::ClusterStatus;
 use outvote_types::{Nonce, PublicKey, SequenceOffset};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -122,7 +123,7 @@ async fn wait_until_known_uncommitted(client: &Client, block: Sequence, origin: 
     for pause in [REPORT_AGE_MAX, Duration::ZERO] {
         latest = match cluster_report::gather_with(client).await {
             Ok(report) if has_honest_response(&report) => {
-                cluster_report::confirmed_progress(&report, "executed")
+                report.confirmed_maximum(|replica| replica.executed)
             }
             _ => return std::future::pending().await,
         };
@@ -138,10 +139,8 @@ async fn wait_until_known_uncommitted(client: &Client, block: Sequence, origin: 
 }
 
 /// Returns true if more than `f` replicas responded, so that at least one of them is honest.
-fn has_honest_response(report: &Value) -> bool {
-    let replicas = report["replicas"].as_array().into_iter().flatten();
-    let reached = replicas.filter(|replica| replica["reachable"] == true).count();
-    report["f"].as_u64().is_some_and(|f| reached as u64 > f)
+fn has_honest_response(report: &ClusterStatus) -> bool {
+    report.replicas.iter().filter(|replica| replica.reachable).count() > report.f
 }
 
 /// Returns an error if the block has no such position, is no longer retained, or conceals the

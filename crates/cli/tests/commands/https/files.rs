@@ -126,7 +126,8 @@ fn behind_a_proxy_a_mounted_route_sees_the_address_that_the_proxy_appended() {
     let home = NodeDir::new(site.stage.path(HOME));
     std::fs::write(home.config(), site.config() + "[https]\nhost = 'chat.test'\nbehind_proxy = true\n")
         .unwrap();
-    let mut server = outvote_https::Server::open(&home).unwrap().unwrap();
+    let settings = outvote_node::Settings::load(&home.config()).unwrap();
+    let mut server = outvote_https::Server::open(&home, settings.https).unwrap().unwrap();
     let echo = |Extension(ConnectInfo(from)): Extension<ConnectInfo<IpAddr>>| async move { from.to_string() };
     server.mount(axum::Router::new().route("/from", axum::routing::get(echo)));
     let runtime = tokio::runtime::Runtime::new().unwrap();

@@ -8,7 +8,7 @@ const MINUTE_MS: u64 = 60 * 1000;
 const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 
 /// The keys of the section, which the generated file does not contain, and their descriptions.
-pub const BLOB_KEYS: &[(&str, &str)] = &[
+pub(crate) const BLOB_KEYS: &[(&str, &str)] = &[
     ("capacity", "The disk space that this replica offers for large files. Defaults to \"20 GiB\"."),
     ("min_free", "The replica stores no more files while less space is free. Defaults to \"2 GiB\"."),
     ("repair_interval_ms", "The longest time between two searches for missing files. Defaults to 5 minutes."),
@@ -19,19 +19,20 @@ pub const BLOB_KEYS: &[(&str, &str)] = &[
 /// How a replica stores and maintains blobs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
 pub struct BlobConfig {
     /// The bytes that this replica offers for blobs. The application turns the offers into quotas.
     #[serde(deserialize_with = "byte_size")]
-    pub(crate) capacity: u64,
+    pub capacity: u64,
     /// The replica stores no further chunks while fewer bytes than this are free.
     #[serde(deserialize_with = "byte_size")]
-    pub(super) min_free: u64,
+    pub min_free: u64,
     /// The longest time between two searches for missing blobs.
-    pub(super) repair_interval_ms: u64,
+    pub repair_interval_ms: u64,
     /// The time between two deletions of released and expired blobs.
-    pub(super) sweep_interval_ms: u64,
+    pub sweep_interval_ms: u64,
     /// The time between two verifications of the same blob.
-    pub(super) verify_interval_ms: u64,
+    pub verify_interval_ms: u64,
 }
 
 impl Default for BlobConfig {
@@ -48,7 +49,7 @@ impl Default for BlobConfig {
 
 impl BlobConfig {
     /// Checks that every value is within its range. The error names the first invalid key.
-    pub fn check(&self) -> Result<(), String> {
+    pub(crate) fn check(&self) -> Result<(), String> {
         let intervals = [
             ("repair_interval_ms", self.repair_interval_ms),
             ("sweep_interval_ms", self.sweep_interval_ms),

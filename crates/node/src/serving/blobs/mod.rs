@@ -26,12 +26,11 @@ mod upkeep;
 mod uploads;
 mod workers;
 
-pub use config::{BLOB_KEYS, BlobConfig};
-pub use pacing::{PIECE_BYTES, Pacer};
-pub use pieces::{Piece, PieceError};
-pub use rate_controller::RateController;
-pub(crate) use upkeep::BlobCounts;
-pub use workers::BlobWorkers;
+pub(crate) use config::BLOB_KEYS;
+pub use config::BlobConfig;
+pub(crate) use pacing::{PIECE_BYTES, Pacer};
+pub(crate) use pieces::{Piece, PieceError};
+pub(crate) use workers::BlobWorkers;
 
 use crate::execution::ExecutionJob;
 use crate::process::locked;
@@ -52,9 +51,9 @@ use tokio::sync::Notify;
 use uploads::Uploads;
 
 /// The blob service of one node. It keeps running across epochs.
-pub struct BlobService {
-    pub config: BlobConfig,
-    pub pacer: Arc<Pacer>,
+pub(crate) struct BlobService {
+    pub(crate) config: BlobConfig,
+    pub(crate) pacer: Arc<Pacer>,
     state: Arc<ServingState>,
     scheme: Arc<dyn Scheme>,
     link_key: PublicKey,
@@ -66,11 +65,11 @@ pub struct BlobService {
     fetches: Mutex<FetchTable>,
     /// Asks for a scan ahead of its schedule, because a blob was found to be missing or damaged.
     repair_needed: Notify,
-    pub behaviour: Arc<Behaviour>,
+    pub(crate) behaviour: Arc<Behaviour>,
 }
 
 impl BlobService {
-    pub fn new(
+    pub(crate) fn new(
         config: BlobConfig,
         state: &Arc<ServingState>,
         (scheme, link_key): (&Arc<dyn Scheme>, PublicKey),
@@ -97,7 +96,7 @@ impl BlobService {
 
     /// Returns the service's background work. Dropping the future, even before it has been polled,
     /// stops the service's tasks and its thread.
-    pub fn run(self: &Arc<Self>) -> impl Future<Output = ()> + Send + 'static {
+    pub(crate) fn run(self: &Arc<Self>) -> impl Future<Output = ()> + Send + 'static {
         let service = StopOnDrop(Arc::clone(self));
         async move {
             let StopOnDrop(service) = &service;

@@ -3,11 +3,11 @@
 
 use super::BlobService;
 use super::disk::{Part, chunks_of};
+use crate::process::status::BlobCounts;
 use crate::process::{Clock, Report};
 use outvote_ledger::KeptBlob;
 use outvote_types::blob_transfer::BlobRefusal;
 use outvote_types::{BlobId, Digest, Sequence};
-use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
@@ -26,15 +26,6 @@ const FIRST_SWEEP_DELAY: Duration = Duration::from_secs(600);
 const SWEPT_MAX: usize = 1 << 20;
 /// A replica that is more than this many blocks behind its peers is catching up.
 const LAG_BLOCKS_MAX: u64 = 64;
-
-/// The numbers of posted blobs that a replica has and lacks, as `/status` shows them.
-#[derive(Clone, Copy, Debug, Default, Serialize)]
-pub(crate) struct BlobCounts {
-    stored: u64,
-    pub(crate) missing: u64,
-    /// Whether the replica refuses chunks for lack of space.
-    pub(super) disk_full: bool,
-}
 
 /// How often each of the missing blobs could not be fetched.
 type Failures = BTreeMap<BlobId, u64>;

@@ -43,7 +43,7 @@ pub(crate) type LookupSender = Sender<LookupJob>;
 pub(crate) type LookupPermit = Box<dyn Send>;
 
 /// A job for the lookup thread.
-pub enum LookupJob {
+pub(crate) enum LookupJob {
     /// A client has connected, and `frames` is its outgoing queue.
     Open { id: ConnectionId, frames: ClientQueue },
     /// A client has disconnected.
@@ -63,7 +63,7 @@ pub enum LookupJob {
 }
 
 /// A client's request to the lookup thread.
-pub enum LookupRequest {
+pub(crate) enum LookupRequest {
     /// Send the parts of a receipt.
     Receipt { query: u64, place: OperationLocator },
     /// Start a stream of committed blocks.
@@ -86,7 +86,7 @@ enum Job {
 type Requesters = BTreeMap<(PublicKey, Nonce), BTreeSet<ConnectionId>>;
 
 /// The state of the lookup thread.
-pub struct Lookups {
+pub(crate) struct Lookups {
     pub(super) connections: Connections,
     pub(super) followers: Followers,
     pub(super) archive: Archive,
@@ -124,7 +124,7 @@ impl Lookups {
     }
 
     /// Runs until told to stop, or until the archive cannot be read.
-    pub fn run(mut self, jobs: &Receiver<LookupJob>) -> Result<(), NodeError> {
+    pub(crate) fn run(mut self, jobs: &Receiver<LookupJob>) -> Result<(), NodeError> {
         lower_priority();
         loop {
             let mut first = None;
@@ -330,12 +330,12 @@ impl Lookups {
     }
 
     fn inspect(&mut self, id: ConnectionId, query: u64, what: &[u8]) {
-        let full = self.state.full_report();
+        let full = self.state.full_status();
         let json = match what {
             b"directory" => crate::serving::directory_report(&self.state),
             b"status" => serde_json::to_vec(&full),
             b"evidence" => serde_json::to_vec(
-                &serde_json::json!({ "evidence": full.shown.report.evidence, "former_evidence": full.former_evidence }),
+                &serde_json::json!({ "evidence": full.evidence, "former_evidence": full.former_evidence }),
             ),
             _ => serde_json::to_vec(
                 &serde_json::json!({ "error": "unknown report: ask for status or evidence" }),

@@ -3,11 +3,8 @@
 //! Remove this section before you downgrade to a release without backups, because such a release
 //! rejects the section.
 
-use crate::process::NodeError;
-use crate::start::config::ConfigFile;
-use crate::start::environment;
 use serde::{Deserialize, Serialize};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// The keys of the section and their descriptions. The generated file does not contain them,
 /// because older programs reject an unknown section.
@@ -26,12 +23,10 @@ pub struct BackupConfig {
 }
 
 impl BackupConfig {
-    /// Reads the section from a configuration file and the environment, if either has it.
-    ///
-    /// # Errors
-    /// Fails if the configuration cannot be read or is invalid.
-    pub fn load(path: &Path) -> Result<Option<Self>, NodeError> {
-        Ok(ConfigFile::load(path, environment::settings()?)?.backup)
+    /// Creates the settings for a daily backup in `dir`, which must be an absolute path.
+    #[must_use]
+    pub const fn new(dir: PathBuf) -> Self {
+        Self { dir }
     }
 
     pub(in crate::start) fn check(&self) -> Result<(), String> {

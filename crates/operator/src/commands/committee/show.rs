@@ -3,6 +3,7 @@
 use crate::commands::status::fault_tolerance;
 use crate::common::address::PublicAddress;
 use crate::common::cluster_report::gather;
+use crate::common::cluster_status::ClusterStatus;
 use crate::common::connection::runtime;
 use crate::common::discovery::{Discovered, find_current};
 use crate::common::failure::Failure;
@@ -10,10 +11,10 @@ use crate::common::home_dir::{HomeDir, lineage_at};
 use crate::common::output::Output;
 use crate::common::seen;
 use crate::common::{files, following};
-use crate::membership::{self, list, replica_label};
+use crate::membership::{self, replica_label};
 use clap::Args;
-use outvote::learner_code;
-use serde_json::{Value, json};
+use outvote::{CommitteeFile, learner_code};
+use serde_json::json;
 use std::path::{Path, PathBuf};
 
 /// How many digits of a committee's digest the user must give. An attacker with old keys could
@@ -36,37 +37,39 @@ impl Show {
         let members = members.map(|(id, (member, address))| {
             json!({"id": id, "name": latest.names.get(id), "address": address, "code": learner_code(member)})
         });
-        let mut shown = json!({"members": members.collect::<Vec<_>>(), "answered": has_answered(&report)});
-        for field in ["cluster", "committee", "epoch", "mode", "n", "f", "quorum", "changes"] {
-            shown[field] = report[field].clone();
-        }
-        output.print(&shown, |shown| to_text(shown, &report))
+        let shown = json!({
+            "members": members.collect::<Vec<_>>(), "answered": has_answered(&report),
+            "cluster": report.cluster, "committee": report.committee, "epoch": report.epoch,
+            "mode": report.mode.name(), "n": report.n, "f": report.f, "quorum": report.quorum,
+            "changes": report.changes,
+        });
+        output.print(&shown, |_| to_text(file, &report))
     }
 }
 
-fn has_answered(report: &Value) -> bool {
+fn has_answered(report: &ClusterStatus) -> bool {
     !membership::is_unreachable(report)
 }
 
-fn to_text(shown: &Value, report: &Value) -> String {
-    let word = |of: &Value, name: &str| of[name].as_str().unwrap_or_default().to_owned();
+fn to_text(file: &CommitteeFile, report: &ClusterStatus) -> String {
     let mut lines = vec![
-        format!("cluster    {}", word(shown, "cluster")),
-        format!("committee  {} (epoch {})", word(shown, "committee"), shown["epoch"]),
-        format!("{}: {}\n", word(shown, "mode"), fault_tolerance(report)),
+        format!("cluster    {}", report.cluster),
+        format!("committee  {} (epoch {})", report.committee, report.epoch),
+        format!("{}: {}\n", report.mode.name(), fault_tolerance(report)),
     ];
-    let member = |one: &Value| {
-        format!("{} at {}, code {}", replica_label(one), word(one, "address"), word(one, "code"))
-    };
-    lines.extend(list(shown, "members").map(member));
+    for ((member, address), replica) in
+        file.committee.members.iter().zip(&file.addresses).zip(&report.replicas)
+    {
+        lines.push(format!("{} at {address}, code {}", replica_label(replica), learner_code(member)));
+    }
     lines.push(String::new());
-    lines.extend(list(report, "changes").map(|change| membership::describe_change_with_fix(change, report)));
+    lines.extend(report.changes.iter().map(|change| membership::describe_change_with_fix(change, report)));
     if !has_answered(report) {
         lines.push(format!(
             "no replica responds, so this list may be out of date. {}",
             following::FETCH_ADVICE
         ));
-    } else if list(report, "changes").next().is_none() {
+    } else if report.changes.is_empty() {
         lines.push("No membership change is open.".into());
     }
     lines.join("\n")

@@ -2,16 +2,16 @@
 
 use crate::blob_status;
 use crate::common::address::is_loopback_address;
+use crate::common::cluster_status::ClusterStatus;
 use crate::common::failure::Failure;
 use crate::common::time_format::day;
 use crate::hooks::Hooks;
-use crate::membership::{Obstacle, is_offline, list, replica_label, short};
+use crate::membership::{Obstacle, is_offline, replica_label, short};
 use outvote::{Change, CommitteeFile, Learner, Member, learner_code};
 use outvote_node::replica_list;
 use outvote_text::escape_name;
 use outvote_types::{Mode, Quorum};
 use serde::Serialize;
-use serde_json::Value;
 
 /// A summary of everything that a change does. Approvers sign all of it except the names and
 /// addresses.
@@ -64,15 +64,17 @@ impl ChangeSummary {
         change: &Change,
         come: &[Learner],
         file: &CommitteeFile,
-        report: &Value,
+        report: &ClusterStatus,
     ) -> Result<Self, Failure> {
         let before = file.committee.quorum().map_err(Failure::usage)?;
         let after = change.quorum_after(before).map_err(Failure::usage)?;
         let next = change.members_after(&file.committee).map_err(Failure::usage)?;
         let place = |member: &Member| next.iter().position(|other| other == member);
         let mut lines = Vec::new();
-        for (id, (member, address)) in file.committee.members.iter().zip(&file.addresses).enumerate() {
-            let label = replica_label(&report["replicas"][id]);
+        for ((member, address), replica) in
+            file.committee.members.iter().zip(&file.addresses).zip(&report.replicas)
+        {
+            let (id, label) = (usize::from(replica.id), replica_label(replica));
             match place(member) {
                 None => lines.push(format!("leaves:  {label} at {address}")),
                 Some(new) if new != id => {
@@ -138,15 +140,14 @@ impl ChangeSummary {
         }
     }
 
-    fn warn_of_machines(&mut self, hooks: &dyn Hooks, file: &CommitteeFile, report: &Value) {
-        for (id, replica) in (0..).zip(list(report, "replicas")) {
-            let (label, is_missing) =
-                (replica_label(replica), is_offline(replica) || replica["observer"] == true);
-            if self.leave.contains(&id) {
+    fn warn_of_machines(&mut self, hooks: &dyn Hooks, file: &CommitteeFile, report: &ClusterStatus) {
+        for replica in &report.replicas {
+            let (label, is_missing) = (replica_label(replica), is_offline(replica) || replica.observer);
+            if self.leave.contains(&replica.id) {
                 self.warnings
                     .extend(hooks.removal_warning().map(|warning| format!("{label} leaves. {warning}")));
             }
-            self.warnings.push(match (self.leave.contains(&id), is_missing) {
+            self.warnings.push(match (self.leave.contains(&replica.id), is_missing) {
                 (true, true) => {
                     format!(
                         "{label} may never learn that it was removed. Save its client/ directory, and then \
@@ -161,7 +162,7 @@ impl ChangeSummary {
                     )
                 }
                 (false, true) => format!("{label} is not voting, but stays in the committee"),
-                (false, false) if replica["reachable"] == true && replica["standing"].is_null() => {
+                (false, false) if replica.reachable && replica.standing.is_none() => {
                     format!(
                         "{label} runs an older program, which would stop at this change because it does \
                          not support membership changes. Upgrade it first"
@@ -182,9 +183,9 @@ impl ChangeSummary {
     }
 
     /// Warns about a new machine that needs help, and about the changes that this one would cancel.
-    fn warn_of_changes(&mut self, report: &Value) {
-        for change in list(report, "changes") {
-            let id = change["id"].as_str().unwrap_or_default();
+    fn warn_of_changes(&mut self, report: &ClusterStatus) {
+        for change in &report.changes {
+            let id = change.id.as_str();
             if id != self.id {
                 self.warnings.push(format!(
                     "change {} is also open. The first of the two to take effect cancels the other, which must then be proposed again",

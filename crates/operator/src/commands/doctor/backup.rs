@@ -4,7 +4,8 @@ use super::Finding;
 use crate::commands::backup::describe;
 use crate::common::time_format::{DAY_US, now_us};
 use outvote::NodeDir;
-use outvote_node::backup::{BackupConfig, Record, Summary};
+use outvote_node::Settings;
+use outvote_node::backup::{Record, Summary};
 
 const ADVICE: &str = "run `outvote backup DIR`, or set backup.dir for a daily backup";
 /// A daily backup that is older than this has been missed.
@@ -14,7 +15,7 @@ pub(super) fn examine(name: &str, home: &NodeDir, findings: &mut Vec<Finding>) {
     // Only the owner can read the record.
     let Ok(keys) = home.keys() else { return };
     let (subject, record) = (format!("{name}: backup"), Record::of(home));
-    let is_daily = BackupConfig::load(&home.config()).is_ok_and(|config| config.is_some());
+    let is_daily = Settings::load(&home.config()).is_ok_and(|settings| settings.backup.is_some());
     if let Some(failure) = record.failure.filter(|_| is_daily) {
         let fix = "fix the error above, and run `outvote backup`";
         findings.push(Finding::fail(&subject, format!("the daily backup failed: {failure}"), fix));

@@ -6,17 +6,17 @@ use super::connections::{check_connections, report_unreachable};
 use crate::advice::{StoppedReplicas, replacement_hint};
 use crate::commands::{evidence, status};
 use crate::common::address::public_demo_warning;
-use crate::common::cluster_report;
+use crate::common::cluster_status::{ClusterStatus, MemberStatus};
+use crate::common::evidence_report::VerifiedProof;
 use crate::common::following::FETCH_ADVICE;
 use crate::common::time_format::{describe_clock_offsets, describe_wrong_clock, future_date_warning};
 use crate::fork::{Divergence, Fork};
-use crate::membership::{self, Obstacle, list};
+use crate::membership::{self, Obstacle};
 use crate::votes::{QuorumStatus, Votes};
 use outvote::CommitteeFile;
 use outvote_node::demo_directory;
 use outvote_node::replica_list;
 use outvote_types::Mode;
-use serde_json::Value;
 use std::path::Path;
 
 /// A replica that lags by more than this many blocks is reported.
@@ -30,7 +30,7 @@ const KEEP_DATA: &str = "Until then, the cluster commits no writes. Keep every r
 /// Runs all cluster checks on the replicas' status report.
 pub(super) fn examine(
     file: &CommitteeFile,
-    report: &Value,
+    report: &ClusterStatus,
     home: &Path,
     stopped: &StoppedReplicas,
     findings: &mut Vec<Finding>,
@@ -40,33 +40,32 @@ pub(super) fn examine(
         findings.push(Finding::fail("committee", message, fix));
     }
     findings.push(trust(report));
-    if membership::is_unreachable(report) && report["demo"] != true {
+    if membership::is_unreachable(report) && !report.demo {
         let fix = format!(
             "check this machine's network connection, and that the replicas are running. {FETCH_ADVICE}"
         );
         findings.push(Finding::fail("members", "none of the replicas in the committee file responds", fix));
     }
-    let replicas: Vec<Value> = report["replicas"].as_array().cloned().unwrap_or_default();
-    let top = cluster_report::confirmed_progress(report, "executed");
-    for replica in &replicas {
-        findings.push(match replica["reachable"] == true {
+    let replicas = &report.replicas;
+    let top = report.confirmed_maximum(|replica| replica.executed);
+    for replica in replicas {
+        findings.push(match replica.reachable {
             true => check_replica(replica, top, report),
             false => report_unreachable(replica, report, stopped),
         });
     }
-    findings.extend(replicas.iter().filter_map(|replica| check_connections(replica, &replicas)));
+    findings.extend(replicas.iter().filter_map(|replica| check_connections(replica, replicas)));
     findings.extend(replicas.iter().filter_map(check_duplicate_process));
     match Fork::detect(report) {
         Some(split) => {
-            let fix = Fork::fix(report["demo"] == true, home);
+            let fix = Fork::fix(report.demo, home);
             findings.push(Finding::fail("histories", split.to_text(), fix));
         }
         None => findings.extend([quorum(report, home), divergence(report)]),
     }
-    findings
-        .extend(report["evidence"].as_array().into_iter().flatten().map(|proof| report_liar(proof, report)));
+    findings.extend(report.proven_lies().map(|(liar, proof)| report_liar(liar, proof, report)));
     changes(report, findings);
-    clocks(report, &replicas, findings);
+    clocks(report, replicas, findings);
     findings.extend(future_date_warning(report).map(|message| {
         Finding::fail(
             "dates",
@@ -79,11 +78,11 @@ pub(super) fn examine(
 
 /// Reports what another failure would mean, any pending membership changes, and any conflicting
 /// ones.
-fn changes(report: &Value, findings: &mut Vec<Finding>) {
+fn changes(report: &ClusterStatus, findings: &mut Vec<Finding>) {
     let fix = "restart or replace the replicas that are not voting, while the others still have a quorum";
     findings
         .extend(membership::next_failure(report).map(|message| Finding::note("next failure", message, fix)));
-    findings.extend(list(report, "changes").map(|change| {
+    findings.extend(report.changes.iter().map(|change| {
         let message = membership::describe_change(change, report);
         let remedy = Obstacle::of(change).map(|obstacle| obstacle.remedy).filter(|remedy| !remedy.is_empty());
         match (remedy, membership::is_agreed(change)) {
@@ -99,7 +98,7 @@ fn changes(report: &Value, findings: &mut Vec<Finding>) {
             ),
         }
     }));
-    findings.extend(list(report, "forks").map(|fork| {
+    findings.extend(report.forks.iter().map(|fork| {
         let fix = "call the other operators and compare the output of `outvote committee show` on each \
              machine. Then find out who controls the keys that signed both changes";
         Finding::fail("members", membership::describe_fork(fork), fix)
@@ -108,9 +107,9 @@ fn changes(report: &Value, findings: &mut Vec<Finding>) {
 
 /// Reports which faults the cluster tolerates. An even number of federated replicas gets a note,
 /// because one fewer would tolerate as many.
-fn trust(report: &Value) -> Finding {
-    let (fault_tolerance, n) = (status::fault_tolerance(report), report["n"].as_u64().unwrap_or(0));
-    if report["mode"] == Mode::Federated.name() && n.is_multiple_of(2) {
+fn trust(report: &ClusterStatus) -> Finding {
+    let (fault_tolerance, n) = (status::fault_tolerance(report), report.n);
+    if report.mode == Mode::Federated && n.is_multiple_of(2) {
         let message = format!(
             "{fault_tolerance}. A cluster of {} would tolerate as many failures",
             n.saturating_sub(1)
@@ -126,29 +125,25 @@ fn trust(report: &Value) -> Finding {
 }
 
 /// Reports a replica that was proven to have lied.
-fn report_liar(proof: &Value, report: &Value) -> Finding {
-    let meanwhile = if report["mode"] == Mode::Federated.name() {
+fn report_liar(liar: u16, proof: &VerifiedProof, report: &ClusterStatus) -> Finding {
+    let meanwhile = if report.mode == Mode::Federated {
         "Stop it now, because a crash-tolerant cluster cannot outvote a liar"
     } else {
         "Until you act, the other replicas outvote it"
     };
     Finding::fail(
-        format!("replica {}", proof["accused"]),
-        format!(
-            "caught lying: {} ({})",
-            proof["rule"].as_str().unwrap_or_default(),
-            evidence::position(proof, &report["epoch"])
-        ),
+        format!("replica {liar}"),
+        format!("caught lying: {} ({})", proof.rule, evidence::position(proof, report.epoch)),
         format!(
             "find out who controls this replica. `outvote evidence show` prints the proof. \
              {meanwhile}. To remove it, {}",
-            replacement_hint(&proof["accused"], report)
+            replacement_hint(liar, report)
         ),
     )
 }
 
 /// Checks whether a quorum of replicas can vote, as far as this machine can tell.
-fn quorum(report: &Value, home: &Path) -> Finding {
+fn quorum(report: &ClusterStatus, home: &Path) -> Finding {
     let votes = Votes::count(report);
     let Some(shortage) = votes.shortage() else {
         let Votes { n, needed, voting, reachable_by_peers, .. } = votes;
@@ -169,7 +164,7 @@ fn quorum(report: &Value, home: &Path) -> Finding {
             "run `outvote doctor` on one of the machines that this machine cannot reach",
         );
     }
-    let fix = match (votes.lost > votes.spare(), report["demo"] == true) {
+    let fix = match (votes.lost > votes.spare(), report.demo) {
         (false, _) if votes.wrong_clocks > 0 => {
             format!(
                 "correct the wrong clocks with NTP, and start replicas until a quorum can vote. {KEEP_DATA}"
@@ -199,17 +194,17 @@ fn quorum(report: &Value, home: &Path) -> Finding {
 }
 
 /// Checks a replica that responds.
-fn check_replica(replica: &Value, top: u64, report: &Value) -> Finding {
-    let subject = format!("replica {}", replica["id"]);
-    let behind = top.saturating_sub(replica["executed"].as_u64().unwrap_or(0));
-    let behaviour = replica["behaviour"].as_str().unwrap_or_default();
-    if replica["standing"] == "behind" {
+fn check_replica(replica: &MemberStatus, top: u64, report: &ClusterStatus) -> Finding {
+    let subject = format!("replica {}", replica.id);
+    let behind = top.saturating_sub(replica.executed);
+    let behaviour = replica.behaviour.as_str();
+    if replica.is_behind() {
         let message = "the replica missed a membership change, and will vote again once it has caught up";
         let fix = "wait for it to catch up. It copies the missing blocks from current and former members, so \
              start them if they are stopped. If that does not help, check its log";
         return Finding::fail(subject, message, fix);
     }
-    if replica["observer"] == true {
+    if replica.observer {
         let message = "the replica follows the log, but can never vote with this key again. Either its disk lost \
              its persisted voting state, or its key signed conflicting messages (see its log)";
         return Finding::fail(
@@ -218,11 +213,11 @@ fn check_replica(replica: &Value, top: u64, report: &Value) -> Finding {
             format!(
                 "if it was started with old or wrong data, restore its latest data. If that is lost, its \
                  owner stops it and runs `outvote restore`. Otherwise {}",
-                replacement_hint(&replica["id"], report)
+                replacement_hint(replica.id, report)
             ),
         );
     }
-    if replica["disk_stuck"] == true {
+    if replica.disk_stuck {
         let message = "the replica's disk is hung: a write has not finished for several seconds, so the replica \
              has stopped voting";
         return Finding::fail(
@@ -231,7 +226,7 @@ fn check_replica(replica: &Value, top: u64, report: &Value) -> Finding {
             "check the disk that contains its data/ directory, and the system log",
         );
     }
-    if replica["repairing"] == true && Divergence::without_quorum(report).is_none() {
+    if replica.repairing && Divergence::without_quorum(report).is_none() {
         let message = "the replica's state differs from the quorum's, so it has stopped answering clients and is \
              repairing its state";
         return Finding::fail(
@@ -244,7 +239,7 @@ fn check_replica(replica: &Value, top: u64, report: &Value) -> Finding {
         let fix = format!(
             "run `outvote traitor {} honest` to stop the lying. If the replica has already lost the \
              right to vote, it does not regain it",
-            replica["id"]
+            replica.id
         );
         return Finding::fail(subject, format!("the replica was made to lie: {behaviour}"), fix);
     }
@@ -256,26 +251,26 @@ fn check_replica(replica: &Value, top: u64, report: &Value) -> Finding {
             "wait for it to catch up. If it does not, check its network and its disk",
         );
     }
-    let role = match (replica["leader"] == true, replica["sitting_out"] == true) {
+    let role = match (replica.leader, replica.sitting_out) {
         (true, _) => "leader",
         (_, true) => "follower (abstaining in this view after a restart)",
         _ => "follower",
     };
     Finding::pass(
         subject,
-        format!("{role}, executed up to block {} in view {}", replica["executed"], replica["view"]),
+        format!("{role}, executed up to block {} in view {}", replica.executed, replica.view),
     )
 }
 
 /// Reports that a second process with a replica's keys was detected. The later process has already
 /// exited, but should never have run.
-fn check_duplicate_process(replica: &Value) -> Option<Finding> {
-    let met: Vec<String> = replica["twin_met_by"].as_array()?.iter().map(|id| id.to_string()).collect();
+fn check_duplicate_process(replica: &MemberStatus) -> Option<Finding> {
+    let met = &replica.twin_met_by;
     (!met.is_empty()).then(|| {
-        let id = &replica["id"];
+        let id = replica.id;
         Finding::fail(
             format!("replica {id}: keys"),
-            format!("a second process with the keys of replica {id} was detected by {}", replica_list(&met)),
+            format!("a second process with the keys of replica {id} was detected by {}", replica_list(met)),
             "the process that started later has already exited. Find its directory and delete keys/ \
              there, but keep client/, which may contain users' keys. If you did not start it, the keys \
              were stolen and the thief can vote as this replica: stop the replica, and replace it with \
@@ -286,7 +281,7 @@ fn check_duplicate_process(replica: &Value) -> Option<Finding> {
 }
 
 /// Checks that replicas at the same block have the same state digest.
-fn divergence(report: &Value) -> Finding {
+fn divergence(report: &ClusterStatus) -> Finding {
     if let Some(sides) = Divergence::without_quorum(report) {
         let fix = "install the same, corrected program on all replicas. It must not read a clock, random \
              numbers or files, or iterate over a HashMap. Then stop all replicas, run \
@@ -297,7 +292,7 @@ fn divergence(report: &Value) -> Finding {
         return Finding::pass("state", "replicas that have executed the same blocks have the same state");
     };
     let message = format!("the replicas' states differ at block {}: {}", sides.executed, sides.to_text());
-    if sides.sides.last().map(|side| side.len() as u64) < report["quorum"].as_u64() {
+    if sides.sides.last().map_or(0, Vec::len) < report.quorum {
         let fix = "too few replicas are at this block to tell a faulty replica from an application that is \
              not deterministic. Start all replicas, and run `outvote doctor` again";
         return Finding::fail("state", message, fix);
@@ -311,8 +306,8 @@ fn divergence(report: &Value) -> Finding {
 }
 
 /// Reports clocks that differ from the majority by more than the protocol allows.
-fn clocks(report: &Value, replicas: &[Value], findings: &mut Vec<Finding>) {
-    if report["clocks_agree"] == false {
+fn clocks(report: &ClusterStatus, replicas: &[MemberStatus], findings: &mut Vec<Finding>) {
+    if !report.clocks_agree {
         findings.push(Finding::fail(
             "clocks",
             format!(
@@ -325,11 +320,11 @@ fn clocks(report: &Value, replicas: &[Value], findings: &mut Vec<Finding>) {
         return;
     }
     let (mut right, mut unknown) = (Vec::new(), Vec::new());
-    for replica in replicas.iter().filter(|replica| replica["reachable"] == true) {
-        let id = replica["id"].to_string();
-        match replica["clock_ahead_us"].as_i64() {
+    for replica in replicas.iter().filter(|replica| replica.reachable) {
+        let id = replica.id.to_string();
+        match replica.clock_ahead_us {
             None => unknown.push(id),
-            Some(_) if replica["clock_wrong"] == true => findings.push(Finding::fail(
+            Some(_) if replica.clock_wrong => findings.push(Finding::fail(
                 format!("replica {id}: clock"),
                 format!("the clock is {}", describe_wrong_clock(replica)),
                 "correct that machine's clock, and keep it synchronized with NTP. You do not need to \

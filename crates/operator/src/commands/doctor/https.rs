@@ -4,13 +4,16 @@ use super::Finding;
 use crate::common::connection::runtime;
 use outvote::NodeDir;
 use outvote_https::Check;
-use outvote_node::HttpsConfig;
+use outvote_node::Settings;
 use std::io::ErrorKind;
 
 /// Adds nothing if the replica has no HTTPS settings.
 pub(super) fn examine(name: &str, home: &NodeDir, is_running: bool, findings: &mut Vec<Finding>) {
     // Another finding reports an invalid configuration.
-    let (Ok(Some(config)), Ok(runtime)) = (HttpsConfig::load(&home.config()), runtime()) else { return };
+    let (Ok(Settings { https: Some(config), .. }), Ok(runtime)) = (Settings::load(&home.config()), runtime())
+    else {
+        return;
+    };
     let is_denied = |error: std::io::Error| error.kind() == ErrorKind::PermissionDenied;
     if !config.behind_proxy && std::fs::File::open(home.link_key()).is_err_and(is_denied) {
         return findings.push(Finding::note(

@@ -2,15 +2,16 @@
 
 use super::Finding;
 use crate::advice::{self, member_in, start_hint};
+use crate::commands::config;
+use crate::common::cluster_status::ClusterStatus;
 use crate::file_system::{data_dir, unsuitable_file_system};
 use crate::hooks::Hooks;
-use crate::membership::{is_offline, list, retirement_advice};
-use outvote::{LatestCommittee, Member, NodeConfig, NodeDir, NodeError, learner_code};
+use crate::membership::{is_offline, retirement_advice};
+use outvote::{LatestCommittee, Member, NodeDir, NodeError, learner_code};
 use outvote_crypto::shell::shell_word;
 use outvote_crypto::{CommitteeChain, KeyFile, KeyFileError, KeyRole};
 use rustix::fs::statvfs;
 use rustix::process::geteuid;
-use serde_json::Value;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write as _};
 use std::os::unix::fs::MetadataExt as _;
@@ -29,7 +30,7 @@ const FSYNC_TIME_MAX: Duration = Duration::from_millis(50);
 const FSYNC_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The latest committee that the members have proven, and their report.
-type Survey = (LatestCommittee, Value);
+type Survey = (LatestCommittee, ClusterStatus);
 
 /// Examines a replica directory. The survey is only used to tell whether it belongs to a member.
 pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, findings: &mut Vec<Finding>) {
@@ -77,8 +78,8 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
         ));
         findings.push(membership(&name, &home, Member { consensus_key: consensus, link_key: link }, survey));
     }
-    match NodeConfig::load(&home.config()) {
-        Ok(_) => findings.push(Finding::pass(format!("{name}: configuration"), "all settings are valid")),
+    match config::check_file(&home.config()) {
+        Ok(()) => findings.push(Finding::pass(format!("{name}: configuration"), "all settings are valid")),
         Err(error) => findings.push(Finding::fail(
             format!("{name}: configuration"),
             error.to_string(),
@@ -129,15 +130,14 @@ fn membership(name: &str, home: &NodeDir, own: Member, survey: Option<&Survey>) 
         }
     };
     let (members, code) = (&lineage.present().members, learner_code(&own));
-    let mut newcomers =
-        survey.iter().flat_map(|(_, report)| list(report, "changes")).flat_map(|change| list(change, "come"));
+    let mut newcomers = survey.iter().flat_map(|(_, report)| &report.changes).flat_map(|change| &change.come);
     match members.iter().position(|member| *member == own) {
         Some(id) => Finding::pass(
             subject,
             format!("the keys belong to replica {id} in a committee of {}", members.len()),
         ),
         // The finding about the change says why it waits.
-        None if newcomers.any(|new| new["code"] == code.as_str()) => Finding::pass(
+        None if newcomers.any(|new| new.code == code) => Finding::pass(
             subject,
             format!("this replica is not a member yet, but an open change adds it (code {code})"),
         ),
@@ -167,13 +167,15 @@ fn process(name: &str, path: &Path, survey: Option<&Survey>, findings: &mut Vec<
         return true;
     }
     let responds = |(latest, report): &Survey| {
-        member_in(path, &latest.file).is_some_and(|id| !is_offline(&report["replicas"][id]))
+        member_in(path, &latest.file)
+            .and_then(|id| report.replicas.get(id))
+            .is_some_and(|replica| !is_offline(replica))
     };
     let fix = match survey {
         Some(survey) if responds(survey) => {
             "do not start it, because a replica with the same keys is running elsewhere".into()
         }
-        Some((_, report)) if report["demo"] == true => format!(
+        Some((_, report)) if report.demo => format!(
             "start the demo with `outvote demo`, or this replica with `outvote start --home {}`",
             shell_word(path)
         ),

@@ -2,18 +2,17 @@
 
 use super::Finding;
 use crate::blob_status;
-use crate::membership::list;
+use crate::common::cluster_status::ClusterStatus;
 use outvote_text::escape;
-use serde_json::Value;
 
 /// The number of push failures that an honest replica reports at most.
 const PUSH_FAILURES_MAX: usize = 32;
 /// The length, in characters, at which a replica's text is cut off.
 const TEXT_CHARS_MAX: usize = 400;
 
-pub(super) fn examine(report: &Value, findings: &mut Vec<Finding>) {
-    for replica in list(report, "replicas") {
-        let subject = |topic| format!("replica {}: {topic}", replica["id"]);
+pub(super) fn examine(report: &ClusterStatus, findings: &mut Vec<Finding>) {
+    for replica in &report.replicas {
+        let subject = |topic| format!("replica {}: {topic}", replica.id);
         findings.extend(blob_status::missing(replica, report).map(|message| {
             let fix = "the replica fetches them from the others by itself. Keep any former member running \
                        until it has finished. If the number does not fall, check the replica's disk and log";
@@ -25,20 +24,20 @@ pub(super) fn examine(report: &Value, findings: &mut Vec<Finding>) {
             Finding::fail(subject("blobs"), message, fix)
         }));
         // Any user can cause a failure with a bad subscription, so these never fail the check.
-        findings.extend(list(&replica["push"], "failures").take(PUSH_FAILURES_MAX).map(|failure| {
-            let host = Some(text(&failure["host"])).filter(|host| !host.is_empty());
+        findings.extend(replica.push.failures.iter().take(PUSH_FAILURES_MAX).map(|failure| {
+            let host = Some(text(&failure.host)).filter(|host| !host.is_empty());
             let message = format!(
                 "notifications through {} fail for {} device(s) ({})",
                 host.as_deref().unwrap_or("an unlisted push service"),
-                failure["devices"].as_u64().unwrap_or(0),
-                text(&failure["code"])
+                failure.devices,
+                text(&failure.code)
             );
-            Finding::note(subject("push"), message, text(&failure["message"]))
+            Finding::note(subject("push"), message, text(&failure.message))
         }));
     }
 }
 
 /// Makes a replica's text safe to print on one line.
-fn text(value: &Value) -> String {
-    escape(&value.as_str().unwrap_or_default().chars().take(TEXT_CHARS_MAX).collect::<String>()).into_owned()
+fn text(value: &str) -> String {
+    escape(&value.chars().take(TEXT_CHARS_MAX).collect::<String>()).into_owned()
 }

@@ -1,13 +1,16 @@
 //! Tells a new member how phones reach the web app.
 
 use outvote::{CommitteeFile, NodeDir};
-use outvote_node::{HttpsConfig, web_url};
+use outvote_node::{Settings, web_url};
 use outvote_text::escape_name;
 
 /// Returns one line that names an HTTPS address of the cluster, or says how to get one.
 pub(super) fn advice(home: &NodeDir, file: &CommitteeFile) -> String {
     // The committee file may not have this replica's own address yet.
-    let own = HttpsConfig::load(&home.config()).ok().flatten().map(|config| config.host.url());
+    let own = Settings::load(&home.config())
+        .ok()
+        .and_then(|settings| settings.https)
+        .map(|config| config.host.url());
     let announced = file.http.iter().filter(|http| !http.is_empty()).map(|http| web_url(http));
     own.into_iter().chain(announced).find(|url| url.starts_with("https://")).map_or_else(
         || "Phones need one member with --https. Without a domain, use a tunnel: see docs/https.md.".into(),

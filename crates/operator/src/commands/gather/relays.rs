@@ -7,6 +7,7 @@ use crate::common::output::note;
 use crate::overlay::consent::{PUBLIC, WHAT_RELAYS_SEE, ask_for_consent};
 use crate::overlay::{self, IS_AVAILABLE, OverlayConfig, key_address, key_in_address, parse_relay};
 use outvote::NodeDir;
+use outvote_node::Settings;
 use outvote_node::joining::{InviterRoute, JoinToken};
 use outvote_types::BoundedVec;
 use std::net::{IpAddr, SocketAddr};
@@ -16,7 +17,7 @@ use std::net::{IpAddr, SocketAddr};
 pub(super) fn settings(options: &Gather, home: Option<&NodeDir>) -> Result<OverlayConfig, Failure> {
     let mut config = OverlayConfig::default();
     if let Some(home) = home {
-        config = OverlayConfig::load_saved(&home.config())?.unwrap_or_default();
+        config = Settings::load_with(&home.config(), [])?.overlay.unwrap_or_default();
     } else if options.address.is_none() {
         overlay::require()?;
         (config.mdns, config.port_mapping) = (true, true);
@@ -29,7 +30,7 @@ pub(super) fn settings(options: &Gather, home: Option<&NodeDir>) -> Result<Overl
 
 /// Saves the settings if they differ from those in the directory.
 pub(super) fn save(home: &NodeDir, config: &OverlayConfig) -> Result<(), Failure> {
-    let saved = OverlayConfig::load_saved(&home.config())?.unwrap_or_default();
+    let saved = Settings::load_with(&home.config(), [])?.overlay.unwrap_or_default();
     if *config == saved { Ok(()) } else { overlay::save_config(home, config) }
 }
 

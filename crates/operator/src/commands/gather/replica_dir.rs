@@ -12,12 +12,12 @@ use crate::common::files::{self, CONFIG_BYTES_MAX};
 use crate::common::output::note;
 use crate::hooks::Hooks;
 use crate::overlay::key_address;
-use outvote::{CommitteeFile, Learner, Member, NodeConfig, NodeDir, NodeHandle, Operator};
+use outvote::{CommitteeFile, Learner, Member, NodeDir, NodeHandle, Operator};
 use outvote_client::MemberEntry;
 use outvote_client_dir::ClientDir;
 use outvote_crypto::Ed25519;
 use outvote_node::joining::{Confirmation, JoinToken, applicant_of, sign_application};
-use outvote_node::{HttpsConfig, new_directory};
+use outvote_node::{Settings, new_directory};
 use outvote_types::joining::SignedApplicant;
 use outvote_types::{Mode, Parameters};
 use std::io::ErrorKind;
@@ -73,7 +73,7 @@ impl ReplicaDir {
     pub(super) fn create(options: &Gather) -> Result<Self, Failure> {
         let (address, settings) = (options.address.as_ref(), relays::settings(options, None)?);
         let listen = options.listen.or(address.map(PublicAddress::listen)).unwrap_or(DEFAULT_LISTEN);
-        let http = options.http.unwrap_or(NodeConfig::default().network.http);
+        let http = options.http.unwrap_or(Settings::default().network.http);
         let name = options.name.clone().or_else(default_name).unwrap_or_default();
         let (home, keys, directory) = NodeDir::make_with(&options.home, listen, http, |home, keys| {
             Confirmation::require(home.root())?;
@@ -126,7 +126,7 @@ impl ReplicaDir {
                 "this replica directory records no address. Pass --address HOST:PORT",
             ));
         }
-        let http = match HttpsConfig::load(&self.home.config())? {
+        let http = match Settings::load(&self.home.config())?.https {
             Some(https) => https.host.address(),
             None => public_web_address(&http, &address).unwrap_or_default().into(),
         };
@@ -228,7 +228,7 @@ impl ReplicaDir {
 
     /// Returns the address at which this machine reaches its own replica.
     pub(super) fn local_address(&self) -> Result<String, Failure> {
-        Ok(connect_address(NodeConfig::load(&self.home.config())?.network.listen))
+        Ok(connect_address(Settings::load(&self.home.config())?.network.listen))
     }
 
     /// Returns true if another process runs this directory's replica.

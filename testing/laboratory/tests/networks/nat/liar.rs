@@ -4,7 +4,7 @@
 use super::friends::FOUNDER;
 use super::roles::home_of;
 use outvote_crypto::{Ed25519, sign_body};
-use outvote_node::NodeConfig;
+use outvote_node::Settings;
 use outvote_operator::overlay::Endpoint;
 use outvote_transport::{Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, bind};
 use outvote_types::{Digest, Message, Phase, ReplicaId, Vote, decode, encode};
@@ -14,7 +14,7 @@ use std::sync::Arc;
 /// for the proposed one. Runs until it is killed.
 pub(super) async fn equivocate() {
     let home = home_of(FOUNDER);
-    let config = NodeConfig::load(&home.config()).unwrap();
+    let config = Settings::load(&home.config()).unwrap();
     let _endpoint = Endpoint::start(&home, &config).await.unwrap();
     let (keys, file) =
         (home.keys().unwrap(), outvote_node::load_committee(&home.present_committee()).unwrap());

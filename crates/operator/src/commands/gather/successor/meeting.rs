@@ -2,7 +2,8 @@
 
 use crate::common::failure::Failure;
 use crate::overlay::Endpoint;
-use outvote::{Committee, NodeConfig, NodeDir};
+use outvote::{Committee, NodeDir};
+use outvote_node::Settings;
 use outvote_node::succession::{self, Offer, Page, Reply};
 use outvote_transport::{ClientConnection, Limits, LinkEvent, LinkKey, Links, LinksConfig};
 use outvote_types::joining::JoinSecret;
@@ -52,9 +53,9 @@ pub(super) struct Meeting {
 impl Meeting {
     /// Returns once the token's routes are known. The ports stay open until the runtime ends.
     pub(super) async fn open(home: &NodeDir, old: &Committee, secret: JoinSecret) -> Result<Self, Failure> {
-        let config = NodeConfig::load(&home.config())?;
+        let config = Settings::load(&home.config())?;
         let mut endpoint = Endpoint::start(home, &config).await?;
-        if let Some(server) = crate::https::open(home, &mut endpoint)? {
+        if let Some(server) = crate::https::open(home, &config, &mut endpoint)? {
             let address = config.network.http;
             let local = tokio::net::TcpListener::bind(address).await;
             let local =

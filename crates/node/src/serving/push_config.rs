@@ -1,11 +1,7 @@
 //! The `[push]` section of `config/config.toml`.
 
-use super::config::ConfigFile;
-use super::environment;
-use crate::process::NodeError;
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
-use std::path::Path;
 
 /// The push services of Chrome, Chromium, Safari, Firefox and Edge, and a UnifiedPush service.
 const DEFAULT_HOSTS: [&str; 6] = [
@@ -23,7 +19,7 @@ const DEFAULT_CONTACT: &str = "mailto:noreply@example.com";
 const DELAY_MS_MAX: u64 = 3_600_000;
 
 /// The keys of the section, which the generated file does not contain, and their descriptions.
-pub const PUSH_KEYS: &[(&str, &str)] = &[
+pub(crate) const PUSH_KEYS: &[(&str, &str)] = &[
     (
         "hosts",
         "The push services that this replica may contact, such as ntfy.sh or *.push.apple.com. Defaults to \
@@ -77,14 +73,6 @@ impl Default for PushConfig {
 }
 
 impl PushConfig {
-    /// Reads the section from a configuration file and the environment, if either has it.
-    ///
-    /// # Errors
-    /// See [`NodeConfig::load`](super::NodeConfig::load).
-    pub fn load(path: &Path) -> Result<Option<Self>, NodeError> {
-        Ok(ConfigFile::load(path, environment::settings()?)?.push)
-    }
-
     /// Returns the default settings without any allowed host.
     #[must_use]
     pub fn disabled() -> Self {
@@ -99,7 +87,7 @@ impl PushConfig {
         (matches!(scheme, "http" | "https") && address.ip().is_loopback()).then_some(address)
     }
 
-    pub(super) fn check(&self) -> Result<(), String> {
+    pub(crate) fn check(&self) -> Result<(), String> {
         if let Some(host) = self.hosts.iter().find(|host| !is_host_pattern(host)) {
             return Err(format!(
                 "push.hosts contains {host:?}: write a host name without a scheme or port, such as ntfy.sh \

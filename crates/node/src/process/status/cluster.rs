@@ -1,0 +1,125 @@
+//! One replica's view of its cluster.
+
+use super::{
+    BlobCounts, ChangeStatus, EvidenceStatus, ExecutionStatus, ForkStatus, FormerEvidence, PushStatus,
+    ReplicaStatus, Standing, tolerant,
+};
+use crate::process::Report;
+use serde::{Deserialize, Serialize};
+
+/// Everything that one replica reports about itself and its cluster. It extends [`Report`], which
+/// cannot gain fields.
+///
+/// [`NodeHandle::status`](crate::NodeHandle::status) returns the status of your own replica, and
+/// [`Status::from_json`] reads that of another. A status is not proven, so a liar can claim
+/// anything in it. The HTTP route `/status` omits `push`, `former_evidence`, `engine_rules` and
+/// `execution`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Status {
+    /// The cluster's ID in hexadecimal.
+    pub cluster: String,
+    /// The fault tolerance mode: `byzantine` or `federated`.
+    pub mode: String,
+    /// True in a demo cluster, whose replicas can be made to lie.
+    pub demo: bool,
+    /// The number of replicas in the committee.
+    pub n: usize,
+    /// The number of liars that the cluster tolerates.
+    pub f: usize,
+    /// The number of votes needed for a decision.
+    pub quorum: usize,
+    /// The current epoch, which increases with each membership change.
+    pub epoch: u64,
+    /// The committee's configuration digest in hexadecimal. Operators can compare it, for example
+    /// by telephone, to confirm that they have the same committee.
+    pub committee: String,
+    /// The ID of the reporting replica, or 65535 if it is not a member.
+    pub me: u16,
+    /// The reporting replica's role, or `None` if its release predates membership changes.
+    pub standing: Option<Standing>,
+    /// The members that are known to have entered this epoch.
+    pub entered: Vec<u16>,
+    /// The pending membership changes.
+    #[serde(deserialize_with = "tolerant::entries")]
+    pub changes: Vec<ChangeStatus>,
+    /// A fork, if one is known: an epoch with two different final blocks.
+    #[serde(deserialize_with = "tolerant::entries")]
+    pub forks: Vec<ForkStatus>,
+    /// The reporting replica's clock when it made this report, in microseconds since the Unix
+    /// epoch. It is 0 if the replica does not report its clock.
+    pub now_us: u64,
+    /// True if a majority of the clocks known to the reporting replica agree on the time. If they
+    /// do not, no clock is reported as wrong.
+    #[serde(default = "clocks_agree_by_default")]
+    pub clocks_agree: bool,
+    /// The timestamp that new messages receive, in microseconds since the Unix epoch, if it is
+    /// ahead of the replicas' clocks. The agreed time never decreases, so after wrong clocks have
+    /// been corrected, it stands still until real time catches up.
+    pub dated_us: Option<u64>,
+    /// The status of each replica. The reporting replica's own entry is complete. The others
+    /// contain the latest information that it has received.
+    #[serde(deserialize_with = "tolerant::entries")]
+    pub replicas: Vec<ReplicaStatus>,
+    /// Proofs of misbehaviour by current members, including proofs from earlier epochs.
+    #[serde(deserialize_with = "tolerant::proofs")]
+    pub evidence: Vec<EvidenceStatus>,
+    /// The replica's blobs, or `None` until it has caught up and counted them.
+    pub blobs: Option<BlobCounts>,
+    /// The status of the application's push sender, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub push: Option<PushStatus>,
+    /// Proofs of misbehaviour by replicas that are no longer members.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "tolerant::optional_proofs")]
+    pub former_evidence: Option<Vec<FormerEvidence>>,
+    /// The engine's rules version, which is 1 until every replica has approved a later one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub engine_rules: Option<u8>,
+    /// The stalled call and the rejected commands, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub execution: Option<ExecutionStatus>,
+}
+
+impl From<Report> for Status {
+    fn from(report: Report) -> Self {
+        Self {
+            cluster: report.cluster,
+            mode: report.mode.into(),
+            demo: report.demo,
+            n: report.n,
+            f: report.f,
+            quorum: report.quorum,
+            epoch: report.epoch,
+            committee: report.committee,
+            me: report.me,
+            standing: Some(Standing::from_name(report.standing)),
+            entered: report.entered,
+            changes: report.changes.into_iter().map(Into::into).collect(),
+            forks: report.forks.into_iter().map(Into::into).collect(),
+            now_us: report.now_us,
+            clocks_agree: report.clocks_agree,
+            dated_us: report.dated_us,
+            replicas: report.replicas.into_iter().map(Into::into).collect(),
+            evidence: report.evidence.into_iter().map(Into::into).collect(),
+            ..Self::default()
+        }
+    }
+}
+
+impl Status {
+    /// Reads the response to `Client::inspect(replica, "status")`, or the body of `/status`.
+    /// Returns `None` unless the text is a JSON object.
+    ///
+    /// The replica may run any release. Unknown fields are ignored, and a missing or malformed
+    /// field gets its default value without affecting the others.
+    #[must_use]
+    pub fn from_json(json: impl AsRef<str>) -> Option<Self> {
+        tolerant::object(serde_json::from_str(json.as_ref()).ok()?)
+    }
+}
+
+/// A release that does not compare clocks knows of no disagreement.
+const fn clocks_agree_by_default() -> bool {
+    true
+}

@@ -1,0 +1,16 @@
+//! A replica's [`Status`] and its parts.
+
+mod cluster;
+mod membership;
+mod replica;
+mod services;
+mod tolerant;
+
+pub use super::command_records::CommandName;
+pub use cluster::Status;
+pub use membership::{ChangeStatus, ForkStatus, LearnerStatus, Standing};
+pub use replica::{EvidenceStatus, FormerEvidence, ReplicaStatus};
+pub use services::{BlobCounts, ExecutionStatus, PushFailure, PushStatus, Stall};
+
+#[cfg(test)]
+mod tests;
