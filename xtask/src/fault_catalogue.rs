@@ -4,7 +4,7 @@
 //! rows that it covers in a separate comment line directly above it, such as `// Faults: F-N01,
 //! F-P03`.
 
-use crate::rust_source::{offsets, split};
+use crate::rust_source::{offsets, split, without_tests};
 use std::collections::BTreeMap;
 
 /// The prefix of a fault's ID, which distinguishes it from a rule number.
@@ -149,13 +149,14 @@ pub fn covering_tests_in<'a>(sources: impl IntoIterator<Item = (&'a str, &'a str
     let mut covering_tests = CoveringTests::default();
     for (path, text) in sources.into_iter().filter(|(_, text)| !offsets(text, MARK).is_empty()) {
         let lines: Vec<&str> = text.lines().collect();
+        let first_test_line = without_tests(path, text).lines().count();
         // In Rust, a line that looks like a comment may be part of a string literal.
         let comments = if path.ends_with(".rs") { &split(text).comments } else { text };
         for (index, (line, comment)) in lines.iter().zip(comments.lines()).enumerate() {
             if let Some(list) =
                 line.trim_ascii().strip_prefix("//").filter(|_| !comment.is_empty()).and_then(tag)
             {
-                covering_tests.read_tag(path, index, list, &lines);
+                covering_tests.read_tag(path, index, list, &lines, index >= first_test_line);
             }
         }
     }
@@ -164,13 +165,13 @@ pub fn covering_tests_in<'a>(sources: impl IntoIterator<Item = (&'a str, &'a str
 
 impl CoveringTests {
     /// Records the item below the comment as covering each fault in `list`.
-    fn read_tag(&mut self, path: &str, index: usize, list: &str, lines: &[&str]) {
+    fn read_tag(&mut self, path: &str, index: usize, list: &str, lines: &[&str], is_test_code: bool) {
         let place = format!("{path}:{}", index + 1);
         let Some((item, is_test)) = item_below(lines, index) else {
             self.problems.push(format!("{place} names faults, but no test follows the comment"));
             return;
         };
-        if item.contains("fn ") && !is_test && path.contains("/tests/") {
+        if item.contains("fn ") && !is_test && is_test_code {
             self.problems.push(format!("{place} names faults above a function that is not a test"));
             return;
         }

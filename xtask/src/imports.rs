@@ -2,11 +2,11 @@
 //! the paths used in the source code.
 
 use crate::layers::LayeredCrate;
-use crate::rust_source::split;
+use crate::rust_source::{split, without_tests};
 use std::collections::BTreeSet;
 
 /// Describes every import between directories that the table does not allow. `sources` are pairs of
-/// path and text, with paths relative to the crate's `src`.
+/// path and text, with paths relative to the crate's `src`. Tests may import anything.
 #[must_use]
 pub fn forbidden_imports(layered: &LayeredCrate, sources: &[(&str, &str)]) -> Vec<String> {
     let directories: BTreeSet<&str> = sources.iter().filter_map(|(path, _)| directory_of(path)).collect();
@@ -22,7 +22,7 @@ pub fn forbidden_imports(layered: &LayeredCrate, sources: &[(&str, &str)]) -> Ve
     }
     for (path, text) in sources {
         let Some(from) = directory_of(path).and_then(known) else { continue };
-        for (line, named) in paths_in(text, &module_of(path)) {
+        for (line, named) in paths_in(without_tests(path, text), &module_of(path)) {
             let [to, rest @ ..] = &named[..] else { continue };
             if to == from.name || !directories.contains(to.as_str()) {
                 continue;

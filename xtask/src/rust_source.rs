@@ -58,6 +58,25 @@ pub fn split(source: &str) -> Split {
     parts
 }
 
+/// Returns the part of a source file that precedes its tests. A file called `tests.rs`, or one in a
+/// directory called `tests`, has no such part. Clippy ensures that an inline test module comes
+/// last.
+#[must_use]
+pub fn without_tests<'a>(path: &str, source: &'a str) -> &'a str {
+    if path.split('/').any(|part| matches!(part, "tests" | "tests.rs")) {
+        return "";
+    }
+    let start = offsets(source, "\n#[cfg(test)]\nmod tests {").first().copied();
+    start.map_or(source, |at| &source[..=at])
+}
+
+/// Returns the part that [`without_tests`] omits, padded so that it keeps its line numbers.
+#[must_use]
+pub fn only_tests(path: &str, source: &str) -> Option<String> {
+    let (before, tests) = source.split_at(without_tests(path, source).len());
+    (!tests.is_empty()).then(|| line_breaks(before) + tests)
+}
+
 /// Returns the text and the full length of the comment that `rest` starts with, if there is one.
 fn comment(rest: &str) -> Option<(&str, usize)> {
     if rest.starts_with("//") {

@@ -1,5 +1,6 @@
 //! Finds the faults in a package that would show only after it is published.
 
+use crate::rust_source::without_tests;
 use crate::tree::walk;
 use serde_json::Value;
 use std::fs;
@@ -58,9 +59,10 @@ pub fn missing_files(directory: &Path) -> Vec<String> {
     let mut files = Vec::new();
     walk(&directory, &directory, &mut files);
     // Tests may read the repository's files, because Cargo never builds a dependency's tests.
-    for file in files.iter().filter(|file| file.ends_with(".rs") && !file.starts_with("tests/")) {
+    for file in files.iter().filter(|file| file.ends_with(".rs")) {
         let source = read(file);
-        for path in included(&source).filter(|path| !is_inside(&Path::new(file).with_file_name(path))) {
+        let source = without_tests(file, &source);
+        for path in included(source).filter(|path| !is_inside(&Path::new(file).with_file_name(path))) {
             problems.push(format!("{file} includes {path}, which is outside the package. Move it inside"));
         }
     }

@@ -1,7 +1,7 @@
 //! Checks that the deterministic crates use no clocks, randomness, threads, unspecified iteration
 //! order or floats, and that `Verified` is constructed in only one place.
 
-use super::rules::sources;
+use super::rules::production_sources;
 use crate::report::Report;
 use crate::rust_source::{located, offsets, split, word_offsets};
 use crate::tree::Tree;
@@ -49,7 +49,7 @@ const TWIN: &str = "Twin";
 const MAY_START_TWINS: &[&str] = &["crates/protocol/src/", "testing/sim/src/"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
-    let (mut report, sources) = (Report::default(), sources(tree, "src"));
+    let (mut report, sources) = (Report::default(), production_sources(tree));
     for name in NO_STD {
         let library = format!("crates/{name}/src/lib.rs");
         let is_declared = tree.read(&library).is_some_and(|text| is_no_std(&text));

@@ -5,6 +5,7 @@ use crate::report::Report;
 use crate::rule_citations::{
     CHAT_RULES, PROTOCOL_RULES, RuleSet, cited_in, coverage, read_rules, rules_document_of, unknown,
 };
+use crate::rust_source::{only_tests, without_tests};
 use crate::scenario_list::{read_scenarios, scenario_coverage, scenarios_in};
 use crate::tree::{CRATE_DIRECTORIES, Tree};
 
@@ -41,7 +42,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
         }
         rule_set.rules.extend(rules);
     }
-    let (code, tests) = (sources(tree, "src"), sources(tree, "tests"));
+    let (code, tests) = (production_sources(tree), test_sources(tree));
     let is_ignored = |path: &str| IGNORED_CITATIONS.iter().any(|folder| path.starts_with(folder));
     let (mentions, code): (Vec<_>, Vec<_>) = borrowed(&code).partition(|(path, _)| is_ignored(path));
     report.check(unknown(&rule_set, &cited_in(mentions)));
@@ -83,8 +84,21 @@ pub(super) fn grouped(checks: usize, problems: Vec<String>) -> Report {
     }
 }
 
+/// Returns the path and text of every crate's source files, without their unit tests.
+pub(super) fn production_sources(tree: &Tree) -> Vec<(String, String)> {
+    let mut files = sources(tree, "src");
+    files.iter_mut().for_each(|(path, text)| text.truncate(without_tests(path, text).len()));
+    files
+}
+
+/// Returns the path and text of every crate's unit tests and integration tests.
+fn test_sources(tree: &Tree) -> Vec<(String, String)> {
+    let files = ["src", "tests"].into_iter().flat_map(|part| sources(tree, part));
+    files.filter_map(|(path, text)| only_tests(&path, &text).map(|tests| (path, tests))).collect()
+}
+
 /// Returns the path and text of the Rust files in every crate's `part` directory, such as `src`.
-pub(super) fn sources(tree: &Tree, part: &str) -> Vec<(String, String)> {
+fn sources(tree: &Tree, part: &str) -> Vec<(String, String)> {
     let files = tree.rust_files(CRATE_DIRECTORIES, part).into_iter();
     files.filter_map(|path| tree.read(&path).map(|text| (path, text))).collect()
 }

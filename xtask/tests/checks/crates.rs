@@ -21,6 +21,8 @@ fn a_package_needs_its_licences_its_readme_and_every_included_file() {
         fs::write(package.join(file), "").unwrap();
     }
     fs::write(package.join("src/lib.rs"), "#![doc = include_str!(\"../README.md\")]").unwrap();
+    // Unit tests may read the repository's files.
+    fs::write(package.join("src/tests.rs"), "include_str!(\"../../outside.md\")").unwrap();
     assert_eq!(missing_files(&package), [""; 0]);
 }
 

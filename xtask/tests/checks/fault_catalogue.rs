@@ -119,3 +119,13 @@ fn the_real_document_can_be_parsed() {
     assert_eq!(catalogue.problems, Vec::<String>::new());
     assert!(catalogue.rows.len() >= 230, "{} rows", catalogue.rows.len());
 }
+
+#[test]
+fn in_a_test_module_only_a_test_covers_a_fault() {
+    for (attribute, expected) in [("#[test]", (1, 0)), ("#[inline]", (0, 1))] {
+        let source =
+            format!("\n#[cfg(test)]\nmod tests {{\n// Faults: F-N01\n{attribute}\nfn a_b() {{}}\n}}\n");
+        let found = covering_tests_in([("crates/x/src/a.rs", source.as_str())]);
+        assert_eq!((found.by_row.len(), found.problems.len()), expected, "{attribute}");
+    }
+}

@@ -70,3 +70,10 @@ fn paths_are_read_from_the_crates_root() {
     );
     assert_eq!(read("use std::crate_name::x; let y = crate::z::<T>::new();"), ["z"]);
 }
+
+#[test]
+fn only_the_tests_of_a_file_may_import_from_a_higher_directory() {
+    let tests = "\n#[cfg(test)]\nmod tests {\n    use crate::high::MOST;\n}\n";
+    assert_eq!(with("", tests), [""; 0]);
+    assert_eq!(with("", &format!("use crate::high::MOST;{tests}")).len(), 1);
+}

@@ -1,6 +1,6 @@
 //! Tests the lexer that separates code from comments and string literals.
 
-use xtask::split;
+use xtask::{only_tests, split, without_tests};
 
 fn code(source: &str) -> String {
     split(source).code
@@ -41,4 +41,15 @@ fn code_and_comments_both_keep_every_line_break() {
     let parts = split("a /* b\nc */ / \"d\né\" 'é' // f\ng\n");
     assert_eq!(parts.code, "a \n / \"\n\" ' \ng\n");
     assert_eq!(parts.comments, " b\nc \n f\n\n");
+}
+
+#[test]
+fn unit_tests_are_separated_from_production_code_and_keep_their_line_numbers() {
+    let source = "fn a() {}\n#[cfg(test)]\nmod tests {\n}\n";
+    assert_eq!(without_tests("src/a.rs", source), "fn a() {}\n");
+    assert_eq!(only_tests("src/a.rs", source).unwrap(), "\n#[cfg(test)]\nmod tests {\n}\n");
+    for path in ["src/a/tests.rs", "src/a/tests/model.rs", "tests/a.rs"] {
+        assert_eq!(only_tests(path, source).unwrap(), source, "{path}");
+    }
+    assert_eq!(only_tests("src/a.rs", "mod b;\n#[cfg(test)]\nmod tests;\nfn a() {}\n"), None);
 }

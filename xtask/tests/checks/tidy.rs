@@ -58,8 +58,20 @@ fn a_library_root_holds_no_items() {
 }
 
 #[test]
-fn tests_inside_source_files_are_rejected() {
-    assert_eq!(problems("crates/x/src/a.rs", "#[cfg(test)]\nmod tests {}\n").len(), 1);
+fn a_unit_test_belongs_in_a_test_module_and_is_checked_like_other_tests() {
+    let test = "    #[test]\n    fn a_torn_tail_is_dropped() {}\n";
+    let inline = format!("mod a;\n#[cfg(test)]\nmod tests {{\n{test}}}\n");
+    assert_eq!(problems("crates/x/src/lib.rs", &inline), [""; 0]);
+    assert_eq!(problems("crates/x/src/a/tests.rs", test), [""; 0]);
+    assert_eq!(problems("crates/x/src/a.rs", test).len(), 1);
+    for (good, bad) in [("a_torn_tail_is_dropped", "works"), ("fn", "#[ignore]\n    fn")] {
+        assert_eq!(problems("crates/x/src/a.rs", &inline.replace(good, bad)).len(), 1, "{bad}");
+    }
+}
+
+#[test]
+fn a_library_must_not_switch_off_its_unit_tests() {
+    assert_eq!(sources::manifest("[lints]\nworkspace = true\n[lib]\ntest = false\n").len(), 1);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Checks the properties of source files for which clippy has no lint. Each problem is reported as
 //! `LINE: description`.
 
-use crate::rust_source::{located, offsets, split, word_offsets};
+use crate::rust_source::{line_at, located, offsets, split, without_tests, word_offsets};
 use crate::steps::tests::HOST_REASON;
 
 /// A longer file causes a warning.
@@ -28,17 +28,23 @@ pub fn rust(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
     found.extend([&parts.code, &parts.comments].into_iter().flat_map(|part| leftovers(part)));
     found.extend(wide_comments(text));
     let has_reason = |at: &usize| text[*at..].starts_with(&format!("#[ignore = \"{HOST_REASON}"));
-    let ignored = offsets(text, "\n#[ignore").into_iter().map(|at| at + 1).filter(|at| !has_reason(at));
+    let starts_line = |at: &usize| text[..*at].trim_end_matches(' ').ends_with('\n');
+    let ignored = offsets(text, "#[ignore").into_iter().filter(|at| starts_line(at) && !has_reason(at));
     found.extend(located(text, ignored, &format!("skip a test only with the reason `{HOST_REASON} ...`")));
-    if is_test {
-        found.extend(test_names(path, &parts.code));
-    } else if !path.contains("/examples/") {
-        // An example is a single file, so it may contain its own test.
-        let first = ["#[cfg(test)]", "#[test]"].iter().flat_map(|mark| offsets(&parts.code, mark)).min();
-        found.extend(located(&parts.code, first, "move the tests to the crate's tests directory"));
+    found.extend(test_names(&parts.code));
+    let is_outside_tests =
+        |at: &usize| line_at(&parts.code, *at) <= without_tests(path, text).lines().count();
+    let file = path.rsplit('/').next().unwrap_or(path);
+    if is_test && (file.starts_with("test") || file.ends_with("_test.rs")) {
+        found.push(format!("1: rename `{file}` after the topic of its tests"));
+    }
+    if path.contains("/src/") {
+        // The other checks would mistake such a test for production code.
+        let stray = test_offsets(&parts.code).find(is_outside_tests);
+        found.extend(located(&parts.code, stray, "move this test into `#[cfg(test)] mod tests`"));
     }
     if !is_test && path.ends_with("src/lib.rs") {
-        let items = ITEMS.iter().flat_map(|item| word_offsets(&parts.code, item));
+        let items = ITEMS.iter().flat_map(|item| word_offsets(&parts.code, item)).filter(is_outside_tests);
         found.extend(located(&parts.code, items, "keep only docs, modules and re-exports in lib.rs"));
     }
     found
@@ -50,15 +56,20 @@ pub fn page(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
     [length(path, text, MAX_FILE_LINES, warnings), leftovers(text)].concat()
 }
 
-/// Checks that a crate inherits the workspace's lints, which forbid unsafe code among other things.
+/// Checks that a crate inherits the workspace's lints, which forbid unsafe code among other things,
+/// and that its unit tests run.
 #[must_use]
 pub fn manifest(text: &str) -> Vec<String> {
-    let takes_lints = text
-        .parse::<toml::Table>()
-        .ok()
-        .and_then(|table| table.get("lints")?.get("workspace")?.as_bool())
-        .unwrap_or(false);
-    if takes_lints { Vec::new() } else { vec!["1: add `[lints]` with `workspace = true`".to_owned()] }
+    let table = text.parse::<toml::Table>().unwrap_or_default();
+    let flag = |section: &str, key: &str| table.get(section)?.get(key)?.as_bool();
+    let mut found = Vec::new();
+    if flag("lints", "workspace") != Some(true) {
+        found.push("1: add `[lints]` with `workspace = true`".to_owned());
+    }
+    if flag("lib", "test") == Some(false) {
+        found.push("1: remove `test = false` from `[lib]`, because it silently skips unit tests".to_owned());
+    }
+    found
 }
 
 /// Reports each machine-specific absolute path.
@@ -110,19 +121,16 @@ fn leftovers(text: &str) -> Vec<String> {
     located(text, found, "finish this work, or file an issue instead")
 }
 
-/// Checks that each test's name is a sentence, such as `a_torn_tail_is_dropped`, and that its file
-/// is named after a topic.
-fn test_names(path: &str, code: &str) -> Vec<String> {
+/// Checks that each test's name is a sentence, such as `a_torn_tail_is_dropped`.
+fn test_names(code: &str) -> Vec<String> {
     let is_vague = |at: &usize| {
         // Attributes such as `should_panic` may precede the function. A macro's `$name` is exempt.
         let name = code[*at..].split_once("fn ").and_then(|(_, rest)| rest.split('(').next());
         name.is_some_and(|name| name.starts_with("test_") || !name.contains(['_', '$']))
     };
-    let tests = ["#[test]", "#[tokio::test]"].iter().flat_map(|mark| offsets(code, mark));
-    let mut found = located(code, tests.filter(is_vague), "name the test after the behaviour that it checks");
-    let file = path.rsplit('/').next().unwrap_or(path);
-    if file.starts_with("test") || file.ends_with("_test.rs") {
-        found.push(format!("1: rename `{file}` after the topic of its tests"));
-    }
-    found
+    located(code, test_offsets(code).filter(is_vague), "name the test after the behaviour that it checks")
+}
+
+fn test_offsets(code: &str) -> impl Iterator<Item = usize> {
+    ["#[test]", "#[tokio::test]"].into_iter().flat_map(move |mark| offsets(code, mark))
 }
