@@ -52,3 +52,23 @@ impl SendQueue {
         budget.is_some_and(|budget| self.frames.try_send(Queued { frame, _permit: budget }).is_ok())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{Frame, queue};
+
+    // B1
+    #[test]
+    fn the_send_queue_to_a_replica_that_does_not_read_is_bounded_in_bytes() {
+        let (queue, mut waiting) = queue();
+        let frame: Frame = vec![0; 1 << 20].into();
+        let taken = (0..100).take_while(|_| queue.push(Frame::clone(&frame))).count();
+        assert_eq!(taken, 64);
+        assert!(waiting.try_recv().is_ok_and(|first| first.as_ref().len() == 1 << 20));
+        assert!(queue.push(frame), "there is room again");
+        // What was dropped and nobody sends again by itself is put off until it fits for certain.
+        assert!(!queue.has_room());
+        (0..32).for_each(|_| drop(waiting.try_recv().unwrap()));
+        assert!(queue.has_room());
+    }
+}

@@ -398,3 +398,6 @@ impl RelayList {
         self.entries.iter().map(state).chain(banned).collect()
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -46,6 +46,9 @@ mod sizes;
 mod status;
 mod worth_verifying;
 
+#[cfg(test)]
+mod tests;
+
 pub use config::{Config, Tunables};
 pub use entry::{StartupFacts, StartupStep, closing, entry, may_vote};
 pub use input::Input;

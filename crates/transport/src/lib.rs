@@ -52,6 +52,9 @@ pub mod links;
 #[doc(hidden)]
 pub mod probes;
 
+#[cfg(test)]
+mod tests;
+
 pub use client::{
     ClientConnection, FrameReader, FrameWriter, connect_client, connect_client_over, connect_unpinned,
 };

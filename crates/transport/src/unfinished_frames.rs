@@ -118,3 +118,53 @@ impl Drop for Unfinished {
         self.note(0);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{AllUnfinished, Unfinished};
+    use crate::{Limits, TransportError};
+    use std::future::pending;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+    use std::time::Duration;
+    use tokio::time::{sleep, timeout};
+
+    const PATIENCE: Duration = Duration::from_secs(30);
+
+    // P8: a client that sends a lot is not read for a while, possibly for longer than a frame may
+    // take.
+    #[tokio::test]
+    async fn a_client_that_the_replica_throttles_is_not_evicted_for_it() {
+        let limits =
+            Limits { unfinished_max: 0, unfinished_timeout: Duration::from_millis(10), ..Limits::default() };
+        let mut unfinished = Unfinished::new(&AllUnfinished::default(), &limits);
+        unfinished.note(1);
+        tokio::time::sleep(2 * limits.unfinished_timeout).await;
+        assert!(unfinished.read(async { Ok(()) }).await.is_ok(), "nobody listened to it so far");
+        let silence = std::future::pending::<Result<(), TransportError>>();
+        assert!(unfinished.read(silence).await.is_err(), "now somebody does, and it says nothing");
+    }
+
+    // B1: a client that slowly reads a long response is not idle, and is evicted only if too much
+    // data is in flight.
+    // Faults: F-K12, F-X01
+    #[tokio::test]
+    async fn a_client_that_is_receiving_data_is_not_idle() {
+        let hasty = Limits { stall_timeout: Duration::from_millis(10), ..Limits::default() };
+        let (mut told, uses) = (Unfinished::outgoing(&AllUnfinished::default(), &hasty), AtomicUsize::new(0));
+        // At the beginning, and a second later.
+        let telling = async {
+            while uses.load(Ordering::Relaxed) < 2 {
+                sleep(Duration::from_millis(10)).await;
+            }
+            Ok(())
+        };
+        let record_activity = || {
+            uses.fetch_add(1, Ordering::Relaxed);
+        };
+        let is_told = timeout(PATIENCE, told.write(1, telling, record_activity)).await;
+        is_told.expect("its use is noted again").unwrap();
+        let crowded = Limits { unsent_max: 0, ..hasty };
+        let mut told = Unfinished::outgoing(&AllUnfinished::default(), &crowded);
+        assert!(told.write(1, pending(), || {}).await.is_err(), "others need the room");
+    }
+}

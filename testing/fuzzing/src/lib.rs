@@ -23,10 +23,6 @@ pub mod mutation;
 pub mod samples;
 pub mod target;
 
-// Depending on the command-line client would make the fuzzer instrument its terminal libraries too.
-#[path = "../../../apps/chat/terminal/src/parsers/mod.rs"]
-pub mod parsers;
-
 mod targets;
 
 pub use target::{ExecutionCost, Target, all, find, find_decoder, run};

@@ -13,7 +13,9 @@
 //! that uses those justifies them in comments). Each call to tokio's queues, semaphores and
 //! notifications counts as one atomic step.
 //!
-//! An explored file may use only a few other modules, and must name them as `crate::...`.
+//! An explored file may use only a few other modules, and must name them as `crate::...`. Its unit
+//! tests belong in the `tests.rs` of its parent module, because they would otherwise run here too,
+//! outside shuttle. Including the files avoids a second build of the node with `--cfg shuttle`.
 
 mod explore;
 

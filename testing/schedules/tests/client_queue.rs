@@ -2,7 +2,6 @@
 //! (fault F-P12).
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
-#![allow(unreachable_pub, reason = "the included source files are public in their own crate")]
 
 #[path = "../../../crates/node/src/serving/clients/client_queue.rs"]
 #[allow(dead_code, reason = "what the dispatcher asks besides")]

@@ -2,7 +2,6 @@
 //! random thread schedules (fault F-P12).
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test stops at the first surprise")]
-#![allow(unreachable_pub, reason = "the included source files are public in their own crate")]
 
 mod common;
 

@@ -8,7 +8,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 /// A reader for the archive's tables that can be used from any thread.
-pub struct DatabaseArchive {
+pub(crate) struct DatabaseArchive {
     reader: StateReader,
     /// Keeps the data directory locked. Declared last, so that it is dropped after the database
     /// reader.
@@ -16,7 +16,7 @@ pub struct DatabaseArchive {
 }
 
 impl DatabaseArchive {
-    pub const fn new(reader: StateReader, directory: Option<Arc<DataLock>>) -> Self {
+    pub(crate) const fn new(reader: StateReader, directory: Option<Arc<DataLock>>) -> Self {
         Self { reader, _folder: directory }
     }
 }

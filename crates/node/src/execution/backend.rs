@@ -43,7 +43,7 @@ pub(crate) fn turn(me: ReplicaId) -> Duration {
 
 /// The executor's storage backend. Each commit writes the state's changes and the archive's new
 /// blocks.
-pub struct RedbBackend {
+pub(crate) struct RedbBackend {
     store: Committer<StateStore, Changes>,
     reader: StateReader,
     watch: Arc<DiskWatch>,
@@ -64,7 +64,7 @@ impl RedbBackend {
     ///
     /// # Errors
     /// Fails if the operating system cannot create a thread.
-    pub fn new(
+    pub(crate) fn new(
         store: StateStore,
         pending: PendingBlocks,
         watch: Arc<DiskWatch>,

@@ -18,12 +18,12 @@ const LONGEST_SLEEP: Duration = Duration::from_secs(5);
 
 /// A callback that receives a lookup's result and the last executed sequence number. It is dropped
 /// without being called if there is no response.
-pub type LookupCallback = Box<dyn FnOnce(Sequence, LookupResult) + Send>;
+pub(crate) type LookupCallback = Box<dyn FnOnce(Sequence, LookupResult) + Send>;
 
 /// A job for the execution thread. The queue is unbounded, because the core must never block. Rule
 /// E10 limits the queued blocks instead: with more than `E` unexecuted blocks, no leader proposes
 /// and every replica responds "busy". The protocol delivers at most `E + K` blocks and 96 MiB.
-pub enum ExecutionJob {
+pub(crate) enum ExecutionJob {
     /// An input for the ledger.
     Step(Input<LookupCallback>),
     /// A query that is to be answered at a future block.
@@ -42,18 +42,18 @@ type LedgerWork = Box<dyn FnOnce(&mut Ledger<LookupCallback>) -> Result<(), Exec
 
 /// The ledger's context for one epoch. The ledger itself outlives epochs, because it owns the
 /// application.
-pub struct EpochContext {
-    pub sinks: Box<dyn ExecutionOutputs>,
-    pub fetches: Arc<FetchQueues>,
-    pub me: ReplicaId,
-    pub quorum: Quorum,
+pub(crate) struct EpochContext {
+    pub(crate) sinks: Box<dyn ExecutionOutputs>,
+    pub(crate) fetches: Arc<FetchQueues>,
+    pub(crate) me: ReplicaId,
+    pub(crate) quorum: Quorum,
     /// All committees so far, each with the block at which it began.
-    pub committees: Vec<(Sequence, Committee)>,
+    pub(crate) committees: Vec<(Sequence, Committee)>,
 }
 
 /// Runs `work` on the execution thread after all previously queued jobs. Returns `None` if the node
 /// is stopping. An error from `work` also stops the node.
-pub async fn with_ledger<T: Send + 'static>(
+pub(crate) async fn with_ledger<T: Send + 'static>(
     execution: &Sender<ExecutionJob>,
     work: impl FnOnce(&mut Ledger<LookupCallback>) -> Result<T, ExecutionError> + Send + 'static,
 ) -> Option<T> {
@@ -67,7 +67,7 @@ pub async fn with_ledger<T: Send + 'static>(
 impl ExecutionJob {
     /// Creates a job that queries the application once block `min_sequence` has been executed.
     /// `requester` identifies the client's connection.
-    pub fn query(
+    pub(crate) fn query(
         requester: Option<u64>,
         query: Vec<u8>,
         min_sequence: Sequence,
@@ -102,7 +102,10 @@ impl ExecutionJob {
     }
 
     /// Creates a job that looks up a session's current state, such as its next nonce.
-    pub fn session(key: PublicKey, on_result: impl FnOnce(Sequence, SessionState) + Send + 'static) -> Self {
+    pub(crate) fn session(
+        key: PublicKey,
+        on_result: impl FnOnce(Sequence, SessionState) + Send + 'static,
+    ) -> Self {
         let to: LookupCallback = Box::new(move |sequence, found| {
             if let LookupResult::Session(session_state) = found {
                 on_result(sequence, session_state);
@@ -113,21 +116,21 @@ impl ExecutionJob {
 }
 
 /// The ledger and the destinations of its output.
-pub struct ExecutionThread {
-    pub ledger: Ledger<LookupCallback>,
-    pub clock: Clock,
-    pub status: Arc<SharedStatus>,
-    pub policy: Arc<ReplyPolicy>,
-    pub activity: Arc<Activity>,
-    pub sinks: Box<dyn ExecutionOutputs>,
-    pub fetches: Arc<FetchQueues>,
-    pub leading: ScheduledQueries,
-    pub watches: Arc<Watches>,
+pub(crate) struct ExecutionThread {
+    pub(crate) ledger: Ledger<LookupCallback>,
+    pub(crate) clock: Clock,
+    pub(crate) status: Arc<SharedStatus>,
+    pub(crate) policy: Arc<ReplyPolicy>,
+    pub(crate) activity: Arc<Activity>,
+    pub(crate) sinks: Box<dyn ExecutionOutputs>,
+    pub(crate) fetches: Arc<FetchQueues>,
+    pub(crate) leading: ScheduledQueries,
+    pub(crate) watches: Arc<Watches>,
     /// E11: the last block that was committed before the restart. An earlier state may lack writes
     /// that this replica has already confirmed, so it answers no query and no session lookup.
-    pub replay_until: Sequence,
+    pub(crate) replay_until: Sequence,
     /// Notifies in-process subscribers of each executed block, across all epochs.
-    pub on_executed: OnExecuted,
+    pub(crate) on_executed: OnExecuted,
 }
 
 type OnExecuted = Box<dyn FnMut(&Arc<ArchivedBlock>) + Send>;
@@ -142,7 +145,7 @@ impl ExecutionThread {
     }
 
     /// Runs until told to stop. A database error stops the node.
-    pub fn run(&mut self, jobs: &Receiver<ExecutionJob>) -> Result<(), NodeError> {
+    pub(crate) fn run(&mut self, jobs: &Receiver<ExecutionJob>) -> Result<(), NodeError> {
         loop {
             while let Some(query) = self.watches.next_query(self.ledger.executor().executed()) {
                 self.step(query)?;

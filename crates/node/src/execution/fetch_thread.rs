@@ -19,20 +19,20 @@ const BYTES_PER_SECOND: u64 = 8 << 20;
 const RANGE_TIME_MAX: Duration = Duration::from_millis(100);
 
 /// The state of the thread that serves peers' fetch requests.
-pub struct FetchThread {
+pub(crate) struct FetchThread {
     /// Declared before `archive`, so that it is dropped while the archive still holds the directory
     /// lock.
-    pub logged: LoggedBlocks,
-    pub archive: Archive,
-    pub fetches: Arc<FetchQueues>,
-    pub activity: Arc<Activity>,
+    pub(crate) logged: LoggedBlocks,
+    pub(crate) archive: Archive,
+    pub(crate) fetches: Arc<FetchQueues>,
+    pub(crate) activity: Arc<Activity>,
     /// Passes the fetched data to the consensus core, which sends it to the peer.
-    pub on_result: Box<dyn Fn(FromLedger) + Send>,
+    pub(crate) on_result: Box<dyn Fn(FromLedger) + Send>,
 }
 
 impl FetchThread {
     /// Runs until the request queue is closed or the database fails.
-    pub fn run(&self) -> Result<(), NodeError> {
+    pub(crate) fn run(&self) -> Result<(), NodeError> {
         lower_priority();
         while let Some((to, fetch)) = self.fetches.next() {
             let data = self.answer(fetch)?;

@@ -12,16 +12,16 @@ use outvote_types::{Quorum, ReplicaId, SequenceOffset};
 use std::sync::Arc;
 
 /// The identity and settings needed to open a ledger.
-pub struct LedgerSettings<'a> {
-    pub lineage: &'a CommitteeChain,
-    pub quorum: Quorum,
-    pub me: ReplicaId,
+pub(crate) struct LedgerSettings<'a> {
+    pub(crate) lineage: &'a CommitteeChain,
+    pub(crate) quorum: Quorum,
+    pub(crate) me: ReplicaId,
     /// The number of blocks that the archive retains. 0 retains all blocks.
-    pub retain_blocks: u64,
+    pub(crate) retain_blocks: u64,
     /// True if nothing else in this replica directory belongs to a cluster yet.
-    pub is_directory_blank: bool,
+    pub(crate) is_directory_blank: bool,
     /// The point from which the application's block numbers continue.
-    pub origin: SequenceOffset,
+    pub(crate) origin: SequenceOffset,
 }
 
 impl LedgerSettings<'_> {
@@ -32,7 +32,7 @@ impl LedgerSettings<'_> {
     /// # Errors
     /// Fails if the database fails, is corrupt or belongs to another cluster, if a thread cannot be
     /// spawned, or if `read_log` fails.
-    pub fn open<L>(
+    pub(crate) fn open<L>(
         &self,
         store: StateStore,
         application: Box<dyn Application>,

@@ -15,15 +15,15 @@ mod state_file;
 mod watch_index;
 mod watches;
 
-pub use archive_store::DatabaseArchive;
-pub use backend::RedbBackend;
-pub use execution_thread::{EpochContext, ExecutionJob, ExecutionThread, LookupCallback, with_ledger};
-pub use fetch_queues::FetchQueues;
-pub(crate) use fetch_queues::PeerFetch;
-pub use fetch_thread::FetchThread;
-pub use ledger_settings::LedgerSettings;
-pub use outputs::{ExecutionOutputs, NoReplica};
-pub use scheduled_queries::ScheduledQueries;
-pub use state_file::open_state;
-pub(crate) use watches::WatchRequest;
-pub use watches::Watches;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use backend::RedbBackend;
+pub(crate) use execution_thread::{EpochContext, ExecutionJob, ExecutionThread, LookupCallback, with_ledger};
+pub(crate) use fetch_queues::{FetchQueues, PeerFetch};
+pub(crate) use fetch_thread::FetchThread;
+pub(crate) use ledger_settings::LedgerSettings;
+pub(crate) use outputs::{ExecutionOutputs, NoReplica};
+pub(crate) use scheduled_queries::ScheduledQueries;
+pub(crate) use state_file::open_state;
+pub(crate) use watches::{WatchRequest, Watches};

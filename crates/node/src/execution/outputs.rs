@@ -9,7 +9,7 @@ use tokio::sync::mpsc::UnboundedSender;
 
 /// The execution thread's outputs to the clients, the consensus core and the log. No method may
 /// block.
-pub trait ExecutionOutputs: Send {
+pub(crate) trait ExecutionOutputs: Send {
     /// Notifies the clients that wait for an executed block's results. This is called before the
     /// core is notified.
     fn executed(&mut self, block: &Arc<ArchivedBlock>);
@@ -32,7 +32,7 @@ pub trait ExecutionOutputs: Send {
 
 /// The outputs for a node whose consensus core is not running. It sends no replies to clients and
 /// has no log to release. State transfer messages go to the copier, if there is one.
-pub struct NoReplica(pub Option<UnboundedSender<FromLedger>>);
+pub(crate) struct NoReplica(pub(crate) Option<UnboundedSender<FromLedger>>);
 
 impl ExecutionOutputs for NoReplica {
     fn executed(&mut self, _: &Arc<ArchivedBlock>) {}

@@ -12,7 +12,7 @@ use outvote_storage::{DataDir, StateOptions, StateStore, StorageError};
 /// # Errors
 /// Fails if the database cannot be opened, if it is corrupt and an earlier corrupt file is still
 /// present, or if `may_recreate` reports that its contents cannot be recovered.
-pub fn open_state(
+pub(crate) fn open_state(
     directory: &DataDir,
     options: StateOptions,
     may_recreate: impl FnOnce(&str) -> Result<(), NodeError>,

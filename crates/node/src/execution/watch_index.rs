@@ -36,3 +36,31 @@ impl<W: Copy + Ord> WatchIndex<W> {
         found
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::WatchIndex;
+
+    #[test]
+    fn the_index_finds_exactly_the_prefixes_of_a_key() {
+        let words = (0..4).flat_map(|length| (0..3u8.pow(length)).map(move |number| (length, number)));
+        let words: Vec<Vec<u8>> = words
+            .map(|(length, number)| (0..length).map(|place| number / 3u8.pow(place) % 3).collect())
+            .collect();
+        for step in 1..5 {
+            let mut index = WatchIndex::default();
+            words.iter().enumerate().for_each(|(watch, word)| index.insert(word, watch));
+            words
+                .iter()
+                .enumerate()
+                .filter(|(watch, _)| watch % step > 0)
+                .for_each(|(watch, word)| index.remove(word, watch));
+            for key in &words {
+                let expected = (0..words.len())
+                    .rev()
+                    .filter(|watch| watch % step == 0 && key.starts_with(&words[*watch]));
+                assert_eq!(index.matching(key), expected.collect::<Vec<_>>());
+            }
+        }
+    }
+}

@@ -65,7 +65,7 @@ struct Table {
 
 /// All watches on one replica. Connections add and remove them, and the execution thread runs them.
 #[derive(Default)]
-pub struct Watches {
+pub(crate) struct Watches {
     table: Mutex<Table>,
     is_wake_requested: AtomicBool,
 }

@@ -35,7 +35,7 @@ pub(super) fn load(home: &Path) -> Vec<FormerAddress> {
 
 /// Saves the web addresses of the members that are in `before` but not in `after`. A failure is
 /// only logged, because the replica works without them.
-pub fn record_former_members(before: &Identity, after: &Identity) {
+pub(crate) fn record_former_members(before: &Identity, after: &Identity) {
     let allowed_until = WallTime(after.lineage.base().time.0.saturating_add(GRACE_US));
     let members = before.committee.committee.members.iter().zip(&before.committee.http);
     let mut addresses: Vec<FormerAddress> = members

@@ -61,7 +61,7 @@ pub(crate) fn plain(host: &str) -> String {
 
 /// Extracts the normalised host from a setting. Operators may also have written a port or a
 /// complete URL.
-pub fn named(setting: &str) -> Option<String> {
+pub(crate) fn named(setting: &str) -> Option<String> {
     let setting = setting.trim();
     if is_address(setting) {
         return Some(plain(setting));

@@ -43,7 +43,7 @@ pub struct TlsListener {
 }
 
 /// Serves `router` on the local listener and on the public site, until this task is aborted.
-pub async fn serve_all(local: TcpListener, router: Router, site: Option<PublicSite>) {
+pub(crate) async fn serve_all(local: TcpListener, router: Router, site: Option<PublicSite>) {
     let Some(PublicSite { host, tls, routes }) = site else {
         return serve(local, router, None).await;
     };

@@ -10,10 +10,10 @@ const THREADS_MAX: usize = 4;
 
 /// The HTTP server's runtime. Its threads have a lower priority than the replica's, so a flood of
 /// requests uses only the processor time that consensus leaves over (B3).
-pub struct HttpRuntime(Option<Runtime>);
+pub(crate) struct HttpRuntime(Option<Runtime>);
 
 impl HttpRuntime {
-    pub fn new() -> Result<Self, NodeError> {
+    pub(crate) fn new() -> Result<Self, NodeError> {
         let threads =
             thread::available_parallelism().map_or(1, |cores| (cores.get() / 2).clamp(1, THREADS_MAX));
         let runtime = Builder::new_multi_thread()
@@ -26,13 +26,13 @@ impl HttpRuntime {
     }
 
     /// Moves a listening socket from the runtime that created it to this runtime.
-    pub fn adopt(&self, socket: TcpListener) -> Result<TcpListener, NodeError> {
+    pub(crate) fn adopt(&self, socket: TcpListener) -> Result<TcpListener, NodeError> {
         let _inside = self.handle().map(Handle::enter);
         socket.into_std().and_then(TcpListener::from_std).map_err(NodeError::Socket)
     }
 
     /// Returns the handle for spawning tasks, or `None` after shutdown.
-    pub fn handle(&self) -> Option<&Handle> {
+    pub(crate) fn handle(&self) -> Option<&Handle> {
         self.0.as_ref().map(Runtime::handle)
     }
 }

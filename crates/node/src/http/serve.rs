@@ -121,7 +121,7 @@ async fn connection(stream: TcpStream, tls: Option<TlsAcceptor>, router: Router,
 }
 
 /// Serves one connection until it closes.
-pub async fn serve_stream<S: AsyncRead + AsyncWrite + Unpin + Send + 'static>(
+pub(crate) async fn serve_stream<S: AsyncRead + AsyncWrite + Unpin + Send + 'static>(
     stream: S,
     router: Router,
     caller: Caller,

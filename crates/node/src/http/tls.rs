@@ -51,7 +51,7 @@ impl Tls {
 
 /// The handshake rates of recent addresses. An IPv6 network counts as one address.
 #[derive(Debug)]
-pub struct HandshakeRates(RecentMap<IpAddr, TokenBucket>);
+pub(crate) struct HandshakeRates(RecentMap<IpAddr, TokenBucket>);
 
 impl Default for HandshakeRates {
     fn default() -> Self {
@@ -62,7 +62,7 @@ impl Default for HandshakeRates {
 impl HandshakeRates {
     /// Counts a handshake and returns true if `from` is within its rate. Refused attempts are not
     /// counted, so an address recovers as soon as it slows down.
-    pub fn try_take(&mut self, from: IpAddr, now: Instant) -> bool {
+    pub(crate) fn try_take(&mut self, from: IpAddr, now: Instant) -> bool {
         let from = network(from);
         let known = self.0.renew(&from).copied();
         let mut bucket = known.unwrap_or_else(|| TokenBucket::new(ADDRESS_PER_SECOND, ADDRESS_BURST, now));
@@ -79,4 +79,24 @@ pub(super) async fn handshake(acceptor: &TlsAcceptor, stream: TcpStream) -> Opti
     let result = tokio::time::timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await.ok()?;
     let stream = result.inspect_err(|error| tracing::debug!(%error, "a TLS handshake failed")).ok()?;
     stream.get_ref().1.alpn_protocol().is_none_or(|protocol| protocol == b"http/1.1").then_some(stream)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::HandshakeRates;
+    use std::net::IpAddr;
+    use std::time::{Duration, Instant};
+
+    #[test]
+    fn each_network_has_its_own_handshake_rate() {
+        let (mut rates, start) = (HandshakeRates::default(), Instant::now());
+        let mut allowed = |from: &str, now| {
+            let from: IpAddr = from.parse().unwrap();
+            (0..1000).filter(|_| rates.try_take(from, now)).count()
+        };
+        assert_eq!(allowed("2001:db8::1", start), 200);
+        assert_eq!(allowed("2001:db8::2", start), 0);
+        assert_eq!(allowed("192.0.2.1", start), 200);
+        assert_eq!(allowed("2001:db8::1", start + Duration::from_secs(1)), 20);
+    }
 }

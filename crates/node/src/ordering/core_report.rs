@@ -20,12 +20,12 @@ const EVIDENCE_CHARACTERS_MAX: usize = 512 * 1024;
 const DATED_AHEAD_MIN_US: u64 = 1_000_000;
 
 /// The shared state that the core updates for other threads to read.
-pub struct CoreReport {
-    pub identity: Arc<Identity>,
-    pub status: Arc<SharedStatus>,
-    pub policy: Arc<ReplyPolicy>,
+pub(crate) struct CoreReport {
+    pub(crate) identity: Arc<Identity>,
+    pub(crate) status: Arc<SharedStatus>,
+    pub(crate) policy: Arc<ReplyPolicy>,
     /// The recent queueing delay of client requests on their way to the core.
-    pub latency: Arc<QueueLatency>,
+    pub(crate) latency: Arc<QueueLatency>,
 }
 
 impl CoreReport {

@@ -6,17 +6,17 @@ use tokio::runtime::{Handle, Runtime};
 
 /// A single-threaded runtime for the core and the urgent peer connections. A message is read and
 /// processed on the same thread, so a vote wakes one thread instead of three.
-pub struct CoreRuntime(Option<Runtime>);
+pub(crate) struct CoreRuntime(Option<Runtime>);
 
 impl CoreRuntime {
-    pub fn new() -> Result<Self, NodeError> {
+    pub(crate) fn new() -> Result<Self, NodeError> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_io().enable_time().build();
         Ok(Self(Some(runtime.map_err(NodeError::Thread)?)))
     }
 
     /// Returns the runtime's handle, for spawning the tasks of the urgent peer connections, which
     /// carry votes and the other messages that consensus waits for.
-    pub fn handle(&self) -> Option<Handle> {
+    pub(crate) fn handle(&self) -> Option<Handle> {
         self.0.as_ref().map(|runtime| runtime.handle().clone())
     }
 
@@ -24,7 +24,7 @@ impl CoreRuntime {
     ///
     /// # Errors
     /// Fails if the process must stop, because another process is running with the same keys.
-    pub fn run(self, core: CoreThread, inbox: Inbox) -> Result<(), NodeError> {
+    pub(crate) fn run(self, core: CoreThread, inbox: Inbox) -> Result<(), NodeError> {
         self.0.as_ref().map_or(Ok(()), |runtime| runtime.block_on(core.run(inbox)))
     }
 }

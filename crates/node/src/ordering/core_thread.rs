@@ -36,20 +36,20 @@ const TURN_US: u64 = 1_000;
 const ROUND_US: u64 = 2_000;
 
 /// The channels through which the core performs the replica's actions.
-pub struct CoreOutputs {
-    pub log: LogQueue,
-    pub execution: Sender<ExecutionJob>,
-    pub fetches: Arc<FetchQueues>,
-    pub dispatcher: DispatcherSender,
-    pub links: PeerSender,
+pub(crate) struct CoreOutputs {
+    pub(crate) log: LogQueue,
+    pub(crate) execution: Sender<ExecutionJob>,
+    pub(crate) fetches: Arc<FetchQueues>,
+    pub(crate) dispatcher: DispatcherSender,
+    pub(crate) links: PeerSender,
     /// True if an urgent frame was queued and the connection tasks have not run since.
-    pub has_urgent: bool,
-    pub workers: Workers,
+    pub(crate) has_urgent: bool,
+    pub(crate) workers: Workers,
     /// The channel on which the verification workers return results to this thread.
-    pub core: CoreSender,
-    pub epoch: UnboundedSender<EpochEvent>,
-    pub retention: Arc<RetentionHold>,
-    pub copy_policy: Arc<CopyPolicy>,
+    pub(crate) core: CoreSender,
+    pub(crate) epoch: UnboundedSender<EpochEvent>,
+    pub(crate) retention: Arc<RetentionHold>,
+    pub(crate) copy_policy: Arc<CopyPolicy>,
 }
 
 impl CoreOutputs {
@@ -77,7 +77,7 @@ impl CoreOutputs {
 }
 
 /// The replica's state machine and the resources needed to perform its actions.
-pub struct CoreThread {
+pub(crate) struct CoreThread {
     replica: Replica,
     lies: DemoBehaviour,
     sinks: CoreOutputs,
@@ -96,17 +96,17 @@ pub struct CoreThread {
 }
 
 /// The dependencies of a `CoreThread`, apart from the replica itself.
-pub struct CoreParts {
-    pub sinks: CoreOutputs,
-    pub report: CoreReport,
-    pub recorder: Option<Arc<Recorder>>,
-    pub disk: Arc<DiskWatch>,
-    pub clock: Clock,
+pub(crate) struct CoreParts {
+    pub(crate) sinks: CoreOutputs,
+    pub(crate) report: CoreReport,
+    pub(crate) recorder: Option<Arc<Recorder>>,
+    pub(crate) disk: Arc<DiskWatch>,
+    pub(crate) clock: Clock,
 }
 
 impl CoreThread {
     /// Recovers the replica from its log, and returns it with its initial actions.
-    pub fn recover(
+    pub(crate) fn recover(
         tunables: Tunables,
         recovered: Recovered,
         scheme: &Arc<dyn Scheme>,
@@ -142,7 +142,7 @@ impl CoreThread {
 
     /// Performs the initial actions. They queue the log's committed blocks for replay. Those that
     /// do not fit into the execution queue (E10) follow later, so queries must wait for them.
-    pub fn begin(&mut self, first: Vec<Action>) {
+    pub(crate) fn begin(&mut self, first: Vec<Action>) {
         // Sending fails only if the node is stopping.
         let _ = self.sinks.execution.send(ExecutionJob::Replay(self.replay_until));
         self.act(self.clock.now(), first);

@@ -22,7 +22,7 @@ const EVENTS_PER_ROUND: usize = 4096;
 const REQUESTS_PER_ROUND: usize = 128;
 
 /// An input to the core thread.
-pub enum CoreEvent {
+pub(crate) enum CoreEvent {
     /// An event for the replica's state machine.
     Replica(Box<Event>),
     /// Frames from a peer. `hold` is released once they have been processed.
@@ -44,7 +44,7 @@ pub enum CoreEvent {
 
 impl CoreEvent {
     /// Wraps an event for the replica's state machine.
-    pub fn replica(event: Event) -> Self {
+    pub(crate) fn replica(event: Event) -> Self {
         Self::Replica(Box::new(event))
     }
 }
@@ -60,14 +60,14 @@ struct RequestChunk {
 /// The sending end of the core's queues. The channels are unbounded, so senders limit the queued
 /// bytes per peer and per client.
 #[derive(Clone)]
-pub struct CoreSender {
+pub(crate) struct CoreSender {
     events: UnboundedSender<CoreEvent>,
     portions: UnboundedSender<RequestChunk>,
 }
 
 impl CoreSender {
     /// Sends an event to the core. Returns false if the core has stopped.
-    pub fn send(&self, event: CoreEvent) -> bool {
+    pub(crate) fn send(&self, event: CoreEvent) -> bool {
         self.events.send(event).is_ok()
     }
 }
@@ -86,7 +86,7 @@ impl Orderer for CoreSender {
 }
 
 /// The receiving end of the core's queues.
-pub struct Inbox {
+pub(crate) struct Inbox {
     events: UnboundedReceiver<CoreEvent>,
     portions: UnboundedReceiver<RequestChunk>,
     /// Peers' frames that have been received from `events` but not yet processed.
@@ -107,7 +107,7 @@ pub(crate) struct Round {
 }
 
 /// Creates the core's queues and returns both ends.
-pub fn inbox() -> (CoreSender, Inbox) {
+pub(crate) fn inbox() -> (CoreSender, Inbox) {
     let (events, receiver) = unbounded_channel();
     let (portions, asked) = unbounded_channel();
     let frames = FrameQueue::new();
@@ -119,7 +119,7 @@ pub fn inbox() -> (CoreSender, Inbox) {
 
 impl Inbox {
     /// Returns true if there is currently no input to process.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         !self.is_busy() && self.events.is_empty() && self.portions.is_empty()
     }
 

@@ -23,7 +23,7 @@ const SMALL_BYTES: u64 = 4096;
 const BUFFERED_FOR: Duration = Duration::from_millis(20);
 
 /// The channels from the ledger to the clients, the core and the log thread.
-pub struct LedgerOutputs {
+pub(crate) struct LedgerOutputs {
     replies: Replies,
     core: CoreSender,
     log: Sender<LogJob>,
@@ -34,7 +34,7 @@ pub struct LedgerOutputs {
 }
 
 impl LedgerOutputs {
-    pub const fn new(replies: Replies, core: CoreSender, log: Sender<LogJob>) -> Self {
+    pub(crate) const fn new(replies: Replies, core: CoreSender, log: Sender<LogJob>) -> Self {
         Self { replies, core, log, buffered: Vec::new(), is_small: false }
     }
 }
@@ -75,7 +75,7 @@ impl crate::execution::ExecutionOutputs for LedgerOutputs {
 }
 
 /// Forwards a message from the ledger to the core.
-pub fn send_to_core(core: &CoreSender, message: FromLedger) {
+pub(crate) fn send_to_core(core: &CoreSender, message: FromLedger) {
     // Sending fails only if the node is stopping.
     let _ = core.send(CoreEvent::replica(Event::FromLedger(message)));
 }

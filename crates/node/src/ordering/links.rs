@@ -11,15 +11,15 @@ use tokio::sync::mpsc;
 const CLIENTS_WAITING_MAX: usize = 64;
 
 /// The running peer connections, and the client connections that arrive on the same port.
-pub struct StartedLinks {
-    pub links: Links,
-    pub clients: mpsc::Receiver<ClientConnection>,
+pub(crate) struct StartedLinks {
+    pub(crate) links: Links,
+    pub(crate) clients: mpsc::Receiver<ClientConnection>,
 }
 
 /// Listens on `port`, connects to the other members, and forwards their events to the core, whose
 /// thread serves the urgent connections. Allows `clients_max` client connections. If `core` is
 /// `None`, only clients are accepted.
-pub fn start_links(
+pub(crate) fn start_links(
     identity: &Identity,
     key: &LinkKey,
     clients_max: usize,

@@ -15,7 +15,7 @@ const HELD_US: u64 = 20_000;
 const HELD_BYTES_MAX: u64 = 16 << 10;
 
 /// The buffer of records for the log thread. Dropping it sends any buffered records.
-pub struct LogQueue {
+pub(crate) struct LogQueue {
     log: Sender<LogJob>,
     held: Vec<Group>,
     /// When the oldest buffered group was added.
@@ -23,12 +23,12 @@ pub struct LogQueue {
 }
 
 impl LogQueue {
-    pub const fn new(log: Sender<LogJob>) -> Self {
+    pub(crate) const fn new(log: Sender<LogJob>) -> Self {
         Self { log, held: Vec::new(), since: Instant(0) }
     }
 
     /// Queues a group of records. Groups must be passed in ticket order.
-    pub fn write(&mut self, now: Instant, ticket: WriteId, records: Vec<Record>) {
+    pub(crate) fn write(&mut self, now: Instant, ticket: WriteId, records: Vec<Record>) {
         if self.held.is_empty() {
             self.since = now;
         }
@@ -41,7 +41,7 @@ impl LogQueue {
 
     /// Returns the time at which the buffered records must be sent, unless an urgent record flushes
     /// them earlier.
-    pub fn due(&self) -> Option<Instant> {
+    pub(crate) fn due(&self) -> Option<Instant> {
         (!self.held.is_empty()).then(|| self.since.plus(HELD_US))
     }
 

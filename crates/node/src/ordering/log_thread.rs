@@ -32,15 +32,15 @@ pub(crate) fn can_wait(record: &Record) -> bool {
 }
 
 /// Records that become durable together.
-pub struct Group {
+pub(crate) struct Group {
     /// Identifies the group in the notification to the core.
     pub(crate) ticket: WriteId,
-    pub records: Vec<Record>,
+    pub(crate) records: Vec<Record>,
 }
 
 /// A command for the log thread. The core bounds the queue, because it runs at most one pipeline
 /// window ahead of the durable records.
-pub enum LogJob {
+pub(crate) enum LogJob {
     /// Append these groups and fsync them.
     Write(Vec<Group>),
     /// Allow older records to be deleted. All blocks below this sequence number are executed,
@@ -54,7 +54,7 @@ pub enum LogJob {
 }
 
 /// The state of the log thread.
-pub struct LogThread {
+pub(crate) struct LogThread {
     log: ReplicaLog<RealDisk>,
     core: CoreSender,
     watch: Arc<DiskWatch>,
@@ -64,18 +64,18 @@ pub struct LogThread {
 }
 
 impl LogThread {
-    pub const fn new(log: ReplicaLog<RealDisk>, core: CoreSender, watch: Arc<DiskWatch>) -> Self {
+    pub(crate) const fn new(log: ReplicaLog<RealDisk>, core: CoreSender, watch: Arc<DiskWatch>) -> Self {
         Self { log, core, watch, unsynced: None }
     }
 
     /// Returns a reader with which other threads can read blocks from the log.
-    pub fn logged_blocks(&self) -> LoggedBlocks {
+    pub(crate) fn logged_blocks(&self) -> LoggedBlocks {
         self.log.logged_blocks()
     }
 
     /// Runs until it receives `LogJob::Stop`, and returns the log. A disk error stops the node,
     /// because a failed fsync must never be retried.
-    pub fn run(mut self, jobs: &Receiver<LogJob>) -> Result<ReplicaLog<RealDisk>, NodeError> {
+    pub(crate) fn run(mut self, jobs: &Receiver<LogJob>) -> Result<ReplicaLog<RealDisk>, NodeError> {
         loop {
             let mut group = match jobs.recv_timeout(self.sleep()) {
                 Ok(first) => vec![first],

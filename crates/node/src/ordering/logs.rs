@@ -13,34 +13,34 @@ use std::sync::Arc;
 
 /// The directory, owner key and options needed to open a replica's logs.
 #[derive(Clone)]
-pub struct Logs {
-    pub data_dir: Arc<DataLock>,
+pub(crate) struct Logs {
+    pub(crate) data_dir: Arc<DataLock>,
     key: PublicKey,
     options: LogOptions,
 }
 
 /// The open log of one epoch.
-pub struct OpenLog {
-    pub epoch: Epoch,
-    pub log: ReplicaLog<RealDisk>,
+pub(crate) struct OpenLog {
+    pub(crate) epoch: Epoch,
+    pub(crate) log: ReplicaLog<RealDisk>,
     /// The records that were recovered when the log was opened. After a replica has written to the
     /// log, this holds only the records that the next epoch needs.
-    pub recovered: Recovered,
+    pub(crate) recovered: Recovered,
 }
 
 impl Logs {
-    pub fn new(data_dir: &Arc<DataLock>, key: PublicKey, segment_bytes: u64) -> Self {
+    pub(crate) fn new(data_dir: &Arc<DataLock>, key: PublicKey, segment_bytes: u64) -> Self {
         let options = LogOptions { segment_bytes, ..LogOptions::default() };
         Self { data_dir: Arc::clone(data_dir), key, options }
     }
 
     /// Returns the epoch of the newest log. If no log exists, returns epoch 0, for which an empty
     /// log is then created.
-    pub fn newest(&self) -> Result<Epoch, NodeError> {
+    pub(crate) fn newest(&self) -> Result<Epoch, NodeError> {
         Ok(Epoch(self.data_dir.log_epochs()?.last().copied().unwrap_or(0)))
     }
 
-    pub fn open(&self, epoch: Epoch) -> Result<Log<RealDisk>, NodeError> {
+    pub(crate) fn open(&self, epoch: Epoch) -> Result<Log<RealDisk>, NodeError> {
         let (log, recovery) = Log::open(self.data_dir.log_disk_of(epoch.0)?, self.key.0, self.options)?;
         if let Some(tail) = &recovery.torn_tail {
             tracing::info!(
@@ -53,7 +53,7 @@ impl Logs {
     }
 
     /// H13: atomically creates the log of a later epoch, and then closes the old log.
-    pub fn enter(
+    pub(crate) fn enter(
         &self,
         old: OpenLog,
         (epoch, promise): (Epoch, Option<VotingState>),
@@ -71,7 +71,7 @@ impl Logs {
     }
 
     /// Reopens and recovers a log after the executed state has changed.
-    pub fn read_again(&self, log: OpenLog, executed: Executed) -> Result<OpenLog, NodeError> {
+    pub(crate) fn read_again(&self, log: OpenLog, executed: Executed) -> Result<OpenLog, NodeError> {
         let epoch = log.epoch;
         drop(log);
         OpenLog::recover(epoch, self.open(epoch)?, executed)
@@ -79,7 +79,7 @@ impl Logs {
 
     /// H13: closes all logs before `epoch`. The process may have been killed after creating a new
     /// log but before closing the old one.
-    pub fn close_before(&self, epoch: Epoch) -> Result<(), NodeError> {
+    pub(crate) fn close_before(&self, epoch: Epoch) -> Result<(), NodeError> {
         for old in self.before(epoch)? {
             // Pretend that every block was executed, because the old log's blocks are not needed.
             let all = Executed { sequence: Sequence(u64::MAX), id: Digest::ZERO, header: None };
@@ -91,7 +91,7 @@ impl Logs {
 
     /// H17: deletes all logs before `epoch`. Call this only once the new committee has the state
     /// that they produced.
-    pub fn delete_before(&self, epoch: Epoch) -> Result<(), NodeError> {
+    pub(crate) fn delete_before(&self, epoch: Epoch) -> Result<(), NodeError> {
         self.before(epoch)?.into_iter().try_for_each(|old| Ok(self.data_dir.delete_log(old.0)?))
     }
 
@@ -102,7 +102,7 @@ impl Logs {
 
 impl OpenLog {
     /// Recovers the records that go beyond the executed state, and logs any damage or loss.
-    pub fn recover(epoch: Epoch, log: Log<RealDisk>, executed: Executed) -> Result<Self, NodeError> {
+    pub(crate) fn recover(epoch: Epoch, log: Log<RealDisk>, executed: Executed) -> Result<Self, NodeError> {
         if let VotingStatus::Lost(reason) = log.promises() {
             tracing::error!(%reason, "the persisted voting state for this key is lost, so this replica follows the cluster \
                     but never votes");
@@ -114,7 +114,7 @@ impl OpenLog {
         Ok(Self { epoch, log, recovered })
     }
 
-    pub fn may_vote(&self) -> bool {
+    pub(crate) fn may_vote(&self) -> bool {
         may_vote(&self.recovered, self.epoch)
     }
 
@@ -127,7 +127,11 @@ impl OpenLog {
     /// Returns the blocks after `executed`, up to the epoch's final block, or `None` if any is
     /// missing. Each block contains its parent's ID, so `proof` authenticates all of them. This log
     /// may hold their only copy.
-    pub fn blocks_to(&self, proof: &EpochChangeProof, executed: Digest) -> Option<Vec<Arc<OrderedBlock>>> {
+    pub(crate) fn blocks_to(
+        &self,
+        proof: &EpochChangeProof,
+        executed: Digest,
+    ) -> Option<Vec<Arc<OrderedBlock>>> {
         let own = self.recovered.records.iter().filter_map(|record| match record {
             Record::Certificate(certificate) if certificate.phase == Phase::Commit => Some(certificate),
             _ => None,
@@ -165,6 +169,6 @@ pub(super) fn last_replayed(log: &Recovered) -> Sequence {
 }
 
 /// Returns the executor's last executed block.
-pub fn executed_in(state: &outvote_ledger::Executor) -> Executed {
+pub(crate) fn executed_in(state: &outvote_ledger::Executor) -> Executed {
     Executed { sequence: state.executed(), id: state.executed_id(), header: state.executed_header().cloned() }
 }

@@ -8,7 +8,7 @@ const AT_WORK_MS: u64 = 100;
 
 /// Records when the last block was executed.
 #[derive(Debug)]
-pub struct Activity {
+pub(crate) struct Activity {
     started: Instant,
     /// The time of the last executed block, in milliseconds since `started`.
     worked_at_ms: AtomicU64,
@@ -31,7 +31,7 @@ impl Activity {
     }
 
     /// Returns true if a block was executed within the last `AT_WORK_MS`.
-    pub fn is_at_work(&self) -> bool {
+    pub(crate) fn is_at_work(&self) -> bool {
         self.uptime_ms().saturating_sub(self.worked_at_ms.load(Ordering::Relaxed)) < AT_WORK_MS
     }
 }

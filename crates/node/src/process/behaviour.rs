@@ -1,22 +1,22 @@
 //! A hook between a replica and the network that makes the replica lie on request. Works only in
 //! demo clusters.
 //!
-//! The core, the dispatcher and the lookup thread each have their own `DemoBehaviour`, and all three are
-//! switched together.
+//! The core, the dispatcher and the lookup thread each have their own `DemoBehaviour`, and all
+//! three are switched together.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// How often each behaviour has altered, added or withheld messages. Clones share the counts.
 #[derive(Clone, Debug, Default)]
-pub struct LieCounts(Arc<Mutex<BTreeMap<&'static str, u64>>>);
+pub(crate) struct LieCounts(Arc<Mutex<BTreeMap<&'static str, u64>>>);
 
 impl LieCounts {
-    pub fn get(&self, behaviour: &str) -> u64 {
+    pub(crate) fn get(&self, behaviour: &str) -> u64 {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get(behaviour).copied().unwrap_or(0)
     }
 
-    pub fn add(&self, behaviour: &'static str) {
+    pub(crate) fn add(&self, behaviour: &'static str) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner).entry(behaviour).or_default() += 1;
     }
 }

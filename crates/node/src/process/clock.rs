@@ -5,18 +5,18 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Reads the monotonic clock and the wall clock. Copies of a `Clock` share the same starting point.
 #[derive(Clone, Copy, Debug)]
-pub struct Clock {
+pub(crate) struct Clock {
     origin: std::time::Instant,
 }
 
 impl Clock {
     /// Creates a clock whose monotonic time starts at zero now.
-    pub fn start() -> Self {
+    pub(crate) fn start() -> Self {
         Self { origin: std::time::Instant::now() }
     }
 
     /// Returns the monotonic time in microseconds since `start`.
-    pub fn now(&self) -> Instant {
+    pub(crate) fn now(&self) -> Instant {
         self.time_of(std::time::Instant::now())
     }
 
@@ -27,13 +27,13 @@ impl Clock {
 
     /// Returns the wall-clock time in microseconds since the Unix epoch, or 0 if the clock is set
     /// earlier than that.
-    pub fn wall() -> WallTime {
+    pub(crate) fn wall() -> WallTime {
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or(Duration::ZERO);
         WallTime(u64::try_from(since.as_micros()).unwrap_or(u64::MAX))
     }
 
     /// Returns the time until `at`, or zero if `at` has passed.
-    pub fn until(&self, at: Instant) -> Duration {
+    pub(crate) fn until(&self, at: Instant) -> Duration {
         Duration::from_micros(at.since(self.now()))
     }
 }

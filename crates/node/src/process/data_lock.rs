@@ -15,9 +15,13 @@ pub struct DataLock {
 }
 
 /// Completes when the data directory has been unlocked.
-pub type Released = oneshot::Receiver<()>;
+pub(crate) type Released = oneshot::Receiver<()>;
 
 impl DataLock {
+    /// Locks the data directory of `home`. The receiver completes when the lock is released.
+    ///
+    /// # Errors
+    /// Fails if the directory is in use or cannot be opened.
     pub fn open(home: &Path) -> Result<(Self, Released), StorageError> {
         let data_dir = DataDir::open(home)?;
         let (held, released) = oneshot::channel();

@@ -36,7 +36,7 @@ impl Writer {
 
 /// Tracks how long each writer has been waiting for the disk.
 #[derive(Debug)]
-pub struct DiskWatch {
+pub(crate) struct DiskWatch {
     clock: Clock,
     /// For each writer, the start of its current wait in microseconds, plus one. 0 means that it is
     /// not waiting.
@@ -44,7 +44,7 @@ pub struct DiskWatch {
 }
 
 impl DiskWatch {
-    pub fn new(clock: Clock) -> Self {
+    pub(crate) fn new(clock: Clock) -> Self {
         Self { clock, since: Default::default() }
     }
 

@@ -11,24 +11,24 @@ use std::sync::{Arc, OnceLock};
 
 /// A node's identity in one epoch.
 #[derive(Clone, Debug)]
-pub struct Identity {
+pub(crate) struct Identity {
     /// The node's index in the committee, or [`NOT_A_MEMBER`](super::NOT_A_MEMBER).
-    pub me: ReplicaId,
+    pub(crate) me: ReplicaId,
     /// The committee and the members' addresses.
-    pub committee: CommitteeFile,
+    pub(crate) committee: CommitteeFile,
     /// The proofs that lead from the cluster's first committee to this one.
-    pub lineage: Arc<CommitteeChain>,
+    pub(crate) lineage: Arc<CommitteeChain>,
     /// The signed handovers from the clusters that preceded this one.
-    pub handovers: Handovers,
+    pub(crate) handovers: Handovers,
     /// The replica directory.
-    pub home: PathBuf,
+    pub(crate) home: PathBuf,
     /// The lies that a demo replica has told in this epoch.
-    pub lies: LieCounts,
+    pub(crate) lies: LieCounts,
 }
 
 impl Identity {
     /// Returns the point from which the application's block numbers continue.
-    pub fn origin(&self) -> SequenceOffset {
+    pub(crate) fn origin(&self) -> SequenceOffset {
         origin_of(&self.handovers)
     }
 
@@ -38,7 +38,7 @@ impl Identity {
     }
 
     /// Returns the index of the member with this consensus key.
-    pub fn place_of(&self, key: &PublicKey) -> Option<ReplicaId> {
+    pub(crate) fn place_of(&self, key: &PublicKey) -> Option<ReplicaId> {
         let mut members = (0..).map(ReplicaId).zip(self.committee.committee.members.iter());
         members.find(|(_, member)| member.consensus_key == *key).map(|(id, _)| id)
     }
@@ -47,13 +47,13 @@ impl Identity {
 /// An append-only list of all identities that this process has had. Old entries are never freed,
 /// because programs borrow the committee from their `NodeHandle`.
 #[derive(Debug)]
-pub struct Identities {
+pub(crate) struct Identities {
     first: Arc<Identity>,
     later: OnceLock<Box<Self>>,
 }
 
 impl Identities {
-    pub const fn new(first: Arc<Identity>) -> Self {
+    pub(crate) const fn new(first: Arc<Identity>) -> Self {
         Self { first, later: OnceLock::new() }
     }
 
@@ -61,12 +61,12 @@ impl Identities {
         std::iter::successors(Some(self), |this| this.later.get().map(Box::as_ref)).last().unwrap_or(self)
     }
 
-    pub fn present(&self) -> &Arc<Identity> {
+    pub(crate) fn present(&self) -> &Arc<Identity> {
         &self.last().first
     }
 
     /// Appends a new identity. Only one task may call this.
-    pub fn push(&self, next: Arc<Identity>) {
+    pub(crate) fn push(&self, next: Arc<Identity>) {
         self.last().later.get_or_init(|| Box::new(Self::new(next)));
     }
 }

@@ -7,7 +7,7 @@ const NICENESS: i32 = 10;
 
 /// Permanently lowers the calling thread's priority. Does nothing outside Linux, where the priority
 /// would apply to the whole process.
-pub fn lower_priority() {
+pub(crate) fn lower_priority() {
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::setpriority_process(None, NICENESS) {
         tracing::warn!(%error, "cannot lower the priority of a background thread");

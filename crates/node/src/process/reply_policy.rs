@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 /// Shared flags that are checked before each reply or response to a client.
 #[derive(Debug, Default)]
-pub struct ReplyPolicy {
+pub(crate) struct ReplyPolicy {
     is_diverged: AtomicBool,
     /// True if this replica may send signed replies to clients (C4, D17). The core sets this before
     /// it passes on the first block for execution.
@@ -52,7 +52,7 @@ impl ReplyPolicy {
 
     /// Disables replies at the end of an epoch, until the next epoch's core enables them. `locked`
     /// is kept, because it remains valid.
-    pub fn rest(&self) {
+    pub(crate) fn rest(&self) {
         self.set_may_reply(false);
         self.is_diverged.store(false, Ordering::Release);
         self.set_hint(View(0), 0, false);
@@ -65,7 +65,7 @@ impl ReplyPolicy {
     }
 
     /// Enables or disables signed replies to clients.
-    pub fn set_may_reply(&self, may: bool) {
+    pub(crate) fn set_may_reply(&self, may: bool) {
         // Write only on a change, to avoid invalidating a cache line that other threads read
         // constantly.
         if self.may_reply() != may {

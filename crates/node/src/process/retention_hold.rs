@@ -14,7 +14,7 @@ const CHECKPOINTS_HELD_MAX: usize = 64;
 
 /// Delays the deletion of blocks that a replica of the next committee still needs.
 #[derive(Debug, Default)]
-pub struct RetentionHold(Mutex<Hold>);
+pub(crate) struct RetentionHold(Mutex<Hold>);
 
 #[derive(Debug, Default)]
 struct Hold {
@@ -30,17 +30,38 @@ impl RetentionHold {
     }
 
     /// Sets the lowest block that such a replica needs, or releases the hold.
-    pub fn set(&self, needed_from: Option<Sequence>) {
+    pub(crate) fn set(&self, needed_from: Option<Sequence>) {
         self.hold().needed_from = needed_from;
     }
 
     /// Takes the lowest block that the protocol needs after a new stable checkpoint, and returns
     /// the lowest block to keep. The result is never higher than the argument.
-    pub fn on_stable(&self, retain_from: Sequence) -> Sequence {
+    pub(crate) fn on_stable(&self, retain_from: Sequence) -> Sequence {
         let mut hold = self.hold();
         hold.recent.push_back(retain_from);
         let expired = (hold.recent.len() > CHECKPOINTS_HELD_MAX).then(|| hold.recent.pop_front()).flatten();
         let floor = expired.unwrap_or_default();
         hold.needed_from.map_or(retain_from, |needed| needed.max(floor).min(retain_from))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::RetentionHold;
+    use outvote_types::Sequence;
+
+    // H18, B1
+    #[test]
+    fn a_machine_that_never_catches_up_holds_blocks_for_64_checkpoints() {
+        let hold = RetentionHold::default();
+        assert_eq!(hold.on_stable(Sequence(100)), Sequence(100));
+        hold.set(Some(Sequence(150)));
+        assert_eq!(hold.on_stable(Sequence(120)), Sequence(120), "the protocol's own limit is never raised");
+        let kept: Vec<u64> =
+            (2..=100).map(|checkpoint| hold.on_stable(Sequence(100 * checkpoint)).0).collect();
+        assert!(kept[..64].iter().all(|from| *from == 150), "{kept:?}");
+        assert_eq!(kept.last(), Some(&(100 * (100 - 64))));
+        hold.set(None);
+        assert_eq!(hold.on_stable(Sequence(10_100)), Sequence(10_100));
     }
 }

@@ -11,7 +11,7 @@ use tokio::sync::watch;
 /// Holds the status report for all threads to read and update. Locks are held only briefly, to copy
 /// data.
 #[derive(Debug)]
-pub struct SharedStatus {
+pub(crate) struct SharedStatus {
     report: watch::Sender<Report>,
     /// The last executed block, updated immediately. The core updates the corresponding field in
     /// `report` later.
@@ -28,7 +28,7 @@ pub struct SharedStatus {
 }
 
 impl SharedStatus {
-    pub fn new(identity: &Identity) -> Self {
+    pub(crate) fn new(identity: &Identity) -> Self {
         let report = watch::Sender::new(Report::initial(&identity.committee, identity.me));
         Self {
             report,
@@ -42,7 +42,7 @@ impl SharedStatus {
     }
 
     /// Returns a copy of the latest report, with the current time.
-    pub fn report(&self) -> Report {
+    pub(crate) fn report(&self) -> Report {
         Report { now_us: Clock::wall().0, ..self.report.borrow().clone() }
     }
 
@@ -52,12 +52,12 @@ impl SharedStatus {
     }
 
     /// Calls `read` with the latest report, without copying it.
-    pub fn read<T>(&self, read: impl FnOnce(&Report) -> T) -> T {
+    pub(crate) fn read<T>(&self, read: impl FnOnce(&Report) -> T) -> T {
         read(&self.report.borrow())
     }
 
     /// Returns a receiver that tracks the last executed block.
-    pub fn executed(&self) -> watch::Receiver<Sequence> {
+    pub(crate) fn executed(&self) -> watch::Receiver<Sequence> {
         self.executed.subscribe()
     }
 
@@ -66,7 +66,7 @@ impl SharedStatus {
     }
 
     /// Returns true if `peer` has been heard from recently.
-    pub fn reaches(&self, peer: ReplicaId) -> bool {
+    pub(crate) fn reaches(&self, peer: ReplicaId) -> bool {
         self.report.borrow().replicas.get(peer.index()).is_some_and(|entry| entry.reachable)
     }
 
@@ -77,12 +77,12 @@ impl SharedStatus {
 
     /// Updates the report. `change` must return true if it modified the report, so that subscribers
     /// are notified.
-    pub fn change(&self, change: impl FnOnce(&mut Report) -> bool) {
+    pub(crate) fn change(&self, change: impl FnOnce(&mut Report) -> bool) {
         self.report.send_if_modified(change);
     }
 
     /// Updates one replica's entry in the report.
-    pub fn change_entry(&self, replica: ReplicaId, change: impl FnOnce(&mut ReplicaReport)) {
+    pub(crate) fn change_entry(&self, replica: ReplicaId, change: impl FnOnce(&mut ReplicaReport)) {
         self.change(|report| report.change_entry(replica, change));
     }
 

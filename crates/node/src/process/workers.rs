@@ -165,7 +165,7 @@ impl Drop for Owner {
 
 /// A handle to the worker threads. They stop when `end` is called or the last handle is dropped.
 #[derive(Clone)]
-pub struct Workers {
+pub(crate) struct Workers {
     queue: Arc<Owner>,
 }
 
@@ -174,7 +174,11 @@ impl Workers {
     ///
     /// # Errors
     /// Fails if the operating system cannot create a thread.
-    pub fn start(scheme: &Arc<dyn Scheme>, count: usize, supervisor: &Supervisor) -> Result<Self, NodeError> {
+    pub(crate) fn start(
+        scheme: &Arc<dyn Scheme>,
+        count: usize,
+        supervisor: &Supervisor,
+    ) -> Result<Self, NodeError> {
         let owner = Owner(Arc::default());
         for index in 0..count {
             let (scheme, queue) = (Arc::clone(scheme), Arc::clone(&owner.0));
@@ -188,7 +192,7 @@ impl Workers {
 
     /// Queues a client's job. The queue is unbounded, so callers limit the requests per client and
     /// the total bytes.
-    pub fn verify(&self, checks: Vec<Check>, on_verdicts: OnVerdicts) {
+    pub(crate) fn verify(&self, checks: Vec<Check>, on_verdicts: OnVerdicts) {
         let job = Job { from: None, number: 0, checks, verdicts: Vec::new(), turn: usize::MAX, on_verdicts };
         self.queue.add(|waiting| waiting.clients.push_back(job));
     }
@@ -207,7 +211,7 @@ impl Workers {
 
     /// Stops the threads without waiting for them. Queued jobs are dropped without a result,
     /// because their callbacks would otherwise keep the state database open.
-    pub fn end(&self) {
+    pub(crate) fn end(&self) {
         self.queue.end();
     }
 }

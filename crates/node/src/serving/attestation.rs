@@ -62,13 +62,13 @@ pub struct Attestation {
 }
 
 /// The key that signs attestations, and the settings that the profile reports.
-pub struct Attester {
-    pub scheme: Arc<dyn Scheme>,
-    pub link_key: PublicKey,
+pub(crate) struct Attester {
+    pub(crate) scheme: Arc<dyn Scheme>,
+    pub(crate) link_key: PublicKey,
     /// The socket of the web server.
-    pub http: Option<SocketAddr>,
+    pub(crate) http: Option<SocketAddr>,
     /// The host names in `network.http_hosts`.
-    pub hosts: Vec<String>,
+    pub(crate) hosts: Vec<String>,
 }
 
 impl std::fmt::Debug for Attester {

@@ -15,7 +15,7 @@ type Executed = Option<Arc<ArchivedBlock>>;
 
 /// The sending end of the broadcast. The execution thread owns the only sender, so the streams end
 /// when that thread exits.
-pub struct ExecutedSender {
+pub(crate) struct ExecutedSender {
     blocks: broadcast::Sender<Executed>,
     /// The sizes of the buffered blocks in bytes, newest first.
     waiting: VecDeque<usize>,
@@ -25,13 +25,13 @@ pub struct ExecutedSender {
 impl ExecutedSender {
     /// Creates a sender that buffers up to `blocks_max` blocks. The application's block numbers
     /// continue from `origin`.
-    pub fn new(blocks_max: usize, origin: SequenceOffset) -> Self {
+    pub(crate) fn new(blocks_max: usize, origin: SequenceOffset) -> Self {
         Self { blocks: broadcast::Sender::new(blocks_max), waiting: VecDeque::new(), origin }
     }
 
     /// B1: broadcasts a block, or a marker for a missed block if the buffer's byte limit is
     /// reached.
-    pub fn send(&mut self, block: &Arc<ArchivedBlock>) {
+    pub(crate) fn send(&mut self, block: &Arc<ArchivedBlock>) {
         self.waiting.truncate(self.blocks.len());
         let (before, bytes) = (self.waiting.iter().sum::<usize>(), block.bytes());
         let has_room = before == 0 || before + bytes <= WAITING_BYTES_MAX;

@@ -67,7 +67,7 @@ struct Connection {
 }
 
 /// Polls all members in turn until the epoch ends.
-pub async fn poll_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme>) {
+pub(crate) async fn poll_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme>) {
     let (identity, status) = (state.identity(), &state.status);
     let committee = &identity.committee.committee;
     let (n, f) = (committee.members.len(), committee.quorum().map_or(0, outvote_types::Quorum::f));

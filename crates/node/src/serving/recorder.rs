@@ -15,7 +15,7 @@ const LINES_A_SECOND: u32 = 1000;
 
 /// Broadcasts trace lines to all viewers.
 #[derive(Debug)]
-pub struct Recorder {
+pub(crate) struct Recorder {
     lines: broadcast::Sender<Arc<str>>,
     pace: Mutex<RateLimit>,
 }
@@ -41,12 +41,12 @@ struct RateLimit {
 impl Recorder {
     /// Subscribes to all future trace lines.
     #[must_use]
-    pub fn watch(&self) -> broadcast::Receiver<Arc<str>> {
+    pub(crate) fn watch(&self) -> broadcast::Receiver<Arc<str>> {
         self.lines.subscribe()
     }
 
     /// Records a frame received from a peer.
-    pub fn record_frame(&self, now: WallTime, me: ReplicaId, from: ReplicaId, bytes: &[u8]) {
+    pub(crate) fn record_frame(&self, now: WallTime, me: ReplicaId, from: ReplicaId, bytes: &[u8]) {
         if self.lines.receiver_count() > 0
             && let Ok(message) = decode::<Message>(bytes)
         {
@@ -55,7 +55,7 @@ impl Recorder {
     }
 
     /// Records a `Note` from the consensus core.
-    pub fn note(&self, now: WallTime, me: ReplicaId, note: &Note) {
+    pub(crate) fn note(&self, now: WallTime, me: ReplicaId, note: &Note) {
         if self.lines.receiver_count() > 0 && !matches!(note, Note::Ignored { .. }) {
             self.write(now, me, me, None, &format!("note {note:?}"));
         }
@@ -63,7 +63,7 @@ impl Recorder {
 
     /// Records a reply that the replica sends to a client. All honest replicas send the same result
     /// root for a block.
-    pub fn answer(&self, now: WallTime, reply: &Reply) {
+    pub(crate) fn answer(&self, now: WallTime, reply: &Reply) {
         if self.lines.receiver_count() > 0 {
             let Reply { sequence, result_root, replica, .. } = *reply;
             self.write(now, replica, replica, Some(sequence), &format!("ANSWER s{sequence} {result_root:?}"));
@@ -109,5 +109,63 @@ fn place(message: &Message) -> Option<Sequence> {
         Message::Commit(commit) => Some(commit.body.sequence),
         Message::Certificate(certificate) => Some(certificate.sequence),
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Recorder;
+    use outvote_replica::Note;
+    use outvote_types::{
+        Digest, Message, Phase, ReplicaId, Sequence, Signature, Signed, View, Vote, WallTime, encode,
+    };
+
+    const ME: ReplicaId = ReplicaId(1);
+    const NOW: WallTime = WallTime(5_000_000);
+
+    fn commit(place: u64) -> Vec<u8> {
+        let vote = Vote {
+            phase: Phase::Commit,
+            view: View(0),
+            sequence: Sequence(place),
+            id: Digest::of_parts(&[b"block"]),
+            replica: ReplicaId(2),
+        };
+        encode(&Message::Commit(Signed { body: vote, signature: Signature([0; 64]) }))
+    }
+
+    #[test]
+    fn lines_use_the_simulators_trace_format_and_are_written_only_for_watchers() {
+        let recorder = Recorder::default();
+        recorder.record_frame(NOW, ME, ReplicaId(2), &commit(7));
+        let mut lines = recorder.watch();
+        recorder.record_frame(NOW, ME, ReplicaId(2), b"no message");
+        recorder.record_frame(NOW, ME, ReplicaId(2), &commit(7));
+        recorder.note(NOW, ME, &Note::Opened { view: View(3) });
+        let heard = lines.try_recv().unwrap();
+        // The first step: what came before anybody watched took none.
+        assert!(
+            heard.starts_with("1 ") && heard.contains(" 2 1 COMMIT v0 s7 ") && heard.ends_with(" by 2"),
+            "{heard}"
+        );
+        assert!(lines.try_recv().unwrap().ends_with(" 1 1 note Opened { view: View(3) }"));
+        assert!(lines.try_recv().is_err());
+    }
+
+    #[test]
+    fn a_flood_is_sampled_by_whole_blocks() {
+        let recorder = Recorder::default();
+        let mut lines = recorder.watch();
+        let mut second = |second: u64| {
+            for place in (1..=1000).flat_map(|place| [place; 9]) {
+                recorder.record_frame(WallTime(second * 1_000_000), ME, ReplicaId(2), &commit(place));
+            }
+            let place = |line: &str| line.split(' ').nth(6).unwrap_or_default().to_string();
+            std::iter::from_fn(|| lines.try_recv().ok()).map(|line| place(&line)).collect::<Vec<String>>()
+        };
+        assert_eq!(second(1).len(), 1000, "how much comes is known only then");
+        let thinned = second(2);
+        assert!(!thinned.is_empty() && thinned.len() <= 1000, "{}", thinned.len());
+        assert!(thinned.chunks(9).all(|lines| lines.iter().all(|line| *line == lines[0])));
     }
 }

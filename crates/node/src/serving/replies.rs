@@ -9,14 +9,18 @@ use outvote_types::{Reply, Signed};
 use std::sync::Arc;
 
 /// The execution thread's channel for sending blocks' results to clients.
-pub struct Replies {
+pub(crate) struct Replies {
     state: Arc<ServingState>,
     reply_signer: ReplySigner,
     dispatcher: DispatcherSender,
 }
 
 impl Replies {
-    pub fn new(state: &Arc<ServingState>, scheme: &Arc<dyn Scheme>, dispatcher: DispatcherSender) -> Self {
+    pub(crate) fn new(
+        state: &Arc<ServingState>,
+        scheme: &Arc<dyn Scheme>,
+        dispatcher: DispatcherSender,
+    ) -> Self {
         Self { state: Arc::clone(state), reply_signer: state.identity().reply_signer(scheme), dispatcher }
     }
 

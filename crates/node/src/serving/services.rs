@@ -13,8 +13,8 @@ pub(crate) struct Services {
 }
 
 impl Services {
-    /// Handles a message of size `bytes`, and ignores it if it concerns neither service. Returns the
-    /// response, if there is one. After an error, the caller must close the connection.
+    /// Handles a message of size `bytes`, and ignores it if it concerns neither service. Returns
+    /// the response, if there is one. After an error, the caller must close the connection.
     pub(crate) async fn answer(&self, message: ToReplica, bytes: usize) -> Result<Option<ToClient>, Forged> {
         // These futures are large and seldom needed, so boxing them keeps each connection small.
         match message {

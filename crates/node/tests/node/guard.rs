@@ -1,6 +1,6 @@
 //! Tests which HTTP requests are accepted, following the rules at the top of `src/http/guard.rs`.
 
-use crate::state_commits::Idle;
+use crate::http::Silent;
 use outvote_ledger::{Executor, ExecutorConfig, MemoryBackend};
 use outvote_node::probes::HttpSide;
 use outvote_node::{AppRoutes, Route};
@@ -30,7 +30,8 @@ fn side() -> HttpSide {
         ["127.0.0.1:4000", "127.0.0.1:4001", "ada.example.net:80", "ben.example.net:443"].map(String::from),
     );
     let config = ExecutorConfig::new(&file.committee);
-    let executor = Executor::open(Box::new(MemoryBackend::new()), Box::new(Idle), config).unwrap();
+    let executor =
+        Executor::open(Box::new(MemoryBackend::new()), Box::new(Silent::default()), config).unwrap();
     let hosts = HOSTS.map(String::from);
     let never = |_: &_| {
         let about = Route::text("What takes for ever", "text/plain");

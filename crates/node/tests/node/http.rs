@@ -1,29 +1,15 @@
-//! Tests that one HTTP client cannot exhaust the connection slots, or the memory for responses that
-//! it does not read.
+//! Tests that one HTTP client cannot exhaust the memory for responses that it does not read.
 
-// No part of the crate's face, and they know nothing of the rest of it.
-#[path = "../../src/http/connection_permits.rs"]
-#[allow(dead_code, reason = "what the server and the routes need")]
-pub(crate) mod connection_permits;
-#[path = "../../src/http/open_connections.rs"]
-#[allow(dead_code, reason = "what the server needs")]
-mod open_connections;
-
-use connection_permits::{
-    CONNECTIONS_MAX, Caller, ConnectionPermit, ConnectionPermits, FROM_ONE_ADDRESS_MAX,
-};
 use outvote_ledger::{
     Answer, Application, Context, Executor, ExecutorConfig, MemoryBackend, StateReader, StateWriter,
 };
 use outvote_node::probes::HttpSide;
 use outvote_node::{AppRoutes, Route};
 use outvote_session::CommitteeFile;
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream};
-use tokio::task::JoinHandle;
 
 /// As long as a page of a room's history can be.
 const LONG: usize = 3 << 20;
@@ -31,146 +17,9 @@ const LONG: usize = 3 << 20;
 /// room.
 const UNREAD_MAX: usize = 72 << 20;
 
-async fn take(places: &mut ConnectionPermits, from: &str) -> (ConnectionPermit, Caller) {
-    places.take(from.parse::<IpAddr>().unwrap()).await
-}
-
-/// A connection that closes when it has to, with its request if one is in progress.
-fn stay(
-    places: &mut ConnectionPermits,
-    place: ConnectionPermit,
-    caller: &Caller,
-    request: Option<Arc<()>>,
-) -> JoinHandle<()> {
-    let task = tokio::spawn(async move {
-        std::future::pending::<()>().await;
-        drop((place, request));
-    });
-    places.add(task.abort_handle(), caller);
-    task
-}
-
-// B1, B3
-// Faults: F-K12, F-X13
-#[tokio::test]
-async fn one_address_cannot_take_all_connection_slots() {
-    let mut places = ConnectionPermits::default();
-    for (greedy, neighbour, other) in [
-        ("192.0.2.1", "::ffff:192.0.2.1", "192.0.2.2"),
-        ("2001:db8:0:1::1", "2001:db8:0:1:ffff::2", "2001:db8:0:2::1"),
-    ] {
-        let mut taken = Vec::new();
-        for _ in 0..FROM_ONE_ADDRESS_MAX {
-            let (place, caller) = take(&mut places, greedy).await;
-            assert!(!caller.is_health_only);
-            taken.push(place);
-        }
-        assert!(take(&mut places, greedy).await.1.is_health_only, "{greedy} has all that it may have");
-        assert!(take(&mut places, neighbour).await.1.is_health_only, "{neighbour} is the same");
-        assert!(!take(&mut places, other).await.1.is_health_only, "{other} is somebody else");
-        taken.pop();
-        assert!(!take(&mut places, greedy).await.1.is_health_only, "a place was given back");
-    }
-}
-
-// B3: all traffic through a proxy comes from this machine.
-#[tokio::test]
-async fn localhost_may_use_all_slots_except_those_for_health_checks() {
-    for local in ["127.0.0.1", "::1", "::ffff:127.0.0.1"] {
-        let mut places = ConnectionPermits::default();
-        let mut taken = Vec::new();
-        for _ in 0..CONNECTIONS_MAX {
-            let (place, caller) = take(&mut places, local).await;
-            assert!(!caller.is_health_only, "{local} has {} places", taken.len());
-            taken.push(place);
-        }
-        assert!(take(&mut places, local).await.1.is_health_only);
-        assert!(take(&mut places, "192.0.2.1").await.1.is_health_only);
-        taken.pop();
-        assert!(!take(&mut places, "192.0.2.1").await.1.is_health_only);
-    }
-}
-
-// B3: this also holds if all clients come from this machine, as they do behind a proxy.
-// Faults: F-X01
-#[tokio::test]
-async fn a_silent_connection_is_evicted_for_the_next_one_from_its_address() {
-    let (mut places, mut silent) = (ConnectionPermits::default(), Vec::new());
-    for number in 0..=CONNECTIONS_MAX {
-        let (place, caller) = take(&mut places, "127.0.0.1").await;
-        assert!(!caller.is_health_only, "{number} others have said nothing");
-        silent.push(stay(&mut places, place, &caller, None));
-    }
-    assert!(silent.swap_remove(0).await.unwrap_err().is_cancelled(), "the oldest one");
-}
-
-// B3: proxies and browsers keep connections open for minutes, and reuse them at any time.
-#[tokio::test]
-async fn the_longest_idle_connection_is_evicted_but_not_one_that_awaits_a_response() {
-    for (from, max) in [("127.0.0.1", CONNECTIONS_MAX), ("192.0.2.1", FROM_ONE_ADDRESS_MAX)] {
-        let (mut places, mut here, mut idle) = (ConnectionPermits::default(), Vec::new(), Vec::new());
-        for number in 0..max {
-            let (place, caller) = take(&mut places, from).await;
-            let request = caller.activity.begin();
-            here.push(stay(&mut places, place, &caller, (number > 2).then_some(request)));
-            idle.push(caller.activity);
-        }
-        drop(idle[0].begin());
-        for gone in [1, 2, 0] {
-            assert!(!here[gone].is_finished(), "{from}: {gone} is not the next one");
-            let (place, caller) = take(&mut places, from).await;
-            assert!(!caller.is_health_only && here[gone].is_finished(), "{from}: {gone}");
-            stay(&mut places, place, &caller, Some(caller.activity.begin()));
-        }
-        assert!(take(&mut places, from).await.1.is_health_only, "all others wait for an answer");
-        assert_eq!(here.iter().filter(|one| one.is_finished()).count(), 3, "{from}");
-    }
-}
-
-// B1: otherwise four addresses could hold all slots indefinitely by sending an occasional request.
-// Faults: F-X13
-#[tokio::test]
-async fn the_oldest_connection_of_the_busiest_address_is_evicted_for_another_address() {
-    let (mut places, mut here) = (ConnectionPermits::default(), Vec::new());
-    for number in 0..CONNECTIONS_MAX {
-        let (place, caller) = take(&mut places, &format!("192.0.2.{}", number % 4)).await;
-        here.push(stay(&mut places, place, &caller, Some(caller.activity.begin())));
-    }
-    let newcomer = take(&mut places, "198.51.100.1").await;
-    assert!(!newcomer.1.is_health_only);
-    let ended: Vec<usize> = (0..here.len()).filter(|number| here[*number].is_finished()).collect();
-    assert!(matches!(ended[..], [0..4]), "the first one of an address: {ended:?}");
-    assert!(take(&mut places, "192.0.2.1").await.1.is_health_only, "a crowd pushes nobody else out");
-}
-
-// B3: a slot becomes free just before its connection's task ends. If the listener waited for that
-// task, all clients would wait for the listener.
-#[tokio::test]
-async fn no_connection_waits_for_the_slot_of_a_closed_one() {
-    let mut places = ConnectionPermits::default();
-    for number in 0..CONNECTIONS_MAX {
-        // Most come from the first address.
-        let from = if number < CONNECTIONS_MAX / 4 { 1 } else { 2 + number % 4 };
-        let (place, caller) = take(&mut places, &format!("192.0.2.{from}")).await;
-        let request = caller.activity.begin();
-        let task = tokio::spawn(async move {
-            // The first one has left, and its task has not ended.
-            let place = (number > 0).then_some(place);
-            std::future::pending::<()>().await;
-            drop((place, request));
-        });
-        places.add(task.abort_handle(), &caller);
-    }
-    tokio::task::yield_now().await;
-    let newcomer = "198.51.100.1";
-    let first = take(&mut places, newcomer).await;
-    let second = tokio::time::timeout(Duration::from_secs(10), take(&mut places, newcomer)).await.unwrap();
-    assert!(!first.1.is_health_only && !second.1.is_health_only);
-}
-
 /// Never responds to operations and queries, and counts these.
 #[derive(Clone, Default)]
-struct Silent(Arc<AtomicUsize>);
+pub(crate) struct Silent(Arc<AtomicUsize>);
 
 impl Application for Silent {
     fn apply(&self, _: &Context, _: &[u8], _: &mut StateWriter<'_>) -> Answer {

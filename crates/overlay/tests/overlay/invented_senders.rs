@@ -1,51 +1,17 @@
 //! A member's relay that invents senders is banned, and an honest one cannot be made to look so.
 
 use crate::common::*;
-use crate::relay_list::RelayList;
 use crate::relay_server::Server;
-use iroh::{EndpointId, RelayUrl};
+use iroh::EndpointId;
 use iroh_relay::protos::common::FrameType;
 use outvote_overlay::Endpoint;
 use outvote_transport::overlay::Overlay as _;
 use outvote_types::Digest;
 use std::net::SocketAddr;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
-
-fn in_use(list: &mut RelayList) -> Vec<String> {
-    list.give().iter().map(|relay| relay.url.host_str().unwrap().into()).collect()
-}
-
-#[test]
-fn a_ban_lasts_a_day_and_a_new_url_does_not_end_it() {
-    let (mut list, now) = (RelayList::new(CLUSTER), Instant::now());
-    let url = |host: &str| format!("https://{host}");
-    let parsed = |host: &str| url(host).parse::<RelayUrl>().unwrap();
-    list.add(&url("chosen.test")).unwrap();
-    list.set_members(&["chosen.test", "honest.test", "liar.test"].map(url));
-    assert!(!list.ban(&parsed("chosen.test"), now), "a liar can flood through an outside relay");
-    assert!(list.ban(&parsed("liar.test"), now));
-    assert_eq!(in_use(&mut list), ["chosen.test", "honest.test"]);
-
-    list.set_members(&[]);
-    list.set_members(&["honest.test", "other.test"].map(url));
-    list.lift_expired_bans(now + Duration::from_secs(23 * 3600));
-    assert_eq!(in_use(&mut list), ["chosen.test", "honest.test"]);
-    list.lift_expired_bans(now + Duration::from_secs(24 * 3600));
-    assert_eq!(in_use(&mut list), ["chosen.test", "honest.test", "other.test"]);
-}
-
-#[test]
-fn withdrawing_a_relay_before_its_flood_does_not_avoid_the_ban() {
-    let (mut list, liar) = (RelayList::new(CLUSTER), "https://liar.test");
-    list.set_members(&[liar.into()]);
-    list.set_members(&[]);
-    assert!(list.ban(&liar.parse().unwrap(), Instant::now()));
-    list.set_members(&[liar.into()]);
-    assert!(in_use(&mut list).is_empty());
-}
 
 /// Passes a connection on to an honest relay until `lies` is set, and then sends its own packets.
 async fn proxy(mut client: TcpStream, honest: SocketAddr, mut lies: watch::Receiver<bool>) {

@@ -407,3 +407,6 @@ fn remove_request(
     let lowest = session.reschedule(&name.0, turns);
     Some((waiting, lowest))
 }
+
+#[cfg(test)]
+mod tests;

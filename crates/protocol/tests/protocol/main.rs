@@ -2,7 +2,6 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod after_state_transfer;
-mod batch_size;
 mod block_times;
 mod catch_up;
 mod certificates;
@@ -21,7 +20,6 @@ mod late_blocks;
 mod liars;
 mod locks;
 mod logged_checkpoints;
-mod member_set;
 mod missing;
 mod normal_case;
 mod one_round;

@@ -1,7 +1,6 @@
 //! Tests client connections to the listener, including hostile ones.
 
 use crate::common::*;
-use crate::unfinished_frames::{AllUnfinished, Unfinished};
 use outvote_testkit::until_async;
 use outvote_transport::{Limits, TransportError, connect_client, tls};
 use std::time::{Duration, Instant};
@@ -296,16 +295,4 @@ async fn is_first_to_give_way() -> bool {
     assert!(ended.unwrap().is_err(), "its frame never came to an end");
     drop((first, second));
     is_first
-}
-
-// P8: a client that sends a lot is not read for a while, possibly for longer than a frame may take.
-#[tokio::test]
-async fn a_client_that_the_replica_throttles_is_not_evicted_for_it() {
-    let limits = Limits { unfinished_max: 0, unfinished_timeout: Duration::from_millis(10), ..limits() };
-    let mut unfinished = Unfinished::new(&AllUnfinished::default(), &limits);
-    unfinished.note(1);
-    tokio::time::sleep(2 * limits.unfinished_timeout).await;
-    assert!(unfinished.read(async { Ok(()) }).await.is_ok(), "nobody listened to it so far");
-    let silence = std::future::pending::<Result<(), TransportError>>();
-    assert!(unfinished.read(silence).await.is_err(), "now somebody does, and it says nothing");
 }

@@ -1,12 +1,9 @@
 //! Tests slow and pausing clients: a connection stays open as long as it makes progress.
 
 use crate::common::*;
-use crate::unfinished_frames::{AllUnfinished, Unfinished};
 use outvote_transport::{FrameReader, FrameWriter, Limits, TransportError, connect_client};
-use std::future::pending;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 /// Sends 20 MiB to a receiver that reads one MiB every tenth of a second.
 async fn say_slowly(writer: &mut FrameWriter, reader: &mut FrameReader) -> Result<(), TransportError> {
@@ -62,28 +59,4 @@ async fn a_client_may_pause_for_longer_than_the_dead_connection_timeout() {
     };
     let ((), heard) = tokio::join!(saying, hearing);
     assert!(heard.as_ref() == Some(&frame));
-}
-
-// B1: a client that slowly reads a long response is not idle, and is evicted only if too much data
-// is in flight.
-// Faults: F-K12, F-X01
-#[tokio::test]
-async fn a_client_that_is_receiving_data_is_not_idle() {
-    let hasty = Limits { stall_timeout: Duration::from_millis(10), ..limits() };
-    let (mut told, uses) = (Unfinished::outgoing(&AllUnfinished::default(), &hasty), AtomicUsize::new(0));
-    // At the beginning, and a second later.
-    let telling = async {
-        while uses.load(Ordering::Relaxed) < 2 {
-            sleep(Duration::from_millis(10)).await;
-        }
-        Ok(())
-    };
-    let record_activity = || {
-        uses.fetch_add(1, Ordering::Relaxed);
-    };
-    let is_told = timeout(PATIENCE, told.write(1, telling, record_activity)).await;
-    is_told.expect("its use is noted again").unwrap();
-    let crowded = Limits { unsent_max: 0, ..hasty };
-    let mut told = Unfinished::outgoing(&AllUnfinished::default(), &crowded);
-    assert!(told.write(1, pending(), || {}).await.is_err(), "others need the room");
 }

@@ -1,9 +1,9 @@
 //! Fuzzes the line-by-line import of other chat systems' logs, and the display of untrusted text in
 //! a terminal.
 
-use crate::parsers::{ImportError, LogLines, MAX_LINE_BYTES, Posted, decoded};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::{MAX_TEXT_BYTES, is_name};
+use outvote_chat_terminal::parsers::{ImportError, LogLines, MAX_LINE_BYTES, Posted, decoded};
 
 /// Returns true if the text has no control characters, line separators or direction overrides.
 fn is_safe_to_print(text: &str) -> bool {

@@ -10,14 +10,14 @@ use outvote_types::BlobId;
 use outvote_types::blob_transfer::{BlobAction, BlobBytes, BlobRequest, BlobResponse};
 use std::sync::Arc;
 
-pub struct Behaviour;
+pub(crate) struct Behaviour;
 
 impl Behaviour {
     pub(super) fn new(_: &Arc<ServingState>) -> Self {
         Self
     }
 
-    pub fn switch(&self, _name: &str) -> Result<bool, String> {
+    pub(crate) fn switch(&self, _name: &str) -> Result<bool, String> {
         Ok(false)
     }
 

@@ -47,7 +47,7 @@ const NAMES: [(Lie, &str); 10] = [
     (Lie::AnnounceUnreserved, "blob-announce-unreserved"),
 ];
 
-pub struct Behaviour {
+pub(crate) struct Behaviour {
     state: Arc<ServingState>,
     /// The lie that this replica tells, with its name.
     lie: Mutex<Option<(Lie, &'static str)>>,
@@ -71,7 +71,7 @@ impl Behaviour {
     ///
     /// # Errors
     /// Fails unless the cluster is a demo.
-    pub fn switch(&self, name: &str) -> Result<bool, String> {
+    pub(crate) fn switch(&self, name: &str) -> Result<bool, String> {
         let lie = NAMES.into_iter().find(|(_, known)| *known == name);
         if lie.is_some() {
             DemoBehaviour::are_possible(self.state.identity())?;

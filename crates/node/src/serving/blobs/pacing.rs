@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 /// Chunks are sent in pieces of this size. A whole chunk at once would delay votes by 200 ms on a
 /// 10 Mbit/s connection, however low the average rate is.
-pub const PIECE_BYTES: usize = 16 << 10;
+pub(crate) const PIECE_BYTES: usize = 16 << 10;
 /// Unused time is credited up to this limit, because timers are coarser than one piece's duration.
 const BURST: Duration = Duration::from_millis(5);
 /// The maximum wait for the rate limit, which keeps requests within their timeouts.
@@ -37,7 +37,7 @@ const PING_RETRY_PAUSE: Duration = Duration::from_secs(1);
 const MEASURED_PEERS_MAX: usize = 15;
 
 /// The shared rate limit, which applies to each direction separately.
-pub struct Pacer {
+pub(crate) struct Pacer {
     started: Instant,
     schedule: Mutex<Schedule>,
     is_used: Notify,
@@ -113,7 +113,7 @@ impl Default for Pacer {
 
 impl Pacer {
     /// Waits until `bytes` may be sent.
-    pub async fn before_sending(&self, bytes: usize) {
+    pub(crate) async fn before_sending(&self, bytes: usize) {
         self.charge(Direction::Outgoing, bytes).await;
     }
 
@@ -162,7 +162,7 @@ impl Pacer {
     }
 
     /// Writes messages to a client connection, and paces those that contain a chunk.
-    pub async fn send<F: AsRef<[u8]>>(
+    pub(crate) async fn send<F: AsRef<[u8]>>(
         &self,
         writer: &mut FrameWriter,
         mut frames: &[F],

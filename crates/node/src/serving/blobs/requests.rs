@@ -19,7 +19,7 @@ pub(super) type Outcome = Result<BlobResponse, BlobRefusal>;
 impl BlobService {
     /// Answers one request. The caller must send downloaded bytes through the
     /// [`Pacer`](super::Pacer).
-    pub async fn answer(self: &Arc<Self>, request: BlobRequest) -> BlobResponse {
+    pub(crate) async fn answer(self: &Arc<Self>, request: BlobRequest) -> BlobResponse {
         self.behaviour.answer(self, request).await.unwrap_or_else(BlobResponse::Refused)
     }
 

@@ -20,7 +20,7 @@ const DISK_JOBS_MAX: usize = 32;
 type DiskJob = Box<dyn FnOnce(Result<&mut BlobStore, StoreError>) + Send>;
 
 /// The blob service's tasks and its disk thread.
-pub struct BlobWorkers {
+pub(crate) struct BlobWorkers {
     directory: PathBuf,
     min_free_bytes: u64,
     /// `None` once the node has stopped. A `NodeHandle` keeps the service alive beyond that, but
@@ -43,7 +43,7 @@ struct Running {
 impl BlobWorkers {
     /// Creates the workers for the store in the data directory. Tasks will run on the caller's
     /// runtime.
-    pub fn new(config: &BlobConfig, supervisor: Supervisor, data_lock: Arc<DataLock>) -> Self {
+    pub(crate) fn new(config: &BlobConfig, supervisor: Supervisor, data_lock: Arc<DataLock>) -> Self {
         Self {
             directory: data_lock.path().join(DIRECTORY_NAME),
             min_free_bytes: config.min_free,

@@ -51,7 +51,7 @@ impl Drop for QueuedFrame {
 
 /// The sending end of a client's queue. The channel itself is unbounded, because the queued bytes
 /// are limited instead.
-pub struct ClientQueue {
+pub(crate) struct ClientQueue {
     frames: mpsc::UnboundedSender<QueuedFrame>,
     own: Arc<AtomicUsize>,
     is_paused: Arc<AtomicBool>,
@@ -94,7 +94,7 @@ impl ClientQueue {
 
     /// Queues a message. Returns false if this client must be disconnected. Call [`largest_queue`]
     /// to find out whether another client must be.
-    pub fn push(&self, bytes: Vec<u8>, all: &Arc<AtomicUsize>) -> bool {
+    pub(crate) fn push(&self, bytes: Vec<u8>, all: &Arc<AtomicUsize>) -> bool {
         let frame = QueuedFrame { bytes: bytes.into(), own: Arc::clone(&self.own), all: Arc::clone(all) };
         let own = self.own.fetch_add(frame.cost(), Ordering::Relaxed) + frame.cost();
         all.fetch_add(frame.cost(), Ordering::Relaxed);

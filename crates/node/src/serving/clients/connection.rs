@@ -49,17 +49,17 @@ pub(crate) const BAD_SIGNATURE_PAUSE: Duration = Duration::from_secs(2);
 
 /// The channels to which clients' messages are dispatched.
 #[derive(Clone)]
-pub struct ClientPorts {
-    pub orderer: Arc<dyn Orderer>,
-    pub dispatcher: DispatcherSender,
-    pub lookups: LookupSender,
-    pub execution: Sender<ExecutionJob>,
-    pub services: Services,
-    pub blobs: Arc<BlobService>,
+pub(crate) struct ClientPorts {
+    pub(crate) orderer: Arc<dyn Orderer>,
+    pub(crate) dispatcher: DispatcherSender,
+    pub(crate) lookups: LookupSender,
+    pub(crate) execution: Sender<ExecutionJob>,
+    pub(crate) services: Services,
+    pub(crate) blobs: Arc<BlobService>,
 }
 
 /// The resources that all client connections share.
-pub struct ConnectionContext {
+pub(crate) struct ConnectionContext {
     pub(super) ports: ClientPorts,
     pub(super) checker: RequestChecker,
     pub(super) workers: Workers,
@@ -78,7 +78,7 @@ pub struct ConnectionContext {
 }
 
 impl ConnectionContext {
-    pub fn new(
+    pub(crate) fn new(
         ports: ClientPorts,
         state: &Arc<ServingState>,
         scheme: &Arc<dyn Scheme>,
@@ -111,7 +111,7 @@ impl ConnectionContext {
 
 /// Spawns a task for each client connection that the transport accepts. Aborting this task closes
 /// all connections.
-pub async fn accept(mut clients: mpsc::Receiver<ClientConnection>, context: ConnectionContext) {
+pub(crate) async fn accept(mut clients: mpsc::Receiver<ClientConnection>, context: ConnectionContext) {
     let context = Arc::new(context);
     let mut serving = JoinSet::new();
     while let Some(connection) = clients.recv().await {

@@ -31,3 +31,26 @@ impl FreshNonces {
         self.0.insert(session, lowest);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::FreshNonces;
+    use outvote_types::{Nonce, PublicKey};
+
+    // E2, V2: a request executed before a restart is looked up, even if its session has sent a new
+    // one since. Otherwise it would be relayed to a leader that remembers it, and that leader would
+    // be blamed.
+    // Faults: F-K04, F-K07
+    #[test]
+    fn a_new_request_does_not_make_an_earlier_one_look_new() {
+        let (mut fresh, session, other) = (FreshNonces::default(), PublicKey([1; 32]), PublicKey([2; 32]));
+        fresh.add(session, Nonce(65));
+        let known = |fresh: &FreshNonces| [64, 65, 66].map(|nonce| fresh.has(&session, Nonce(nonce)));
+        assert_eq!(known(&fresh), [false, true, true]);
+        assert!(!fresh.has(&other, Nonce(65)));
+        // Requests may come out of order.
+        fresh.add(session, Nonce(64));
+        fresh.add(session, Nonce(70));
+        assert_eq!(known(&fresh), [true, true, true]);
+    }
+}

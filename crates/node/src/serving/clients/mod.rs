@@ -37,22 +37,21 @@ mod subscriber_count;
 mod subscriptions;
 mod throttle;
 
-pub(crate) use connection::BAD_SIGNATURE_PAUSE;
-pub use connection::{ClientPorts, ConnectionContext, accept};
-pub use held_copies::CopyPolicy;
-pub use lookups::LookupJob;
-pub(crate) use lookups::LookupSender;
-pub(crate) use lookups::Lookups;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use connection::{BAD_SIGNATURE_PAUSE, ClientPorts, ConnectionContext, accept};
+pub(crate) use held_copies::CopyPolicy;
+pub(crate) use lookups::{LookupJob, LookupSender, Lookups};
 pub(crate) use newcomers::Newcomers;
 pub(crate) use pending_replies::PendingReplies;
 pub(crate) use proven_keys::ProvenKeys;
 pub(crate) use query_budget::QueryBudget;
 pub(crate) use query_senders::QuerySenders;
-pub use queue_latency::QueueLatency;
+pub(crate) use queue_latency::QueueLatency;
 pub(crate) use recent_requests::RecentRequests;
 pub(crate) use session_owners::SessionOwners;
 pub(crate) use subscriber_count::SubscriberCount;
-pub use subscriber_count::SubscriberGuard;
 
 use crate::process::DemoBehaviour;
 use crate::serving::ServingState;
@@ -74,7 +73,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 pub(crate) type ConnectionId = u64;
 
 /// A job for the dispatcher.
-pub enum DispatcherJob {
+pub(crate) enum DispatcherJob {
     /// A client has connected, and `frames` is its outgoing queue.
     Open { id: ConnectionId, frames: ClientQueue },
     /// A client has disconnected.
@@ -106,7 +105,7 @@ struct Common {
 }
 
 /// Creates the dispatcher, which pushes results, and the lookup thread's state.
-pub fn answerers(
+pub(crate) fn answerers(
     state: &Arc<ServingState>,
     scheme: &Arc<dyn Scheme>,
     archive: Archive,
@@ -119,7 +118,7 @@ pub fn answerers(
 
 /// The state of the task that pushes results to clients. It runs on the same runtime as the
 /// connections, so its messages are written by a thread that is already awake.
-pub struct Dispatcher {
+pub(crate) struct Dispatcher {
     connections: Connections,
     subscriptions: Subscriptions,
     follower_count: FollowerCount,
@@ -150,7 +149,7 @@ impl Dispatcher {
     }
 
     /// Runs until all senders have been dropped. It never waits for anything except its next job.
-    pub async fn run(mut self, jobs: UnboundedReceiver<DispatcherJob>) {
+    pub(crate) async fn run(mut self, jobs: UnboundedReceiver<DispatcherJob>) {
         run_throttled(jobs, move |job| self.handle(job)).await;
     }
 
@@ -224,4 +223,4 @@ impl Dispatcher {
 const RETRY_AFTER_MS: u32 = 50;
 
 /// The sending end of the dispatcher's queue.
-pub type DispatcherSender = UnboundedSender<DispatcherJob>;
+pub(crate) type DispatcherSender = UnboundedSender<DispatcherJob>;

@@ -75,3 +75,46 @@ impl<B> PendingReplies<B> {
         Some(pending.block)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::PendingReplies;
+    use outvote_types::{Digest, ReplicaId, Reply, Sequence};
+
+    /// A replica's word that this came of a block.
+    fn word(sequence: u64, result_root: Digest) -> Reply {
+        Reply { sequence: Sequence(sequence), id: Digest::ZERO, result_root, replica: ReplicaId(0) }
+    }
+
+    // R1, E10: this many blocks can be executed before the core and the task that notifies clients
+    // get to run.
+    #[test]
+    fn results_wait_for_their_reply_while_hundreds_of_blocks_are_executed() {
+        let replies = PendingReplies::default();
+        let put = |at, bytes| replies.put(word(at, Digest::ZERO), bytes, bytes);
+        let take = |at| replies.take(&word(at, Digest::ZERO));
+        (1..=300).for_each(|at| put(at, 100_000));
+        assert_eq!([take(1), take(2), take(299)], [Some(100_000); 3]);
+        assert_eq!([take(298), take(298)], [Some(100_000), None], "each has a reply of its own");
+        // B1: the task that notifies clients may be far behind.
+        (301..=400).for_each(|at| put(at, 1 << 20));
+        put(400, 2 << 20);
+        assert_eq!([take(337), take(338), take(400)], [None, Some(1 << 20), Some(2 << 20)]);
+        (500..=501).for_each(|at| put(at, 1 << 30));
+        assert_eq!([take(500), take(501)], [None, Some(1 << 30)], "the latest always has room");
+        (1_001..=3_000).for_each(|at| put(at, 0));
+        assert_eq!([take(1_976), take(1_977)], [None, Some(0)]);
+    }
+
+    // R1, C4: a repaired replica executes blocks again, while its reply for the wrong results may
+    // still be queued.
+    #[test]
+    fn a_reply_from_before_a_repair_is_not_paired_with_later_results() {
+        let (replies, [wrong, right]) = (PendingReplies::default(), [1, 2].map(|byte| Digest::of(&[byte])));
+        for result in [wrong, right] {
+            replies.put(word(7, result), 100, result);
+        }
+        assert_eq!(replies.take(&word(7, wrong)), None);
+        assert_eq!(replies.take(&word(7, right)), Some(right));
+    }
+}

@@ -38,3 +38,27 @@ impl QueryBudget {
         self.sessions.take(1)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::QueryBudget;
+    use outvote_types::limits::MAX_QUERY_BYTES;
+
+    // B1: hashing a large state can leave queries unprocessed for minutes, and a thousand
+    // connections may have 64 queries each.
+    // Faults: F-X13
+    #[test]
+    fn unprocessed_queries_use_bounded_memory() {
+        let room = QueryBudget::default();
+        let held: Vec<_> = (0..65_536).map_while(|_| room.take(MAX_QUERY_BYTES)).collect();
+        assert!((1_024..4_096).contains(&held.len()), "{}", held.len());
+        // Session lookups have another queue, which also keeps the lookups of clients that have
+        // disconnected.
+        let mut sessions: Vec<_> = (0..1_000_000).map_while(|_| room.take_session()).collect();
+        assert!((65_536..500_000).contains(&sessions.len()), "{}", sessions.len());
+        drop(held);
+        sessions.pop();
+        assert!(room.take(MAX_QUERY_BYTES).is_some(), "those that were answered leave theirs");
+        assert!(room.take_session().is_some());
+    }
+}

@@ -11,7 +11,7 @@ const OVERLOADED_FROM_US: u64 = 100_000;
 /// The minimum queueing time of any request since the last check, in microseconds. All requests
 /// waited at least this long.
 #[derive(Debug)]
-pub struct QueueLatency(AtomicU64);
+pub(crate) struct QueueLatency(AtomicU64);
 
 impl Default for QueueLatency {
     fn default() -> Self {
@@ -50,5 +50,32 @@ impl<R> Drop for TimedRequests<R> {
             let took_us = u64::try_from(since.elapsed().as_micros()).unwrap_or(u64::MAX);
             self.latency.0.fetch_min(took_us, Ordering::Relaxed);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{QueueLatency, TimedRequests};
+    use std::sync::Arc;
+    use std::time::{Duration, Instant};
+
+    // P5: clients are told about congestion when even the quickest request waited long. A request
+    // that needs no verification does not wait at all.
+    // Faults: F-X08
+    #[test]
+    fn requests_that_bypass_the_queue_do_not_hide_its_length() {
+        let (latency, now) = (Arc::new(QueueLatency::default()), Instant::now());
+        let pass = |since, is_in_line| drop(TimedRequests::begin("room", since, is_in_line, &latency));
+        let long_ago = now.checked_sub(Duration::from_millis(200)).unwrap();
+        // However long this test itself is held up, it has not begun yet.
+        let to_come = now + Duration::from_secs(3_600);
+        assert!(!latency.was_high(), "nobody came");
+        pass(long_ago, true);
+        pass(to_come, false);
+        assert!(latency.was_high());
+        assert!(!latency.was_high(), "what was told once is of then");
+        pass(long_ago, true);
+        pass(to_come, true);
+        assert!(!latency.was_high(), "one of them came through quickly");
     }
 }

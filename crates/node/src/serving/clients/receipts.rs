@@ -11,7 +11,7 @@ use outvote_types::{
 };
 
 /// Identifies the operation that a receipt is requested for.
-pub enum OperationLocator {
+pub(crate) enum OperationLocator {
     /// By its session, its request's nonce and its index within that request.
     Named { session: PublicKey, nonce: Nonce, index: u32 },
     /// By its position among a block's results.

@@ -60,3 +60,58 @@ impl RecentRequests {
         self.names().renew(&name(request)).is_some()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{REMEMBERED, RecentRequests};
+    use outvote_types::{Answer, Digest, ResultKind, ResultLeaf};
+
+    fn request(number: usize) -> Digest {
+        Digest::of(&number.to_le_bytes())
+    }
+
+    /// Says that this came of these requests.
+    fn note(
+        done: &RecentRequests,
+        kind: ResultKind,
+        answer: &Answer,
+        numbers: impl IntoIterator<Item = usize>,
+    ) {
+        let leaf = |number| ResultLeaf { request: request(number), index: 0, kind, answer: Digest::ZERO };
+        let leaves: Vec<ResultLeaf> = numbers.into_iter().map(leaf).collect();
+        done.note(leaves.iter().map(|leaf| (leaf, answer)));
+    }
+
+    // E4
+    // Faults: F-K04
+    #[test]
+    fn executed_requests_are_remembered_for_a_generation_and_deferred_ones_are_not() {
+        let (done, no) = (RecentRequests::default(), Answer::refused("no", "the application says so"));
+        let kinds = [ResultKind::Applied, ResultKind::Held, ResultKind::TooFar, ResultKind::Duplicate];
+        kinds.into_iter().zip(0..).for_each(|(kind, number)| note(&done, kind, &no, [number]));
+        // A client that repeats what the application refused has missed the answer, and gets it.
+        note(&done, ResultKind::Refused, &no, [4]);
+        note(&done, ResultKind::Refused, &Answer::too_many_new_sessions(), [5]);
+        let known = |number: usize| done.has(&request(number));
+        assert_eq!([0, 1, 2, 3, 4, 5].map(known), [true, false, false, true, true, false]);
+        let many = |from: usize| note(&done, ResultKind::Applied, &no, from..from + REMEMBERED);
+        many(10);
+        assert!(known(0), "the generation before is kept");
+        many(10 + REMEMBERED);
+        assert!(!known(3) && known(10 + 2 * REMEMBERED - 1), "and no more than that");
+    }
+
+    // P9: otherwise clients that repeat a request for longer than a generation would look like
+    // users with waiting requests.
+    // Faults: F-K11
+    #[test]
+    fn a_constantly_repeated_request_stays_known_as_executed() {
+        let (done, no) = (RecentRequests::default(), Answer::refused("no", "the application says so"));
+        note(&done, ResultKind::Applied, &no, [0]);
+        for generation in 1..=3 {
+            let first = generation * REMEMBERED;
+            note(&done, ResultKind::Applied, &no, first..first + REMEMBERED);
+            assert!(done.has(&request(0)), "after {generation} generations");
+        }
+    }
+}

@@ -55,3 +55,46 @@ impl RequestBudget {
         Some((own, all))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::RequestBudget;
+    use outvote_types::limits::MAX_MESSAGE_BYTES;
+    use std::time::Duration;
+    use tokio::time::timeout;
+
+    /// As many as may be connected.
+    const CLIENTS: usize = 1_024;
+
+    // B1: otherwise each of a thousand clients could queue a message of 8 MiB, which takes several
+    // times as much memory once decoded.
+    #[tokio::test]
+    async fn large_queued_messages_are_bounded() {
+        let room = RequestBudget::default();
+        let mut here: Vec<_> = (0..CLIENTS).map_while(|_| room.place(MAX_MESSAGE_BYTES)).collect();
+        assert!((16..=64).contains(&here.len()), "{}", here.len());
+        // Short ones have a place in any case, and their turn: none of the long ones has begun.
+        let short: Vec<_> = (0..CLIENTS).map_while(|_| room.place(64 << 10)).collect();
+        assert_eq!(short.len(), CLIENTS);
+        assert!(
+            timeout(Duration::from_secs(10), room.room(&RequestBudget::own(), 64 << 10))
+                .await
+                .unwrap()
+                .is_some()
+        );
+        here.pop();
+        assert!(room.place(MAX_MESSAGE_BYTES).is_some(), "one that was dealt with leaves its place");
+    }
+
+    // B3: there is one limit for all connections together, and one for each.
+    #[tokio::test]
+    async fn a_connection_gets_only_its_share_of_the_memory_budget() {
+        let (room, greedy) = (RequestBudget::default(), RequestBudget::own());
+        let mut taken = Vec::new();
+        while let Ok(room) = timeout(Duration::from_millis(20), room.room(&greedy, 1 << 20)).await {
+            taken.push(room.unwrap());
+        }
+        assert_eq!(taken.len(), 16);
+        assert!(timeout(Duration::from_secs(10), room.room(&RequestBudget::own(), 1 << 20)).await.is_ok());
+    }
+}

@@ -46,3 +46,24 @@ impl SessionOwners {
         self.latest().get(session).map(|(_, id)| *id)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::SessionOwners;
+    use outvote_types::{Nonce, PublicKey};
+
+    // B1
+    #[test]
+    fn session_owners_are_remembered_for_a_limited_time() {
+        let (owners, session) = (SessionOwners::default(), |number: u32| {
+            let mut key = [0; 32];
+            key[..4].copy_from_slice(&number.to_le_bytes());
+            (PublicKey(key), Nonce(1))
+        });
+        owners.note(1, (0..16_384).map(session));
+        owners.note(2, (16_384..32_768).map(session));
+        assert_eq!([0, 16_384].map(|number| owners.of(&session(number).0)), [Some(1), Some(2)]);
+        owners.note(3, (32_768..32_769).map(session));
+        assert_eq!([0, 16_384, 32_768].map(|number| owners.of(&session(number).0)), [None, Some(2), Some(3)]);
+    }
+}

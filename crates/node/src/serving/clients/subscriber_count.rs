@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// are recorded as executed before this count is read. So a request is either found as already
 /// executed, or its client is counted here.
 #[derive(Debug, Default)]
-pub struct SubscriberCount(Arc<AtomicUsize>);
+pub(crate) struct SubscriberCount(Arc<AtomicUsize>);
 
 impl SubscriberCount {
     pub(crate) fn has_subscribers(&self) -> bool {
@@ -18,14 +18,14 @@ impl SubscriberCount {
     }
 
     /// Counts one more subscriber until the returned guard is dropped.
-    pub fn join(&self) -> SubscriberGuard {
+    pub(crate) fn join(&self) -> SubscriberGuard {
         self.0.fetch_add(1, Ordering::SeqCst);
         SubscriberGuard(Arc::clone(&self.0))
     }
 }
 
 /// A guard that counts one connection as a subscriber.
-pub struct SubscriberGuard(Arc<AtomicUsize>);
+pub(crate) struct SubscriberGuard(Arc<AtomicUsize>);
 
 impl Drop for SubscriberGuard {
     fn drop(&mut self) {

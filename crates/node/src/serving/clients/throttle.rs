@@ -63,3 +63,34 @@ pub(super) async fn run_throttled<J>(mut jobs: UnboundedReceiver<J>, mut work: i
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::run_throttled;
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+    use std::thread;
+    use std::time::Duration;
+    use tokio::sync::mpsc::unbounded_channel;
+
+    // B3: the task that writes to clients may share a thread with the task that produces their
+    // results.
+    #[tokio::test]
+    async fn a_task_with_many_results_to_send_yields_to_others() {
+        const JOBS: usize = 100;
+        let (sender, jobs) = unbounded_channel();
+        (0..JOBS).for_each(|job| sender.send(job).unwrap());
+        drop(sender);
+        let done = Arc::new(AtomicUsize::new(0));
+        let counted = Arc::clone(&done);
+        let telling = tokio::spawn(run_throttled(jobs, move |job| {
+            thread::sleep(Duration::from_millis(1));
+            assert_eq!(counted.fetch_add(1, Ordering::Relaxed), job, "in their order");
+        }));
+        tokio::task::yield_now().await;
+        let first = done.load(Ordering::Relaxed);
+        assert!((1..JOBS).contains(&first), "{first} jobs in one go");
+        telling.await.unwrap();
+        assert_eq!(done.load(Ordering::Relaxed), JOBS);
+    }
+}

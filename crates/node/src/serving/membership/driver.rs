@@ -14,7 +14,7 @@ use tokio::sync::{Mutex, mpsc};
 use tokio::task::{AbortHandle, JoinSet};
 
 /// Drives the state machine until the node stops.
-pub async fn drive_membership(state: Arc<ServingState>, execution: Sender<ExecutionJob>) {
+pub(crate) async fn drive_membership(state: Arc<ServingState>, execution: Sender<ExecutionJob>) {
     let (membership, (results, mut inputs)) = (&state.changes, mpsc::unbounded_channel());
     let mut driver =
         Driver { state: &state, execution, results, tasks: JoinSet::new(), channels: BTreeMap::new() };

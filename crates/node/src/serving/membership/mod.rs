@@ -7,7 +7,7 @@ mod peer_connection;
 mod service;
 mod shared;
 
-pub use driver::drive_membership;
-pub use peer_connection::PeerConnection;
-pub use service::MembershipService;
-pub use shared::SharedMembership;
+pub(crate) use driver::drive_membership;
+pub(crate) use peer_connection::PeerConnection;
+pub(crate) use service::MembershipService;
+pub(crate) use shared::SharedMembership;

@@ -9,7 +9,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A connection that is opened on demand, and reopened after it fails.
 #[derive(Debug, Default)]
-pub struct PeerConnection(Option<Connection>);
+pub(crate) struct PeerConnection(Option<Connection>);
 
 #[derive(Debug)]
 struct Connection {
@@ -35,7 +35,7 @@ impl PeerConnection {
 
     /// Like `ask_of`, but accepts any node at the address if no key is expected. Also returns the
     /// node's link key. The error is a human-readable message.
-    pub async fn ask(
+    pub(crate) async fn ask(
         &mut self,
         (address, expected): (&str, Option<PublicKey>),
         messages: &[ToReplica],

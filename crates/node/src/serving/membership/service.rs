@@ -33,7 +33,7 @@ const SMALL_BYTES: usize = 32 << 10;
 type RequesterLock = Arc<tokio::sync::Mutex<Instant>>;
 
 /// The membership service, shared by all client connections.
-pub struct MembershipService {
+pub(crate) struct MembershipService {
     state: Arc<ServingState>,
     execution: Sender<ExecutionJob>,
     archive: Archive,
@@ -50,7 +50,7 @@ pub struct MembershipService {
 }
 
 impl MembershipService {
-    pub fn new(
+    pub(crate) fn new(
         state: &Arc<ServingState>,
         execution: Sender<ExecutionJob>,
         archive: Archive,
@@ -72,7 +72,7 @@ impl MembershipService {
         }
     }
 
-    pub fn ledger_status(&self) -> LedgerStatus {
+    pub(crate) fn ledger_status(&self) -> LedgerStatus {
         let (status, oldest_block) = (&self.state.status, self.archive.oldest());
         let executed = *status.executed().borrow();
         LedgerStatus { executed, oldest_block, is_repairing: status.is_repairing() }
@@ -88,7 +88,7 @@ impl MembershipService {
 
     /// Handles a message of size `bytes` if it concerns membership, and returns the response if
     /// there is one. After an error, the caller must close the connection.
-    pub async fn answer(&self, message: ToReplica, bytes: usize) -> Result<Option<ToClient>, Forged> {
+    pub(crate) async fn answer(&self, message: ToReplica, bytes: usize) -> Result<Option<ToClient>, Forged> {
         match message {
             ToReplica::GetGossip { from } => {
                 let ledger = self.ledger_status();

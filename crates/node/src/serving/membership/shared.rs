@@ -12,9 +12,9 @@ use std::time::Duration;
 use tokio::sync::{Notify, watch};
 
 /// The state machine, shared by its driver and by the tasks that serve clients and operators.
-pub struct SharedMembership {
+pub(crate) struct SharedMembership {
     machine: Mutex<Membership>,
-    pub verifier: Arc<Verifier>,
+    pub(crate) verifier: Arc<Verifier>,
     clock: Clock,
     version: watch::Sender<u64>,
     revision: watch::Sender<u64>,
@@ -23,7 +23,7 @@ pub struct SharedMembership {
 }
 
 /// Read-only access to the membership state, which holds the lock.
-pub struct StateGuard<'a>(MutexGuard<'a, Membership>);
+pub(crate) struct StateGuard<'a>(MutexGuard<'a, Membership>);
 
 impl Deref for StateGuard<'_> {
     type Target = MembershipState;
@@ -35,7 +35,7 @@ impl Deref for StateGuard<'_> {
 
 impl SharedMembership {
     /// Creates the state machine for a node that has followed `lineage` to its end.
-    pub fn new(lineage: Arc<CommitteeChain>, addresses: AddressBook) -> Self {
+    pub(crate) fn new(lineage: Arc<CommitteeChain>, addresses: AddressBook) -> Self {
         let verifier = Arc::new(Verifier::default());
         Self {
             machine: Mutex::new(Membership::new(MembershipState::new(lineage, addresses, verifier.clone()))),
@@ -54,12 +54,12 @@ impl SharedMembership {
         machine
     }
 
-    pub fn known(&self) -> StateGuard<'_> {
+    pub(crate) fn known(&self) -> StateGuard<'_> {
         StateGuard(self.lock())
     }
 
     /// Changes the state machine, logs its notices, and wakes the tasks that watch it.
-    pub fn update<T>(&self, update: impl FnOnce(&mut Membership) -> T) -> T {
+    pub(crate) fn update<T>(&self, update: impl FnOnce(&mut Membership) -> T) -> T {
         let mut machine = self.lock();
         let outcome = update(&mut machine);
         for (sender, now) in [(&self.version, machine.state.version()), (&self.revision, machine.revision())]
@@ -71,32 +71,32 @@ impl SharedMembership {
     }
 
     /// Watches [`MembershipState::version`].
-    pub fn versions(&self) -> watch::Receiver<u64> {
+    pub(crate) fn versions(&self) -> watch::Receiver<u64> {
         self.version.subscribe()
     }
 
     /// Watches [`Membership::revision`].
-    pub fn revisions(&self) -> watch::Receiver<u64> {
+    pub(crate) fn revisions(&self) -> watch::Receiver<u64> {
         self.revision.subscribe()
     }
 
     /// Returns the time until the state machine's clock reaches `at`.
-    pub fn until(&self, at: Instant) -> Duration {
+    pub(crate) fn until(&self, at: Instant) -> Duration {
         self.clock.until(at)
     }
 
     /// Verifies and merges a gossip message from any sender.
-    pub fn take(&self, received: &MembershipGossip) -> Result<(), Forged> {
+    pub(crate) fn take(&self, received: &MembershipGossip) -> Result<(), Forged> {
         self.update(|machine| machine.state.take(received))
     }
 
     /// Like `update`, for changes that may give the driver work without changing the version.
-    pub fn control(&self, update: impl FnOnce(&mut Membership)) {
+    pub(crate) fn control(&self, update: impl FnOnce(&mut Membership)) {
         self.update(update);
         self.has_work.notify_one();
     }
 
-    pub fn handle(&self, input: Input) {
+    pub(crate) fn handle(&self, input: Input) {
         self.control(|machine| machine.handle(input));
     }
 }

@@ -1,9 +1,9 @@
 //! Tests the thread that commits the state in the background, with storage that is slow, fails or
 //! panics.
 
-use crate::archive::commit;
+use super::archive::commit;
+use super::fixtures::{TestExecution, state_backend, state_backend_after};
 use outvote_ledger::{Answer, Application, Backend, Context, StateReader, StateWriter, Value, Writes};
-use outvote_node::probes::{TestExecution, state_backend, state_backend_after};
 use outvote_session::CommitteeFile;
 use outvote_storage::{StateOptions, StateStore};
 use outvote_types::{
@@ -172,7 +172,7 @@ fn a_large_checkpoint_is_written_in_its_turn_or_as_soon_as_it_is_awaited() {
 }
 
 /// Does nothing with its operations.
-pub(crate) struct Idle;
+struct Idle;
 
 impl Application for Idle {
     fn apply(&self, _: &Context, _: &[u8], _: &mut StateWriter<'_>) -> Answer {
@@ -185,7 +185,7 @@ impl Application for Idle {
 }
 
 /// An empty block behind this one.
-pub(crate) fn block(parent: Digest, sequence: u64) -> Block {
+pub(super) fn block(parent: Digest, sequence: u64) -> Block {
     let body = Header {
         epoch: Epoch(0),
         view: View(0),
@@ -207,7 +207,7 @@ pub(crate) fn block(parent: Digest, sequence: u64) -> Block {
 fn clients_are_notified_of_a_block_while_its_checkpoint_waits_for_the_disk() {
     let (home, file) = (tempfile::tempdir().unwrap(), File::default());
     let store = StateStore::on_backend(file.clone(), "the state", StateOptions::default()).unwrap();
-    let committee = include_str!("../../../../docs/receipt-example-committee.toml");
+    let committee = include_str!("../../../../../docs/receipt-example-committee.toml");
     let mut committee = CommitteeFile::parse(committee).unwrap();
     committee.committee.parameters.checkpoint_interval = 1;
     let mut parent = committee.committee.genesis_id();
@@ -252,7 +252,7 @@ impl Application for Thinker {
 fn session_lookups_run_after_blocks_have_had_their_time() {
     let home = tempfile::tempdir().unwrap();
     let store = StateStore::in_memory(StateOptions::default()).unwrap();
-    let committee = include_str!("../../../../docs/receipt-example-committee.toml");
+    let committee = include_str!("../../../../../docs/receipt-example-committee.toml");
     let committee = CommitteeFile::parse(committee).unwrap();
     let mut parent = committee.committee.genesis_id();
     let (begins, begun) = channel();
@@ -288,7 +288,7 @@ fn a_query_that_hits_a_corrupt_database_stops_the_replica() {
     // Far more than the cache holds, and where sessions are looked for.
     let keys = (0..=u8::MAX).map(|name| [&b"\x01s"[..], &[name; 33]].concat());
     commit(&mut store, &keys.map(|key| ("state", key, Some(vec![0u8; 4096]))).collect::<Vec<_>>());
-    let committee = include_str!("../../../../docs/receipt-example-committee.toml");
+    let committee = include_str!("../../../../../docs/receipt-example-committee.toml");
     let committee = CommitteeFile::parse(committee).unwrap();
     let execution = TestExecution::start(home.path(), store, committee, Idle).unwrap();
     assert!(execution.ask_session(PublicKey::default()));

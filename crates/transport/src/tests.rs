@@ -1,9 +1,11 @@
 //! Tests connection slots: those reserved for replicas' addresses, and which client is evicted when
 //! all are taken.
+//!
+//! `admission.rs` cannot contain these tests, because `testing/schedules` also compiles that file
+//! with simulated threads.
 
+use crate::Limits;
 use crate::admission::Admission;
-use crate::common::limits;
-use outvote_transport::Limits;
 use outvote_types::ReplicaId;
 use std::net::IpAddr;
 use tokio::sync::oneshot::error::TryRecvError;
@@ -12,7 +14,7 @@ use tokio::sync::oneshot::error::TryRecvError;
 // Faults: F-X01
 #[test]
 fn a_member_that_connected_before_its_name_was_resolved_keeps_its_slots() {
-    let admission = Admission::new(&Limits { handshakes_max: 0, ..limits() });
+    let admission = Admission::new(&Limits { handshakes_max: 0, ..Limits::default() });
     let [listed, elsewhere] = [1, 2].map(|host| IpAddr::from([192, 0, 2, host]));
     admission.record_address(ReplicaId(1), listed);
     admission.add_member(listed);
@@ -26,7 +28,7 @@ fn a_member_that_connected_before_its_name_was_resolved_keeps_its_slots() {
 // Faults: F-X01
 #[test]
 fn members_behind_one_router_keep_their_slots_while_one_of_them_is_there() {
-    let admission = Admission::new(&Limits { handshakes_max: 0, ..limits() });
+    let admission = Admission::new(&Limits { handshakes_max: 0, ..Limits::default() });
     let [router, elsewhere, far_away] = [1, 2, 3].map(|host| IpAddr::from([192, 0, 2, host]));
     admission.record_address(ReplicaId(1), router);
     admission.record_address(ReplicaId(2), router);
@@ -41,7 +43,7 @@ fn members_behind_one_router_keep_their_slots_while_one_of_them_is_there() {
 // Faults: F-X01
 #[test]
 fn idle_clients_of_the_busiest_address_are_evicted_until_others_have_as_many_slots() {
-    let admission = Admission::new(&Limits { clients_max: 5, ..limits() });
+    let admission = Admission::new(&Limits { clients_max: 5, ..Limits::default() });
     let [greedy, neighbour, other] =
         ["2001:db8:0:1::1", "2001:db8:0:1:ffff::2", "192.0.2.1"].map(|ip| ip.parse::<IpAddr>().unwrap());
     let mut crowd = [greedy, neighbour, greedy, greedy, greedy].map(|ip| admission.client(ip).unwrap());
@@ -65,7 +67,7 @@ fn idle_clients_of_the_busiest_address_are_evicted_until_others_have_as_many_slo
 // Faults: F-X01
 #[test]
 fn the_busiest_address_is_evicted_for_others_however_active_it_is() {
-    let admission = Admission::new(&Limits { clients_max: 100, ..limits() });
+    let admission = Admission::new(&Limits { clients_max: 100, ..Limits::default() });
     let [greedy, other] = [1, 2].map(|host| IpAddr::from([192, 0, 2, host]));
     let mut crowd: Vec<_> = (0..100).map(|_| admission.client(greedy).unwrap()).collect();
     let newcomers: Vec<_> = (0..100).map_while(|_| admission.client(other)).collect();
@@ -79,7 +81,7 @@ fn the_busiest_address_is_evicted_for_others_however_active_it_is() {
 // Faults: F-X01
 #[test]
 fn one_address_cannot_take_all_handshake_slots() {
-    let admission = Admission::new(&Limits { handshakes_max: 100, ..limits() });
+    let admission = Admission::new(&Limits { handshakes_max: 100, ..Limits::default() });
     let [greedy, neighbour, other] =
         ["2001:db8:0:1::1", "2001:db8:0:1:ffff::2", "192.0.2.1"].map(|ip| ip.parse::<IpAddr>().unwrap());
     let mut silent: Vec<_> = (0..200).map_while(|_| admission.handshake(greedy, false)).collect();
@@ -96,7 +98,7 @@ fn one_address_cannot_take_all_handshake_slots() {
 // Faults: F-X02
 #[test]
 fn one_address_cannot_use_the_whole_handshake_rate() {
-    let admission = Admission::new(&Limits { handshakes_per_second_max: 100, ..limits() });
+    let admission = Admission::new(&Limits { handshakes_per_second_max: 100, ..Limits::default() });
     let [greedy, other] = [1, 2].map(|host| IpAddr::from([192, 0, 2, host]));
     let count = |ip| (0..1_000).filter(|_| admission.handshake(ip, false).is_some()).count();
     // Another second may begin at any moment.

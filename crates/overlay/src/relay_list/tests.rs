@@ -1,9 +1,11 @@
-//! When an endpoint uses each of its relays. These tests send nothing, and simulate the clock.
+//! When an endpoint uses or bans a relay. These tests send nothing, and simulate the clock.
 
-use crate::common::CLUSTER;
-use crate::relay_list::{PUBLIC_RELAYS, RelayList};
+use super::{PUBLIC_RELAYS, RelayList};
 use iroh::{EndpointAddr, RelayUrl, SecretKey, TransportAddr};
+use outvote_types::Digest;
 use std::time::{Duration, Instant};
+
+const CLUSTER: Digest = Digest([7; 32]);
 
 /// Returns a list in which every relay has passed a check.
 fn working(relays: &[&str]) -> RelayList {
@@ -125,4 +127,37 @@ fn a_dial_to_a_member_first_names_one_public_relay_and_every_other_address() {
     assert_eq!(list.narrow(&all, &"https://former.test".parse().unwrap()), None);
     list.finish_check(&public[0], Err("it does not answer".into()));
     assert_eq!(list.narrow(&all, &public[0]), None);
+}
+
+fn hosts_in_use(list: &mut RelayList) -> Vec<String> {
+    list.give().iter().map(|relay| relay.url.host_str().unwrap().into()).collect()
+}
+
+#[test]
+fn a_ban_lasts_a_day_and_a_new_url_does_not_end_it() {
+    let (mut list, now) = (RelayList::new(CLUSTER), Instant::now());
+    let url = |host: &str| format!("https://{host}");
+    let parsed = |host: &str| url(host).parse::<RelayUrl>().unwrap();
+    list.add(&url("chosen.test")).unwrap();
+    list.set_members(&["chosen.test", "honest.test", "liar.test"].map(url));
+    assert!(!list.ban(&parsed("chosen.test"), now), "a liar can flood through an outside relay");
+    assert!(list.ban(&parsed("liar.test"), now));
+    assert_eq!(hosts_in_use(&mut list), ["chosen.test", "honest.test"]);
+
+    list.set_members(&[]);
+    list.set_members(&["honest.test", "other.test"].map(url));
+    list.lift_expired_bans(now + Duration::from_secs(23 * 3600));
+    assert_eq!(hosts_in_use(&mut list), ["chosen.test", "honest.test"]);
+    list.lift_expired_bans(now + Duration::from_secs(24 * 3600));
+    assert_eq!(hosts_in_use(&mut list), ["chosen.test", "honest.test", "other.test"]);
+}
+
+#[test]
+fn withdrawing_a_relay_before_its_flood_does_not_avoid_the_ban() {
+    let (mut list, liar) = (RelayList::new(CLUSTER), "https://liar.test");
+    list.set_members(&[liar.into()]);
+    list.set_members(&[]);
+    assert!(list.ban(&liar.parse().unwrap(), Instant::now()));
+    list.set_members(&[liar.into()]);
+    assert!(hosts_in_use(&mut list).is_empty());
 }

@@ -6,8 +6,9 @@ use crate::limits::{
 };
 use crate::requests::pool::{RequestKey, Source};
 use crate::requests::session::Admission;
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::vec::Vec;
 use outvote_types::{Digest, Instant, Nonce, PublicKey, Request};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 struct WaitingRequest {
     digest: Digest,
@@ -165,7 +166,7 @@ impl List {
     /// Whoever has something free through another source than before, or at last, waits for the
     /// next round.
     fn reschedule(&mut self) {
-        let before = std::mem::take(&mut self.lines);
+        let before = core::mem::take(&mut self.lines);
         let lines = self.lowest_free().map(|name| {
             let source = self.waiting[&name].source;
             (name.0, (source, before.get(&name.0) == Some(&(source, true))))

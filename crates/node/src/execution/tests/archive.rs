@@ -1,9 +1,9 @@
 //! Tests the archive of committed blocks: serving ranges to peers, and deleting abandoned blocks.
 
+use super::fixtures::{TestArchive, archive_store};
 use outvote_ledger::archive::Row;
 use outvote_ledger::archive::probes::{block_rows, deleted_rows, ended_at, ended_rows, read_rows};
 use outvote_ledger::{ExecutedOperation, Value, Writes};
-use outvote_node::probes::{TestArchive, archive_store};
 use outvote_storage::{Change, StateOptions, StateReader, StateStore};
 use outvote_types::{
     Answer, BatchRef, Block, BoundedVec, Certificate, Data, Digest, Fetch, Nonce, Phase, PublicKey,
@@ -17,7 +17,7 @@ const MIB: u32 = 1 << 20;
 fn block(sequence: u64) -> Block {
     let author = ReplicaId(0);
     let batch = BatchRef { author, lane_sequence: 1, digest: Digest::ZERO, count: 1, bytes: MIB };
-    let mut block = crate::state_commits::block(Digest::ZERO, sequence);
+    let mut block = super::state_commits::block(Digest::ZERO, sequence);
     block.header.body.batches = BoundedVec::truncated(vec![batch]);
     block
 }
@@ -32,7 +32,7 @@ fn store() -> StateStore {
     StateStore::in_memory(StateOptions::default()).unwrap()
 }
 
-pub(crate) fn commit(store: &mut StateStore, rows: &[Row]) {
+pub(super) fn commit(store: &mut StateStore, rows: &[Row]) {
     let changes = rows.iter().map(|(table, key, value)| Change { table, key, value: value.as_deref() });
     store.commit(changes).unwrap();
 }

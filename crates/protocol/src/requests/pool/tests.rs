@@ -1,53 +1,25 @@
 //! Model-based tests of the request pool. The pool keeps a dozen indexes, which are compared after
 //! every operation with a simple list that recomputes everything.
-#![allow(clippy::unwrap_used, clippy::panic, reason = "a test stops at the first surprise")]
 
-extern crate alloc;
+extern crate std;
 
 mod list;
-mod rows;
 
-// No part of the crate's face, and they know nothing of the rest of it.
-#[path = "../../src/limits.rs"]
-#[allow(dead_code, reason = "the pool has a few of them")]
-mod limits;
-#[path = "../../src/requests"]
-mod requests {
-    pub(crate) mod nonce_map;
-    pub(crate) mod own_requests;
-    #[allow(dead_code, reason = "the pool's callers are not here")]
-    pub(crate) mod pool;
-    pub(crate) mod round_robin;
-    pub(crate) mod session;
-    pub(crate) mod unproposed;
-}
-#[path = "../../src/agreement/sequential_map.rs"]
-mod sequential_map;
-
-/// Where the pool writes its sizes: as the crate's own, and nothing of other tables.
-mod sizes {
-    #[derive(Debug, Default)]
-    pub(crate) struct Sizes {
-        pub(crate) own_requests: usize,
-        pub(crate) own_request_bytes: usize,
-        pub(crate) own_requests_of_one: usize,
-        pub(crate) relayed_of_one: usize,
-        pub(crate) watched: usize,
-        pub(crate) sessions_remembered: usize,
-    }
-}
-
-use limits::{RETURNED_MAX, RETURNED_PER_SESSION, WATCHED_MAX};
+use super::{Pool, RequestKey, Source};
+use crate::limits::{RETURNED_MAX, RETURNED_PER_SESSION, WATCHED_MAX};
+use crate::sizes::Sizes;
+use crate::tests::Dice;
+use alloc::collections::BTreeMap;
+use alloc::string::String;
+use alloc::vec::Vec;
+use alloc::{format, vec};
 use list::List;
 use outvote_types::{
     Blob, BoundedVec, Instant, Nonce, Operation, PublicKey, ReplicaId, Request, RequestBody, Sequence,
     Signature,
 };
-use requests::pool::{Pool, RequestKey, Source};
-use sizes::Sizes;
-use std::collections::BTreeMap;
 
-/// Operations of the gate's run; the variable asks for more in the night.
+/// The default number of operations. The environment variable overrides it.
 const OPERATIONS: u64 = 100_000;
 const OPERATIONS_VARIABLE: &str = "OUTVOTE_POOL_OPERATIONS";
 /// Each is a separate history of a pool, with a different workload.
@@ -56,17 +28,6 @@ const SESSIONS: u64 = 7;
 /// Places and bytes for own clients' requests: few, so that they run out.
 const REQUESTS_MAX: usize = 160;
 const BYTES_MAX: usize = 24_000;
-
-struct Dice(u64);
-
-impl Dice {
-    fn below(&mut self, bound: u64) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (mixed ^ (mixed >> 31)) % bound
-    }
-}
 
 fn request((session, nonce): RequestKey, payload: Vec<u8>) -> Request {
     let operation = Operation { author: None, query: false, payload: Blob::new(payload).unwrap() };
