@@ -7,10 +7,15 @@ use crate::home_dir::HomeDir;
 use crate::output::{Output, note};
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use outvote::ReplicaId;
+use outvote::{Client, ConnectionState, ReplicaId};
 use outvote_node::{Behaviour, LiarRefusal, liar_refusal, lock_liar_changes};
 use outvote_types::Mode;
 use serde_json::json;
+use std::time::Duration;
+
+/// How long a replica may take to accept the connection before it counts as offline.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Makes a running replica of a demo lie, or stop lying.
 ///
@@ -61,6 +66,7 @@ impl Traitor {
         }
         runtime()?.block_on(async {
             let client = connect(&self.home_dir, None).await?;
+            let _ = tokio::time::timeout(CONNECT_TIMEOUT, until_all_are_dialled(&client)).await;
             let refused = |LiarRefusal { reason, remedy }| Failure::failed(format!("{reason}: {remedy}"));
             let mut turn = None;
             if self.behaviour != Behaviour::Honest {
@@ -97,5 +103,14 @@ impl Traitor {
                  list`. Run `outvote traitor {liar} honest` to stop it."
             ),
         })
+    }
+}
+
+/// Waits until every connection is up or has failed. A client is ready as soon as enough replicas
+/// for a query respond, but this command needs the slower replicas too.
+async fn until_all_are_dialled(client: &Client) {
+    let is_dialling = |state: &ConnectionState| !state.up && state.last_error.is_none();
+    while client.connections().await.is_ok_and(|states| states.iter().any(is_dialling)) {
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

@@ -2,12 +2,13 @@
 
 use crate::PROGRAM;
 use outvote_node::Behaviour;
-use outvote_testkit::{Demo, PATIENCE, until};
+use outvote_testkit::{Demo, PATIENCE, signal, until};
 use std::sync::Barrier;
 
 #[test]
 fn every_misbehaviour_can_be_switched_on_and_off() {
     let demo = Demo::start(PROGRAM, &[]);
+    a_replica_that_connects_slowly_is_still_reached(&demo);
     a_second_liar_is_refused(&demo);
     of_two_at_the_same_instant_one_is_refused(&demo);
     for behaviour in Behaviour::ALL.map(Behaviour::name).into_iter().filter(|name| *name != "honest") {
@@ -29,6 +30,17 @@ fn wait_for_behaviour(demo: &Demo, liar: usize, behaviour: &str) {
     };
     until(behaviour, PATIENCE, || {
         demo.replicas().filter(|all| all.len() == 4 && all.iter().enumerate().all(is_as_expected))
+    });
+}
+
+fn a_replica_that_connects_slowly_is_still_reached(demo: &Demo) {
+    let pid = u32::try_from(demo.all_are_there()[3]["pid"].as_u64().unwrap()).unwrap();
+    signal(pid, "STOP");
+    std::thread::scope(|threads| {
+        threads.spawn(|| demo.done(&["traitor", "3", "honest"]));
+        // This pause is the injected fault.
+        std::thread::sleep(std::time::Duration::from_millis(1_500));
+        signal(pid, "CONT");
     });
 }
 
