@@ -283,7 +283,14 @@ pub(crate) fn assert_commands_exist(is_selected: fn(&str) -> bool) {
             let help = stage.run(&words.collect::<Vec<_>>());
             let shown: BTreeSet<&str> =
                 help.out.split(|sign: char| !sign.is_alphanumeric() && sign != '-').collect();
-            let gone: Vec<&str> = flags.split(' ').filter(|flag| !shown.contains(flag)).collect();
+            // The help omits aliases. Only a known flag causes an error about its value.
+            let is_alias = |flag: &str| {
+                let argument = format!("{flag}=x");
+                let words: Vec<&str> = command.split(' ').chain([argument.as_str(), "--help"]).collect();
+                stage.run(&words).err.contains("value 'x' for '--")
+            };
+            let gone: Vec<&str> =
+                flags.split(' ').filter(|flag| !shown.contains(flag) && !is_alias(flag)).collect();
             assert!(help.code == 0 && gone.is_empty(), "`outvote {command}` has lost {gone:?}: {help:?}");
         }
     }
