@@ -307,7 +307,7 @@ impl NodeResources {
     }
 
     fn services(&self) -> Services {
-        Arc::new((Arc::clone(&self.service), Arc::clone(&self.blobs)))
+        Services { membership: Arc::clone(&self.service), blobs: Arc::clone(&self.blobs) }
     }
 }
 
