@@ -132,6 +132,14 @@ export class Reader {
   option<T>(read: (reader: this) => T): T | null {
     return this.bool() ? read(this) : null;
   }
+  /** Reads all remaining bytes. */
+  rest(): Uint8Array {
+    return this.fixed(this.#bytes.length - this.#at);
+  }
+  /** The number of bytes that have been read. */
+  get position(): number {
+    return this.#at;
+  }
   get isAtEnd(): boolean {
     return this.#at === this.#bytes.length;
   }

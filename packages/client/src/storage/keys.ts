@@ -92,7 +92,7 @@ async function keep(place: string, make: () => StoredKey | Promise<StoredKey>): 
  * for a key that is not on the user's device list yet, and `own` is for one that is. Earlier keys
  * are kept.
  */
-type Joining = { slot: string; device: string; person: string };
+export type Joining = { slot: string; device: string; person: string };
 const STEPS = ['own', 'next'] as const;
 type Step = (typeof STEPS)[number];
 
@@ -124,7 +124,7 @@ export type SigningKey = Signer & {
   isStandIn: boolean;
 };
 
-function own(stored: StoredKey, about: Partial<SigningKey>): SigningKey {
+export function own(stored: StoredKey, about: Partial<SigningKey>): SigningKey {
   return {
     person: toHex(stored.publicKey),
     isKeyPersistent: true,
@@ -142,7 +142,7 @@ export function keyFromSecret(secret: Uint8Array): SigningKey {
   return own({ kind: 'secret', publicKey: ed25519.getPublicKey(secret), secret: Uint8Array.from(secret) }, {});
 }
 
-const keepNew = async (place: string) => (await keep(place, generateProtected)) ?? (await keep(place, generateSecret));
+export const keepNew = async (place: string) => (await keep(place, generateProtected)) ?? (await keep(place, generateSecret));
 
 /** Returns the pending (`next`) or linked (`own`) device key, or `null` if there is none. */
 async function joinedKey(cluster: string, step: Step): Promise<SigningKey | 'unreadable' | null> {
@@ -178,40 +178,9 @@ export async function ownKey(cluster: string, mayStore = true): Promise<SigningK
 }
 
 /**
- * Creates the key with which this browser asks to become a device of `person`. A new key is needed
- * because a key can never change its owner. Returns `null` if the browser cannot store keys.
- */
-export async function makeNextKey(cluster: string, person: string): Promise<SigningKey | null> {
-  const slot = toHex(crypto.getRandomValues(new Uint8Array(8)));
-  const stored = (await isPersistent()) ? await keepNew(`${cluster}/${slot}`) : null;
-  if (stored === null) {
-    return null;
-  }
-  const next: Joining = { slot, device: toHex(stored.publicKey), person };
-  await transact(['keys'], 'readwrite', (store, wait) => wait(store('keys').put(next, `${cluster}/next`)));
-  return own(stored, { person, isNew: true });
-}
-
-/**
  * Returns the pending key from `makeNextKey`, whose tab may have closed before linking finished.
  */
 export async function nextKey(cluster: string): Promise<SigningKey | null> {
   const key = await joinedKey(cluster, 'next');
   return key === 'unreadable' ? null : key;
-}
-
-/**
- * Clears the pending key. If it was added to the device list, the browser uses it from the next
- * start.
- */
-export function settleNextKey(cluster: string, device: string, isListed: boolean): Promise<void> {
-  return transact(['keys'], 'readwrite', async (store, wait) => {
-    const next = await wait<Joining | undefined>(store('keys').get(`${cluster}/next`));
-    if (next?.device === device) {
-      await wait(store('keys').delete(`${cluster}/next`));
-      if (isListed) {
-        await wait(store('keys').put(next, `${cluster}/own`));
-      }
-    }
-  });
 }

@@ -5,15 +5,15 @@
 
 import { BorshError, Reader } from '../encoding/borsh.ts';
 import { toHex, utf8 } from '../encoding/bytes.ts';
+import { MAX_MEMBERS, type Member, readCommitteeFields } from './committee-fields.ts';
 import { digest } from './digest.ts';
 import { isUsableMemberKey } from './ed25519.ts';
 import { clientDomain, replicaDomain } from './signing.ts';
 
-export const MAX_MEMBERS = 128;
+export { MAX_MEMBERS, type Member };
+
 /** The fault tolerance modes, indexed by their encoded value. */
 const MODES = ['byzantine', 'federated'] as const;
-
-export type Member = { consensusKey: Uint8Array; linkKey: Uint8Array };
 
 /**
  * A past committee, with the final block of its epoch and the members that signed that block's
@@ -55,7 +55,7 @@ export class CommitteeError extends Error {}
 
 /** Decodes and validates a committee. Throws a `CommitteeError` if it is invalid. */
 export function decodeCommittee(bytes: Uint8Array): Committee {
-  const { epoch, mode, demo, members, named } = fields(bytes);
+  const { epoch, mode, demo, members, cluster: named } = fields(bytes);
   const n = members.length;
   const { fewest, f, quorum } = sizes(mode, n);
   if (n < fewest) {
@@ -102,21 +102,13 @@ export function sizes(mode: Committee['mode'], n: number) {
 function fields(bytes: Uint8Array) {
   try {
     const reader = new Reader(bytes);
-    reader.fixed(32); // Skip the salt, which only makes the digest unique.
-    const epoch = reader.u64();
-    const mode = MODES[reader.u8()];
-    const demo = reader.bool();
-    const checkpoints = [reader.u64(), reader.u64()];
-    reader.u64(); // Skip the leader rotation interval in blocks. Receipts do not depend on it.
-    reader.u64(); // Skip the leader rotation interval in time, for the same reason.
-    const members = reader.list(MAX_MEMBERS, (member) => ({ consensusKey: member.fixed(32), linkKey: member.fixed(32) }));
-    // H11: from epoch 1 on, the encoding ends with the cluster ID.
-    const named = epoch === 0n ? null : reader.fixed(32);
+    const read = readCommitteeFields(reader);
     reader.end();
-    if (checkpoints.includes(0n) || mode === undefined) {
+    const mode = MODES[read.mode];
+    if (read.checkpointInterval === 0n || read.checkpointBytes === 0n || mode === undefined) {
       throw new CommitteeError('its checkpoints or its mode are not allowed');
     }
-    return { epoch, mode, demo, members, named };
+    return { ...read, mode };
   } catch (error) {
     throw error instanceof BorshError ? new CommitteeError(error.message) : error;
   }

@@ -5,10 +5,12 @@
  */
 
 import { BorshError, Reader, Writer } from '../encoding/borsh.ts';
-import { areEqual, concat, toHex, utf8 } from '../encoding/bytes.ts';
+import { areEqual, toHex, utf8 } from '../encoding/bytes.ts';
 import { areSignaturesValid, checkBlock } from './block.ts';
 import { COMMIT_PHASE, headerId, readHeader } from './bodies.ts';
 import { type Committee, CommitteeError, decodeCommittee, type Member, MAX_MEMBERS } from './committee.ts';
+import { encodeCommittee, rulesIn, withRules, writeMember } from './committee-encoder.ts';
+import { readCommitteeFields, readMember } from './committee-fields.ts';
 import { digest } from './digest.ts';
 import { isValid } from './ed25519.ts';
 import { type BlockProof, type Header, ReceiptError, type SignaturePart } from './format.ts';
@@ -16,16 +18,10 @@ import { Kind, signingBytes } from './signing.ts';
 
 const MAX_HEADERS = 4096;
 const CHANGE_OF_MEMBERS = 1;
-/**
- * If a genesis salt starts with this prefix, its next two bytes are the chat's initial rules
- * version.
- */
-const RULES_MARK = utf8('rules of');
 
 type Change = { mode: number; expiresUs: bigint; leave: number[]; joining: Member[] };
 
 const readSigned = (reader: Reader): SignaturePart => ({ replica: reader.u16(), signature: reader.fixed(64) });
-const writeMember = (writer: Writer, member: Member) => writer.fixed(member.consensusKey, 32).fixed(member.linkKey, 32);
 const keysOf = (members: readonly Member[]) => members.flatMap(({ consensusKey, linkKey }) => [consensusKey, linkKey]).map(toHex);
 
 function need(holds: boolean, otherwise: string): asserts holds {
@@ -66,7 +62,7 @@ async function checkChange({ control, timeUs }: Header, committee: Committee): P
   const reader = new Reader(control ?? new Uint8Array(1));
   need(reader.u8() === CHANGE_OF_MEMBERS, 'the block contains no membership change');
   const [mode, expiresUs, leave] = [reader.u8(), reader.u64(), reader.list(MAX_MEMBERS, () => reader.u16())];
-  const joining = reader.list(MAX_MEMBERS, () => ({ consensusKey: reader.fixed(32), linkKey: reader.fixed(32) }));
+  const joining = reader.list(MAX_MEMBERS, readMember);
   const [approvals, consents] = [reader.list(MAX_MEMBERS, readSigned), reader.list(MAX_MEMBERS, () => reader.fixed(64))];
   reader.end();
   need(timeUs <= expiresUs, 'the block is later than its change allows');
@@ -111,20 +107,18 @@ function committeeAfter(ended: Committee, change: Change, id: Uint8Array): Commi
   need(areMembers, 'the departing replicas are not members listed in ascending order');
   const used = new Set([ended, ...ended.past.map(({ committee }) => committee)].flatMap(({ members }) => keysOf(members)));
   need(!keysOf(joining).some((key) => used.has(key)), 'a former member’s key is reused');
-  const salt = digest(utf8('outvote/border'), ended.digest, id);
-  if (areEqual(ended.bytes.subarray(0, 8), RULES_MARK) && new DataView(ended.bytes.slice(8, 10).buffer).getUint16(0) > 1) {
-    salt.set(ended.bytes.subarray(0, 10));
-  }
-  // The demo flag and the consensus parameters are inherited from the previous committee.
-  const head = concat(
-    salt,
-    new Writer()
-      .u64(ended.epoch + 1n)
-      .u8(change.mode)
-      .bytes(),
-    ended.bytes.subarray(41, 74),
+  // The rules version, the demo flag and the consensus parameters are inherited.
+  const inherited = readCommitteeFields(new Reader(ended.bytes));
+  const next = decodeCommittee(
+    encodeCommittee({
+      ...inherited,
+      salt: withRules(digest(utf8('outvote/border'), ended.digest, id), rulesIn(inherited.salt)),
+      epoch: ended.epoch + 1n,
+      mode: change.mode,
+      members: membersAfter(ended, change),
+      cluster: ended.cluster,
+    }),
   );
-  const next = decodeCommittee(concat(head, new Writer().list(membersAfter(ended, change), writeMember).bytes(), ended.cluster));
   need(leave.length + joining.length > 0 || next.mode !== ended.mode, 'the change changes nothing');
   need(
     leave.length <= atOnce(ended) && (joining.length <= atOnce(next) || ended.n === 1),
@@ -143,7 +137,7 @@ async function cross(ended: Committee, proof: BlockProof): Promise<Committee> {
   need(areEmpty, 'the proof’s headers do not lead from a change over empty blocks to the certified block');
   need(
     finalBlock.sequence > (ended.past.at(-1)?.sequence ?? 0n),
-    'the epoch’s final block does not joining after that of the previous epoch',
+    'the epoch’s final block does not come after that of the previous epoch',
   );
   const [id, signers] = [headerId(finalBlock), proof.commits.map(({ replica }) => replica)];
   const next = committeeAfter(ended, await checkChange(finalBlock, ended), id);

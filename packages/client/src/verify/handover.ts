@@ -4,14 +4,14 @@
  */
 
 import { BorshError, Reader, Writer } from '../encoding/borsh.ts';
-import { areEqual, concat, utf8 } from '../encoding/bytes.ts';
+import { areEqual, utf8 } from '../encoding/bytes.ts';
 import { CommitteeError, decodeCommittee } from './committee.ts';
+import { MAX_MEMBERS, readCommitteeFields } from './committee-fields.ts';
 import { digest } from './digest.ts';
 
-const MAX_MEMBERS = 128;
-/** The encoded size of a committee's fields before its member list, and of each member. */
-const [HEAD_BYTES, MEMBER_BYTES] = [74, 64];
 const SALT_BYTES = 32;
+/** A checkpoint is a block number and two digests. */
+const CHECKPOINT_BYTES = 8 + 32 + 32;
 
 type Approval = { replica: number; signature: Uint8Array };
 export type Handover = {
@@ -38,21 +38,20 @@ const signed = (reader: Reader): Approval => ({ replica: reader.u16(), signature
 
 export function readHandover(bytes: Uint8Array): Handover {
   const reader = new Reader(bytes);
-  const [head, count] = [reader.fixed(HEAD_BYTES), reader.u32()];
-  // H11: the encoding of a committee after epoch 0 ends with the cluster ID.
-  const nameBytes = new Reader(head.subarray(SALT_BYTES)).u64() === 0n ? 0 : 32;
-  const committee = concat(head, new Writer().u32(count).bytes(), reader.fixed(count * MEMBER_BYTES + nameBytes));
-  const checkpoint = reader.fixed(8 + 32 + 32);
+  readCommitteeFields(reader);
+  const committee = bytes.slice(0, reader.position);
+  const checkpoint = reader.fixed(CHECKPOINT_BYTES);
   reader.list(MAX_MEMBERS, signed);
   const [sequence, timeUs, successorKey] = [reader.u64(), reader.u64(), reader.fixed(32)];
   const approvals = reader.list(MAX_MEMBERS, signed);
   reader.fixed(SALT_BYTES);
+  const record = bytes.slice(0, reader.position);
   const signature = reader.option((rest) => rest.fixed(64));
   reader.end();
   const what = new Writer().u64(sequence).u64(timeUs).fixed(successorKey, 32).bytes();
   return {
     committee,
-    record: bytes.slice(0, bytes.length - (signature === null ? 1 : 65)),
+    record,
     statement: digest(utf8('outvote/handover'), checkpoint, what),
     sequence,
     timeUs,
@@ -65,8 +64,8 @@ export function readHandover(bytes: Uint8Array): Handover {
 export function isSuccessor({ record }: Handover, next: Uint8Array): boolean {
   // H12: require epoch 0, because anybody can build a later committee with this salt and the signed
   // cluster ID.
-  const isFirst = next.subarray(SALT_BYTES, SALT_BYTES + 8).every((byte) => byte === 0);
-  return isFirst && areEqual(digest(utf8('outvote/successor'), record), next.slice(0, SALT_BYTES));
+  const { epoch, salt } = readCommitteeFields(new Reader(next));
+  return epoch === 0n && areEqual(digest(utf8('outvote/successor'), record), salt);
 }
 
 /**

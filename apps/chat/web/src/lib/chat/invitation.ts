@@ -5,6 +5,7 @@
 
 import * as ed25519 from '@noble/ed25519';
 import { sha512 } from '@noble/hashes/sha2.js';
+import { Reader } from 'outvote-client/encoding/borsh';
 import { bytesOf as hexBytes, concat, toHex } from 'outvote-client/encoding/bytes';
 import type { Signer } from 'outvote-client/client/request';
 import { clean } from '../text/pasted.ts';
@@ -99,8 +100,14 @@ function find(text: string): [secret: string, after: string] {
 
 /** Finds the invitation in a link or a pasted message. Returns `null` if it is incomplete. */
 export function readInvitation(text: string): Secret | null {
-  const bytes = bytesOf(find(text)[0]);
-  return bytes?.length === BYTES ? { cluster: bytes.slice(0, 32), seed: bytes.slice(32, 64) } : null;
+  const invitation = decodeInvitation(find(text)[0]);
+  return invitation && { cluster: invitation.cluster, seed: invitation.seed };
+}
+
+function decodeInvitation(encoded: string): Invitation | null {
+  const bytes = bytesOf(encoded);
+  const reader = bytes?.length === BYTES ? new Reader(bytes) : null;
+  return reader && { cluster: reader.fixed(32), seed: reader.fixed(32), inviter: reader.rest() };
 }
 
 function decodeTitle(encoded = ''): string {
@@ -118,7 +125,7 @@ export function claimsOf(text: string): { inviter: string; title: string } {
   // Only a list of replicas shows where a wrapped title ends.
   const title =
     decodeTitle(/^ ?-([a-z\d ]+)\.(?: ?[a-z\d]){8}/.exec(after)?.[1]) || decodeTitle(/^ ?- ?([a-z\d]+)/.exec(after)?.[1]);
-  return { inviter: toHex(bytesOf(secret)?.slice(64) ?? new Uint8Array()), title };
+  return { inviter: toHex(decodeInvitation(secret)?.inviter ?? new Uint8Array()), title };
 }
 
 /** Returns a link's anchor, or `null` if it is from the first epoch or an older version. */

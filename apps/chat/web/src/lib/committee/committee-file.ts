@@ -4,15 +4,16 @@
  */
 
 import { Reader } from 'outvote-client/encoding/borsh';
-import { toHex, utf8 } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding/bytes';
 import { field, type Json } from 'outvote-client/encoding/json';
 import { plainName, type Profiles } from './profiles.ts';
 import { bytesIn, listIn, textIn } from 'outvote-client/verify/attestation';
 import { lineageOf } from 'outvote-client/verify/lineage';
 import type { Committee } from 'outvote-client/verify/committee';
+import { rulesIn } from 'outvote-client/verify/committee-encoder';
+import { readCommitteeFields } from 'outvote-client/verify/committee-fields';
 import { clustersBefore } from 'outvote-client/verify/handover';
 
-const PARAMETERS = ['checkpoint_interval', 'checkpoint_bytes', 'tenure_blocks', 'tenure_ms'];
 /** The placeholder for an unknown address in a committee file. */
 const NOWHERE = '0.0.0.0:0';
 
@@ -21,18 +22,19 @@ const hexList = (key: string, items: Uint8Array[]) =>
   items.length === 0 ? [] : [`${key} = [`, ...items.map((bytes) => `  "${toHex(bytes)}",`), ']'];
 
 function header(committee: Committee): string[] {
-  const reader = new Reader(committee.bytes);
-  const salt = reader.fixed(32);
-  reader.fixed(8 + 1 + 1); // The epoch, the mode and the demo flag.
-  const rules = toHex(salt).startsWith(toHex(utf8('rules of'))) ? new DataView(salt.slice(8, 10).buffer).getUint16(0) : 1;
+  const fields = readCommitteeFields(new Reader(committee.bytes));
+  const rules = rulesIn(fields.salt);
   return [
     `cluster = "${toHex(committee.cluster)}"`,
     `mode = "${committee.mode}"`,
     `demo = ${committee.demo}`,
     `epoch = ${committee.epoch}`,
-    `genesis_salt = "${toHex(salt)}"`,
+    `genesis_salt = "${toHex(fields.salt)}"`,
     ...(rules > 1 ? [`rules = ${rules}`] : []),
-    ...PARAMETERS.map((name) => `${name} = ${reader.u64()}`),
+    `checkpoint_interval = ${fields.checkpointInterval}`,
+    `checkpoint_bytes = ${fields.checkpointBytes}`,
+    `tenure_blocks = ${fields.tenureBlocks}`,
+    `tenure_ms = ${fields.tenureMs}`,
   ];
 }
 

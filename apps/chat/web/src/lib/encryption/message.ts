@@ -2,7 +2,7 @@
 
 import { expand, extract } from '@noble/hashes/hkdf.js';
 import { sha256 } from '@noble/hashes/sha2.js';
-import { Writer } from 'outvote-client/encoding/borsh';
+import { Reader, Writer } from 'outvote-client/encoding/borsh';
 import { areEqual, concat, utf8 } from 'outvote-client/encoding/bytes';
 import { FIRST_NOTE, NOTEBOOK, SEALED, SEALED_ASIDE, TITLE } from '../chat/content.ts';
 import type { Signer } from 'outvote-client/client/request';
@@ -13,7 +13,8 @@ import { decrypt, encrypt } from './cipher.ts';
 export const MAX_CONTENT_BYTES = 17 * 1024;
 /** The domain separation tag for the signature inside an encrypted message. */
 const SIGNED_LINE = 22;
-const [HEAD_BYTES, INNER_HEAD_BYTES, LEAST_BYTES] = [97, 100, 277];
+/** The size of an encrypted message with the smallest padding. */
+const LEAST_BYTES = 277;
 const LABEL = utf8('outvote message');
 
 export type EncryptedMessage = { kind: number; id: Uint8Array; salt: Uint8Array; tag: Uint8Array; ciphertext: Uint8Array };
@@ -45,8 +46,8 @@ export function readEncrypted(bytes: Uint8Array): EncryptedMessage | null {
   if ((kind !== SEALED && kind !== SEALED_ASIDE) || bytes.length < LEAST_BYTES) {
     return null;
   }
-  const part = (at: number) => bytes.subarray(at, at + 32);
-  return { kind, id: part(1), salt: part(33), tag: part(65), ciphertext: bytes.subarray(HEAD_BYTES) };
+  const reader = new Reader(bytes);
+  return { kind: reader.u8(), id: reader.fixed(32), salt: reader.fixed(32), tag: reader.fixed(32), ciphertext: reader.rest() };
 }
 
 /** Signs, pads and encrypts a message. `salt` must be random and never reused. */
@@ -72,8 +73,8 @@ export async function open(
   if (plain === null) {
     return null;
   }
-  const length = new DataView(plain.buffer, plain.byteOffset).getUint32(INNER_HEAD_BYTES - 4, true);
-  const [device, signature, rest] = [plain.subarray(0, 32), plain.subarray(32, 96), plain.subarray(INNER_HEAD_BYTES)];
+  const reader = new Reader(plain);
+  const [device, signature, length, rest] = [reader.fixed(32), reader.fixed(64), reader.u32(), reader.rest()];
   const content = rest.subarray(0, length);
   const inner = content[0] ?? FIRST_NOTE;
   const isPadded = length <= MAX_CONTENT_BYTES && rest.length === padded(length) && rest.subarray(length).every((byte) => !byte);
