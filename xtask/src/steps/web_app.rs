@@ -1,5 +1,5 @@
-//! Checks the web app: type checks it, builds it, and verifies that the committed build is up to
-//! date. Separate steps run its unit tests and its browser tests.
+//! Checks the npm workspaces, which are the JavaScript client and the web app, and verifies that
+//! the committed build is up to date. Separate steps run the unit tests and the browser tests.
 
 use super::tests::not_run;
 use crate::libtest::Ignored;
@@ -68,13 +68,13 @@ pub(crate) fn run(tree: &Tree) -> Report {
 
 /// Runs the unit tests.
 pub(crate) fn unit_tests(tree: &Tree) -> Report {
-    if !tree.path(SOURCE).join("node_modules").is_dir() {
+    if !tree.path("node_modules").is_dir() {
         return Report::one_failed("the web app's dependencies are missing; run the step `page` first");
     }
-    let tested = capture(&mut npm(tree, &["run", "test:unit"]));
+    let tested = capture(&mut npm(tree, &["run", "test"]));
     let mut report =
         tested.as_ref().map(|finished| count(spec_results(&finished.stdout))).unwrap_or_default();
-    report.failures.extend(tested.and_then(|finished| finished.stdout_or(&failure_of("test:unit"))).err());
+    report.failures.extend(tested.and_then(|finished| finished.stdout_or(&failure_of("test"))).err());
     report
 }
 
@@ -88,19 +88,20 @@ fn count(tests: WebTests) -> Report {
     Report { passed: tests.passed, ..not_run(&skipped, is_ci()) }
 }
 
+/// Runs npm in the repository's root, whose scripts cover all workspaces.
 fn npm(tree: &Tree, arguments: &[&str]) -> Command {
-    command(&tree.path(SOURCE), "npm", arguments)
+    command(tree.root(), "npm", arguments)
 }
 
 fn failure_of(script: &str) -> String {
-    format!("`npm run {script}` fails in {SOURCE}/")
+    format!("`npm run {script}` fails")
 }
 
 fn install_dependencies(tree: &Tree) -> Result<String, String> {
     let mut install = npm(tree, &["ci", "--no-audit", "--no-fund"]);
     // The tests use the system's browser, so Playwright must not download its own.
     install.env("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1");
-    output(&mut install, &format!("`npm ci` fails in {SOURCE}/; update package-lock.json with `npm install`"))
+    output(&mut install, "`npm ci` fails; update package-lock.json with `npm install`")
 }
 
 /// Checks that a fresh build equals the committed one byte for byte. It builds into another
@@ -109,7 +110,7 @@ fn check_build_is_current(tree: &Tree) -> Result<Report, String> {
     let folder =
         std::path::absolute(tree.target().join(REBUILT)).map_err(|error| format!("{REBUILT}: {error}"))?;
     output(
-        npm(tree, &["run", "build", "--", "--emptyOutDir", "--outDir"]).arg(&folder),
+        npm(tree, &["run", "build", "--workspace", SOURCE, "--", "--emptyOutDir", "--outDir"]).arg(&folder),
         &failure_of("build"),
     )?;
     let (before, after) = (contents(&tree.path(BUILT)), contents(&folder));
@@ -127,8 +128,7 @@ fn check_build_is_current(tree: &Tree) -> Result<Report, String> {
     if after.is_empty() {
         return Err("the web app's build produced no files".to_owned());
     }
-    let describe =
-        |name| format!("{name} is out of date; run `npm run build` in {SOURCE} and commit the result");
+    let describe = |name| format!("{name} is out of date; run `npm run build` and commit the result");
     Ok(Report { failures: stale.iter().map(describe).collect(), ..Report::default() })
 }
 

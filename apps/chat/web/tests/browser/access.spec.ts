@@ -5,7 +5,7 @@
 
 import { expect, test } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
-import { type TestCluster, makeCluster } from '../support/cluster.ts';
+import { type TestCluster, makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
 import { closePages, composer, expectNoProblems, lines, openPage, post, register, texts, title } from '../support/page.ts';
 import { becomeMira, ROOM, tell } from '../support/story.ts';

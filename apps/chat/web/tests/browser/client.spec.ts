@@ -11,7 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { resolve } from 'node:path';
 import { expect, type Page, test } from '@playwright/test';
 import type * as Package from 'outvote-client/index';
-import { ApplicationCluster, CLIENT, run } from '../support/application.ts';
+import { ApplicationCluster, CLIENT, MODULES, run } from '../support/application.ts';
 import { type DistantGateway, distantGateway } from '../support/distant-gateway.ts';
 import { faultyGateways } from '../support/faulty-gateway.ts';
 
@@ -92,7 +92,7 @@ async function keepSecret(own: DistantGateway, strangers: DistantGateway, [cyNam
     const [secret, watched] = ['meet me at the lighthouse', [] as unknown[]];
     await Promise.all([cy.execute({ Join: cyName }), eve.execute({ Join: eveName })]);
     eve.watch(cyName, (messages) => watched.push(messages));
-    const expire = { Expire: [[cyName, cyName], new Date(), 0] };
+    const expire = { Expire: { conversation: [cyName, cyName], time: new Date(), position: 0 } };
     await Promise.all([
       cy.execute({ Send: { to: cyName, text: secret, seconds: 3600 } }),
       expect(eve.execute(expire)).rejects.toMatchObject({ error: 'NotAllowed' }),
@@ -119,7 +119,9 @@ async function keepSecret(own: DistantGateway, strangers: DistantGateway, [cyNam
 test('a stranger learns nothing through any route, also with 200 ms of delay each way', async () => {
   const withDelay = async (delayMs: number) => {
     const gateways = [await distantGateway(cluster.url(1), delayMs), await distantGateway(cluster.url(1), delayMs)] as const;
-    await keepSecret(...gateways, [`cy ${delayMs}`, `eve ${delayMs}`]).finally(() => gateways.forEach((one) => one.close()));
+    await keepSecret(...gateways, delayMs === 0 ? ['cy', 'eve'] : ['cyrus', 'evelyn']).finally(() =>
+      gateways.forEach((one) => one.close()),
+    );
   };
   await Promise.all([0, 200].map(withDelay));
 });
@@ -177,8 +179,8 @@ test('the packed archive works outside the checkout, with types and a key from a
     // @ts-expect-error: the query is a string.
     export const wrong = () => chat.query(5);`;
   await writeFile(`${project}/main.ts`, program);
-  const types = ['--types', 'node', '--typeRoots', resolve('node_modules/@types'), '--lib', 'es2023', '--skipLibCheck'];
-  await run(resolve('node_modules/.bin/tsc'), ['--strict', '--module', 'nodenext', ...types, 'main.ts'], project);
+  const types = ['--types', 'node', '--typeRoots', resolve(MODULES, '@types'), '--lib', 'es2023', '--skipLibCheck'];
+  await run(resolve(MODULES, '.bin/tsc'), ['--strict', '--module', 'nodenext', ...types, 'main.ts'], project);
   expect(await run('node', ['main.js'], project)).toBe('again\n');
   expect(await run('node', ['main.js'], project), 'a new process finds the key’s next nonce').toBe('again,again\n');
 });

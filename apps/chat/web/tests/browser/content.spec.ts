@@ -6,7 +6,7 @@
 import { type Browser, expect, type Page, test } from '@playwright/test';
 import { toHex } from 'outvote-client/encoding/bytes';
 import { encodeContent } from '../../src/lib/chat/content.ts';
-import { makeCluster } from '../support/cluster.ts';
+import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
 import {
   closePages,

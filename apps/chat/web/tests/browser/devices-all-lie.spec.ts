@@ -166,7 +166,7 @@ async function owner(url: string, name: string, code: (person: string) => Promis
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ request: toHex(bytes) }),
     };
-    await expect.poll(async () => (await fetch(`${url}/api/v1/submit`, request)).json()).toMatchObject({ outcome: 'committed' });
+    expect(await (await fetch(`${url}/api/v1/submit`, request)).json()).toMatchObject({ outcome: 'committed' });
   };
   return { add, client };
 }

@@ -1,7 +1,7 @@
 /** The page while replicas' HTTP sides come and go. */
 
 import { type BrowserContext, expect, type Page, test } from '@playwright/test';
-import { makeCluster } from '../support/cluster.ts';
+import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
 import {
   closePages,

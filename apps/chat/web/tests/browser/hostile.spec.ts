@@ -7,7 +7,7 @@ import { expect, type Page, test } from '@playwright/test';
 import { contentOfText } from '../../src/lib/chat/content.ts';
 import { toHex } from 'outvote-client/encoding/bytes';
 import type { Member } from 'outvote-client/verify/committee';
-import { makeCluster } from '../support/cluster.ts';
+import { makeCluster } from 'outvote-client/test-support/cluster';
 import { forged, Gateways, type Shown } from '../support/gateway.ts';
 import {
   closePages,

@@ -3,7 +3,7 @@
 import * as ed25519 from '@noble/ed25519';
 import { expect, type Page, test } from '@playwright/test';
 import { toHex } from 'outvote-client/encoding/bytes';
-import { makeCluster } from '../support/cluster.ts';
+import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
 import { look } from '../support/look.ts';
 import { closePages, expectNoProblems, lines, openPage, post, register, title, write } from '../support/page.ts';

@@ -1,7 +1,7 @@
 /** The sample conversation, which `npm run dev:made-up` serves. */
 
 import { expect, test } from '@playwright/test';
-import { makeCluster } from '../support/cluster.ts';
+import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
 import { closePages, expectNoProblems, lines, openPage } from '../support/page.ts';
 import { becomeMira, ROOM, tell } from '../support/story.ts';

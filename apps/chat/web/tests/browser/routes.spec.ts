@@ -162,7 +162,6 @@ test('no lie on any route is ever shown, and the liar alone is named', async ({ 
     page,
     [1, 2, 3].map((id) => `${proxies.url(id)}/`),
   );
-  proxies.waitsForResults = true;
   const liar = new Liar(proxies);
   await page.setViewportSize({ width: 1_280, height: 1_400 });
   await openPage(page, proxies.url(0));

@@ -4,7 +4,7 @@ import { expect, type Page, test } from '@playwright/test';
 import { blocks } from '../../src/lib/chat/markup.ts';
 import { beginning } from '../../src/lib/chat/text.ts';
 import { escapeName } from '../../src/lib/text/escape.ts';
-import { makeCluster } from '../support/cluster.ts';
+import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways, type Shown } from '../support/gateway.ts';
 import { closePages, expectNoProblems, openMachines, openPage, openRoom, register, title } from '../support/page.ts';
 import { payloads, plainPayloads } from '../support/payloads.ts';

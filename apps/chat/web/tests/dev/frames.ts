@@ -7,7 +7,7 @@
 
 import { existsSync } from 'node:fs';
 import { type Browser, chromium, type Page } from '@playwright/test';
-import { makeCluster } from '../support/cluster.ts';
+import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways, type Shown } from '../support/gateway.ts';
 import { register } from '../support/page.ts';
 

@@ -3,7 +3,7 @@
  * looks: `npm run dev:made-up`.
  */
 
-import { makeCluster } from '../support/cluster.ts';
+import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
 import { tell } from '../support/story.ts';
 

@@ -7,7 +7,7 @@ import { expect, type Page, type Route } from '@playwright/test';
 import { Reader } from 'outvote-client/encoding/borsh';
 import { areEqual, bytesOf } from 'outvote-client/encoding/bytes';
 import { readAnswer } from 'outvote-client/verify/answer';
-import type { TestCluster } from './cluster.ts';
+import type { TestCluster } from 'outvote-client/test-support/cluster';
 import type { Demo } from './demo.ts';
 import { allReplicas, operationIn } from './sealed.ts';
 import { signAnswer } from './signed.ts';

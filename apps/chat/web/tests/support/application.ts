@@ -13,6 +13,11 @@ import { freePorts } from './ports.ts';
 import { until } from './webdriver.ts';
 
 export const CLIENT = resolve('../../../packages/client');
+export const MODULES = resolve('../../../node_modules');
+export const RELEASED = resolve('../../../testing/released/6005dc19');
+/** The first port of the released replica directories. */
+const RELEASED_PORT = 15_400;
+
 export const run = async (program: string, words: string[], cwd: string) =>
   (await promisify(execFile)(program, words, { cwd })).stdout;
 
@@ -27,22 +32,34 @@ export class ApplicationCluster {
   }
 
   /** `program` is a path relative to the directory of the `outvote` program. */
-  static async start(program: string, ...options: string[]): Promise<ApplicationCluster> {
+  static start(program: string, ...options: string[]): Promise<ApplicationCluster> {
+    return ApplicationCluster.#launch(program, async (cluster) => {
+      const created = await cluster.run('testnet', '-o', 'net', `--starting-port=${cluster.#port}`, ...options, '--output=json');
+      await cluster.#writePage();
+      return (JSON.parse(created) as { homes: string[] }).homes;
+    });
+  }
+
+  /** Opens the released replica directories and their page, and changes only their ports. */
+  static openReleased(program: string): Promise<ApplicationCluster> {
+    return ApplicationCluster.#launch(program, async (cluster) => {
+      await run('tar', ['-xzf', join(RELEASED, 'typed.tgz'), '--strip-components=1'], cluster.folder);
+      const homes = [0, 1, 2, 3].map((id) => `net/replica-${id}`);
+      const settings = homes.flatMap((home) => [`${home}/config/config.toml`, `${home}/config/committee.toml`]);
+      const moved = (port: string) => String(Number(port) - RELEASED_PORT + cluster.#port);
+      for (const path of ['read.js', ...settings].map((name) => cluster.path(name))) {
+        await writeFile(path, (await readFile(path, 'utf8')).replace(/(?<=127\.0\.0\.1:)\d+/g, moved));
+      }
+      return homes;
+    });
+  }
+
+  /** Starts the replica directories that `prepare` returns, and waits until they are ready. */
+  static async #launch(program: string, prepare: (cluster: ApplicationCluster) => Promise<string[]>) {
     const path = resolve(dirname(Demo.program()), program);
     const cluster = new ApplicationCluster(await mkdtemp(join(tmpdir(), 'outvote-page-')), path, await freePorts());
     try {
-      const created = await cluster.run(
-        'testnet',
-        '-o',
-        'net',
-        '--starting-port',
-        String(cluster.#port),
-        ...options,
-        '--output',
-        'json',
-      );
-      await cluster.#writePage();
-      const { homes } = JSON.parse(created) as { homes: string[] };
+      const homes = await prepare(cluster);
       homes.forEach((home) => cluster.startReplica(home));
       await Promise.all(homes.map((_, id) => until(`replica ${id}`, async () => (await fetch(`${cluster.url(id)}/readyz`)).ok)));
     } catch (error) {
@@ -52,15 +69,20 @@ export class ApplicationCluster {
     return cluster;
   }
 
+  /** Builds the current client, and puts it next to the page. */
+  async installClient(): Promise<void> {
+    // Each cluster gets its own build, because tests run side by side.
+    await run(resolve(MODULES, '.bin/vite'), ['build', '--outDir', this.path('built')], CLIENT);
+    await copyFile(this.path('built/outvote-client.js'), this.path('web/outvote-client.js'));
+  }
+
   /** Runs the tutorial's own command for the generated module. */
   async #writePage(): Promise<void> {
     await cp('../../../examples/tutorial/web', this.path('web'), { recursive: true });
     await copyFile('tests/support/client-scenes.js', this.path('web/scenes.js'));
     await writeFile(this.path('web/scenes.html'), '<!doctype html><script type="module" src="scenes.js"></script>');
     await writeFile(this.path('package.json'), '{"type": "module"}');
-    // Each cluster gets its own build, because tests run side by side.
-    await run(resolve('node_modules/.bin/vite'), ['build', '--outDir', this.path('built')], CLIENT);
-    await copyFile(this.path('built/outvote-client.js'), this.path('web/outvote-client.js'));
+    await this.installClient();
     const commands = /```sh\n(my-chat generate [^`]*)```/.exec(await readFile('../../../docs/tutorial.md', 'utf8'))?.[1];
     await run('sh', ['-ec', String(commands).replace('my-chat', '"$0"'), this.#program], this.folder);
   }

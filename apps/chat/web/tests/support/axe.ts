@@ -1,9 +1,10 @@
 /** Accessibility checks with axe-core. */
 
 import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import type { Page } from '@playwright/test';
 
-const AXE = readFileSync('node_modules/axe-core/axe.min.js', 'utf8');
+const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 /** Returns a line for each violation, and one if the page is wider than its window. */
 export async function complaints(page: Page): Promise<string[]> {

@@ -9,7 +9,7 @@ import { bytesOf, concat, toHex } from 'outvote-client/encoding/bytes';
 import { Replicas } from 'outvote-client/client/replicas';
 import { digest } from 'outvote-client/verify/digest';
 import { Kind } from 'outvote-client/verify/signing';
-import { makeCluster, sign } from './cluster.ts';
+import { makeCluster, sign } from 'outvote-client/test-support/cluster';
 
 export type Lie =
   | 'offline'

@@ -7,7 +7,7 @@ import { encodeOperation, type Operation } from '../../src/lib/chat/operations.t
 import { type Signer, signRequest } from 'outvote-client/client/request';
 import { type Committee, decodeCommittee } from 'outvote-client/verify/committee';
 import { digest } from 'outvote-client/verify/digest';
-import { signNatively } from './native.ts';
+import { signNatively } from 'outvote-client/test-support/native';
 
 export async function committeeAt(url: string): Promise<Committee> {
   const { committee } = (await (await fetch(`${url}/api/v1/cluster`)).json()) as { committee: string };
@@ -43,10 +43,7 @@ export class Client {
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ request: toHex(bytes) }),
     };
-    let said: { outcome?: string };
-    do {
-      said = (await (await fetch(`${this.#url}/api/v1/submit`, asked)).json()) as { outcome?: string };
-    } while (said.outcome === 'pending');
+    const said = (await (await fetch(`${this.#url}/api/v1/submit`, asked)).json()) as { outcome?: string };
     if (said.outcome !== 'committed') {
       throw new Error(`${operation.kind}: ${JSON.stringify(said).slice(0, 400)}`);
     }

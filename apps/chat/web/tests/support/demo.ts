@@ -1,14 +1,23 @@
 /** The real program: `outvote demo`, four processes on this machine. */
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { get, type IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { freePorts } from './ports.ts';
 
 const START_MS = 60_000;
 const STOP_MS = 15_000;
+
+/** Uses a new connection, because a replica may close an idle one just as it is reused. */
+async function getJson(url: string): Promise<unknown> {
+  const [response] = (await once(get(url, { agent: false }), 'response')) as [IncomingMessage];
+  return json(response);
+}
 
 export type ReplicaStatus = {
   id: number;
@@ -75,11 +84,7 @@ export class Demo {
   async replicas(): Promise<ReplicaStatus[]> {
     return Promise.all(
       [0, 1, 2, 3].map(async (id) => {
-        const ask = () => fetch(`${this.url(id)}/status`);
-        // A connection that was kept open may be closed by the replica just as it is used again:
-        // then another one is made.
-        const response = await ask().catch(ask);
-        const status = (await response.json()) as { replicas: ReplicaStatus[] };
+        const status = (await getJson(`${this.url(id)}/status`)) as { replicas: ReplicaStatus[] };
         return status.replicas[id] as ReplicaStatus;
       }),
     );

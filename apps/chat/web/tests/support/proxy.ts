@@ -6,7 +6,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { keysOf } from 'outvote-client/verify/attestation';
-import type { TestCluster } from './cluster.ts';
+import type { TestCluster } from 'outvote-client/test-support/cluster';
 import type { Demo } from './demo.ts';
 import { policy } from './gateway.ts';
 import { freePorts } from './ports.ts';
@@ -59,22 +59,10 @@ function routeOf({ pathname, searchParams }: URL): string {
   return last === 'answers' ? (QUERIES[number] ?? `query ${number}`) : last;
 }
 
-/** Returns true if a replica reports that it stopped waiting for its peers. */
-async function hasTimedOut(route: string, answer: Response): Promise<boolean> {
-  // A late receipt is reported like a missing one.
-  const status = route === 'receipts' ? 404 : 503;
-  return answer.status === status && /in time|has not reached block|no-receipt|deadline/.test(await answer.clone().text());
-}
-
 export class Proxies {
   filter: Filter = truthful;
   /** Replicas whose streams are refused. */
   withoutStream: readonly number[] = [];
-  /**
-   * Whether a request stays open until its replica has a result. A replica gives its peers only a
-   * second or two, so a stall of the machine would otherwise make an honest replica fail.
-   */
-  waitsForResults = false;
   /** Hears that a page begins to listen to this replica. */
   onListen: (replica: number) => void = () => undefined;
   /** Every route that a page asked for, but for its own files. */
@@ -155,7 +143,7 @@ export class Proxies {
     } = request;
     const headers = { 'content-type': 'application/json', ...(authorization !== undefined && { authorization }) };
     const body = ['POST', 'PUT'].includes(method) ? new Uint8Array(await buffer(request)) : null;
-    const answer = await this.#forward(url, route, { method, headers, body, signal: gone.signal });
+    const answer = await fetch(url, { method, headers, body, signal: gone.signal });
     response.setHeader('content-type', answer.headers.get('content-type') ?? 'text/plain');
     if (route === 'live' && answer.ok) {
       await this.#stream(replica, url, answer, response);
@@ -173,16 +161,6 @@ export class Proxies {
     const [changed] = answer.ok && !isOwnFile ? await this.filter({ replica, route, url, text }) : [text];
     if (changed !== undefined) {
       response.writeHead(answer.status).end(changed, encoding);
-    }
-  }
-
-  async #forward(url: URL, route: string, request: RequestInit): Promise<Response> {
-    for (;;) {
-      const answer = await fetch(url, request);
-      if (!this.waitsForResults || !(await hasTimedOut(route, answer))) {
-        return answer;
-      }
-      await answer.body?.cancel();
     }
   }
 

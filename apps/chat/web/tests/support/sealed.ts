@@ -8,7 +8,7 @@ import { bytesOf, toHex } from 'outvote-client/encoding/bytes';
 import { decodeWritten } from '../../src/lib/chat/operations.ts';
 import { type KeyPair, pairOf } from '../../src/lib/encryption/hpke.ts';
 import { committeeAt } from './client.ts';
-import type { TestCluster } from './cluster.ts';
+import type { TestCluster } from 'outvote-client/test-support/cluster';
 import type { Demo } from './demo.ts';
 
 /** The layout of the log, from `crates/storage/src/log/sector.rs`. */

@@ -9,8 +9,8 @@ import type { Member } from 'outvote-client/verify/committee';
 import type { Answer } from 'outvote-client/verify/format';
 import { Kind } from 'outvote-client/verify/signing';
 import type { Statement } from 'outvote-client/verify/statement';
-import { sign, type TestCluster } from './cluster.ts';
-import { signNatively } from './native.ts';
+import { sign, type TestCluster } from 'outvote-client/test-support/cluster';
+import { signNatively } from 'outvote-client/test-support/native';
 
 export function answerBytes(answer: Answer): Uint8Array {
   const writer = new Writer();

@@ -4,7 +4,7 @@ import * as ed25519 from '@noble/ed25519';
 import type { Page } from '@playwright/test';
 import { toHex } from 'outvote-client/encoding/bytes';
 import { type Content, encodeContent } from '../../src/lib/chat/content.ts';
-import type { TestCluster } from './cluster.ts';
+import type { TestCluster } from 'outvote-client/test-support/cluster';
 import type { Gateways } from './gateway.ts';
 
 const NAMES = ['Mira', 'Jonas', 'Tove', 'Sam', 'Noor', 'Kim', 'Ola'] as const;

@@ -13,7 +13,7 @@ import { field, type Json, parseJson } from 'outvote-client/encoding/json';
 import { committeeIn } from 'outvote-client/committee/current-committee';
 import { checkAnswer, provenBlock, readAnswer } from 'outvote-client/verify/answer';
 import { checkStatement } from 'outvote-client/verify/statement';
-import type { Loose } from '../support/cluster.ts';
+import type { Loose } from 'outvote-client/test-support/cluster';
 
 const text = readFileSync('../vectors/answers.json', 'utf8');
 const [exact, vectors] = [parseJson(text), JSON.parse(text) as Loose];

@@ -14,8 +14,8 @@ import { originsIn, Replicas } from 'outvote-client/client/replicas';
 import type { Member } from 'outvote-client/verify/committee';
 import { digest } from 'outvote-client/verify/digest';
 import { Kind, signingBytes } from 'outvote-client/verify/signing';
-import { makeCluster, type TestCluster, write } from '../support/cluster.ts';
-import { signNatively } from '../support/native.ts';
+import { makeCluster, type TestCluster, write } from 'outvote-client/test-support/cluster';
+import { signNatively } from 'outvote-client/test-support/native';
 import { attest, nonceOf, profileOf, signChange } from '../support/signed.ts';
 
 const [cluster, strangers] = [makeCluster('attested'), makeCluster('strangers')];

@@ -13,7 +13,7 @@ import { toHex } from 'outvote-client/encoding/bytes';
 import { decodeContent } from '../../src/lib/chat/content.ts';
 import { RejectedError } from 'outvote-client/client/query-client';
 import { BlobReplicas, type Lie, pattern } from '../support/blob-replicas.ts';
-import { makeCluster } from '../support/cluster.ts';
+import { makeCluster } from 'outvote-client/test-support/cluster';
 
 const DATA = pattern(600_000);
 const EXPIRES_US = 1_000;

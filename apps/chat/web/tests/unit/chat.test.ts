@@ -10,7 +10,7 @@ import { decodeWritten, encodeOperation } from '../../src/lib/chat/operations.ts
 import { latestFirst, type RoomInfo } from '../../src/lib/chat/rooms.ts';
 import { ChatSource } from '../../src/lib/chat/source.ts';
 import type { VerifiedReceipt } from 'outvote-client/verify/receipt';
-import { makeCluster } from '../support/cluster.ts';
+import { makeCluster } from 'outvote-client/test-support/cluster';
 
 const key = new Uint8Array(32).fill(0xab);
 

@@ -14,7 +14,7 @@ import { digest } from 'outvote-client/verify/digest';
 import type { Cluster } from '../../src/state/cluster.svelte.ts';
 import type { Encryptor } from '../../src/state/encrypted-send-queue.ts';
 import { Sender } from '../../src/state/sender.svelte.ts';
-import { makeCluster, makeReceipt } from '../support/cluster.ts';
+import { makeCluster, makeReceipt } from 'outvote-client/test-support/cluster';
 import { keyOf, PAYLOAD_AT, until } from '../support/sender.ts';
 
 // What waits after a test would be handed in again for ever.

@@ -1,4 +1,4 @@
-/** Verifying the published epoch change proofs, starting from a known committee. */
+/** The web app follows membership changes from the committee that it has pinned. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -31,19 +31,6 @@ function storeWith(pinned: Uint8Array) {
   const kept = new Map([[COMMITTEE, toHex(pinned)]]);
   return { getItem: (key: string) => kept.get(key) ?? null, setItem: (key: string, value: string) => void kept.set(key, value) };
 }
-
-// H1, H2, H4, H5, H10, H11
-test('each epoch change vector has the verdict that it names', async () => {
-  assert.ok(vectors.length > 40);
-  for (const vector of vectors) {
-    if (vector.holds) {
-      const { bytes, digest } = await follow(vector);
-      assert.deepEqual([toHex(bytes), toHex(digest)], [vector.present, vector.digest], vector.about);
-    } else {
-      await assert.rejects(follow(vector), CommitteeError, vector.about);
-    }
-  }
-});
 
 // H12
 test('a browser follows from any committee on the way, and never by a name alone', async () => {

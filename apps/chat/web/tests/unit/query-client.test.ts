@@ -8,7 +8,7 @@ import { RejectedError } from 'outvote-client/client/query-client';
 import { utf8 } from 'outvote-client/encoding/bytes';
 import { MAX_ANSWER_BYTES, Replicas, UnreachableError } from 'outvote-client/client/replicas';
 import { Statements } from '../../src/lib/status/statements.ts';
-import { makeCluster, write } from '../support/cluster.ts';
+import { makeCluster, write } from 'outvote-client/test-support/cluster';
 import { signAnswer, signStatement, statementOf } from '../support/signed.ts';
 
 const cluster = makeCluster('asker');

@@ -5,7 +5,7 @@ import type { Entry } from '../../src/lib/chat/entries.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
 import { Receipts } from '../../src/lib/client/receipts.ts';
 import { Replicas } from 'outvote-client/client/replicas';
-import { makeCluster, makeReceipt } from '../support/cluster.ts';
+import { makeCluster, makeReceipt } from 'outvote-client/test-support/cluster';
 
 const cluster = makeCluster('receipts');
 const bytes = new Uint8Array(32).fill(7);

@@ -17,7 +17,7 @@ import { Devices } from '../../src/lib/encryption/devices.ts';
 import { StaleDataError, EncryptedRoom } from '../../src/lib/encryption/room.ts';
 import { MemoryStorage } from '../../src/lib/storage/memory-storage.ts';
 import { MessageEncryptor } from '../../src/state/encryption/message-encryptor.ts';
-import type { Loose } from '../support/cluster.ts';
+import type { Loose } from 'outvote-client/test-support/cluster';
 
 // Outside of a page nothing follows these values.
 const plain = (value: unknown) => value;

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { toHex } from 'outvote-client/encoding/bytes';
 import { checkPin } from '../../src/lib/committee/pinned-committee.ts';
 import { inheritSettings, Pins, scoped } from '../../src/lib/storage/scope.ts';
-import { makeCluster, type TestCluster } from '../support/cluster.ts';
+import { makeCluster, type TestCluster } from 'outvote-client/test-support/cluster';
 
 const [family, club] = [makeCluster('family'), makeCluster('club')];
 

@@ -15,7 +15,7 @@ import { commitmentOf, openShared, share, unwrap, wrapForAll } from '../../src/l
 import { suite as native } from '../../src/lib/encryption/suite-native.ts';
 import { gcm, suite as portable, x25519 } from '../../src/lib/encryption/suite-portable.ts';
 import { encodeTitle, readTitle } from '../../src/lib/encryption/title.ts';
-import type { Loose } from '../support/cluster.ts';
+import type { Loose } from 'outvote-client/test-support/cluster';
 
 const read = (name: string) => JSON.parse(readFileSync(`../vectors/${name}.json`, 'utf8')) as Loose;
 const [vectors, published] = [read('sealed'), read('primitives')];

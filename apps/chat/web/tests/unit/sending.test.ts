@@ -9,7 +9,7 @@ import { Replicas } from 'outvote-client/client/replicas';
 import type { Cluster } from '../../src/state/cluster.svelte.ts';
 import { Sender } from '../../src/state/sender.svelte.ts';
 import { digest } from 'outvote-client/verify/digest';
-import { makeCluster, makeReceipt, type TestCluster } from '../support/cluster.ts';
+import { makeCluster, makeReceipt, type TestCluster } from 'outvote-client/test-support/cluster';
 import { keyOf, PAYLOAD_AT, turn, until } from '../support/sender.ts';
 import { attest, nonceOf } from '../support/signed.ts';
 

@@ -8,7 +8,7 @@ import { clockWithSleep, Statements } from '../../src/lib/status/statements.ts';
 import { statusOf } from '../../src/lib/status/status.ts';
 import { replicaStateOf } from '../../src/lib/status/trust.ts';
 import type { Statement } from 'outvote-client/verify/statement';
-import { makeCluster, write } from '../support/cluster.ts';
+import { makeCluster, write } from 'outvote-client/test-support/cluster';
 import { signStatement, statementOf } from '../support/signed.ts';
 
 const cluster = makeCluster('status');

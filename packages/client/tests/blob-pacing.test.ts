@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { TIMING } from 'outvote-client/blobs/client';
-import { BLOB_CHUNK_BYTES } from 'outvote-client/blobs/manifest';
-import { sendPaced, type Transfer, waitForMessages } from 'outvote-client/blobs/pacing';
-import { UnreachableError } from 'outvote-client/client/replicas';
+import { TIMING } from '../src/blobs/client.ts';
+import { BLOB_CHUNK_BYTES } from '../src/blobs/manifest.ts';
+import { sendPaced, type Transfer, waitForMessages } from '../src/blobs/pacing.ts';
+import { UnreachableError } from '../src/client/replicas.ts';
 
 const HEADER_BYTES = 1_000;
 const CHUNK = new Uint8Array(BLOB_CHUNK_BYTES);

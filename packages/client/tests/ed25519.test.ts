@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import * as ed25519 from '@noble/ed25519';
-import { concat, fromHex, utf8 } from 'outvote-client/encoding/bytes';
-import { isUsableMemberKey, isValid, isValidZip215 } from 'outvote-client/verify/ed25519';
+import { concat, fromHex, utf8 } from '../src/encoding/bytes.ts';
+import { isUsableMemberKey, isValid, isValidZip215 } from '../src/verify/ed25519.ts';
 
 /**
  * All encodings of the eight small-order points, canonical and not: the points of the ZIP-215 test

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { toHex, utf8 } from 'outvote-client/encoding/bytes';
-import { parseJson } from 'outvote-client/encoding/json';
-import { digest } from 'outvote-client/verify/digest';
-import { NewerFormatError, type OperationPart, ReceiptError } from 'outvote-client/verify/format';
-import { verifyReceipt } from 'outvote-client/verify/receipt';
-import { type Loose, makeCluster, makeReceipt } from '../support/cluster.ts';
+import { toHex, utf8 } from '../src/encoding/bytes.ts';
+import { parseJson } from '../src/encoding/json.ts';
+import { digest } from '../src/verify/digest.ts';
+import { NewerFormatError, type OperationPart, ReceiptError } from '../src/verify/format.ts';
+import { verifyReceipt } from '../src/verify/receipt.ts';
+import { type Loose, makeCluster, makeReceipt } from './support/cluster.ts';
 
 const cluster = makeCluster('receipts');
 const session = digest(utf8('session'));

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Caller, Purpose } from 'outvote-client/application/caller';
-import type { Membership } from 'outvote-client/application/membership';
-import { Replicas } from 'outvote-client/client/replicas';
-import { keyFromSecret } from 'outvote-client/storage/keys';
+import { Caller, Purpose } from '../src/application/caller.ts';
+import type { Membership } from '../src/application/membership.ts';
+import { Replicas } from '../src/client/replicas.ts';
+import { keyFromSecret } from '../src/storage/keys.ts';
 
 const HOUR_MS = 3_600_000;
 /** The marker, the purpose, the caller, the kind of proof and the presenter come first. */

@@ -6,12 +6,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { fromHex } from 'outvote-client/encoding/bytes';
-import { isValid, isValidZip215 } from 'outvote-client/verify/ed25519';
+import { fromHex } from '../src/encoding/bytes.ts';
+import { isValid, isValidZip215 } from '../src/verify/ed25519.ts';
 
 type Vector = { about: string; key: string; message: string; signature: string; valid: boolean };
 
-const vectors: Vector[] = JSON.parse(readFileSync('../../../crates/crypto/tests/vectors/zip215.json', 'utf8'));
+const vectors: Vector[] = JSON.parse(readFileSync('../../crates/crypto/tests/vectors/zip215.json', 'utf8'));
 
 const parts = ({ key, message, signature }: Vector) =>
   [key, message, signature].map((hex) => fromHex(hex) as Uint8Array) as [Uint8Array, Uint8Array, Uint8Array];

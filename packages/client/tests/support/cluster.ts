@@ -2,13 +2,13 @@
 
 import * as ed25519 from '@noble/ed25519';
 import { sha512 } from '@noble/hashes/sha2.js';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
-import { commitDigest, headerId, payloadLeaf, replyDigest, resultLeaf } from 'outvote-client/verify/bodies';
-import { type Committee, decodeCommittee } from 'outvote-client/verify/committee';
-import { digest, node, type Step } from 'outvote-client/verify/digest';
-import type { Answer, Header, OperationPart, ResultKind } from 'outvote-client/verify/format';
-import { Kind, signingBytes } from 'outvote-client/verify/signing';
+import { Writer } from '../../src/encoding/borsh.ts';
+import { toHex } from '../../src/encoding/bytes.ts';
+import { commitDigest, headerId, payloadLeaf, replyDigest, resultLeaf } from '../../src/verify/bodies.ts';
+import { type Committee, decodeCommittee } from '../../src/verify/committee.ts';
+import { digest, node, type Step } from '../../src/verify/digest.ts';
+import type { Answer, Header, OperationPart, ResultKind } from '../../src/verify/format.ts';
+import { Kind, signingBytes } from '../../src/verify/signing.ts';
 import { signNatively } from './native.ts';
 
 ed25519.hashes.sha512 = sha512;

@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { toHex } from 'outvote-client/encoding/bytes';
-import { parseJson } from 'outvote-client/encoding/json';
-import { decodeCommittee } from 'outvote-client/verify/committee';
-import { ReceiptError } from 'outvote-client/verify/format';
-import { verifyReceipt } from 'outvote-client/verify/receipt';
-import { committeeBytes } from '../support/committee-file.ts';
+import { toHex } from '../src/encoding/bytes.ts';
+import { parseJson } from '../src/encoding/json.ts';
+import { decodeCommittee } from '../src/verify/committee.ts';
+import { ReceiptError } from '../src/verify/format.ts';
+import { verifyReceipt } from '../src/verify/receipt.ts';
+import { committeeBytes } from './support/committee-file.ts';
 
-const read = (name: string) => readFileSync(`../../../docs/${name}`, 'utf8');
+const read = (name: string) => readFileSync(`../../docs/${name}`, 'utf8');
 
 const { bytes, cluster } = committeeBytes(read('receipt-example-committee.toml'));
 const committee = decodeCommittee(bytes);

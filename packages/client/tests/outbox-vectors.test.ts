@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { Outbox } from 'outvote-client/client/outbox';
+import { Outbox } from '../src/client/outbox.ts';
 
 type Step = { keep?: (number | null)[]; executed?: number; returned?: number; restart?: number; waiting?: number[] };
 type Case = { name: string; next: number; steps: Step[] };
@@ -12,7 +12,7 @@ type Case = { name: string; next: number; steps: Step[] };
 const bound = ([session]: [string]) => ({ includes: ([other]: [string]) => other === session });
 Object.assign(globalThis, { IDBKeyRange: { bound } });
 
-const { cases } = JSON.parse(readFileSync('../../../crates/client/vectors/outbox.json', 'utf8')) as { cases: Case[] };
+const { cases } = JSON.parse(readFileSync('../../crates/client/vectors/outbox.json', 'utf8')) as { cases: Case[] };
 
 for (const { name, next, steps } of cases) {
   test(`the outbox: ${name}`, async () => {

@@ -20,7 +20,7 @@ function open() {
   return request;
 }
 Object.assign(globalThis, { addEventListener: page.addEventListener.bind(page), indexedDB: { open } });
-const { transact } = await import('outvote-client/storage/database');
+const { transact } = await import('../src/storage/database.ts');
 
 test('a transaction is aborted when the page is frozen, and repeated only after it is restored', async () => {
   const states = async () => (await setImmediate(), transactions.map(({ isAborted }) => (isAborted ? 'aborted' : 'open')));

@@ -1,27 +1,18 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import * as ed25519 from '@noble/ed25519';
-import { fromHex, toHex, utf8 } from 'outvote-client/encoding/bytes';
-import { committeeIn } from 'outvote-client/committee/current-committee';
-import { checkPin, trust } from '../../src/lib/committee/pinned-committee.ts';
-import { parseJson } from 'outvote-client/encoding/json';
-import { freeNonce, type OutboxEntry } from 'outvote-client/client/outbox';
-import {
-  different,
-  originsIn,
-  otherLoopback,
-  reachableFrom,
-  webUrl,
-  type HttpError,
-  Replicas,
-} from 'outvote-client/client/replicas';
-import { requestBody, signRequest } from 'outvote-client/client/request';
-import { submitToChat } from '../../src/lib/client/chat-client.ts';
-import { digest } from 'outvote-client/verify/digest';
-import { isValidZip215 } from 'outvote-client/verify/ed25519';
-import type { Answer } from 'outvote-client/verify/format';
-import { Kind, signingBytes } from 'outvote-client/verify/signing';
-import { makeCluster, makeReceipt, write } from '../support/cluster.ts';
+import { fromHex, toHex, utf8 } from '../src/encoding/bytes.ts';
+import { committeeIn } from '../src/committee/current-committee.ts';
+import { parseJson } from '../src/encoding/json.ts';
+import { freeNonce, type OutboxEntry } from '../src/client/outbox.ts';
+import { different, originsIn, otherLoopback, reachableFrom, webUrl, type HttpError, Replicas } from '../src/client/replicas.ts';
+import { requestBody, signRequest } from '../src/client/request.ts';
+import { submit } from '../src/client/submit.ts';
+import { digest } from '../src/verify/digest.ts';
+import { isValidZip215 } from '../src/verify/ed25519.ts';
+import type { Answer } from '../src/verify/format.ts';
+import { Kind, signingBytes } from '../src/verify/signing.ts';
+import { makeCluster, makeReceipt, write } from './support/cluster.ts';
 
 const cluster = makeCluster('submit');
 const { committee } = cluster;
@@ -89,7 +80,7 @@ test('a proven outcome ends the wait', async (context) => {
   // However long it takes, no patience runs out.
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const { replicas: all, asked } = replicas([() => committed(receipt(done)), dead, dead, dead]);
-  const { outcome, liars } = await submitToChat(all, committee, session, request);
+  const { outcome, liars } = await submit(all, committee, session, request);
   assert.equal(outcome.kind, 'agreed');
   assert.deepEqual(liars, []);
   assert.equal(asked.length, 1);
@@ -99,7 +90,7 @@ test('a proven refusal comes with its reason', async () => {
   const answer = { refused: { code: 'not-a-member', message: 'you are no member' } };
   const proof = receipt(answer, cluster, request, 'refused');
   const { replicas: all } = replicas([() => `{"outcome":"rejected","code":"x","reason":"y","receipt":${proof}}`]);
-  const { outcome } = await submitToChat(all, committee, session, request);
+  const { outcome } = await submit(all, committee, session, request);
   assert.equal(outcome.kind === 'rejected' && outcome.reason, 'you are no member');
 });
 
@@ -107,7 +98,7 @@ test('a proven refusal comes with its reason', async () => {
 test('a forged receipt is not believed, whatever the gateway says', async () => {
   const forged = committed(receipt(done, makeCluster('forger')));
   const { replicas: all } = replicas([() => forged, dead, dead, dead]);
-  const { outcome, liars } = await submitToChat(all, committee, session, request);
+  const { outcome, liars } = await submit(all, committee, session, request);
   assert.equal(outcome.kind, 'unproven');
   assert.deepEqual(
     liars.map((liar) => liar.replica),
@@ -118,7 +109,7 @@ test('a forged receipt is not believed, whatever the gateway says', async () => 
 test('a sound receipt of another operation is not believed', async () => {
   const other = await signRequest(signer, committee.clientDomain, 2n, utf8('payload'));
   const { replicas: all } = replicas([() => committed(receipt(done, cluster, other))]);
-  assert.equal((await submitToChat(all, committee, session, request)).outcome.kind, 'unproven');
+  assert.equal((await submit(all, committee, session, request)).outcome.kind, 'unproven');
 });
 
 // Faults: F-K03
@@ -127,7 +118,7 @@ test('what was executed under the same nonce takes a request’s turn, and whoev
   const refused = { refused: { code: 'not-a-member', message: 'you are no member' } };
   for (const proof of [receipt(done, cluster, earlier), receipt(refused, cluster, earlier, 'refused')]) {
     const { replicas: all } = replicas([() => `{"outcome":"rejected","code":"x","reason":"y","receipt":${proof}}`]);
-    const { outcome, liars } = await submitToChat(all, committee, session, request);
+    const { outcome, liars } = await submit(all, committee, session, request);
     assert.equal(outcome.kind === 'rejected' && outcome.code, 'nonce-reused');
     assert.deepEqual(liars, []);
   }
@@ -137,13 +128,13 @@ test('that there was no room for a new session is no outcome: the same request m
   const later = { refused: { code: 'too-many-new-sessions', message: 'try again in a second' } };
   const proof = receipt(later, cluster, request, 'refused');
   const { replicas: all } = replicas([() => `{"outcome":"rejected","code":"x","reason":"y","receipt":${proof}}`]);
-  assert.equal((await submitToChat(all, committee, session, request)).outcome.kind, 'pending');
+  assert.equal((await submit(all, committee, session, request)).outcome.kind, 'pending');
 });
 
 test('an outcome without a receipt is not believed, and whoever states it is no liar for that', async () => {
   for (const answer of ['{"outcome":"rejected","code":"no","reason":"because"}', '{"outcome":"committed","receipt":null}']) {
     const { replicas: all } = replicas([() => answer]);
-    const { outcome, liars } = await submitToChat(all, committee, session, request);
+    const { outcome, liars } = await submit(all, committee, session, request);
     assert.equal(outcome.kind, 'pending');
     assert.deepEqual(liars, []);
   }
@@ -153,7 +144,7 @@ test('an outcome without a receipt is not believed, and whoever states it is no 
 test('when a gateway lies the next one is asked with the same bytes, and the liar is named', async () => {
   const forged = committed(receipt(done, makeCluster('forger')));
   const { replicas: all, asked } = replicas([() => forged, () => committed(receipt(done)), dead, dead]);
-  const { outcome, liars } = await submitToChat(all, committee, session, request);
+  const { outcome, liars } = await submit(all, committee, session, request);
   assert.equal(outcome.kind, 'agreed');
   assert.deepEqual(
     liars.map((liar) => liar.replica),
@@ -168,7 +159,7 @@ const heard = () => new Promise((resolve) => setImmediate(resolve));
 test('when a gateway hangs the next one is asked after 300 ms, and then everybody', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const { replicas: all, asked } = replicas([silent, silent, () => committed(receipt(done)), silent]);
-  const report = submitToChat(all, committee, session, request);
+  const report = submit(all, committee, session, request);
   for (const [ms, count] of [
     [299, 1],
     [1, 2],
@@ -219,7 +210,7 @@ test('requests that wait for an agreement leave the browser connections for ever
 test('when nobody answers, the outcome is pending and never a guess', async () => {
   for (const gateways of [[mute, mute, mute, mute], [dead, dead], [() => '{"outcome":"pending"}'], [() => 'no JSON']]) {
     const { replicas: all } = replicas(gateways);
-    assert.equal((await submitToChat(all, committee, session, request, PATIENCE_MS)).outcome.kind, 'pending');
+    assert.equal((await submit(all, committee, session, request, PATIENCE_MS)).outcome.kind, 'pending');
   }
 });
 
@@ -246,29 +237,8 @@ test('nonces leave no gap: what a closed tab only reserved is used again', () =>
   assert.equal(freeNonce(1, full, 0), null);
 });
 
-function store() {
-  const kept = new Map<string, string>();
-  return {
-    getItem: (name: string) => kept.get(name) ?? null,
-    setItem: (name: string, value: string) => void kept.set(name, value),
-  };
-}
-
 const shown = (of: typeof cluster, more: Record<string, unknown> = {}) =>
   parseJson(write({ committee: toHex(of.bytes), cluster: toHex(of.committee.cluster), me: 0, ...more }));
-
-test('the committee of the first visit is pinned, and another one is an alarm until it is trusted', () => {
-  const pinned = store();
-  const other = makeCluster('usurper');
-  assert.equal(checkPin(shown(cluster), pinned).kind, 'pinned');
-  const again = checkPin(shown(cluster), pinned);
-  assert.ok(again.kind === 'pinned' && !again.isNew);
-  assert.equal(checkPin(shown(other), pinned).kind, 'changed');
-  assert.equal(checkPin(shown(cluster), pinned).kind, 'pinned');
-  trust(shown(other), pinned);
-  assert.equal(checkPin(shown(other), pinned).kind, 'pinned');
-  assert.equal(checkPin(shown(cluster), pinned).kind, 'changed');
-});
 
 test('a replica whose words about its committee contradict it is refused', () => {
   const wrong = 'ab'.repeat(32);

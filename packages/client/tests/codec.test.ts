@@ -5,10 +5,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import type { app as sampleApp, Sample } from '../../../../../crates/operator/tests/types/sample.mjs';
-import { CodecError, decode, encode } from 'outvote-client/codec';
+import type { app as sampleApp, Sample } from '../../../crates/operator/tests/types/sample.mjs';
+import { CodecError, decode, encode } from '../src/codec.ts';
 
-const FIXTURES = '../../../crates/operator/tests/types';
+const FIXTURES = '../../crates/operator/tests/types';
 const { app } = (await import(pathToFileURL(`${FIXTURES}/sample.mjs`).href)) as { app: typeof sampleApp };
 const vectors = JSON.parse(readFileSync(`${FIXTURES}/vectors.json`, 'utf8')) as Record<
   'valid' | 'malformed',

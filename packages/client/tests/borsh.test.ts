@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { BorshError, Reader, Writer } from 'outvote-client/encoding/borsh';
-import { fromHex, toHex, utf8, wellFormed } from 'outvote-client/encoding/bytes';
+import { BorshError, Reader, Writer } from '../src/encoding/borsh.ts';
+import { fromHex, toHex, utf8, wellFormed } from '../src/encoding/bytes.ts';
 
 test('integers are little-endian and of fixed width', () => {
   const bytes = new Writer().u8(1).u16(0x0203).u32(0x04050607).u64(0x08090a0b0c0d0e0fn).bool(true).bytes();

@@ -6,13 +6,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { bytesOf, toHex } from 'outvote-client/encoding/bytes';
-import { followEpochChanges, readEpochChangeProof } from 'outvote-client/verify/epoch-change';
-import { type Committee, CommitteeError } from 'outvote-client/verify/committee';
-import { conclusionOf, explanationOf } from 'outvote-client/verify/conclusion';
-import { ReceiptError } from 'outvote-client/verify/format';
-import { verifyReceiptText } from 'outvote-client/verify/receipt';
-import { committeeBytes } from '../support/committee-file.ts';
+import { bytesOf, toHex } from '../src/encoding/bytes.ts';
+import { followEpochChanges, readEpochChangeProof } from '../src/verify/epoch-change.ts';
+import { type Committee, CommitteeError } from '../src/verify/committee.ts';
+import { conclusionOf, explanationOf } from '../src/verify/conclusion.ts';
+import { ReceiptError } from '../src/verify/format.ts';
+import { verifyReceiptText } from '../src/verify/receipt.ts';
+import { committeeBytes } from './support/committee-file.ts';
 
 type Piece = string | [string, number];
 type Written = Piece[] | { like: number; head: number; put: Piece[]; tail: number };
@@ -49,7 +49,7 @@ async function committeeOf(text: string): Promise<Committee | null> {
 }
 
 async function judgeAll(file: string, fewest: number): Promise<void> {
-  const vectors: Vector[] = JSON.parse(readFileSync(`../../../docs/${file}`, 'utf8'));
+  const vectors: Vector[] = JSON.parse(readFileSync(`../../docs/${file}`, 'utf8'));
   const [committees, receipts] = [texts(vectors, (vector) => vector.committee), texts(vectors, (vector) => vector.receipt)];
   assert.ok(vectors.length > fewest && vectors.some((vector) => vector.holds));
   for (const [at, { about, holds, conclusion, explanation }] of vectors.entries()) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { formatJson, parseJson } from 'outvote-client/encoding/json';
+import { formatJson, parseJson } from '../src/encoding/json.ts';
 
 // Faults: F-M12
 test('integers keep every digit', () => {

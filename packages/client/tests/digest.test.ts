@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { areEqual, toHex, utf8 } from 'outvote-client/encoding/bytes';
-import { digest, leaf, walk } from 'outvote-client/verify/digest';
-import { clientDomain, Kind, replicaDomain, signingBytes } from 'outvote-client/verify/signing';
-import { path, root } from '../support/cluster.ts';
+import { areEqual, toHex, utf8 } from '../src/encoding/bytes.ts';
+import { digest, leaf, walk } from '../src/verify/digest.ts';
+import { clientDomain, Kind, replicaDomain, signingBytes } from '../src/verify/signing.ts';
+import { path, root } from './support/cluster.ts';
 
 test('a digest is SHA-256 of the concatenation', () => {
   assert.equal(toHex(digest(utf8('a'), utf8('bc'))), 'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad');

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import * as ed25519 from '@noble/ed25519';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { concat, fromHex, utf8 } from 'outvote-client/encoding/bytes';
-import { decodeCommittee } from 'outvote-client/verify/committee';
-import { digest } from 'outvote-client/verify/digest';
-import { clustersBefore } from 'outvote-client/verify/handover';
-import { leads, leadsFromCluster } from 'outvote-client/verify/succession';
-import { Kind, signingBytes } from 'outvote-client/verify/signing';
-import { makeCluster } from '../support/cluster.ts';
+import { Writer } from '../src/encoding/borsh.ts';
+import { concat, fromHex, utf8 } from '../src/encoding/bytes.ts';
+import { decodeCommittee } from '../src/verify/committee.ts';
+import { digest } from '../src/verify/digest.ts';
+import { clustersBefore } from '../src/verify/handover.ts';
+import { leads, leadsFromCluster } from '../src/verify/succession.ts';
+import { Kind, signingBytes } from '../src/verify/signing.ts';
+import { makeCluster } from './support/cluster.ts';
 
 /**
  * What the real program tells after two moves: from four replicas to three that trust each other,

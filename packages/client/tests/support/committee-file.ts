@@ -3,8 +3,8 @@
  * and never reads itself.
  */
 
-import { Writer } from 'outvote-client/encoding/borsh';
-import { fromHex } from 'outvote-client/encoding/bytes';
+import { Writer } from '../../src/encoding/borsh.ts';
+import { fromHex } from '../../src/encoding/bytes.ts';
 
 export function committeeBytes(text: string): { bytes: Uint8Array; cluster: string } {
   const all = (key: string) => [...text.matchAll(new RegExp(`^${key} = "?([^"\\n]*)"?$`, 'gm'))].map((match) => match[1] ?? '');
