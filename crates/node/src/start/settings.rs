@@ -164,7 +164,10 @@ fn has_essential_section(text: &str) -> bool {
     match text.parse() {
         Ok(table) => has_section(table),
         // A section's header is valid TOML by itself, so a syntax error elsewhere cannot hide it.
-        Err(_) => text.lines().filter_map(|line| line.parse().ok()).any(has_section),
+        Err(_) => {
+            let headers = text.lines().filter_map(|line| line.split_inclusive(']').next());
+            headers.chain(text.lines()).filter_map(|line| line.parse().ok()).any(has_section)
+        }
     }
 }
 
@@ -186,6 +189,13 @@ mod tests {
         let basic = Settings::from(NodeConfig::from(settings.clone()));
         assert_eq!(basic.network.http_hosts, ["https://a.test"]);
         assert_eq!((basic.log, basic.backup), (settings.log, None));
+    }
+
+    #[test]
+    fn an_essential_section_is_recognised_when_the_error_is_on_its_own_line() {
+        for text in ["[recovery] approve_rejoining = false", "[backup]]"] {
+            assert!(has_essential_section(text), "{text}");
+        }
     }
 
     #[test]
