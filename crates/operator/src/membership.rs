@@ -149,9 +149,13 @@ pub(crate) fn describe_fork(fork: &ForkStatus) -> String {
     let signers: Vec<String> = fork.signed_both.iter().map(u16::to_string).collect();
     format!(
         "two conflicting membership changes were committed in epoch {} (that is, by the same committee), \
-         so more replicas lied than the cluster tolerates. Replicas {} signed both",
+         so more replicas lied than the cluster tolerates. {}",
         fork.epoch,
-        signers.join(" and ")
+        if signers.is_empty() {
+            "The replicas disagree about who signed both".to_owned()
+        } else {
+            format!("Replicas {} signed both", signers.join(" and "))
+        }
     )
 }
 

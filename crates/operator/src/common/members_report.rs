@@ -2,7 +2,7 @@
 //! cannot have invented.
 
 use crate::common::cluster_status::ClusterStatus;
-use outvote_node::status::{ChangeStatus, Standing, Status};
+use outvote_node::status::{ChangeStatus, ForkStatus, LearnerStatus, Standing, Status};
 use outvote_types::limits::MAX_REPLICAS;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -28,7 +28,7 @@ pub(super) fn add(merged: &mut ClusterStatus, reports: &[Option<&Status>]) {
     let changes = versions(&current, |report| &report.changes, |change| &change.id);
     merged.changes = changes.iter().filter_map(|versions| confirmed_change(versions, f)).collect();
     let forks = versions(&current, |report| &report.forks, |fork| &fork.epoch);
-    merged.forks = forks.iter().filter_map(|versions| versions.get(f).copied().cloned()).collect();
+    merged.forks = forks.iter().filter_map(|versions| confirmed_fork(versions, f)).collect();
 }
 
 /// Groups the entries of a list by their key. Each report contributes at most one version of each.
@@ -44,19 +44,39 @@ fn versions<'a, T, K: Ord + 'a>(
         .collect()
 }
 
-/// Keeps only the approvals and explanations that more than `f` members report, so that a liar can
-/// neither invent an approval, nor hide the true reason, nor give advice of its own.
+/// Keeps only the signers that more than `f` members name, so that a liar cannot accuse anybody.
+fn confirmed_fork(versions: &[&ForkStatus], f: usize) -> Option<ForkStatus> {
+    let mut fork = versions.get(f).copied()?.clone();
+    fork.signed_both = confirmed_ids(versions.iter().map(|version| &version.signed_both), f);
+    Some(fork)
+}
+
+/// Returns the replica IDs that are in more than `f` of the lists.
+fn confirmed_ids<'a>(lists: impl Iterator<Item = &'a Vec<u16>>, f: usize) -> Vec<u16> {
+    let sets: Vec<BTreeSet<u16>> =
+        lists.map(|list| list.iter().copied().take(MAX_REPLICAS).collect()).collect();
+    (0..).take(MAX_REPLICAS).filter(|id| sets.iter().filter(|set| set.contains(id)).count() > f).collect()
+}
+
+/// Compares the parts of a change on which honest replicas always agree.
+fn is_same_proposal(one: &ChangeStatus, other: &ChangeStatus) -> bool {
+    fn keys(learner: &LearnerStatus) -> [&String; 3] {
+        [&learner.consensus_key, &learner.link_key, &learner.code]
+    }
+    (&one.mode, &one.leave, one.needed, one.expires_us)
+        == (&other.mode, &other.leave, other.needed, other.expires_us)
+        && one.come.iter().map(keys).eq(other.come.iter().map(keys))
+}
+
+/// Keeps only the proposal, approvals and explanations that more than `f` members report. A liar can
+/// therefore not alter the proposal, invent an approval, hide the true reason or give its own advice.
 fn confirmed_change(versions: &[&ChangeStatus], f: usize) -> Option<ChangeStatus> {
     // The `f` versions with the most approvals are skipped, because liars may have inflated them.
     let mut ranked = versions.to_vec();
+    ranked.retain(|one| versions.iter().filter(|other| is_same_proposal(one, other)).count() > f);
     ranked.sort_by_key(|version| Reverse(version.approved_by.len()));
     let mut change = ranked.get(f).copied()?.clone();
-    let approvers: Vec<BTreeSet<u16>> = versions
-        .iter()
-        .map(|version| version.approved_by.iter().copied().take(MAX_REPLICAS).collect())
-        .collect();
-    let is_confirmed = |id: &u16| approvers.iter().filter(|list| list.contains(id)).count() > f;
-    change.approved_by = (0..).take(MAX_REPLICAS).filter(is_confirmed).collect();
+    change.approved_by = confirmed_ids(versions.iter().map(|version| &version.approved_by), f);
 
     let agreed = versions.iter().filter(|version| !version.waits_for.is_empty());
     let given: Vec<_> = agreed.map(|one| [&one.waits_for, &one.obstacle, &one.remedy]).collect();
@@ -67,21 +87,48 @@ fn confirmed_change(versions: &[&ChangeStatus], f: usize) -> Option<ChangeStatus
     }
     for (index, learner) in change.come.iter_mut().enumerate() {
         let learners = versions.iter().filter_map(|version| version.come.get(index));
+        let given: Vec<_> = learners.clone().map(|one| [&one.name, &one.address, &one.http]).collect();
+        [learner.name, learner.address, learner.http] = most_common(&given, f);
         let given: Vec<_> = learners.map(|one| [&one.waits_for, &one.obstacle, &one.remedy]).collect();
         [learner.waits_for, learner.obstacle, learner.remedy] = most_common(&given, f);
     }
     Some(change)
 }
 
-/// Why a change or a new machine waits: the reason, its code and its remedy.
-type Explanation<'a> = [&'a String; 3];
-
-/// Returns the explanation that most members give, or an empty one unless they are more than `f`.
-fn most_common(given: &[Explanation<'_>], f: usize) -> [String; 3] {
+/// Returns the three texts that most members give, or empty ones unless they are more than `f`.
+fn most_common(given: &[[&String; 3]], f: usize) -> [String; 3] {
     let counted = given.iter().map(|one| (given.iter().filter(|other| *other == one).count(), *one));
-    // In a tie, the explanation that comes with a remedy is more useful.
+    // In a tie, a version with the last text, such as a remedy, is more useful.
     let best = counted
         .filter(|(count, _)| *count > f)
-        .max_by_key(|(count, [_, _, remedy])| (*count, !remedy.is_empty()));
-    best.map(|(_, explanation)| explanation.map(String::clone)).unwrap_or_default()
+        .max_by_key(|(count, [_, _, last])| (*count, !last.is_empty()));
+    best.map(|(_, texts)| texts.map(String::clone)).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{from_value, json};
+
+    #[test]
+    fn a_liar_in_any_position_cannot_alter_a_proposal() {
+        let change = |leave: u16, code: &str, name: &str| -> ChangeStatus {
+            from_value(json!({"leave": [leave], "come": [{"code": code, "name": name}]})).unwrap()
+        };
+        let honest = change(3, "abc", "dee");
+        for lie in [change(0, "abc", "dee"), change(3, "xyz", "dee"), change(3, "abc", "eve")] {
+            for position in 0..4 {
+                let mut versions = [&honest; 4];
+                versions[position] = &lie;
+                assert_eq!(confirmed_change(&versions, 1).as_ref(), Some(&honest));
+            }
+        }
+    }
+
+    #[test]
+    fn a_liar_cannot_blame_an_honest_replica_for_a_fork() {
+        let fork = |signers: [u16; 2]| -> ForkStatus { from_value(json!({"signed_both": signers})).unwrap() };
+        let (honest, lie) = (fork([1, 2]), fork([0, 3]));
+        assert_eq!(confirmed_fork(&[&honest, &lie, &honest], 1).unwrap().signed_both, [1, 2]);
+    }
 }

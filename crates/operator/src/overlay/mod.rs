@@ -18,8 +18,8 @@ use outvote_types::PublicKey;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-pub use config::{RelayOptions, load_config, save_config};
 pub(crate) use config::check_section;
+pub use config::{RelayOptions, load_config, save_config};
 pub use guest::GuestRoutes;
 pub(crate) use implementation::dial_committee;
 pub use implementation::{Endpoint, IS_AVAILABLE, contact_of, dial_from, dial_with, parse_relay};
