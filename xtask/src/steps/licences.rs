@@ -55,7 +55,8 @@ pub(crate) fn run(tree: &Tree) -> Report {
 
 /// What the workspace's crates depend on in one build.
 fn dependencies(tree: &Tree, build: &[&str], edges: &str) -> Result<Vec<Dependency>, String> {
-    let mut list = cargo(tree, &["tree", "--locked", "--workspace", "--exclude=workspace-hack", "--edges", edges]);
+    let mut list =
+        cargo(tree, &["tree", "--locked", "--workspace", "--exclude=workspace-hack", "--edges", edges]);
     list.args(build).args(["--prefix", "none", "--format", "{p}|{l}"]);
     Ok(read_dependencies(&output(&mut list, "cargo tree failed")?))
 }

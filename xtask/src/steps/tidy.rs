@@ -8,8 +8,7 @@ use crate::tree::Tree;
 use std::collections::BTreeMap;
 
 /// Generated files and released data, which are never edited manually.
-const BUILT: &[&str] =
-    &["Cargo.lock", "package-lock.json", "apps/chat/dist/", "testing/released/"];
+const BUILT: &[&str] = &["Cargo.lock", "package-lock.json", "apps/chat/dist/", "testing/released/"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let (mut report, mut known_anchors) = (Report::default(), BTreeMap::new());
