@@ -60,6 +60,8 @@ fn built(tree: &Tree) -> Result<Vec<Program>, String> {
 /// Returns the arguments that narrow `--workspace` to the packages with tests for this step.
 pub(super) fn exclusions(tree: &Tree) -> Result<Vec<String>, String> {
     let mut names = metadata::default_members(tree)?;
+    // Without this package, the dependencies would get other features and be compiled again.
+    names.retain(|name| name != "workspace-hack");
     names.retain(|name| PARTLY_REPEATED.iter().all(|(package, ..)| package != name));
     Ok(names.iter().map(|name| format!("--exclude={name}")).collect())
 }
