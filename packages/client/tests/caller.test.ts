@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { Caller, Purpose } from '../src/application/caller.ts';
 import type { Membership } from '../src/application/membership.ts';
+import { StatusTracker } from '../src/application/status.ts';
 import { Replicas } from '../src/client/replicas.ts';
 import { keyFromSecret } from '../src/storage/keys.ts';
 
@@ -17,7 +18,8 @@ async function validHours(aheadHours: number): Promise<number> {
   const gateway = { presenter: key, link_key: key, time_us: (Date.now() + aheadHours * HOUR_MS) * 1_000 };
   const replicas = new Replicas([origin], () => Promise.resolve(new Response(JSON.stringify(gateway))));
   const membership = { committee: { clientDomain: new Uint8Array(32) } } as unknown as Membership;
-  const caller = new Caller(keyFromSecret(new Uint8Array(32)), replicas, membership);
+  const status = new StatusTracker('online', () => Promise.resolve(), HOUR_MS);
+  const caller = new Caller(keyFromSecret(new Uint8Array(32)), replicas, membership, status);
   const query = Buffer.from(await caller.sign(origin, Purpose.Query, new Uint8Array()));
   return Math.round((Number(query.readBigUInt64LE(EXPIRES_AT) / 1_000n) - Date.now()) / HOUR_MS);
 }

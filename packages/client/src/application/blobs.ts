@@ -57,7 +57,7 @@ export async function upload(
   return encodeCertificate(id, await uploadBlob(client, committee, blob));
 }
 
-export async function download(client: BlobClient, id: string, signal: AbortSignal): Promise<Uint8Array> {
+export async function download(client: BlobClient, id: string, signal: AbortSignal): Promise<Uint8Array<ArrayBuffer>> {
   const [manifest, chunks] = [await client.manifest(id, signal), [] as Uint8Array[]];
   while (chunks.length < manifest.digests.length) {
     chunks.push(await client.chunk(id, manifest, chunks.length, signal));

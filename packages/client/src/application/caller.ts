@@ -3,7 +3,7 @@
 import { QueryClient, type SendQuery } from '../client/query-client.ts';
 import { HttpError, type Origin, type Replicas, UnreachableError } from '../client/replicas.ts';
 import type { Signer } from '../client/request.ts';
-import { Writer } from '../encoding/borsh.ts';
+import { Reader, Writer } from '../encoding/borsh.ts';
 import { concat, toHex, utf8 } from '../encoding/bytes.ts';
 import { count, field, type Json } from '../encoding/json.ts';
 import { provenBlock, readAnswer, type SignedAnswer } from '../verify/answer.ts';
@@ -12,6 +12,7 @@ import { digest } from '../verify/digest.ts';
 import type { Answer } from '../verify/format.ts';
 import { Kind, signingBytes } from '../verify/signing.ts';
 import type { Membership } from './membership.ts';
+import type { StatusTracker } from './status.ts';
 
 export const Purpose = { Query: 0, NextNonce: 1, Blob: 2 } as const;
 type Purpose = (typeof Purpose)[keyof typeof Purpose];
@@ -29,8 +30,8 @@ const TIMEOUT_MS = 10_000;
 /** The replicas sign these rejections if a gateway misuses a query. They count as its failure. */
 const GATEWAY_FAULTS = ['caller-not-proven', 'caller-proof-expired'];
 
-/** A verified response, its digest in hexadecimal, and the block at which it was evaluated. */
-export type Verified = { answer: Answer; id: string; block: number };
+/** A verified response, its digest in hexadecimal, its block, and the epoch of its signers. */
+export type Verified = { answer: Answer; id: string; block: number; epoch: bigint };
 
 /** What a gateway claims about itself. Nothing in it is signed. */
 type Gateway = { presenter: Uint8Array; linkKey: Uint8Array; aheadMs: number; fetchedMs: number };
@@ -47,11 +48,12 @@ export class Caller {
   readonly #key: Signer;
   readonly #replicas: Replicas;
   readonly #membership: Membership;
+  readonly #status: StatusTracker;
   readonly #queries: QueryClient;
   readonly #gateways = new Map<string, Gateway>();
 
-  constructor(key: Signer, replicas: Replicas, membership: Membership) {
-    [this.#key, this.#replicas, this.#membership] = [key, replicas, membership];
+  constructor(key: Signer, replicas: Replicas, membership: Membership, status: StatusTracker) {
+    [this.#key, this.#replicas, this.#membership, this.#status] = [key, replicas, membership, status];
     this.#queries = new QueryClient(replicas, membership.committee, this, () => void membership.refresh());
   }
 
@@ -123,17 +125,31 @@ export class Caller {
       once(origin).catch((error: unknown) =>
         error instanceof HttpError && error.code === 'wrong-presenter' ? once(origin) : Promise.reject(error),
       );
-    const verified = this.verified(await this.#queries.askSigned(send, undefined, first));
+    const startMs = performance.now();
+    const signed = await this.#queries.askSigned(send, undefined, first).catch((error: unknown) => {
+      this.#status.onFailed(startMs);
+      throw error;
+    });
+    this.#status.onVerified();
+    const verified = this.verified(signed);
     if (verified === null) {
       throw new UnreachableError('the committee has just changed');
     }
     return verified;
   }
 
+  /** Returns the key's next nonce, or `null` if the replicas cannot be reached. */
+  async nextNonce(): Promise<number | null> {
+    const verified = await this.ask(Purpose.NextNonce, new Uint8Array()).catch(() => null);
+    return verified !== null && 'done' in verified.answer ? Number(new Reader(verified.answer.done).u64()) : null;
+  }
+
   /** Decodes a response, or returns `null` if too few members have signed it. */
   verified(signed: SignedAnswer): Verified | null {
     const block = provenBlock(signed, this.#membership.committee);
     this.reached(block ?? 0);
-    return block === null ? null : { answer: readAnswer(signed.bytes), id: toHex(signed.id), block };
+    return block === null
+      ? null
+      : { answer: readAnswer(signed.bytes), id: toHex(signed.id), block, epoch: this.#membership.committee.epoch };
   }
 }

@@ -1,157 +1,199 @@
-/**
- * Executes commands in order and at most once. A command is signed with its nonce and stored in the
- * outbox before it is sent, so every retry, from any tab or visit, sends the same bytes.
- */
+/** Stores commands in the outbox, and tracks each until it has a result, also across visits. */
 
 import { abortable, pause } from '../blobs/waiting.ts';
-import { Outbox } from '../client/outbox.ts';
-import type { Replicas } from '../client/replicas.ts';
-import { type SignedRequest, signRequest } from '../client/request.ts';
-import { submit } from '../client/submit.ts';
-import { Reader } from '../encoding/borsh.ts';
+import { Outbox, type OutboxEntry } from '../client/outbox.ts';
 import { toHex } from '../encoding/bytes.ts';
-import type { SigningKey } from '../storage/keys.ts';
-import type { Answer } from '../verify/format.ts';
-import { type Caller, Purpose } from './caller.ts';
+import { Delivery, type Result, type Services } from './delivery.ts';
 import { OutcomeUnknownError } from './errors.ts';
-import type { Membership } from './membership.ts';
+import { Listeners } from './listeners.ts';
+import { Results } from './results.ts';
+import type { StatusTracker } from './status.ts';
+import { updateStored } from './stored-value.ts';
 
-/** The pauses between attempts. The last one repeats. */
-const RETRY_MS = [250, 500, 1_000, 2_000, 5_000];
-/** How often to ask for the receipt of a request whose nonce is already used. */
-const RECEIPT_ATTEMPTS = 5;
-const NONCE_REUSED = 'another client used this key at the same time, so the command was not executed. Execute it again';
+/** The pause before the delivery continues after the storage has failed. */
+const RECOVERY_MS = 2_000;
 
-export const retryPause = (attempt: number, signal: AbortSignal) =>
-  pause(RETRY_MS[Math.min(attempt, RETRY_MS.length - 1)] ?? 0, signal);
+/** `id` is the command's number within this client. */
+type Command = { id: number; payload: Uint8Array };
+export type Settlement = Command & { result: Result };
 
-type Waiting = { request: SignedRequest; resolve(answer: Answer): void; reject(error: unknown): void };
+type Tracked = Command & {
+  /** The command's ID in the outbox, once it is stored. */
+  storedId?: number;
+  /** The call that waits for the result. A command from an earlier visit has none. */
+  call?: { resolve(result: Result): void; reject(error: unknown): void };
+};
+
+/** Earlier releases stored only a nonce, which is always lower than the queue's IDs. */
+const storedIdOf = ({ letter, nonce }: OutboxEntry) => letter?.id ?? nonce;
 
 export class Commands {
-  readonly #key: SigningKey;
-  readonly #replicas: Replicas;
-  readonly #membership: Membership;
-  readonly #caller: Caller;
-  readonly #closed: AbortSignal;
+  readonly #services: Services;
+  readonly #status: StatusTracker;
   readonly #outbox: Outbox;
-  /** This client's requests without an outcome. Another tab may remove them from the outbox. */
-  readonly #waiting = new Set<Waiting>();
+  readonly #results: Results;
+  readonly #delivery: Delivery;
+  readonly #tracked = new Set<Tracked>();
+  readonly #listeners = new Listeners<Settlement>();
+  /** Results from earlier visits wait here for the first listener. */
+  readonly #unreported: (Settlement & { forget(): Promise<void> })[] = [];
+  #lastId = 0;
   /** Each queue runs one task at a time, which keeps the commands in the order of their calls. */
   #storing: Promise<unknown> = Promise.resolve();
   #sending: Promise<unknown> = Promise.resolve();
+  #isRecovering = false;
 
-  constructor(key: SigningKey, replicas: Replicas, membership: Membership, caller: Caller, closed: AbortSignal) {
-    [this.#key, this.#replicas, this.#membership, this.#caller, this.#closed] = [key, replicas, membership, caller, closed];
-    this.#outbox = new Outbox(`${toHex(membership.committee.cluster)}/${toHex(key.publicKey)}`);
-    // Deliver the commands that an earlier visit left behind.
+  constructor(services: Services, status: StatusTracker) {
+    [this.#services, this.#status] = [services, status];
+    const session = this.#sessionIn(services.membership.cluster);
+    [this.#outbox, this.#results] = [new Outbox(session), new Results(session)];
+    this.#delivery = new Delivery(services, this.#outbox, (entry, result) => this.#onResult(entry, result));
+  }
+
+  #sessionIn(cluster: string): string {
+    return `${cluster}/${toHex(this.#services.key.publicKey)}`;
+  }
+
+  /** Loads the commands that earlier visits left behind, and starts to deliver them. */
+  async resume(): Promise<void> {
+    const { key, membership } = this.#services;
+    if (key.isNew) {
+      await this.#outbox.advance(1);
+    }
+    // An earlier cluster may have executed its requests, so they must not be signed again.
+    for (const outbox of membership.predecessors.map((cluster) => new Outbox(this.#sessionIn(cluster)))) {
+      for (const { nonce, payload } of await outbox.waiting()) {
+        if (payload !== null) {
+          this.#unreported.push({ id: (this.#lastId += 1), payload, result: null, forget: () => outbox.drop(nonce) });
+        }
+      }
+    }
+    const { all } = await this.#stored();
+    for (const { id, payload, result } of await this.#results.prune()) {
+      if (all.every((waiting) => waiting.id !== id)) {
+        await this.#settle({ id: (this.#lastId += 1), payload }, id, result);
+      }
+    }
+    all.forEach(({ id, payload }) => this.#tracked.add({ id: (this.#lastId += 1), storedId: id, payload }));
     this.#send();
   }
 
+  pending(): Command[] {
+    return [...this.#tracked];
+  }
+
+  onSettled(listener: (settlement: Settlement) => void): () => void {
+    const remove = this.#listeners.add(listener);
+    // React removes its first listener at once during development, which must not lose anything.
+    queueMicrotask(() => this.#report());
+    return remove;
+  }
+
+  #report(): void {
+    for (const settlement of this.#listeners.isEmpty ? [] : this.#unreported.splice(0)) {
+      this.#listeners.emit(settlement);
+      // If this fails, the next visit reports the command again.
+      settlement.forget().catch(() => undefined);
+    }
+  }
+
   /** Returns the command's verified result. `signal` ends the wait, but not a delivery. */
-  async execute(payload: Uint8Array, signal: AbortSignal): Promise<Answer> {
-    let isStored = false;
-    const stored = this.#storing.then(() => this.#store(payload, signal, (is) => (isStored = is)));
-    this.#storing = stored.catch(() => undefined);
-    const outcome = stored.then(
-      (request) =>
-        new Promise<Answer>((resolve, reject) => {
-          this.#waiting.add({ request, resolve, reject });
-          this.#send();
-        }),
-    );
-    return abortable(outcome, signal).catch((cause: unknown) => {
+  async execute(payload: Uint8Array, signal: AbortSignal): Promise<Result> {
+    const command: Tracked = { id: (this.#lastId += 1), payload };
+    const result = new Promise<Result>((resolve, reject) => (command.call = { resolve, reject }));
+    this.#tracked.add(command);
+    let mayBeStored = false;
+    const store = async () => {
+      // The queue derives its IDs from the time, which must not repeat even with a coarse clock.
+      const nowMs = await updateStored<number>('queue-time', (last = 0) => Math.max(last + 1, Date.now()));
+      signal.throwIfAborted();
+      mayBeStored = true;
+      command.storedId = await this.#outbox.enqueue(this.#services.membership.cluster, payload, false, nowMs);
+      this.#send();
+    };
+    this.#storing = this.#storing.then(store).catch((error: unknown) => {
+      this.#tracked.delete(command);
+      command.call?.reject(error);
+    });
+    return abortable(result, signal).catch((cause: unknown) => {
       const message = 'the wait has ended, but the command may still be executed, so do not execute it again';
-      throw isStored && signal.aborted ? new OutcomeUnknownError(message, { cause }) : cause;
+      throw mayBeStored && signal.aborted ? new OutcomeUnknownError(message, { cause }) : cause;
     });
   }
 
-  async #store(payload: Uint8Array, signal: AbortSignal, setStored: (isStored: boolean) => void): Promise<SignedRequest> {
-    for (let attempt = 0; (await this.#outbox.known()) === null; attempt += 1) {
-      const next = this.#key.isNew ? 1 : await this.#nextNonce();
-      await (next === null ? retryPause(attempt, signal) : this.#outbox.advance(next));
-    }
-    for (;;) {
-      const nonce = await this.#outbox.peekNonce(Date.now());
-      if (nonce === null) {
-        await retryPause(0, signal);
-        continue;
-      }
-      // The author's signature makes the request's digest unguessable, which private applications
-      // need. Some browsers sign randomly, so the outbox must hold the finished request.
-      const request = await signRequest(this.#key, this.#membership.committee.clientDomain, BigInt(nonce), payload, this.#key);
-      signal.throwIfAborted();
-      setStored(true);
-      if (await this.#outbox.storeSigned({ ...request, nonce, reservedAtMs: Date.now() })) {
-        return request;
-      }
-      setStored(false);
-    }
-  }
-
-  /** Returns the key's next nonce, or `null` if the replicas cannot be reached. */
-  async #nextNonce(): Promise<number | null> {
-    const verified = await this.#caller.ask(Purpose.NextNonce, new Uint8Array()).catch(() => null);
-    return verified !== null && 'done' in verified.answer ? Number(new Reader(verified.answer.done).u64()) : null;
+  /** All clusters share the key's queue, in which a command's `room` is its cluster. */
+  async #stored() {
+    const { cluster, predecessors } = this.#services.membership;
+    const { entries, waiting } = await this.#outbox.contents();
+    const queued = waiting.filter(({ room }) => room === cluster || predecessors.includes(room));
+    const signed = entries.map((entry) => ({ id: storedIdOf(entry), payload: entry.payload ?? new Uint8Array() }));
+    return { entries, queued, all: [...signed, ...queued] };
   }
 
   #send(): void {
     this.#sending = this.#sending
-      .then(async () => {
-        for (let request = await this.#oldest(); request !== undefined; request = await this.#oldest()) {
-          await this.#deliver(request);
-        }
-      })
+      .then(() => this.#drain())
       .catch((cause: unknown) => {
         const error = new OutcomeUnknownError('the client failed while it sent the command, which may still be executed', {
           cause,
         });
-        this.#waiting.forEach(({ reject }) => reject(error));
-        this.#waiting.clear();
+        this.#tracked.forEach(({ call }) => call?.reject(error));
+        this.#recover().catch(() => undefined);
       });
   }
 
-  /** E3: a request waits for those with lower nonces, which may belong to a closed tab. */
-  async #oldest(): Promise<SignedRequest | undefined> {
-    const stored = (await this.#outbox.waiting()).flatMap(({ nonce, digest, payload, bytes }) =>
-      digest && payload && bytes ? [{ nonce: BigInt(nonce), digest, payload, bytes }] : [],
-    );
-    return [...[...this.#waiting].map(({ request }) => request), ...stored].sort((a, b) => Number(a.nonce - b.nonce))[0];
-  }
-
-  async #deliver(request: SignedRequest): Promise<void> {
-    const answer = await this.#outcome(request);
-    const isReused = answer !== null && 'refused' in answer && answer.refused.code === 'nonce-reused';
-    // In both cases the stored counter may be far behind, and would make later commands fail too.
-    const next = isReused || answer === null ? await this.#nextNonce() : null;
-    await this.#outbox.advance(Math.max(Number(request.nonce) + 1, next ?? 0));
-    await this.#outbox.drop(Number(request.nonce));
-    for (const waiting of [...this.#waiting].filter((one) => toHex(one.request.digest) === toHex(request.digest))) {
-      this.#waiting.delete(waiting);
-      if (answer === null) {
-        waiting.reject(
-          new OutcomeUnknownError('the replicas no longer have the result of this command, which was probably executed'),
-        );
-      } else {
-        waiting.resolve(isReused ? { refused: { code: 'nonce-reused', message: NONCE_REUSED } } : answer);
-      }
+  /** Throws if the client is closed. */
+  async #recover(): Promise<void> {
+    if (!this.#isRecovering) {
+      this.#isRecovering = true;
+      await pause(RECOVERY_MS, this.#services.closed);
+      this.#isRecovering = false;
+      this.#send();
     }
   }
 
-  /** Retries until a receipt proves the result. Returns `null` if the receipt is gone for good. */
-  async #outcome(request: SignedRequest): Promise<Answer | null> {
-    for (let [attempt, missed] = [0, 0]; missed < RECEIPT_ATTEMPTS; attempt += 1) {
-      this.#closed.throwIfAborted();
-      const { outcome } = await submit(this.#replicas, this.#membership.committee, this.#key.publicKey, request);
-      if (outcome.kind === 'agreed' || outcome.kind === 'rejected') {
-        if (outcome.verdict.answeredIn > this.#membership.committee.epoch) {
-          void this.#membership.refresh();
-        }
-        this.#caller.reached(Number(outcome.verdict.sequence));
-        return outcome.kind === 'agreed' ? outcome.verdict.answer : { refused: { code: outcome.code, message: outcome.reason } };
+  async #drain(): Promise<void> {
+    while (!this.#services.closed.aborted) {
+      // Commands that were called together are sent together.
+      await this.#storing;
+      const expected = [...this.#tracked].flatMap((command) => (command.storedId ? [[command.storedId, command] as const] : []));
+      const { entries, queued, all } = await this.#stored();
+      const present = new Set(all.map(({ id }) => id));
+      for (const [id, command] of expected.filter(([id]) => !present.has(id))) {
+        // Another tab has delivered the command.
+        await this.#settle(command, id, (await this.#results.get(id))?.result ?? null);
       }
-      await retryPause(attempt, this.#closed);
-      missed += Number(((await this.#nextNonce()) ?? 0) > request.nonce);
+      if (all.length === 0) {
+        return;
+      }
+      await (entries.length > 0 ? this.#delivery.send(entries) : this.#delivery.sign(queued));
     }
-    return null;
+  }
+
+  async #onResult(entry: OutboxEntry, result: Result): Promise<void> {
+    const storedId = storedIdOf(entry);
+    if (result !== null) {
+      this.#status.onVerified();
+    }
+    await this.#results.put(storedId, entry.payload ?? new Uint8Array(), result);
+    await this.#outbox.drop(entry.nonce);
+    const command = [...this.#tracked].find((one) => one.storedId === storedId);
+    if (command !== undefined) {
+      await this.#settle(command, storedId, result);
+    }
+  }
+
+  async #settle(command: Tracked, storedId: number, result: Result): Promise<void> {
+    const { id, payload, call } = command;
+    this.#services.caller.reached(result?.block ?? 0);
+    if (call === undefined) {
+      this.#unreported.push({ id, payload, result, forget: () => this.#results.markReported(storedId, false) });
+      this.#report();
+    } else {
+      await this.#results.markReported(storedId, true);
+      this.#listeners.emit({ id, payload, result });
+      call.resolve(result);
+    }
+    this.#tracked.delete(command);
   }
 }

@@ -14,3 +14,8 @@ export class ApplicationError<E = unknown> extends Error {
 export class OutcomeUnknownError extends Error {
   override name = 'OutcomeUnknownError';
 }
+
+/** The browser has stored a key, but cannot read it now. The client never replaces such a key. */
+export class KeyUnreadableError extends Error {
+  override name = 'KeyUnreadableError';
+}

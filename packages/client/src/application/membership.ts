@@ -4,23 +4,42 @@ import { baseUrl } from '../browser/base-url.ts';
 import { originsIn, reachableFrom, type Replicas, UnreachableError } from '../client/replicas.ts';
 import { latestCommitteeOf, verifyCommitteeChain } from '../committee/current-committee.ts';
 import { toHex } from '../encoding/bytes.ts';
-import type { Json } from '../encoding/json.ts';
+import { field, type Json } from '../encoding/json.ts';
 import { transact } from '../storage/database.ts';
+import { bytesIn, listIn } from '../verify/attestation.ts';
 import { type Committee, MAX_MEMBERS } from '../verify/committee.ts';
+import { clustersBefore } from '../verify/handover.ts';
 import { lineageOf } from '../verify/lineage.ts';
 
 /** How long a stalled gateway can delay the client while others have answered. */
 const PATIENCE_MS = 1_000;
 const TIMEOUT_MS = 10_000;
+/** A committee is stored under this prefix and its anchor. */
+const SAVED = 'committee/';
 
 type Described = { description: Json; committee: Committee };
+
+const leadsThrough = (committee: Committee, anchor: string) =>
+  lineageOf(committee).some(({ digest }) => toHex(digest) === anchor);
 
 /** H12: returns a description's committee, if its proofs lead through the anchor. */
 async function verified(description: Json, anchor: string): Promise<Described[]> {
   const committee = await verifyCommitteeChain(description).catch(() => null);
-  return committee !== null && lineageOf(committee).some(({ digest }) => toHex(digest) === anchor)
-    ? [{ description, committee }]
-    : [];
+  return committee !== null && leadsThrough(committee, anchor) ? [{ description, committee }] : [];
+}
+
+/** Returns the committees that clients on this origin have stored, for any anchor. */
+async function savedCommittees(): Promise<Described[]> {
+  const rows = await transact(['sessions'], 'readonly', async (store, wait) => {
+    const names = (await wait(store('sessions').getAllKeys())).map(String).filter((name) => name.startsWith(SAVED));
+    return Promise.all(names.map(async (name) => [await wait<Json>(store('sessions').get(name)), name] as const));
+  });
+  return (await Promise.all(rows.map(([description, name]) => verified(description, name.slice(SAVED.length))))).flat();
+}
+
+function predecessorsOf({ description, committee }: Described): string[] {
+  const handovers = listIn(field(description, 'handovers'), Infinity).map(bytesIn);
+  return clustersBefore(handovers, (lineageOf(committee)[0] ?? committee).bytes).map(toHex);
 }
 
 async function askAll(replicas: Replicas, anchor: string, timeoutMs: number): Promise<Described[]> {
@@ -31,28 +50,43 @@ async function askAll(replicas: Replicas, anchor: string, timeoutMs: number): Pr
 export class Membership {
   /** The current committee. A membership change updates this object in place. */
   readonly committee: Committee;
+  /** The IDs of the clusters whose state this one continues, latest first. */
+  predecessors: string[] = [];
+  /** The IDs of all clusters to which this origin has connected before. */
+  visited: string[] = [];
+  /** False if the client started from a stored committee, because no gateway responded. */
+  wasReached = false;
   readonly #replicas: Replicas;
   readonly #anchor: string;
   readonly #findsGateways: boolean;
+  /** The handovers that prove `predecessors`. */
+  #handovers: Json = [];
   #refreshing: Promise<void> | null = null;
 
   private constructor(replicas: Replicas, anchor: string, findsGateways: boolean, committee: Committee) {
     [this.#replicas, this.#anchor, this.#findsGateways, this.committee] = [replicas, anchor, findsGateways, { ...committee }];
   }
 
+  /** The cluster ID in hexadecimal. */
+  get cluster(): string {
+    return toHex(this.committee.cluster);
+  }
+
   /** With `findsGateways`, the web addresses that the members announce are added to `replicas`. */
   static async open(replicas: Replicas, anchor: string, findsGateways: boolean): Promise<Membership> {
     // A stored committee lets a page start offline, and keeps former members from posing as the
     // current ones.
-    const saved = await transact(['sessions'], 'readonly', (store, wait) =>
-      wait<Json>(store('sessions').get(`committee/${anchor}`)),
-    );
-    const stored = await verified(saved ?? null, anchor);
-    let shown = [...stored, ...(await askAll(replicas, anchor, PATIENCE_MS))];
-    if (shown.length === 0) {
+    const saved = await savedCommittees();
+    // After the page's anchor has changed, the committee is stored under the previous one.
+    const stored = saved
+      .filter(({ committee }) => leadsThrough(committee, anchor))
+      .sort((a, b) => Number(b.committee.epoch - a.committee.epoch));
+    let shown = await askAll(replicas, anchor, PATIENCE_MS);
+    if (shown.length + stored.length === 0) {
       shown = await askAll(replicas, anchor, TIMEOUT_MS);
     }
-    const first = shown[0]?.committee;
+    const all = [...stored.slice(0, 1), ...shown];
+    const first = all[0]?.committee;
     if (first === undefined) {
       const urls = replicas.origins.map(({ url }) => url).join(', ');
       throw new UnreachableError(
@@ -63,7 +97,9 @@ export class Membership {
     }
     const trusted = stored[0]?.committee ?? lineageOf(first).find(({ digest }) => toHex(digest) === anchor) ?? first;
     const membership = new Membership(replicas, anchor, findsGateways, trusted);
-    await membership.#adopt(shown);
+    await membership.#adopt(all);
+    membership.visited = saved.map(({ committee }) => toHex(committee.cluster));
+    membership.wasReached = shown.length > 0;
     return membership;
   }
 
@@ -96,10 +132,17 @@ export class Membership {
         }
       }
     }
+    // A gateway can leave out handovers but not invent them, so the longest chain is kept.
+    for (const one of shown) {
+      const predecessors = [...new Set(predecessorsOf(one))];
+      if (predecessors.length > this.predecessors.length) {
+        [this.predecessors, this.#handovers] = [predecessors, field(one.description, 'handovers') ?? []];
+      }
+    }
     const description = current.at(-1)?.description;
     if (description !== undefined) {
       await transact(['sessions'], 'readwrite', (store, wait) =>
-        wait(store('sessions').put(description, `committee/${this.#anchor}`)),
+        wait(store('sessions').put({ ...(description as object), handovers: this.#handovers }, SAVED + this.#anchor)),
       );
     }
   }

@@ -103,6 +103,11 @@ export class Outbox {
     return this.#withQueue((now) => now);
   }
 
+  /** Returns the requests and the queued letters as they are at one moment. */
+  contents(): Promise<{ entries: OutboxEntry[]; waiting: QueuedMessage[] }> {
+    return this.#withQueue((now) => now);
+  }
+
   /** Queues a letter last, or first if `isUrgent`, and returns its ID. */
   enqueue(room: string, payload: Uint8Array, isUrgent: boolean, nowMs: number): Promise<number> {
     return this.#withQueue(({ waiting, sent }, outbox) => {
@@ -238,14 +243,21 @@ export class Outbox {
     return this.#withQueue(({ next, entries }) => freeNonce(next, entries, nowMs));
   }
 
-  /** Stores a signed request. Returns false if its nonce is no longer the next free one. */
+  /**
+   * Stores a signed request, and removes its letter from the queue. Returns false if its nonce is
+   * no longer the next free one, or if another tab has taken the letter.
+   */
   storeSigned(entry: OutboxEntry): Promise<boolean> {
-    return this.#withQueue(({ next, entries }, outbox) => {
-      const isFree = freeNonce(next, entries, entry.reservedAtMs) === entry.nonce;
-      if (isFree) {
-        outbox.put(entry, [this.#session, entry.nonce]);
+    return this.#withQueue(({ next, entries, waiting }, outbox) => {
+      const { nonce, letter, reservedAtMs } = entry;
+      if (freeNonce(next, entries, reservedAtMs) !== nonce || (letter && !waiting.some(({ id }) => id === letter.id))) {
+        return false;
       }
-      return isFree;
+      outbox.put(entry, [this.#session, nonce]);
+      if (letter !== undefined) {
+        outbox.delete([this.#queueKey, letter.id]);
+      }
+      return true;
     });
   }
 

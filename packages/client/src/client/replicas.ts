@@ -172,12 +172,14 @@ export class Replicas {
   /** All replicas, starting with the one that served the web app. */
   readonly origins: Origin[];
   readonly #fetch: Fetch;
+  readonly #maxPosts: number;
   /** The time at which each replica last failed to respond or lied. */
   readonly #failedMs = new Map<number, number>();
   readonly #hasResponded = new Set<string>();
   readonly #posts = new Map<number, { running: number; waiting: (() => void)[] }>();
 
-  constructor(origins: Origin[], fetching: Fetch = (url, init) => fetch(url, init)) {
+  constructor(origins: Origin[], fetching: Fetch = (url, init) => fetch(url, init), maxPosts = MAX_POSTS) {
+    this.#maxPosts = maxPosts;
     this.origins = origins;
     this.#fetch = fetching;
   }
@@ -223,7 +225,7 @@ export class Replicas {
   async post(origin: Origin, path: string, body: unknown, timeoutMs: number): Promise<Json> {
     const line = this.#posts.get(origin.id) ?? { running: 0, waiting: [] };
     this.#posts.set(origin.id, line);
-    if (line.running >= MAX_POSTS) {
+    if (line.running >= this.#maxPosts) {
       await new Promise<void>((resolve) => line.waiting.push(resolve));
     }
     line.running += 1;

@@ -144,6 +144,23 @@ export function keyFromSecret(secret: Uint8Array): SigningKey {
 
 export const keepNew = async (place: string) => (await keep(place, generateProtected)) ?? (await keep(place, generateSecret));
 
+/** Returns the cluster's first readable key, or `null` if no key was ever stored for it. */
+export async function storedKey(cluster: string): Promise<SigningKey | 'unreadable' | null> {
+  const slots = await Promise.all(placesOf(cluster).map(read));
+  const at = slots.findIndex((slot) => slot !== 'unreadable');
+  const stored = slots[at];
+  if (typeof stored === 'object') {
+    return own(stored, { isKeyPersistent: await isPersistent(), isStandIn: at > 0 });
+  }
+  return at === 0 ? null : 'unreadable';
+}
+
+/** Creates the cluster's first key, which stays in memory if the browser cannot store it. */
+export async function createKey(cluster: string): Promise<SigningKey> {
+  const stored = await keepNew(cluster);
+  return own(stored ?? generateSecret(), { isKeyPersistent: stored !== null && (await isPersistent()), isNew: true });
+}
+
 /** Returns the pending (`next`) or linked (`own`) device key, or `null` if there is none. */
 async function joinedKey(cluster: string, step: Step): Promise<SigningKey | 'unreadable' | null> {
   const found = await joining(cluster, step).catch(() => undefined);

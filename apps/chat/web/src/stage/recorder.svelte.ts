@@ -4,7 +4,8 @@
  */
 
 import { toHex } from 'outvote-client/encoding/bytes';
-import { SharedStream } from '../lib/client/shared-stream.ts';
+import { SharedStream } from 'outvote-client/browser/shared-stream';
+import { scoped } from '../lib/storage/scope.ts';
 import { StoryLog } from '../lib/stage/story-log.ts';
 import { type Story, summary } from '../lib/stage/story.ts';
 import type { Chat } from '../state/chat.svelte.ts';
@@ -32,7 +33,7 @@ class Recorder {
     );
     this.news = storyLog.news;
     const stream = new SharedStream<[event: string, data: string]>({
-      name: `outvote.demo.${cluster}`,
+      name: scoped(`outvote.demo.${cluster}`),
       source: (emit) => {
         const sources = replicas.origins.map(({ url }) => new EventSource(`${url}/api/v1/heard`));
         const onEvent = ({ type, data }: MessageEvent) => emit([type, String(data)]);

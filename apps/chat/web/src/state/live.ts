@@ -11,7 +11,8 @@ import { Events, type News, type ServerEvent } from '../lib/client/events.ts';
 import { count, field, formatJson, type Json, parseJson } from 'outvote-client/encoding/json';
 import { committeeIn } from 'outvote-client/committee/current-committee';
 import type { Origin } from 'outvote-client/client/replicas';
-import { SharedStream } from '../lib/client/shared-stream.ts';
+import { SharedStream } from 'outvote-client/browser/shared-stream';
+import { scoped } from '../lib/storage/scope.ts';
 import type { Statements } from '../lib/status/statements.ts';
 import { Backlog } from '../lib/browser/tasks.ts';
 import type { Chat } from './chat.svelte.ts';
@@ -104,7 +105,7 @@ export class Live {
   #share(isIdle: boolean): SharedStream<News> {
     const { replicas, source, committee, cluster } = this.#chat;
     return new SharedStream<News>({
-      name: `outvote.${isIdle ? 'idle' : 'live'}.${toHex(committee.cluster)}`,
+      name: scoped(`outvote.${isIdle ? 'idle' : 'live'}.${toHex(committee.cluster)}`),
       source: (emit) => {
         const events = new Events(replicas, () => source.livePath(), emit, isIdle);
         this.#events = events;

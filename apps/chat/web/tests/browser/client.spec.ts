@@ -11,7 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { resolve } from 'node:path';
 import { expect, type Page, test } from '@playwright/test';
 import type * as Package from 'outvote-client/index';
-import { ApplicationCluster, CLIENT, MODULES, run } from '../support/application.ts';
+import { ALONE, ApplicationCluster, CLIENT, MODULES, run } from '../support/application.ts';
 import { type DistantGateway, distantGateway } from '../support/distant-gateway.ts';
 import { faultyGateways } from '../support/faulty-gateway.ts';
 
@@ -186,14 +186,15 @@ test('the packed archive works outside the checkout, with types and a key from a
 });
 
 test('files stay private, and the client follows a membership change', async () => {
-  const files = await ApplicationCluster.start('examples/private_files', '--mode', 'federated', '--replicas', '1');
+  const files = await ApplicationCluster.start('examples/private_files', ...ALONE);
   const [owner, stranger] = [await files.connect(), await files.connect()];
   try {
     const { describeBlob } = await files.load<typeof Package>('outvote-client.js');
     const store = async (bytes: Uint8Array<ArrayBuffer>) => {
       const id = (await owner.execute({ Reserve: await describeBlob(new Blob([bytes])) })) as string;
       await owner.execute({ Post: { id, certificate: await owner.uploadBlob(id, new Blob([bytes]), null) } });
-      expect(Buffer.from(await owner.downloadBlob(id, null)).equals(bytes)).toBe(true);
+      const downloaded = new Blob([await owner.downloadBlob(id, null)]);
+      expect(Buffer.from(await downloaded.arrayBuffer()).equals(bytes)).toBe(true);
       return id;
     };
     const id = await store(randomBytes(300_000));

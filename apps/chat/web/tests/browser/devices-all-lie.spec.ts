@@ -4,7 +4,7 @@ import { expect, type Page } from '@playwright/test';
 import { bytesOf, toHex, utf8 } from 'outvote-client/encoding/bytes';
 import { ticketOf } from '../../src/lib/chat/invitation.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
-import { type Offer, readOffer } from '../../src/lib/devices/responses.ts';
+import { type Offer, readOffer } from '../../src/lib/devices/offer.ts';
 import { listedCode, newRecoveryCode, offerKey, recoveryKeys } from '../../src/lib/devices/codes.ts';
 import { COMMITMENT_LABEL, Link } from '../../src/lib/devices/link.ts';
 import { type DeviceList, type Listed, NO_KEY } from '../../src/lib/devices/list.ts';

@@ -15,6 +15,8 @@ import { until } from './webdriver.ts';
 export const CLIENT = resolve('../../../packages/client');
 export const MODULES = resolve('../../../node_modules');
 export const RELEASED = resolve('../../../testing/released/6005dc19');
+/** The options of `testnet` for a single replica. */
+export const ALONE = ['--mode', 'federated', '--replicas', '1'];
 /** The first port of the released replica directories. */
 const RELEASED_PORT = 15_400;
 
@@ -60,6 +62,7 @@ export class ApplicationCluster {
     const cluster = new ApplicationCluster(await mkdtemp(join(tmpdir(), 'outvote-page-')), path, await freePorts());
     try {
       const homes = await prepare(cluster);
+      await writeFile(cluster.path('web/empty.html'), '<!doctype html>');
       homes.forEach((home) => cluster.startReplica(home));
       await Promise.all(homes.map((_, id) => until(`replica ${id}`, async () => (await fetch(`${cluster.url(id)}/readyz`)).ok)));
     } catch (error) {
@@ -101,12 +104,12 @@ export class ApplicationCluster {
 
   /** Imports one of the page's modules into this process. */
   load<T>(name: string): Promise<T> {
-    return import(pathToFileURL(this.path(`web/${name}`)).href);
+    return import(new URL(name, pathToFileURL(this.path('web/'))).href);
   }
 
-  /** Connects from Node, by default as a new user. */
-  async connect(options: Partial<Package.ConnectOptions<Package.Values>> = {}): Promise<Package.Client> {
-    const { connect } = await this.load<typeof Package>('outvote-client.js');
+  /** Connects from Node, by default as a new user. Each `device` has its own storage. */
+  async connect(options: Partial<Package.ConnectOptions<Package.Values>> = {}, device = ''): Promise<Package.ConnectedClient> {
+    const { connect } = await this.load<typeof Package>(`outvote-client.js?${device}`);
     const { app, cluster } = await this.load<{ app: Package.App; cluster: string }>('types.js');
     return connect({ app, cluster, gateways: [this.url(0)], secretKey: crypto.getRandomValues(new Uint8Array(32)), ...options });
   }
@@ -118,6 +121,17 @@ export class ApplicationCluster {
       stdio: ['pipe', 'ignore', 'ignore'],
     });
     this.#replicas.set(basename(home), child);
+  }
+
+  /** Replaces a cluster of one with a new cluster from its snapshot, at the same address. */
+  async moveToNewCluster(): Promise<void> {
+    await this.kill('replica-0', 'SIGTERM');
+    await this.run('snapshot', 'save', '--home', 'net', '-o', 'moved.snapshot');
+    await rm(this.path('net'), { recursive: true });
+    await this.run('testnet', '-o', 'net', `--starting-port=${this.#port}`, ...ALONE, '--from', 'moved.snapshot');
+    await this.run('generate', 'typescript', '-o', 'web/types.js', '--committee', 'net/committee.toml');
+    this.startReplica('net/replica-0');
+    await until('the new cluster', async () => (await fetch(`${this.url(0)}/readyz`)).ok);
   }
 
   /** Adds a second member to a cluster of one. */
@@ -134,9 +148,9 @@ export class ApplicationCluster {
     await until('the membership change', epoch);
   }
 
-  async kill(name: string): Promise<void> {
+  async kill(name: string, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     const child = this.#replicas.get(name);
-    if (child?.kill('SIGKILL') === true) {
+    if (child?.kill(signal) === true) {
       await once(child, 'exit');
     }
   }

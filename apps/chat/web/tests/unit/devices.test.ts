@@ -9,7 +9,8 @@ import { contentOfText, decodeContent, type Text } from '../../src/lib/chat/cont
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
 import { encodeQuery, isReplicaSigned } from '../../src/lib/chat/queries.ts';
 import { senderNameOf } from '../../src/lib/chat/titles.ts';
-import { type PersonDevices, readDevices, readMyDevices, readOffer, readPersonDevices } from '../../src/lib/devices/responses.ts';
+import { readOffer } from '../../src/lib/devices/offer.ts';
+import { type PersonDevices, readDevices, readMyDevices, readPersonDevices } from '../../src/lib/devices/responses.ts';
 import * as codes from '../../src/lib/devices/codes.ts';
 import { labelOf } from '../../src/lib/devices/labels.ts';
 import { carriedBy, deadlineWith, Link } from '../../src/lib/devices/link.ts';

@@ -7,7 +7,7 @@ import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { Writer } from 'outvote-client/encoding/borsh';
 import { concat, utf8 } from 'outvote-client/encoding/bytes';
-import type { Offer, Proposal } from './responses.ts';
+import type { Offer, Proposal } from './offer.ts';
 import { derive } from './codes.ts';
 import { bytesOf } from './list.ts';
 

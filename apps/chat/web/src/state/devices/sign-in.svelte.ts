@@ -6,7 +6,8 @@
 
 import { RejectedError } from 'outvote-client/client/query-client';
 import { toHex } from 'outvote-client/encoding/bytes';
-import { type MyDevices, type Offer, readMyDevices, readOffer } from '../../lib/devices/responses.ts';
+import { type Offer, readOffer } from '../../lib/devices/offer.ts';
+import { type MyDevices, readMyDevices } from '../../lib/devices/responses.ts';
 import { type SignInRecord, forgetSignIn, type Linked } from '../../lib/devices/sign-in-record.ts';
 import { offerKey, ownerOf, readOfferCode, readRecoveryCode, recoveryKeys, secondOfferKey } from '../../lib/devices/codes.ts';
 import { labelOf } from '../../lib/devices/labels.ts';

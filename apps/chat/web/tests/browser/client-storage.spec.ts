@@ -1,0 +1,133 @@
+/** The JavaScript client's key, outbox and stream, across visits and tabs. */
+
+import { expect, type Page, test } from '@playwright/test';
+import { ALONE, ApplicationCluster } from '../support/application.ts';
+import { connectIn, note, storedIn, textsIn } from '../support/client-page.ts';
+
+let cluster: ApplicationCluster;
+test.beforeAll(async () => void (cluster = await ApplicationCluster.start('my-chat', ...ALONE)));
+test.afterAll(() => cluster.stop());
+
+test('the first command asks the browser for persistent storage', async ({ page }) => {
+  await page.addInitScript(() => (StorageManager.prototype.persist = async () => Boolean((document.title += 'asked'))));
+  const tab = await connectIn(page, cluster);
+  expect(await page.title()).toBe('');
+  await tab.execute({ Join: 'ada' });
+  await tab.execute(note('ada', 'hello'));
+  expect(await page.title()).toBe('asked');
+});
+
+test('an unreadable key or database is an error, and the key works again afterwards', async ({ page, context }) => {
+  const { key } = await connectIn(page, cluster);
+  for (const broken of ['SubtleCrypto.prototype.sign', 'IDBFactory.prototype.open']) {
+    const other = await context.newPage();
+    await other.addInitScript(`${broken} = () => { throw new DOMException('broken', 'UnknownError'); };`);
+    await expect(connectIn(other, cluster)).rejects.toThrow('cannot read the stored key');
+  }
+  expect((await connectIn(page, cluster)).key).toBe(key);
+  expect(await storedIn(page, 'keys')).toHaveLength(1);
+});
+
+test('a tab gets the results of its commands when another tab delivers them', async ({ page, context }) => {
+  await page.route('**/submit', (route) => route.abort());
+  const tab = await connectIn(page, cluster);
+  const sent = page.waitForRequest('**/submit');
+  const joined = tab.execute({ Join: 'ben' });
+  await sent;
+  const rejected = expect(tab.execute(note('nobody', 'lost'))).rejects.toThrow('NoSuchUser');
+  await expect.poll(() => storedIn(page, 'outbox')).toHaveLength(2);
+  await (await connectIn(await context.newPage(), cluster)).settled(2);
+  await page.unrouteAll();
+  await Promise.all([joined, rejected]);
+});
+
+test('a delivery outlasts a storage failure, and its rejection waits for a visit that listens', async ({ page }) => {
+  await page.route('**/submit', (route) => route.abort());
+  await Promise.all([page.waitForRequest('**/submit'), (await connectIn(page, cluster)).start(note('ada', 'early'))]);
+  const { client } = await connectIn(page, cluster);
+  await page.evaluate(() => {
+    const { put } = IDBObjectStore.prototype;
+    let failures = 0;
+    IDBObjectStore.prototype.put = function (...row) {
+      // The database repeats a failed transaction once by itself.
+      if ((failures += 1) <= 2) throw new DOMException('full', 'QuotaExceededError');
+      return put.apply(this, row);
+    };
+  });
+  await page.unrouteAll();
+  await expect.poll(() => client.evaluate((client) => client.pending())).toEqual([]);
+  expect(await (await connectIn(page, cluster)).settled(1)).toEqual([[note('ada', 'early'), 'NotJoined']]);
+});
+
+test('eight tabs share one stream, which outlives the tab that holds it', async ({ context }) => {
+  const holders = new Set<Page>();
+  context.on('request', (request) => request.url().endsWith('/watch') && holders.add(request.frame().page()));
+  const open = async (other: string) => {
+    const page = await context.newPage();
+    // Without repeated queries, only the stream can deliver a change.
+    const tab = await connectIn(page, cluster, { checkMs: 3_600_000 });
+    await tab.execute({ Join: 'cy' });
+    const shown = await tab.client.evaluateHandle(
+      (client, other) =>
+        new Promise<unknown[]>((resolve) => {
+          const responses: unknown[] = [];
+          client.watch(other, (response) => (responses.push(response), resolve(responses)));
+        }),
+      other,
+    );
+    return { ...tab, page, shown: async () => textsIn((await shown.jsonValue()).at(-1)) };
+  };
+  const [holder, writer] = [await open('nobody'), await open('cy')];
+  const tabs = [writer];
+  while (tabs.length < 7) {
+    tabs.push(await open('cy'));
+  }
+  await writer.execute(note('cy', 'one'));
+  await Promise.all(tabs.map(({ shown }) => expect.poll(shown).toEqual(['one'])));
+  expect(holders.size).toBe(1);
+  await holder.page.close();
+  await writer.execute(note('cy', 'two'));
+  await Promise.all(tabs.map(({ shown }) => expect.poll(shown).toEqual(['one', 'two'])));
+  expect(holders.size).toBe(2);
+});
+
+test('a user keeps the key and the unsent commands in a new cluster', async ({ page, browser }) => {
+  const misled = await browser.newPage();
+  const [before, { key }] = [await connectIn(page, cluster), await connectIn(misled, cluster)];
+  await before.execute({ Join: 'dee' });
+  await page.route('**/submit', (route) => route.abort());
+  const [sent, unsent] = [note('dee', 'sent'), note('dee', 'unsent')];
+  await Promise.all([page.waitForRequest('**/submit'), before.start(sent)]);
+  await before.start(unsent);
+  await expect.poll(() => storedIn(page, 'outbox')).toHaveLength(2);
+
+  await cluster.moveToNewCluster();
+  const after = await connectIn(page, cluster);
+  await page.unrouteAll();
+  expect(after.key).toBe(before.key);
+  expect(await after.settled(2)).toEqual([
+    [sent, 'OutcomeUnknownError'],
+    [unsent, 'done'],
+  ]);
+  expect(textsIn(await after.client.evaluate((client) => client.queryLatest('dee')))).toEqual(['unsent']);
+  expect(await storedIn(page, 'outbox')).toEqual([]);
+
+  const describe = async () => (await fetch(`${cluster.url(0)}/api/v1/cluster`)).json();
+  await misled.route('**/cluster', async (route) => route.fulfill({ json: { ...(await describe()), handovers: [] } }));
+  expect((await connectIn(misled, cluster)).key, 'the gateway hides the handover').toBe(key);
+  await misled.close();
+});
+
+test('a user keeps the key when the page pins a later committee, even offline', async ({ page }) => {
+  const growing = await ApplicationCluster.start('my-chat', ...ALONE);
+  try {
+    await growing.addMember();
+    const { key } = await connectIn(page, growing);
+    const { config_digest: pin } = await (await fetch(`${growing.url(0)}/api/v1/cluster`)).json();
+    await page.route('**/api/**', (route) => route.abort());
+    const pinned = await connectIn(page, growing, { cluster: pin });
+    expect([pinned.key, await pinned.client.evaluate(({ status }) => status)]).toEqual([key, 'offline']);
+  } finally {
+    await growing.stop();
+  }
+});

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { browserKey, sharedKey } from '../src/application/user-key.ts';
+import { toHex, utf8 } from '../src/encoding/bytes.ts';
+import { transact } from '../src/storage/database.ts';
+import { ownKey } from '../src/storage/keys.ts';
+import { verifyNatively } from './support/native.ts';
+
+const keyOf = async (cluster: string, ...predecessors: string[]) =>
+  toHex((await browserKey({ cluster, predecessors, visited: [] })).publicKey);
+
+// R13
+test('a shared key’s author signatures are valid, and differ for the same message', async () => {
+  const [{ author, publicKey }, message] = [sharedKey(new Uint8Array(32).fill(7)), utf8('ok')];
+  const signatures = await Promise.all(Array.from({ length: 50 }, () => author.sign(message)));
+  assert.ok(signatures.every((signature) => verifyNatively(publicKey, message, signature)));
+  assert.equal(new Set(signatures.map(toHex)).size, 50);
+});
+
+test('a cluster without a key of its own keeps the key of the first earlier cluster that has one', async () => {
+  const [old, other] = [await keyOf('old'), await keyOf('other')];
+  assert.equal(await keyOf('new', 'skipped', 'old', 'other'), old);
+  assert.equal(await keyOf('new', 'other'), old);
+  assert.equal(await keyOf('other', 'old'), other);
+});
+
+test('an unreadable key is an error, unless an earlier release has already stored a substitute', async () => {
+  await transact(['keys'], 'readwrite', (store, wait) => wait(store('keys').put(null, 'broken')));
+  await assert.rejects(keyOf('broken'), { name: 'KeyUnreadableError' });
+  await assert.rejects(keyOf('successor', 'broken'), { name: 'KeyUnreadableError' });
+  const substitute = await ownKey('broken');
+  assert.equal(await keyOf('successor', 'broken'), toHex(substitute.publicKey));
+});
+
+test('a user of the first key never falls back to a substitute', async () => {
+  await Promise.all([ownKey('flaky'), ownKey('flaky/2')]);
+  await keyOf('flaky');
+  await transact(['keys'], 'readwrite', (store, wait) => wait(store('keys').put(null, 'flaky')));
+  await assert.rejects(keyOf('flaky'), { name: 'KeyUnreadableError' });
+});
+
+test('without a handover, the client reuses an origin’s only key, but does not choose between two', async () => {
+  const keys = [await keyOf('one'), await keyOf('two')];
+  const after = async (cluster: string, ...visited: string[]) =>
+    (await browserKey({ cluster, predecessors: [], visited })).person;
+  assert.equal(await after('three', 'one'), keys[0]);
+  assert.ok(!keys.includes(await after('four', 'one', 'two')));
+});
