@@ -1,21 +1,12 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { browserKey, sharedKey } from '../src/application/user-key.ts';
-import { toHex, utf8 } from '../src/encoding/bytes.ts';
+import { browserKey } from '../src/application/user-key.ts';
+import { toHex } from '../src/encoding/bytes.ts';
 import { transact } from '../src/storage/database.ts';
 import { ownKey } from '../src/storage/keys.ts';
-import { verifyNatively } from './support/native.ts';
 
 const keyOf = async (cluster: string, ...predecessors: string[]) =>
   toHex((await browserKey({ cluster, predecessors, visited: [] })).publicKey);
-
-// R13
-test('a shared key’s author signatures are valid, and differ for the same message', async () => {
-  const [{ author, publicKey }, message] = [sharedKey(new Uint8Array(32).fill(7)), utf8('ok')];
-  const signatures = await Promise.all(Array.from({ length: 50 }, () => author.sign(message)));
-  assert.ok(signatures.every((signature) => verifyNatively(publicKey, message, signature)));
-  assert.equal(new Set(signatures.map(toHex)).size, 50);
-});
 
 test('a cluster without a key of its own keeps the key of the first earlier cluster that has one', async () => {
   const [old, other] = [await keyOf('old'), await keyOf('other')];

@@ -48,7 +48,7 @@ export class Barrier {
   async #open(): Promise<Commands> {
     const { replicas, membership } = this.#services;
     const signer = keyFromSecret(await updateStored<Uint8Array>(`barrier/${membership.cluster}`, (secret) => secret ?? random()));
-    const key = { ...signer, author: signer, isShared: false };
+    const key = { ...signer, isShared: false };
     const caller = new Caller(key, replicas, membership, this.#status);
     return new Commands({ ...this.#services, key, caller, sendsQueries: true }, this.#status);
   }

@@ -6,6 +6,7 @@ import { baseUrl } from '../browser/base-url.ts';
 import { RejectedError } from '../client/query-client.ts';
 import { type Origin, Replicas, UnreachableError } from '../client/replicas.ts';
 import { bytesOf, concat, toHex } from '../encoding/bytes.ts';
+import { isPersistent } from '../storage/database.ts';
 import type { Answer } from '../verify/format.ts';
 import type { ByteClient, ByteValues, CallOptions, ConnectBytesOptions, Pending, Settled } from './api.ts';
 import { Barrier } from './barrier.ts';
@@ -75,9 +76,11 @@ export async function connectBytes(options: ConnectBytesOptions): Promise<ByteCl
   }
   const origins = originsOf(gateways);
   const hasFewConnections = 'location' in globalThis && origins.some(({ url }) => url.startsWith('http:'));
-  const batchSize = hasFewConnections ? SMALL_BATCH : BATCH;
+  const largestBatch = hasFewConnections ? SMALL_BATCH : BATCH;
+  // Without a durable outbox, a crash could lose part of a batch, and the rest would run without it.
+  const batchSize = (await isPersistent()) ? largestBatch : 1;
   // One more request than a batch leaves room for a query.
-  const replicas = new Replicas(origins, undefined, batchSize + 1);
+  const replicas = new Replicas(origins, undefined, largestBatch + 1);
   const membership = await Membership.open(replicas, cluster, gateways === undefined);
   const key = secretKey === undefined ? await browserKey(membership) : sharedKey(secretKey);
   const streamName = ['outvote.watches', cluster, toHex(key.publicKey), ...(gateways ?? [])].join(' ');

@@ -19,8 +19,6 @@ import type { UserKey } from './user-key.ts';
 const RETRY_MS = [250, 500, 1_000, 2_000, 5_000];
 /** How often to ask for the receipt of a request whose nonce is already used. */
 const RECEIPT_ATTEMPTS = 5;
-/** For this long after its last receipt, a device assumes that no other has used the key. */
-const TURN_MS = 1_000;
 const NONCE_REUSED = 'another client used this key at the same time, so the command was not executed. Execute it again';
 
 export const retryPause = (attempt: number, signal: AbortSignal) =>
@@ -47,7 +45,6 @@ export class Delivery {
   readonly #services: Services;
   readonly #outbox: Outbox;
   readonly #onResult: (entry: OutboxEntry, result: Result) => Promise<void>;
-  #receiptAtMs = -Infinity;
 
   /** `onResult` must remove the entry from the outbox. */
   constructor(services: Services, outbox: Outbox, onResult: (entry: OutboxEntry, result: Result) => Promise<void>) {
@@ -57,10 +54,9 @@ export class Delivery {
   /** Turns the first queued commands into requests. It stops if another tab does the same. */
   async sign(queued: readonly QueuedMessage[]): Promise<void> {
     const { key, membership, batchSize, sendsQueries } = this.#services;
-    // A single command with a used nonce is simply signed again, but in a batch the later commands
-    // would overtake it.
-    const isOwnTurn = queued.length === 1 && performance.now() - this.#receiptAtMs < TURN_MS;
-    if ((key.isShared && !isOwnTurn) || (await this.#outbox.known()) === null) {
+    // Another device may have used the stored nonce for an equal command. Its receipt would then
+    // pass for this command's.
+    if (key.isShared || (await this.#outbox.known()) === null) {
       await this.#updateNonce();
     }
     const first = (await this.#outbox.known()) ?? 1;
@@ -68,7 +64,7 @@ export class Delivery {
       const [nonce, { clientDomain }] = [first + at, membership.committee];
       // The author's signature makes the request's digest unguessable, which private applications
       // need. It may be random, so the outbox must hold the finished request.
-      const request = await signRequest(key, clientDomain, BigInt(nonce), letter.payload, key.author, sendsQueries);
+      const request = await signRequest(key, clientDomain, BigInt(nonce), letter.payload, key, sendsQueries);
       if (!(await this.#outbox.storeSigned({ ...request, nonce, reservedAtMs: Date.now(), letter }))) {
         return;
       }
@@ -109,7 +105,6 @@ export class Delivery {
     // A closed client leaves the request to the next one, which can report its result.
     closed.throwIfAborted();
     const isOwn = proven?.isDisplaced === false;
-    this.#receiptAtMs = isOwn ? performance.now() : -Infinity;
     // The stored counter may be far behind. For a shared key, `sign` updates it anyway.
     const next = isOwn || key.isShared ? null : await caller.nextNonce();
     await this.#outbox.advance(Math.max(entry.nonce + 1, next ?? 0));

@@ -1,9 +1,5 @@
 /** Finds the user's key, which stays the same when the application moves to a new cluster. */
 
-import * as ed25519 from '@noble/ed25519';
-import { sha512 } from '@noble/hashes/sha2.js';
-import type { Signer } from '../client/request.ts';
-import { bytesOf, concat, toHex } from '../encoding/bytes.ts';
 import { isPersistent } from '../storage/database.ts';
 import { carryKeys, createKey, keyFromSecret, type SigningKey, storedKey } from '../storage/keys.ts';
 import { KeyUnreadableError } from './errors.ts';
@@ -13,8 +9,8 @@ import { updateStored } from './stored-value.ts';
 /** This item of `localStorage` tells a broken database from a browser that never offered one. */
 const HAS_KEY = 'outvote.client.has-key';
 
-/** `author` signs the operations. Other devices may use the key too if it `isShared`. */
-export type UserKey = SigningKey & { author: Signer; isShared: boolean };
+/** Other devices may use the key too if it `isShared`. */
+export type UserKey = SigningKey & { isShared: boolean };
 
 function withLocalStorage<T>(use: (storage: Storage) => T): T | null {
   try {
@@ -42,7 +38,7 @@ export async function browserKey(clusters: Clusters): Promise<UserKey> {
   if (key.isKeyPersistent) {
     withLocalStorage((storage) => storage.setItem(HAS_KEY, 'true'));
   }
-  return { ...key, author: key, isShared: false };
+  return { ...key, isShared: false };
 }
 
 /** Earlier releases stored substitutes for unreadable keys. A user never switches to one now. */
@@ -79,20 +75,5 @@ async function findOrCreate({ cluster, predecessors, visited }: Clusters): Promi
   return createKey(cluster);
 }
 
-/**
- * R13: returns a key whose author signatures are all different, so that two devices never produce
- * the same request. They are Ed25519 signatures with random bytes added to the hash that gives `r`.
- */
-export function sharedKey(secret: Uint8Array): UserKey {
-  const key = keyFromSecret(secret);
-  const { prefix, scalar } = ed25519.utils.getExtendedPublicKey(secret);
-  const order = ed25519.Point.CURVE().n;
-  const hashToScalar = (...parts: Uint8Array[]) => BigInt(`0x${toHex(sha512(concat(...parts)).reverse())}`) % order;
-  const sign = (message: Uint8Array) => {
-    const r = hashToScalar(crypto.getRandomValues(new Uint8Array(16)), prefix, message);
-    const commitment = ed25519.Point.BASE.multiply(r).toBytes();
-    const s = (r + hashToScalar(commitment, key.publicKey, message) * scalar) % order;
-    return Promise.resolve(concat(commitment, bytesOf(s.toString(16).padStart(64, '0')).reverse()));
-  };
-  return { ...key, author: { publicKey: key.publicKey, sign }, isShared: true };
-}
+/** Returns the key with this secret, which other devices may have too. */
+export const sharedKey = (secret: Uint8Array): UserKey => ({ ...keyFromSecret(secret), isShared: true });

@@ -1,11 +1,11 @@
-/** The JavaScript client's commands, reads and status, in Node with four real replicas. */
+/** The JavaScript client's commands, reads and status, with four real replicas. */
 
 import { randomBytes } from 'node:crypto';
 import { mock } from 'node:test';
 import { expect, test } from '@playwright/test';
 import type * as Package from 'outvote-client/index';
 import { ApplicationCluster } from '../support/application.ts';
-import { note, textsIn } from '../support/client-page.ts';
+import { connectIn, note, textsIn } from '../support/client-page.ts';
 
 let cluster: ApplicationCluster;
 const clients: Pick<Package.Client, 'close'>[] = [];
@@ -31,8 +31,7 @@ function intercept(route: string, handle: (send: () => Promise<Response>) => Pro
   return mock.method(globalThis, 'fetch', fake).mock;
 }
 
-// R13
-test('two devices with one key store every command, in turns and at the same time', async () => {
+test('two devices with one key store equal commands in turns, and different ones at the same time', async () => {
   const secretKey = randomBytes(32);
   const [laptop, phone] = [
     await join('ada', { secretKey }, 'laptop'),
@@ -43,7 +42,7 @@ test('two devices with one key store every command, in turns and at the same tim
   }
   await phone.queryLatest('ada');
   await write(laptop, 'ada', ['ok']);
-  await Promise.all([laptop, phone].map((device) => write(device, 'ada', ['ok', 'ok', 'ok'])));
+  await Promise.all([laptop, phone].map((device, at) => write(device, 'ada', numbered(`device ${at}`, 3))));
   expect(textsIn(await phone.query('ada'))).toHaveLength(10);
 
   // E5: the laptop falls further behind than the replicas remember.
@@ -53,23 +52,39 @@ test('two devices with one key store every command, in turns and at the same tim
 });
 
 // E3
-test('waiting commands go together, and keep their order if they arrive in reverse and lose a receipt', async () => {
-  const [client, texts, held] = [await join('ben'), numbered('note', 30), [] as (() => void)[]];
+test('a browser’s waiting commands go together, and keep their order if they arrive in reverse and lose a receipt', async ({
+  page,
+}) => {
+  const [tab, texts, held] = [await connectIn(page, cluster), numbered('note', 30), [] as (() => void)[]];
+  await tab.execute({ Join: 'bea' });
+  await page.route('**/submit', async (route) => {
+    const isLost = held.length === 1;
+    if (held.length < 4) {
+      await new Promise<void>((release) => held.push(release));
+    }
+    const response = await route.fetch();
+    await (isLost ? route.abort() : route.fulfill({ response }));
+  });
+  const commands = texts.map((text) => note('bea', text));
+  const written = tab.client.evaluate((client, all) => Promise.all(all.map((one) => client.execute(one))), commands);
+  await expect.poll(() => held.length).toBe(4);
+  held.reverse().forEach((release) => release());
+  await written;
+  expect(await tab.texts('bea')).toEqual(texts);
+  await page.unrouteAll({ behavior: 'wait' });
+});
+
+test('without a durable outbox, each command is sent only after the previous one has settled', async () => {
+  const [client, texts] = [await join('ben'), numbered('note', 5)];
   const settled: number[] = [];
   client.onSettled(({ id }) => settled.push(id));
-  const holding = intercept('/submit', async (send) => {
-    const isLost = held.length === 10;
-    await new Promise<void>((release) => held.push(release));
-    const response = await send();
-    return isLost ? Response.error() : response;
-  });
+  const sentAfter = new Set<number>();
+  intercept('/submit', (send) => (sentAfter.add(settled.length), send()));
   const written = write(client, 'ben', texts);
   const pending = client.pending();
   expect(pending.map(({ command }) => command)).toEqual(texts.map((text) => note('ben', text)));
-  await expect.poll(() => held.length).toBe(30);
-  holding.restore();
-  held.reverse().forEach((release) => release());
   await written;
+  expect([...sentAfter]).toEqual([0, 1, 2, 3, 4]);
   expect(textsIn(await client.query('ben'))).toEqual(texts);
   expect([settled, client.pending()]).toEqual([pending.map(({ id }) => id), []]);
 });
