@@ -4,8 +4,7 @@
 use super::executed_blocks::ExecutedSource;
 use super::{BlobConfig, BlobService, ExecutedBlocks, ExecutedSender, ServingState, status_statement};
 use crate::execution::ExecutionJob;
-use crate::process::status::Status;
-use crate::process::{ChangeReport, Clock, DemoBehaviour, Identity, NOT_A_MEMBER, Report};
+use crate::process::{ChangeReport, Clock, DemoBehaviour, Identity, NOT_A_MEMBER, Report, Status};
 use outvote_crypto::{CommitteeChain, Scheme, sign_body};
 use outvote_membership::{ChangeRejection, MembershipChangeRequest};
 use outvote_session::{CommitteeFile, QueryResponse, SignedStatement};

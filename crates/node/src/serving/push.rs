@@ -7,7 +7,7 @@
 use super::PushConfig;
 use super::{NodeHandle, ServingState};
 use crate::execution::with_ledger;
-use crate::process::status::PushStatus;
+use crate::process::PushStatus;
 use futures_util::future::join_all;
 use outvote_ledger::{ExecutionError, StateReader};
 use outvote_transport::{Limits, connect_client};

@@ -7,9 +7,9 @@ use super::clients::{
 use super::push::PushChannels;
 use super::{Attester, CopyPolicy, Recorder, SharedMembership};
 use crate::execution::Watches;
-use crate::process::status::{BlobCounts, Status};
 use crate::process::{
-    Activity, CommandMonitor, Identities, Identity, PastEvidence, ReplyPolicy, RetentionHold, SharedStatus,
+    Activity, BlobCounts, CommandMonitor, Identities, Identity, PastEvidence, ReplyPolicy, RetentionHold,
+    SharedStatus, Status,
 };
 use outvote_ledger::ArchivedBlock;
 use std::sync::atomic::AtomicU64;

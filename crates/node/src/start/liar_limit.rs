@@ -1,6 +1,6 @@
 //! Decides whether a demo cluster can tolerate one more lying replica without halting.
 
-use crate::process::status::ReplicaStatus;
+use crate::process::ReplicaStatus;
 use outvote_types::{Committee, Mode, ReplicaId};
 use outvote_util::words::replica_list;
 use std::fs::{File, TryLockError};

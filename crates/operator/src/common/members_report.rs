@@ -68,8 +68,8 @@ fn is_same_proposal(one: &ChangeStatus, other: &ChangeStatus) -> bool {
         && one.come.iter().map(keys).eq(other.come.iter().map(keys))
 }
 
-/// Keeps only the proposal, approvals and explanations that more than `f` members report. A liar can
-/// therefore not alter the proposal, invent an approval, hide the true reason or give its own advice.
+/// Keeps only the proposal, approvals and explanations that more than `f` members report. A liar
+/// therefore cannot alter the proposal, invent an approval, hide the true reason or give advice.
 fn confirmed_change(versions: &[&ChangeStatus], f: usize) -> Option<ChangeStatus> {
     // The `f` versions with the most approvals are skipped, because liars may have inflated them.
     let mut ranked = versions.to_vec();

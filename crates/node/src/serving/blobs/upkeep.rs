@@ -3,8 +3,7 @@
 
 use super::BlobService;
 use super::disk::{Part, chunks_of};
-use crate::process::status::BlobCounts;
-use crate::process::{Clock, Report};
+use crate::process::{BlobCounts, Clock, Report};
 use outvote_ledger::KeptBlob;
 use outvote_types::blob_transfer::BlobRefusal;
 use outvote_types::{BlobId, Digest, Sequence};
