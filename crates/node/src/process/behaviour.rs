@@ -16,6 +16,7 @@ impl LieCounts {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get(behaviour).copied().unwrap_or(0)
     }
 
+    #[cfg(feature = "demo")]
     pub(crate) fn add(&self, behaviour: &'static str) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner).entry(behaviour).or_default() += 1;
     }
