@@ -219,6 +219,18 @@ async function video({ site, mira }: World): Promise<void> {
   await player.evaluate((one: HTMLVideoElement) => (one.currentTime = 10));
   await secondsOf(player).toBeGreaterThan(10.1);
   await look(mira, 'video-playing');
+  // A busy WebKit reports the video's size late, which must not end the playback.
+  const notice = mira.getByText('This browser cannot play this video');
+  await player.evaluate((one) => {
+    Object.defineProperty(one, 'videoWidth', { value: 0, configurable: true }).dispatchEvent(new Event('timeupdate'));
+  });
+  await expect(notice).toBeVisible();
+  await expect(player).toBeVisible();
+  await player.evaluate((one) => {
+    Reflect.deleteProperty(one, 'videoWidth');
+    one.dispatchEvent(new Event('resize'));
+  });
+  await expect(notice).toBeHidden();
   release(site);
   expect((await download(mira, 'Save the video')).equals(file)).toBe(true);
   await press(mira, 'Back to the room');

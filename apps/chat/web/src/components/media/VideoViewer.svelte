@@ -25,6 +25,7 @@
   let dialog = $state<HTMLDialogElement | null>(null);
   let video = $state<HTMLVideoElement | null>(null);
   let poster = $state<string>();
+  let lacksFrames = $state(false);
 
   $effect(() => {
     dialog?.showModal();
@@ -53,18 +54,19 @@
     }
   }
 
-  /** A browser that cannot decode the frames may still play the sound, and report no error. */
+  /**
+   * A browser that cannot decode the frames may still play the sound, and report no error. On a
+   * busy device the first frame may just be late, so the video keeps playing beside the notice.
+   */
   function checkFrames() {
-    if (video?.videoWidth === 0 && (video.currentTime >= FIRST_FRAME_S || video.ended) && playback !== null) {
-      video.pause();
-      playback.failure = 'unplayable';
-    }
+    lacksFrames = video?.videoWidth === 0 && (video.currentTime >= FIRST_FRAME_S || video.ended);
   }
 </script>
 
 <dialog class="viewer" aria-labelledby="video-title" tabindex="-1" bind:this={dialog} onclose={() => view.closed(owner)}>
   {#if item !== undefined && file !== null && playback !== null}
     {@const { failure, download } = playback}
+    {@const isUnplayable = failure === 'unplayable' || (failure === null && lacksFrames)}
     {@const save = saving.get(file.file)}
     <div class="bar">
       <button class="icon" aria-label="Back to the room" onclick={() => view.dismiss()}><Icon name="back" /></button>
@@ -85,9 +87,10 @@
       aria-label={escapeName(file.name) || 'Video'}
       bind:this={video}
       ontimeupdate={checkFrames}
+      onresize={checkFrames}
     ></video>
     <div class={['outcome', { empty: failure !== null }]}>
-      {#if failure === 'unplayable'}
+      {#if isUnplayable}
         <p role="alert">This browser cannot play this video. Download it to play it in another app.</p>
       {:else if failure === 'unavailable'}
         <p role="alert">The video could not be loaded. Check your connection.</p>
@@ -95,7 +98,7 @@
       {:else if download.isRunning}
         <Progress label="Loading" done={download.receivedBytes} size={file.size} />
       {/if}
-      {#if failure === 'unplayable' || save?.isRunning || save?.errorText}<FileRow room={room.name} {file} />{/if}
+      {#if isUnplayable || save?.isRunning || save?.errorText}<FileRow room={room.name} {file} />{/if}
     </div>
   {/if}
 </dialog>
