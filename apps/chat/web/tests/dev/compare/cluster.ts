@@ -11,6 +11,9 @@ import { expect } from '@playwright/test';
 import { createCertificate } from '../../support/https.ts';
 import { freePorts } from '../../support/ports.ts';
 
+/** With `https`, the replicas connect to each other over TCP. The other two use NAT traversal. */
+export type Network = 'https' | 'direct' | 'relayed';
+
 const HOMES = ['ada', 'ben', 'cy', 'dee'];
 const WAIT = { timeout: 60_000, intervals: [100] };
 /** The length of a clock tick in `/proc/PID/stat`. */
@@ -32,17 +35,20 @@ export class Cluster {
   /** A link that invites people to the lobby. */
   link = '';
   readonly #program: string;
+  readonly #network: Network;
   readonly #replicas: ChildProcess[] = [];
 
-  constructor(program: string) {
-    this.#program = program;
+  constructor(program: string, network: Network) {
+    [this.#program, this.#network] = [program, network];
   }
 
   /** Starts the replicas, and makes the first one's operator the owner of the chat. */
   async start(): Promise<void> {
     const port = await freePorts();
+    this.web = { url: `http://127.0.0.1:${port}` };
     await this.#createCommittee(port);
-    const serving = await this.#prepareHttps();
+    // The first replica is the only relay. `init` leaves mDNS and port mapping off.
+    const serving = this.#network === 'https' ? await this.#prepareHttps() : ['--https', `127.0.0.1:${port}`, '--behind-proxy'];
     let log = '';
     for (const [id, home] of HOMES.entries()) {
       const words = ['start', '--with-parent', '--home', home, ...(id === 0 ? serving : [])];
@@ -61,6 +67,7 @@ export class Cluster {
       .catch(() => {
         throw new Error(`the replicas did not become ready; they printed:\n${log}`);
       });
+    await this.expectPaths();
     await this.chat('register', 'ada');
     this.link = (JSON.parse(await this.chat('invite', 'lobby', '--people', '20', '--output', 'json')) as { link: string }).link;
   }
@@ -68,9 +75,11 @@ export class Cluster {
   async #createCommittee(port: number): Promise<void> {
     const identities = [];
     for (const [id, home] of HOMES.entries()) {
-      const listen = `127.0.0.1:${port + 100 + id}`;
+      // A replica with only IPv6 has no direct path to a replica with only IPv4.
+      const listen = `${this.#network === 'relayed' && id >= 2 ? '[::1]' : '127.0.0.1'}:${port + 100 + id}`;
+      const address = this.#network === 'https' ? ['--address', listen] : ['--relays', this.web.url];
       identities.push(
-        await this.#run('init', '--home', home, '--listen', listen, '--http', `127.0.0.1:${port + id}`, '--address', listen),
+        await this.#run('init', '--home', home, '--listen', listen, '--http', `127.0.0.1:${port + id}`, ...address),
       );
     }
     await this.#run('committee', 'create', '-o', 'committee.toml', ...identities);
@@ -84,6 +93,21 @@ export class Cluster {
     const [host, { cert, key }] = [`127.0.0.1:${await freePorts()}`, await createCertificate(this.folder, [])];
     this.web = { url: `https://${host}`, ca: await readFile(cert) };
     return ['--https', host, '--https-listen', host, '--cert', cert, '--key', key];
+  }
+
+  /** Waits until the first replica reaches the others over the paths that are to be measured. */
+  async expectPaths(): Promise<void> {
+    const expected = {
+      https: ['tcp', 'tcp', 'tcp'],
+      direct: ['direct', 'direct', 'direct'],
+      relayed: ['direct', 'relay', 'relay'],
+    };
+    await expect(async () => {
+      const { paths } = JSON.parse(await this.#run('status', '--home', 'ada', '--output', 'json')) as {
+        paths?: { path: string }[];
+      };
+      expect((paths ?? []).map(({ path }) => path.split(' ')[0])).toEqual(expected[this.#network]);
+    }).toPass(WAIT);
   }
 
   async #run(...words: string[]): Promise<string> {

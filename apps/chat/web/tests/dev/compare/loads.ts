@@ -2,14 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { BLOB_CHUNK_BYTES, chunkDigest, encodeManifest } from 'outvote-client/blobs/manifest';
 import { digest } from 'outvote-client/verify/digest';
 import { readReserved } from '../../../src/lib/blobs/responses.ts';
 import { contentOfText } from '../../../src/lib/chat/content.ts';
-import type { Cluster } from './cluster.ts';
+import type { Cluster, Network } from './cluster.ts';
 import { WebUser } from './web-user.ts';
 
 const USERS = 8;
@@ -97,6 +97,21 @@ const transferWebFile: Load = async (cluster) => {
   };
 };
 
+const transferFile: Load = async (cluster) => {
+  await cluster.chat('create', 'files', '--invite-only');
+  const [sent, fetched] = [join(cluster.folder, 'sent'), join(cluster.folder, 'fetched')];
+  return async (timed) => {
+    const bytes = randomBytes(FILE_BYTES);
+    await writeFile(sent, bytes);
+    await timed(async () => {
+      const { index } = JSON.parse(await cluster.chat('send', 'files', '--file', sent, '--output', 'json')) as { index: number };
+      await cluster.chat('fetch', 'files', String(index), '-o', fetched);
+    });
+    assert(bytes.equals(await readFile(fetched)), 'the downloaded file differs');
+    await rm(fetched);
+  };
+};
+
 function printHistory(room: string, access: string): Load {
   return async (cluster) => {
     await fillRoom(cluster, room, access, HISTORY_MESSAGES);
@@ -108,10 +123,13 @@ function printHistory(room: string, access: string): Load {
   };
 }
 
-export const LOADS: readonly { name: string; load: Load }[] = [
-  { name: 'HTTPS, send messages', load: sendMessages },
-  { name: 'HTTPS, read messages', load: readPages },
-  { name: 'HTTPS, file', load: transferWebFile },
-  { name: '`chat history`, public room', load: printHistory('public', '--public') },
-  { name: '`chat history`, encrypted room', load: printHistory('encrypted', '--invite-only') },
+export const LOADS: readonly { name: string; network: Network; load: Load }[] = [
+  { name: 'HTTPS, send messages', network: 'https', load: sendMessages },
+  { name: 'HTTPS, read messages', network: 'https', load: readPages },
+  { name: 'HTTPS, file', network: 'https', load: transferWebFile },
+  { name: '`chat history`, public room', network: 'https', load: printHistory('public', '--public') },
+  { name: '`chat history`, encrypted room', network: 'https', load: printHistory('encrypted', '--invite-only') },
+  { name: 'NAT direct, send messages', network: 'direct', load: sendMessages },
+  { name: 'NAT direct, file', network: 'direct', load: transferFile },
+  { name: 'NAT relayed, send messages', network: 'relayed', load: sendMessages },
 ];

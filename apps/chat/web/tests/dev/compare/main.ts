@@ -38,6 +38,7 @@ async function compare(clusters: Cluster[], load: Load, rounds: number): Promise
       });
     }
   }
+  await Promise.all(clusters.map((cluster) => cluster.expectPaths()));
   return `${cells(builds.map(({ elapsed }) => elapsed))} | ${cells(builds.map(({ cpu }) => cpu))}`;
 }
 
@@ -57,14 +58,16 @@ console.log(
   '| Load | Elapsed ms, program / reference | Relative speed | CPU ms, program / reference | Relative speed by CPU time |',
 );
 console.log('| --- | --- | --- | --- | --- |');
-const clusters = programs.map((program) => new Cluster(program));
-try {
-  for (const cluster of clusters) {
-    await cluster.start();
+for (const network of new Set(selected.map((one) => one.network))) {
+  const clusters = programs.map((program) => new Cluster(program, network));
+  try {
+    for (const cluster of clusters) {
+      await cluster.start();
+    }
+    for (const { name, load } of selected.filter((one) => one.network === network)) {
+      console.log(`| ${name} | ${await compare(clusters, load, rounds)} |`);
+    }
+  } finally {
+    await Promise.all(clusters.map((cluster) => cluster.stop()));
   }
-  for (const { name, load } of selected) {
-    console.log(`| ${name} | ${await compare(clusters, load, rounds)} |`);
-  }
-} finally {
-  await Promise.all(clusters.map((cluster) => cluster.stop()));
 }
