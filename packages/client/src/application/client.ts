@@ -77,7 +77,7 @@ export async function connectBytes(options: ConnectBytesOptions): Promise<ByteCl
   const origins = originsOf(gateways);
   const hasFewConnections = 'location' in globalThis && origins.some(({ url }) => url.startsWith('http:'));
   const largestBatch = hasFewConnections ? SMALL_BATCH : BATCH;
-  // Without a durable outbox, a crash could lose part of a batch, and the rest would run without it.
+  // Without a durable outbox, a crash could lose part of a batch while the rest is executed.
   const batchSize = (await isPersistent()) ? largestBatch : 1;
   // One more request than a batch leaves room for a query.
   const replicas = new Replicas(origins, undefined, largestBatch + 1);
