@@ -49,7 +49,7 @@ mod tests {
         None
     }
 
-    /// Where no more connections are taken, and nobody is told so: as many wait already as may.
+    /// Returns a listener whose backlog is full, so that further connection attempts hang.
     async fn silent() -> (TcpListener, Vec<TcpStream>) {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind(SocketAddr::from(([127, 0, 0, 1], 0))).unwrap();

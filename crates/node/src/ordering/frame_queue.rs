@@ -172,7 +172,7 @@ mod tests {
         for _ in 0..2 {
             assert_eq!(turn(&mut lines, now, 9, 0), Some((HONEST, 1)));
         }
-        assert_eq!(turn(&mut lines, now, 9, 0), None, "the liar is not heard, whoever else is");
+        assert_eq!(turn(&mut lines, now, 9, 0), None, "the liar's frames must still wait");
         let until = lines.wake_at().unwrap();
         assert!(until >= Instant(10_000), "{until}");
         lines.wake(Instant(until.0 - 1));

@@ -87,7 +87,7 @@ fn repeats_of_executed_requests_are_slower_and_do_not_delay_pending_ones() {
     let executed = |executed| Repeated { executed, others: 0 };
     idler.resend_credit().add(100);
     assert_eq!(idler.charge(now, executed(100)), None, "what was earned is free, executed or not");
-    assert_eq!(idler.charge(now, executed(20_000)), None, "a crowd that connects anew asks at once");
+    assert_eq!(idler.charge(now, executed(20_000)), None, "reconnecting clients may ask at once");
     assert_eq!(idler.charge(now, executed(4_000)), Some(Duration::from_secs(1)));
     assert_eq!(idler.charge(now, waiting(20_000)), None, "another line");
     idler.resend_credit().add(4_000);
@@ -129,7 +129,7 @@ async fn few_repeated_requests_are_in_flight_to_the_core_at_once() {
     assert!(early.is_err(), "the next one waits until the core has dealt with some");
     assert!(held.upgrade().is_none(), "and new requests have its room meanwhile");
     let earned = worker.places(None, 256, 0, pending()).await;
-    assert!(matches!(earned, Some((0, None))), "whoever has earned them needs no place");
+    assert!(matches!(earned, Some((0, None))), "a client with credit needs no slot");
     drop(places.pop());
     assert!(next.await.is_some());
 }
