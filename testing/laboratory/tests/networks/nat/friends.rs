@@ -50,7 +50,7 @@ impl Friends {
         let mut friends = Self::gather_idle(internet, options);
         let script = format!(
             "outvote chat register {WRITER}\ntouch {ACKNOWLEDGED} {ACKNOWLEDGED_COMMANDS}\n\
-             {} >>.background-output 2>&1 & load=$!\n\
+             {} >load.log 2>&1 & load=$!\n\
              (n=0; until [ -e {STOP} ]; do n=$((n+1)); outvote chat send lobby \"message $n\" && \
              echo \"message $n\" >> {ACKNOWLEDGED_COMMANDS}; sleep 0.3; done) >writer.log 2>&1 & writer=$!",
             Role::SteadyLoad.command()
@@ -140,7 +140,7 @@ impl Friends {
     pub(super) fn until_messages_commit(&mut self) {
         let (start, start_us, before) = (Instant::now(), now_us(), self.lines(ACKNOWLEDGED_COMMANDS).len());
         timed("messages commit", || {
-            self.internet.run(WRITER, "kill -0 $load");
+            self.internet.run(WRITER, "kill -0 $load || ! cat load.log");
             let sent_us: u128 = self.lines(ACKNOWLEDGED).last()?.split_once(' ')?.0.parse().ok()?;
             (sent_us > start_us).then_some(())
         });
@@ -217,7 +217,7 @@ impl Friends {
 
     /// Stops the load, and checks that all replicas agree and have lost no acknowledged message.
     pub(super) fn finish(&mut self) {
-        self.internet.run(WRITER, &format!("touch {STOP}\nwait $writer\nwait $load"));
+        self.internet.run(WRITER, &format!("touch {STOP}\nwait $writer\nwait $load || ! cat load.log"));
         self.until_states_are_equal();
         let history = self.json(WRITER, "chat history lobby --limit 100000").unwrap();
         let mut copies = BTreeMap::new();

@@ -15,6 +15,7 @@ use std::io::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
+use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 
 /// The steady load's acknowledged messages, one per line. Each starts with its time of sending.
@@ -62,15 +63,25 @@ async fn post(user: &Client, text: String) {
 }
 
 /// Writes at a fixed rate, however long each message takes.
+///
+/// After an outage, outcomes can arrive out of order, while the nonce window still begins at the
+/// oldest pending request. The client would queue a message beyond that window, and refuse it at
+/// the next timeout. A message therefore counts as in flight until all earlier ones have finished.
 pub(super) async fn steady() {
     let (user, file) = (&users("ada", 1).await[0], &File::create(ACKNOWLEDGED).unwrap());
     let schedule = loops::open(1, STEADY_WRITES_PER_SECOND, |_| Path::new(STOP).exists()).unwrap().remove(0);
-    let mut number = 0;
+    let (mut number, mut last_finished) = (0, None);
     let write = |_| {
         number += 1;
         let (text, mut file) = (format!("{} {number}", now_us()), file);
+        let (finish, finished) = oneshot::channel();
+        let previous_finished = last_finished.replace(finished);
         async move {
             post(user, text.clone()).await;
+            if let Some(previous_finished) = previous_finished {
+                previous_finished.await.unwrap();
+            }
+            finish.send(()).unwrap();
             file.write_all(format!("{text}\n").as_bytes())
         }
     };
