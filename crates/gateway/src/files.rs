@@ -2,51 +2,93 @@
 
 use crate::answers::with_slot;
 use crate::error::{stopping, wrong_method};
-use axum::http::{Method, StatusCode, Uri, header};
+use crate::file_headers::{CODINGS, is_accepted, is_known, items, with_charset};
+use axum::Extension;
+use axum::http::{HeaderMap, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
-use outvote_node::{ApiError, AppRoutes};
+use outvote_node::{ApiError, AppRoutes, PagePolicy};
+use outvote_types::Digest;
 use percent_encoding::percent_decode_str;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::SystemTime;
 use tokio::sync::Semaphore;
 
 /// A file is read whole, so these two limits bound the memory that reading takes (B1).
 const FILE_BYTES_MAX: u64 = 8 << 20;
 const READS_MAX: usize = 4;
+const INDEX: &str = "index.html";
 
 /// Serves the files below `root`, which must be canonical, for every path that has no route.
-pub fn static_files(root: PathBuf) -> AppRoutes {
+pub fn static_files(root: PathBuf, policy: PagePolicy) -> AppRoutes {
     let places = Arc::new(Semaphore::new(READS_MAX));
-    let serve = move |method: Method, uri: Uri| async move {
+    let serve = move |method: Method, uri: Uri, headers: HeaderMap| async move {
         if method != Method::GET && method != Method::HEAD {
             return Err(if uri.path().starts_with("/api/") { not_found() } else { wrong_method().await });
         }
-        let reading = async { tokio::task::spawn_blocking(move || read(&root, uri.path())).await };
-        with_slot(&places, async { reading.await.map_err(|_| stopping())? }).await
+        let reading = async { tokio::task::spawn_blocking(move || read(&root, uri.path(), &headers)).await };
+        let response = with_slot(&places, async { reading.await.map_err(|_| stopping())? }).await?;
+        Ok((Extension(policy), response))
     };
     AppRoutes::new().map(|router| router.fallback(serve))
 }
 
-/// Returns the file for a URL's path. Hidden files, and links that leave `root`, have none.
-fn locate(root: &Path, path: &str) -> Option<PathBuf> {
-    let path = percent_decode_str(path).decode_utf8().ok()?;
-    let index = if path.ends_with('/') { "index.html" } else { "" };
-    let relative = format!("{}{index}", path.trim_start_matches('/'));
-    let is_visible = |path: &Path| path.iter().all(|name| !name.as_encoded_bytes().starts_with(b"."));
-    let file = is_visible(Path::new(&relative)).then(|| root.join(relative).canonicalize().ok())??;
+fn is_visible(path: &Path) -> bool {
+    path.iter().all(|name| !name.as_encoded_bytes().starts_with(b"."))
+}
+
+/// Returns a file's canonical path, unless the file is missing, hidden or outside `root`.
+fn public_file(root: &Path, path: &Path) -> Option<PathBuf> {
+    let file = root.join(path).canonicalize().ok()?;
     (is_visible(file.strip_prefix(root).ok()?) && file.is_file()).then_some(file)
 }
 
-fn read(root: &Path, path: &str) -> Result<Response, ApiError> {
-    let file = locate(root, path).ok_or_else(not_found)?;
+/// Returns the file for a URL's path. A browser that navigates to a path without a file gets the
+/// main page, whose scripts interpret the path.
+fn locate(root: &Path, path: &str, headers: &HeaderMap) -> Option<PathBuf> {
+    let path = percent_decode_str(path).decode_utf8().ok()?;
+    let path = Some(Path::new(path.trim_start_matches('/'))).filter(|path| is_visible(path))?;
+    let is_deep_link =
+        !path.starts_with("api") && items(headers, header::ACCEPT).any(|kind| kind.starts_with("text/html"));
+    public_file(root, path)
+        .or_else(|| public_file(root, &path.join(INDEX)))
+        .or_else(|| public_file(root, Path::new(INDEX)).filter(|_| is_deep_link))
+}
+
+/// Returns the encoding and the path of a compressed copy that is not older than `file`.
+fn compressed_copy(root: &Path, file: &Path, headers: &HeaderMap) -> Option<(&'static str, PathBuf)> {
+    // Some compressors give the copy the original's time, but only in whole seconds.
+    let modified_s = |path: &Path| {
+        Some(path.metadata().ok()?.modified().ok()?.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_secs())
+    };
+    CODINGS.into_iter().filter(|(coding, _)| is_accepted(headers, coding)).find_map(|(coding, ending)| {
+        let copy = public_file(root, &file.with_added_extension(ending))?;
+        (modified_s(&copy)? >= modified_s(file)?).then_some((coding, copy))
+    })
+}
+
+fn read(root: &Path, path: &str, headers: &HeaderMap) -> Result<Response, ApiError> {
+    let original = locate(root, path, headers).ok_or_else(not_found)?;
+    let kind = with_charset(mime_guess::from_path(&original).first_or_octet_stream().as_ref());
+    let (coding, copy) = compressed_copy(root, &original, headers).unzip();
+    let file = copy.unwrap_or(original);
     if file.metadata().is_ok_and(|metadata| metadata.len() > FILE_BYTES_MAX) {
         let (message, hint) = ("this file exceeds 8 MiB", "split it, or serve it from another web server");
         return Err(ApiError::new(StatusCode::FORBIDDEN, "file-too-large", message, hint));
     }
     let bytes = std::fs::read(&file).map_err(|_| not_found())?;
-    let kind = mime_guess::from_path(&file).first_or_octet_stream();
-    let charset = if kind.type_() == "text" { "; charset=utf-8" } else { "" };
-    Ok(([(header::CONTENT_TYPE, format!("{kind}{charset}"))], bytes).into_response())
+    // Unlike a modification time, a digest is the same on every replica and changes with each edit.
+    let tag = format!("\"{}\"", Digest::of(&bytes).to_hex());
+    let caching = [
+        (header::ETAG, tag.as_str()),
+        (header::CACHE_CONTROL, "no-cache"),
+        (header::VARY, "accept-encoding"),
+    ];
+    if is_known(headers, &tag) {
+        return Ok((StatusCode::NOT_MODIFIED, caching, ()).into_response());
+    }
+    let coding = coding.map(|coding| [(header::CONTENT_ENCODING, coding)]);
+    Ok((caching, [(header::CONTENT_TYPE, kind)], coding, bytes).into_response())
 }
 
 fn not_found() -> ApiError {

@@ -8,6 +8,7 @@
 
 pub mod error;
 pub mod extract;
+pub mod file_headers;
 pub mod gateway;
 pub mod listener_slots;
 

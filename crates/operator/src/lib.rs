@@ -23,6 +23,7 @@
 //!
 //! To add commands of your own, such as `send`, flatten [`Command`] into your `clap` command line.
 //! To serve browsers, use [`Program::web_api`], and for your own HTTP routes [`Program::routes`].
+//! If you already have an axum server, merge [`web_api`] into it instead.
 //!
 //! # Run it on four machines
 //!
@@ -107,3 +108,4 @@ pub mod snapshot_source;
 pub use command::Command;
 pub use nat_traversal::enable_nat_traversal;
 pub use program::{Program, main};
+pub use web::web_api;

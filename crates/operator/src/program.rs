@@ -77,18 +77,35 @@ impl Program {
     /// Serves the files in `directory`, such as your web page. A relative path starts at the
     /// working directory, and `start` fails if the directory is missing.
     ///
-    /// Hidden files, files above 8 MiB and links that leave the directory are never served. The
-    /// content security policy allows no inline scripts or styles. Your own
-    /// [routes](Self::routes) must have no fallback, because the files take its place.
+    /// A browser that navigates to a path without a file gets `index.html`. A compressed copy such
+    /// as `main.js.gz` or `main.js.br` is preferred, unless it is older than its original.
+    ///
+    /// Hidden files, files above 8 MiB and links that leave the directory are never served. Your
+    /// own [routes](Self::routes) must have no fallback, because the files take its place.
     #[must_use]
     pub fn static_files(mut self, directory: impl Into<PathBuf>) -> Self {
         self.hooks.web.files = Some(directory.into());
         self
     }
 
+    /// Replaces the content security policy of the [static files](Self::static_files). The default
+    /// allows the page's own files, including WebAssembly, fonts and workers, but no inline scripts
+    /// or styles.
+    ///
+    /// `{replicas}` stands for the current members' web addresses, which the client needs in order
+    /// to switch servers: `default-src 'self'; connect-src 'self' {replicas}`.
+    #[must_use]
+    pub fn content_security_policy(mut self, policy: impl Into<String>) -> Self {
+        self.hooks.web.policy = Some(policy.into());
+        self
+    }
+
     /// Lets pages from another server use the HTTP routes. `host` is a name such as
     /// `app.example.org`, and matches every port and scheme. This adds to `network.http_hosts` in
     /// the replica's configuration. Pages from the members' own servers are always allowed.
+    ///
+    /// For example, `localhost` allows apps at `tauri://localhost` and `capacitor://localhost`.
+    /// Browser extensions and `file:` pages are never allowed.
     #[must_use]
     pub fn allow_origin(mut self, host: impl Into<String>) -> Self {
         self.hooks.web.hosts.push(host.into());

@@ -2,9 +2,10 @@
 //! Nothing is read from disk, so path traversal is impossible.
 
 use axum::body::Body;
-use axum::http::{HeaderMap, HeaderName, Method, StatusCode, Uri, header};
+use axum::http::{HeaderMap, Method, StatusCode, Uri, header};
 use axum::response::{AppendHeaders, IntoResponse, Response};
 use include_dir::{Dir, include_dir};
+use outvote_gateway::file_headers::{CODINGS, is_accepted, is_known, with_charset};
 use outvote_node::{ApiError, Route, no_such_route};
 use outvote_types::Digest;
 use std::collections::BTreeMap;
@@ -35,9 +36,6 @@ struct File {
 const HASHED: &str = "assets/";
 const IMMUTABLE: &str = "public, max-age=31536000, immutable";
 const REVALIDATE: &str = "no-cache";
-/// The content encodings and file extensions of the precompressed files, with the smaller encoding
-/// first. Browsers accept Brotli only over HTTPS and on localhost.
-const CODINGS: [(&str, &str); 2] = [("br", "br"), ("gzip", "gz")];
 
 pub(crate) fn about() -> Route {
     Route::text("The web app", "text/html")
@@ -88,33 +86,6 @@ pub(crate) async fn page(method: Method, uri: Uri, headers: HeaderMap) -> Respon
 fn with_fragment(path: &str) -> Option<String> {
     let fragment = path.strip_prefix("/%")?.trim_start_matches("25").strip_prefix("23")?;
     Some(format!("./{}#{fragment}", "../".repeat(fragment.matches('/').count())))
-}
-
-/// Returns true if `Accept-Encoding` lists this encoding with a weight other than 0.
-fn is_accepted(headers: &HeaderMap, coding: &str) -> bool {
-    items(headers, header::ACCEPT_ENCODING).any(|item| {
-        let (name, weight) = item.split_once(';').unwrap_or((item, ""));
-        let weight = weight.split_once('=').and_then(|(_, weight)| weight.trim().parse::<f32>().ok());
-        name.trim().eq_ignore_ascii_case(coding) && weight.is_none_or(|weight| weight > 0.0)
-    })
-}
-
-/// Returns the items of a comma-separated header, across all occurrences of the header.
-fn items(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &str> {
-    let lists = headers.get_all(name).into_iter().filter_map(|list| list.to_str().ok());
-    lists.flat_map(|list| list.split(',')).map(str::trim)
-}
-
-/// Returns true if `If-None-Match` matches this entity tag, so the browser or a cache already has
-/// the file. The header may list several tags, and a compressing proxy may have marked them as
-/// weak.
-fn is_known(headers: &HeaderMap, tag: &str) -> bool {
-    items(headers, header::IF_NONE_MATCH)
-        .any(|item| item == "*" || item.strip_prefix("W/").unwrap_or(item) == tag)
-}
-
-fn with_charset(kind: &str) -> String {
-    if kind.starts_with("text/") { format!("{kind}; charset=utf-8") } else { kind.into() }
 }
 
 fn not_built() -> ApiError {

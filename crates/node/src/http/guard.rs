@@ -14,8 +14,8 @@
 //! A request is therefore accepted if it satisfies either of two rules:
 //!
 //! 1. Its `Origin` is trusted: it is the web app of a committee member or of a member that left in
-//!    the last 90 days, or its host is in `http_hosts` (on any port). The browser guarantees this
-//!    header, even if a proxy rewrites `Host`.
+//!    the last 90 days, or its host is in `http_hosts` (with any port and scheme). The browser
+//!    guarantees this header, even if a proxy rewrites `Host`.
 //! 2. Its `Host` is an IP address, `localhost` or a name in `http_hosts`, none of which an attacker
 //!    can control. In addition, either its `Origin` matches `Host`, or it has no `Origin` and was
 //!    not triggered by another site's page.
@@ -28,6 +28,7 @@ use super::error::ApiError;
 use super::former_members::{self, FormerAddress};
 use super::health;
 use super::host::{Origin, is_address, named, plain, web_url};
+use super::page_policy::PagePolicy;
 use crate::process::Clock;
 use crate::serving::NodeHandle;
 use axum::extract::{Request, State};
@@ -86,6 +87,8 @@ struct Guard {
     /// These origins may send requests, but are not added to the content security policy.
     former_origins: Vec<(Origin, WallTime)>,
     policy: HeaderValue,
+    /// The members' origins, as a policy lists them.
+    replicas: String,
 }
 
 impl Guard {
@@ -93,14 +96,14 @@ impl Guard {
     fn new(hosts: &[String], pages: &[String], former: &[FormerAddress]) -> Self {
         let pages = pages.iter().filter(|http| !http.is_empty());
         let origins: Vec<String> = pages.flat_map(|http| origins_of(http)).collect();
+        let replicas = origins.join(" ");
         // Trusted Types: only the web app's framework may build HTML from strings, and it does so
         // only from its own templates. The second policy creates the URL of the service worker.
         let policy = format!(
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; \
-             media-src 'self' blob:; connect-src 'self' {}; \
+             media-src 'self' blob:; connect-src 'self' {replicas}; \
              manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; \
-             require-trusted-types-for 'script'; trusted-types svelte-trusted-html outvote-worker",
-            origins.join(" ")
+             require-trusted-types-for 'script'; trusted-types svelte-trusted-html outvote-worker"
         );
         let policy = HeaderValue::from_str(&policy).unwrap_or(HeaderValue::from_static("default-src 'none'"));
         let origins = origins.iter().filter_map(|origin| Origin::parse(origin)).collect();
@@ -108,7 +111,7 @@ impl Guard {
             let origins = origins_of(&former.http).into_iter();
             origins.filter_map(|origin| Some((Origin::parse(&origin)?, former.allowed_until)))
         });
-        Self { hosts: hosts.to_vec(), origins, former_origins: former_origins.collect(), policy }
+        Self { hosts: hosts.to_vec(), origins, former_origins: former_origins.collect(), policy, replicas }
     }
 
     fn is_listed(&self, host: &str) -> bool {
@@ -248,9 +251,10 @@ pub(crate) async fn check(State(guards): State<Arc<Guards>>, request: Request, n
         None if is_preflight => StatusCode::NO_CONTENT.into_response(),
         None => next.run(request).await,
     };
+    let policy = response.extensions().get::<PagePolicy>().and_then(|page| page.header(&guard.replicas));
     let headers = response.headers_mut();
     // Set these headers on refusals too, because another site could embed a refusal in a frame.
-    headers.insert(header::CONTENT_SECURITY_POLICY, guard.policy.clone());
+    headers.insert(header::CONTENT_SECURITY_POLICY, policy.unwrap_or_else(|| guard.policy.clone()));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
     headers.insert(header::X_FRAME_OPTIONS, HeaderValue::from_static("DENY"));

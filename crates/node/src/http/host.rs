@@ -4,6 +4,9 @@ use axum::http::Uri;
 use axum::http::uri::Authority;
 use std::net::IpAddr;
 
+/// Stands for the scheme of any installed app's web view, such as `tauri` or `capacitor`.
+const APP_SCHEME: &str = "app";
+
 /// A web page's origin: its scheme, host and port.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Origin {
@@ -14,23 +17,24 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
-    /// Parses an `Origin` header. Returns `None` for `null` and for schemes other than HTTP and
-    /// HTTPS.
+    /// Parses an `Origin` header. Returns `None` for `null` and for files and browser extensions,
+    /// whose origins do not name a web host.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let uri: Uri = text.parse().ok()?;
         let (scheme, port) = match uri.scheme_str()? {
             "http" => ("http", 80),
             "https" => ("https", 443),
-            _ => return None,
+            other if other == "file" || other.ends_with("extension") => return None,
+            _ => (APP_SCHEME, 0),
         };
         Some(Self { scheme, host: plain(uri.host()?), port: uri.port_u16().unwrap_or(port) })
     }
 
-    /// Returns true if a request to `host` is a same-origin request. The scheme is not compared,
-    /// because a proxy may have terminated TLS.
+    /// Returns true if a request to `host` is a same-origin request. HTTP and HTTPS count as one
+    /// scheme, because a proxy may have terminated TLS.
     pub(crate) fn is_at(&self, host: &Authority) -> bool {
         let port = host.port_u16().unwrap_or(if self.scheme == "https" { 443 } else { 80 });
-        self.port == port && self.host == plain(host.host())
+        self.scheme != APP_SCHEME && self.port == port && self.host == plain(host.host())
     }
 }
 

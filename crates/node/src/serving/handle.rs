@@ -79,6 +79,11 @@ impl NodeHandle {
         stall.map(|stall| stall.describe()).or_else(|| self.state.status.comparison().problem.clone())
     }
 
+    /// Returns the host names in `network.http_hosts`.
+    pub(crate) fn http_hosts(&self) -> &[String] {
+        self.state.attester.get().map(|attester| attester.hosts.as_slice()).unwrap_or_default()
+    }
+
     pub(crate) fn http_status(&self) -> Status {
         self.state.http_status()
     }

@@ -84,6 +84,11 @@ async fn only_origins_on_listed_hosts_are_allowed_whatever_host_a_proxy_sends() 
         (OWN, "https://home.example.org", IN),
         (OWN, "https://192.0.2.7", IN),
         (OWN, "https://[2001:db8::1]", IN),
+        // An installed app has its own scheme, and its host must be listed.
+        (OWN, "tauri://chat.example.org", IN),
+        ("localhost", "capacitor://localhost", ORIGIN),
+        ("localhost:4000", "tauri://localhost:4000", ORIGIN),
+        (OWN, "tauri://127.0.0.1:4001", ORIGIN),
         // A third party's page in a local browser, including one under a name that only resembles
         // one of these.
         (OWN, "http://evil.example", ORIGIN),
