@@ -16,6 +16,7 @@ import { Commands } from './commands.ts';
 import { retryPause, type Services } from './delivery.ts';
 import { OutcomeUnknownError } from './errors.ts';
 import { Membership } from './membership.ts';
+import { ownGateways } from './own-gateway.ts';
 import { type Status, StatusTracker } from './status.ts';
 import { browserKey, sharedKey } from './user-key.ts';
 import { Watches } from './watches.ts';
@@ -29,8 +30,8 @@ const SMALL_BATCH = 4;
 /** The replicas' limits. Those of queries leave room for the caller's signature. */
 const MAX_BYTES = { command: 68 * 1024, query: 63 * 1024, watch: 3 * 1024 };
 
-function originsOf(gateways: readonly string[] | undefined): Origin[] {
-  const urls = gateways ?? ('location' in globalThis ? [baseUrl()] : []);
+async function originsOf(gateways: readonly string[] | undefined): Promise<Origin[]> {
+  const urls = gateways ?? ('location' in globalThis ? await ownGateways(baseUrl()) : []);
   if (!Array.isArray(urls) || urls.length === 0 || !urls.every((url) => /^https?:\/\/[^/]/.test(url))) {
     throw new TypeError("gateways must list the replicas' web addresses, such as ['http://127.0.0.1:4000']");
   }
@@ -74,7 +75,7 @@ export async function connectBytes(options: ConnectBytesOptions): Promise<ByteCl
   } else if (!(checkMs >= 2_000 && checkMs <= 3_600_000)) {
     throw new RangeError('checkMs must be between 2,000 and 3,600,000');
   }
-  const origins = originsOf(gateways);
+  const origins = await originsOf(gateways);
   const hasFewConnections = 'location' in globalThis && origins.some(({ url }) => url.startsWith('http:'));
   const largestBatch = hasFewConnections ? SMALL_BATCH : BATCH;
   // Without a durable outbox, a crash could lose part of a batch while the rest is executed.
