@@ -14,8 +14,8 @@ use std::path::PathBuf;
 /// The ID of the `--output` option. It is unusual so that it cannot clash with the program's IDs.
 const OUTPUT: &str = "outvote_output";
 /// The commands whose names a program that was written for an earlier release may use itself.
-const LATER_COMMANDS: [&str; 7] =
-    ["backup", "restore", "check-upgrade", "state", "generate", "reject", "rebuild"];
+const LATER_COMMANDS: [&str; 8] =
+    ["backup", "restore", "check-upgrade", "state", "generate", "reject", "rebuild", "dev"];
 /// Where the operator commands start in the help. clap numbers the program's own commands from 0,
 /// and gives `help` the position 999.
 const FIRST_POSITION: usize = 500;

@@ -11,7 +11,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ("Setup commands", &["advise", "config", "init", "testnet"]),
     ("Recovery commands", &["restore", "rebuild", "reject", "snapshot"]),
     ("Proof commands", &["receipt", "evidence"]),
-    ("Application commands", &["kv", "check-upgrade", "state", "generate"]),
+    ("Application commands", &["kv", "dev", "check-upgrade", "state", "generate"]),
     ("Testing and benchmark commands", &["traitor", "sim", "twins", "mutate", "bench", "growth", "attack"]),
 ];
 /// The last heading, for the commands that no group names.
@@ -82,7 +82,7 @@ mod tests {
             outline(crate::command::parser("my-chat")),
             "Everyday gather start service status doctor committee backup Setup config init testnet \
              Recovery restore rebuild reject snapshot Proof evidence \
-             Application check-upgrade state generate Other help"
+             Application dev check-upgrade state generate Other help"
         );
     }
 

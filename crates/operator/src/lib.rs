@@ -1,6 +1,6 @@
 //! The operator commands of Outvote for your own application: `gather`, `init`, `committee`,
 //! `start`, `service`, `status`, `doctor`, `config`, `evidence`, `backup`, `restore`, `reject`,
-//! `rebuild`, `snapshot` and `testnet`.
+//! `rebuild`, `snapshot`, `testnet` and `dev`.
 //!
 //! With these commands, your program runs as a replica and manages its own cluster. Pass your
 //! program's name and a function that creates your [`Application`](outvote::Application) to

@@ -5,6 +5,7 @@ use crate::common::failure::Failure;
 use crate::common::{pid1, program_name};
 use crate::hooks::Hooks;
 use crate::memory;
+use crate::program_commands::ProgramCommands;
 use crate::web::Web;
 use clap::FromArgMatches as _;
 use outvote::{AppRoutes, Application, Node, NodeDir, NodeHandle};
@@ -133,12 +134,15 @@ impl Program {
     /// - `start` handles SIGINT and SIGTERM and raises the limit on open files. It also logs to
     ///   standard error, unless you have installed your own `tracing` subscriber.
     #[must_use = "return the exit code from your `main`"]
-    pub fn run(self, command: Command) -> ExitCode {
+    pub fn run(mut self, mut command: Command) -> ExitCode {
         program_name::set(self.name);
         memory::protect_secrets();
         pid1::handle_signals();
         if let Some(home) = command.home {
             crate::overlay::dial_from(home);
+        }
+        if let ProgramCommands::Dev(dev) = &mut *command.commands {
+            dev.configure(&mut self.hooks.web);
         }
         let hooks: Arc<dyn Hooks> = Arc::new(self.hooks);
         // Tokio panics if a runtime is started on a thread that already drives one.

@@ -16,6 +16,8 @@ mod start;
 mod status;
 mod testnet;
 
+pub(crate) use start::{BASE_OPEN_FILES, raise_open_files, start_logging};
+
 use crate::common::failure::Failure;
 use crate::common::output::Output;
 use crate::hooks::Hooks;

@@ -25,7 +25,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 /// The file descriptors needed besides client connections when all limits are reached: HTTP, peers,
 /// handshakes, log and database.
-const BASE_OPEN_FILES: u64 = 3072;
+pub(crate) const BASE_OPEN_FILES: u64 = 3072;
 /// The additional file descriptors for the connections of an HTTPS listener.
 const HTTPS_OPEN_FILES: u64 = 768;
 
@@ -246,7 +246,7 @@ async fn wait_for_parent_exit(is_enabled: bool) {
 
 /// Raises the limit on open files as far as allowed, so that many connections cannot prevent the
 /// log from opening its next file.
-fn raise_open_files(wanted: u64) {
+pub(crate) fn raise_open_files(wanted: u64) {
     let limit = getrlimit(Resource::Nofile);
     // Some systems have no hard limit but reject an unlimited soft limit, so fall back to `wanted`.
     for current in [limit.maximum, Some(wanted)] {
@@ -270,7 +270,7 @@ fn network_threads() -> usize {
 }
 
 /// Installs a `tracing` subscriber, unless the program has already installed its own.
-fn start_logging(log: &LogConfig) -> Result<Option<FlushGuard>, Failure> {
+pub(crate) fn start_logging(log: &LogConfig) -> Result<Option<FlushGuard>, Failure> {
     if tracing::dispatcher::has_been_set() {
         return Ok(None);
     }

@@ -2,6 +2,8 @@
 //! its `StateMachine`. The `outvote` program has only the former.
 
 mod check_upgrade;
+mod dev;
+mod dev_replicas;
 mod generate;
 mod state;
 
@@ -21,6 +23,7 @@ use std::sync::Arc;
 pub(crate) enum ProgramCommands {
     #[command(flatten)]
     Operator(Commands<NoOptions>),
+    Dev(dev::Dev),
     CheckUpgrade(check_upgrade::CheckUpgrade),
     /// Shows the data in a stopped replica's tables.
     #[command(subcommand)]
@@ -34,6 +37,7 @@ impl ProgramCommands {
     pub(crate) fn run(self, hooks: &Arc<dyn Hooks>, output: Output) -> Result<(), Failure> {
         match self {
             Self::Operator(command) => command.run(hooks, output),
+            Self::Dev(dev) => dev.run(&**hooks, output),
             Self::CheckUpgrade(check) => check.run(&**hooks, output),
             Self::State(state) => state.run(&**hooks),
             Self::Generate(generate) => generate.run(&**hooks, output),
