@@ -15,6 +15,7 @@ mod guestbook;
 mod released;
 mod released_programs;
 mod types;
+mod web;
 
 use clap::{CommandFactory as _, Parser as _};
 use guestbook::Arguments;

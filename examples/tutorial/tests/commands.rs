@@ -5,8 +5,10 @@
 mod liar;
 mod rules;
 
-use outvote_testkit::{KillOnDrop, free_ports, holds_within};
-use std::io::{BufRead as _, BufReader};
+use my_chat::chat::{self, Chat};
+use outvote::prelude::*;
+use outvote_testkit::{KillOnDrop, free_ports, http};
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -22,15 +24,15 @@ ben reads [Message { sender: "ada", text: "Hello!" }]
 eve reads []
 "#;
 
-const TESTNET: &str = "\
-$ my-chat testnet -o net
-cluster ...
-replica 0 uses http://127.0.0.1:4000 and port 4100, and the others use the following ports
-start each replica:
-  my-chat start --home net/replica-0
-  my-chat start --home net/replica-1
-  my-chat start --home net/replica-2
-  my-chat start --home net/replica-3
+const DEV: &str = "\
+$ my-chat dev
+Wrote web/types.js and web/types.d.ts.
+Wrote web/outvote-client.js.
+Replica 0 serves http://127.0.0.1:4000
+Replica 1 serves http://127.0.0.1:4001
+Replica 2 serves http://127.0.0.1:4002
+Replica 3 serves http://127.0.0.1:4003
+Enter a replica's number to stop or restart it. Ctrl-C stops them all.
 ";
 
 /// A running program, which is killed when this value is dropped.
@@ -78,76 +80,128 @@ impl Process {
         line.ok()
     }
 
-    /// Checks the whole output and the exit status. The cluster's random ID is written as `...`.
-    fn expect_output(mut self, expected: &str) {
-        let hide_id = |line: String| {
-            if line.starts_with("cluster ") {
-                "cluster ...".into()
-            } else {
-                line
-            }
-        };
-        let lines: Vec<String> = std::iter::from_fn(|| self.next_line())
-            .map(hide_id)
-            .collect();
-        assert_eq!(lines.join("\n"), expected.trim_end());
-        assert!(self.child.0.wait().unwrap().success());
+    /// Checks the next lines. A stalled machine can put log messages between them.
+    fn expect_lines(&self, expected: &str) {
+        let mut lines =
+            std::iter::from_fn(|| self.next_line()).filter(|line| !line.contains(" WARN "));
+        for line in expected.lines() {
+            assert_eq!(lines.next().as_deref(), Some(line));
+        }
+    }
+
+    fn enter(&mut self, line: &str) {
+        writeln!(self.child.0.stdin.as_mut().unwrap(), "{line}").unwrap();
+    }
+
+    /// Closes the input, checks the exit code, and returns the remaining output.
+    fn finish(mut self, code: i32) -> String {
+        drop(self.child.0.stdin.take());
+        let output: String = std::iter::from_fn(|| Some(self.next_line()? + "\n")).collect();
+        assert_eq!(self.child.0.wait().unwrap().code(), Some(code), "{output}");
+        output
     }
 }
 
-/// Splits a transcript into the arguments and the output of each command.
-fn commands(transcript: &str) -> impl Iterator<Item = (&str, &str)> {
-    transcript
-        .split("$ my-chat ")
-        .skip(1)
-        .map(|step| step.split_once('\n').unwrap())
+/// Starts `dev`, and checks its output. With `--with-parent`, it cannot outlive a killed test.
+fn start_dev(directory: &Path, port: u16) -> Process {
+    let dev = Process::start(
+        MY_CHAT,
+        directory,
+        &format!("dev --port {port} --with-parent"),
+    );
+    let moved =
+        |text: String, id| text.replace(&format!(":400{id}\n"), &format!(":{}\n", port + id));
+    dev.expect_lines((0..4).fold(DEV.into(), moved).split_once('\n').unwrap().1);
+    dev
 }
 
-fn wait_until_listening(replica: &Process, port: u16) {
-    let is_listening = holds_within(TIMEOUT, &mut || {
-        TcpStream::connect(("127.0.0.1", port)).is_ok()
-    });
-    assert!(
-        is_listening,
-        "nothing listens on port {port}: {:#?}",
-        Vec::from_iter(replica.lines.try_iter())
-    );
+fn get_from(origin: &str, port: u16, path: &str) -> String {
+    let (address, mut response) = (format!("127.0.0.1:{port}"), String::new());
+    let headers = format!("Origin: {origin}\r\nConnection: close\r\n");
+    let mut stream = TcpStream::connect(&address).unwrap();
+    stream
+        .write_all(http::get_request(&address, path, &headers).as_bytes())
+        .unwrap();
+    stream.read_to_string(&mut response).unwrap();
+    response
 }
 
 #[test]
 fn the_first_program_prints_what_the_tutorial_shows() {
     let (_, output) = FIRST_STEPS.split_once('\n').unwrap();
-    Process::start(env!("CARGO_BIN_EXE_first-steps"), Path::new("."), "").expect_output(output);
+    let program = Process::start(env!("CARGO_BIN_EXE_first-steps"), Path::new("."), "");
+    assert_eq!(program.finish(0), output);
 }
 
 #[test]
-fn the_commands_print_what_the_tutorial_shows() {
-    let (directory, port) = (tempfile::tempdir().unwrap(), free_ports());
-    let directory = directory.path();
-    let start = |arguments: &str| Process::start(MY_CHAT, directory, arguments);
-
-    let (testnet, output) = commands(TESTNET).next().unwrap();
-    let ports = format!("{port} and port {}", port + 100);
-    start(&format!("{testnet} --starting-port {port}"))
-        .expect_output(&output.replace("4000 and port 4100", &ports));
-    let mut too_early = start("start --home net/replica-0 --with-parent");
-    let error: String = std::iter::from_fn(|| too_early.next_line()).collect();
+fn start_explains_a_missing_directory_of_static_files() {
+    let directory = tempfile::tempdir().unwrap();
+    let start = |arguments: &str| Process::start(MY_CHAT, directory.path(), arguments);
+    start(&format!("testnet -o net --starting-port {}", free_ports())).finish(0);
+    let error = start("start --home net/replica-0 --with-parent").finish(2);
     assert!(
         error.contains("cannot read the directory of static files, web"),
         "{error}"
     );
-    assert!(!too_early.child.0.wait().unwrap().success());
+}
 
-    std::fs::create_dir(directory.join("web")).unwrap();
-    // With `--with-parent`, a replica cannot outlive a test that is killed.
-    let starts = output
-        .lines()
-        .filter_map(|line| line.strip_prefix("  my-chat "));
-    let replicas: Vec<Process> = starts
-        .map(|line| start(&format!("{line} --with-parent")))
-        .collect();
-    replicas
-        .iter()
-        .zip(port..)
-        .for_each(|(replica, port)| wait_until_listening(replica, port));
+#[tokio::test(flavor = "multi_thread")]
+async fn dev_serves_the_page_restarts_replicas_and_keeps_its_data() {
+    let (directory, port) = (tempfile::tempdir().unwrap(), free_ports());
+    let directory = directory.path();
+    let start = |arguments: &str| Process::start(MY_CHAT, directory, arguments);
+    let mut dev = start_dev(directory, port);
+    assert!(
+        start("dev --with-parent")
+            .finish(1)
+            .contains("Stop the cluster")
+    );
+    assert!(directory.join("dev-cluster/.gitignore").is_file());
+
+    let committee = outvote::load_committee(&directory.join("dev-cluster/committee.toml")).unwrap();
+    let (cluster, local) = (
+        committee.committee.cluster_id().to_hex(),
+        "http://localhost:5173",
+    );
+    assert!(get_from(local, port, "/types.js").contains(&cluster));
+    let client = get_from(local, port, "/outvote-client.js");
+    assert!(client.contains("connectBytes") && client.contains("'wasm-unsafe-eval'"));
+    assert!(get_from("http://example.org", port, "/types.js").contains("origin-not-allowed"));
+
+    let key = std::sync::Arc::new(outvote::KeyPair::generate().unwrap());
+    let builder = outvote::Client::builder(committee)
+        .identity(key)
+        .connect_timeout(TIMEOUT);
+    let ada = builder.connect().await.unwrap().typed::<Chat>();
+    ada.execute(chat::Command::Join("ada".into()))
+        .await
+        .unwrap();
+    // These messages fill more than one page of `state dump`.
+    let mut sending = tokio::task::JoinSet::new();
+    for _ in 0..80 {
+        let (ada, to, text, seconds) = (ada.clone(), "ada".into(), "x".repeat(4000), 3600);
+        sending.spawn(async move {
+            ada.execute(chat::Command::Send { to, text, seconds })
+                .await
+                .unwrap()
+        });
+    }
+    sending.join_all().await;
+    let dump = || start("state dump messages --home dev-cluster/replica-0").finish(0);
+    let messages = outvote_testkit::until("replica 0 has every message", TIMEOUT, || {
+        Some(dump()).filter(|rows| rows.lines().count() == 80)
+    });
+
+    dev.enter("0");
+    dev.expect_lines("Replica 0 has stopped.");
+    assert!(dump() == messages, "the stopped replica has other entries");
+    dev.enter("0");
+    dev.expect_lines(&format!("Replica 0 serves http://127.0.0.1:{port}"));
+    dev.finish(0);
+
+    let port = free_ports();
+    let dev = start_dev(directory, port);
+    assert!(get_from(local, port, "/api/v1/cluster").contains(&cluster));
+    dev.finish(0);
+    assert!(dump() == messages, "the restart changed the entries");
 }

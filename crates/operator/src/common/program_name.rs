@@ -17,6 +17,7 @@ const OPERATOR_COMMANDS: &[&str] = &[
     "backup",
     "committee",
     "config",
+    "dev",
     "doctor",
     "evidence",
     "gather",

@@ -33,7 +33,7 @@ pub(crate) struct Dev {
     /// port + 100 + i. Defaults to the previous port, or to 4000 for a new cluster.
     #[arg(long)]
     port: Option<u16>,
-    /// The directory for outvote-client.js, types.js and types.d.ts. Defaults to the directory of
+    /// The directory for the JavaScript client and your types. Defaults to the directory of
     /// the static files, if the program serves any.
     #[arg(long, value_name = "DIR")]
     modules: Option<PathBuf>,

@@ -1,4 +1,4 @@
-/** Real replicas of an application that is built on the library, set up as the tutorial says. */
+/** Real replicas of an application that is built on the library, with the tutorial's page. */
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -79,15 +79,14 @@ export class ApplicationCluster {
     await copyFile(this.path('built/outvote-client.js'), this.path('web/outvote-client.js'));
   }
 
-  /** Runs the tutorial's own command for the generated module. */
+  /** Writes the tutorial's page and the modules that it imports. */
   async #writePage(): Promise<void> {
     await cp('../../../examples/tutorial/web', this.path('web'), { recursive: true });
     await copyFile('tests/support/client-scenes.js', this.path('web/scenes.js'));
     await writeFile(this.path('web/scenes.html'), '<!doctype html><script type="module" src="scenes.js"></script>');
     await writeFile(this.path('package.json'), '{"type": "module"}');
     await this.installClient();
-    const commands = /```sh\n(my-chat generate [^`]*)```/.exec(await readFile('../../../docs/tutorial.md', 'utf8'))?.[1];
-    await run('sh', ['-ec', String(commands).replace('my-chat', '"$0"'), this.#program], this.folder);
+    await this.run('generate', 'typescript', '-o', 'web/types.js', '--committee', 'net/committee.toml');
   }
 
   path(relative: string): string {
