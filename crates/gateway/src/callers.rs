@@ -10,8 +10,8 @@ use crate::listener_slots::ListenerSlots;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
-use outvote_client::{Client, Relay, RelayError};
-use outvote_node::schema::{count, hexadecimal, object};
+use outvote_client::{Client, QueryResponse, Relay, RelayError};
+use outvote_node::schema::{count, flag, hexadecimal, object};
 use outvote_node::{ApiError, Route};
 use outvote_types::caller::CallerQuery;
 use serde_json::{Value, json};
@@ -45,7 +45,7 @@ impl Callers {
         }
     }
 
-    fn relay(&self) -> Result<&Relay, ApiError> {
+    pub(crate) fn relay(&self) -> Result<&Relay, ApiError> {
         self.relay.as_ref().as_ref().map_err(refused)
     }
 
@@ -55,6 +55,16 @@ impl Callers {
             return Ok(client.clone());
         }
         self.relay()?.admit(client, query).map_err(|error| refused(&error))
+    }
+
+    /// Checks a caller query, and returns its latest response.
+    pub(crate) async fn query_latest(self, query: Vec<u8>) -> Result<QueryResponse, ApiError> {
+        let places = Arc::clone(&self.places);
+        let asking = with_slot(&places, async move {
+            let client = self.admit(&self.gateway.client().await?, &query)?;
+            client.query_latest(query).await.map_err(|error| from_client(&error))
+        });
+        timeout(RESPONSE_TIMEOUT, asking).await.map_err(|_| too_late())?
     }
 }
 
@@ -75,7 +85,12 @@ pub(crate) fn about() -> Route {
     let about = "The keys to which a caller query for this gateway is addressed, and its clock";
     Route::new(
         about,
-        object(&[("presenter", hexadecimal()), ("link_key", hexadecimal()), ("time_us", count())]),
+        object(&[
+            ("presenter", hexadecimal()),
+            ("link_key", hexadecimal()),
+            ("time_us", count()),
+            ("confirms", flag()),
+        ]),
     )
 }
 
@@ -88,6 +103,7 @@ pub(crate) async fn describe(State(callers): State<Callers>) -> Result<axum::Jso
         // A node outside the committee relays queries, but serves no blobs.
         "link_key": hex::encode(member.map_or([0; 32], |member| member.link_key.0)),
         "time_us": u64::try_from(now().as_micros()).unwrap_or_default(),
+        "confirms": true,
     })))
 }
 
@@ -100,11 +116,5 @@ pub(crate) async fn answer(
     if !CallerQuery::is_marked(&bytes) {
         return answers::answer_long(State(callers.anonymous), Json(query)).await;
     }
-    let places = Arc::clone(&callers.places);
-    let asking = with_slot(&places, async move {
-        let client = callers.admit(&callers.gateway.client().await?, &bytes)?;
-        client.query_latest(bytes).await.map_err(|error| from_client(&error))
-    });
-    let answered = timeout(RESPONSE_TIMEOUT, asking).await.map_err(|_| too_late())??;
-    Ok(json_response(json_of(&answered)))
+    Ok(json_response(json_of(&callers.query_latest(bytes).await?)))
 }

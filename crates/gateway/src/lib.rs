@@ -17,6 +17,7 @@ pub mod cluster;
 pub mod submission;
 
 mod callers;
+mod confirm;
 mod files;
 mod watch;
 mod web_api;

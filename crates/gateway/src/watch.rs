@@ -11,10 +11,12 @@ use axum::response::{IntoResponse, Response};
 use futures_util::future::select_all;
 use futures_util::stream::{self, BoxStream, StreamExt as _};
 use outvote_client::Watch;
-use outvote_node::schema::{hexadecimal, list, object};
+use outvote_node::schema::{hexadecimal, list, maybe, object};
 use outvote_node::{ApiError, Route};
+use outvote_types::Digest;
 use outvote_types::caller::CallerQuery;
 use serde::Deserialize;
+use serde_json::json;
 use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -29,8 +31,11 @@ const MEDIA_TYPE: &str = "application/x-ndjson";
 
 pub(crate) fn about() -> Route {
     let about = "Watches up to 32 queries. Each line has the `index` of a query and its current \
-        `response`, as in /api/v1/answers";
-    Route::text(about, MEDIA_TYPE).body(object(&[("questions", list(hexadecimal()))]))
+        `response`, as in /api/v1/answers. A query's first response has an empty `answer` if its \
+        digest is the query's entry in `known`";
+    let mut body = object(&[("questions", list(hexadecimal())), ("known", list(maybe(hexadecimal())))]);
+    body["required"] = json!(["questions"]);
+    Route::text(about, MEDIA_TYPE).body(body)
 }
 
 /// The JSON body of the request.
@@ -38,6 +43,9 @@ pub(crate) fn about() -> Route {
 #[serde(deny_unknown_fields)]
 pub(crate) struct Questions {
     questions: Vec<String>,
+    /// For each query, the digest of the response that the client already has, if any.
+    #[serde(default)]
+    known: Vec<Option<String>>,
 }
 
 impl Questions {
@@ -52,6 +60,20 @@ impl Questions {
         }
         self.questions.iter().map(|text| query_bytes(text)).collect()
     }
+
+    fn known_digests(&self) -> Result<Vec<Option<Digest>>, ApiError> {
+        let invalid = || {
+            ApiError::bad_input(
+                "`known` is invalid",
+                "give one entry for each query: 64 hexadecimal digits, or null",
+            )
+        };
+        if self.known.len() > self.questions.len() {
+            return Err(invalid());
+        }
+        let digest = |text| hex::FromHex::from_hex(text).map(Digest).map_err(|_| invalid());
+        self.known.iter().map(|text| text.as_ref().map(digest).transpose()).collect()
+    }
 }
 
 /// The stream ends when a signature expires, the committee changes, or a slot is taken away.
@@ -60,7 +82,7 @@ pub(crate) async fn watch(
     caller: Caller,
     Json(questions): Json<Questions>,
 ) -> Result<Response, ApiError> {
-    let queries = questions.decode()?;
+    let (queries, known) = (questions.decode()?, questions.known_digests()?);
     let client = callers.gateway.broadcast_client().await?;
     let handles = queries.iter().map(|query| callers.admit(&client, query)).collect::<Result<Vec<_>, _>>()?;
     let slots = {
@@ -79,24 +101,29 @@ pub(crate) async fn watch(
         }
     };
     let watches = handles.iter().zip(queries).map(|(handle, query)| handle.watch(query));
-    let changes = stream::select_all(watches.enumerate().map(|(index, watch)| lines(index, watch)));
+    let changes = stream::select_all(
+        watches.enumerate().map(|(index, watch)| lines(index, watch, known.get(index).copied().flatten())),
+    );
     let pauses = stream::repeat(()).then(|()| sleep(KEEP_ALIVE)).map(|()| "\n".to_owned());
     let body = stream::select(changes, pauses).take_until(end).map(Ok::<_, Infallible>);
     Ok(([(header::CONTENT_TYPE, MEDIA_TYPE)], UNBUFFERED, Body::from_stream(body)).into_response())
 }
 
 /// Errors are skipped. The watch retries by itself, and clients must check for silence anyway.
-fn lines(index: usize, watch: Watch) -> BoxStream<'static, String> {
-    let next = move |mut watch: Watch| async move {
+fn lines(index: usize, watch: Watch, known: Option<Digest>) -> BoxStream<'static, String> {
+    let next = move |(mut watch, known): (Watch, Option<Digest>)| async move {
         loop {
-            if let Some(signed) = watch.next().await?.ok().and_then(|answered| answered.signed()) {
+            if let Some(mut signed) = watch.next().await?.ok().and_then(|answered| answered.signed()) {
+                if known.is_some_and(|known| known == Digest::of(&signed.answer.0)) {
+                    signed.answer.0.clear();
+                }
                 // A response's JSON has line breaks only between its values.
                 let response = signed.to_json().replace('\n', "");
-                return Some((format!("{{\"index\":{index},\"response\":{response}}}\n"), watch));
+                return Some((format!("{{\"index\":{index},\"response\":{response}}}\n"), (watch, None)));
             }
         }
     };
-    stream::unfold(watch, next).boxed()
+    stream::unfold((watch, known), next).boxed()
 }
 
 fn busy() -> ApiError {

@@ -2,7 +2,7 @@
 
 use crate::callers::{self, Callers};
 use crate::gateway::Gateway;
-use crate::{answers, cluster, submission, watch};
+use crate::{answers, cluster, confirm, submission, watch};
 use outvote_node::{AppRoutes, NodeHandle};
 
 /// Builds the routes for requests, queries and watches. The node itself serves those for blobs.
@@ -11,6 +11,7 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
     AppRoutes::new()
         .get("/api/v1/gateway", callers::about(), callers::describe)
         .post("/api/v1/answers", answers::about_long(), callers::answer)
+        .post("/api/v1/confirm", confirm::about(), confirm::confirm)
         .post("/api/v1/watch", watch::about(), watch::watch)
         .with_state(Callers::new(&gateway))
         .post("/api/v1/submit", submission::about(), submission::submit)

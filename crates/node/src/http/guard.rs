@@ -246,6 +246,7 @@ pub(crate) async fn check(State(guards): State<Arc<Guards>>, request: Request, n
     let allowed = origin.filter(|_| refusal.is_none());
     let is_preflight = request.method() == Method::OPTIONS
         && request.headers().contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);
+    let is_post = request.method() == Method::POST;
     let mut response = match refusal {
         Some(refusal) => refusal.into_response(),
         None if is_preflight => StatusCode::NO_CONTENT.into_response(),
@@ -253,6 +254,12 @@ pub(crate) async fn check(State(guards): State<Arc<Guards>>, request: Request, n
     };
     let policy = response.extensions().get::<PagePolicy>().and_then(|page| page.header(&guard.replicas));
     let headers = response.headers_mut();
+    // Browsers neither display nor cache binary data from a POST request. The headers below would
+    // be most of the response that confirms an idle watch.
+    if is_post && headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind == "application/octet-stream") {
+        headers.extend(allowed.map(|origin| (header::ACCESS_CONTROL_ALLOW_ORIGIN, origin)));
+        return response;
+    }
     // Set these headers on refusals too, because another site could embed a refusal in a frame.
     headers.insert(header::CONTENT_SECURITY_POLICY, policy.unwrap_or_else(|| guard.policy.clone()));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));

@@ -60,7 +60,8 @@ impl Route {
     }
 
     /// Describes a request body of raw bytes.
-    pub(super) fn binary_body(self) -> Self {
+    #[must_use]
+    pub fn binary_body(self) -> Self {
         Self { body: Some((super::blobs::MEDIA_TYPE, schema::text())), ..self }
     }
 
