@@ -119,7 +119,7 @@ pub(crate) const TABLE: &[Row] = &[
         NODE,
         &[
             UTIL, REPLICA, LEDGER, SESSION, STORAGE, WAL, TRANSPORT, CRYPTO, TYPES, ADVERSARY, BLOBS,
-            MEMBERSHIP,
+            MEMBERSHIP, CLIENT,
         ],
     )
     .never(&[SIM]),

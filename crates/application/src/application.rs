@@ -1,5 +1,6 @@
 //! The `Application` trait, which users implement to define their replicated state machine.
 
+use crate::rules::RulesSwitch;
 use crate::schema::{Schema, WriteCheck};
 use crate::{BlobAccess, KeptBlob, StateReader, StateWriter};
 use outvote_types::{Answer, BlobId, Operation, PublicKey, Sequence, WallTime};
@@ -163,6 +164,12 @@ pub trait Application: Send + 'static {
     /// Describes the types of a `StateMachine`. An application on bytes has none.
     #[doc(hidden)]
     fn schema(&self) -> Option<Schema> {
+        None
+    }
+
+    /// Returns the means to approve newer rules, if the replica should do so by itself.
+    #[doc(hidden)]
+    fn rules_switch(&self) -> Option<Box<dyn RulesSwitch>> {
         None
     }
 

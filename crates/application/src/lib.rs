@@ -8,6 +8,8 @@
 
 pub mod host;
 #[doc(hidden)]
+pub mod rules;
+#[doc(hidden)]
 pub mod schema;
 
 mod access;

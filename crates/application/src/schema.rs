@@ -62,13 +62,23 @@ pub struct TableShape {
     pub value: Shape,
     /// The structs and enums in the values.
     pub types: Definitions,
+    /// The earlier shapes of the values, oldest first, each with the rules version that ended it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub former: Vec<(u16, Shape)>,
 }
 
 impl TableShape {
     #[doc(hidden)]
     #[must_use]
     pub const fn new(key: Shape, value: Shape, types: Definitions) -> Self {
-        Self { key, value, types }
+        Self { key, value, types, former: Vec::new() }
+    }
+
+    /// Returns every shape of the values, by the rules version that introduced it.
+    #[must_use]
+    pub fn formats(&self) -> BTreeMap<u16, &Shape> {
+        let versions = [1].into_iter().chain(self.former.iter().map(|(until, _)| *until));
+        versions.zip(self.former.iter().map(|(_, shape)| shape).chain([&self.value])).collect()
     }
 }
 
@@ -83,6 +93,10 @@ pub struct Schema {
     pub types: Definitions,
     /// The listed tables with their names.
     pub tables: Vec<(&'static str, TableShape)>,
+    /// The state machine's `RULES`.
+    pub rules: u16,
+    /// The state machine's `QUERY_VERSION`.
+    pub query_version: u16,
 }
 
 impl Schema {
@@ -93,7 +107,7 @@ impl Schema {
         types: Definitions,
         tables: Vec<(&'static str, TableShape)>,
     ) -> Self {
-        Self { interface, types, tables }
+        Self { interface, types, tables, rules: 1, query_version: 1 }
     }
 }
 

@@ -35,9 +35,9 @@ pub use execution::{
 };
 pub use execution::{LoggedCommand, Monitor};
 pub use memory::MemoryBackend;
-#[doc(hidden)]
-pub use outvote_application::schema;
 pub use outvote_application::{BlobAccess, KeptBlob};
+#[doc(hidden)]
+pub use outvote_application::{rules, schema};
 pub use outvote_types::Answer;
 pub use result::{Alarm, BlockResult, ExecutedOperation};
 pub use snapshot_file::{

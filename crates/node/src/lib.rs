@@ -36,7 +36,7 @@ pub use outvote_util::words::replica_list;
 #[doc(hidden)]
 pub use process::{CommandName, CommandRecords, CommandStage, DataLock};
 #[doc(hidden)]
-pub use serving::joining;
+pub use serving::{approve_rules, joining};
 #[doc(hidden)]
 pub use start::{
     OPTIONAL_SECTIONS, atomic_file, backup, config_section, new_directory, public_url, renewal, text_file,

@@ -87,8 +87,18 @@ impl Embedded {
             committee.addresses = vec![address];
             home.install(&committee.with_http([http.to_string()]))?;
         }
+        let mut approving = node.approving_rules();
         let node = node.listeners(ports.listen()?).start().await?;
-        Self { node, http, _lock: lock }.ensure_can_vote(&home).await
+        let mut replica = Self { node, http, _lock: lock }.ensure_can_vote(&home).await?;
+        // E17: no other replica has to approve, so the first command already gets the newest rules.
+        tokio::select! {
+            biased;
+            _ = approving.changed() => Ok(replica),
+            error = replica.node.failure() => {
+                replica.stop().await;
+                Err(error.into())
+            }
+        }
     }
 
     /// Creates a directory for [`Embedded::open`] that has new keys and continues from a snapshot's

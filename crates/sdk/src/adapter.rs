@@ -1,11 +1,15 @@
 //! Runs a `StateMachine` as an `Application`, which works with bytes.
 
 use crate::codec::{Codec, CodecError};
+use crate::query_version::decode_query;
+use crate::rules::{self, TypedSwitch};
 use crate::state_machine::StateMachine;
 use crate::table::{Checking, TableList};
+use outvote_application::rules::RulesSwitch;
 use outvote_application::schema::{Schema, WriteCheck};
 use outvote_application::{Answer, Application, BlobAccess, Context, KeptBlob, StateReader, StateWriter};
 use outvote_types::{BlobId, Operation};
+use std::marker::PhantomData;
 
 /// The code of a rejection whose message is the application's own error, encoded in hexadecimal.
 /// The error's `Display` text is not used, because rewording it would make replicas disagree.
@@ -13,11 +17,17 @@ pub(crate) const APPLICATION_ERROR: &str = "application-error";
 
 /// The [`Application`] that [`StateMachine::into_application`] returns.
 #[derive(Clone, Copy, Debug)]
-pub struct TypedApplication<M>(M, WriteCheck);
+pub struct TypedApplication<M> {
+    machine: M,
+    write_check: WriteCheck,
+    /// A sandbox has no replicas, so its rules switch without approvals.
+    pub(crate) is_sandbox: bool,
+}
 
 impl<M: StateMachine> TypedApplication<M> {
     pub(crate) fn new(machine: M) -> Self {
-        let mut application = Self(machine, WriteCheck::Off);
+        const { assert!(M::RULES > 0 && M::QUERY_VERSION > 0, "`RULES` and `QUERY_VERSION` count from 1") };
+        let mut application = Self { machine, write_check: WriteCheck::Off, is_sandbox: false };
         if cfg!(debug_assertions) {
             application.set_write_check(WriteCheck::Stop);
         }
@@ -27,19 +37,29 @@ impl<M: StateMachine> TypedApplication<M> {
 
 impl<M: StateMachine> Application for TypedApplication<M> {
     fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
-        let _checking = Checking::start(self.1);
+        let _checking = Checking::start(self.write_check);
+        if !rules::prepare(&self.machine, context, state) {
+            // The replica stops, and discards this result.
+            return M::malformed();
+        }
         match Codec::from_bytes(operation) {
-            Ok(command) if self.0.is_enabled(&command, &state.reader()) => {
-                to_answer(self.0.apply(context, command, state), M::encode_output)
+            Ok(command) if self.machine.is_enabled(&command, &state.reader()) => {
+                to_answer(self.machine.apply(context, command, state), M::encode_output)
             }
-            _ => M::malformed(),
+            Ok(_) => M::malformed(),
+            Err(_) => rules::try_switch::<M>(context, operation, state, self.is_sandbox)
+                .unwrap_or_else(M::malformed),
         }
     }
 
     fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer {
-        match Codec::from_bytes(query) {
-            Ok(query) => to_answer(self.0.query(query, state), M::encode_response),
-            Err(_) => M::malformed(),
+        // An ordered query's result is replicated, and older programs do not know this query.
+        if M::RULES > 1 && query == rules::MARK && !state.is_ordered() {
+            return Answer::done(rules::active(state).to_le_bytes().to_vec());
+        }
+        match decode_query::<M>(query, state) {
+            Ok(query) => to_answer(self.machine.query(query, state), M::encode_response),
+            Err(rejection) => rejection,
         }
     }
 
@@ -54,33 +74,38 @@ impl<M: StateMachine> Application for TypedApplication<M> {
     }
 
     fn init(&self, state: &mut StateWriter<'_>) {
-        let _checking = Checking::start(self.1);
-        self.0.init(state);
+        let _checking = Checking::start(self.write_check);
+        self.machine.init(state);
     }
 
     fn application_name(&self) -> Option<&str> {
-        self.0.name()
+        self.machine.name()
     }
 
     fn schema(&self) -> Option<Schema> {
-        Some(crate::schema::schema_of(&self.0))
+        Some(crate::schema::schema_of(&self.machine))
     }
 
     fn set_write_check(&mut self, check: WriteCheck) {
-        let is_exempt = check == WriteCheck::Stop && TableList::of(&self.0).tables.is_empty();
-        self.1 = if is_exempt { WriteCheck::Warn } else { check };
+        let is_exempt = check == WriteCheck::Stop && TableList::of(&self.machine).tables.is_empty();
+        self.write_check = if is_exempt { WriteCheck::Warn } else { check };
     }
 
     fn newest_rules(&self) -> Option<u16> {
-        self.0.rules_version()
+        self.machine.rules_version().max((M::RULES > 1).then_some(M::RULES))
+    }
+
+    fn rules_switch(&self) -> Option<Box<dyn RulesSwitch>> {
+        (M::RULES > 1).then(|| Box::new(TypedSwitch::<M>(PhantomData)) as _)
     }
 
     fn blobs(&self, from: BlobId, limit: usize, state: &StateReader<'_>) -> Vec<KeptBlob> {
-        self.0.blobs(from, limit, state)
+        self.machine.blobs(from, limit, state)
     }
 
     fn may_access(&self, query: &[u8], id: BlobId, state: &StateReader<'_>) -> BlobAccess {
-        Codec::from_bytes(query).map_or(BlobAccess::Denied, |query| self.0.may_access(query, id, state))
+        decode_query::<M>(query, state)
+            .map_or(BlobAccess::Denied, |query| self.machine.may_access(query, id, state))
     }
 }
 

@@ -59,6 +59,8 @@ pub mod table;
 
 mod adapter;
 mod committee_loading;
+mod query_version;
+mod rules;
 #[cfg(feature = "sandbox")]
 mod sandbox;
 mod schedule;

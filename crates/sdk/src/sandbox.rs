@@ -1,6 +1,8 @@
 //! Unit tests for a `StateMachine`, without a cluster.
 
 use crate::adapter::TypedApplication;
+use crate::query_version::encode_query;
+use crate::rules;
 use crate::state_machine::StateMachine;
 use crate::typed_client::{CallError, decode_output, decode_response, encode_checked};
 use outvote_ledger::{Context, Sandbox};
@@ -38,10 +40,40 @@ const REPEATED_COMMANDS: usize = 64;
 pub struct TypedSandbox<M>(Sandbox<TypedApplication<M>>);
 
 impl<M: StateMachine> TypedSandbox<M> {
-    /// Creates a sandbox with the state that [`StateMachine::init`] writes.
+    /// Creates a sandbox with the state that [`StateMachine::init`] writes, and the newest rules.
     #[must_use]
     pub fn new(machine: M) -> Self {
-        Self(Sandbox::new(machine.into_application()).repeating_first(REPEATED_COMMANDS))
+        Self::with_rules(machine, M::RULES)
+    }
+
+    /// Like [`new`](Self::new), but starts with an earlier [rules version](StateMachine::RULES).
+    ///
+    /// # Panics
+    /// Panics if the state machine does not support `version`.
+    #[must_use]
+    pub fn with_rules(machine: M, version: u16) -> Self {
+        let mut application = machine.into_application();
+        application.is_sandbox = true;
+        let mut sandbox = Self(Sandbox::new(application).repeating_first(REPEATED_COMMANDS));
+        sandbox.switch_rules(version);
+        sandbox
+    }
+
+    /// Switches to a newer rules version, as a cluster does after an upgrade.
+    ///
+    /// # Panics
+    /// Panics if `version` is below the active version or above [`StateMachine::RULES`].
+    #[track_caller]
+    pub fn switch_rules(&mut self, version: u16) {
+        let active = self.0.read(rules::active);
+        assert!(
+            (active..=M::RULES).contains(&version),
+            "the rules version must be from {active} to {}",
+            M::RULES
+        );
+        for previous in active..version {
+            self.0.apply(PublicKey::default(), &rules::encode_switch(previous + 1, &[]));
+        }
     }
 
     /// Executes a command from `author`.
@@ -67,7 +99,7 @@ impl<M: StateMachine> TypedSandbox<M> {
     /// Panics on any other failure, so that the test fails.
     #[track_caller]
     pub fn query(&self, query: M::Query) -> Result<M::Response, M::Error> {
-        let answer = encode_checked(&query).map(|bytes| self.0.query(&bytes));
+        let answer = encode_query::<M>(&query).map(|bytes| self.0.query(&bytes));
         own_error(answer.map_err(CallError::Encode).and_then(|answer| decode_response::<M>(&answer)))
     }
 
@@ -85,7 +117,7 @@ impl<M: StateMachine> TypedSandbox<M> {
             is_identified,
             "real clients query anonymously: set `PRIVATE` or `IDENTIFIES_CALLERS` to true"
         );
-        let answer = encode_checked(&query).map(|bytes| self.0.query_as(caller, &bytes));
+        let answer = encode_query::<M>(&query).map(|bytes| self.0.query_as(caller, &bytes));
         own_error(answer.map_err(CallError::Encode).and_then(|answer| decode_response::<M>(&answer)))
     }
 

@@ -37,6 +37,7 @@ const RESPONSE_TAG: u8 = 1;
 /// | --- | --- |
 /// | `application-error` | Your own error. A client on bytes gets it encoded, in hexadecimal |
 /// | `malformed-input` | The bytes do not decode as a `Command` or `Query` |
+/// | `types-changed` | The query comes from a client with another `QUERY_VERSION` |
 /// | `application-panicked` | Your code panicked. Each replica logs the panic's message |
 /// | `unencodable-result` | The output, response or error cannot be encoded |
 /// | `answer-too-long` | The output or response exceeds 1 MiB, or the error about 2 KiB |
@@ -73,6 +74,19 @@ pub trait StateMachine: Sized + Send + 'static {
     /// to use [`StateReader::caller`] in an application that is not private.
     const IDENTIFIES_CALLERS: bool = Self::PRIVATE;
 
+    /// The newest rules version that this program supports. Raise it to change the behaviour of a
+    /// running cluster, and keep the old behaviour for as long as
+    /// [`state.rules()`](crate::table::ReadState::rules) returns the old number.
+    ///
+    /// The replicas switch by themselves once all of them run the new program, or a week after a
+    /// quorum does. A switch cannot be undone. A new cluster starts with the newest rules.
+    const RULES: u16 = 1;
+
+    /// Raise this when you make an [incompatible change](crate::codec) to `Query` or `Response`.
+    /// Clients that were built with another number then get
+    /// [`CallError::TypesChanged`](crate::CallError::TypesChanged) instead of misreading responses.
+    const QUERY_VERSION: u16 = 1;
+
     /// Executes a command. `context.author` is the verified public key of its sender.
     ///
     /// # Errors
@@ -108,7 +122,7 @@ pub trait StateMachine: Sized + Send + 'static {
 
     /// Lists your tables, as in `tables.add(MESSAGES).add(USERS);`.
     ///
-    /// A replica then records the shapes of their types and of `Command` in `data/types.json`. It
+    /// A replica then records their types and the five associated types in `data/types.json`. It
     /// refuses to start if a later program makes an [incompatible change](crate::codec) to them.
     /// The commands `check-upgrade` and `state dump` of `outvote-operator` need this list too.
     ///
@@ -124,8 +138,9 @@ pub trait StateMachine: Sized + Send + 'static {
     ///   [`key_shape`](crate::table::Key::key_shape).
     fn tables(&self, _tables: &mut TableList) {}
 
-    /// Returns the newest rules version that this program supports. See
-    /// [`Application::newest_rules`](crate::Application::newest_rules).
+    /// Returns the newest rules version of a program that switches its rules with its own command.
+    /// See [`Application::newest_rules`](crate::Application::newest_rules). New programs should set
+    /// [`RULES`](Self::RULES) instead. Do not add or remove this method once `RULES` is set.
     fn rules_version(&self) -> Option<u16> {
         None
     }
@@ -133,9 +148,8 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Returns false to reject `command` exactly as an older program does that cannot decode it.
     ///
     /// Use this to add a command to a running cluster, where old and new replicas must agree during
-    /// the upgrade. Append the variant to your enum, and return false for it until a flag is set in
-    /// the state. Once every replica has been upgraded, set that flag with a command that the old
-    /// program already had, such as an administrator's `SetVersion(2)`.
+    /// the upgrade. Append the variant to your enum, and return false for it until
+    /// `state.rules()` reaches the new value of [`RULES`](Self::RULES).
     fn is_enabled(&self, _command: &Self::Command, _state: &StateReader<'_>) -> bool {
         true
     }

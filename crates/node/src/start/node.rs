@@ -14,8 +14,8 @@ use crate::execution::{ExecutionJob, ExecutionThread, LookupCallback, NoReplica,
 use crate::http::{self, AppRoutes, PublicSite};
 use crate::process::{Clock, DiskWatch, NodeError, Released, Workers};
 use crate::serving::{
-    Attester, BlobService, BlobWorkers, ExecutedSender, MembershipService, NodeHandle, ServingState,
-    drive_membership,
+    Attester, BlobService, BlobWorkers, ExecutedSender, MembershipService, NodeHandle, RulesTask,
+    ServingState, drive_membership,
 };
 use outvote_crypto::{Ed25519, Scheme};
 use outvote_ledger::{Application, Ledger};
@@ -43,6 +43,7 @@ pub struct Node {
     /// The source of the sections that `config` lacks. If it is `None`, they come from the file.
     settings: Option<Settings>,
     application: Box<dyn Application>,
+    rules: RulesTask,
     routes: MakeRoutes,
     listeners: Option<Listeners>,
     site: Option<PublicSite>,
@@ -100,6 +101,7 @@ impl Node {
             home,
             config,
             settings: None,
+            rules: RulesTask::of(&*application),
             application,
             routes,
             listeners: None,
@@ -113,6 +115,13 @@ impl Node {
     #[must_use]
     pub fn initial_state(&self) -> outvote_ledger::InitialState {
         outvote_ledger::InitialState::of(&*self.application)
+    }
+
+    /// Returns a channel that closes once the started replica has no newer rules left to approve.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn approving_rules(&self) -> tokio::sync::watch::Receiver<()> {
+        self.rules.running.subscribe()
     }
 
     /// Adds the application's own routes to the HTTP server.
@@ -194,7 +203,7 @@ impl Node {
     }
 
     async fn begin(self) -> Result<RunningNode, NodeError> {
-        let Self { home, config, settings, application, routes, listeners, site, web_address } = self;
+        let Self { home, config, settings, application, rules, routes, listeners, site, web_address } = self;
         let settings = checked_settings(&home, &config, settings)?;
         let (roster, keys, identity) = load_identity(&home)?;
         let rejoining = Rejoining::load(&home, settings.recovery)?;
@@ -265,6 +274,7 @@ impl Node {
             Err(error) => return Err(abandon(&shutdown, released, error).await),
         }
         shutdown.add_task(membership);
+        shutdown.add_task(rules.run(handle.clone()));
         let node = RunningNode::new(handle.with_blobs(&blobs), guard, (failures, released));
         let router = http::router(node.handle(), routes(node.handle()), &hosts, http::ANSWER_TIMEOUT);
         shutdown.add_http(http_runtime, http::serve_all(http_socket, router, site));

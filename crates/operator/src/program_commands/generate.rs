@@ -27,15 +27,18 @@ pub(crate) enum Generate {
         /// The module to write. Its name must end in .js or .mjs.
         #[arg(short = 'o', long, default_value = "types.js")]
         file: PathBuf,
-        /// Also exports the ID of the cluster in this committee file, as `cluster`.
+        /// Also exports the digest of the committee in this file as `cluster`, which clients trust.
         #[arg(long, value_name = "FILE")]
         committee: Option<PathBuf>,
+        /// Decodes times as `Date` instead of microseconds. A copied `Date` loses its microseconds.
+        #[arg(long)]
+        dates: bool,
     },
 }
 
 impl Generate {
     pub(super) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        let Self::Typescript { file, committee } = self;
+        let Self::Typescript { file, committee, dates } = self;
         let declarations_file = match file.extension().and_then(OsStr::to_str) {
             Some("js") => file.with_extension("d.ts"),
             Some("mjs") => file.with_extension("d.mts"),
@@ -53,9 +56,10 @@ impl Generate {
         {
             note(&format!("warning: {part}. JavaScript clients cannot send or receive it"));
         }
-        let mut files = [(&file, module(&schema)), (&declarations_file, declarations(&schema))];
+        let mut files = [(&file, module(&schema, dates)), (&declarations_file, declarations(&schema, dates))];
         if let Some(path) = committee {
-            let id = outvote::load_committee(&path)?.committee.cluster_id().to_hex();
+            // The cluster's ID would name the first committee, which may be the founder alone.
+            let id = outvote::load_committee(&newest_committee(path))?.committee.config_digest().to_hex();
             files[0].1 += &["\nexport const cluster = '", &id, "';\n"].concat();
             files[1].1 += "\nexport declare const cluster: string;\n";
         }
@@ -78,16 +82,31 @@ impl Generate {
     }
 }
 
-fn module(schema: &Schema) -> String {
+/// A replica's `config/committee.toml` does not follow membership changes, so this replaces that
+/// path with the replica's current file.
+fn newest_committee(path: PathBuf) -> PathBuf {
+    let home = path.ancestors().nth(2).map(NodeDir::new).filter(|home| home.committee() == path);
+    home.map_or(path, |home| home.present_committee())
+}
+
+fn module(schema: &Schema, dates: bool) -> String {
     let mut lines = vec![format!("{HEADER}export const app = {{")];
     lines.extend(schema.interface.iter().map(|(name, shape)| format!("  {name}: {},", json!(shape))));
+    if schema.query_version > 1 {
+        lines.push(format!("  queryVersion: {},", schema.query_version));
+    }
+    if !dates {
+        lines.push("  microseconds: true,".into());
+    }
     lines.push("  types: {".into());
     lines.extend(schema.types.iter().map(|(name, shape)| format!("    {name}: {},", json!(shape))));
     lines.join("\n") + "\n  },\n};\n"
 }
 
-fn declarations(Schema { interface, types, .. }: &Schema) -> String {
-    let mut lines = vec![HEADER.to_owned()];
+fn declarations(Schema { interface, types, .. }: &Schema, dates: bool) -> String {
+    // The names of the application's own types never start with a lower-case letter.
+    let time = format!("export type time = {};\n", if dates { "Date" } else { "bigint" });
+    let mut lines = vec![HEADER.to_owned(), time];
     for (name, shape) in types {
         let definition = match shape {
             Shape::Enum(variants) if variants.len() > 1 => {
@@ -123,7 +142,7 @@ fn typescript(shape: &Shape, types: &Definitions) -> String {
         Shape::U64 | Shape::U128 | Shape::I64 | Shape::I128 => "bigint".into(),
         Shape::Char | Shape::String | Shape::PublicKey | Shape::Digest | Shape::BlobId => "string".into(),
         Shape::Bytes | Shape::ByteArray(_) => "Uint8Array".into(),
-        Shape::Time => "Date".into(),
+        Shape::Time => "time".into(),
         Shape::Ref(name) => name.clone(),
         Shape::Newtype(inner) => of(inner),
         // `Some(None)` must differ from `None`.

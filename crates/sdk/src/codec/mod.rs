@@ -58,8 +58,7 @@
 //! Replicas enforce these rules for the tables that
 //! [`StateMachine::tables`](crate::StateMachine::tables) lists.
 //!
-//! If you expect a stored type to grow, make it an enum from the start, such as
-//! `enum Profile { V1 { name: String } }`, and add `V2` later. See
+//! For any other change to a stored type, use [`Table::upgrades`](crate::Table::upgrades). See
 //! [`StateMachine::is_enabled`](crate::StateMachine::is_enabled) for how to add a command to a
 //! running cluster.
 

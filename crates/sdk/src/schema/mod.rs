@@ -20,5 +20,7 @@ pub(crate) fn schema_of<M: StateMachine>(machine: &M) -> Schema {
         ("response", tracer.trace(M::Response::shape_probe())),
         ("error", tracer.trace(M::Error::shape_probe())),
     ];
-    Schema::new(interface, tracer.types, TableList::of(machine).tables)
+    let mut schema = Schema::new(interface, tracer.types, TableList::of(machine).tables);
+    (schema.rules, schema.query_version) = (M::RULES, M::QUERY_VERSION);
+    schema
 }

@@ -61,9 +61,9 @@ impl<'a, K: Key, V: Codec> Iter<'a, K, V> {
     }
 
     /// Decodes a row. If that fails, the operation has been rejected and the iteration ends.
-    fn decode(&mut self, (key, value): Row) -> Option<(K, V)> {
-        let key = self.table.decode_key(self.state, &key);
-        let entry = key.and_then(|key| Some((key, self.table.decode_value(self.state, &value)?)));
+    fn decode(&mut self, (state_key, value): Row) -> Option<(K, V)> {
+        let key = self.table.decode_key(self.state, &state_key);
+        let entry = key.and_then(|key| Some((key, self.table.decode_value(self.state, &state_key, &value)?)));
         if entry.is_none() {
             (self.to, self.front, self.back) = Default::default();
         }

@@ -23,7 +23,11 @@ impl TableList {
     pub fn add<K: Key, V: Codec>(&mut self, table: Table<K, V>) -> &mut Self {
         let mut tracer = Tracer::default();
         let value = tracer.trace(V::shape_probe());
-        self.tables.push((table.name(), TableShape::new(K::key_shape().0, value, tracer.types)));
+        let former = table.former.iter().flatten();
+        let former = former.map(|(until, format)| (*until, tracer.trace(format().probe))).collect();
+        let mut shape = TableShape::new(K::key_shape().0, value, tracer.types);
+        shape.former = former;
+        self.tables.push((table.name(), shape));
         self
     }
 }

@@ -5,6 +5,7 @@ mod iter;
 mod key;
 mod list;
 mod read_back;
+mod upgrades;
 
 pub use bounds::{KeyPrefix, KeyRange};
 pub use iter::Iter;
@@ -13,16 +14,24 @@ pub use list::{KeyShape, TableList};
 pub(crate) use read_back::Checking;
 
 use crate::codec::{Codec, with_scratch};
+use outvote_application::rules::format_key;
 use outvote_application::{StateReader, StateWriter};
 use std::fmt;
 use std::marker::PhantomData;
 use std::ops::Bound;
+use upgrades::{Former, MAX_UPGRADES};
 
 /// Read access to the state. A function that takes `&impl ReadState` can be called from both
 /// `apply` and `query`.
 pub trait ReadState {
     /// Returns a read-only view of the state.
     fn as_reader(&self) -> StateReader<'_>;
+
+    /// Returns the active [rules version](crate::StateMachine::RULES), which is the same on every
+    /// replica. It is always 1 in `init`, whose writes must never change.
+    fn rules(&self) -> u16 {
+        crate::rules::active(&self.as_reader())
+    }
 }
 
 impl ReadState for StateReader<'_> {
@@ -81,6 +90,7 @@ impl ReadState for StateWriter<'_> {
 /// therefore hides its data, and two tables with the same name share their data.
 pub struct Table<K, V> {
     name: &'static str,
+    former: [Option<Former<V>>; MAX_UPGRADES],
     types: PhantomData<fn() -> (K, V)>,
 }
 
@@ -96,7 +106,7 @@ impl<K: Key, V: Codec> Table<K, V> {
             assert!(name.as_bytes()[index] != 0, "a table's name must not contain a zero byte");
             index += 1;
         }
-        Self { name, types: PhantomData }
+        Self { name, former: [None; MAX_UPGRADES], types: PhantomData }
     }
 
     /// Returns the table's name.
@@ -109,8 +119,7 @@ impl<K: Key, V: Codec> Table<K, V> {
     #[must_use]
     pub fn get(&self, state: &impl ReadState, key: &(impl AsKey<K> + ?Sized)) -> Option<V> {
         let state = state.as_reader();
-        let value = self.with_key(key, |key| state.get(key))?;
-        self.decode_value(state, &value)
+        self.with_key(key, |key| self.decode_value(state, key, &state.get(key)?))
     }
 
     /// Returns true if the table has a value for `key`.
@@ -123,8 +132,21 @@ impl<K: Key, V: Codec> Table<K, V> {
     pub fn insert(&self, state: &mut StateWriter<'_>, key: &(impl AsKey<K> + ?Sized), value: &V) {
         self.with_key(key, |bytes| {
             let key_length = bytes.len();
-            let written = value.write_bytes(bytes);
-            read_back::check::<V>(state.reader(), self.name, written.as_ref().map(|()| &bytes[key_length..]));
+            let version = self.active_format(state.reader());
+            let written = if let Some(format) = self.former_format(version) {
+                (format.write)(value, bytes)
+            } else {
+                let written = value.write_bytes(bytes);
+                read_back::check::<V>(
+                    state.reader(),
+                    self.name,
+                    written.as_ref().map(|()| &bytes[key_length..]),
+                );
+                written
+            };
+            if version > 1 {
+                state.put(&format_key(self.name, &bytes[..key_length]), &version.to_le_bytes());
+            }
             match written {
                 Ok(()) => state.put(&bytes[..key_length], &bytes[key_length..]),
                 Err(error) => {
@@ -139,7 +161,12 @@ impl<K: Key, V: Codec> Table<K, V> {
 
     /// Removes the entry for `key`. Does nothing if there is none.
     pub fn remove(&self, state: &mut StateWriter<'_>, key: &(impl AsKey<K> + ?Sized)) {
-        self.with_key(key, |key| state.delete(key));
+        self.with_key(key, |key| {
+            state.delete(key);
+            if self.active_format(state.reader()) > 1 {
+                state.delete(&format_key(self.name, key));
+            }
+        });
     }
 
     /// Iterates over all entries.
@@ -209,8 +236,8 @@ impl<K: Key, V: Codec> Table<K, V> {
         key
     }
 
-    fn decode_value(&self, state: StateReader<'_>, bytes: &[u8]) -> Option<V> {
-        V::from_bytes(bytes)
+    fn decode_value(&self, state: StateReader<'_>, key: &[u8], bytes: &[u8]) -> Option<V> {
+        self.read_value(state, key, bytes)
             .map_err(|error| self.reject_unreadable(state, "value", error.replicated_reason()))
             .ok()
     }

@@ -1,6 +1,7 @@
 //! Blob transfers that are authorised by a state machine's own query type.
 
-use super::{TypedClient, encode_checked};
+use super::TypedClient;
+use crate::query_version::encode_query;
 use crate::state_machine::StateMachine;
 use outvote_blobs::Manifest;
 use outvote_client::{BlobDownload, BlobUpload};
@@ -36,6 +37,6 @@ impl<M: StateMachine> TypedClient<M> {
     }
 
     fn encode_access(query: &M::Query) -> Result<Vec<u8>, String> {
-        encode_checked(query).map_err(|error| error.to_string())
+        encode_query::<M>(query).map_err(|error| error.to_string())
     }
 }

@@ -59,6 +59,9 @@ pub enum CallError<M: StateMachine> {
     /// The client reported a failure for which this type has no variant.
     #[error(transparent)]
     Other(ExecuteError),
+    /// The replicas have another [`QUERY_VERSION`](StateMachine::QUERY_VERSION) than this client.
+    #[error("the application's types have changed; build this client with the same types as the replicas")]
+    TypesChanged,
 }
 
 impl<M: StateMachine> From<ExecuteError> for CallError<M> {

@@ -18,6 +18,7 @@ pub use subscription::{Event, Subscription, SubscriptionError};
 pub use watch::TypedWatch;
 
 use crate::codec::Codec;
+use crate::query_version::encode_query;
 use crate::state_machine::StateMachine;
 use outvote_client::{Client, ClientError, Executed, Receipt};
 use outvote_types::PublicKey;
@@ -80,7 +81,7 @@ impl<M: StateMachine> TypedClient<M> {
     /// # Errors
     /// Fails if the state machine returns an error, or if too few replicas respond in time.
     pub async fn query(&self, query: M::Query) -> Result<M::Response, CallError<M>> {
-        let bytes = encode_checked(&query).map_err(CallError::Encode)?;
+        let bytes = encode_query::<M>(&query).map_err(CallError::Encode)?;
         decode_response(&self.client.read_latest(bytes).await?.answer)
     }
 
@@ -90,7 +91,7 @@ impl<M: StateMachine> TypedClient<M> {
     /// # Errors
     /// Fails if the state machine returns an error, or if too few replicas respond in time.
     pub async fn query_stale(&self, query: M::Query) -> Result<M::Response, CallError<M>> {
-        let bytes = encode_checked(&query).map_err(CallError::Encode)?;
+        let bytes = encode_query::<M>(&query).map_err(CallError::Encode)?;
         decode_response(&self.client.read(bytes).await?.answer)
     }
 
@@ -103,7 +104,7 @@ impl<M: StateMachine> TypedClient<M> {
         &self,
         query: M::Query,
     ) -> Result<ProvenResponse<M::Response>, CallError<M>> {
-        let bytes = encode_checked(&query).map_err(CallError::Encode)?;
+        let bytes = encode_query::<M>(&query).map_err(CallError::Encode)?;
         let answered = self.client.query_latest(bytes).await?;
         let response = decode_response(&answered.answer)?;
         let proof = answered.signed().ok_or(CallError::NoProof)?;

@@ -1,6 +1,6 @@
 //! Query responses that a third party can verify.
 
-use crate::codec::Codec;
+use crate::query_version::encode_query;
 use crate::state_machine::StateMachine;
 use crate::typed_client::error::CallError;
 use crate::typed_client::results::decode_response;
@@ -32,7 +32,7 @@ impl<R> ProvenResponse<R> {
         query: &M::Query,
         proof: SignedResponse,
     ) -> Result<Self, CallError<M>> {
-        Self::verify_bytes(committee, &query.to_bytes().map_err(CallError::Encode)?, proof)
+        Self::verify_bytes(committee, &encode_query::<M>(query).map_err(CallError::Encode)?, proof)
     }
 
     /// Like [`verify`](Self::verify), for the response that `caller` got from an application that
@@ -46,7 +46,7 @@ impl<R> ProvenResponse<R> {
         query: &M::Query,
         proof: SignedResponse,
     ) -> Result<Self, CallError<M>> {
-        let query = Client::caller_query(caller, query.to_bytes().map_err(CallError::Encode)?);
+        let query = Client::caller_query(caller, encode_query::<M>(query).map_err(CallError::Encode)?);
         Self::verify_bytes(committee, &query.ok_or(ClientError::QuestionTooLong)?, proof)
     }
 

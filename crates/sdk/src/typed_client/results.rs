@@ -2,6 +2,7 @@
 
 use crate::adapter::APPLICATION_ERROR;
 use crate::codec::{Codec, CodecError};
+use crate::query_version::TYPES_CHANGED;
 use crate::state_machine::StateMachine;
 use crate::typed_client::error::CallError;
 use outvote_application::Answer;
@@ -35,6 +36,7 @@ fn success<M: StateMachine>(answer: &Answer) -> Result<&[u8], CallError<M>> {
             let error = bytes.and_then(|bytes| Codec::from_bytes(&bytes));
             Err(error.map_or_else(CallError::Decode, CallError::Application))
         }
+        Answer::Refused { code, .. } if code == TYPES_CHANGED => Err(CallError::TypesChanged),
         Answer::Refused { code, message } => {
             Err(CallError::Rejected(Rejected { code: code.clone(), reason: message.clone() }))
         }

@@ -142,6 +142,9 @@ impl<C, O> Subscription<C, O> {
     ) -> Result<Option<Event<C, O>>, SubscriptionError> {
         let StreamedOperation { position, leaf, author, payload, answer } = operation;
         let (ResultKind::Applied, Answer::Done(result)) = (leaf.kind, answer) else { return Ok(None) };
+        if result[..] == *crate::rules::SWITCHED {
+            return Ok(None);
+        }
         let Some(output) = (self.decode_output)(result).map_err(SubscriptionError::Decode)? else {
             return Ok(None);
         };

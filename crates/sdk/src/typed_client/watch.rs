@@ -1,7 +1,8 @@
 //! The stream of a query's responses.
 
-use super::{CallError, TypedClient, decode_response, encode_checked};
+use super::{CallError, TypedClient, decode_response};
 use crate::codec::CodecError;
+use crate::query_version::encode_query;
 use crate::state_machine::StateMachine;
 use futures_core::Stream;
 use outvote_client::{Watch, WatchError};
@@ -38,7 +39,7 @@ impl<M: StateMachine> TypedClient<M> {
     /// # Ok(()) }
     /// ```
     pub fn watch(&self, query: M::Query) -> TypedWatch<M> {
-        let watch = encode_checked(&query).map(|bytes| self.untyped().watch(bytes));
+        let watch = encode_query::<M>(&query).map(|bytes| self.untyped().watch(bytes));
         TypedWatch { watch: watch.map_err(Some), machine: PhantomData }
     }
 }

@@ -75,7 +75,7 @@ pub use capacity::capacity_statement;
 pub(crate) use decisions::apply as decide;
 pub use owners::{owner_link_operation, owner_link_statement};
 pub(crate) use room::LoadedRoom;
-pub use upgrade::{GRACE_PERIOD_US, suffice};
+pub use upgrade::ChatSwitch;
 
 use crate::formats::{ChatAnswer, ChatOperation, ChatOperation as Op, Refusal, RotationHeader, Rules};
 use crate::state::{MessageBlob, Writer};

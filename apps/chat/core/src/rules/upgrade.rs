@@ -5,30 +5,78 @@
 
 use super::{Result, migration};
 use crate::formats::{
-    ChatAnswer, GivenApproval, NEWEST_RULES, Refusal, Registration, Rules, rules_statement,
+    ChatAnswer, ChatOperation, ChatQuestion, GivenApproval, NEWEST_RULES, Refusal, Registration, Rules,
+    VERIFIER, rules_statement,
 };
 use crate::keys;
 use crate::state::Writer;
-use outvote_ledger::{Context, Members};
-use outvote_types::{Digest, WallTime};
+use outvote_crypto::Check;
+use outvote_ledger::Context;
+use outvote_ledger::rules::{ApprovalCheck, RulesSwitch};
+use outvote_types::{Answer, Approval, BoundedVec, Committee, Digest, PublicKey, Signature, Signed};
 
-/// How long an upgrade waits for replicas that do not support the new version.
-pub const GRACE_PERIOD_US: u64 = 7 * 24 * 3600 * 1_000_000;
+/// Lets replicas exchange their approvals in `UseRules` operations.
+#[derive(Debug)]
+pub struct ChatSwitch;
 
-/// G2: returns true if the approvals are sufficient for an upgrade. Either all replicas have
-/// approved, or a quorum's approvals are at least a week old.
-#[must_use]
-pub fn suffice(members: &Members, now: WallTime, statement: Digest, given: &[GivenApproval]) -> bool {
-    let Ok(quorum) = members.committee.quorum() else { return false };
-    let is_old = |item: &GivenApproval| item.time.0.saturating_add(GRACE_PERIOD_US) <= now.0;
-    let are_all = given.len() == members.committee.members.len();
-    // Strictly ascending IDs ensure that no replica is counted twice.
-    given.is_sorted_by(|item, next| item.replica < next.replica)
-        && (are_all || given.iter().all(is_old))
-        && given.len() >= quorum.quorum()
-        && given.iter().all(|item| item.is_valid(members, statement))
+impl RulesSwitch for ChatSwitch {
+    fn newest(&self) -> u16 {
+        NEWEST_RULES
+    }
+
+    fn statement(&self, version: u16, committee: &Committee) -> Digest {
+        rules_statement(version, Registration::of(version, committee))
+    }
+
+    fn verify(&self, key: PublicKey, bytes: [u8; 65], signature: Signature) -> bool {
+        VERIFIER.verify_one(&Check { key, bytes, signature })
+    }
+
+    fn encode(
+        &self,
+        version: u16,
+        committee: &Committee,
+        approvals: Vec<Signed<Approval>>,
+    ) -> Option<Vec<u8>> {
+        let approvals = BoundedVec::new(approvals.into_iter().map(GivenApproval::from).collect())?;
+        let registration = Registration::of(version, committee);
+        Some(ChatOperation::UseRules { version, registration, approvals }.encode())
+    }
+
+    /// Checks only the variant byte, to avoid decoding all other operations.
+    fn is_switch(&self, operation: &[u8]) -> bool {
+        operation.first() == Some(&7)
+    }
+
+    fn decode(&self, operation: &[u8]) -> Option<(u16, Vec<Signed<Approval>>)> {
+        let Ok(ChatOperation::UseRules { version, registration, approvals }) =
+            ChatOperation::decode(operation)
+        else {
+            return None;
+        };
+        Some((version, signed(&approvals, rules_statement(version, registration))))
+    }
+
+    fn query(&self) -> Vec<u8> {
+        ChatQuestion::Rules {}.encode()
+    }
+
+    fn active(&self, response: &Answer) -> Option<u16> {
+        let Ok(ChatAnswer::Rules { version, .. }) = ChatAnswer::parse(response) else { return None };
+        Some(version)
+    }
 }
 
+/// Adds the statement, which an operation leaves out of its approvals.
+fn signed(approvals: &[GivenApproval], statement: Digest) -> Vec<Signed<Approval>> {
+    let complete = |&GivenApproval { replica, time, signature }| Signed {
+        body: Approval { replica, time, statement },
+        signature,
+    };
+    approvals.iter().map(complete).collect()
+}
+
+/// G2: switches to `version` if the approvals are sufficient.
 pub(super) fn apply(
     context: &Context,
     rules: Rules,
@@ -44,7 +92,8 @@ pub(super) fn apply(
     let is_due = is_next
         && state.0.reader().members().is_some_and(|members| {
             registration == Registration::of(version, &members.committee)
-                && suffice(members, context.time, statement, approvals)
+                && ApprovalCheck::new(&ChatSwitch, members, version)
+                    .suffice(context.time, &signed(approvals, statement))
         });
     // Return the same error as a program that does not know this version.
     if !is_due {

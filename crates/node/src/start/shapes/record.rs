@@ -6,6 +6,7 @@ use crate::process::NodeError;
 use crate::start::text_file::read_of_home;
 use crate::start::{NodeDir, atomic_file};
 use outvote_ledger::Executor;
+use outvote_ledger::rules::{RULES_KEY, unsupported, version_at};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
@@ -19,6 +20,24 @@ struct Record {
     /// The tables that only earlier programs listed. They stay in `tables`, because their data may
     /// still exist.
     unlisted: BTreeSet<String>,
+    /// Earlier releases did not record these types.
+    interface: Option<Interface>,
+    #[serde(default = "first_version")]
+    rules: u16,
+}
+
+/// The types that clients use besides the command.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Interface {
+    output: Shape,
+    query: Shape,
+    response: Shape,
+    error: Shape,
+    query_version: u16,
+}
+
+const fn first_version() -> u16 {
+    1
 }
 
 /// The comparison of a program's types with those that a replica directory has recorded.
@@ -40,7 +59,7 @@ impl Upgrade {
     /// # Errors
     /// Fails if the record cannot be read.
     pub fn of(home: &NodeDir, schema: Option<Schema>) -> Result<Option<Self>, NodeError> {
-        let Some(Schema { interface: [(_, command), ..], types, tables, .. }) = schema else {
+        let Some(Schema { interface, types, tables, rules, query_version, .. }) = schema else {
             return Ok(None);
         };
         let path = home.root().join("data/types.json");
@@ -57,9 +76,17 @@ impl Upgrade {
         if old.is_none() && tables.is_empty() {
             return Ok(None);
         }
-        let new = Record { command, types, tables: BTreeMap::new(), unlisted: BTreeSet::new() };
+        let [command, output, query, response, error] = interface.map(|(_, shape)| shape);
+        let interface = Some(Interface { output, query, response, error, query_version });
+        let new =
+            Record { command, interface, rules, types, tables: BTreeMap::new(), unlisted: BTreeSet::new() };
         let mut upgrade = Self { path, old, new, problems: Vec::new(), warnings: Vec::new() };
         for (name, table) in tables {
+            if let Some((version, _)) = table.former.last().filter(|(version, _)| *version > rules) {
+                upgrade
+                    .problems
+                    .push(format!("table `{name}` upgrades at version {version}, so raise `RULES` to that"));
+            }
             if upgrade.new.tables.insert(name.into(), table.clone()).is_some_and(|other| other != table) {
                 upgrade
                     .problems
@@ -73,6 +100,13 @@ impl Upgrade {
 
     fn find_undescribed(&mut self) {
         let mut found = undescribed("Command", &self.new.command, &self.new.types);
+        if let Some(Interface { output, query, response, error, .. }) = &self.new.interface {
+            for (name, shape) in
+                [("Output", output), ("Query", query), ("Response", response), ("Error", error)]
+            {
+                found.extend(undescribed(name, shape, &self.new.types));
+            }
+        }
         for (name, TableShape { key, value, types, .. }) in &self.new.tables {
             let parts = [undescribed("key", key, types), undescribed("value", value, types)].concat();
             found.extend(parts.iter().map(|part| format!("in table `{name}`, {part}")));
@@ -82,9 +116,7 @@ impl Upgrade {
 
     fn compare(&mut self) {
         let Some(record) = &self.old else { return };
-        let mut command = Comparison::new(&record.types, &self.new.types);
-        command.compare("Command", &record.command, &self.new.command);
-        self.problems.append(&mut command.problems);
+        self.problems.extend(interface_problems(record, &self.new));
         for (name, old) in &record.tables {
             let Some(new) = self.new.tables.get(name) else {
                 if !record.unlisted.contains(name) {
@@ -97,11 +129,8 @@ impl Upgrade {
                 self.new.tables.insert(name.clone(), old.clone());
                 continue;
             };
-            let mut table = Comparison::new(&old.types, &new.types);
-            table.compare("key", &old.key, &new.key);
-            table.compare("value", &old.value, &new.value);
-            self.problems
-                .extend(table.problems.iter().map(|problem| format!("in table `{name}`, {problem}")));
+            let problems = table_problems(old, new, record.rules);
+            self.problems.extend(problems.iter().map(|problem| format!("in table `{name}`, {problem}")));
         }
     }
 
@@ -126,9 +155,10 @@ impl Upgrade {
             return Ok(());
         }
         let message = format!(
-            "this program's types do not match the data that the replica has stored:\n- {}\n\
-             Undo these changes. To change a table's type, keep the old table and add one with a new name. \
-             To change an enum or a command, append a variant. See \"Change your types\" in \
+            "this program's types do not match the data that the replica has stored, or its clients:\n- {}\n\
+             Undo these changes. To change a table's values, raise `RULES` and use `Table::upgrades`. To \
+             change its keys, keep the old table and add one with a new name. To change a command, an \
+             output or an error, append a variant. See \"Change your types\" in \
              docs/your-application.md, which also explains how to go back to an older program.\n\
              To discard the data of a test network instead, delete its directory, and run `testnet` and \
              `generate typescript` again",
@@ -139,6 +169,15 @@ impl Upgrade {
 
     /// Logs the warnings and records the program's types. Call this before executing any block.
     pub(crate) fn record(&self, executor: &Executor) -> Result<(), NodeError> {
+        // E17: a program cannot go back behind a switch.
+        let active = executor.read_guarded(|state| version_at(state, RULES_KEY)).ok().flatten().flatten();
+        if let Some(active) = active.filter(|active| *active > self.new.rules) {
+            return Err(NodeError::Config {
+                path: self.path.clone(),
+                line: 0,
+                message: unsupported(active, self.new.rules),
+            });
+        }
         for warning in &self.warnings {
             tracing::warn!("{warning}");
         }
@@ -166,4 +205,40 @@ impl Upgrade {
         json.and_then(|json| atomic_file::replace(&self.path, &json, 0o644))
             .map_err(|source| NodeError::Write { path: self.path.clone(), source })
     }
+}
+
+fn interface_problems(old: &Record, new: &Record) -> Vec<String> {
+    let mut logged = Comparison::new(&old.types, &new.types);
+    let mut queried = Comparison::new(&old.types, &new.types);
+    logged.compare("Command", &old.command, &new.command);
+    if let (Some(old), Some(new)) = (&old.interface, &new.interface) {
+        logged.compare("Output", &old.output, &new.output);
+        logged.compare("Error", &old.error, &new.error);
+        // Clients of another version get an error, so they cannot misread anything.
+        if old.query_version == new.query_version {
+            queried.compare("Query", &old.query, &new.query);
+            queried.compare("Response", &old.response, &new.response);
+        }
+    }
+    let remedy = ". To keep this change, raise `QUERY_VERSION`, which tells older clients to update";
+    logged.problems.into_iter().chain(queried.problems.into_iter().map(|problem| problem + remedy)).collect()
+}
+
+/// `old_rules` is the newest rules version of the recorded program.
+fn table_problems(old: &TableShape, new: &TableShape, old_rules: u16) -> Vec<String> {
+    let mut table = Comparison::new(&old.types, &new.types);
+    table.compare("key", &old.key, &new.key);
+    let mut formats = new.formats();
+    for (version, old) in old.formats() {
+        match formats.remove(&version) {
+            Some(new) => table.compare("value", old, new),
+            None => table.problems.push(format!("the upgrade at version {version} was removed")),
+        }
+    }
+    for version in formats.keys().filter(|version| **version <= old_rules) {
+        table.problems.push(format!(
+            "the new upgrade at version {version} needs a version above the previous program's `RULES`"
+        ));
+    }
+    table.problems
 }
