@@ -1,6 +1,7 @@
 // Encodes and decodes an application's values, guided by the shapes that `generate typescript`
 // writes. The documentation of the Rust module `outvote::codec` specifies the format.
 
+import { CodecError, UnsupportedTypeError } from './codec-errors.ts';
 import { bytesOf, toHex, utf8 } from './encoding/bytes.ts';
 
 /** The types of an application's values. */
@@ -9,14 +10,13 @@ export type Values = { command: unknown; output: unknown; query: unknown; respon
 /** The export `app` of a generated module. It holds the shape of each of the `Values`. */
 export type App<V extends Values = Values> = {
   readonly types: unknown;
+  /** The application's `QUERY_VERSION`, if it is above 1. */
+  readonly queryVersion?: number;
+  /** Times are decoded as a `bigint` of microseconds if this is true, and otherwise as a `Date`. */
+  readonly microseconds?: boolean;
   /** Never set. It only carries the types to the type checker. */
   readonly values?: V;
 } & Readonly<Values>;
-
-/** A value does not match its type, or bytes are not the encoding of a value. */
-export class CodecError extends Error {
-  override name = 'CodecError';
-}
 
 type Named = [name: string, shape: Shape][];
 type Shape =
@@ -68,8 +68,8 @@ class Walker {
     this.path = [part];
   }
 
-  fail(problem: string): never {
-    throw new CodecError(`${this.path.join('')}: ${problem}`);
+  fail(problem: string, Kind = CodecError): never {
+    throw new Kind(`${this.path.join('')}: ${problem}`);
   }
 
   protected nested<T>(step: string, work: () => T): T {
@@ -96,8 +96,11 @@ class Walker {
 
   protected unsupported(shape: unknown): never {
     if (isRecord(shape) && typeof shape['unknown'] === 'string')
-      this.fail(`the type is not supported, because ${shape['unknown']}`);
-    this.fail(`the shape ${JSON.stringify(shape)} is unknown. Generate the module again, and update this package`);
+      this.fail(`the type is not supported, because ${shape['unknown']}`, UnsupportedTypeError);
+    this.fail(
+      `the shape ${JSON.stringify(shape)} is unknown. Generate the module again, and update this package`,
+      UnsupportedTypeError,
+    );
   }
 
   /** Returns true if `null` is a value of this shape, so that `Some` needs a wrapper around it. */
@@ -176,8 +179,11 @@ class Encoder extends Walker {
       const code = typeof value === 'string' ? value.codePointAt(0) : undefined;
       if (code === undefined || isSurrogate(code) || String.fromCodePoint(code) !== value) this.expected('one character', value);
       this.integer('u32', code);
+    } else if (shape === 'time' && typeof value === 'bigint') {
+      this.integer('u64', value);
     } else if (shape === 'time') {
-      if (!(value instanceof Date && value.getTime() >= 0)) this.expected('a valid Date from 1970 on', value);
+      if (!(value instanceof Date && value.getTime() >= 0))
+        this.expected('a valid Date from 1970 on, or microseconds as a bigint', value);
       const exact = exactTimes.get(value);
       this.integer(
         'u64',
@@ -280,6 +286,7 @@ class Encoder extends Walker {
 
 class Decoder extends Walker {
   input: Uint8Array = new Uint8Array();
+  microseconds = false;
 
   read(shape: Shape): unknown {
     if (typeof shape === 'string') return this.scalar(shape);
@@ -354,6 +361,7 @@ class Decoder extends Walker {
     }
     if (shape === 'time') {
       const micros = this.unsigned(64);
+      if (this.microseconds) return micros;
       const date = new Date(toMilliseconds(micros));
       exactTimes.set(date, micros);
       return date;
@@ -387,6 +395,7 @@ export function encode<V extends Values, P extends keyof Values>(app: App<V>, pa
 export function decode<V extends Values, P extends keyof Values>(app: App<V>, part: P, bytes: Uint8Array): V[P] {
   const decoder = new Decoder(app, part);
   decoder.input = bytes;
+  decoder.microseconds = app.microseconds ?? false;
   const value = decoder.read(app[part] as Shape);
   if (decoder.input.length > 0) decoder.fail('the input has extra bytes after the value');
   return value as V[P];

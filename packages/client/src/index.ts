@@ -12,9 +12,10 @@ export type {
   Settled,
 } from './application/api.ts';
 export { connectBytes } from './application/client.ts';
-export { ApplicationError, KeyUnreadableError, OutcomeUnknownError } from './application/errors.ts';
+export { ApplicationError, KeyUnreadableError, OutcomeUnknownError, TypesChangedError } from './application/errors.ts';
 export type { Status } from './application/status.ts';
 export { connect } from './application/typed-client.ts';
 export { RejectedError } from './client/query-client.ts';
 export { UnreachableError } from './client/replicas.ts';
-export { type App, CodecError, decode, encode, type Values } from './codec.ts';
+export { CodecError } from './codec-errors.ts';
+export { type App, decode, encode, type Values } from './codec.ts';

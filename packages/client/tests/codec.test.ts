@@ -6,7 +6,8 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import type { app as sampleApp, Sample } from '../../../crates/operator/tests/types/sample.mjs';
-import { CodecError, decode, encode } from '../src/codec.ts';
+import { CodecError } from '../src/codec-errors.ts';
+import { decode, encode } from '../src/codec.ts';
 
 const FIXTURES = '../../crates/operator/tests/types';
 const { app } = (await import(pathToFileURL(`${FIXTURES}/sample.mjs`).href)) as { app: typeof sampleApp };
@@ -29,6 +30,7 @@ const samples: Record<string, Sample> = {
   Flag: { Flag: true },
   Bytes: { Bytes: { list: Uint8Array.of(0, 255), array: Uint8Array.of(1, 2), wide: [3, 4] } },
   Own: { Own: [`000000000000010200000003${'04'.repeat(32)}`, new Uint8Array(4), ADA, ADA] },
+  Times: { Times: [[1_700_000_000_123_456n, 2n ** 64n - 1n], { secs: 5n, nanos: 6 }] },
   Options: { Options: [[null, { Some: null }, { Some: 7 }], { Some: null }] },
   Names: { Names: new Map(Object.entries({ b: 1, é: 4, aa: 2, a: 3 })) },
   Numbers: { Numbers: new Map([1, 256].map((key) => [key, [1, -1]])) },
@@ -38,15 +40,16 @@ const samples: Record<string, Sample> = {
 };
 
 test('every kind of value has the same bytes as in Rust', () => {
-  assert.deepEqual([...Object.keys(samples), 'Times'].sort(), Object.keys(vectors.valid).sort());
+  assert.deepEqual(Object.keys(samples).sort(), Object.keys(vectors.valid).sort());
   for (const [name, sample] of Object.entries(samples)) {
     assert.equal(encoded(sample), vectors.valid[name], name);
     assert.deepEqual(decoded(vectors.valid[name]), sample, name);
+    assert.equal(encoded(structuredClone(decoded(vectors.valid[name]))), vectors.valid[name], `a copy of ${name}`);
   }
 });
 
-test('a decoded time keeps its microseconds until it is changed', () => {
-  const sample = decoded(vectors.valid['Times']);
+test('a module with dates keeps a time’s microseconds until the date is changed', () => {
+  const sample: unknown = decode({ ...app, microseconds: false }, 'command', Buffer.from(vectors.valid['Times'] ?? '', 'hex'));
   assert.deepEqual(sample, { Times: [[new Date(1_700_000_000_123), new Date(8.64e15)], { secs: 5n, nanos: 6 }] });
   assert.equal(encoded(sample), vectors.valid['Times']);
   for (const date of sample.Times[0]) date.setTime(1);

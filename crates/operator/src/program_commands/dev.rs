@@ -100,7 +100,7 @@ fn write_modules(
     // An application that works with bytes has no types, and its page uses `connectBytes`.
     if hooks.application(&NodeDir::new("."), None)?.schema().is_some() {
         let (file, committee) = (directory.join("types.js"), Some(cluster.committee_path()));
-        Generate::Typescript { file, committee }.run(hooks, output)?;
+        Generate::Typescript { file, committee, dates: false }.run(hooks, output)?;
     }
     let client = directory.join("outvote-client.js");
     replace_public(&client, CLIENT.as_bytes())?;

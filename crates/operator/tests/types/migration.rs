@@ -44,6 +44,7 @@ fn store(state: &mut StateWriter<'_>, id: u64, note: Note) {
 pub(super) struct Notes;
 
 impl StateMachine for Notes {
+    const QUERY_VERSION: u16 = 2;
     type Command = Command;
     type Output = ();
     type Query = u64;

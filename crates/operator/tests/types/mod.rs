@@ -4,7 +4,9 @@ mod changes;
 mod encoding;
 mod migration;
 mod read_back;
+mod rolling;
 mod upgrades;
+mod versions;
 
 use outvote::codec::Codec;
 use outvote::prelude::*;
@@ -102,4 +104,9 @@ fn the_commands_explain_wrong_arguments() {
     for _ in 0..2 {
         assert_eq!(run(directory, "old generate typescript", 0).0, "Wrote types.js and types.d.ts.\n");
     }
+    run(directory, "migrated generate typescript --dates", 0);
+    let [module, types] =
+        ["types.js", "types.d.ts"].map(|name| std::fs::read_to_string(directory.join(name)).unwrap());
+    assert!(module.contains("queryVersion: 2,") && !module.contains("microseconds"), "{module}");
+    assert!(types.contains("type time = Date;"), "{types}");
 }

@@ -1,8 +1,10 @@
 // Written by `generate typescript`. Run that command again instead of editing this file.
 
+export type time = bigint;
+
 export type Duration = { secs: bigint; nanos: number };
 
-export type Message = { "reply-to": UserId | null; sent: Date | null; results: [Result, Result2] };
+export type Message = { "reply-to": UserId | null; sent: time | null; results: [Result, Result2] };
 
 export type Point = [number, number];
 
@@ -23,7 +25,7 @@ export type Sample =
   | { Flag: boolean }
   | { Bytes: { list: Uint8Array; array: Uint8Array; wide: [number, number] } }
   | { Own: [string, Uint8Array, string, string] }
-  | { Times: [Date[], Duration] }
+  | { Times: [time[], Duration] }
   | { Options: [({ Some: number | null } | null)[], { Some: null } | null] }
   | { Names: Map<string, number> }
   | { Numbers: Map<number, Point> }

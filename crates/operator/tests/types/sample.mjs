@@ -5,6 +5,7 @@ export const app = {
   query: "unit",
   response: {"list":{"option":"string"}},
   error: "string",
+  microseconds: true,
   types: {
     Duration: {"struct":[["secs","u64"],["nanos","u32"]]},
     Message: {"struct":[["reply-to",{"option":{"ref":"UserId"}}],["sent",{"option":"time"}],["results",{"tuple":[{"ref":"Result"},{"ref":"Result2"}]}]]},

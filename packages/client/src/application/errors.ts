@@ -1,3 +1,5 @@
+import { CodecError } from '../codec-errors.ts';
+
 /** The application returned its own error, which `error` holds. The call changed nothing. */
 export class ApplicationError<E = unknown> extends Error {
   override name = 'ApplicationError';
@@ -18,4 +20,13 @@ export class OutcomeUnknownError extends Error {
 /** The browser has stored a key, but cannot read it now. The client never replaces such a key. */
 export class KeyUnreadableError extends Error {
   override name = 'KeyUnreadableError';
+}
+
+/** The generated module no longer fits the replicas' types. A command may have been executed. */
+export class TypesChangedError extends CodecError {
+  override name = 'TypesChangedError';
+
+  constructor(detail: string) {
+    super(`the application's types have changed, so reload the page or generate the module again (${detail})`);
+  }
 }

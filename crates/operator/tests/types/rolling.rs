@@ -1,0 +1,140 @@
+//! Real replicas switch a typed application's rules by themselves, and refuse unsafe programs.
+
+use super::ADA;
+use super::versions::{FIRST, Note, Notes, OldNote, SECOND, Swapped, THIRD, write};
+use outvote::prelude::*;
+use outvote::{Answer, Application, NodeDir, ReplicaId, Sandbox};
+use outvote_ledger::Members;
+use outvote_ledger::rules::{GRACE_PERIOD_US, RULES_KEY, RulesSwitch, version_at};
+use outvote_node::shapes::{Schema, Shape, Upgrade};
+use outvote_testkit::until_async;
+use std::marker::PhantomData;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+/// Lets the replicas of one cluster run different programs.
+struct Installed(Box<dyn Application>);
+
+impl Application for Installed {
+    fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        self.0.apply(context, operation, state)
+    }
+
+    fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer {
+        self.0.query(query, state)
+    }
+
+    fn rules_switch(&self) -> Option<Box<dyn RulesSwitch>> {
+        self.0.rules_switch()
+    }
+}
+
+// E17
+#[tokio::test(flavor = "multi_thread")]
+async fn the_rules_switch_once_the_last_replica_is_upgraded() {
+    if super::has_run_alone("types::rolling::the_rules_switch_once_the_last_replica_is_upgraded") {
+        return;
+    }
+    let starts = AtomicUsize::new(0);
+    let install = move || match starts.fetch_add(1, Ordering::Relaxed) {
+        0..4 => Installed(Box::new(FIRST.into_application())),
+        _ => Installed(Box::new(SECOND.into_application())),
+    };
+    let mut cluster = Cluster::of(4).start(install).await.unwrap();
+    check_approvals(&cluster);
+    let client = cluster.client().await.unwrap();
+    let (old, new) = (client.typed::<Notes<OldNote, 1>>(), client.typed::<Notes<Note, 2>>());
+    for id in 0..4 {
+        assert_eq!(old.execute(write(id)).await.unwrap(), 1);
+        cluster.stop_replica(ReplicaId(id.into())).await.unwrap();
+        cluster.start_replica(ReplicaId(id.into())).await.unwrap();
+    }
+    let has_switched = async || (old.execute(write(4)).await.unwrap() == 2).then_some(());
+    until_async("the switch", Duration::from_secs(120), has_switched).await;
+    for (id, stars) in [(0, 0), (3, 0), (4, 5)] {
+        assert_eq!(new.query(id).await.unwrap(), Note { text: id.to_string(), stars });
+    }
+    assert!(matches!(old.query(0).await, Err(CallError::TypesChanged)));
+    assert!(matches!(old.watch(0).next().await, Some(Err(CallError::TypesChanged))));
+    assert_eq!(new.watch(4).next().await.unwrap().unwrap().stars, 5);
+    // A subscription passes over the switch without an error.
+    let mut events = old.subscribe(Cursor::START);
+    while events.next().await.unwrap().unwrap().output == 1 {}
+    cluster.stop().await;
+}
+
+/// Tries the replicas' real approvals in sandboxes, where the time can be set.
+fn check_approvals(cluster: &Cluster) {
+    let (committee, format) =
+        (&cluster.committee().committee, THIRD.into_application().rules_switch().unwrap());
+    let switch = |version, approved, ids: &[u16]| {
+        let approve =
+            |id: &u16| cluster.handle(ReplicaId(*id))?.approve(format.statement(approved, committee));
+        format.encode(version, committee, ids.iter().map(|id| approve(id).unwrap()).collect()).unwrap()
+    };
+    let mut old = Sandbox::new(FIRST.into_application()).with_members(Members::of(committee));
+    let mut new = Sandbox::new(THIRD.into_application()).with_members(Members::of(committee));
+    let (all, quorum, mut damaged) = ([0, 1, 2, 3], switch(2, 2, &[0, 1, 2]), switch(2, 2, &[0, 1, 2, 3]));
+    *damaged.last_mut().unwrap() ^= 1;
+    let malformed = old.apply(ADA, &[]);
+    let insufficient =
+        [switch(2, 2, &[0, 1]), switch(2, 2, &[0, 1, 1, 1]), switch(3, 3, &all), switch(2, 3, &all), damaged];
+    new.context.time = format.decode(&quorum).unwrap().1[0].body.time.plus(GRACE_PERIOD_US - 1);
+    assert_eq!(new.apply(ADA, &quorum), malformed);
+    new.context.time = new.context.time.plus(GRACE_PERIOD_US);
+    old.context.time = new.context.time;
+    for operation in &insufficient {
+        assert_eq!([&old.apply(ADA, operation), &new.apply(ADA, operation)], [&malformed; 2]);
+    }
+    new.apply(ADA, &quorum);
+    assert_eq!(new.read(|state| version_at(state, RULES_KEY)), Some(2));
+    assert_eq!(new.apply(ADA, &quorum), malformed);
+    let stop = catch_unwind(AssertUnwindSafe(|| old.apply(ADA, &quorum))).unwrap_err();
+    assert!(stop.downcast_ref::<String>().unwrap().contains("Install the newer program"));
+
+    // A new cluster copies its version into the state, where a snapshot keeps it.
+    let mut newer = committee.clone();
+    newer.genesis_salt = outvote::salt_with_rules_version(newer.genesis_salt, 3);
+    let mut new = Sandbox::new(THIRD.into_application()).with_members(Members::of(&newer));
+    assert_eq!(new.apply(ADA, &[1, 0]), Answer::done(vec![0, 3, 0]));
+    assert_eq!(new.read(|state| version_at(state, RULES_KEY)), Some(3));
+}
+
+fn schema(machine: impl StateMachine) -> Schema {
+    machine.into_application().schema().unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_embedded_replica_opens_with_the_newest_rules_and_checks_all_types() {
+    if super::has_run_alone(
+        "types::rolling::an_embedded_replica_opens_with_the_newest_rules_and_checks_all_types",
+    ) {
+        return;
+    }
+    let directory = tempfile::tempdir().unwrap();
+    let home = directory.path().join("ada");
+    let replica = Embedded::open(&home, SECOND.into_application()).await.unwrap();
+    assert_eq!(replica.client().await.unwrap().typed::<Notes<Note, 2>>().execute(write(0)).await.unwrap(), 2);
+    replica.stop().await;
+
+    let problems =
+        |schema| Upgrade::of(&NodeDir::new(&home), Some(schema)).unwrap().unwrap().problems.join("\n");
+    assert_eq!(problems(schema(THIRD)), "");
+    for (index, name) in ["Command", "Output", "Query", "Response", "Error"].into_iter().enumerate() {
+        let mut changed = schema(SECOND);
+        changed.interface[index].1 = Shape::Char;
+        assert!(problems(changed.clone()).starts_with(&format!("`{name}` changed")), "{name}");
+        changed.query_version += 1;
+        assert_eq!(problems(changed).is_empty(), ["Query", "Response"].contains(&name), "{name}");
+    }
+    let swapped = problems(schema(Notes::<Swapped, 3, 2>(PhantomData)));
+    assert!(swapped.contains("`Response.text` moved") && swapped.contains("QUERY_VERSION"), "{swapped}");
+    assert!(problems(schema(Notes::<Swapped, 2, 3>(PhantomData))).contains("raise `RULES`"));
+    assert!(problems(schema(FIRST)).contains("the upgrade at version 2 was removed"));
+
+    Embedded::open(&home, Notes::<Note, 3, 2>(PhantomData).into_application()).await.unwrap().stop().await;
+    assert!(problems(schema(THIRD)).contains("needs a version above"));
+    let refusal = Embedded::open(&home, SECOND.into_application()).await.unwrap_err().to_string();
+    assert!(refusal.contains("uses rules version 3"), "{refusal}");
+}
