@@ -34,7 +34,7 @@ pub use outvote_membership::replacement_time;
 #[doc(hidden)]
 pub use outvote_util::words::replica_list;
 #[doc(hidden)]
-pub use process::{CommandName, CommandRecords, CommandStage, DataLock};
+pub use process::{ChangedCommands, CommandName, CommandRecords, CommandStage, DataLock};
 #[doc(hidden)]
 pub use serving::{approve_rules, joining};
 #[doc(hidden)]
@@ -42,7 +42,7 @@ pub use start::{
     OPTIONAL_SECTIONS, atomic_file, backup, config_section, new_directory, public_url, renewal, text_file,
 };
 #[doc(hidden)]
-pub use start::{RebuildError, layout, rebuild_state, shapes, succession};
+pub use start::{RebuildError, Replay, check_replay, layout, rebuild_state, shapes, succession};
 
 pub use http::{ApiError, AppRoutes, Route, no_such_route, schema};
 #[cfg(feature = "demo")]

@@ -12,5 +12,5 @@ mod recovery;
 mod replica_log;
 
 pub use blocks::LoggedBlocks;
-pub use recovery::{Executed, WalError, is_blank};
+pub use recovery::{Executed, WalError, blocks_after, is_blank};
 pub use replica_log::ReplicaLog;

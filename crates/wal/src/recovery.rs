@@ -59,6 +59,23 @@ pub fn is_blank<D: Disk>(log: &Log<D>) -> Result<bool, StorageError> {
     Ok(true)
 }
 
+/// Returns the log's readable block records above `executed`, whether or not they are committed.
+///
+/// # Errors
+/// Fails if the disk cannot be read.
+pub fn blocks_after<D: Disk>(log: &Log<D>, executed: Sequence) -> Result<Vec<Record>, StorageError> {
+    let mut blocks = Vec::new();
+    for entry in log.records() {
+        if let LogEntry::Record(stored) = entry?
+            && stored.kind == RECORD
+            && Record::block_sequence(&stored.payload) > Some(executed)
+        {
+            blocks.extend(decode::<Record>(&stored.payload).ok());
+        }
+    }
+    Ok(blocks)
+}
+
 impl<D: Disk> ReplicaLog<D> {
     /// Reads the whole log once. Returns the log ready for writing, the data to recover the replica
     /// from, and any damage found.

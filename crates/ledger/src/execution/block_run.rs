@@ -2,7 +2,7 @@
 
 use crate::error::ExecutionError;
 use crate::execution::answer_budget::AnswerBudget;
-use crate::execution::monitor::{LoggedCommand, Monitor, rejected_by_operators};
+use crate::execution::monitor::{CommandOutcome, LoggedCommand, Monitor, rejected_by_operators};
 use crate::execution::session::{Disposition, HeldRequest, Session, SessionError, Sessions};
 use crate::execution::session_cache::CachedSession;
 use crate::result::{Alarm, ExecutedOperation};
@@ -45,6 +45,7 @@ pub(crate) struct BlockRun<'a> {
     /// The digest of each result's leaf.
     pub(crate) leaves: Vec<Digest>,
     pub(crate) alarms: Vec<Alarm>,
+    pub(crate) outcomes: Vec<CommandOutcome>,
 }
 
 impl BlockRun<'_> {
@@ -256,7 +257,8 @@ impl BlockRun<'_> {
             && !monitor.begin_command(&LoggedCommand { block, block_id, position, author, first_byte })
         {
             // The application had no chance to conceal the operation, so conceal it to be safe.
-            self.store.end_operation();
+            let checksum = self.store.end_with_checksum(&rejected_by_operators());
+            self.outcomes.push(CommandOutcome { position, author, first_byte, checksum });
             return Ok((rejected_by_operators(), true));
         }
         let done = if self.execute_twice {
@@ -271,7 +273,8 @@ impl BlockRun<'_> {
         if let Some(what) = done.differs {
             self.alarms.push(Alarm::NotDeterministic { position: context.position, what });
         }
-        self.store.end_operation();
+        let checksum = self.store.end_with_checksum(&done.answer);
+        self.outcomes.push(CommandOutcome { position, author, first_byte, checksum });
         if let Some(message) = done.panic {
             self.alarms.push(Alarm::Panicked { position: context.position, message });
         }

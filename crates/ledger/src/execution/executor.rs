@@ -3,6 +3,7 @@
 mod blobs;
 mod checkpoints;
 mod committees;
+mod dry_run;
 mod opening;
 mod reading;
 
@@ -135,6 +136,10 @@ pub struct Executor {
     pub(crate) has_savepoint: bool,
     /// The checkpoint that the savepoint holds, when no state transfer is in progress.
     pub(crate) savepoint_at: Option<Sequence>,
+    /// Whether [`save`](Self::save) has set the savepoint, which the next flush then removes.
+    pub(crate) is_savepoint_temporary: bool,
+    /// The block at which the state was opened. Another program may have executed those up to it.
+    pub(crate) opened_at: Sequence,
     /// The later checkpoint that a second savepoint holds until it may replace the first (C15).
     pub(crate) next_savepoint_at: Option<Sequence>,
     /// The latest stable checkpoint that a restart would know to be stable.
@@ -197,6 +202,7 @@ impl Executor {
             results: Vec::with_capacity(operations),
             leaves: Vec::with_capacity(operations),
             alarms: Vec::new(),
+            outcomes: Vec::with_capacity(operations),
         };
         run.fire_timers(operations)?;
         // E1: execute the requests in the order in which the block lists them.
@@ -207,15 +213,15 @@ impl Executor {
             let after = session.session.leaf_bytes();
             self.sessions.replace_leaves(before, after);
         }
+        if run.monitor.is_some_and(|(monitor, _)| !monitor.end_block(header.sequence, id, &run.outcomes)) {
+            return Err(ExecutionError::Stopped);
+        }
         // Build the full Merkle tree, because each operation's client needs a proof.
         let (results, tree, alarms) = (run.results, Tree::new(run.leaves), run.alarms);
         debug_assert_eq!(id, header.id(), "the executed block's ID belongs to this block");
         let (executed, is_checkpoint) = self.executed.next(id, &block.header, &self.config.parameters);
         self.executed = executed;
         self.store.end_block();
-        if let Some(monitor) = &self.monitor {
-            monitor.end_block(header.sequence);
-        }
         if header.is_change() {
             self.update_members();
         }

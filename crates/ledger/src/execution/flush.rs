@@ -16,7 +16,7 @@ impl Executor {
     /// Writes the state and the execution progress in one atomic commit, and waits until it is
     /// durable.
     ///
-    /// There is no need to flush periodically or before a clean shutdown. Checkpoints flush
+    /// Use [`save`](Self::save) when idle and before a clean shutdown. Checkpoints flush
     /// automatically, and a replica that restarts exactly at a checkpoint can serve that checkpoint
     /// to peers. Just call [`begin_flush`](Self::begin_flush) when a lot of data is unflushed.
     ///
@@ -46,6 +46,29 @@ impl Executor {
         self.stop_on_error(begun)?;
         self.sessions.on_flush();
         self.flushing = Some((self.executed.sequence, is_checkpoint));
+        Ok(())
+    }
+
+    /// E18: like [`begin_flush`](Self::begin_flush), but a savepoint keeps the previous durable
+    /// state. That is usually a checkpoint, which a restart can then still vote for and serve. A
+    /// program that would replay the later blocks differently deletes the savepoint instead.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`flush`](Self::flush).
+    pub fn save(&mut self) -> Result<(), ExecutionError> {
+        self.refuse_if_stopped()?;
+        self.wait_for_flush()?;
+        if self.installing.is_some() || self.flushed == self.executed.sequence {
+            return Ok(());
+        }
+        let mut is_temporary = std::mem::take(&mut self.is_savepoint_temporary);
+        if !self.has_savepoint && !self.needs_savepoint() {
+            let marked = self.set_savepoint();
+            self.stop_on_error(marked)?;
+            is_temporary = true;
+        }
+        self.begin_flush()?;
+        self.is_savepoint_temporary = is_temporary;
         Ok(())
     }
 
@@ -164,6 +187,9 @@ impl Executor {
     /// C15: advances the savepoint as far as the stable checkpoint allows. This runs just before a
     /// flush overwrites the durable state.
     fn move_savepoint(&mut self) -> Result<(), BackendError> {
+        if self.is_savepoint_temporary {
+            self.drop_savepoint()?;
+        }
         // C4: never restart at a state that a quorum has contradicted.
         let is_wanted = self.needs_savepoint() && !self.checkpoints.is_contradicted(self.flushed);
         // Without a savepoint, this is the earliest checkpoint that a restart can still reach.

@@ -19,7 +19,7 @@ mod timers;
 
 pub use executor::{Executor, ExecutorConfig, Reading};
 pub use initial_state::InitialState;
-pub use monitor::{LoggedCommand, Monitor};
+pub use monitor::{CommandOutcome, LoggedCommand, Monitor};
 pub use outvote_application::{Application, Context};
 pub use sandbox::Sandbox;
 pub use session::SessionState;

@@ -19,6 +19,20 @@ pub struct LoggedCommand {
     pub first_byte: Option<u8>,
 }
 
+/// A summary of one executed command.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct CommandOutcome {
+    /// See [`LoggedCommand::position`].
+    pub position: u32,
+    /// The command's author.
+    pub author: PublicKey,
+    /// See [`LoggedCommand::first_byte`].
+    pub first_byte: Option<u8>,
+    /// The checksum of the command's result and writes.
+    pub checksum: u32,
+}
+
 /// Observes the calls into the application. The thread that executes blocks calls every method.
 pub trait Monitor: Send + Sync {
     /// Called before a command runs. Returns false if the operators have rejected the command. It
@@ -31,8 +45,15 @@ pub trait Monitor: Send + Sync {
     /// Called when a command or query has returned.
     fn end_call(&self);
 
-    /// Called after a block's last command, before any of its results is released.
-    fn end_block(&self, block: Sequence);
+    /// Called after a block's last command, before any of its results is released. Returns false
+    /// if the block had other outcomes before. Execution then stops, and stores nothing (E19).
+    fn end_block(&self, block: Sequence, id: Digest, outcomes: &[CommandOutcome]) -> bool;
+
+    /// Called when no restart will execute the blocks before `below` again.
+    fn release_outcomes(&self, below: Sequence);
+
+    /// Called when the state has proved to be wrong, and so may all earlier outcomes be (C4).
+    fn forget_outcomes(&self);
 }
 
 /// Returns the result of a command that the operators have rejected. It is replicated, so it must

@@ -8,6 +8,7 @@ mod application_storage;
 pub mod backend;
 mod bucket_set;
 pub mod checkpoint;
+mod checksum;
 mod commit_rows;
 mod deleted_ranges;
 mod former_value;

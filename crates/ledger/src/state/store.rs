@@ -45,7 +45,7 @@ pub(crate) struct Store {
     /// Whether a background commit is in progress. Until it is durable, the backend may return old
     /// or new values, so the overlay must keep all flushed entries.
     is_in_progress: bool,
-    overlay: KeyMap<OverlayEntry>,
+    pub(super) overlay: KeyMap<OverlayEntry>,
     /// An upper bound on the overlay's size when the last flush started. Reset to 0 after an
     /// eviction.
     kept_bytes: usize,
@@ -60,7 +60,7 @@ pub(crate) struct Store {
     /// application's unit tests.
     members: Option<Arc<Members>>,
     /// The current operation's writes. It is empty between operations.
-    undo: UndoLog,
+    pub(super) undo: UndoLog,
     /// The agreed time of the operation that is being executed.
     pub(crate) time: WallTime,
     pub(crate) written: WrittenKeys,

@@ -35,7 +35,12 @@ impl<T> Ledger<T> {
         {
             return Ok(Some(BackupBase::Stable(Arc::clone(state), manifest.certificate)));
         }
-        if oldest <= Sequence(1) && self.executor.config.origin == SequenceOffset::default() {
+        // E19: no program may be able to replay blocks that two programs have executed in turn.
+        let has_executed_all = self.executor.opened_at == Sequence(0);
+        if has_executed_all
+            && oldest <= Sequence(1)
+            && self.executor.config.origin == SequenceOffset::default()
+        {
             return Ok(Some(BackupBase::Genesis));
         }
         Ok(self.executor.copy_state()?.map(|state| BackupBase::Own(Arc::new(state))))

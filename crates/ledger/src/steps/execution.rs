@@ -70,6 +70,7 @@ impl<T> Ledger<T> {
             return Ok(());
         };
         let state_root = self.executor.begin_checkpoint()?;
+        self.idle.on_executed(self.now, state_root.is_some());
         self.flushes.on_executed(bytes, state_root.is_some());
         self.send_to_consensus(FromLedger::Executed { epoch, sequence, state_root });
         if !put_off.is_empty() {

@@ -24,6 +24,7 @@ mod fetching;
 mod flush_schedule;
 mod message;
 mod queries;
+mod saving;
 
 pub use backup::BackupBase;
 pub use early_requests::MAX_EARLY_BYTES;
@@ -95,6 +96,7 @@ pub struct Ledger<T> {
     early: EarlyRequests,
     flushes: FlushSchedule,
     digests: DigestSchedule,
+    idle: saving::IdleSaves,
     /// The last executed block, if it has not been reported to consensus yet.
     unreported: Option<Unreported>,
     /// The timer that consensus was last told about, with the last executed block if it is overdue.
@@ -146,6 +148,7 @@ impl<T> Ledger<T> {
             flushes: FlushSchedule::new(turns_of(&config), config.flush_blocks),
             config,
             digests: DigestSchedule::default(),
+            idle: saving::IdleSaves::default(),
             unreported: None,
             reported_timer: None,
             resumes_at: None,
@@ -294,6 +297,7 @@ impl<T> Ledger<T> {
         self.queries.expire(self.now);
         self.wake_transfer()?;
         self.report_next_timer()?;
+        self.idle.tick(self.now, &mut self.executor)?;
         self.is_flushing = self.flushes.take_turn(&mut self.executor, self.archive.pending_bytes())?;
         self.report_checkpoints();
         self.release_log();
@@ -309,7 +313,7 @@ impl<T> Ledger<T> {
         let query = self.queries.next_turn(self.executor.executed());
         let transfer = self.transfer.as_ref().and_then(Transfer::wake_at);
         let all = [flush, block, query, transfer, self.queries.next_expiry(), self.digests.wake_at()];
-        all.into_iter().flatten().min()
+        all.into_iter().flatten().chain(self.idle.due).min()
     }
 
     /// Returns true if a queued query may be answered now.
@@ -340,6 +344,7 @@ impl<T> Ledger<T> {
         let below = self.executor.restarts_at().next().min(self.retain_from);
         if below > self.released {
             self.released = below;
+            self.executor.monitor.iter().for_each(|monitor| monitor.release_outcomes(below));
             self.out.push(Output::ReleaseLog { below });
         }
     }

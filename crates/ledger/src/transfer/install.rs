@@ -79,7 +79,7 @@ impl Executor {
             // transfer keeps its original savepoint.
             Purpose::CatchUp if self.installing.is_none() => {
                 self.store.backend_mut().set_savepoint()?;
-                self.has_savepoint = true;
+                (self.has_savepoint, self.is_savepoint_temporary) = (true, false);
                 (self.savepoint_at, self.next_savepoint_at) = (None, None);
             }
             Purpose::CatchUp => {}
@@ -169,6 +169,9 @@ impl Executor {
             return Err(ExecutionError::Damaged { what: "the state after a transfer" });
         }
         let outvoted = self.outvoted();
+        if let Some(monitor) = self.monitor.as_ref().filter(|_| outvoted.is_some()) {
+            monitor.forget_outcomes();
+        }
         let executed = Executed::at_checkpoint(header.clone());
         self.store.flush(vec![
             (Key::of(&[layout::EXECUTED]), Some(encode(&executed).into())),
@@ -189,6 +192,7 @@ impl Executor {
 
     pub(crate) fn drop_savepoint(&mut self) -> Result<(), BackendError> {
         (self.savepoint_at, self.next_savepoint_at) = (None, None);
+        self.is_savepoint_temporary = false;
         if std::mem::take(&mut self.has_savepoint) {
             self.store.backend_mut().delete_savepoint()?;
         }

@@ -40,6 +40,21 @@ impl LedgerSettings<'_> {
         watch: &Arc<DiskWatch>,
         read_log: impl FnOnce(&Executor) -> Result<L, NodeError>,
     ) -> Result<(Ledger<LookupCallback>, L), NodeError> {
+        let (executor, archive, log) = self.open_parts(store, application, directory, watch, read_log)?;
+        let (me, quorum, retain_blocks) = (self.me, self.quorum, self.retain_blocks);
+        let config = LedgerConfig { me, quorum, retain_blocks, flush_blocks: FLUSH_BLOCKS };
+        Ok((Ledger::open(executor, archive, config)?, log))
+    }
+
+    /// Like `open`, but the archive keeps the blocks that are ahead of the state.
+    pub(crate) fn open_parts<L>(
+        &self,
+        store: StateStore,
+        application: Box<dyn Application>,
+        directory: &Arc<DataLock>,
+        watch: &Arc<DiskWatch>,
+        read_log: impl FnOnce(&Executor) -> Result<L, NodeError>,
+    ) -> Result<(Executor, Archive, L), NodeError> {
         let tables = Arc::new(DatabaseArchive::new(store.reader(), Some(Arc::clone(directory))));
         let pending = PendingBlocks::default();
         let backend = RedbBackend::new(store, pending.clone(), Arc::clone(watch), turn(self.me));
@@ -53,8 +68,6 @@ impl LedgerSettings<'_> {
         executor.set_committees(self.lineage.committees());
         let log = read_log(&executor)?;
         let archive = Archive::open(pending, tables, executor.executed())?;
-        let (me, quorum, retain_blocks) = (self.me, self.quorum, self.retain_blocks);
-        let config = LedgerConfig { me, quorum, retain_blocks, flush_blocks: FLUSH_BLOCKS };
-        Ok((Ledger::open(executor, archive, config)?, log))
+        Ok((executor, archive, log))
     }
 }

@@ -8,15 +8,18 @@
 //! block's commands.
 
 use super::command_records::{CommandName, CommandRecords, CommandStage, PROGRESS_FILE, Progress};
+use super::outcome_check::OutcomeCheck;
+use super::outcomes::Outcomes;
 use super::status::{ExecutionStatus, Stall};
 use super::{NodeError, locked};
+use outvote_ledger::execution::CommandOutcome;
 use outvote_ledger::{LoggedCommand, Monitor};
-use outvote_types::{Sequence, encode};
+use outvote_types::{Digest, Sequence, encode};
 use std::fs::{File, OpenOptions};
 use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
@@ -41,13 +44,15 @@ pub(crate) struct CommandMonitor {
     /// Counts the starts and the ends of calls, so it is odd during a call.
     calls: AtomicU64,
     recorder: Mutex<Recorder>,
+    check: Mutex<OutcomeCheck>,
     /// The last stall with its value of `calls`. This lock is never held during a write.
     stall: Mutex<Option<(u64, Stall)>>,
 }
 
 #[derive(Debug)]
 struct Recorder {
-    path: PathBuf,
+    /// The record's file, or `None` in a dry run.
+    path: Option<PathBuf>,
     file: Option<File>,
     /// The record to write between blocks. It keeps the previous process's unfinished command until
     /// that command's block has been executed.
@@ -61,9 +66,9 @@ impl Recorder {
     /// Errors are ignored, because the record only serves diagnosis, and the log and the database
     /// report a failing disk.
     fn write(&mut self, running: Option<(CommandStage, LoggedCommand)>) {
-        if self.file.is_none() {
+        if let (None, Some(path)) = (&self.file, &self.path) {
             let mut options = OpenOptions::new();
-            self.file = options.write(true).create(true).truncate(false).mode(0o600).open(&self.path).ok();
+            self.file = options.write(true).create(true).truncate(false).mode(0o600).open(path).ok();
         }
         if let Some(file) = &self.file {
             let _ = file.write_all_at(&encode(&Progress { running, ..self.idle }), 0);
@@ -77,11 +82,36 @@ impl CommandMonitor {
     /// # Errors
     /// Fails if the list of rejected commands is unreadable or invalid.
     pub(crate) fn open(home: &Path, is_private: bool, variants: Vec<String>) -> Result<Arc<Self>, NodeError> {
-        let (records, path) = (CommandRecords::read(home)?, home.join(PROGRESS_FILE));
+        Self::new(home, is_private, variants, false)
+    }
+
+    /// Creates a monitor that writes nothing, and only collects the changed commands.
+    pub(crate) fn for_dry_run(home: &Path, variants: Vec<String>) -> Result<Arc<Self>, NodeError> {
+        Self::new(home, true, variants, true)
+    }
+
+    fn new(
+        home: &Path,
+        is_private: bool,
+        variants: Vec<String>,
+        is_dry_run: bool,
+    ) -> Result<Arc<Self>, NodeError> {
+        let (records, path) = (CommandRecords::read(home)?, (!is_dry_run).then(|| home.join(PROGRESS_FILE)));
+        let check = Mutex::new(OutcomeCheck::new(Outcomes::read(home)?, is_dry_run));
         let recorder =
             Recorder { path, file: None, idle: records.progress, current: None, started_in_block: 0 };
         let (calls, recorder, stall) = (AtomicU64::new(0), Mutex::new(recorder), Mutex::new(None));
-        Ok(Arc::new(Self { records, is_private, variants, calls, recorder, stall }))
+        Ok(Arc::new(Self { check, records, is_private, variants, calls, recorder, stall }))
+    }
+
+    /// Locks the comparison of outcomes. No block can end in the meantime.
+    pub(crate) fn check(&self) -> MutexGuard<'_, OutcomeCheck> {
+        locked(&self.check)
+    }
+
+    /// Replaces the ledger's error with the reason why this monitor has stopped it, if it has.
+    pub(crate) fn explain(&self, error: impl Into<NodeError>) -> NodeError {
+        self.check().refusal().unwrap_or_else(|| error.into())
     }
 
     /// Returns a command's variant in parentheses, or nothing if it is unknown.
@@ -201,13 +231,24 @@ impl Monitor for CommandMonitor {
         self.count();
     }
 
-    fn end_block(&self, block: Sequence) {
+    fn release_outcomes(&self, below: Sequence) {
+        self.check().write(|outcomes| outcomes.release(below));
+    }
+
+    fn forget_outcomes(&self) {
+        self.check().write(Outcomes::forget);
+    }
+
+    fn end_block(&self, block: Sequence, id: Digest, outcomes: &[CommandOutcome]) -> bool {
+        let name = |command| format!("{}{}", CommandName::of(&command), self.variant_of(Some(command)));
+        let may_continue = self.check().on_block((block, id), outcomes, name);
         let mut recorder = locked(&self.recorder);
         if std::mem::take(&mut recorder.started_in_block) == 0 && recorder.idle.running.is_none() {
-            return;
+            return may_continue;
         }
         let running = recorder.idle.running.filter(|(_, last)| last.block > block);
         recorder.idle = Progress { finished: recorder.idle.finished.max(block), running };
         recorder.write(running);
+        may_continue
     }
 }

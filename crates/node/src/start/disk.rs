@@ -2,15 +2,17 @@
 
 use super::config::NodeConfig;
 use super::home::{NodeDir, NodeKeys};
+use super::membership_files::LoadedMembership;
+use super::replay_check::{Replay, ReplayCheck};
 use super::{initial_state, new_directory, single_replica, succession};
 use crate::execution::{LedgerSettings, LookupCallback, open_state};
 use crate::ordering::{Logs, OpenLog, executed_in};
-use crate::process::{CommandMonitor, DataLock, DiskWatch, Identity, NodeError, Released};
+use crate::process::{Clock, CommandMonitor, DataLock, DiskWatch, Identity, NodeError, Released};
 use crate::start::shapes::{Upgrade, command_variants};
 use outvote_ledger::{Application, Ledger};
 use outvote_replica::Record;
 use outvote_session::CommitteeFileError;
-use outvote_storage::{DataDir, StateOptions};
+use outvote_storage::{DataDir, StateOptions, StateStore, StorageError};
 use outvote_types::{Committee, Epoch, Sequence};
 use outvote_wal::{Executed, ReplicaLog, is_blank};
 use std::sync::Arc;
@@ -24,6 +26,32 @@ pub(super) struct Disk {
     /// The application's types, which a replica records if it goes on to run.
     pub(super) upgrade: Option<Upgrade>,
     pub(super) monitor: Arc<CommandMonitor>,
+    replay: Replay,
+}
+
+/// The reason for opening a replica's data.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// The replica runs, or is read offline.
+    Run,
+    /// Like `Run`, but changes to the state stay in memory.
+    Check,
+    /// Like `Check`, but the program may change outcomes, which the monitor collects.
+    Rebuild,
+}
+
+/// Replays the recent blocks of the stopped replica in `home`, without changing its state.
+///
+/// # Errors
+/// Fails if the replica would refuse to start with `application`.
+pub fn check_replay(home: &NodeDir, application: Box<dyn Application>) -> Result<Replay, NodeError> {
+    let (config, keys) = (NodeConfig::load_with(&home.config(), [])?, home.keys()?);
+    let identity = LoadedMembership::load(home)?.identity(home, &keys.consensus.public_key());
+    let watch = Arc::new(DiskWatch::new(Clock::start()));
+    match Disk::open(home, &config, &identity, &keys, application, &watch, Purpose::Check) {
+        Err(NodeError::Storage(StorageError::Locked { .. })) => Ok(Replay::Running),
+        opened => Ok(opened?.0.replay),
+    }
 }
 
 impl Disk {
@@ -33,8 +61,9 @@ impl Disk {
         config: &NodeConfig,
         identity: &Identity,
         keys: &NodeKeys,
-        application: Box<dyn Application>,
+        mut application: Box<dyn Application>,
         watch: &Arc<DiskWatch>,
+        purpose: Purpose,
     ) -> Result<(Self, Released), NodeError> {
         let (committee, lineage) = (&identity.committee.committee, &*identity.lineage);
         let quorum = committee.quorum().map_err(NodeError::Size)?;
@@ -47,7 +76,10 @@ impl Disk {
         let variants = schema.as_ref().map(command_variants).unwrap_or_default();
         let upgrade = Upgrade::of(home, schema)?;
         upgrade.as_ref().map_or(Ok(()), Upgrade::check)?;
-        let monitor = CommandMonitor::open(home.root(), application.is_private(), variants)?;
+        let monitor = match purpose {
+            Purpose::Run => CommandMonitor::open(home.root(), application.is_private(), variants)?,
+            _ => CommandMonitor::for_dry_run(home.root(), variants)?,
+        };
         let logs = Logs::new(&directory, keys.consensus.public_key(), config.limits.log_segment_mib << 20);
         let epoch = logs.newest()?;
         let log = logs.open(epoch)?;
@@ -56,11 +88,15 @@ impl Disk {
             is_blank: epoch == Epoch(0) && is_blank(&log)?,
         };
         owner.check(&directory)?;
-        let cache_bytes = config.limits.database_cache_mib << 20;
-        let options = StateOptions { cache_bytes, ..StateOptions::default() };
         let (origin, me) = (identity.origin(), identity.me);
         let is_alone = quorum.n() == 1 && quorum.has(me) && epoch == committee.epoch();
-        let store = open_state(&directory, options, |what| {
+        let retain_blocks = config.limits.retain_blocks;
+        let opening =
+            LedgerSettings { lineage, quorum, me, retain_blocks, is_directory_blank: owner.is_blank, origin };
+        let check = ReplayCheck { home, settings: &opening, directory: &directory, watch, log: &log };
+        let replay =
+            if purpose == Purpose::Rebuild { Replay::Unchecked } else { check.run(&mut application)? };
+        let store = open_store(&directory, config, purpose, &replay, |what| {
             if !is_alone {
                 return Ok(());
             }
@@ -68,9 +104,6 @@ impl Disk {
             let (_, from_nothing, _) = ReplicaLog::recover(logs.open(epoch)?, genesis)?;
             Ok(single_replica::check_log(&directory, &from_nothing, origin, what)?)
         })?;
-        let retain_blocks = config.limits.retain_blocks;
-        let opening =
-            LedgerSettings { lineage, quorum, me, retain_blocks, is_directory_blank: owner.is_blank, origin };
         let mut lacks_snapshot = false;
         let opened = opening.open(store, application, &directory, watch, |state| {
             state.check_initial_state().map_err(|message| NodeError::Committee {
@@ -90,7 +123,7 @@ impl Disk {
             lacks_snapshot = initial_state::is_missing(home, identity, state, &log);
             if lacks_snapshot { Err(initial_state::refusal(home)) } else { Ok(log) }
         });
-        if lacks_snapshot {
+        if lacks_snapshot && purpose == Purpose::Run {
             // The empty database would be in the way of `snapshot restore`, which names the file if
             // it cannot be removed here.
             let _ = std::fs::remove_file(directory.state_path());
@@ -108,8 +141,32 @@ impl Disk {
             }
         }
         ledger.set_monitor(monitor.clone());
-        Ok((Self { logs, log, ledger, upgrade, monitor }, released))
+        Ok((Self { logs, log, ledger, upgrade, monitor, replay }, released))
     }
+}
+
+/// Opens the state database. `may_recreate` is passed to [`open_state`].
+fn open_store(
+    directory: &DataDir,
+    config: &NodeConfig,
+    purpose: Purpose,
+    replay: &Replay,
+    may_recreate: impl FnOnce(&str) -> Result<(), NodeError>,
+) -> Result<StateStore, NodeError> {
+    let options =
+        StateOptions { cache_bytes: config.limits.database_cache_mib << 20, ..StateOptions::default() };
+    let mut store = match purpose {
+        Purpose::Run => open_state(directory, options, may_recreate)?,
+        _ => StateStore::open_scratch(&directory.state_path())?,
+    };
+    if let Replay::Skipped(command) = replay {
+        tracing::warn!(
+            "this program would handle {command} differently, so the replica continues from its saved \
+             state. All replicas must switch to this program at the same block"
+        );
+        store.delete_savepoint()?;
+    }
+    Ok(store)
 }
 
 /// The cluster that a data directory must belong to. One cluster's data is meaningless in another.

@@ -35,6 +35,8 @@ const ENTRIES: &[(&str, Handling)] = &[
     ("data/waiting-list", RETIRED),
     ("data/join-token", RETIRED),
     ("data/execution", RETIRED),
+    // A backup stores the outcomes of its own blocks, and uses them only while it is unpacked.
+    ("data/outcomes", RETIRED),
     ("data/backup.json", RETIRED),
 ];
 

@@ -2,7 +2,7 @@
 
 use super::backup;
 use super::config::NodeConfig;
-use super::disk::Disk;
+use super::disk::{Disk, Purpose};
 use super::epoch_runtime::NodeResources;
 use super::epochs::Epochs;
 use super::home::NodeDir;
@@ -12,7 +12,7 @@ use super::running::{RunningNode, Shutdown, ShutdownOnDrop};
 use super::settings::Settings;
 use crate::execution::{ExecutionJob, ExecutionThread, LookupCallback, NoReplica, ScheduledQueries};
 use crate::http::{self, AppRoutes, PublicSite};
-use crate::process::{Clock, DiskWatch, NodeError, Released, Workers};
+use crate::process::{Clock, CommandMonitor, DiskWatch, NodeError, Released, Workers};
 use crate::serving::{
     Attester, BlobService, BlobWorkers, ExecutedSender, MembershipService, NodeHandle, RulesTask,
     ServingState, drive_membership,
@@ -214,8 +214,8 @@ impl Node {
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let is_private = application.is_private();
-        let (Disk { logs, log, ledger, upgrade, monitor }, released) =
-            Disk::open(&home, &config, &identity, &keys, application, &watch)?;
+        let (Disk { logs, log, ledger, upgrade, monitor, .. }, released) =
+            Disk::open(&home, &config, &identity, &keys, application, &watch, Purpose::Run)?;
         upgrade.map_or(Ok(()), |upgrade| upgrade.record(ledger.executor()))?;
         let state = Arc::new(ServingState::new(&identity, roster.membership).private(is_private));
         state.push.config.get_or_init(|| settings.push.unwrap_or_default());
@@ -241,7 +241,7 @@ impl Node {
         let workers = BlobWorkers::new(&settings.blobs, shutdown.supervisor(), Arc::clone(&logs.data_dir));
         let blobs = BlobService::new(settings.blobs, &state, (&scheme, own.link_key), &execution, workers);
         shutdown.add_task(blobs.run());
-        shutdown.add_task(monitor.run());
+        shutdown.add_task(Arc::clone(&monitor).run());
         let membership = drive_membership(Arc::clone(&state), execution.clone());
         let starting = async {
             let (shutdown, state) = (shutdown.clone(), Arc::clone(&state));
@@ -264,7 +264,7 @@ impl Node {
                 watch,
                 shutdown,
             };
-            start_execution(&resources, ledger, executed, jobs)?;
+            start_execution(&resources, ledger, monitor, executed, jobs)?;
             let mut epochs = Epochs::new(resources, log, roster.offline_since, rejoining);
             epochs.start().await?;
             backup::Service::start(epochs.resources(), settings.backup).map(|()| epochs)
@@ -335,10 +335,12 @@ fn checked_settings(
 /// Starts the execution thread, which owns the ledger and keeps running across epochs.
 fn start_execution(
     resources: &NodeResources,
-    ledger: Ledger<LookupCallback>,
+    mut ledger: Ledger<LookupCallback>,
+    monitor: Arc<CommandMonitor>,
     mut executed: ExecutedSender,
     jobs: Receiver<ExecutionJob>,
 ) -> Result<(), NodeError> {
+    ledger.save_when_idle();
     let thread = ExecutionThread {
         ledger,
         clock: resources.clock,
@@ -357,7 +359,7 @@ fn start_execution(
     resources.shutdown.add_execution(resources.shutdown.supervisor().thread_of(
         "execution",
         own,
-        move |(thread, _)| thread.run(&jobs),
+        move |(thread, _)| thread.run(&jobs).map_err(|error| monitor.explain(error)),
     )?);
     Ok(())
 }

@@ -5,11 +5,12 @@
 //! voting state is only read.
 
 use super::config::NodeConfig;
-use super::disk::Disk;
+use super::disk::{Disk, Purpose};
 use super::home::NodeDir;
 use super::membership_files::LoadedMembership;
+use super::replay_check::PastBlocks;
 use crate::execution::{LedgerSettings, LookupCallback};
-use crate::process::{Clock, DiskWatch, NodeError};
+use crate::process::{ChangedCommands, Clock, CommandMonitor, DiskWatch, NodeError};
 use outvote_ledger::{Application, Archive, Input, Ledger};
 use outvote_replica::Record;
 use outvote_storage::{DataDir, StateOptions, StateStore};
@@ -34,9 +35,10 @@ pub enum RebuildError {
 /// Replaces the state in `home` with one that holds only what a quorum has confirmed, as computed
 /// by the given application. The next start executes the later blocks from the log. `applications`
 /// are two instances of it, and `progress` receives the number of executed blocks and the total.
+/// `approve` sees the commands whose outcomes would change. Nothing changes if it returns false.
 ///
 /// Returns the path at which the old database is kept, or `None` if the stored state has no
-/// unconfirmed blocks and therefore stays.
+/// unconfirmed blocks and therefore stays, or if the changes were not approved.
 ///
 /// # Errors
 /// Fails if the replica is running, if it lacks a block, or if the application does not reproduce
@@ -45,6 +47,7 @@ pub fn rebuild_state(
     home: &NodeDir,
     applications: [Box<dyn Application>; 2],
     mut progress: impl FnMut(u64, u64),
+    approve: impl FnOnce(&ChangedCommands) -> bool,
 ) -> Result<Option<PathBuf>, RebuildError> {
     let config = NodeConfig::load_with(&home.config(), [])?;
     let (roster, keys) = (LoadedMembership::load(home)?, home.keys()?);
@@ -52,21 +55,10 @@ pub fn rebuild_state(
     let (clock, [reader, application]) = (Clock::start(), applications);
     let watch = Arc::new(DiskWatch::new(clock));
     let (Disk { logs, log, ledger: old, monitor, .. }, _) =
-        Disk::open(home, &config, &identity, &keys, reader, &watch)?;
+        Disk::open(home, &config, &identity, &keys, reader, &watch, Purpose::Rebuild)?;
     let stable = latest_stable(&log.recovered.records);
     let confirmed = stable.as_ref().map_or(Sequence(0), |stable| stable.sequence);
-    if old.executor().executed() <= confirmed || old.executor().interrupted_transfer().is_some() {
-        return Ok(None);
-    }
-    check_history(old.archive(), identity.origin(), confirmed)?;
-    // Leave as many blocks to the next start as possible, because it votes on their checkpoints.
-    let floor = confirmed.max(identity.lineage.base().sequence);
-    let log = logs.read_again(log, Executed { sequence: floor, id: Digest::ZERO, header: None })?;
-    let (end, end_id) = start_of_log(&log.recovered.records, &old, floor);
-
     let (directory, committee) = (&logs.data_dir, &identity.committee.committee);
-    let store =
-        StateStore::open(directory.state_draft(), StateOptions::default()).map_err(NodeError::from)?;
     let settings = LedgerSettings {
         lineage: &identity.lineage,
         quorum: committee.quorum().map_err(NodeError::Size)?,
@@ -76,9 +68,30 @@ pub fn rebuild_state(
         is_directory_blank: false,
         origin: identity.origin(),
     };
+    let archive = old.archive().clone();
+    if old.executor().executed() <= confirmed || old.executor().interrupted_transfer().is_some() {
+        let changed = changes_after(old, archive, &log.recovered.records, &monitor)?;
+        if approve(&changed) {
+            // Opening the ledger discards the state and the results after the savepoint.
+            if directory.has_state() {
+                let store = StateStore::open(directory.state_path(), StateOptions::default());
+                settings.open(store.map_err(NodeError::from)?, application, directory, &watch, |_| Ok(()))?;
+            }
+            forget_outcomes(&monitor)?;
+        }
+        return Ok(None);
+    }
+    check_history(old.archive(), identity.origin(), confirmed)?;
+    // Leave as many blocks to the next start as possible, because it votes on their checkpoints.
+    let floor = confirmed.max(identity.lineage.base().sequence);
+    let log = logs.read_again(log, Executed { sequence: floor, id: Digest::ZERO, header: None })?;
+    let (end, end_id) = start_of_log(&log.recovered.records, &old, floor);
+
+    let store =
+        StateStore::open(directory.state_draft(), StateOptions::default()).map_err(NodeError::from)?;
     let (mut new, ()) = settings.open(store, application, directory, &watch, |_| Ok(()))?;
     new.executor().check_initial_state().map_err(RebuildError::Refused)?;
-    new.set_monitor(monitor);
+    new.set_monitor(monitor.clone());
     for sequence in (1..=end.0).map(Sequence) {
         let block = archived(old.archive(), sequence)?.ok_or_else(|| lacks_block(sequence))?;
         for input in [ToLedger::Ordered(block).into(), Input::Tick] {
@@ -93,9 +106,38 @@ pub fn rebuild_state(
         return Err(lacks_block(end));
     }
     new.freeze().map_err(NodeError::from)?;
-    // A database file is complete only after it has been closed.
-    drop((old, new));
-    Ok(Some(replace_state(directory)?))
+    // This also closes the new database, whose file is complete only then.
+    let changed = changes_after(new, archive, &log.recovered.records, &monitor)?;
+    drop(old);
+    if !approve(&changed) {
+        // If this fails, the next process removes the file.
+        let _ = fs::remove_file(directory.state_draft());
+        return Ok(None);
+    }
+    let kept = replace_state(directory)?;
+    forget_outcomes(&monitor)?;
+    Ok(Some(kept))
+}
+
+/// Executes the blocks that are left to the next start in memory, and returns all changes so far.
+fn changes_after(
+    ledger: Ledger<LookupCallback>,
+    archive: Archive,
+    log: &[Record],
+    monitor: &Arc<CommandMonitor>,
+) -> Result<ChangedCommands, NodeError> {
+    let (mut executor, blocks) = (ledger.into_executor(), PastBlocks::new(&archive, log, monitor));
+    while executor.interrupted_transfer().is_none() && blocks.replay_next(&mut executor)? {}
+    // The archive would keep the old database open.
+    drop(blocks);
+    drop(archive);
+    Ok(monitor.check().changed.clone())
+}
+
+/// E19: lets the next start execute the blocks differently.
+fn forget_outcomes(monitor: &CommandMonitor) -> Result<(), NodeError> {
+    let outcomes = &mut monitor.check().outcomes;
+    outcomes.forget().map_err(|source| NodeError::Write { path: outcomes.path.clone(), source })
 }
 
 fn latest_stable(records: &[Record]) -> Option<CheckpointCertificate> {

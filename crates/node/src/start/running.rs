@@ -176,6 +176,8 @@ impl Shutdown {
         if let Some(epoch_runtime) = self.take_runtime() {
             epoch_runtime.stop().await;
         }
+        // E18: after `end`, the thread exits before it gets to this job.
+        let _ = self.execution.send(ExecutionJob::With(Box::new(outvote_ledger::Ledger::save)));
         let _ = self.execution.send(ExecutionJob::Stop);
     }
 
@@ -262,8 +264,8 @@ impl RunningNode {
     }
 
     /// Shuts down gracefully. Notifies the peers, closes the peer and client connections, stops the
-    /// core, fsyncs and seals the log, and finishes executing the queued blocks. When this returns,
-    /// all data files are closed and the ports are free.
+    /// core, fsyncs and seals the log, executes the queued blocks, and saves the state. When this
+    /// returns, all data files are closed and the ports are free.
     pub async fn stop(mut self) {
         self.announce_shutdown().await;
         self.shutdown.0.stop().await;

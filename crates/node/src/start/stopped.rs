@@ -3,12 +3,12 @@
 mod later_blocks;
 
 use super::config::NodeConfig;
-use super::disk::Disk;
+use super::disk::{Disk, Purpose};
 use super::home::{NodeDir, NodeKeys};
 use super::membership_files::LoadedMembership;
 use super::own_keys::{check_link_key, check_member};
 use crate::execution::LookupCallback;
-use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
+use crate::process::{Clock, CommandMonitor, DataLock, DiskWatch, Identity, NodeError};
 use outvote_crypto::{Keyring, Verifier, check_certificate, sign_body};
 use outvote_ledger::{Application, CheckpointState, ExecutionError, Input, KeptBlob, Ledger, StateReader};
 use outvote_replica::{Record, Recovered, Voting, VotingState};
@@ -32,6 +32,7 @@ pub struct StoppedReplica {
     found: UnexecutedLog,
     clock: Clock,
     ledger: Ledger<LookupCallback>,
+    pub(super) monitor: Arc<CommandMonitor>,
     // Declared last, so that the lock is released after the other fields are dropped.
     _folder: Arc<DataLock>,
 }
@@ -61,11 +62,12 @@ impl StoppedReplica {
         check_link_key(home, &identity, &keys)?;
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
-        let (disk, _) = Disk::open(home, &config, &identity, &keys, application, &watch)?;
+        let (disk, _) = Disk::open(home, &config, &identity, &keys, application, &watch, Purpose::Run)?;
+        let monitor = disk.monitor;
         let (directory, ledger, recovered) = (disk.logs.data_dir, disk.ledger, disk.log.recovered);
         let found = UnexecutedLog::of(&recovered, identity.committee.committee.epoch());
         let (keyring, verifier) = (Keyring::new(identity.committee.committee.clone()), Verifier::default());
-        let mut replica = Self { identity, keys, found, clock, ledger, _folder: directory };
+        let mut replica = Self { identity, keys, found, clock, ledger, monitor, _folder: directory };
         let commits: Vec<Certificate> = replica.found.commits.values().rev().cloned().collect();
         for commit in commits {
             // Verify the certificate, because the directory may contain forged data. Blocks above a
@@ -75,6 +77,8 @@ impl StoppedReplica {
                 break;
             }
         }
+        // E18: opening has returned to the savepoint, and the next program may be another one.
+        replica.ledger.save()?;
         Ok(replica)
     }
 
@@ -86,7 +90,9 @@ impl StoppedReplica {
     pub fn execute_up_to(&mut self, id: Digest) -> Result<bool, NodeError> {
         let Some(path) = self.found.path(id, self.executed().1) else { return Ok(false) };
         for block in path {
-            self.ledger.step(self.clock.now(), ToLedger::Ordered(block).into())?;
+            self.ledger
+                .step(self.clock.now(), ToLedger::Ordered(block).into())
+                .map_err(|error| self.monitor.explain(error))?;
             self.ledger.step(self.clock.now(), Input::Tick)?;
         }
         Ok(true)

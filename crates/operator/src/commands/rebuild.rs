@@ -2,11 +2,11 @@
 
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
-use crate::common::output::{Output, note};
+use crate::common::output::{Output, confirm, note};
 use crate::hooks::Hooks;
 use clap::Args;
 use outvote::NodeDir;
-use outvote_node::{RebuildError, rebuild_state};
+use outvote_node::{ChangedCommands, RebuildError, rebuild_state};
 use serde_json::json;
 
 /// The number of blocks between two progress messages.
@@ -15,13 +15,28 @@ const PROGRESS_BLOCKS: u64 = 10_000;
 /// Computes a stopped replica's state again from its blocks, after a bug made the states differ.
 ///
 /// Correct the application first. Then stop all replicas, run this command on each, and start them
-/// again. Commands since the last checkpoint that a quorum signed may get different results. The
-/// voting state is not changed, the old state is kept, and you can interrupt the command.
+/// again. Commands since the last checkpoint that a quorum signed may get different results, so
+/// this command lists them first. In a terminal, it then asks whether to continue. The voting state
+/// is not changed, a replaced database is kept, and you can interrupt the command.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote rebuild --home ./ada")]
 pub struct Rebuild {
     #[command(flatten)]
     home_dir: HomeDir,
+    /// Only lists the commands whose results or writes would change.
+    #[arg(long)]
+    dry_run: bool,
+    /// Does not ask before it changes results.
+    #[arg(long, conflicts_with = "dry_run")]
+    yes: bool,
+}
+
+fn show(changed: &ChangedCommands) {
+    note(&format!("Recorded commands that get another result or other writes: {}", changed.count));
+    changed.names.iter().for_each(|name| note(&format!("- {name}")));
+    if changed.count > changed.names.len() {
+        note(&format!("- and {} more", changed.count - changed.names.len()));
+    }
 }
 
 impl Rebuild {
@@ -33,18 +48,31 @@ impl Rebuild {
                 note(&format!("executed {done} of {total} blocks"));
             }
         };
-        let kept = rebuild_state(&home, applications, progress).map_err(|error| match error {
+        let (mut changed, mut is_approved) = (0, false);
+        let approve = |commands: &ChangedCommands| {
+            show(commands);
+            changed = commands.count;
+            let asks = changed > 0 && !self.yes && output != Output::Json;
+            is_approved =
+                !self.dry_run && (!asks || confirm("Change these confirmed commands?") != Some(false));
+            is_approved
+        };
+        let kept = rebuild_state(&home, applications, progress, approve).map_err(|error| match error {
             RebuildError::Home(error) => error.into(),
             refused @ RebuildError::Refused(_) => Failure::failed(refused),
         })?;
+        if !is_approved && !self.dry_run {
+            return Err(Failure::failed("the rebuild was cancelled, so nothing was changed"));
+        }
         let kept = kept.map(|path| path.to_string_lossy().into_owned());
-        output.print(&json!({"rebuilt": kept.is_some(), "old_state": kept}), |_| {
+        output.print(&json!({"rebuilt": kept.is_some(), "old_state": kept, "changed_commands": changed}), |_| {
+if self.dry_run { return "Nothing was changed, because this was a dry run.".into(); }
             let done = match &kept {
                 Some(kept) => format!(
                     "The state is rebuilt. The old one is in {kept}, which you can delete once the replicas \
                      agree again."
                 ),
-                None => "This replica is ready, because it had not saved any unconfirmed state.".into(),
+                None => "This replica is ready, because it can restart from a state that a quorum agrees on.".into(),
             };
             format!(
                 "{done}\nAfter you have run this command on every replica, start them again. Each then \

@@ -10,6 +10,7 @@ mod batch;
 mod blocks;
 pub(crate) mod error_guard;
 mod savepoints;
+mod scratch;
 
 use std::fs::{OpenOptions, TryLockError};
 use std::ops::Bound;

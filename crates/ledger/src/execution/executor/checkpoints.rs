@@ -70,7 +70,8 @@ impl Executor {
     /// replica can take one.
     pub(crate) fn copy_state(&mut self) -> Result<Option<CheckpointState>, ExecutionError> {
         self.refuse_if_unreadable()?;
-        self.flush()?;
+        self.save()?;
+        self.wait_for_flush()?;
         let Some(state) = self.current_checkpoint() else { return Ok(None) };
         let snapshot = self.store.backend().snapshot();
         Ok(Some(state.with(self.stop_on_error(snapshot)?)))

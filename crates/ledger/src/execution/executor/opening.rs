@@ -61,6 +61,8 @@ impl Executor {
             monitor: None,
             config,
             flushed: executed.sequence,
+            opened_at: executed.sequence,
+            is_savepoint_temporary: false,
             flushing: None,
             due: None,
             unreported_checkpoints: Vec::new(),

@@ -283,8 +283,10 @@ fn check_duplicate_process(replica: &MemberStatus) -> Option<Finding> {
 /// Checks that replicas at the same block have the same state digest.
 fn divergence(report: &ClusterStatus) -> Finding {
     if let Some(sides) = Divergence::without_quorum(report) {
-        let fix = "install the same, corrected program on all replicas. It must not read a clock, random \
-             numbers or files, or iterate over a HashMap. Then stop all replicas, run \
+        let fix = "if you are upgrading, do not upgrade more replicas, because that can lose confirmed \
+             commands. Otherwise correct the program, which must not read a clock, random numbers or files, \
+             or iterate over a HashMap. Stop all replicas, and run `outvote rebuild --dry-run` on each to see \
+             which results the previous or the corrected program would change. With the better program, run \
              `outvote rebuild --home DIRECTORY` with the directory of each, and start them again. Do not delete any data";
         return Finding::fail("state", sides.diagnosis(), fix);
     }
@@ -301,7 +303,8 @@ fn divergence(report: &ClusterStatus) -> Finding {
         "state",
         message,
         "the replicas in the minority are lying or damaged. A damaged replica repairs itself. If the \
-         difference stays, compare the replicas' program versions and check their disks",
+         difference stays, compare the replicas' program versions and check their disks. If the \
+         versions differ, back up a replica of each side before you upgrade any more of them",
     )
 }
 

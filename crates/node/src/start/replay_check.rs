@@ -1,0 +1,165 @@
+//! E19: finds out how this program would replay a replica's blocks, before any file changes.
+//!
+//! The blocks between the savepoint and the saved state need not be replayed, so a difference there
+//! only rules out the savepoint. A difference in a later block rules out the program.
+
+use super::home::NodeDir;
+use super::shapes::command_variants;
+use crate::execution::LedgerSettings;
+use crate::process::{CommandMonitor, DataLock, DiskWatch, NodeError};
+use outvote_ledger::{Answer, Application, Archive, Context, Executor, StateReader, StateWriter};
+use outvote_replica::Record;
+use outvote_storage::{Log, RealDisk, StateStore};
+use outvote_types::{Block, Digest, Sequence};
+use outvote_wal::blocks_after;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// How a program that may start relates to a replica's recent blocks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Replay {
+    /// The program reproduces the recorded outcomes.
+    Same,
+    /// The program handles the named command differently, so it continues from the saved state.
+    Skipped(String),
+    /// Some blocks cannot be compared, for example because an earlier release has executed them.
+    Unchecked,
+    /// Nothing was compared, because the replica is running.
+    Running,
+}
+
+/// Takes the application's place in an executor that is not running it.
+struct Absent;
+
+impl Application for Absent {
+    fn apply(&self, _: &Context, _: &[u8], _: &mut StateWriter<'_>) -> Answer {
+        unreachable!("the real application executes the blocks")
+    }
+
+    fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
+        unreachable!("the real application answers the queries")
+    }
+}
+
+/// The blocks that a replica has executed before.
+pub(super) struct PastBlocks<'a> {
+    archive: &'a Archive,
+    logged: BTreeMap<Digest, &'a Block>,
+    monitor: &'a Arc<CommandMonitor>,
+}
+
+impl<'a> PastBlocks<'a> {
+    pub(super) fn new(archive: &'a Archive, log: &'a [Record], monitor: &'a Arc<CommandMonitor>) -> Self {
+        let logged = log.iter().filter_map(|record| match record {
+            Record::Block(block) => Some((block.header.body.id(), &**block)),
+            _ => None,
+        });
+        Self { archive, logged: logged.collect(), monitor }
+    }
+
+    /// Executes the next block in memory, and lets the monitor collect the differences. Returns
+    /// false if there is no such block.
+    pub(super) fn replay_next(&self, executor: &mut Executor) -> Result<bool, NodeError> {
+        let next = executor.executed().next();
+        let id = self.monitor.check().outcomes.earlier.get(&next).map(|recorded| recorded.id);
+        let logged = id.and_then(|id| self.logged.get(&id).copied());
+        let archived = if logged.is_some() { None } else { self.archive.block(next)? };
+        let block = logged.or_else(|| archived.as_ref().map(|archived| archived.block()));
+        let Some(block) = block.filter(|block| block.header.body.parent == executor.executed_id()) else {
+            return Ok(false);
+        };
+        let root = executor.dry_run(block, self.monitor.clone())?;
+        // Earlier releases record no outcomes, but they may have archived the results.
+        if id.is_none() && archived.is_some_and(|archived| archived.result_root != root) {
+            self.monitor.check().changed.add(|| format!("a command of block {next}"));
+        }
+        Ok(true)
+    }
+
+    /// Replays the blocks up to `last` with `application`, and stops at the first difference.
+    fn replay(
+        &self,
+        executor: &mut Executor,
+        application: &mut Box<dyn Application>,
+        last: Sequence,
+    ) -> Result<(), NodeError> {
+        executor.swap_application(application);
+        // A wrong initial state has its own error message.
+        let mut has_more = Ok(executor.check_initial_state().is_ok());
+        while matches!(has_more, Ok(true))
+            && executor.executed() < last
+            && self.monitor.check().changed.count == 0
+        {
+            has_more = self.replay_next(executor);
+        }
+        executor.swap_application(application);
+        has_more.map(drop)
+    }
+}
+
+/// A locked replica directory whose state database is closed.
+pub(super) struct ReplayCheck<'a> {
+    pub(super) home: &'a NodeDir,
+    pub(super) settings: &'a LedgerSettings<'a>,
+    pub(super) directory: &'a Arc<DataLock>,
+    pub(super) watch: &'a Arc<DiskWatch>,
+    pub(super) log: &'a Log<RealDisk>,
+}
+
+impl ReplayCheck<'_> {
+    /// Fails if the program would change the outcome of a block that it has to replay.
+    pub(super) fn run(&self, application: &mut Box<dyn Application>) -> Result<Replay, NodeError> {
+        let variants = application.schema().as_ref().map(command_variants).unwrap_or_default();
+        let monitor = CommandMonitor::for_dry_run(self.home.root(), variants)?;
+        if !self.directory.has_state() && monitor.check().outcomes.earlier.is_empty() {
+            return Ok(Replay::Unchecked);
+        }
+        // Opening the real database reports or repairs damage, and the real replay is checked too.
+        let replay = self.compare(application, &monitor).unwrap_or_else(|error| {
+            tracing::info!(%error, "cannot check the replay in advance");
+            Replay::Unchecked
+        });
+        monitor.check().refusal().map_or(Ok(replay), Err)
+    }
+
+    fn open(&self, store: StateStore) -> Result<(Executor, Archive, ()), NodeError> {
+        self.settings.open_parts(store, Box::new(Absent), self.directory, self.watch, |_| Ok(()))
+    }
+
+    fn compare(
+        &self,
+        application: &mut Box<dyn Application>,
+        monitor: &Arc<CommandMonitor>,
+    ) -> Result<Replay, NodeError> {
+        let path = self.directory.state_path();
+        let (mut store, mut earlier) = (StateStore::open_scratch(&path)?, None);
+        if store.has_savepoint()? {
+            store.delete_savepoint()?;
+            earlier = Some(self.open(StateStore::open_scratch(&path)?)?.0);
+        }
+        let (mut saved, archive, ()) = self.open(store)?;
+        if saved.interrupted_transfer().is_some() {
+            return Ok(Replay::Unchecked);
+        }
+        let (first, end) = (earlier.as_ref().unwrap_or(&saved).executed(), saved.executed());
+        let recorded = monitor.check().outcomes.earlier.keys().next_back().copied();
+        let needs_log = recorded > Some(end) || archive.oldest() > first.next();
+        let log = if needs_log { blocks_after(self.log, first)? } else { Vec::new() };
+        let (blocks, mut replay) = (PastBlocks::new(&archive, &log, monitor), Replay::Same);
+        if let Some(mut earlier) = earlier {
+            blocks.replay(&mut earlier, application, end)?;
+            let changed = std::mem::take(&mut monitor.check().changed);
+            if let Some(name) = changed.names.into_iter().next() {
+                replay = Replay::Skipped(name);
+            } else if earlier.executed() < end {
+                replay = Replay::Unchecked;
+            } else if earlier.state_digest() != saved.state_digest() {
+                replay = Replay::Skipped(format!("a command of the blocks {} to {end}", first.next()));
+            }
+        }
+        blocks.replay(&mut saved, application, Sequence(u64::MAX))?;
+        let is_complete = recorded.is_some_and(|last| last <= saved.executed());
+        Ok(if replay == Replay::Same && !is_complete { Replay::Unchecked } else { replay })
+    }
+}
