@@ -20,6 +20,7 @@ mod query_queue;
 mod ranges;
 mod replaced_states;
 mod savepoints;
+mod saving;
 mod sessions;
 mod snapshots;
 mod steps;

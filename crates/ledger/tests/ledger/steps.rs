@@ -30,7 +30,7 @@ fn opened(backend: &MemoryBackend) -> Ledger<Rc<str>> {
     opened_with(backend, INTERVAL)
 }
 
-fn opened_with(backend: &MemoryBackend, interval: u64) -> Ledger<Rc<str>> {
+pub(crate) fn opened_with(backend: &MemoryBackend, interval: u64) -> Ledger<Rc<str>> {
     let opening = backend.clone();
     let (pending, store) = (opening.pending_blocks(), opening.archive_store());
     let executor = Executor::open(Box::new(opening), Box::new(Words), config(interval)).unwrap();
@@ -77,7 +77,7 @@ fn put(nonce: u64) -> Vec<Request> {
     vec![request(1, nonce, &[format!("put key {nonce}")])]
 }
 
-fn blocks(chain: &mut Chain, nonces: std::ops::RangeInclusive<u64>) -> Vec<Arc<OrderedBlock>> {
+pub(crate) fn blocks(chain: &mut Chain, nonces: std::ops::RangeInclusive<u64>) -> Vec<Arc<OrderedBlock>> {
     let ordered = |nonce| {
         let block = chain.block(put(nonce));
         Arc::new(OrderedBlock { id: block.header.body.id(), block: block.into(), certificate: None })

@@ -38,7 +38,7 @@ fn different_states_are_diagnosed_and_rebuilt_with_the_corrected_program() {
 
     let doctor = net.until_printed("doctor --home net", "there are 4 different states");
     assert!(doctor.contains(DIAGNOSIS) && doctor.contains("`fragile rebuild --home"), "{doctor}");
-    assert!(!doctor.contains("minority"), "{doctor}");
+    assert!(!doctor.contains("minority") && doctor.contains("do not upgrade more replicas"), "{doctor}");
     net.until_printed("status --home net", DIAGNOSIS);
     assert!(net.until_served(0, "/readyz", DIAGNOSIS).contains(" 503 "));
     net.until_logged(0, DIAGNOSIS);
@@ -57,6 +57,9 @@ fn different_states_are_diagnosed_and_rebuilt_with_the_corrected_program() {
         KillOnDrop(net.command(&rebuild(0), ALWAYS_HANGS).stdout(Stdio::null()).spawn().unwrap());
     until("the rebuild is under way", TIMEOUT, || net.path(HANGING).exists().then_some(()));
     drop(interrupted);
+
+    let preview = net.run(&format!("{} --dry-run", rebuild(0)), "fixed", 0);
+    assert!(preview.contains("other writes: 1\n") && preview.contains("(`Obey`)"), "{preview}");
 
     // Two against two, each side outvotes the other and would wait for a repair forever.
     rebuild_and_start(&mut net, ["a", "a", "b", "b"]);
@@ -85,4 +88,31 @@ fn different_states_are_diagnosed_and_rebuilt_with_the_corrected_program() {
         (doctor.contains("the replicas in the minority") || is_repaired()).then_some(())
     });
     net.until_served(0, "/readyz", "200 OK");
+}
+
+// E19
+#[test]
+fn only_a_rebuild_changes_confirmed_results() {
+    let test = "different_states::only_a_rebuild_changes_confirmed_results";
+    let mut net = Net::create::<false>(test, 1, "--mode federated");
+    net.start(0, "");
+    net.stop(0);
+    let state = net.path("net/replica-0/data/state.redb");
+    let early = std::fs::read(&state).unwrap();
+    net.start(0, "");
+    assert_eq!(net.execute(["count"; 2]), 2);
+    net.stop(0);
+    // A crash leaves such a state, but only if it comes before the idle replica has saved.
+    std::fs::write(&state, &early).unwrap();
+
+    let preview = net.run(&format!("{} --dry-run", rebuild(0)), OTHER_RULES, 0);
+    assert!(preview.contains("other writes: 2\n"), "{preview}");
+    for command in ["check-upgrade", "start"] {
+        let refusal = net.run(&format!("{command} --home net/replica-0"), OTHER_RULES, 2);
+        assert!(refusal.contains("(`Obey`)") && refusal.contains("Start the previous program"), "{refusal}");
+    }
+    assert!(std::fs::read(&state).unwrap() == early);
+    assert!(net.run(&rebuild(0), OTHER_RULES, 0).contains("other writes: 2\n"));
+    net.start(0, OTHER_RULES);
+    assert_eq!(net.execute(["count"]), 6);
 }

@@ -9,6 +9,7 @@ mod support;
 mod batching;
 mod blob_service;
 mod callers;
+mod changed_programs;
 mod changes;
 mod counting;
 mod damage;

@@ -1,0 +1,39 @@
+//! Tests saving the state between checkpoints (E18).
+
+use crate::common::Chain;
+use crate::steps::{blocks, opened_with};
+use outvote_ledger::{Backend as _, Input, MemoryBackend};
+use outvote_types::{Instant, Sequence, ToLedger};
+
+#[test]
+fn an_idle_ledger_saves_its_state_with_growing_gaps_until_the_next_checkpoint() {
+    let (mut ledger, mut now, mut saved) = (opened_with(&MemoryBackend::new(), 16), Instant(0), Vec::new());
+    ledger.save_when_idle();
+    for block in blocks(&mut Chain::new(), 1..=17) {
+        ledger.step(now, ToLedger::Ordered(block).into()).unwrap();
+        while let Some(due) = ledger.wake_at() {
+            now = due;
+            ledger.step(now, Input::Tick).unwrap();
+        }
+        saved.push(ledger.executor().flushed().0);
+    }
+    saved.dedup();
+    assert_eq!(saved, [1, 2, 4, 7, 12, 16, 17]);
+}
+
+#[test]
+fn a_restart_can_begin_at_the_last_checkpoint_or_at_the_saved_state() {
+    for (keeps_savepoint, first) in [(true, 4), (false, 6)] {
+        let mut backend = MemoryBackend::new();
+        let mut ledger = opened_with(&backend, 4);
+        for block in blocks(&mut Chain::new(), 1..=6) {
+            ledger.step(Instant(0), ToLedger::Ordered(block).into()).unwrap();
+            ledger.save().unwrap();
+        }
+        assert_eq!(ledger.executor().restarts_at(), Sequence(4));
+        if !keeps_savepoint {
+            backend.delete_savepoint().unwrap();
+        }
+        assert_eq!(opened_with(&backend, 4).executor().executed(), Sequence(first));
+    }
+}

@@ -1,0 +1,221 @@
+//! Changes the application's logic between restarts. Confirmed results must never change.
+
+use crate::support::{PATIENCE, count_of, count_up};
+use futures_util::FutureExt as _;
+use outvote::{
+    Answer, Application, Client, Cluster, Context, Digest, Embedded, Mode, NodeDir, ReplicaId, Snapshot,
+    StateReader, StateWriter,
+};
+use outvote_node::backup::{self, Backup};
+use outvote_node::{Replay, check_replay};
+use outvote_testkit::{raise_open_file_limit, until_async};
+use std::fs;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+const REFUSAL: &str = "this program would change confirmed history";
+const FIRST: ReplicaId = ReplicaId(0);
+const SLEEPER: ReplicaId = ReplicaId(3);
+
+/// Adds its number to a total, and returns the previous total. Each number is another program.
+struct Adds(u64);
+
+fn total(bytes: Option<Vec<u8>>) -> u64 {
+    bytes.map_or(0, |bytes| u64::from_le_bytes(bytes.try_into().unwrap()))
+}
+
+impl Application for Adds {
+    fn apply(&self, _: &Context, _: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        let before = total(state.get(b"total"));
+        state.put(b"total", &(before + self.0).to_le_bytes());
+        Answer::done(before.to_le_bytes().to_vec())
+    }
+
+    fn query(&self, _: &[u8], state: &StateReader<'_>) -> Answer {
+        Answer::done(total(state.get(b"total")).to_le_bytes().to_vec())
+    }
+}
+
+/// Returns the total that `program` restores from a backup.
+fn restore(dir: &Path, program: u64) -> Result<u64, String> {
+    let scratch = tempfile::tempdir().unwrap();
+    let replica = Backup::open(dir).unwrap().unpack(scratch.path(), Box::new(Adds(program)));
+    let replica = replica.map_err(|error| error.to_string())?;
+    Ok(replica.read(|state| total(state.get(b"total"))).unwrap().unwrap())
+}
+
+/// A cluster, and the total that it has confirmed.
+struct Story {
+    cluster: Cluster,
+    program: Arc<AtomicU64>,
+    confirmed: u64,
+    random: Digest,
+}
+
+impl Story {
+    fn below(&mut self, limit: u8) -> u8 {
+        self.random = Digest::of(&self.random.0);
+        self.random.0[0] % limit
+    }
+
+    async fn write(&mut self, client: &Client) {
+        assert_eq!(count_up(client).await, self.confirmed);
+        self.confirmed += self.program.load(Ordering::SeqCst);
+    }
+
+    /// Waits until the replicas have the confirmed total, unless one of them stops.
+    async fn until_intact(&mut self, replicas: &[ReplicaId]) -> Result<(), String> {
+        until_async("the replicas have the confirmed total", PATIENCE, async || {
+            let mut is_intact = true;
+            for id in replicas {
+                if let Some(error) = self.cluster.failure(*id).now_or_never().flatten() {
+                    return Some(Err(error.to_string()));
+                }
+                let found = self.cluster.handle(*id).unwrap().query(Vec::new()).await;
+                is_intact &= found.is_some_and(|(_, answer)| count_of(&answer) == self.confirmed);
+            }
+            is_intact.then_some(Ok(()))
+        })
+        .await
+    }
+
+    async fn restart(&mut self, replicas: &[ReplicaId], program: u64) -> Result<(), String> {
+        for id in replicas {
+            self.cluster.stop_replica(*id).await.unwrap();
+        }
+        self.program.store(program, Ordering::SeqCst);
+        for id in replicas {
+            self.cluster.start_replica(*id).await.map_err(|error| error.to_string())?;
+        }
+        self.until_intact(replicas).await
+    }
+
+    /// Restores a backup with the next program, or else follows the remedy.
+    async fn back_up_and_restore(&mut self, old: u64) {
+        self.cluster.stop_replica(FIRST).await.unwrap();
+        let (dir, home) = (tempfile::tempdir().unwrap(), NodeDir::new(self.cluster.home(FIRST).unwrap()));
+        backup::of_stopped(&home, Box::new(Adds(old)), dir.path()).unwrap();
+        let restored = restore(dir.path(), old + 1).or_else(|refusal| {
+            assert!(refusal.contains("Restore with the program that made the backup"), "{refusal}");
+            restore(dir.path(), old)
+        });
+        assert_eq!(restored, Ok(self.confirmed));
+    }
+
+    async fn upgrade_from(&mut self, old: u64) {
+        let has_sleeper = self.below(3) == 0;
+        let awake: Vec<_> = (0..4).map(ReplicaId).filter(|id| !has_sleeper || *id != SLEEPER).collect();
+        if has_sleeper {
+            self.cluster.stop_replica(SLEEPER).await.unwrap();
+        }
+        let client = self.cluster.client().await.unwrap();
+        for _ in 0..=self.below(5) {
+            self.write(&client).await;
+        }
+        drop(client);
+        self.until_intact(&awake).await.unwrap();
+        if self.below(2) == 0 {
+            self.back_up_and_restore(old).await;
+        }
+        let crashed: Vec<_> = awake.iter().filter(|_| self.below(5) == 0).collect();
+        for id in &crashed {
+            self.cluster.kill_replica(**id).await.unwrap();
+        }
+        let started = self.restart(&awake, old + 1).await;
+        println!("program {old}: sleeper {has_sleeper}, crashed {crashed:?}, refused {}", started.is_err());
+        if let Err(refusal) = started {
+            assert!(refusal.contains(REFUSAL) && !crashed.is_empty(), "{refusal}");
+            self.restart(&awake, old).await.unwrap();
+            self.restart(&awake, old + 1).await.unwrap();
+        }
+        if has_sleeper {
+            // C4: it executes the blocks that it has missed wrongly, and is repaired at a checkpoint.
+            self.cluster.start_replica(SLEEPER).await.unwrap();
+            let client = self.cluster.client().await.unwrap();
+            for _ in 0..16 {
+                self.write(&client).await;
+            }
+            self.until_intact(&[SLEEPER]).await.unwrap();
+        }
+    }
+}
+
+// E18, E19. `UPGRADE_SEEDS=50` tries more seeds.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn random_upgrades_keep_the_confirmed_history_or_are_refused_with_a_remedy() {
+    raise_open_file_limit();
+    for seed in 0..std::env::var("UPGRADE_SEEDS").map_or(2_u64, |seeds| seeds.parse().unwrap()) {
+        println!("seed {seed}");
+        let program = Arc::new(AtomicU64::new(1));
+        let installed = Arc::clone(&program);
+        let builder = Cluster::of(4)
+            .checkpoint_interval(8)
+            .configure(move |config| config.limits.retain_blocks = seed % 2 * 8);
+        let cluster = builder.start(move || Adds(installed.load(Ordering::SeqCst))).await.unwrap();
+        let mut story = Story { cluster, program, confirmed: 0, random: Digest::of(&seed.to_le_bytes()) };
+        for old in 1..=4 {
+            story.upgrade_from(old).await;
+        }
+        story.cluster.stop().await;
+    }
+}
+
+/// Returns a stopped replica that has confirmed one command of the first program.
+async fn stopped_after_one_command() -> (Cluster, NodeDir) {
+    let mut cluster = Cluster::of(1).mode(Mode::Federated).start(|| Adds(1)).await.unwrap();
+    assert_eq!(count_up(&cluster.client().await.unwrap()).await, 0);
+    cluster.stop_replica(FIRST).await.unwrap();
+    let home = NodeDir::new(cluster.home(FIRST).unwrap());
+    (cluster, home)
+}
+
+// E19: only the command's write differs, and its result does not.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_refusal_names_the_command_and_changes_no_file() {
+    let (_cluster, home) = stopped_after_one_command().await;
+    let state = home.root().join("data/state.redb");
+    let files = || [fs::read(&state).ok(), fs::read(home.root().join("data/outcomes")).ok()];
+    let before = files();
+    assert_eq!(check_replay(&home, Box::new(Adds(1))).unwrap(), Replay::Same);
+    assert!(matches!(check_replay(&home, Box::new(Adds(2))).unwrap(), Replay::Skipped(_)));
+    assert!(files() == before);
+
+    fs::remove_file(&state).unwrap();
+    let before = files();
+    let refusals = [
+        check_replay(&home, Box::new(Adds(2))).unwrap_err().to_string(),
+        Embedded::open(home.root(), Adds(2)).await.unwrap_err().to_string(),
+        Snapshot::save([home.root()], || Adds(2), home.root().join("next")).unwrap_err().to_string(),
+    ];
+    for refusal in refusals {
+        assert!(
+            refusal.contains(REFUSAL) && refusal.contains("the command at position 0 of block"),
+            "{refusal}"
+        );
+    }
+    assert!(files() == before);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_saved_state_is_protected_even_without_recorded_outcomes() {
+    let (_cluster, home) = stopped_after_one_command().await;
+    fs::remove_file(home.root().join("data/outcomes")).unwrap();
+    assert_eq!(check_replay(&home, Box::new(Adds(1))).unwrap(), Replay::Unchecked);
+    let replica = Embedded::open(home.root(), Adds(2)).await.unwrap();
+    assert_eq!(count_up(&replica.client().await.unwrap()).await, 1);
+    replica.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_gets_other_results_only_if_the_operator_accepts_them() {
+    let ((_cluster, home), dir) = (stopped_after_one_command().await, tempfile::tempdir().unwrap());
+    backup::of_stopped(&home, Box::new(Adds(1)), dir.path()).unwrap();
+    let refusal = restore(dir.path(), 2).unwrap_err();
+    fs::write(refusal.split_once("create the empty file ").unwrap().1, "").unwrap();
+    assert_eq!(restore(dir.path(), 2), Ok(2));
+
+    // A backup after the upgrade starts from the saved state, so every program can restore it.
+    backup::of_stopped(&home, Box::new(Adds(2)), dir.path()).unwrap();
+    assert_eq!(restore(dir.path(), 3), Ok(1));
+}
