@@ -137,7 +137,10 @@ fn the_first_program_prints_what_the_tutorial_shows() {
 fn start_explains_a_missing_directory_of_static_files() {
     let directory = tempfile::tempdir().unwrap();
     let start = |arguments: &str| Process::start(MY_CHAT, directory.path(), arguments);
-    start(&format!("testnet -o net --starting-port {}", free_ports())).finish(0);
+    let port = free_ports();
+    let advice = start(&format!("testnet -o net --starting-port {port}")).finish(0);
+    assert!(advice.contains(&format!("http://127.0.0.1:{port} and port {}", port + 100)));
+    assert!(advice.ends_with("  my-chat start --home net/replica-3\n"));
     let error = start("start --home net/replica-0 --with-parent").finish(2);
     assert!(
         error.contains("cannot read the directory of static files, web"),
