@@ -54,6 +54,11 @@ pub(crate) struct HttpsOptions {
 }
 
 impl HttpsOptions {
+    /// Returns true if these options replace the saved ones.
+    pub(crate) const fn is_given(&self) -> bool {
+        self.https.is_some() || self.no_https
+    }
+
     /// Checks the options and the files that they name, without asking or writing anything.
     pub(crate) fn check(&self) -> Result<(), Failure> {
         // The paths are absolute, so the replica directory does not matter.

@@ -44,11 +44,30 @@ impl Scope {
             Self::User => format!("outvote service {action}"),
             Self::System => {
                 // Sudo does not search the user's PATH, so it would not find `~/.cargo/bin`.
-                let program = std::env::current_exe().unwrap_or_else(|_| program_name::get().into());
+                let program = program_path().unwrap_or_else(|_| program_name::get().into());
                 format!("sudo {} service {action} --system", shell_word(program))
             }
         }
     }
+}
+
+/// Returns the path by which this program was started. Package managers keep that link stable,
+/// but delete the file behind it at the next upgrade.
+fn program_path() -> io::Result<PathBuf> {
+    let own = std::env::current_exe()?;
+    let name = PathBuf::from(std::env::args_os().next().unwrap_or_default());
+    let candidates = match name.components().count() {
+        1 => std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default())
+            .map(|dir| dir.join(&name))
+            .collect(),
+        _ => vec![name],
+    };
+    let is_lasting = |path: &PathBuf| {
+        !path.starts_with("/proc") && !path.starts_with("/dev") && path.iter().all(|part| part != "..")
+    };
+    let real = fs::canonicalize(&own)?;
+    let mut paths = candidates.iter().filter_map(|path| std::path::absolute(path).ok()).filter(is_lasting);
+    Ok(paths.find(|path| fs::canonicalize(path).is_ok_and(|target| target == real)).unwrap_or(own))
 }
 
 /// The operations that differ between systemd and launchd.
@@ -126,7 +145,7 @@ impl Service {
             )));
         }
         let cannot_open = |error| files::cannot("open", home, &error);
-        let program = std::env::current_exe()
+        let program = program_path()
             .map_err(|error| Failure::failed(format!("cannot find this program's own path: {error}")))?;
         Ok(Self {
             scope,

@@ -1,5 +1,7 @@
 //! Tests `outvote backup`, and `outvote restore` from its backups.
 
+mod imperfect;
+
 use crate::PROGRAM;
 use outvote::NodeDir;
 use outvote_kv::Kv;

@@ -2,7 +2,9 @@
 
 use crate::PROGRAM;
 use crate::door::until_link_is_open;
+use outvote_node::joining::JoinToken;
 use outvote_operator::overlay::IS_AVAILABLE;
+use outvote_session::chain_selection::Anchor;
 use outvote_testkit::{PATIENCE, Stage, Terminal, ended, free_ports, until};
 use serde_json::Value;
 
@@ -178,6 +180,10 @@ fn four_commands_give_a_byzantine_cluster_that_outlives_its_founder() {
 
     let at_eve = invite(&ben, &["--replace", "0"], &eve, &[&cy, &dee]);
     at_eve.until_shown("This machine is replica 0.");
+    let mut later = JoinToken::parse(&token).unwrap();
+    later.anchor = Anchor::to_carry(outvote::NodeDir::new(stage.path("cy")).lineage().unwrap().present());
+    let refused = stage.run(&cy.arguments(&[&later.to_text()]));
+    assert!(refused.code == 2 && refused.err.contains("has a member's keys"), "{refused:?}");
 }
 
 #[test]

@@ -28,6 +28,7 @@ fn members_that_lost_their_disk_or_their_data_vote_again_without_the_other_opera
         [0, 1, 2, 3].map(|id| Running::start(&stage, &format!("net/replica-{id}")));
     chat_goes_on(&stage, "net", "ada");
     copy_keys_and_settings(&stage, "net/replica-3", "backup");
+    outvote_testkit::set_mode(&stage.path("backup/keys/consensus.key"), 0o644);
     drop(last);
     refuses(&stage, &["backup", "--home", "net/replica-3", "--yes"], "still has its data");
     refuses(&stage, &["backup", "--home", "net/replica-2", "--yes"], "belongs to another replica");
@@ -70,4 +71,5 @@ fn members_that_lost_their_disk_or_their_data_vote_again_without_the_other_opera
 
     drop(restored);
     refuses(&stage, &["backup", "--home", "again", "--yes"], "no longer a member's");
+    assert!(["config", "keys", "data"].iter().all(|part| !stage.path("again").join(part).exists()));
 }

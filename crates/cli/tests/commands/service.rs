@@ -240,3 +240,17 @@ fn under_selinux_a_system_service_needs_a_program_outside_the_home_directory() {
         assert_eq!((done.code, done.err.contains("sudo install -m 755 ")), (2, is_refused), "{done:?}");
     }
 }
+
+#[test]
+fn a_service_names_the_link_through_which_the_program_was_started() {
+    let stage = machine("net", &[]);
+    let link = stage.path("bin/outvote");
+    symlink(PROGRAM, &link).unwrap();
+    for name in [Path::new("outvote"), &link] {
+        let mut command = Command::new(name);
+        command.env_clear().env("HOME", stage.folder.path()).env("PATH", stage.path("bin"));
+        command.args(["service", "install", "--print", "--home"]).arg(stage.path("net/replica-0"));
+        let done = ended(command.output().unwrap());
+        assert!(done.out.contains(link.to_str().unwrap()) && !done.out.contains(PROGRAM), "{done:?}");
+    }
+}

@@ -245,7 +245,9 @@ fn a_replica_without_the_initial_state_starts_only_on_request_and_can_be_restore
     chat_goes_on(&stage, "net", "ben");
     lost.stop();
     fs::remove_file(&database).unwrap();
-    assert_eq!(stage.run(&restore).code, 0);
+    // `backup verify` and `restore` recognise a snapshot file too.
+    assert_eq!(stage.json(&["backup", "verify", file]), stage.json(&["snapshot", "verify", file]));
+    stage.done(&restore[1..]);
     let _back = Running::start(&stage, "net/replica-2");
     let level = all_reach_each_other(&stage, "net");
     until("all states are one", PATIENCE, || {

@@ -179,6 +179,7 @@ fn a_chat_returns_from_backups_and_clients_keep_what_they_knew() {
     let replicas = start_chat(&stage);
     let bot =
         runtime.block_on(ChatClient::open_or_join(stage.path("bot"), &invite(&stage, ADA, "lobby"), "bot"));
+    stage.done(&["join", &invite(&stage, ADA, "lobby"), "--as", "ben", "--home", BEN]);
     let file = send_file(&stage, "a file");
     until_level(&stage, 4);
     done(&stage, &["backup", "adas-backup", "--home", ADA]);
@@ -222,6 +223,7 @@ fn a_chat_returns_from_backups_and_clients_keep_what_they_knew() {
     chat(&stage, "gus", &["send", "hut", "Hal is out again"]);
     chat(&stage, "gus", &["send", "lobby", "in place of a lost message"]);
     until_is(&["in place of a lost message"], || texts(&stage, "lobby", "gus"));
+    chat(&stage, "ben", &["--as", "ben", "send", "lobby", "my keys came from my backup"]);
 
     runtime.block_on(async {
         let open = || ChatClient::open_or_join(stage.path("bot"), &link, "bot");

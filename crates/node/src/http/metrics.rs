@@ -29,6 +29,7 @@ pub(crate) async fn metrics(State(handle): State<NodeHandle>, headers: HeaderMap
     }
     of_each(&mut registry, &report);
     votes_and_clocks(&mut registry, &report);
+    register_backup_metrics(&mut registry, &handle);
     let mut text = String::new();
     match encode(&mut text, &registry) {
         Ok(()) => {
@@ -91,6 +92,13 @@ fn register_cluster_metrics(registry: &mut Registry, report: &Report, quorum: Op
         "Times that a second process using a replica's keys was detected, as a gauge",
         gauge(met),
     );
+}
+
+fn register_backup_metrics(registry: &mut Registry, handle: &NodeHandle) {
+    let (last_us, is_failing) = handle.backup_status();
+    registry.register("is_backup_failing", "Whether the daily backup has failed", gauge(is_failing.into()));
+    let seconds = last_us / 1_000_000;
+    registry.register("last_backup_timestamp_seconds", "The time of the last backup, or 0", gauge(seconds));
 }
 
 fn of_this_replica(registry: &mut Registry, me: &ReplicaReport) {

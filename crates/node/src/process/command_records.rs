@@ -7,12 +7,15 @@ use outvote_ledger::LoggedCommand;
 use outvote_ledger::execution::FIRST_TIMER_POSITION;
 use outvote_types::Sequence;
 use outvote_util::fs::atomic_file;
+use outvote_util::fs::text_file::{self, TextFileError};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
-use std::{fmt, fs, io};
+use std::{fmt, io};
 
 pub(super) const PROGRESS_FILE: &str = "data/execution";
 const REJECTED_FILE: &str = "data/rejected-commands";
+/// The size limit of both files, which is enough for more than 300,000 rejected commands.
+const FILE_BYTES_MAX: u64 = 16 << 20;
 /// The number of hexadecimal digits of the block's ID in a command's ID.
 const ID_DIGITS: usize = 16;
 
@@ -107,13 +110,16 @@ impl CommandRecords {
     /// # Errors
     /// Fails if the list of rejected commands is unreadable or invalid.
     pub fn read(home: &Path) -> Result<Self, NodeError> {
-        let bytes = fs::read(home.join(PROGRESS_FILE)).unwrap_or_default();
+        let bytes = text_file::read_bytes(&home.join(PROGRESS_FILE), FILE_BYTES_MAX).unwrap_or_default();
         // A shorter record leaves the end of a longer one behind it.
         let progress = <Progress as BorshDeserialize>::deserialize(&mut &bytes[..]).unwrap_or_default();
         let path = home.join(REJECTED_FILE);
-        let text = match fs::read_to_string(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
-            read => read.map_err(|source| NodeError::Read { path: path.clone(), source })?,
+        let text = match text_file::read(&path, FILE_BYTES_MAX) {
+            Ok(text) => text,
+            Err(TextFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => String::new(),
+            Err(TextFileError::System(source)) => return Err(NodeError::Read { path, source }),
+            Err(TextFileError::TooLong { bytes_max }) => return Err(NodeError::TooLong { path, bytes_max }),
+            Err(TextFileError::NotText { line }) => return Err(NodeError::NotText { path, line }),
         };
         let lines = text.lines().map(str::trim).zip(1..).filter(|(id, _)| !id.is_empty());
         let rejected = lines.map(|(id, line)| {

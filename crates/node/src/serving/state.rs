@@ -12,7 +12,7 @@ use crate::process::{
     SharedStatus, Status,
 };
 use outvote_ledger::ArchivedBlock;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use tokio::sync::watch;
 
@@ -49,6 +49,10 @@ pub(crate) struct ServingState {
     pub(crate) pending_replies: PendingReplies<Arc<ArchivedBlock>>,
     /// The result of the last scan of the blobs, if this node was a member and had caught up.
     pub(crate) blob_counts: watch::Sender<Option<BlobCounts>>,
+    /// The time of the last completed backup in microseconds since 1970, or 0 without one.
+    pub(crate) last_backup_us: AtomicU64,
+    /// True if the daily backup has failed, and no backup has succeeded since.
+    pub(crate) is_backup_failing: AtomicBool,
     /// The memory budget for unanswered queries.
     pub(crate) query_budget: QueryBudget,
     /// The recent queueing delay of client requests on their way to the core.
@@ -84,6 +88,8 @@ impl ServingState {
             listeners: SubscriberCount::default(),
             pending_replies: PendingReplies::default(),
             blob_counts: watch::Sender::default(),
+            last_backup_us: AtomicU64::new(0),
+            is_backup_failing: AtomicBool::new(false),
             query_budget: QueryBudget::default(),
             queue_latency: Arc::default(),
             attester: OnceLock::new(),
@@ -119,5 +125,13 @@ impl ServingState {
     /// Returns this node's current identity.
     pub(crate) fn identity(&self) -> &Arc<Identity> {
         self.identities.present()
+    }
+}
+
+impl super::NodeHandle {
+    /// Returns the time of the last backup, and whether the daily backup is failing.
+    pub(crate) fn backup_status(&self) -> (u64, bool) {
+        let ServingState { last_backup_us, is_backup_failing, .. } = &*self.state;
+        (last_backup_us.load(Ordering::Relaxed), is_backup_failing.load(Ordering::Relaxed))
     }
 }

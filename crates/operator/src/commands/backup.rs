@@ -1,16 +1,17 @@
 //! `outvote backup`: saves a running or stopped replica in a directory, and verifies such a backup.
 
+use super::snapshot;
 use crate::advice::is_running;
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::home_dir::HomeDir;
-use crate::common::output::Output;
+use crate::common::output::{Output, note};
 use crate::common::time_format::{format_duration, now_us};
 use crate::hooks::Hooks;
 use clap::{Args, Subcommand};
 use outvote::NodeDir;
 use outvote_node::Settings;
-use outvote_node::backup::{self, BackupError, Cause, Summary};
+use outvote_node::backup::{self, BackupError, Cause, Options, Summary};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -18,11 +19,16 @@ use std::time::{Duration, Instant};
 /// How long to wait for a running replica that is not ready, for example because it is starting.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+/// The number of damaged files that a message names.
+const DAMAGE_SHOWN_MAX: usize = 20;
+const CLIENT_KEYS: &str = "\nIt includes client/, with the keys of anybody who uses the command-line client in this \
+    directory. Those keys open their encrypted conversations, including later ones. To leave them out, pass \
+    --without-client-keys to `outvote backup`.";
 
 /// Saves a replica's state, files, settings and keys in a directory, even while the replica runs.
 ///
-/// A later run into the same directory replaces the backup, and copies only the new files. The
-/// backup contains secret keys and is not encrypted.
+/// A later run into the same directory replaces the backup, and copies only new or damaged files.
+/// The backup is not encrypted. It has the secret keys of the replica and of this machine's users.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote backup /mnt/backup/ada --home ./ada")]
 pub struct Backup {
@@ -33,6 +39,13 @@ pub struct Backup {
     dir: Option<PathBuf>,
     #[command(flatten)]
     home_dir: HomeDir,
+    /// Leaves out the keys of this machine's users (`client/`), with which anybody who has the
+    /// backup could act as those users, and read their encrypted conversations.
+    #[arg(long)]
+    without_client_keys: bool,
+    /// Accepts a directory that other users can read, such as one on an exFAT disk.
+    #[arg(long)]
+    allow_readable: bool,
 }
 
 #[derive(Debug, Subcommand)]
@@ -40,7 +53,7 @@ enum Command {
     /// Verifies a backup offline, against the signatures of its cluster's replicas.
     #[command(after_help = "Example: outvote backup verify /mnt/backup/ada")]
     Verify {
-        /// The backup directory.
+        /// The backup directory, or a snapshot file.
         dir: PathBuf,
     },
 }
@@ -54,7 +67,11 @@ impl From<BackupError> for Failure {
 impl Backup {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         if let Some(Command::Verify { dir }) = self.command {
-            return verify(&dir, output);
+            return if dir.is_file() {
+                snapshot::verify::Verify { file: dir }.run(output)
+            } else {
+                verify(&dir, output)
+            };
         }
         let home = NodeDir::new(self.home_dir.path());
         if !files::exists(&home.config())? {
@@ -63,13 +80,25 @@ impl Backup {
                 home.root().display()
             )));
         }
-        let configured = Settings::load(&home.config())?.backup.map(|config| config.dir);
-        let dir = self.dir.or(configured).ok_or_else(|| {
+        let configured = Settings::load(&home.config())?.backup;
+        let mut options = configured.as_ref().map(Options::of).unwrap_or_default();
+        options.without_client_keys |= self.without_client_keys;
+        options.allow_readable |= self.allow_readable;
+        let dir = self.dir.or(configured.map(|config| config.dir)).ok_or_else(|| {
             Failure::usage(
                 "the backup directory is missing. Pass it as in `outvote backup DIR`, or set backup.dir",
             )
         })?;
-        let summary = save(hooks, &home, &dir)?;
+        let summary = save(hooks, &home, &dir, options)?;
+        if options.without_client_keys && !summary.without_client_keys {
+            return Err(Failure::failed(
+                "the backup includes the users' keys, because the running replica has an older version. \
+                 Restart it with this program, and make the backup again",
+            ));
+        }
+        if output == Output::Text && backup::shares_disk(&home, &dir) {
+            note("warning: this backup is on the replica's own disk. Copy it to another one.");
+        }
         print(
             &dir,
             &summary,
@@ -82,13 +111,13 @@ impl Backup {
     }
 }
 
-fn save(hooks: &dyn Hooks, home: &NodeDir, dir: &Path) -> Result<Summary, Failure> {
+fn save(hooks: &dyn Hooks, home: &NodeDir, dir: &Path, options: Options) -> Result<Summary, Failure> {
     let deadline = Instant::now() + READY_TIMEOUT;
     loop {
-        let failure = match backup::request(home, dir) {
+        let failure = match backup::request(home, dir, options) {
             Ok(Some(summary)) => return Ok(summary),
             Ok(None) if is_running(home.root()) != Some(true) => {
-                return Ok(backup::of_stopped(home, hooks.application(home, None)?, dir)?);
+                return Ok(backup::of_stopped(home, hooks.application(home, None)?, dir, options)?);
             }
             Ok(None) => Failure::failed(format!(
                 "the process that uses {} does not make backups. If it is a replica of an older version, \
@@ -106,7 +135,18 @@ fn save(hooks: &dyn Hooks, home: &NodeDir, dir: &Path) -> Result<Summary, Failur
 }
 
 fn verify(dir: &Path, output: Output) -> Result<(), Failure> {
-    match backup::Backup::open(dir) {
+    match backup::Backup::salvage(dir) {
+        Ok(backup) if !backup.damage().is_empty() => {
+            let reason = format!(
+                "{}\nIf the replica still exists, make a new backup. Otherwise, `outvote restore` can restore the rest",
+                describe_damage(backup.damage())
+            );
+            if output == Output::Json {
+                let shown = json!({"valid": false, "reason": reason, "damage": backup.damage()});
+                output.print(&shown, |_| String::new())?;
+            }
+            Err(Failure::failed(reason))
+        }
         Ok(backup) => {
             let verdict =
                 format!("The backup in {} is valid, and {} old.", dir.display(), age(backup.summary()));
@@ -121,11 +161,21 @@ fn verify(dir: &Path, output: Output) -> Result<(), Failure> {
     }
 }
 
-fn print(dir: &Path, summary: &Summary, output: Output, headline: &str) -> Result<(), Failure> {
+/// Lists the damaged files of a backup whose history is intact.
+pub(super) fn describe_damage(damage: &[String]) -> String {
+    let (shown, rest) = damage.split_at(damage.len().min(DAMAGE_SHOWN_MAX));
+    let more = match rest.len() {
+        0 => String::new(),
+        count => format!("\n  and {count} more, which `outvote backup verify --output json` lists"),
+    };
+    format!("the backup is damaged, but its history is intact:\n  {}{more}", shown.join("\n  "))
+}
+
+pub(super) fn print(dir: &Path, summary: &Summary, output: Output, headline: &str) -> Result<(), Failure> {
     let mut shown = json!(summary);
     (shown["valid"], shown["dir"]) = (json!(true), json!(dir.to_string_lossy()));
     output.print(&shown, |_| {
-        let Summary { block, cluster, blobs, missing_blobs, .. } = summary;
+        let Summary { block, cluster, blobs, missing_blobs, repaired_blobs, .. } = summary;
         let mebibytes = summary.blob_bytes.div_ceil(1 << 20);
         let mut text = format!(
             "{headline}\nIt has cluster {cluster:.16} up to block {block}, and its blobs (uploaded files: {blobs}, {mebibytes} MiB)."
@@ -138,6 +188,12 @@ fn print(dir: &Path, summary: &Summary, output: Output, headline: &str) -> Resul
                  the next checkpoint will have signatures for both."
             }
         });
+        if !summary.without_client_keys {
+            text.push_str(CLIENT_KEYS);
+        }
+        if *repaired_blobs > 0 {
+            text.push_str(&format!("\nwarning: damaged blobs were copied again ({repaired_blobs}). Check the backup's disk."));
+        }
         if *missing_blobs > 0 {
             text.push_str(&format!("\nwarning: {missing_blobs} more blobs are left out, because the replica had no good copy."));
         }
@@ -154,4 +210,10 @@ pub(super) fn age(summary: &Summary) -> String {
 pub(super) fn describe(last: &backup::LastBackup) -> String {
     let (age, block, dir) = (age(&last.summary), last.summary.block, last.dir.display());
     format!("the last backup is {age} old, ends at block {block}, and was saved in {dir}")
+}
+
+/// Returns the error of the daily backup, if that is configured and failing.
+pub(super) fn daily_failure(home: &NodeDir) -> Option<String> {
+    let is_daily = || Settings::load(&home.config()).is_ok_and(|settings| settings.backup.is_some());
+    backup::Record::of(home).failure.filter(|_| is_daily())
 }

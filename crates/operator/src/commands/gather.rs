@@ -30,6 +30,7 @@ use crate::snapshot_marker::SnapshotMarker;
 use inviter::Inviter;
 pub(super) use options::{Gather, SuccessorOptions};
 use outvote::{NodeDir, Operator, learner_code};
+use outvote_node::backup::Staging;
 use outvote_node::joining::{JoinToken, OpenInvitation, TokenKind};
 use outvote_node::succession;
 use replica_dir::ReplicaDir;
@@ -66,6 +67,7 @@ impl Gather {
             let code = learner_code(&ReplicaDir::open_or_create(&self)?.own);
             return output.print(&json!({"code": code}), |_| code.clone());
         }
+        Staging::clean_up(&self.home);
         successor::finish_switch(&NodeDir::new(&self.home))?;
         let terminal = Terminal::new(output);
         let token = match token {
@@ -110,6 +112,7 @@ impl Gather {
         let saved = existing.as_ref().map(ReplicaDir::saved_token).transpose()?.flatten();
         if let (Some(dir), Some(token)) = (&existing, &token) {
             dir.check_cluster(token)?;
+            dir.check_can_use(token)?;
         }
         let dir = match (existing, token.or_else(|| saved.clone())) {
             (Some(dir), _) if dir.is_member()? => dir,

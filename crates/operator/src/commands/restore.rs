@@ -3,9 +3,13 @@
 
 pub(super) mod backup;
 mod case;
+mod drill;
 mod progress;
+mod refusal;
+pub(super) mod salvage;
 
 use super::gather::{Gather, SuccessorOptions};
+use super::snapshot;
 use super::start::{LogDetail, run_replica};
 use crate::common::address::PublicAddress;
 use crate::common::failure::Failure;
@@ -19,8 +23,10 @@ use crate::snapshot_marker::SnapshotMarker;
 use backup::Backup;
 use clap::Args;
 use outvote::NodeDir;
+use outvote_node::backup::{Staging, is_backup};
 use outvote_node::{new_directory, renewal, succession};
 use std::path::PathBuf;
+use std::time::SystemTime;
 
 /// Brings back a replica that has lost its disk or its data, and runs it in the foreground.
 ///
@@ -32,7 +38,7 @@ use std::path::PathBuf;
 pub struct Restore {
     /// A directory from `outvote backup`, or with copies of the replica's `config` and `keys`.
     /// Leave it out if the replica directory still has those, or to continue an interrupted
-    /// restore.
+    /// restore. A snapshot file is loaded into a replica of the cluster that was created from it.
     #[arg(value_name = "BACKUP")]
     backup: Option<PathBuf>,
     #[command(flatten)]
@@ -43,6 +49,13 @@ pub struct Restore {
     /// Skips the confirmation prompt. This never starts a successor.
     #[arg(long, short)]
     yes: bool,
+    /// Practises a restore: rebuilds the backup's state in a temporary directory, and deletes it
+    /// again. This contacts no replica, and changes nothing.
+    #[arg(long, requires = "backup", conflicts_with_all = ["successor", "address"])]
+    dry_run: bool,
+    /// Restores a damaged backup without its damaged files. The history itself must be intact.
+    #[arg(long, requires = "backup")]
+    skip_damaged: bool,
     /// Starts a successor without asking, because the cluster has lost its quorum for good.
     #[arg(long)]
     successor: bool,
@@ -60,7 +73,34 @@ pub struct Restore {
 
 impl Restore {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
+        match self.backup.clone() {
+            Some(file) if file.is_file() => self.load_snapshot(file, output),
+            Some(dir) if self.dry_run => drill::run(&dir, self.skip_damaged, hooks, output),
+            _ => self.restore(hooks, output),
+        }
+    }
+
+    fn load_snapshot(self, file: PathBuf, output: Output) -> Result<(), Failure> {
+        if self.successor || self.address.is_some() || self.relays.is_given() || self.https.is_given() {
+            return Err(Failure::usage(
+                "a snapshot file is only loaded into an existing replica directory, so nothing was changed. \
+                 Leave out --successor and the network options, or pass a directory from `outvote backup`",
+            ));
+        }
+        if self.dry_run {
+            return snapshot::verify::Verify { file }.run(output);
+        }
+        snapshot::restore::Restore::new(file, self.home_dir, self.skip_damaged).run(output)
+    }
+
+    fn restore(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         let home = NodeDir::new(self.home_dir.path());
+        if is_backup(home.root()) {
+            return Err(Failure::usage(
+                "--home names a backup, so nothing was changed. Pass an empty directory",
+            ));
+        }
+        Staging::clean_up(home.root());
         SnapshotMarker::check(home.root(), self.force)?;
         // The successor has started here, but the command was interrupted before the others joined.
         let is_gathering = succession::awaited_machines(&home).is_some()
@@ -70,7 +110,7 @@ impl Restore {
         }
         let has_files = files::exists(&home.committee())? && !new_directory::is_unfinished(home.root());
         let source = self.backup.as_ref().map(NodeDir::new).filter(|source| !backup::is_same(source, &home));
-        let backup = source.map(Backup::open).transpose()?;
+        let backup = source.map(|source| Backup::stage(source, &home, self.skip_damaged)).transpose()?;
         match &backup {
             Some(backup) if has_files => backup.check_is_copied_to(&home)?,
             Some(backup) => backup.check_application(hooks).and_then(|()| backup::check_target(&home))?,
@@ -79,21 +119,26 @@ impl Restore {
         if self.wants_successor(&home, has_files, backup.as_ref())? {
             return self.found_successor(has_files, backup, hooks, output);
         }
+        let mut copied = None;
         match backup.filter(|_| !has_files) {
             Some(backup) => {
                 backup.check_can_rejoin()?;
                 let target = home.root().display();
                 self.ask(&format!("{}\nIts replica directory will be {target}.", backup.describe()))?;
                 backup.copy_to(&home)?;
+                copied = Some(SystemTime::now());
                 Backup::open(home.clone())?.renew_keys(self.address.as_ref())?;
             }
             None => self.restore_in_place(&home)?,
         }
         self.relays.save(&home)?;
         self.https.save(&home)?;
+        let mut is_member = true;
         run_replica(home.root(), hooks, &self.https, LogDetail::ProblemsOnly, async |replica| {
-            progress::follow(hooks, replica, output).await
-        })
+            is_member = progress::follow(hooks, replica, output).await?;
+            Ok(())
+        })?;
+        if is_member { Ok(()) } else { Err(refusal::clean_up(&home, copied)) }
     }
 
     fn into_gather(self) -> Gather {

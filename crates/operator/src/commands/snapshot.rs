@@ -2,10 +2,10 @@
 //! start.
 
 mod request;
-mod restore;
+pub(super) mod restore;
 mod save;
 mod sign;
-mod verify;
+pub(super) mod verify;
 
 use crate::common::failure::Failure;
 use crate::common::output::Output;

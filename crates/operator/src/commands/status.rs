@@ -39,15 +39,18 @@ impl Status {
         let stopped =
             StoppedReplicas::find(self.home_dir.path(), self.home_dir.homes(), &latest.file, &report);
         let backup = Record::of(&NodeDir::new(self.home_dir.path())).last;
+        let failure = super::backup::daily_failure(&NodeDir::new(self.home_dir.path()));
         let json = JsonOutput {
             cluster: &report,
             paths: paths.as_ref().map(Paths::to_json),
             backup: backup.as_ref().map(|last| serde_json::to_value(last).unwrap_or_default()),
+            backup_failure: failure.as_deref(),
         };
         // A `Value` prints its fields in alphabetical order.
         let json = serde_json::to_value(json).map_err(Failure::failed)?;
         let backup = backup.map(|last| format!("\n{}", super::backup::describe(&last))).unwrap_or_default();
-        output.print(&json, |_| to_text(&report, paths.as_ref(), &stopped) + &backup)
+        let failure = failure.map(|error| format!("\nthe daily backup failed: {error}")).unwrap_or_default();
+        output.print(&json, |_| to_text(&report, paths.as_ref(), &stopped) + &backup + &failure)
     }
 }
 
@@ -60,6 +63,8 @@ struct JsonOutput<'a> {
     paths: Option<Value>,
     #[serde(skip_serializing_if = "Option::is_none")]
     backup: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    backup_failure: Option<&'a str>,
 }
 
 /// Describes the faults that the reported cluster tolerates in its mode.

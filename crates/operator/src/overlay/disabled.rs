@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 pub const IS_AVAILABLE: bool = false;
 
 /// Stands in for the endpoint of a replica that uses only TCP.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Endpoint(());
 
 impl Endpoint {

@@ -35,7 +35,7 @@ impl Manager for Systemd {
         if service.scope == Scope::User || !run("getenforce", &[]).is_ok_and(|mode| mode == "Enforcing") {
             return Ok(());
         }
-        let context = run("stat", &["-c", "%C", &service.program]).unwrap_or_default();
+        let context = run("stat", &["-L", "-c", "%C", &service.program]).unwrap_or_default();
         let is_runnable = |label: &&str| ["bin_t", "usr_t"].contains(label) || label.ends_with("_exec_t");
         let Some(label) = context.split(':').nth(2).filter(|label| !is_runnable(label)) else {
             return Ok(());

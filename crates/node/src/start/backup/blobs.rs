@@ -5,6 +5,7 @@
 use super::Pace;
 use super::error::{BackupError, Cause, cannot};
 use super::files;
+use crate::start::text_file;
 use outvote_blobs::{BlobReader, StoreError};
 use outvote_types::{BlobId, decode};
 use std::fs;
@@ -12,6 +13,7 @@ use std::path::{Path, PathBuf};
 
 /// The file of a generation that lists its blobs.
 pub(super) const LIST: &str = "blob-list";
+const LIST_BYTES_MAX: u64 = 1 << 30;
 
 /// A blob's ID and size.
 pub(super) type Listed = (BlobId, u64);
@@ -29,20 +31,42 @@ fn paths(dir: &Path, id: BlobId) -> [PathBuf; 2] {
 
 pub(super) fn read_list(generation: &Path) -> Result<Vec<Listed>, BackupError> {
     let path = generation.join(LIST);
-    let bytes = fs::read(&path).map_err(cannot("read", &path))?;
+    let bytes = text_file::read_bytes(&path, LIST_BYTES_MAX)
+        .map_err(|error| BackupError::damaged(&path, format!("cannot be read ({error})")))?;
     decode(&bytes).map_err(|_| BackupError::damaged(&path, "is not a list of blobs"))
 }
 
-/// Copies a blob unless `to` has it. Returns false if neither directory has a good copy.
-pub(super) fn copy(from: &Path, to: &Path, (id, size): Listed, pace: Pace<'_>) -> Result<bool, BackupError> {
+/// Lists the blobs in `dir`, for a backup that has lost its list.
+pub(super) fn find(dir: &Path) -> Result<Vec<Listed>, BackupError> {
+    let size = |id| fs::metadata(&paths(dir, id)[1]).map_or(0, |file| file.len());
+    Ok(BlobReader::new(dir).list(BlobId::MIN, usize::MAX)?.into_iter().map(|id| (id, size(id))).collect())
+}
+
+/// The result of copying a blob.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Copied {
+    Intact,
+    /// The target had a damaged copy, which was replaced.
+    Repaired,
+    /// Neither directory has a good copy.
+    Missing,
+}
+
+/// Copies a blob, unless `to` has a good copy of it.
+pub(super) fn copy(
+    from: &Path,
+    to: &Path,
+    (id, size): Listed,
+    pace: Pace<'_>,
+) -> Result<Copied, BackupError> {
     let ([manifest_path, path], source) = (paths(to, id), BlobReader::new(from));
     pace().map_err(cannot("write", &path))?;
-    if fs::metadata(&path).is_ok_and(|file| file.len() == size) && BlobReader::new(to).manifest(id)?.is_some()
-    {
-        return Ok(true);
+    if damaged_file(to, (id, size), pace)?.is_none() {
+        return Ok(Copied::Intact);
     }
+    let outcome = if path.exists() { Copied::Repaired } else { Copied::Intact };
     let Some(manifest) = source.complete_manifest(id)?.filter(|manifest| manifest.size() == size) else {
-        return Ok(false);
+        return Ok(Copied::Missing);
     };
     files::write_bytes(&manifest_path, manifest.as_bytes())?;
     let copied = files::write(&path, pace, |file| {
@@ -54,31 +78,29 @@ pub(super) fn copy(from: &Path, to: &Path, (id, size): Listed, pace: Pace<'_>) -
         Ok(())
     });
     match copied {
-        Err(error) if error.cause() == Cause::Damaged => Ok(false),
-        copied => copied.map(|()| true),
+        Err(error) if error.cause() == Cause::Damaged => Ok(Copied::Missing),
+        copied => copied.map(|()| outcome),
     }
 }
 
-/// Reads a whole blob, and checks it against its ID.
-pub(super) fn verify(dir: &Path, (id, size): Listed) -> Result<(), BackupError> {
+/// Reads a whole blob, and returns the file that is missing or does not match the blob's ID.
+pub(super) fn damaged_file(
+    dir: &Path,
+    (id, size): Listed,
+    pace: Pace<'_>,
+) -> Result<Option<PathBuf>, BackupError> {
     let ([manifest_path, path], reader) = (paths(dir, id), BlobReader::new(dir));
-    let damaged = |path: &Path| {
-        let problem = if path.exists() { "was modified or truncated" } else { "is missing" };
-        let message = format!(
-            "the backup is damaged: {} {problem}. Use another copy. If the replica still exists, delete \
-             that file and run `outvote backup` again",
-            path.display()
-        );
-        BackupError::new(Cause::Damaged, message)
-    };
-    let manifest = reader.manifest(id)?.ok_or_else(|| damaged(&manifest_path))?;
+    let Some(manifest) = reader.manifest(id)? else { return Ok(Some(manifest_path)) };
     if manifest.size() != size || !fs::metadata(&path).is_ok_and(|file| file.len() == size) {
-        return Err(damaged(&path));
+        return Ok(Some(path));
     }
     for chunk in 0..manifest.chunk_count() {
-        reader.read_chunk(id, &manifest, chunk)?.ok_or_else(|| damaged(&path))?;
+        pace().map_err(cannot("read", &path))?;
+        if reader.read_chunk(id, &manifest, chunk)?.is_none() {
+            return Ok(Some(path));
+        }
     }
-    Ok(())
+    Ok(None)
 }
 
 /// Deletes all files that do not belong to the blobs in `kept`, which is in ascending order.

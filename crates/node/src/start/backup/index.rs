@@ -50,6 +50,12 @@ pub struct Summary {
     pub blob_bytes: u64,
     /// The number of blobs that were left out, because the replica had no good copy.
     pub missing_blobs: usize,
+    /// The number of blobs that were damaged on the backup's disk, and were copied again.
+    #[serde(default)]
+    pub repaired_blobs: usize,
+    /// True if the backup has no `client/`.
+    #[serde(default)]
+    pub without_client_keys: bool,
 }
 
 impl Summary {
@@ -82,16 +88,21 @@ impl Entry {
         Ok(Self { name, bytes, checksum: checksum.to_hex() })
     }
 
-    pub(super) fn verify(&self, generation: &Path) -> Result<(), BackupError> {
+    /// Returns the file's damage, as the end of a sentence about it.
+    pub(super) fn problem(&self, generation: &Path) -> Result<Option<String>, BackupError> {
         let path = generation.join(&self.name);
-        let problem = match files::measure(&path, super::UNPACED) {
-            Err(error) if error.kind() == ErrorKind::NotFound => "is missing".into(),
-            Err(error) => return Err(cannot("read", &path)(error)),
-            Ok((bytes, _)) if bytes != self.bytes => format!("has {bytes} bytes instead of {}", self.bytes),
-            Ok((_, checksum)) if checksum.to_hex() != self.checksum => "was modified".into(),
-            Ok(_) => return Ok(()),
-        };
-        Err(BackupError::damaged(&path, problem))
+        let checked = std::fs::metadata(&path).and_then(|found| {
+            if !found.is_file() || found.len() != self.bytes {
+                return Ok(Some(format!("has {} bytes instead of {}", found.len(), self.bytes)));
+            }
+            let (_, checksum) = files::measure(&path, super::UNPACED)?;
+            Ok((checksum.to_hex() != self.checksum).then(|| "was modified".into()))
+        });
+        checked.or_else(|error| match error.kind() {
+            ErrorKind::NotFound => Ok(Some("is missing".into())),
+            ErrorKind::PermissionDenied => Err(cannot("read", &path)(error)),
+            _ => Ok(Some(format!("cannot be read ({error})"))),
+        })
     }
 }
 

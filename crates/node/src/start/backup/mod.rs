@@ -9,6 +9,7 @@
 
 mod blobs;
 mod config;
+mod disk;
 mod error;
 mod files;
 mod history;
@@ -17,15 +18,18 @@ mod reader;
 mod record;
 mod request;
 mod service;
+mod staging;
 mod writer;
 
-pub use config::{BACKUP_KEYS, BackupConfig};
+pub use config::{BACKUP_KEYS, BackupConfig, Options};
+pub use disk::shares_disk;
 pub use error::{BackupError, Cause};
 pub use index::{Summary, is_backup};
 pub use reader::Backup;
 pub use record::{LastBackup, Record};
 pub use request::request;
 pub(super) use service::Service;
+pub use staging::{Staging, copy_entry};
 pub use writer::of_stopped;
 
 /// Called between small steps of work. It may pause, and it fails if the work is cancelled.

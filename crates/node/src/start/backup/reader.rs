@@ -2,12 +2,14 @@
 
 use super::blobs::{self, Listed};
 use super::error::{BackupError, Cause, cannot};
-use super::history::{Blocks, Proven, open_state};
+use super::history::{BLOCKS, Blocks, Proven, STATE, open_state};
 use super::index::{Index, Summary, generation_name, is_backup};
-use super::writer::copy_settings;
+use super::staging::{Staging, copy_entry};
+use super::writer::{CLIENT, copy_settings, last_complete_generation};
 use super::{UNPACED, files};
 use crate::process::NodeError;
 use crate::start::home::NodeDir;
+use crate::start::layout;
 use crate::start::seeding::open_draft;
 use crate::start::stopped::StoppedReplica;
 use outvote_blobs::DIRECTORY_NAME;
@@ -18,14 +20,30 @@ use outvote_types::{Certificate, CheckpointCertificate, SignedHeader};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
-/// A verified backup. No other process replaces it while this value exists.
+/// The signed history, its signers, and the files that decide how its blocks are executed.
+const REQUIRED: &[&str] = &[
+    BLOCKS,
+    STATE,
+    "config/committee.toml",
+    "data/committee.toml",
+    "config/application",
+    "data/APPLICATION",
+    "data/rejected-commands",
+];
+
+/// A backup whose history is verified. No other process replaces it while this value exists.
 #[derive(Debug)]
 pub struct Backup {
     dir: PathBuf,
     generation: NodeDir,
     summary: Summary,
     proven: Proven,
+    /// The intact blobs.
     blobs: Vec<Listed>,
+    /// The intact settings and keys.
+    settings: Vec<PathBuf>,
+    damage: Vec<String>,
+    staging: Option<Staging>,
     lock: File,
 }
 
@@ -56,8 +74,46 @@ pub(super) fn summarise(
         state_certified: proven.is_state_certified,
         blobs: blobs.len(),
         blob_bytes: blobs.iter().map(|blob| blob.1).sum(),
+        without_client_keys: !generation.root().join(CLIENT).exists(),
         ..summary
     })
+}
+
+/// Returns `None` if the index is lost, but a generation is left to restore.
+fn read_index(dir: &Path) -> Result<Option<Index>, BackupError> {
+    let lost = match Index::read(dir) {
+        Ok(None) if is_backup(dir) => BackupError::damaged(
+            &Index::path(dir),
+            "is missing, perhaps because the first run was interrupted",
+        ),
+        Ok(None) => {
+            let advice = "Pass a directory that `outvote backup` wrote";
+            BackupError::new(Cause::Refused, format!("{} has no backup.index. {advice}", dir.display()))
+        }
+        Err(error) if error.cause() == Cause::Damaged => error,
+        read => return read,
+    };
+    if last_complete_generation(dir)? == 0 { Err(lost) } else { Ok(None) }
+}
+
+/// Returns the names of a generation's intact files, and adds the others to `damage`.
+fn intact_files(
+    index: &Index,
+    generation: &Path,
+    damage: &mut Vec<String>,
+) -> Result<Vec<PathBuf>, BackupError> {
+    let mut intact = Vec::new();
+    for entry in &index.files {
+        let path = generation.join(&entry.name);
+        match entry.problem(generation)? {
+            None => intact.push(entry.name.clone()),
+            Some(problem) if REQUIRED.iter().any(|name| entry.name == Path::new(name)) => {
+                return Err(BackupError::damaged(&path, problem));
+            }
+            Some(problem) => damage.push(format!("{} {problem}", path.display())),
+        }
+    }
+    Ok(intact)
 }
 
 impl Backup {
@@ -67,35 +123,85 @@ impl Backup {
     /// # Errors
     /// Fails if `dir` has no backup, and names the first file that is changed or missing.
     pub fn open(dir: &Path) -> Result<Self, BackupError> {
+        let backup = Self::salvage(dir)?;
+        match backup.damage.first() {
+            Some(first) => Err(BackupError::new(Cause::Damaged, format!("the backup is damaged: {first}"))),
+            None => Ok(backup),
+        }
+    }
+
+    /// Like [`Backup::open`], but requires only the history. [`Backup::damage`] lists the rest.
+    ///
+    /// # Errors
+    /// Fails if `dir` has no backup, or if its history is damaged.
+    pub fn salvage(dir: &Path) -> Result<Self, BackupError> {
         let lock = File::open(dir).map_err(cannot("read", dir))?;
         // Some network file systems cannot lock a directory.
         let _ = lock.lock_shared();
-        let Some(index) = Index::read(dir)? else {
-            return Err(if is_backup(dir) {
-                BackupError::damaged(
-                    &Index::path(dir),
-                    "is missing, perhaps because the first run was interrupted",
-                )
-            } else {
-                let message = format!(
-                    "{} has no backup.index. Pass a directory that `outvote backup` wrote",
-                    dir.display()
-                );
-                BackupError::new(Cause::Refused, message)
-            });
+        let (index, mut damage) = (read_index(dir)?, Vec::new());
+        let number =
+            index.as_ref().map_or_else(|| last_complete_generation(dir), |index| Ok(index.generation))?;
+        let (generation, blob_dir) =
+            (NodeDir::new(dir.join(generation_name(number))), dir.join(DIRECTORY_NAME));
+        let mut settings = if let Some(index) = &index {
+            intact_files(index, generation.root(), &mut damage)?
+        } else {
+            let problem = "is damaged or missing, so only the history and the blobs can be checked";
+            damage.push(format!("{} {problem}", Index::path(dir).display()));
+            layout::copied().map(PathBuf::from).collect()
         };
-        let generation = NodeDir::new(dir.join(generation_name(index.generation)));
-        index.files.iter().try_for_each(|entry| entry.verify(generation.root()))?;
-        let (proven, blobs) = (Proven::verify(&generation, UNPACED)?, blobs::read_list(generation.root())?);
-        blobs.iter().try_for_each(|blob| blobs::verify(&dir.join(DIRECTORY_NAME), *blob))?;
-        let summary = summarise(&generation, &proven, &blobs, index.summary)?;
-        Ok(Self { dir: dir.into(), generation, summary, proven, blobs, lock })
+        let (proven, mut blobs) = (Proven::verify(&generation, UNPACED)?, Vec::new());
+        let has_list = settings.iter().any(|name| name == Path::new(blobs::LIST));
+        for blob in if has_list { blobs::read_list(generation.root()) } else { blobs::find(&blob_dir) }? {
+            match blobs::damaged_file(&blob_dir, blob, UNPACED)? {
+                Some(path) if path.exists() => {
+                    damage.push(format!("{} was modified or truncated", path.display()))
+                }
+                Some(path) => damage.push(format!("{} is missing", path.display())),
+                None => blobs.push(blob),
+            }
+        }
+        settings.retain(|name| layout::copied().any(|part| name.starts_with(part)));
+        let mut summary =
+            summarise(&generation, &proven, &blobs, index.map(|index| index.summary).unwrap_or_default())?;
+        if summary.taken_us == 0 {
+            summary.taken_us = summary.time_us;
+        }
+        Ok(Self {
+            dir: dir.into(),
+            generation,
+            summary,
+            proven,
+            blobs,
+            settings,
+            damage,
+            staging: None,
+            lock,
+        })
     }
 
-    /// Returns the directory with the replica's settings, keys and committees. Do not change it.
+    /// Describes each damaged file in one sentence.
+    #[must_use]
+    pub fn damage(&self) -> &[String] {
+        &self.damage
+    }
+
+    /// Copies the intact settings and keys to `staging`, which becomes [`Backup::home`].
+    ///
+    /// # Errors
+    /// Fails if a file cannot be copied.
+    pub fn stage(&mut self, staging: Staging) -> Result<(), BackupError> {
+        let (from, to) = (self.generation.root(), staging.home());
+        self.settings.iter().try_for_each(|name| copy_entry(from, to.root(), name))?;
+        self.staging = Some(staging);
+        Ok(())
+    }
+
+    /// Returns the directory with the replica's settings, keys and committees. Change it only after
+    /// [`Backup::stage`].
     #[must_use]
     pub fn home(&self) -> NodeDir {
-        self.generation.clone()
+        self.staging.as_ref().map_or_else(|| self.generation.clone(), Staging::home)
     }
 
     /// Describes the backup.
@@ -158,7 +264,7 @@ impl Backup {
             let message = format!("{} is not empty. Delete it, and try again", scratch.display());
             return Err(BackupError::new(Cause::Refused, message));
         }
-        copy_settings(self.generation.root(), scratch, UNPACED)?;
+        copy_settings(self.home().root(), scratch, Some(CLIENT), UNPACED)?;
         let link = scratch.join("data").join(DIRECTORY_NAME);
         let linked = std::path::absolute(self.blob_directory())
             .and_then(|blobs| std::os::unix::fs::symlink(blobs, &link));

@@ -1,14 +1,15 @@
 //! Remembers a replica's last backup in `data/backup.json`, for `status` and `doctor`.
 
 use super::error::BackupError;
-use super::files;
 use super::index::Summary;
+use super::{disk, files};
 use crate::start::home::NodeDir;
 use crate::start::text_file;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-const RECORD: &str = "data/backup.json";
+pub(super) const RECORD: &str = "data/backup.json";
 
 /// A completed backup.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -29,6 +30,9 @@ pub struct Record {
     pub last: Option<LastBackup>,
     /// The error of the daily backup, if no backup has succeeded since.
     pub failure: Option<String>,
+    /// Where the disks of the completed backups were mounted.
+    #[serde(default)]
+    pub(super) mount_points: BTreeSet<PathBuf>,
 }
 
 impl Record {
@@ -44,7 +48,9 @@ impl Record {
             dir: std::path::absolute(dir).unwrap_or_else(|_| dir.into()),
             summary: summary.clone(),
         };
-        Self { last: Some(last), failure: None }.save(home);
+        let mut mount_points = Self::of(home).mount_points;
+        mount_points.extend(disk::mount_point(dir).filter(|point| point.to_str().is_some()));
+        Self { last: Some(last), failure: None, mount_points }.save(home);
     }
 
     pub(super) fn note_failure(home: &NodeDir, error: &BackupError) {

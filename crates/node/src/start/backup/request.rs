@@ -4,6 +4,7 @@
 //! user. Each side shows with a lock that it is alive: the command locks its request, and the
 //! replica locks `data/` itself.
 
+use super::config::Options;
 use super::error::{BackupError, Cause, cannot};
 use super::files;
 use super::index::Summary;
@@ -25,6 +26,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 pub(super) struct Request {
     id: (u32, u64),
     pub(super) dir: PathBuf,
+    #[serde(default)]
+    pub(super) options: Options,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -49,7 +52,7 @@ fn is_served(home: &NodeDir) -> bool {
 ///
 /// # Errors
 /// Fails if this user does not own the replica, or if the backup fails.
-pub fn request(home: &NodeDir, dir: &Path) -> Result<Option<Summary>, BackupError> {
+pub fn request(home: &NodeDir, dir: &Path, options: Options) -> Result<Option<Summary>, BackupError> {
     // The replica would ignore any other user, even root.
     home.keys()?;
     if !is_served(home) {
@@ -60,6 +63,7 @@ pub fn request(home: &NodeDir, dir: &Path) -> Result<Option<Summary>, BackupErro
     let request = Request {
         id: (std::process::id(), Clock::wall().0),
         dir: std::path::absolute(dir).map_err(cannot("find", dir))?,
+        options,
     };
     let json = serde_json::to_vec(&request).map_err(|error| failed(error.into()))?;
     let mut file = OpenOptions::new().append(true).create(true).mode(0o600).open(&path).map_err(failed)?;

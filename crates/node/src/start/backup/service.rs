@@ -2,7 +2,7 @@
 //! the replica.
 
 use super::blobs::Listed;
-use super::config::BackupConfig;
+use super::config::{BackupConfig, Options};
 use super::error::{BackupError, Cause};
 use super::index::Summary;
 use super::record::Record;
@@ -14,6 +14,7 @@ use crate::serving::ServingState;
 use crate::start::epoch_runtime::NodeResources;
 use crate::start::home::NodeDir;
 use crate::start::stopped::list_posted_blobs;
+use crate::start::succession::retired_directory;
 use outvote_ledger::{ExecutionError, Ledger};
 use outvote_types::PublicKey;
 use outvote_util::bounds::DutyCycle;
@@ -21,6 +22,7 @@ use std::cell::Cell;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::time::{Duration, Instant};
 
@@ -51,6 +53,7 @@ pub(in crate::start) struct Service {
 /// The schedule of the daily backup.
 struct Daily {
     dir: PathBuf,
+    options: Options,
     last: Option<Summary>,
     retry: Duration,
     not_before: Instant,
@@ -85,12 +88,14 @@ impl Service {
     fn run(&self, config: Option<BackupConfig>) {
         lower_priority();
         let _announced = request::announce(&self.home);
-        let mut daily = config.map(|BackupConfig { dir }| Daily {
-            last: Summary::of(&dir),
-            dir,
+        let mut daily = config.map(|config| Daily {
+            last: Summary::of(&config.dir),
+            options: Options::of(&config),
+            dir: config.dir,
             retry: RETRY_MIN,
             not_before: Instant::now(),
         });
+        self.publish(daily.is_some());
         let (mut answered, mut pause) = (None, POLL_MIN);
         while self.wait(pause) {
             pause = (pause + pause / 8).min(POLL_MAX);
@@ -98,7 +103,8 @@ impl Service {
                 Request::pending(&self.home).filter(|request| answered.as_ref() != Some(request))
             {
                 let is_wanted = || Request::pending(&self.home).as_ref() == Some(&request);
-                let outcome = self.back_up(&request.dir, &is_wanted);
+                let outcome = self.back_up(&request.dir, request.options, &is_wanted);
+                self.publish(daily.is_some());
                 while self.wait(Duration::ZERO)
                     && is_wanted()
                     && request.respond(&self.home, outcome.clone()).is_err()
@@ -108,8 +114,34 @@ impl Service {
                 (answered, pause) = (Some(request), POLL_MIN);
             } else if let Some(daily) = daily.as_mut().filter(|daily| self.is_due(daily)) {
                 self.back_up_daily(daily);
+                self.publish(true);
             }
         }
+    }
+
+    /// Updates the metrics.
+    fn publish(&self, is_daily: bool) {
+        let Record { last, failure, .. } = Record::of(&self.home);
+        self.state.last_backup_us.store(last.map_or(0, |last| last.summary.taken_us), Ordering::Relaxed);
+        self.state.is_backup_failing.store(is_daily && failure.is_some(), Ordering::Relaxed);
+    }
+
+    /// Fails if `dir` has the backup of an earlier cluster that never ran in this directory. This
+    /// replica then inherited the setting from that backup, and may be only a trial run.
+    fn check_is_not_inherited(&self, dir: &Path) -> Result<(), BackupError> {
+        let (Some(previous), handovers) = (Summary::of(dir), self.home.handovers()?) else { return Ok(()) };
+        let mut earlier = handovers.iter().map(|handover| handover.record.committee.cluster_id());
+        let retired =
+            earlier.find(|id| id.to_hex() == previous.cluster).map(|id| retired_directory(&self.home, &id));
+        if retired.is_none_or(|retired| retired.join("state.redb").exists()) {
+            return Ok(());
+        }
+        let message = format!(
+            "{} has the backup of the previous cluster, which is kept in case this cluster is only a trial \
+             run. To replace that backup and resume the daily ones, run `outvote backup` once",
+            dir.display()
+        );
+        Err(BackupError::new(Cause::Refused, message))
     }
 
     /// Waits for `time`, and returns false as soon as the replica stops.
@@ -132,7 +164,8 @@ impl Service {
     }
 
     fn back_up_daily(&self, daily: &mut Daily) {
-        match self.back_up(&daily.dir, &|| true) {
+        let allowed = self.check_is_not_inherited(&daily.dir).inspect_err(|_| daily.retry = RETRY_MAX);
+        match allowed.and_then(|()| self.back_up(&daily.dir, daily.options, &|| true)) {
             Ok(summary) => {
                 tracing::info!(dir = %daily.dir.display(), block = summary.block, "the daily backup is complete");
                 (daily.last, daily.retry) = (Some(summary), RETRY_MIN);
@@ -149,7 +182,12 @@ impl Service {
         daily.not_before = Instant::now() + daily.retry;
     }
 
-    fn back_up(&self, dir: &Path, is_wanted: &dyn Fn() -> bool) -> Result<Summary, BackupError> {
+    fn back_up(
+        &self,
+        dir: &Path,
+        options: Options,
+        is_wanted: &dyn Fn() -> bool,
+    ) -> Result<Summary, BackupError> {
         // E11, C4: a replica answers no lookup while it replays its log or has a wrong state.
         let (sender, answer) = channel();
         let _ = self.execution.send(ExecutionJob::session(self.key, move |executed, _| {
@@ -172,7 +210,10 @@ impl Service {
         };
         let (capture, discards_blocks) = (self.with_ledger(writer::capture)?, self.discards_blocks);
         let blobs = || self.posted_blobs(&pace);
-        writer::write(Source { home: &self.home, capture, blobs: &blobs, pace: &pace, discards_blocks }, dir)
+        writer::write(
+            Source { home: &self.home, capture, blobs: &blobs, pace: &pace, discards_blocks, options },
+            dir,
+        )
     }
 
     /// Each page is a job of its own, so that execution continues in between.

@@ -1,25 +1,29 @@
 //! Writes a new generation into a backup directory.
 
-use super::blobs::{self, Listed};
+use super::blobs::{self, Copied, Listed};
+use super::config::Options;
 use super::error::{BackupError, Cause, cannot};
 use super::history::{BLOCKS, Capture, Proven, STATE};
 use super::index::{Index, MARKER, Summary, generation_name, generation_number, is_backup};
 use super::reader::summarise;
 use super::record::Record;
-use super::{Pace, UNPACED, files};
+use super::{Pace, UNPACED, disk, files};
 use crate::execution::LookupCallback;
-use crate::process::Clock;
+use crate::process::{Clock, NodeError};
 use crate::start::home::NodeDir;
 use crate::start::stopped::StoppedReplica;
-use crate::start::{layout, new_directory, renewal};
+use crate::start::{layout, new_directory, renewal, text_file};
 use outvote_blobs::DIRECTORY_NAME;
-use outvote_crypto::KeyPair;
+use outvote_crypto::{KeyFile, KeyPair, KeyRole};
 use outvote_ledger::{Application, ExecutionError, Ledger};
 use outvote_types::{Sequence, encode};
 use std::fs::{self, File, Permissions, TryLockError};
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
+
+/// The directory with the keys of the users of this machine.
+pub(super) const CLIENT: &str = "client";
 
 /// A replica that is being backed up.
 pub(super) struct Source<'a> {
@@ -30,6 +34,7 @@ pub(super) struct Source<'a> {
     pub(super) pace: Pace<'a>,
     /// True if the replica keeps discarding old blocks, which must then be copied without pauses.
     pub(super) discards_blocks: bool,
+    pub(super) options: Options,
 }
 
 pub(super) fn capture(ledger: &mut Ledger<LookupCallback>) -> Result<Option<Capture>, ExecutionError> {
@@ -45,18 +50,26 @@ pub fn of_stopped(
     home: &NodeDir,
     application: Box<dyn Application>,
     dir: &Path,
+    options: Options,
 ) -> Result<Summary, BackupError> {
     let mut replica = StoppedReplica::open_any(home, application)?;
     let capture = capture(replica.certified_ledger())?;
     let blobs = || Ok(replica.posted_blobs()?);
-    write(Source { home, capture, blobs: &blobs, pace: UNPACED, discards_blocks: false }, dir)
+    write(Source { home, capture, blobs: &blobs, pace: UNPACED, discards_blocks: false, options }, dir)
 }
 
 /// Returns the names of the copied files.
-pub(super) fn copy_settings(from: &Path, to: &Path, pace: Pace<'_>) -> Result<Vec<PathBuf>, BackupError> {
+pub(super) fn copy_settings(
+    from: &Path,
+    to: &Path,
+    except: Option<&str>,
+    pace: Pace<'_>,
+) -> Result<Vec<PathBuf>, BackupError> {
     let mut copied = Vec::new();
     files::create_dir(&to.join("data"))?;
-    layout::copied().try_for_each(|name| files::copy((from, to), Path::new(name), pace, &mut copied))?;
+    layout::copied()
+        .filter(|name| Some(*name) != except)
+        .try_for_each(|name| files::copy((from, to), Path::new(name), pace, &mut copied))?;
     Ok(copied)
 }
 
@@ -67,7 +80,7 @@ pub(super) fn write(mut source: Source<'_>, dir: &Path) -> Result<Summary, Backu
              from a snapshot",
         )
     })?;
-    let _lock = claim(source.home, dir)?;
+    let _lock = claim(source.home, dir, source.options)?;
     let previous = Index::read(dir)?;
     if let Some(previous) = &previous {
         check_replaces(source.home, capture.end(&*source.home.lineage()?)?.0, &previous.summary, dir)?;
@@ -77,7 +90,7 @@ pub(super) fn write(mut source: Source<'_>, dir: &Path) -> Result<Summary, Backu
         files::remove_stale(dir, |name| generation_number(name).is_some_and(|number| number != generation))
     };
     keep_only(current)?;
-    let (index, listed) = fill(&source, capture, dir, current.wrapping_add(1)).inspect_err(|error| {
+    let (index, posted) = fill(&source, capture, dir, current.wrapping_add(1)).inspect_err(|error| {
         let _ = keep_only(current);
         // New blobs normally stay for the next run, but they must not keep the disk full.
         if error.is_disk_full() {
@@ -86,14 +99,15 @@ pub(super) fn write(mut source: Source<'_>, dir: &Path) -> Result<Summary, Backu
     })?;
     index.write(dir)?;
     keep_only(index.generation)?;
-    blobs::remove_others(&dir.join(DIRECTORY_NAME), &listed)?;
+    // A damaged blob that could not be replaced stays, because it may be the last copy.
+    blobs::remove_others(&dir.join(DIRECTORY_NAME), &posted)?;
     Record::note_success(source.home, dir, &index.summary);
     Ok(index.summary)
 }
 
 /// Returns the generation to keep in a directory that has lost its index, or 0 if there is none.
 /// Its keys may be the only copy. A generation's list of blobs is written last.
-fn last_complete_generation(dir: &Path) -> Result<u64, BackupError> {
+pub(super) fn last_complete_generation(dir: &Path) -> Result<u64, BackupError> {
     let entries = fs::read_dir(dir).and_then(Iterator::collect::<io::Result<Vec<_>>>);
     let entries = entries.map_err(cannot("read", dir))?;
     let complete = entries.iter().filter(|entry| entry.path().join(blobs::LIST).exists());
@@ -109,7 +123,7 @@ fn remove_new_blobs(dir: &Path, previous: u64) -> Result<(), BackupError> {
     blobs::remove_others(&dir.join(DIRECTORY_NAME), &kept)
 }
 
-/// Writes and verifies a generation. Returns its index and its blobs.
+/// Writes and verifies a generation. Returns its index and the posted blobs.
 fn fill(
     source: &Source<'_>,
     capture: Capture,
@@ -123,7 +137,8 @@ fn fill(
     let end = capture.end(&*home.lineage()?)?;
     capture.write_blocks(target.root(), &end, if source.discards_blocks { UNPACED } else { pace })?;
     // The committees are copied after the capture, so they cover all of its blocks.
-    let mut names = copy_settings(home.root(), target.root(), pace)?;
+    let except = source.options.without_client_keys.then_some(CLIENT);
+    let mut names = copy_settings(home.root(), target.root(), except, pace)?;
     // No successor could start from such a backup, so it must not replace one that can start one.
     if end.0 < target.lineage()?.base().sequence {
         return Err(BackupError::not_ready("the replica has not caught up with the last membership change"));
@@ -147,18 +162,27 @@ fn fill(
     })?;
     let (own_blobs, total, mut listed) =
         (home.root().join("data").join(DIRECTORY_NAME), posted.len(), Vec::new());
-    for blob in posted {
-        if blobs::copy(&own_blobs, &blob_dir, blob, pace)? {
-            listed.push(blob);
-        }
+    let mut repaired_blobs = 0;
+    for &blob in &posted {
+        let copied = blobs::copy(&own_blobs, &blob_dir, blob, pace)?;
+        repaired_blobs += usize::from(copied == Copied::Repaired);
+        listed.extend((copied != Copied::Missing).then_some(blob));
     }
     files::write_bytes(&target.root().join(blobs::LIST), &encode(&listed))?;
 
-    let key = target.keys()?.consensus.public_key().to_hex();
-    let own = Summary { key, taken_us, missing_blobs: total - listed.len(), ..Summary::default() };
+    read_key(&target.link_key(), KeyRole::Link)?;
+    let key = read_key(&target.consensus_key(), KeyRole::Consensus)?.public_key().to_hex();
+    let own =
+        Summary { key, taken_us, repaired_blobs, missing_blobs: total - listed.len(), ..Summary::default() };
     let summary = summarise(&target, &proven, &listed, own)?;
     let files = names.into_iter().map(|name| super::index::Entry::of(target.root(), name, pace));
-    Ok((Index { generation, summary, files: files.collect::<Result<_, _>>()? }, listed))
+    Ok((Index { generation, summary, files: files.collect::<Result<_, _>>()? }, posted))
+}
+
+/// Reads a copied key. Its file system may have neither owners nor permissions.
+fn read_key(path: &Path, role: KeyRole) -> Result<KeyPair, NodeError> {
+    let text = text_file::read_of_home(path, |source| NodeError::Read { path: path.into(), source })?;
+    Ok(KeyFile::parse(path, &text, role)?)
 }
 
 fn refused(dir: &Path, reason: &str) -> BackupError {
@@ -167,16 +191,12 @@ fn refused(dir: &Path, reason: &str) -> BackupError {
 }
 
 /// Creates the backup directory or checks an existing one, makes it private, and locks it.
-fn claim(home: &NodeDir, dir: &Path) -> Result<File, BackupError> {
+fn claim(home: &NodeDir, dir: &Path, options: Options) -> Result<File, BackupError> {
     let own = fs::canonicalize(home.root()).map_err(cannot("read", home.root()))?;
-    let absolute = std::path::absolute(dir).map_err(cannot("find", dir))?;
-    if absolute
-        .ancestors()
-        .find_map(|path| fs::canonicalize(path).ok())
-        .is_some_and(|path| path.starts_with(own))
-    {
+    if disk::existing_part(dir).is_some_and(|path| path.starts_with(own)) {
         return Err(refused(dir, "is inside the replica directory"));
     }
+    disk::check_is_mounted(home, dir)?;
     files::create_dir(dir)?;
     let lock = File::open(dir).map_err(cannot("read", dir))?;
     // Some network file systems cannot lock a directory.
@@ -188,8 +208,15 @@ fn claim(home: &NodeDir, dir: &Path) -> Result<File, BackupError> {
     }
     // The result is checked instead of the call, because FAT ignores it without an error.
     let _ = lock.set_permissions(Permissions::from_mode(0o700));
-    if lock.metadata().map_err(cannot("read", dir))?.permissions().mode() & 0o077 != 0 {
-        return Err(refused(dir, "cannot keep secret keys private, because of its owner or its file system"));
+    if lock.metadata().map_err(cannot("read", dir))?.permissions().mode() & 0o077 != 0
+        && !options.allow_readable
+    {
+        let message = format!(
+            "{} cannot keep secret keys private, because of its owner or its file system. Choose another \
+             directory. If you trust everybody who can read it, pass --allow-readable or set backup.allow_readable",
+            dir.display()
+        );
+        return Err(BackupError::new(Cause::Refused, message));
     }
     files::write_bytes(&dir.join(MARKER), b"")?;
     Ok(lock)

@@ -1,11 +1,10 @@
 //! Checks whether a replica has a recent backup.
 
 use super::Finding;
-use crate::commands::backup::describe;
+use crate::commands::backup::{daily_failure, describe};
 use crate::common::time_format::{DAY_US, now_us};
 use outvote::NodeDir;
-use outvote_node::Settings;
-use outvote_node::backup::{Record, Summary};
+use outvote_node::backup::{Record, Summary, shares_disk};
 
 const ADVICE: &str = "run `outvote backup DIR`, or set backup.dir for a daily backup";
 /// A daily backup that is older than this has been missed.
@@ -15,8 +14,7 @@ pub(super) fn examine(name: &str, home: &NodeDir, findings: &mut Vec<Finding>) {
     // Only the owner can read the record.
     let Ok(keys) = home.keys() else { return };
     let (subject, record) = (format!("{name}: backup"), Record::of(home));
-    let is_daily = Settings::load(&home.config()).is_ok_and(|settings| settings.backup.is_some());
-    if let Some(failure) = record.failure.filter(|_| is_daily) {
+    if let Some(failure) = daily_failure(home) {
         let fix = "fix the error above, and run `outvote backup`";
         findings.push(Finding::fail(&subject, format!("the daily backup failed: {failure}"), fix));
     }
@@ -35,6 +33,12 @@ pub(super) fn examine(name: &str, home: &NodeDir, findings: &mut Vec<Finding>) {
         ", but it lacks some blobs"
     } else if now_us().saturating_sub(last.summary.taken_us) > AGE_MAX_US {
         ". It lacks everything that was written since"
+    } else if last.summary.repaired_blobs > 0 {
+        let found = format!("{}, where damaged blobs had to be copied again", describe(&last));
+        return findings.push(Finding::note(subject, found, "check or replace the backup's disk"));
+    } else if shares_disk(home, &last.dir) {
+        let found = format!("{}, which is on the replica's own disk", describe(&last));
+        return findings.push(Finding::note(subject, found, "keep a copy on another disk"));
     } else {
         return findings.push(Finding::pass(subject, describe(&last)));
     };

@@ -63,6 +63,9 @@ pub struct Gather {
     /// files and user keys carry over.
     #[arg(long, value_name = "BACKUP", requires = "token")]
     pub(super) from: Option<PathBuf>,
+    /// With --from: uses a damaged backup without its damaged files.
+    #[arg(long, requires = "from")]
+    pub(super) skip_damaged: bool,
     /// True once the owner has been asked about the token's relays.
     #[arg(skip)]
     pub(super) has_accepted_relays: bool,

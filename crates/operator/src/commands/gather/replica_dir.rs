@@ -19,7 +19,7 @@ use outvote_crypto::Ed25519;
 use outvote_node::joining::{Confirmation, JoinToken, applicant_of, sign_application};
 use outvote_node::{Settings, new_directory};
 use outvote_types::joining::SignedApplicant;
-use outvote_types::{Mode, Parameters};
+use outvote_types::{Epoch, Mode, Parameters};
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
@@ -174,6 +174,24 @@ impl ReplicaDir {
             "{} belongs to another cluster than this token. If you no longer need that cluster's keys and \
              data, delete the directory. Otherwise choose another one with --home, or add \
              --successor if the token is for that cluster's successor",
+            self.home.root().display()
+        )))
+    }
+
+    /// Fails if this machine was a member before the token was made. A member may only repeat the
+    /// command with which it joined, or with which it invites.
+    pub(super) fn check_can_use(&self, token: &JoinToken) -> Result<(), Failure> {
+        if !self.is_member()? || token.inviter == self.own.link_key {
+            return Ok(());
+        }
+        let (lineage, epoch) = (self.home.lineage()?, token.anchor.map_or(Epoch(0), |anchor| anchor.epoch));
+        if lineage.committee(epoch).is_some_and(|inviting| !inviting.members.contains(&self.own)) {
+            return Ok(());
+        }
+        Err(Failure::usage(format!(
+            "this token admits a machine with new keys, but {} has a member's keys. To use the token, stop \
+             this replica and pass a new directory with --home. If the replica has only lost its data, run \
+             `outvote restore` instead",
             self.home.root().display()
         )))
     }

@@ -1,26 +1,31 @@
 //! Checks a backup, or a plain copy of `config` and `keys`, and turns it into a replica directory.
 
+use super::salvage::{self, Salvaged};
 use crate::commands::backup::age;
 use crate::common::address::PublicAddress;
 use crate::common::failure::Failure;
 use crate::common::files;
+use crate::common::output::note;
 use crate::common::time_format::format_duration;
 use crate::hooks::Hooks;
 use crate::overlay::{key_address, key_in_address};
 use outvote::{CommitteeFile, NodeConfig, NodeDir};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
+use outvote_node::backup::{Staging, copy_entry};
 use outvote_node::new_directory::{self, NewDirectory};
 use outvote_node::{backup, layout, renewal};
 use outvote_session::committee_file::machine_names;
 use outvote_types::PublicKey;
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 const COMMITTEE_BYTES_MAX: u64 = outvote_session::epoch_changes::MAX_CHARACTERS as u64;
 
 /// The keys and settings of a member.
 pub(super) struct Backup {
+    /// The directory that the owner has named.
+    source: NodeDir,
+    /// Its working copy, unless it is restored in place.
     home: NodeDir,
     file: CommitteeFile,
     /// The member's consensus key.
@@ -29,35 +34,66 @@ pub(super) struct Backup {
     index: Option<usize>,
     /// The whole backup, if `home` is part of one that `outvote backup` wrote.
     verified: Option<backup::Backup>,
+    has_lost_keys: bool,
+    /// Holds the working copy of a plain copy.
+    _staging: Option<Staging>,
 }
 
 impl Backup {
+    /// Checks `source`, and makes a working copy of it within `target`.
+    pub(super) fn stage(source: NodeDir, target: &NodeDir, skips_damaged: bool) -> Result<Self, Failure> {
+        if backup::is_backup(source.root()) {
+            let Salvaged { backup, has_lost_keys } =
+                salvage::open(source.root(), target.root(), skips_damaged)?;
+            let copy = Self::open(backup.home())?;
+            return Ok(Self { source, verified: Some(backup), has_lost_keys, ..copy });
+        }
+        check_settings(&source)?;
+        let staging = Staging::begin(target.root())?;
+        copy_settings(&source, &staging.home())?;
+        let copy = Self::open(staging.home())?;
+        Ok(Self { source, _staging: Some(staging), ..copy })
+    }
+
     /// Checks everything that can be checked without the other replicas.
     pub(super) fn open(home: NodeDir) -> Result<Self, Failure> {
-        let verified =
-            backup::is_backup(home.root()).then(|| backup::Backup::open(home.root())).transpose()?;
-        let home = verified.as_ref().map_or(home, backup::Backup::home);
-        let root = home.root().display();
-        if !files::exists(&home.committee())? {
-            return Err(Failure::usage(format!(
-                "{root} has no config/committee.toml. Pass a backup, or a directory with copies of the replica's \
-                 `config` and `keys`, as in `outvote restore BACKUP`"
-            )));
-        }
-        NodeConfig::load(&home.config())?;
-        home.lineage()?;
+        check_settings(&home)?;
         let (file, keys) = (outvote::load_committee(&home.present_committee())?, consensus_keys(&home)?);
         let index_of =
             |key: &PublicKey| file.committee.members.iter().position(|one| one.consensus_key == *key);
         let key =
             keys.iter().find(|key| index_of(key).is_some()).or(keys.last()).copied().unwrap_or_default();
         let index = index_of(&key);
-        Ok(Self { home, file, key, index, verified })
+        Ok(Self {
+            source: home.clone(),
+            home,
+            file,
+            key,
+            index,
+            verified: None,
+            has_lost_keys: false,
+            _staging: None,
+        })
     }
 
-    /// Fails if there are no other members.
+    /// Fails if there are no other members, or no keys to show them.
     pub(super) fn check_can_rejoin(&self) -> Result<(), Failure> {
-        let root = self.home.root().display();
+        let root = self.source.root().display();
+        if self.verified.is_some()
+            && (self.index.is_some() || self.has_lost_keys)
+            && self.file.committee.members.len() == 1
+        {
+            return Err(Failure::usage(
+                "this backup's cluster has only one replica, so it has nobody to rejoin. To continue that \
+                 cluster, pass --successor. If others have joined since, ask one of them to replace this replica",
+            ));
+        }
+        if self.has_lost_keys {
+            return Err(Failure::usage(
+                "this replica cannot rejoin by itself without its keys. Ask a member for a token from \
+                 `outvote gather --invite --replace N`",
+            ));
+        }
         if self.index.is_some() && self.file.committee.members.len() == 1 {
             return Err(Failure::usage(format!(
                 "the committee file in {root} lists only this replica, so it has nobody to rejoin. If \
@@ -95,7 +131,7 @@ impl Backup {
 
     /// Says what restoring will do.
     pub(super) fn describe(&self) -> String {
-        let written = fs::metadata(self.home.present_committee()).and_then(|file| file.modified());
+        let written = fs::metadata(self.source.present_committee()).and_then(|file| file.modified());
         let age_us = written.ok().and_then(|time| u64::try_from(time.elapsed().ok()?.as_micros()).ok());
         let age = match self.summary() {
             Some(summary) => Some(format!(" {}", describe_age(summary))),
@@ -104,7 +140,7 @@ impl Backup {
         format!(
             "{} has the keys of {} of cluster {:.16}.{}\nThe replica gets new keys, and copies the state \
              from the other replicas. Its old keys stop working, so stop any machine that still uses them.",
-            if self.verified.is_some() { "This backup".into() } else { self.home.root().to_string_lossy() },
+            if self.verified.is_some() { "This backup".into() } else { self.source.root().to_string_lossy() },
             self.index.map_or_else(|| "a replica".into(), |index| format!("replica {index}")),
             self.file.committee.cluster_id().to_hex(),
             age.unwrap_or_default()
@@ -113,19 +149,21 @@ impl Backup {
 
     /// Fails unless `home` is an earlier attempt to restore this backup.
     pub(super) fn check_is_copied_to(&self, home: &NodeDir) -> Result<(), Failure> {
-        let is_copied = consensus_keys(home)?.contains(&self.key);
+        let keys = consensus_keys(home)?;
+        let is_copied = if self.has_lost_keys {
+            // Each attempt generates other keys.
+            let committee = &self.file.committee;
+            home.lineage()?.present() == committee && !committee.keys().any(|key| keys.contains(&key))
+        } else {
+            keys.contains(&self.key)
+        };
         if is_copied { Ok(()) } else { Err(occupied(home)) }
     }
 
     /// Fills an empty directory. If this is interrupted, the next attempt starts again.
     pub(super) fn copy_to(&self, home: &NodeDir) -> Result<(), Failure> {
         let mut directory = NewDirectory::begin(home.root(), is_part)?;
-        for name in layout::copied() {
-            let (from, to) = (self.home.root().join(name), home.root().join(name));
-            if from.try_exists().map_err(|error| files::cannot("read", &from, &error))? {
-                copy(&from, &to)?;
-            }
-        }
+        copy_settings(&self.home, home)?;
         // The state comes from the other replicas, but the blobs need not cross the network again.
         self.verified.iter().try_for_each(|backup| backup.copy_blobs(home))?;
         directory.finish()?;
@@ -135,11 +173,6 @@ impl Backup {
 
     /// Gives this directory new keys. It keeps its address, unless the owner names another one.
     pub(super) fn renew_keys(&self, moved: Option<&PublicAddress>) -> Result<(), Failure> {
-        if self.verified.is_some() {
-            return Err(Failure::usage(
-                "--home names a backup, so nothing was changed. Pass an empty directory",
-            ));
-        }
         let (address, http, name) = self.address()?;
         let address = moved.map_or(address, |moved| moved.as_str().into());
         if address.is_empty() {
@@ -187,15 +220,26 @@ pub(in crate::commands) fn install_latest_committee(home: &NodeDir) {
     let _ = latest.and_then(|text| files::replace_public(&home.committee(), text.as_bytes()));
 }
 
-/// Copies the users' keys and files, unless `to` has some of its own.
-pub(in crate::commands) fn copy_client_files(from: &NodeDir, to: &NodeDir) -> Result<(), Failure> {
-    let [from, draft, to] =
-        [from.root().join("client"), to.root().join("client.new"), to.root().join("client")];
-    if !files::exists(&from)? || files::exists(&to)? {
+/// Adds the users' keys and files to a replica directory. Each entry of `client/` is moved as a
+/// whole, so that two users' files with the same name are never mixed. `from` is a working copy.
+pub(in crate::commands) fn move_client_files(from: &NodeDir, to: &NodeDir) -> Result<(), Failure> {
+    let [from, to] = [from, to].map(|home| home.root().join("client"));
+    if !from.is_dir() {
         return Ok(());
     }
-    copy(&from, &draft)?;
-    fs::rename(&draft, &to).map_err(|error| files::cannot("create", &to, &error))
+    files::create_private_dir(&to)?;
+    let unreadable = |error| files::cannot("read", &from, &error);
+    for entry in fs::read_dir(&from).map_err(unreadable)? {
+        let name = entry.map_err(unreadable)?.file_name();
+        let target = to.join(&name);
+        if fs::read_dir(&target).is_ok_and(|mut entries| entries.next().is_some()) {
+            note(&format!("warning: {} exists, so it was not taken from the backup.", target.display()));
+        } else if !target.is_file() && fs::rename(from.join(&name), &target).is_err() {
+            // `client/` may be on another disk.
+            copy_entry(&from, &to, Path::new(&name))?;
+        }
+    }
+    fs::File::open(&to).and_then(|dir| dir.sync_all()).map_err(|error| files::cannot("write", &to, &error))
 }
 
 /// Returns true if both name the same directory.
@@ -217,25 +261,22 @@ fn occupied(home: &NodeDir) -> Failure {
     ))
 }
 
-fn is_part(name: &str) -> bool {
+pub(super) fn is_part(name: &str) -> bool {
     layout::copied().any(|path| Path::new(path).starts_with(name))
 }
 
-/// Copies a file or a directory durably. Only the owner can read the copy, unless everybody can
-/// read the original.
-fn copy(from: &Path, to: &Path) -> Result<(), Failure> {
-    let unreadable = |error| files::cannot("read", from, &error);
-    let found = fs::metadata(from).map_err(unreadable)?;
-    if found.is_dir() {
-        files::create_private_dir(to)?;
-        for entry in fs::read_dir(from).map_err(unreadable)? {
-            let name = entry.map_err(unreadable)?.file_name();
-            copy(&from.join(&name), &to.join(&name))?;
-        }
-        return Ok(());
+fn check_settings(home: &NodeDir) -> Result<(), Failure> {
+    if !files::exists(&home.committee())? {
+        return Err(Failure::usage(format!(
+            "{} has no config/committee.toml. Pass a backup, or a directory with copies of the replica's \
+             `config` and `keys`, as in `outvote restore BACKUP`",
+            home.root().display()
+        )));
     }
-    files::create_private_dir(to.parent().unwrap_or(to))?;
-    let content = fs::read(from).map_err(unreadable)?;
-    let is_public = found.permissions().mode() & 0o004 != 0 && !to.iter().any(|part| part == "keys");
-    if is_public { files::replace_public(to, &content) } else { files::replace(to, &content) }
+    NodeConfig::load(&home.config())?;
+    Ok(home.lineage().map(drop)?)
+}
+
+fn copy_settings(from: &NodeDir, to: &NodeDir) -> Result<(), Failure> {
+    Ok(layout::copied().try_for_each(|name| copy_entry(from.root(), to.root(), Path::new(name)))?)
 }

@@ -2,7 +2,7 @@
 
 use super::Restore;
 use super::backup::{Backup, describe_age};
-use crate::commands::gather::successor::{attendance, refuse_rival};
+use crate::commands::gather::successor::RollCall;
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::{confirm, note};
@@ -37,21 +37,16 @@ impl Restore {
         }
         let is_survivor = has_files && has_state(home)?;
         let votes = has_files && files::exists(&home.consensus_key())? && renewal::may_vote(home)?;
-        let found = attendance(settings)?;
-        let (reached, members, quorum) = (found.reached, found.members, found.quorum);
-        if reached + usize::from(votes) >= quorum {
+        let found = RollCall::take(settings, votes, &self.https)?;
+        if found.has_quorum() {
             if self.successor {
-                return Err(refuse_rival(found));
+                return Err(found.refuse_rival());
             }
-            note(&format!(
-                "The cluster needs no successor: {reached} of its {members} replicas are running."
-            ));
+            note(&format!("The cluster needs no successor: {}.", found.describe_quorum()));
             return Ok(false);
         }
-        note(&format!(
-            "The cluster has no quorum: {reached} of its {members} replicas are running, and it needs {quorum}."
-        ));
-        if found.has_successor {
+        note(&found.describe_silence());
+        if found.has_successor() {
             note("warning: another machine already runs a successor. Ask its owner for a token instead.");
         }
         let summary = backup.and_then(Backup::summary).filter(|_| !is_survivor);

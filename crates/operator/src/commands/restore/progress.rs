@@ -14,12 +14,13 @@ use std::time::Duration;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Reports progress until the replica votes, and then keeps it running.
+/// Reports progress until the replica votes, and then keeps it running. Returns false as soon as
+/// the old keys turn out to be no member's.
 pub(super) async fn follow(
     hooks: &dyn Hooks,
     replica: &StartedReplica,
     output: Output,
-) -> Result<(), Failure> {
+) -> Result<bool, Failure> {
     let StartedReplica { handle, own, .. } = replica;
     let home = NodeDir::new(handle.home());
     let previous: Vec<_> = renewal::previous_keys(&home)?.iter().map(KeyPair::public_key).collect();
@@ -34,11 +35,7 @@ pub(super) async fn follow(
         let is_member = |key| lineage.present().members.iter().any(|member| member.consensus_key == key);
         let was_member = previous.iter().any(|key| lineage.base().former_keys.contains(key));
         if place.is_none() && was_member && !previous.iter().copied().any(is_member) {
-            return Err(Failure::usage(
-                "the keys in this backup are no longer a member's, because the replica has been removed, \
-                 replaced or restored since. Use a newer backup, or ask a member for a token from \
-                 `outvote gather --invite`",
-            ));
+            return Ok(false);
         }
         let status = describe(handle, &own.consensus_key.to_hex());
         if place.is_none() && status != shown {
@@ -56,7 +53,7 @@ pub(super) async fn follow(
          replica runs until you stop this command. Start it again with `outvote start`, or with its service."
     ));
     report_membership_changes(hooks, handle, own).await;
-    Ok(())
+    Ok(true)
 }
 
 fn describe(handle: &NodeHandle, key: &str) -> String {

@@ -25,7 +25,11 @@ pub struct Restore {
 }
 
 impl Restore {
-    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+    pub(in crate::commands) const fn new(file: PathBuf, home_dir: HomeDir, skip_missing_blobs: bool) -> Self {
+        Self { file, home_dir, skip_missing_blobs }
+    }
+
+    pub(in crate::commands) fn run(self, output: Output) -> Result<(), Failure> {
         let home = NodeDir::new(self.home_dir.path());
         let (source, shown) = (SnapshotSource::open(&self.file)?, home.root().display());
         source.check_disk_space(home.root(), 1)?;

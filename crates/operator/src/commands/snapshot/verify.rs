@@ -15,11 +15,11 @@ use std::path::PathBuf;
 #[command(after_help = "Example: outvote snapshot verify state.snapshot")]
 pub struct Verify {
     /// The snapshot file.
-    file: PathBuf,
+    pub(in crate::commands) file: PathBuf,
 }
 
 impl Verify {
-    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+    pub(in crate::commands) fn run(self, output: Output) -> Result<(), Failure> {
         let whole = Snapshot::open(&self.file).and_then(|snapshot| {
             with_spinner("verifying the blobs", |on_progress| snapshot.verify_with_progress(on_progress))?;
             Ok(snapshot)

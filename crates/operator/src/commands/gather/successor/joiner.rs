@@ -7,8 +7,9 @@ use super::super::terminal::Terminal;
 use super::super::{Gather, POLL_INTERVAL};
 use super::history::History;
 use super::meeting::PAGE_TIMEOUT;
-use super::{attendance, describe_history, finish_switch, refuse_rival};
-use crate::commands::restore::backup::copy_client_files;
+use super::{RollCall, describe_history, finish_switch};
+use crate::commands::restore::backup::move_client_files;
+use crate::commands::restore::salvage;
 use crate::common::connection::runtime;
 use crate::common::discovery::fetch_committee_file;
 use crate::common::failure::Failure;
@@ -46,7 +47,8 @@ pub(in super::super) fn join(
             return Ok(JoinToken { cluster: own, kind: TokenKind::Join, ..token });
         }
     }
-    let backup = options.from.as_deref().map(Backup::open).transpose()?;
+    let open = |dir| salvage::open(dir, home.root(), options.skip_damaged);
+    let backup = options.from.as_deref().map(open).transpose()?.map(|salvaged| salvaged.backup);
     let old = backup.as_ref().map(Backup::home).or(is_survivor.then(|| home.clone()));
     if let Some(old) = &old {
         check_old_cluster(options, old, is_survivor, is_meeting.then_some(token.cluster))?;
@@ -64,7 +66,7 @@ pub(in super::super) fn join(
     drop(joiner);
     if let Some(backup) = backup {
         backup.copy_blobs(&home)?;
-        copy_client_files(&backup.home(), &home)?;
+        move_client_files(&backup.home(), &home)?;
     } else if is_survivor {
         let retired = succession::retired_directory(&home, &home.lineage()?.present().cluster_id());
         Confirmation::require(home.root())?;
@@ -96,12 +98,13 @@ fn check_old_cluster(
             "this token continues another cluster than the one in {source}, so nothing was changed"
         )));
     }
-    let found = attendance(old)?;
-    if found.reached + usize::from(is_survivor) >= found.quorum {
-        return Err(refuse_rival(found));
+    let found = RollCall::take(old, is_survivor, &options.https)?;
+    if found.has_quorum() {
+        return Err(found.refuse_rival());
     }
+    note(&found.describe_silence());
     note(&format!(
-        "This token is for a successor of cluster {:.16}, which has no quorum. This machine sends its later \
+        "This token is for a successor of cluster {:.16}. This machine sends its later \
          blocks to the inviter, and never runs the old cluster again.",
         cluster.to_hex()
     ));

@@ -50,18 +50,27 @@ pub(super) struct Meeting {
     _endpoint: Endpoint,
 }
 
+/// Serves the replica's relay, if it has one, until the runtime ends.
+pub(super) async fn serve_relay(
+    home: &NodeDir,
+    config: &Settings,
+    endpoint: &mut Endpoint,
+) -> Result<(), Failure> {
+    if let Some(server) = crate::https::open(home, config, endpoint)? {
+        let address = config.network.http;
+        let local = tokio::net::TcpListener::bind(address).await;
+        let local = local.map_err(|error| Failure::failed(format!("cannot listen on {address}: {error}")))?;
+        tokio::spawn(succession::serve_site(local, server.into_site()));
+    }
+    Ok(())
+}
+
 impl Meeting {
     /// Returns once the token's routes are known. The ports stay open until the runtime ends.
     pub(super) async fn open(home: &NodeDir, old: &Committee, secret: JoinSecret) -> Result<Self, Failure> {
         let config = Settings::load(&home.config())?;
         let mut endpoint = Endpoint::start(home, &config).await?;
-        if let Some(server) = crate::https::open(home, &config, &mut endpoint)? {
-            let address = config.network.http;
-            let local = tokio::net::TcpListener::bind(address).await;
-            let local =
-                local.map_err(|error| Failure::failed(format!("cannot listen on {address}: {error}")))?;
-            tokio::spawn(succession::serve_site(local, server.into_site()));
-        }
+        serve_relay(home, &config, &mut endpoint).await?;
         let limits =
             Limits { clients_max: CONNECTIONS_MAX, unfinished_timeout: PAGE_TIMEOUT, ..Limits::default() };
         let alone =

@@ -8,43 +8,19 @@ mod founder;
 mod history;
 mod joiner;
 mod meeting;
+mod roll_call;
 
 pub(super) use joiner::join;
+pub(in crate::commands) use roll_call::RollCall;
 
 use super::replica_dir::ReplicaDir;
-use crate::common::connection::runtime;
 use crate::common::failure::Failure;
 use crate::common::time_format::minute;
-use crate::overlay;
 use outvote::{Client, NodeDir, NodeHandle};
-use outvote_client_dir::ClientDir;
-use outvote_client_dir::discovery::{self, Attendance};
 use outvote_crypto::KeyPair;
 use outvote_node::{SeedError, succession};
 use outvote_types::{Blob, Epoch, HandoverRecord, Operation};
 use std::sync::Arc;
-
-/// Asks the members of the cluster whose settings are in `home` whether they are running.
-pub(in crate::commands) fn attendance(home: &NodeDir) -> Result<Attendance, Failure> {
-    let dir = ClientDir::new(home.root());
-    let by_key = dir.committee()?.addresses.iter().find_map(|address| overlay::key_in_address(address));
-    if let Some(key) = by_key.filter(|_| overlay::IS_AVAILABLE && !home.root().join("data/peers").exists()) {
-        // This may be a backup, in which the usual endpoint would save the addresses that it finds.
-        let mut config = overlay::load_config(home)?;
-        config.relays = overlay::contact_of(home.root(), key)?.relays;
-        overlay::dial_with(&config, dir.committee()?.committee.cluster_id(), key, &[])?;
-    }
-    Ok(runtime()?.block_on(discovery::attendance(&dir))?)
-}
-
-/// H35: the error for a successor of a cluster that can still commit.
-pub(in crate::commands) fn refuse_rival(Attendance { reached, members, .. }: Attendance) -> Failure {
-    Failure::usage(format!(
-        "nothing was changed, because the cluster needs no successor: {reached} of its {members} replicas are \
-         running, which is a quorum together with this one. Run `outvote start`, or `outvote restore` without \
-         --successor. If some of them have lost their data and cannot vote, stop those first"
-    ))
-}
 
 /// Completes the switch to a successor, if the directory is bound to one.
 pub(super) fn finish_switch(home: &NodeDir) -> Result<(), Failure> {
