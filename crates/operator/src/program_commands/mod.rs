@@ -25,7 +25,7 @@ pub(crate) enum ProgramCommands {
     Operator(Commands<NoOptions>),
     Dev(dev::Dev),
     CheckUpgrade(check_upgrade::CheckUpgrade),
-    /// Shows the data in a stopped replica's tables.
+    /// Shows the data in a replica's tables.
     #[command(subcommand)]
     State(state::State),
     /// Writes the application's types for clients in other languages.

@@ -1,5 +1,6 @@
 //! `state dump`: prints a table as JSON.
 
+use crate::advice::is_running;
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
 use crate::common::output::{json, note, try_line};
@@ -7,15 +8,17 @@ use crate::hooks::Hooks;
 use clap::Subcommand;
 use outvote::NodeDir;
 use outvote_node::StoppedReplica;
-use outvote_node::shapes::read_rows;
+use outvote_node::backup::request_entries;
+use outvote_node::shapes::{decode_entry, read_rows};
 use std::io::ErrorKind;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum State {
     /// Prints a table's entries in the order of their keys, as one line of JSON each.
     ///
-    /// Stop this replica first. Bytes and public keys are hexadecimal, times are microseconds since
-    /// 1970, maps are lists of pairs, and 128-bit integers are strings.
+    /// Bytes and public keys are hexadecimal, times are microseconds since 1970, maps are lists of
+    /// pairs, and 128-bit integers are strings. A running replica keeps executing commands, so the
+    /// entries of a large table can be from different moments.
     Dump {
         /// The name of the table.
         table: String,
@@ -37,11 +40,17 @@ impl State {
                 known.join(", ")
             )));
         };
-        let replica = StoppedReplica::open(&home, application)?;
+        let is_stopped = is_running(home.root()) != Some(true);
+        let stopped = is_stopped.then(|| StoppedReplica::open(&home, application)).transpose()?;
         let (mut position, mut unreadable) = (Vec::new(), 0);
         loop {
-            let rows = replica.read(|state| read_rows(state, &name, table, &mut position))?;
-            let rows = rows.ok_or_else(|| Failure::failed(format!("table `{name}` cannot be read")))?;
+            let rows = if let Some(replica) = &stopped {
+                let rows = replica.read(|state| read_rows(state, &name, table, &mut position))?;
+                rows.ok_or_else(|| Failure::failed(format!("table `{name}` cannot be read")))?
+            } else {
+                let entries = request_entries(&home, &name, &mut position)?;
+                entries.iter().map(|entry| decode_entry(table, entry)).collect()
+            };
             if rows.is_empty() {
                 break;
             }

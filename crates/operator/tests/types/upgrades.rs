@@ -101,7 +101,8 @@ async fn a_changed_type_is_refused_and_the_guides_migration_works() {
     assert!(refusal.contains(problem) && refusal.contains("add one with a new name"), "{refusal}");
     run("migrated check-upgrade", 0);
     assert!(run("unlisted check-upgrade", 0).1.contains("table `notes` is no longer listed"));
-    run("old state dump notes", 1);
+    replica.client().await.unwrap().typed::<Old<false>>().query(()).await.unwrap();
+    assert_eq!(dump("notes").len(), 20);
     replica.stop().await;
     let refusal = Embedded::open(&home, Broken.into_application()).await.unwrap_err().to_string();
     assert!(refusal.contains(problem), "{refusal}");

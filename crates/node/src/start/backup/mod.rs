@@ -19,6 +19,7 @@ mod record;
 mod request;
 mod service;
 mod staging;
+mod table_request;
 mod writer;
 
 pub use config::{BACKUP_KEYS, BackupConfig, Options};
@@ -30,6 +31,7 @@ pub use record::{LastBackup, Record};
 pub use request::request;
 pub(super) use service::Service;
 pub use staging::{Staging, copy_entry};
+pub use table_request::request_entries;
 pub use writer::of_stopped;
 
 /// Called between small steps of work. It may pause, and it fails if the work is cancelled.

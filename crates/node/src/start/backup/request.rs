@@ -11,6 +11,7 @@ use super::index::Summary;
 use crate::process::Clock;
 use crate::start::home::NodeDir;
 use crate::start::text_file;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
@@ -20,7 +21,7 @@ use std::time::Duration;
 
 const REQUEST: &str = "data/backup.request";
 const RESPONSE: &str = "data/backup.response";
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 #[derive(PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Request {
@@ -42,7 +43,7 @@ pub(super) fn announce(home: &NodeDir) -> io::Result<File> {
     directory.lock_shared().map(|()| directory)
 }
 
-fn is_served(home: &NodeDir) -> bool {
+pub(super) fn is_served(home: &NodeDir) -> bool {
     let directory = File::open(home.root().join("data"));
     directory.is_ok_and(|directory| matches!(directory.try_lock(), Err(TryLockError::WouldBlock)))
 }
@@ -58,21 +59,13 @@ pub fn request(home: &NodeDir, dir: &Path, options: Options) -> Result<Option<Su
     if !is_served(home) {
         return Ok(None);
     }
-    let (path, response_path) = (home.root().join(REQUEST), home.root().join(RESPONSE));
-    let failed = cannot("write", &path);
+    let response_path = home.root().join(RESPONSE);
     let request = Request {
         id: (std::process::id(), Clock::wall().0),
         dir: std::path::absolute(dir).map_err(cannot("find", dir))?,
         options,
     };
-    let json = serde_json::to_vec(&request).map_err(|error| failed(error.into()))?;
-    let mut file = OpenOptions::new().append(true).create(true).mode(0o600).open(&path).map_err(failed)?;
-    // This waits for any other command's request.
-    file.lock().and_then(|()| file.set_len(0)).and_then(|()| file.write_all(&json)).map_err(failed)?;
-    if !is_private(home, &file) {
-        let message = format!("other users can change {}. Delete it, and try again", path.display());
-        return Err(BackupError::new(Cause::Refused, message));
-    }
+    let file = post(home, REQUEST, &request)?;
     loop {
         let is_alive = is_served(home);
         let response = text_file::read_small(&response_path).ok();
@@ -90,6 +83,30 @@ pub fn request(home: &NodeDir, dir: &Path, options: Options) -> Result<Option<Su
     }
 }
 
+/// Writes a request into the file `name`. The request is valid until the result is dropped.
+pub(super) fn post(home: &NodeDir, name: &str, request: &impl Serialize) -> Result<File, BackupError> {
+    let path = home.root().join(name);
+    let failed = cannot("write", &path);
+    let json = serde_json::to_vec(request).map_err(|error| failed(error.into()))?;
+    let mut file = OpenOptions::new().append(true).create(true).mode(0o600).open(&path).map_err(failed)?;
+    // This waits for any other command's request.
+    file.lock().and_then(|()| file.set_len(0)).and_then(|()| file.write_all(&json)).map_err(failed)?;
+    if !is_private(home, &file) {
+        let message = format!("other users can change {}. Delete it, and try again", path.display());
+        return Err(BackupError::new(Cause::Refused, message));
+    }
+    Ok(file)
+}
+
+/// Returns the request in the file `name`, if its command is still waiting.
+pub(super) fn posted<T: DeserializeOwned>(home: &NodeDir, name: &str) -> Option<T> {
+    let path = home.root().join(name);
+    fs::symlink_metadata(&path).ok().filter(|found| found.is_file() && found.len() > 0)?;
+    let file = File::open(&path).ok().filter(|file| is_private(home, file))?;
+    let is_waiting = matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock));
+    is_waiting.then(|| serde_json::from_reader(io::BufReader::new(file)).ok())?
+}
+
 /// Returns true if only the owner of the replica's keys can have written this file.
 fn is_private(home: &NodeDir, file: &File) -> bool {
     let (Ok(found), Ok(key)) = (file.metadata(), fs::metadata(home.link_key())) else { return false };
@@ -99,11 +116,7 @@ fn is_private(home: &NodeDir, file: &File) -> bool {
 impl Request {
     /// Returns the request of a command that is still waiting.
     pub(super) fn pending(home: &NodeDir) -> Option<Self> {
-        let path = home.root().join(REQUEST);
-        fs::symlink_metadata(&path).ok().filter(|found| found.is_file() && found.len() > 0)?;
-        let file = File::open(&path).ok().filter(|file| is_private(home, file))?;
-        let is_waiting = matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock));
-        is_waiting.then(|| serde_json::from_reader(io::BufReader::new(file)).ok())?
+        posted(home, REQUEST)
     }
 
     pub(super) fn respond(

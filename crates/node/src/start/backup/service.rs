@@ -1,5 +1,5 @@
 //! The thread that backs up a running replica, on request and daily. A failed backup never stops
-//! the replica.
+//! the replica. The thread also reads tables for `state dump`.
 
 use super::blobs::Listed;
 use super::config::{BackupConfig, Options};
@@ -7,6 +7,7 @@ use super::error::{BackupError, Cause};
 use super::index::Summary;
 use super::record::Record;
 use super::request::{self, Request};
+use super::table_request::TableRequest;
 use super::writer::{self, Source};
 use crate::execution::{ExecutionJob, LookupCallback};
 use crate::process::{Clock, NodeError, lower_priority};
@@ -97,6 +98,7 @@ impl Service {
         });
         self.publish(daily.is_some());
         let (mut answered, mut pause) = (None, POLL_MIN);
+        let mut last_page = None;
         while self.wait(pause) {
             pause = (pause + pause / 8).min(POLL_MAX);
             if let Some(request) =
@@ -112,6 +114,11 @@ impl Service {
                     self.wait(RETRY_MIN);
                 }
                 (answered, pause) = (Some(request), POLL_MIN);
+            } else if let Some(request) =
+                TableRequest::pending(&self.home).filter(|request| last_page.as_ref() != Some(request))
+            {
+                self.send_page(&request);
+                (last_page, pause) = (Some(request), POLL_MIN);
             } else if let Some(daily) = daily.as_mut().filter(|daily| self.is_due(daily)) {
                 self.back_up_daily(daily);
                 self.publish(true);
@@ -182,19 +189,30 @@ impl Service {
         daily.not_before = Instant::now() + daily.retry;
     }
 
-    fn back_up(
-        &self,
-        dir: &Path,
-        options: Options,
-        is_wanted: &dyn Fn() -> bool,
-    ) -> Result<Summary, BackupError> {
+    fn check_restored(&self) -> Result<(), BackupError> {
         // E11, C4: a replica answers no lookup while it replays its log or has a wrong state.
         let (sender, answer) = channel();
         let _ = self.execution.send(ExecutionJob::session(self.key, move |executed, _| {
             let _ = sender.send(executed);
         }));
         answer.recv().map_err(|_| BackupError::not_ready("the replica is still restoring its state"))?;
+        Ok(())
+    }
 
+    fn send_page(&self, request: &TableRequest) {
+        let copy = request.clone();
+        let page =
+            self.check_restored().and_then(|()| self.with_ledger(|ledger| copy.read(ledger.executor())));
+        request.respond(&self.home, page.ok().flatten());
+    }
+
+    fn back_up(
+        &self,
+        dir: &Path,
+        options: Options,
+        is_wanted: &dyn Fn() -> bool,
+    ) -> Result<Summary, BackupError> {
+        self.check_restored()?;
         let cycle = Cell::new((DUTY_CYCLE, Instant::now()));
         let pace = || {
             let (mut duty, resumed) = cycle.get();

@@ -17,24 +17,40 @@ pub fn read_rows(
     table: &TableShape,
     position: &mut Vec<u8>,
 ) -> Vec<Result<Value, Value>> {
+    read_entries(state, name, position).iter().map(|entry| decode_entry(table, entry)).collect()
+}
+
+/// An encoded key, without its table's name, and the encoded value.
+pub type RawEntry = (Vec<u8>, Vec<u8>);
+
+/// Like [`read_rows`], but does not decode the entries.
+pub(crate) fn read_entries(state: &StateReader<'_>, name: &str, position: &mut Vec<u8>) -> Vec<RawEntry> {
     let (start, end) = ([name.as_bytes(), &[0]].concat(), [name.as_bytes(), &[1]].concat());
-    let mut rows = Vec::new();
+    let mut entries = Vec::new();
     for (key, value) in state.range(&[start.as_slice(), position.as_slice()].concat(), &end, ROWS_PER_READ) {
         let key = &key[start.len()..];
         *position = [key, &[0]].concat();
-        let (mut row, mut is_readable) = (json!({}), true);
-        for (part, shape, input) in [("key", &table.key, key), ("value", &table.value, value.as_slice())] {
-            let mut reader = Reader { input, types: &table.types, is_key: part == "key" };
-            if let Some(decoded) = reader.read(shape, 0).filter(|_| reader.input.is_empty()) {
-                row[part] = decoded;
-            } else {
-                row[format!("{part}_hex")] = hex::encode(input).into();
-                is_readable = false;
-            }
-        }
-        rows.push(if is_readable { Ok(row) } else { Err(row) });
+        entries.push((key.to_vec(), value));
     }
-    rows
+    entries
+}
+
+/// Decodes one entry of a table.
+///
+/// # Errors
+/// If the entry does not match the shapes, returns it with the unreadable part in hexadecimal.
+pub fn decode_entry(table: &TableShape, (key, value): &RawEntry) -> Result<Value, Value> {
+    let (mut row, mut is_readable) = (json!({}), true);
+    for (part, shape, input) in [("key", &table.key, key), ("value", &table.value, value)] {
+        let mut reader = Reader { input, types: &table.types, is_key: part == "key" };
+        if let Some(decoded) = reader.read(shape, 0).filter(|_| reader.input.is_empty()) {
+            row[part] = decoded;
+        } else {
+            row[format!("{part}_hex")] = hex::encode(input).into();
+            is_readable = false;
+        }
+    }
+    if is_readable { Ok(row) } else { Err(row) }
 }
 
 struct Reader<'a> {

@@ -5,7 +5,8 @@ mod comparison;
 mod json;
 mod record;
 
-pub use json::read_rows;
+pub(crate) use json::read_entries;
+pub use json::{RawEntry, decode_entry, read_rows};
 pub use outvote_ledger::schema::{Definitions, Schema, Shape, TableShape, WriteCheck};
 pub use record::Upgrade;
 
