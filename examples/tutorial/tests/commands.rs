@@ -172,7 +172,7 @@ async fn dev_serves_the_page_restarts_replicas_and_keeps_its_data() {
     assert!(get_from("http://example.org", port, "/types.js").contains("origin-not-allowed"));
 
     let key = std::sync::Arc::new(outvote::KeyPair::generate().unwrap());
-    let builder = outvote::Client::builder(committee)
+    let builder = Client::builder(committee)
         .identity(key)
         .connect_timeout(TIMEOUT);
     let ada = builder.connect().await.unwrap().typed::<Chat>();
