@@ -10,6 +10,7 @@ use crate::common::time_format::format_duration;
 use crate::hooks::Hooks;
 use crate::overlay::{key_address, key_in_address};
 use outvote::{CommitteeFile, NodeConfig, NodeDir};
+use outvote_client_dir::files::read_cache;
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
 use outvote_node::backup::{Staging, copy_entry};
 use outvote_node::new_directory::{self, NewDirectory};
@@ -220,9 +221,9 @@ pub(in crate::commands) fn install_latest_committee(home: &NodeDir) {
     let _ = latest.and_then(|text| files::replace_public(&home.committee(), text.as_bytes()));
 }
 
-/// Adds the users' keys and files to a replica directory. Each entry of `client/` is moved as a
-/// whole, so that two users' files with the same name are never mixed. `from` is a working copy.
-pub(in crate::commands) fn move_client_files(from: &NodeDir, to: &NodeDir) -> Result<(), Failure> {
+/// Adds the users' keys and files to a replica directory. Each entry of `client/` is taken as a
+/// whole or not at all, so that the files of two users with the same name are never mixed.
+pub(in crate::commands) fn copy_client_files(from: &NodeDir, to: &NodeDir) -> Result<(), Failure> {
     let [from, to] = [from, to].map(|home| home.root().join("client"));
     if !from.is_dir() {
         return Ok(());
@@ -232,14 +233,23 @@ pub(in crate::commands) fn move_client_files(from: &NodeDir, to: &NodeDir) -> Re
     for entry in fs::read_dir(&from).map_err(unreadable)? {
         let name = entry.map_err(unreadable)?.file_name();
         let target = to.join(&name);
-        if fs::read_dir(&target).is_ok_and(|mut entries| entries.next().is_some()) {
-            note(&format!("warning: {} exists, so it was not taken from the backup.", target.display()));
-        } else if !target.is_file() && fs::rename(from.join(&name), &target).is_err() {
-            // `client/` may be on another disk.
+        if !has_conflict(&from.join(&name), &target) {
             copy_entry(&from, &to, Path::new(&name))?;
+        } else if target.is_dir() {
+            note(&format!("warning: {} is in use, so it was not taken from the backup.", target.display()));
         }
     }
-    fs::File::open(&to).and_then(|dir| dir.sync_all()).map_err(|error| files::cannot("write", &to, &error))
+    Ok(())
+}
+
+/// Returns true if copying would change an existing file.
+fn has_conflict(from: &Path, to: &Path) -> bool {
+    match fs::read_dir(from) {
+        Ok(entries) => {
+            entries.flatten().any(|entry| has_conflict(&entry.path(), &to.join(entry.file_name())))
+        }
+        Err(_) => to.exists() && read_cache(to).is_none_or(|own| Some(own) != read_cache(from)),
+    }
 }
 
 /// Returns true if both name the same directory.

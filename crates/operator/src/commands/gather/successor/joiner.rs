@@ -8,7 +8,7 @@ use super::super::{Gather, POLL_INTERVAL};
 use super::history::History;
 use super::meeting::PAGE_TIMEOUT;
 use super::{RollCall, describe_history, finish_switch};
-use crate::commands::restore::backup::move_client_files;
+use crate::commands::restore::backup::copy_client_files;
 use crate::commands::restore::salvage;
 use crate::common::connection::runtime;
 use crate::common::discovery::fetch_committee_file;
@@ -66,7 +66,7 @@ pub(in super::super) fn join(
     drop(joiner);
     if let Some(backup) = backup {
         backup.copy_blobs(&home)?;
-        move_client_files(&backup.home(), &home)?;
+        copy_client_files(&backup.home(), &home)?;
     } else if is_survivor {
         let retired = succession::retired_directory(&home, &home.lineage()?.present().cluster_id());
         Confirmation::require(home.root())?;
