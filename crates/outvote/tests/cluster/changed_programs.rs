@@ -6,7 +6,7 @@ use outvote::{
     Answer, Application, Client, Cluster, Context, Digest, Embedded, Mode, NodeDir, ReplicaId, Snapshot,
     StateReader, StateWriter,
 };
-use outvote_node::backup::{self, Backup};
+use outvote_node::backup::{self, Backup, Options};
 use outvote_node::{Replay, check_replay};
 use outvote_testkit::{raise_open_file_limit, until_async};
 use std::fs;
@@ -95,7 +95,7 @@ impl Story {
     async fn back_up_and_restore(&mut self, old: u64) {
         self.cluster.stop_replica(FIRST).await.unwrap();
         let (dir, home) = (tempfile::tempdir().unwrap(), NodeDir::new(self.cluster.home(FIRST).unwrap()));
-        backup::of_stopped(&home, Box::new(Adds(old)), dir.path()).unwrap();
+        backup::of_stopped(&home, Box::new(Adds(old)), dir.path(), Options::default()).unwrap();
         let restored = restore(dir.path(), old + 1).or_else(|refusal| {
             assert!(refusal.contains("Restore with the program that made the backup"), "{refusal}");
             restore(dir.path(), old)
@@ -130,7 +130,7 @@ impl Story {
             self.restart(&awake, old + 1).await.unwrap();
         }
         if has_sleeper {
-            // C4: it executes the blocks that it has missed wrongly, and is repaired at a checkpoint.
+            // C4: it executes the missed blocks wrongly, and is repaired at a checkpoint.
             self.cluster.start_replica(SLEEPER).await.unwrap();
             let client = self.cluster.client().await.unwrap();
             for _ in 0..16 {
@@ -210,12 +210,12 @@ async fn a_saved_state_is_protected_even_without_recorded_outcomes() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_backup_gets_other_results_only_if_the_operator_accepts_them() {
     let ((_cluster, home), dir) = (stopped_after_one_command().await, tempfile::tempdir().unwrap());
-    backup::of_stopped(&home, Box::new(Adds(1)), dir.path()).unwrap();
+    backup::of_stopped(&home, Box::new(Adds(1)), dir.path(), Options::default()).unwrap();
     let refusal = restore(dir.path(), 2).unwrap_err();
     fs::write(refusal.split_once("create the empty file ").unwrap().1, "").unwrap();
     assert_eq!(restore(dir.path(), 2), Ok(2));
 
     // A backup after the upgrade starts from the saved state, so every program can restore it.
-    backup::of_stopped(&home, Box::new(Adds(2)), dir.path()).unwrap();
+    backup::of_stopped(&home, Box::new(Adds(2)), dir.path(), Options::default()).unwrap();
     assert_eq!(restore(dir.path(), 3), Ok(1));
 }

@@ -14,6 +14,7 @@ mod error;
 mod files;
 mod history;
 mod index;
+mod outcomes;
 mod reader;
 mod record;
 mod request;

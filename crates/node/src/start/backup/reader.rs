@@ -270,10 +270,13 @@ impl Backup {
             .and_then(|blobs| std::os::unix::fs::symlink(blobs, &link));
         linked.map_err(cannot("create", &link))?;
         self.import_state(scratch)?;
+        super::outcomes::unpack(self.generation.root(), scratch)?;
         let mut replica = StoppedReplica::open_any(&NodeDir::new(scratch), application)?;
         let (mut blocks, _) = Blocks::open(self.generation.root())?;
         while let Some(block) = blocks.next_block()? {
-            replica.execute(block)?;
+            replica
+                .execute(block)
+                .map_err(|error| super::outcomes::explain(self.generation.root(), &replica, error))?;
         }
         replica.assume_proven();
         Ok(replica)
