@@ -3,6 +3,7 @@
 use crate::batching::{Batches, CommandQueues};
 use crate::callers::Signer;
 use crate::client::Client;
+use crate::command::Command;
 use crate::discovery::{ChangeCallback, CommitteeDiscovery, CommitteeHistory};
 use crate::driver::Driver;
 use crate::error::ClientError;
@@ -181,6 +182,26 @@ impl ClientBuilder {
         client.client.wait_until_usable(client.identity).await
     }
 
+    /// Returns a client at once, and connects in the background. Use this in a program that must
+    /// start while the replicas are down.
+    ///
+    /// [`Client::execute`], queries and watches wait for the replicas until their usual timeouts.
+    /// [`Client::submit`], [`Client::start`] and [`Client::next_nonce`] fail until the session is
+    /// ready, so call [`Client::ready`] before them.
+    ///
+    /// # Errors
+    /// Fails if the committee is invalid.
+    ///
+    /// # Panics
+    /// Panics outside a Tokio runtime.
+    pub fn connect_lazy(self) -> Result<Client, ClientError> {
+        let Starting { client, identity } = self.start()?;
+        if let Some((signer, next)) = identity {
+            drop(client.send(|responder| Command::Open { signer, next, responder }));
+        }
+        Ok(client)
+    }
+
     fn start(self) -> Result<Starting, ClientError> {
         let Self {
             committee: file,
@@ -224,6 +245,15 @@ fn random_salt() -> [u8; 16] {
 }
 
 impl Client {
+    /// Waits until a client from [`ClientBuilder::connect_lazy`] is connected.
+    ///
+    /// # Errors
+    /// Fails like [`ClientBuilder::connect`]. The client keeps connecting, so you can wait again.
+    pub async fn ready(&self) -> Result<(), ClientError> {
+        let identity = self.signer.as_ref().map(|signer| (signer.key(), None));
+        self.clone().wait_until_usable(identity).await.map(drop)
+    }
+
     /// Starts a client without an identity that has its own connections to the same cluster, for an
     /// additional block stream. It connects in the background.
     ///
@@ -231,7 +261,7 @@ impl Client {
     /// Fails if the committee is invalid.
     #[doc(hidden)]
     pub fn connect_separately(&self) -> Result<Self, ClientError> {
-        Ok(Self::builder(self.committee().clone()).follow_changes(self.follows_changes).start()?.client)
+        Self::builder(self.committee().clone()).follow_changes(self.follows_changes).connect_lazy()
     }
 }
 

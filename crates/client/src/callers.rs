@@ -25,6 +25,10 @@ impl Signer {
     pub(crate) fn of(key: &SessionKey) -> Self {
         Self(AssertUnwindSafe(SessionKey::clone(key)))
     }
+
+    pub(crate) fn key(&self) -> SessionKey {
+        SessionKey::clone(&self.0)
+    }
 }
 
 impl Clone for Signer {

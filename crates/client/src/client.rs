@@ -366,7 +366,7 @@ impl Client {
         })
     }
 
-    fn send<T>(
+    pub(crate) fn send<T>(
         &self,
         command: impl FnOnce(Responder<T>) -> Command,
     ) -> oneshot::Receiver<Result<T, ClientError>> {

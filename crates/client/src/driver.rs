@@ -7,6 +7,7 @@ use crate::command::{Blocks, Command, Responder, Work};
 use crate::discovery::CommitteeDiscovery;
 use crate::driver_watches::WatchSlot;
 use crate::error::ClientError;
+use crate::heartbeat::Liveness;
 use crate::latest_committee::LatestCommittee;
 use crate::link::LinkEvent;
 use crate::send_queue::SendQueue;
@@ -46,6 +47,7 @@ pub(crate) struct LinkSlot {
     /// send queue was full.
     pub(crate) is_watch_lost: bool,
     pub(crate) features: Features,
+    pub(crate) liveness: Liveness,
     /// The keys that this connection has proven.
     pub(crate) proven: BTreeSet<PublicKey>,
 }
@@ -66,6 +68,7 @@ pub(crate) struct Driver {
     pub(crate) reports: BTreeMap<u64, (ReplicaId, Responder<String>)>,
     pub(crate) subscribers: BTreeMap<u64, (BlockSubscriber, Blocks)>,
     pub(crate) watches: BTreeMap<u64, WatchSlot>,
+    pub(crate) last_heartbeat: Instant,
     /// The keys that this client can prove.
     pub(crate) signers: BTreeMap<PublicKey, SessionKey>,
     next_id: u64,
@@ -90,6 +93,7 @@ impl Driver {
             reports: BTreeMap::new(),
             subscribers: BTreeMap::new(),
             watches: BTreeMap::new(),
+            last_heartbeat: Instant(0),
             signers: BTreeMap::new(),
             next_id: 0,
         }
@@ -158,6 +162,7 @@ impl Driver {
                 self.on_event(now, event);
             }
             self.pool.tick(now);
+            self.try_send_heartbeats(now);
             for (subscriber, _) in self.subscribers.values_mut() {
                 subscriber.tick(now);
             }
@@ -180,7 +185,7 @@ impl Driver {
     /// Returns the time of the next timer, at most `MAX_SLEEP` from now.
     fn wake_at(&self) -> tokio::time::Instant {
         let subscribers = self.subscribers.values().filter_map(|(subscriber, _)| subscriber.wake_at());
-        let due = self.pool.wake_at().into_iter().chain(subscribers).min();
+        let due = self.pool.wake_at().into_iter().chain(subscribers).chain(self.heartbeats_due_at()).min();
         let latest = tokio::time::Instant::now() + MAX_SLEEP;
         due.map_or(latest, |at| latest.min(self.started + Duration::from_micros(at.0)))
     }
@@ -209,6 +214,8 @@ impl Driver {
                 respond(responder, next.map_err(Into::into));
             }
             Command::Submit { session, work, responder } => self.on_submit(now, session, work, responder),
+            // The commands stay in their queue until the session is ready.
+            Command::CommandsQueued { session } if self.opening.contains_key(&session) => {}
             Command::CommandsQueued { session } => self.batches.on_queued(session),
             Command::Retry { request_id, responder } => match self.pool.retry(now, request_id) {
                 Ok(()) => {
@@ -434,6 +441,7 @@ impl Driver {
             }
             Output::Ready { session, .. } => {
                 for responder in self.opening.remove(&session).unwrap_or_default() {
+                    self.batches.on_queued(session);
                     respond(responder, Ok(()));
                 }
             }

@@ -49,6 +49,7 @@ impl Driver {
     }
 
     fn on_message(&mut self, now: Instant, replica: ReplicaId, message: ToClient) {
+        self.on_heard(now, replica);
         match message {
             ToClient::Block { .. } | ToClient::StreamGone { .. } => {
                 for (subscriber, _) in self.subscribers.values_mut() {

@@ -1,9 +1,10 @@
-//! R17: keeps each watch registered at `f + 1` replicas, so that an honest one reports a change.
+//! R17: keeps each watch registered at enough replicas that a working one reports a change.
 
 use crate::command::Responder;
 use crate::driver::{Driver, respond};
+use crate::heartbeat::Liveness;
 use outvote_types::client::{MAX_WATCHED_QUERY_BYTES, MAX_WATCHES};
-use outvote_types::{Blob, Digest, Instant, ReplicaId, Sequence, ToReplica};
+use outvote_types::{Blob, Digest, Instant, Quorum, ReplicaId, Sequence, ToReplica};
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::sync::watch;
 
@@ -13,7 +14,7 @@ const AVOID_US: u64 = 10_000_000;
 /// What the replicas are doing for a watch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Listening {
-    /// `f + 1` replicas have the watch.
+    /// Enough replicas have the watch.
     Enough,
     /// Fewer replicas have it.
     TooFew,
@@ -51,6 +52,12 @@ pub(crate) struct WatchSlot {
     hinted_by: Option<ReplicaId>,
     /// The replicas to avoid, until when, and whether the reason is a refusal.
     avoided: BTreeMap<ReplicaId, (Instant, bool)>,
+}
+
+/// Returns one more than the number of replicas that may lie or hang while the cluster commits.
+/// `f + 1` would be too few in crash-tolerant mode, where `f` is zero.
+fn listeners_needed(quorum: Quorum) -> usize {
+    quorum.weak().max(quorum.n() - quorum.quorum() + 1)
 }
 
 impl Driver {
@@ -135,25 +142,43 @@ impl Driver {
         self.arm_watches(now);
     }
 
+    /// Moves the watches of a replica that has missed a heartbeat to other replicas.
+    pub(crate) fn on_listener_silent(&mut self, now: Instant, replica: ReplicaId) {
+        // If the replica recovers, these watches would otherwise count against its limits.
+        for id in self.watches_at(replica).collect::<Vec<_>>() {
+            self.send_now(replica, ToReplica::UnwatchQuery { id });
+        }
+        self.on_listener_lost(now, Some(replica));
+    }
+
+    /// Returns the IDs of the watches that a replica has.
+    pub(crate) fn watches_at(&self, replica: ReplicaId) -> impl Iterator<Item = u64> {
+        self.watches.iter().filter(move |(_, slot)| slot.listeners.contains(&replica)).map(|(id, _)| *id)
+    }
+
     pub(crate) fn arm_watches(&mut self, now: Instant) {
         for id in self.watches.keys().copied().collect::<Vec<_>>() {
             self.arm(now, id);
         }
     }
 
-    /// Registers a watch at further replicas until `f + 1` have it.
+    /// Registers a watch at further replicas until enough have it.
     fn arm(&mut self, now: Instant, id: u64) {
         let Some(mut slot) = self.watches.remove(&id) else { return };
         if let Some((known, min_sequence)) = slot.known.filter(|_| slot.hinted_by.is_none()) {
-            let weak = self.pool.keyring().quorum().weak();
+            let quorum = self.pool.keyring().quorum();
+            let (needed, weak) = (listeners_needed(quorum), quorum.weak());
             slot.avoided.retain(|_, (until, _)| *until > now);
             // Start at a different replica for each watch, to spread the load.
-            let mut replicas: Vec<ReplicaId> = self.pool.keyring().quorum().members().collect();
+            let mut replicas: Vec<ReplicaId> = quorum.members().collect();
             let first = usize::try_from(id).unwrap_or(0).checked_rem(replicas.len()).unwrap_or(0);
             replicas.rotate_left(first);
             for to in replicas {
-                let is_usable = self.links.get(to.index()).is_some_and(|link| link.features.has_watches);
-                let is_wanted = slot.listeners.len() < weak && !slot.listeners.contains(&to);
+                let is_usable = self
+                    .links
+                    .get(to.index())
+                    .is_some_and(|link| link.features.has_watches && link.liveness != Liveness::Silent);
+                let is_wanted = slot.listeners.len() < needed && !slot.listeners.contains(&to);
                 if is_usable && is_wanted && !slot.avoided.contains_key(&to) {
                     let message =
                         ToReplica::WatchQuery { id, min_sequence, known, query: slot.query.clone() };
@@ -161,12 +186,26 @@ impl Driver {
                 }
             }
             let refusals = slot.avoided.values().filter(|(_, is_refusal)| *is_refusal).count();
-            slot.status.send_replace(match (slot.listeners.len() >= weak, refusals >= weak) {
+            slot.status.send_replace(match (slot.listeners.len() >= needed, refusals >= weak) {
                 (true, _) => Listening::Enough,
                 (false, true) => Listening::Refused,
                 (false, false) => Listening::TooFew,
             });
         }
         self.watches.insert(id, slot);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::listeners_needed;
+    use outvote_types::{Mode, Quorum};
+
+    // R17
+    #[test]
+    fn a_watch_has_one_more_listener_than_the_cluster_can_lose() {
+        let needed = |mode, n| listeners_needed(Quorum::of(mode, n).unwrap());
+        assert_eq!([1, 2, 3, 5].map(|n| needed(Mode::Federated, n)), [1, 1, 2, 3]);
+        assert_eq!([4, 6, 7].map(|n| needed(Mode::Byzantine, n)), [2, 3, 3]);
     }
 }

@@ -21,6 +21,7 @@ mod driver;
 mod driver_links;
 mod driver_watches;
 mod expiries;
+mod heartbeat;
 
 mod batching;
 mod block_stream;

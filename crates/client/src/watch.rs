@@ -56,6 +56,9 @@ impl Client {
     /// a watch asks at most 20 times a second. It reconnects and follows membership changes by
     /// itself.
     ///
+    /// A watch moves away from a replica that hangs. While too few replicas respond, it keeps
+    /// yielding [`ClientError::Deadline`], which means that its last response may be stale.
+    ///
     /// A client may have 1,024 watches, and a watched query may have 4 KiB.
     pub fn watch(&self, query: impl Into<Vec<u8>>) -> Watch {
         let watcher = Watcher {

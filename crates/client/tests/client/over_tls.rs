@@ -303,3 +303,28 @@ async fn a_busy_client_does_not_pause_while_more_than_one_turn_of_work_is_queued
     }
     assert!(fewest < 100, "{fewest} rests in 200 turns");
 }
+
+#[tokio::test]
+async fn a_lazy_client_is_created_without_replicas_and_reports_why_it_is_not_ready() {
+    let replicas = start(&[0, 1, 2, 3], None);
+    let builder = Client::builder(replicas.file.clone()).identity(Arc::new(key(1)));
+    let client = builder.connect_timeout(Duration::ZERO).connect_lazy().unwrap();
+    assert!(matches!(client.ready().await, Err(ClientError::TooFewReachable { reached: 0, .. })));
+}
+
+#[tokio::test]
+async fn a_lazy_client_keeps_its_commands_until_the_replicas_respond() {
+    let replicas = start(&[], None);
+    replicas.state.lock().unwrap().hung.extend(0..4);
+    let builder = Client::builder(replicas.file.clone()).identity(Arc::new(key(1)));
+    let client = builder.connect_timeout(PATIENCE).execute_timeout(PATIENCE).connect_lazy().unwrap();
+    let [first, cancelled, second] = ["one", "cancelled", "two"].map(|command| client.execute(command));
+    assert!(client.next_nonce().await.is_err());
+    drop(cancelled);
+    replicas.state.lock().unwrap().hung.clear();
+    let (first, second) = (first.await.unwrap(), second.await.unwrap());
+    assert_eq!([first.answer, second.answer], [answer("ONE"), answer("TWO")]);
+    client.ready().await.unwrap();
+    let state = replicas.state.lock().unwrap();
+    assert_eq!(state.executed.iter().map(|block| block.results.len()).sum::<usize>(), 2);
+}

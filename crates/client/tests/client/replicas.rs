@@ -63,6 +63,8 @@ pub(crate) struct State {
     pub(crate) watch_support: Option<WatchSupport>,
     /// The ID and the replica of each registered watch.
     pub(crate) watches: BTreeSet<(u64, u16)>,
+    /// The replicas that keep their connections open, but ignore every message.
+    pub(crate) hung: BTreeSet<u16>,
 }
 
 impl State {
@@ -148,6 +150,9 @@ impl State {
         let Some(connection) = self.connections.get_mut(at) else { return };
         connection.is_link |= !matches!(message, ToReplica::GetGossip { .. });
         let replica = connection.replica;
+        if self.hung.contains(&replica) {
+            return;
+        }
         let mut replies = Vec::new();
         match message {
             ToReplica::Submit(requests) => {
@@ -297,6 +302,7 @@ pub(crate) fn start(dead: &[u16], liar: Option<u16>) -> Replicas {
         truth: "the truth",
         watch_support: None,
         watches: BTreeSet::new(),
+        hung: BTreeSet::new(),
     }));
     let mut links = Vec::new();
     for (listener, replica) in listeners {

@@ -1,9 +1,11 @@
-//! Tests watches against replicas that send false hints, refuse them, or predate them.
+//! Tests watches against replicas that hang, send false hints, refuse them, or predate them.
 
 use crate::replicas::{PATIENCE, Replicas, WatchSupport, start};
 use crate::support::answer;
-use outvote_client::{Client, ClientConfig, Watch, WatchError};
+use outvote_client::{Client, ClientConfig, ClientError, Watch, WatchError};
 use outvote_testkit::until_async;
+use std::time::Duration;
+use tokio::time;
 
 /// Starts replicas with a liar, and watches that have had their first response.
 async fn watching(support: WatchSupport, count: usize) -> (Replicas, Vec<Watch>) {
@@ -54,4 +56,58 @@ async fn a_watch_asks_by_itself_if_the_replicas_are_full_or_too_old() {
             "an old replica would close the connection"
         );
     }
+}
+
+/// Awaits a future while the client's clock runs about a hundred times as fast.
+async fn fast_forward<T>(future: impl Future<Output = T>) -> T {
+    let (mut future, started) = (std::pin::pin!(future), std::time::Instant::now());
+    loop {
+        if let Ok(output) = time::timeout(Duration::from_millis(10), &mut future).await {
+            return output;
+        }
+        assert!(started.elapsed() < PATIENCE, "the future did not finish");
+        time::pause();
+        time::advance(Duration::from_secs(1)).await;
+        time::resume();
+    }
+}
+
+/// Waits until two replicas that do not hang have the watch, and returns one of them.
+async fn working_listener(replicas: &Replicas) -> u16 {
+    // The limit is long because the clock may run fast.
+    until_async("two working replicas have the watch", PATIENCE * 10, async || {
+        let state = replicas.state.lock().unwrap();
+        state
+            .watches
+            .iter()
+            .map(|(_, replica)| *replica)
+            .filter(|replica| !state.hung.contains(replica))
+            .nth(1)
+    })
+    .await
+}
+
+// R17
+#[tokio::test]
+async fn a_watch_leaves_a_hung_replica_and_reports_a_timeout_while_all_hang() {
+    let replicas = start(&[], None);
+    let state = || replicas.state.lock().unwrap();
+    state().watch_support = Some(WatchSupport::Accepts);
+    let tunables = ClientConfig { deadline_ms: 60_000, ..ClientConfig::default() };
+    let client = Client::builder(replicas.file.clone()).tunables(tunables).connect_lazy().unwrap();
+    let mut watch = client.watch("news");
+    assert_eq!(watch.next().await.unwrap().unwrap().answer, answer("the truth"));
+
+    let listener = working_listener(&replicas).await;
+    state().hung.insert(listener);
+    fast_forward(working_listener(&replicas)).await;
+
+    state().hung.extend(0..4);
+    assert_eq!(fast_forward(watch.next()).await, Some(Err(WatchError::Client(ClientError::Deadline))));
+
+    state().truth = "the new truth";
+    state().watches.clear();
+    state().hung.clear();
+    assert_eq!(watch.next().await.unwrap().unwrap().answer, answer("the new truth"));
+    working_listener(&replicas).await;
 }
