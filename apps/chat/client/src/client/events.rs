@@ -1,5 +1,6 @@
 //! The durable stream of incoming messages.
 
+use super::activity::Activity;
 use super::handle::Handle;
 use super::message::Message;
 use crate::e2ee::Device;
@@ -17,8 +18,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// The delay between polls while nothing happens.
-const POLL_INTERVAL: Duration = Duration::from_millis(300);
+/// The delay after a retryable error.
+const RETRY_DELAY: Duration = Duration::from_millis(300);
 
 /// Something that happened in one of the user's rooms.
 #[derive(Debug)]
@@ -52,7 +53,19 @@ pub struct Events {
     in_progress: Option<(String, u64)>,
     /// The numbers of keys and rotations with which each room's deferred messages were last tried.
     keys_tried: BTreeMap<String, (usize, u64)>,
+    activity: Activity,
     has_failed: bool,
+}
+
+/// The result of one attempt to find the next event.
+enum Progress {
+    Event(Event),
+    /// Some entries were skipped or deferred, and more may follow them.
+    Skipped,
+    /// Nothing can be delivered until a room changes or a key arrives.
+    Idle {
+        awaits_keys: bool,
+    },
 }
 
 struct Fetched {
@@ -76,6 +89,7 @@ impl Events {
             fetched: VecDeque::new(),
             in_progress: None,
             keys_tried: BTreeMap::new(),
+            activity: Activity::default(),
             has_failed: false,
         }
     }
@@ -91,26 +105,29 @@ impl Events {
         let mut last_reason = String::new();
         while !self.has_failed {
             match self.advance().await {
-                Ok(Some(event)) => return Some(Ok(event)),
-                Ok(None) => last_reason.clear(),
+                Ok(Progress::Event(event)) => return Some(Ok(event)),
+                Ok(Progress::Skipped) => {}
+                Ok(Progress::Idle { awaits_keys }) => {
+                    last_reason.clear();
+                    self.activity.changed(&self.handle.session, awaits_keys).await;
+                }
                 Err(error) if error.is_retryable() => {
                     let reason = error.to_string();
                     if std::mem::replace(&mut last_reason, reason.clone()) != reason {
                         self.handle.session.frontend.notice(&Notice::Retrying { reason });
                     }
+                    sleep(RETRY_DELAY).await;
                 }
                 Err(error) => {
                     self.has_failed = true;
                     return Some(Err(error));
                 }
             }
-            sleep(POLL_INTERVAL).await;
         }
         None
     }
 
-    /// Returns the next event, or `None` if there is none at the moment.
-    async fn advance(&mut self) -> Result<Option<Event>, Error> {
+    async fn advance(&mut self) -> Result<Progress, Error> {
         let session = Arc::clone(&self.handle.session);
         let cursor = match &mut self.cursor {
             Some(cursor) => cursor,
@@ -122,16 +139,18 @@ impl Events {
             session.queue()?.forget_replies(room, |index| cursor.rooms[room].is_handled(index));
             self.in_progress = None;
         }
-        let mut room_error = None;
+        // Entries from an earlier call say nothing about what the replicas have now.
+        let (mut room_error, mut may_have_more) = (None, !self.fetched.is_empty());
         if self.fetched.is_empty() {
             room_error = poll(&session, cursor, &mut self.keys_tried, &mut self.fetched).await?;
         }
         while let Some(Fetched { room, index, action }) = self.fetched.pop_front() {
             let position = cursor.rooms.entry(room.clone()).or_default();
+            let next_before = position.next;
             match action {
                 Action::Deliver(item) => {
                     self.in_progress = Some((room.clone(), index));
-                    return Ok(Some(Event::Message(Message::from_event(
+                    return Ok(Progress::Event(Event::Message(Message::from_event(
                         Arc::clone(&self.handle),
                         room,
                         *item,
@@ -142,9 +161,12 @@ impl Events {
                 // Too many messages are deferred, so the rest of this room has to wait.
                 Action::Defer => self.fetched.retain(|later| later.room != room),
             }
+            may_have_more |= position.next > next_before;
         }
         cursor.save()?;
-        room_error.map_or(Ok(None), Err)
+        let awaits_keys = cursor.rooms.values().any(|position| !position.deferred.is_empty());
+        room_error
+            .map_or(Ok(if may_have_more { Progress::Skipped } else { Progress::Idle { awaits_keys } }), Err)
     }
 }
 

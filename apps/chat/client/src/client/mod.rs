@@ -1,5 +1,6 @@
 //! The stable API: [`ChatClient`] and the types that it returns.
 
+mod activity;
 mod chat_client;
 mod events;
 mod handle;

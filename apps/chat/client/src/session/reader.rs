@@ -15,7 +15,7 @@ use outvote_chat_core::view::People;
 use outvote_chat_core::{
     ChatAnswer, ChatError, ChatQuestion, Content, EntryView, GivenApproval, MessageView, Registration,
 };
-use outvote_client::{Client, QueryResponse};
+use outvote_client::{Client, QueryResponse, Watch};
 use outvote_client_dir::clock::now_us;
 use outvote_client_dir::{ClientDir, seen};
 use outvote_crypto::KeyPair;
@@ -239,6 +239,13 @@ impl Reader {
             ));
         }
         query_unsigned(&self.client, query).await
+    }
+
+    /// Watches a query. The watch yields rejections once the query's signature has expired.
+    pub(crate) async fn watch(&self, query: &ChatQuestion) -> Result<Watch, Error> {
+        // If the local clock is behind the chat's time, its signatures would count as expired.
+        let queried_at = self.time().await?.max(WallTime(now_us()));
+        Ok(self.client.watch(self.signed(query, queried_at).as_ref().unwrap_or(query).encode()))
     }
 
     async fn time(&self) -> Result<WallTime, Error> {

@@ -15,6 +15,7 @@ use std::io::{self, Cursor, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::task::Poll;
+use std::time::Duration;
 use tokio::runtime::Runtime;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -42,14 +43,16 @@ fn a_bot_survives_a_failing_room_and_a_storage_error_and_learns_of_its_revocatio
         a_cancelled_file_is_posted_only_if_it_is_sent_again(&directory, &chat).await;
         let error = chat.send("nowhere", "hello").await.unwrap_err();
         assert!(error.to_string().contains("does not exist or is private"), "{error}");
+        an_idle_stream_sends_no_queries_until_a_message_arrives(&replicas, &mut events).await;
     };
     runtime.block_on(async { timeout(PATIENCE, checks).await }).unwrap();
 
     let code = replicas.json("dice", &["devices", "code"])["code"].as_str().unwrap().to_owned();
+    let mut next = Box::pin(events.next());
+    runtime.block_on(async { timeout(PATIENCE, until_idle(&replicas, &mut next)).await }).unwrap();
     let recovered = Waiting::start(&demo.stage, "demo", &["recover", "--alone"]).end(&code);
     assert_eq!(recovered.code, 0, "{recovered:?}");
-    let error =
-        runtime.block_on(async { timeout(PATIENCE, events.next()).await }).unwrap().unwrap().unwrap_err();
+    let error = runtime.block_on(async { timeout(PATIENCE, next).await }).unwrap().unwrap().unwrap_err();
     assert!(error.kind() == ErrorKind::Revoked && !error.is_retryable(), "{error}");
     assert!(runtime.block_on(events.next()).is_none());
 }
@@ -81,6 +84,29 @@ async fn a_failing_room_does_not_starve_the_others(
     let message = next_message(events).await;
     assert_eq!(message.room_id(), "broken");
     message
+}
+
+/// Drives the stream until it has stopped listing the rooms.
+async fn until_idle(replicas: &LyingReplicas<'_>, next: &mut (impl Future + Unpin)) {
+    let listings = || replicas.count_queries(|query| matches!(query, ChatQuestion::MyRooms { .. }));
+    loop {
+        let before = listings();
+        // A stream whose watch does not work lists the rooms every second.
+        assert!(timeout(Duration::from_millis(1200), &mut *next).await.is_err(), "an unexpected event");
+        if listings() == before {
+            return;
+        }
+    }
+}
+
+async fn an_idle_stream_sends_no_queries_until_a_message_arrives(
+    replicas: &LyingReplicas<'_>,
+    events: &mut Events,
+) {
+    let mut next = Box::pin(next_message(events));
+    until_idle(replicas, &mut next).await;
+    replicas.done("ada", &["send", "broken", "wake up"]);
+    assert_eq!(next.await.text(), "wake up");
 }
 
 fn bot_file(directory: &Path, extension: &str) -> PathBuf {
