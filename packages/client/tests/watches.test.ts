@@ -10,7 +10,12 @@ test('a watch ignores a response that was verified with an earlier committee', a
     const epoch = epochs.shift();
     return { epoch, id: String(epoch), block: epoch === 1n ? 999 : 5, answer: { done: Uint8Array.of(Number(epoch)) } };
   };
-  const caller = { mark: 0, ask, reached: (block: number) => reached.push(block), sign: () => new Promise(() => undefined) };
+  const caller = {
+    mark: 0,
+    ask,
+    reached: (block: number) => reached.push(block),
+    signWatches: () => new Promise(() => undefined),
+  };
   const services = { caller, replicas: { origins: [] }, membership: { committee: { epoch: 2n } } };
   const watches = new Watches(services as unknown as Services, 'stream', 1);
   const shown = await new Promise((resolve) => watches.add(new Uint8Array(), resolve, stop.signal));

@@ -6,11 +6,12 @@ import type { Signer } from '../client/request.ts';
 import { Reader, Writer } from '../encoding/borsh.ts';
 import { concat, toHex, utf8 } from '../encoding/bytes.ts';
 import { count, field, type Json } from '../encoding/json.ts';
-import { provenBlock, readAnswer, type SignedAnswer } from '../verify/answer.ts';
+import { checkAnswer, provenBlock, readAnswer, type SignedAnswer } from '../verify/answer.ts';
 import { bytesIn } from '../verify/attestation.ts';
 import { digest } from '../verify/digest.ts';
 import type { Answer } from '../verify/format.ts';
 import { Kind, signingBytes } from '../verify/signing.ts';
+import { fetchSignatures } from './confirmation.ts';
 import type { Membership } from './membership.ts';
 import type { StatusTracker } from './status.ts';
 
@@ -26,15 +27,17 @@ const VALID_MS = 300_000;
  */
 const AHEAD_MAX_MS = 26 * 3_600_000;
 const GATEWAY_KEPT_MS = 60_000;
+/** Watches keep a gateway's claims longer, because they recover from outdated ones. */
+const GATEWAY_KEPT_FOR_WATCHES_MS = 3_600_000;
 const TIMEOUT_MS = 10_000;
 /** The replicas sign these rejections if a gateway misuses a query. They count as its failure. */
 const GATEWAY_FAULTS = ['caller-not-proven', 'caller-proof-expired'];
 
-/** A verified response, its digest in hexadecimal, its block, and the epoch of its signers. */
-export type Verified = { answer: Answer; id: string; block: number; epoch: bigint };
+/** A verified response, its encoding, its digest in hexadecimal, its block, and its epoch. */
+export type Verified = { answer: Answer; bytes: Uint8Array; id: string; block: number; epoch: bigint };
 
 /** What a gateway claims about itself. Nothing in it is signed. */
-type Gateway = { presenter: Uint8Array; linkKey: Uint8Array; aheadMs: number; fetchedMs: number };
+type Gateway = { presenter: Uint8Array; linkKey: Uint8Array; confirms: boolean; aheadMs: number; fetchedMs: number };
 
 /** Returns true if this unverified response reports that the gateway misused the query. */
 export function isGatewayFault(json: Json): boolean {
@@ -71,9 +74,9 @@ export class Caller {
     this.#gateways.delete(url);
   }
 
-  async #gateway(origin: Origin): Promise<Gateway> {
+  async #gateway(origin: Origin, keptMs: number): Promise<Gateway> {
     let gateway = this.#gateways.get(origin.url);
-    if (gateway === undefined || Math.abs(Date.now() - gateway.fetchedMs) > GATEWAY_KEPT_MS) {
+    if (gateway === undefined || Math.abs(Date.now() - gateway.fetchedMs) > keptMs) {
       const json = await this.#replicas.getFrom(origin, '/api/v1/gateway');
       const [presenter, linkKey, timeUs] = [
         bytesIn(field(json, 'presenter')),
@@ -83,7 +86,8 @@ export class Caller {
       if (presenter.length !== 32 || linkKey.length !== 32 || timeUs === null) {
         throw new UnreachableError('the gateway’s description of itself is malformed');
       }
-      gateway = { presenter, linkKey, aheadMs: Math.floor(timeUs / 1_000) - Date.now(), fetchedMs: Date.now() };
+      const confirms = field(json, 'confirms') === true;
+      gateway = { presenter, linkKey, confirms, aheadMs: Math.floor(timeUs / 1_000) - Date.now(), fetchedMs: Date.now() };
       this.#gateways.set(origin.url, gateway);
     }
     return gateway;
@@ -91,7 +95,17 @@ export class Caller {
 
   /** Returns a caller query that only this gateway can present, and only once. */
   async sign(origin: Origin, purpose: Purpose, query: Uint8Array): Promise<Uint8Array> {
-    const { presenter, linkKey, aheadMs } = await this.#gateway(origin);
+    return this.#sign(await this.#gateway(origin, GATEWAY_KEPT_MS), purpose, query);
+  }
+
+  /** Signs the queries of a stream, and says whether its gateway can leave out known responses. */
+  async signWatches(origin: Origin, queries: Uint8Array[]): Promise<{ questions: Uint8Array[]; confirms: boolean }> {
+    const gateway = await this.#gateway(origin, GATEWAY_KEPT_FOR_WATCHES_MS);
+    const questions = await Promise.all(queries.map((query) => this.#sign(gateway, Purpose.Query, query)));
+    return { questions, confirms: gateway.confirms };
+  }
+
+  async #sign({ presenter, linkKey, aheadMs }: Gateway, purpose: Purpose, query: Uint8Array): Promise<Uint8Array> {
     const head = concat(MARKER, Uint8Array.of(purpose), this.#key.publicKey);
     const delegation = new Writer()
       .fixed(purpose === Purpose.Blob ? linkKey : presenter, 32)
@@ -102,13 +116,30 @@ export class Caller {
     return concat(head, Uint8Array.of(1), delegation, await this.#key.sign(signed), new Writer().blob(query).bytes());
   }
 
+  /** Returns `known` with new signatures, or `null` if the whole response has to be fetched. */
+  async #confirm(origin: Origin, query: Uint8Array, known: Verified): Promise<{ query: Uint8Array; json: Json } | null> {
+    const gateway = await this.#gateway(origin, GATEWAY_KEPT_FOR_WATCHES_MS);
+    if (!gateway.confirms) {
+      return null;
+    }
+    const signed = await this.#sign(gateway, Purpose.Query, query);
+    const json = { answer: toHex(known.bytes), signatures: await fetchSignatures(origin, signed, TIMEOUT_MS) };
+    const { committee } = this.#membership;
+    // Signatures that do not fit are no sign of a lie, because the response may have changed.
+    return provenBlock(await checkAnswer(json, signed, committee), committee) === null ? null : { query: signed, json };
+  }
+
   /**
    * Tries each gateway once, starting with `first` if it is given. Throws `UnreachableError` if
-   * none has a valid response.
+   * none has a valid response. If the response is still `known`, only its signatures are fetched.
    */
-  async ask(purpose: Purpose, query: Uint8Array, first?: Origin): Promise<Verified> {
+  async ask(purpose: Purpose, query: Uint8Array, first?: Origin, known?: Verified): Promise<Verified> {
     const once = async (origin: Origin) => {
       try {
+        const confirmed = known === undefined ? null : await this.#confirm(origin, query, known);
+        if (confirmed !== null) {
+          return confirmed;
+        }
         const signed = await this.sign(origin, purpose, query);
         const json = await this.#replicas.post(origin, '/api/v1/answers', { question: toHex(signed) }, TIMEOUT_MS);
         if (isGatewayFault(json)) {
@@ -150,6 +181,12 @@ export class Caller {
     this.reached(block ?? 0);
     return block === null
       ? null
-      : { answer: readAnswer(signed.bytes), id: toHex(signed.id), block, epoch: this.#membership.committee.epoch };
+      : {
+          answer: readAnswer(signed.bytes),
+          bytes: signed.bytes,
+          id: toHex(signed.id),
+          block,
+          epoch: this.#membership.committee.epoch,
+        };
   }
 }

@@ -3,9 +3,9 @@
 import { pause } from '../blobs/waiting.ts';
 import { MAX_ANSWER_BYTES, type Origin } from '../client/replicas.ts';
 import { bytesOf, toHex } from '../encoding/bytes.ts';
-import { count, field, parseJson } from '../encoding/json.ts';
+import { count, field, type Json, parseJson } from '../encoding/json.ts';
 import { checkAnswer } from '../verify/answer.ts';
-import { isGatewayFault, Purpose, type Verified } from './caller.ts';
+import { isGatewayFault, type Verified } from './caller.ts';
 import { retryPause, type Services } from './delivery.ts';
 
 /** A gateway's limit for one stream. */
@@ -29,6 +29,13 @@ async function* linesOf({ body }: Response): AsyncGenerator<string> {
     rest = lines.pop() ?? '';
     yield* lines.filter((line) => line !== '');
   }
+}
+
+/** Puts the known bytes into a response that leaves them out, so that it can be verified. */
+function completed(response: Json, known: Verified | undefined): Json {
+  return known !== undefined && field(response, 'answer') === ''
+    ? { answer: toHex(known.bytes), signatures: field(response, 'signatures') ?? null }
+    : response;
 }
 
 export class WatchStream {
@@ -91,28 +98,38 @@ export class WatchStream {
       while (queries.length > 0) {
         connections.push(this.#listen(origin, queries.splice(0, MAX_WATCHES), stream.signal));
       }
-      await Promise.race(connections).catch(() => undefined);
+      const isBroken = await Promise.race(connections).then(
+        () => false,
+        () => true,
+      );
       stream.abort();
       signal.throwIfAborted();
-      this.#services.caller.forget(origin);
+      const wasSteady = Date.now() - startMs > STEADY_MS;
+      if (isBroken || !wasSteady) {
+        this.#services.caller.forget(origin);
+      }
       this.#turn += 1;
-      failures = Date.now() - startMs > STEADY_MS ? 0 : failures;
+      failures = wasSteady ? 0 : failures;
       await retryPause(Math.floor(failures / origins.length), signal);
     }
   }
 
   /** Returns when the stream ends, or at its first line that an honest gateway would not send. */
   async #listen(origin: Origin, queries: string[], signal: AbortSignal): Promise<void> {
-    const questions: Uint8Array[] = [];
-    for (const query of queries) {
-      questions.push(await this.#services.caller.sign(origin, Purpose.Query, bytesOf(query)));
-    }
-    const body = JSON.stringify({ questions: questions.map(toHex) });
+    const { questions, confirms } = await this.#services.caller.signWatches(
+      origin,
+      queries.map((query) => bytesOf(query)),
+    );
+    const known = queries.map((query) => this.#watches.get(query));
+    // A gateway of an earlier release refuses a request with the field `known`.
+    const digests = confirms ? known.map((verified) => verified?.id ?? null) : undefined;
+    const body = JSON.stringify({ questions: questions.map(toHex), known: digests });
     const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body, signal };
     const blocks = new Map<string, number>();
     for await (const line of linesOf(await fetch(`${origin.url}/api/v1/watch`, init))) {
       const json = parseJson(line);
-      const [index, response] = [count(field(json, 'index')) ?? -1, field(json, 'response') ?? null];
+      const index = count(field(json, 'index')) ?? -1;
+      const response = completed(field(json, 'response') ?? null, known[index]);
       const [query, question] = [queries[index], questions[index]];
       if (query === undefined || question === undefined || isGatewayFault(response)) {
         return;

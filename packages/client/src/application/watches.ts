@@ -1,6 +1,7 @@
 /**
  * Keeps watched queries up to date from a stream. A gateway could silently withhold a response, so
- * each query is also repeated regularly, through a different gateway each time.
+ * each query is also repeated regularly, through a different gateway each time. While the response
+ * stays the same, such a check fetches only new signatures on its digest.
  */
 
 import { abortable, pause } from '../blobs/waiting.ts';
@@ -83,7 +84,8 @@ export class Watches {
     // Equal watches that start together share their first check.
     await pause(0, signal);
     for (let round = 0; ; round += 1) {
-      const asking = caller.ask(Purpose.Query, bytesOf(query), replicas.origins[round % replicas.origins.length]);
+      const [oldest] = this.#groups.get(query)?.watches ?? [];
+      const asking = caller.ask(Purpose.Query, bytesOf(query), replicas.origins[round % replicas.origins.length], oldest?.shown);
       const verified = await abortable(asking, signal).catch(() => null);
       if (verified !== null) {
         this.#show({ query, verified });

@@ -139,3 +139,100 @@ test('an idle client reports that it is offline, and delivers a command once it 
   client.close();
   await expect.poll(() => changes).toEqual(['online', 'offline', 'online', 'closed']);
 });
+
+/** Watches a new user's notes, and returns the texts of each response once there is a first. */
+async function watchNotes(name: string) {
+  const [client, shown] = [await join(name, { checkMs: 2_000 }), [] as string[][]];
+  await write(client, name, ['one']);
+  client.watch(name, (response) => shown.push(textsIn(response)));
+  await expect.poll(() => shown).toEqual([['one']]);
+  return { client, shown };
+}
+
+test('new signatures alone confirm a response, but neither replayed ones nor those on another response do', async () => {
+  const real = fetch;
+  const routes: string[] = [];
+  let [recorded, isReplaying] = [new ArrayBuffer(0), false];
+  const gateway: typeof fetch = async (url, init) => {
+    const route = String(url).split('/').at(-1) ?? '';
+    if (route === 'watch') {
+      // The stream withholds everything, so only the checks can find a change.
+      return new Promise(() => undefined);
+    }
+    const response = route === 'confirm' && isReplaying ? new Response(recorded) : await real(url, init);
+    if (response.ok) {
+      recorded = route === 'confirm' ? await response.clone().arrayBuffer() : recorded;
+      routes.push(route);
+    }
+    return response;
+  };
+  mock.method(globalThis, 'fetch', gateway);
+  const { client, shown } = await watchNotes('idle');
+  await expect.poll(() => routes.slice(-2)).toEqual(['confirm', 'confirm']);
+  expect(recorded.byteLength).toBe(2 * 74);
+  isReplaying = true;
+  await expect.poll(() => routes.at(-1)).toBe('answers');
+  isReplaying = false;
+  await write(client, 'idle', ['two']);
+  await expect.poll(() => shown).toEqual([['one'], ['one', 'two']]);
+});
+
+test('a reopened stream leaves out the known response, and still delivers the next one', async () => {
+  const real = fetch;
+  const streams: { text: string; end(): void }[] = [];
+  const gateway: typeof fetch = async (url, init) => {
+    const response = await real(url, init);
+    if (!String(url).endsWith('/watch')) {
+      return response;
+    }
+    const stream = { text: '', end: () => {} };
+    streams.push(stream);
+    const recorder = new TransformStream<Uint8Array, Uint8Array>({
+      start: (controller) => void (stream.end = () => controller.terminate()),
+      transform: (bytes, controller) => ((stream.text += Buffer.from(bytes).toString()), controller.enqueue(bytes)),
+    });
+    return new Response(response.body?.pipeThrough(recorder));
+  };
+  mock.method(globalThis, 'fetch', gateway);
+  // With so rare a check, a change can arrive only through the stream.
+  const [client, shown] = [await join('reopened', { checkMs: 3_600_000 }), [] as string[][]];
+  client.watch('reopened', (response) => shown.push(textsIn(response)));
+  await expect.poll(() => shown).toEqual([[]]);
+  await write(client, 'reopened', ['one']);
+  await expect.poll(() => shown.at(-1)).toEqual(['one']);
+  streams.at(-1)?.end();
+  await expect.poll(() => streams.at(-1)?.text).toContain('"answer":""');
+  await write(client, 'reopened', ['two']);
+  await expect.poll(() => shown).toEqual([[], ['one'], ['one', 'two']]);
+  expect(streams.at(-1)?.text).toMatch(/"answer":"".*"answer":"\w/s);
+});
+
+test('a watch sends a gateway of an earlier release only the requests that it knows', async () => {
+  const real = fetch;
+  const requests: string[] = [];
+  const gateway: typeof fetch = async (url, init) => {
+    requests.push(`${String(url)} ${String(init?.body)}`);
+    const response = await real(url, init);
+    return String(url).endsWith('/gateway')
+      ? Response.json({ ...((await response.json()) as object), confirms: undefined })
+      : response;
+  };
+  mock.method(globalThis, 'fetch', gateway);
+  await watchNotes('earlier');
+  const sent = requests.length;
+  await expect.poll(() => requests.slice(sent).join()).toContain('/answers');
+  expect(requests.join()).not.toMatch(/confirm|known/);
+});
+
+test('the routes for confirmations refuse malformed and unsigned requests', async () => {
+  const refusal = async (route: string, body: string) => {
+    const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+    return (await fetch(`${cluster.url(0)}/api/v1/${route}`, init)).text();
+  };
+  expect(await refusal('confirm', 'x'.repeat(119))).toContain('too short');
+  expect(await refusal('confirm', 'x'.repeat(120 + 4_097))).toContain('too long');
+  expect(await refusal('confirm', 'x'.repeat(120))).toContain('bad-signature');
+  for (const known of [['00'], [null, null]]) {
+    expect(await refusal('watch', JSON.stringify({ questions: ['00'], known }))).toContain('`known` is invalid');
+  }
+});
