@@ -179,11 +179,9 @@ class Encoder extends Walker {
       const code = typeof value === 'string' ? value.codePointAt(0) : undefined;
       if (code === undefined || isSurrogate(code) || String.fromCodePoint(code) !== value) this.expected('one character', value);
       this.integer('u32', code);
-    } else if (shape === 'time' && typeof value === 'bigint') {
-      this.integer('u64', value);
-    } else if (shape === 'time') {
-      if (!(value instanceof Date && value.getTime() >= 0))
-        this.expected('a valid Date from 1970 on, or microseconds as a bigint', value);
+    } else if (shape === 'time' && typeof value === 'bigint') this.integer('u64', value);
+    else if (shape === 'time') {
+      if (!(value instanceof Date && value.getTime() >= 0)) this.expected('a valid Date from 1970 on, or a bigint', value);
       const exact = exactTimes.get(value);
       this.integer(
         'u64',
@@ -394,8 +392,7 @@ export function encode<V extends Values, P extends keyof Values>(app: App<V>, pa
 /** Decodes a value that must span all of `bytes`. Throws a `CodecError` for any other input. */
 export function decode<V extends Values, P extends keyof Values>(app: App<V>, part: P, bytes: Uint8Array): V[P] {
   const decoder = new Decoder(app, part);
-  decoder.input = bytes;
-  decoder.microseconds = app.microseconds ?? false;
+  [decoder.input, decoder.microseconds] = [bytes, app.microseconds ?? false];
   const value = decoder.read(app[part] as Shape);
   if (decoder.input.length > 0) decoder.fail('the input has extra bytes after the value');
   return value as V[P];

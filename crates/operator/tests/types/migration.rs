@@ -1,4 +1,4 @@
-//! The migration that `docs/your-application.md` shows: stored notes get the field `stars`.
+//! A migration with a second table and its own switch: stored notes get the field `stars`.
 
 use outvote::prelude::*;
 
@@ -22,7 +22,6 @@ pub(super) enum Command {
 
 const VERSION: Table<(), u16> = Table::new("version");
 
-// The guide's excerpt starts here.
 const OLD_NOTES: Table<u64, OldNote> = Table::new("notes"); // the old type, renamed
 const NOTES: Table<u64, Note> = Table::new("notes-2");
 
@@ -39,7 +38,6 @@ fn store(state: &mut StateWriter<'_>, id: u64, note: Note) {
         OLD_NOTES.insert(state, &id, &OldNote { text: note.text }); // as the old program does
     }
 }
-// The guide's excerpt ends here.
 
 pub(super) struct Notes;
 

@@ -72,8 +72,8 @@ impl StateMachine for Broken {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_changed_type_is_refused_and_the_guides_migration_works() {
-    if super::has_run_alone("types::upgrades::a_changed_type_is_refused_and_the_guides_migration_works") {
+async fn a_changed_type_is_refused_and_a_migration_by_hand_works() {
+    if super::has_run_alone("types::upgrades::a_changed_type_is_refused_and_a_migration_by_hand_works") {
         return;
     }
     let directory = tempfile::tempdir().unwrap();
@@ -138,7 +138,7 @@ async fn a_changed_type_is_refused_and_the_guides_migration_works() {
 
 #[test]
 fn the_guide_shows_the_tested_migration() {
-    let (_, rest) = include_str!("migration.rs").split_once("excerpt starts here.\n").unwrap();
+    let (_, rest) = include_str!("versions.rs").split_once("excerpt starts here.\n").unwrap();
     let (excerpt, _) = rest.split_once("// The guide's excerpt ends").unwrap();
     assert!(std::fs::read_to_string("../../docs/your-application.md").unwrap().contains(excerpt));
 }
