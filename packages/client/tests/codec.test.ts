@@ -52,7 +52,7 @@ test('a module with dates keeps a time’s microseconds until the date is change
   const sample: unknown = decode({ ...app, microseconds: false }, 'command', Buffer.from(vectors.valid['Times'] ?? '', 'hex'));
   assert.deepEqual(sample, { Times: [[new Date(1_700_000_000_123), new Date(8.64e15)], { secs: 5n, nanos: 6 }] });
   assert.equal(encoded(sample), vectors.valid['Times']);
-  for (const date of sample.Times[0]) date.setTime(1);
+  for (const date of sample.Times[0] as Date[]) date.setTime(1);
   assert.ok(encoded(sample).startsWith(`0802${'e803000000000000'.repeat(2)}`));
 });
 

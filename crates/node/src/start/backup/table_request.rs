@@ -95,7 +95,7 @@ impl TableRequest {
             if more.is_empty() {
                 break;
             }
-            bytes += more.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();
+            bytes += more.iter().map(|(key, value, _)| key.len() + value.len()).sum::<usize>();
             page.entries.extend(more);
         }
         Ok(Some(page))

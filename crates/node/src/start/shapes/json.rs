@@ -2,6 +2,7 @@
 
 use super::{Definitions, MAX_DEPTH, Shape, TableShape, resolved};
 use outvote_ledger::StateReader;
+use outvote_ledger::rules::{format_key, version_at};
 use outvote_types::{BlobId, Digest, Sequence};
 use serde_json::{Value, json};
 
@@ -20,17 +21,18 @@ pub fn read_rows(
     read_entries(state, name, position).iter().map(|entry| decode_entry(table, entry)).collect()
 }
 
-/// An encoded key, without its table's name, and the encoded value.
-pub type RawEntry = (Vec<u8>, Vec<u8>);
+/// An encoded key without its table's name, the encoded value, and the value's format.
+pub type RawEntry = (Vec<u8>, Vec<u8>, u16);
 
 /// Like [`read_rows`], but does not decode the entries.
 pub(crate) fn read_entries(state: &StateReader<'_>, name: &str, position: &mut Vec<u8>) -> Vec<RawEntry> {
     let (start, end) = ([name.as_bytes(), &[0]].concat(), [name.as_bytes(), &[1]].concat());
     let mut entries = Vec::new();
     for (key, value) in state.range(&[start.as_slice(), position.as_slice()].concat(), &end, ROWS_PER_READ) {
+        let format = version_at(state, &format_key(name, &key)).unwrap_or(1);
         let key = &key[start.len()..];
         *position = [key, &[0]].concat();
-        entries.push((key.to_vec(), value));
+        entries.push((key.to_vec(), value, format));
     }
     entries
 }
@@ -39,9 +41,11 @@ pub(crate) fn read_entries(state: &StateReader<'_>, name: &str, position: &mut V
 ///
 /// # Errors
 /// If the entry does not match the shapes, returns it with the unreadable part in hexadecimal.
-pub fn decode_entry(table: &TableShape, (key, value): &RawEntry) -> Result<Value, Value> {
+pub fn decode_entry(table: &TableShape, (key, value, format): &RawEntry) -> Result<Value, Value> {
+    // A newer program's format counts as `()`, so that the value is shown as unreadable.
+    let value_shape = table.formats().remove(format).unwrap_or(&Shape::Unit);
     let (mut row, mut is_readable) = (json!({}), true);
-    for (part, shape, input) in [("key", &table.key, key), ("value", &table.value, value)] {
+    for (part, shape, input) in [("key", &table.key, key), ("value", value_shape, value)] {
         let mut reader = Reader { input, types: &table.types, is_key: part == "key" };
         if let Some(decoded) = reader.read(shape, 0).filter(|_| reader.input.is_empty()) {
             row[part] = decoded;
