@@ -59,7 +59,7 @@ pub struct Events {
 
 /// The result of one attempt to find the next event.
 enum Progress {
-    Event(Event),
+    Event(Box<Event>),
     /// Some entries were skipped or deferred, and more may follow them.
     Skipped,
     /// Nothing can be delivered until a room changes or a key arrives.
@@ -105,7 +105,7 @@ impl Events {
         let mut last_reason = String::new();
         while !self.has_failed {
             match self.advance().await {
-                Ok(Progress::Event(event)) => return Some(Ok(event)),
+                Ok(Progress::Event(event)) => return Some(Ok(*event)),
                 Ok(Progress::Skipped) => {}
                 Ok(Progress::Idle { awaits_keys }) => {
                     last_reason.clear();
@@ -150,11 +150,8 @@ impl Events {
             match action {
                 Action::Deliver(item) => {
                     self.in_progress = Some((room.clone(), index));
-                    return Ok(Progress::Event(Event::Message(Message::from_event(
-                        Arc::clone(&self.handle),
-                        room,
-                        *item,
-                    ))));
+                    let message = Message::from_event(Arc::clone(&self.handle), room, *item);
+                    return Ok(Progress::Event(Box::new(Event::Message(message))));
                 }
                 Action::Skip => position.mark_handled(index),
                 Action::Defer if position.defer(index) => {}
