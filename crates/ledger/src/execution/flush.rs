@@ -135,6 +135,11 @@ impl Executor {
     fn prepare_flush(&mut self) -> Result<Option<Vec<Row>>, ExecutionError> {
         self.refuse_if_stopped()?;
         self.wait_for_flush()?;
+        // H3: a restart must not undo a flush, even if `save` has left it nothing to write.
+        if self.is_savepoint_temporary {
+            let dropped = self.drop_savepoint();
+            self.stop_on_error(dropped)?;
+        }
         if self.installing.is_some() || self.flushed == self.executed.sequence {
             return Ok(None);
         }
@@ -187,9 +192,6 @@ impl Executor {
     /// C15: advances the savepoint as far as the stable checkpoint allows. This runs just before a
     /// flush overwrites the durable state.
     fn move_savepoint(&mut self) -> Result<(), BackendError> {
-        if self.is_savepoint_temporary {
-            self.drop_savepoint()?;
-        }
         // C4: never restart at a state that a quorum has contradicted.
         let is_wanted = self.needs_savepoint() && !self.checkpoints.is_contradicted(self.flushed);
         // Without a savepoint, this is the earliest checkpoint that a restart can still reach.

@@ -37,3 +37,14 @@ fn a_restart_can_begin_at_the_last_checkpoint_or_at_the_saved_state() {
         assert_eq!(opened_with(&backend, 4).executor().executed(), Sequence(first));
     }
 }
+
+// H3: a new machine freezes its copy before it consents, and has no log to replay it from.
+#[test]
+fn a_restart_does_not_undo_a_state_that_was_saved_and_then_frozen() {
+    let backend = MemoryBackend::new();
+    let mut ledger = opened_with(&backend, 4);
+    ledger.step(Instant(0), ToLedger::Ordered(blocks(&mut Chain::new(), 1..=1).remove(0)).into()).unwrap();
+    ledger.save().unwrap();
+    ledger.freeze().unwrap();
+    assert_eq!(opened_with(&backend, 4).executor().executed(), Sequence(1));
+}

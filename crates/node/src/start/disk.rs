@@ -9,7 +9,7 @@ use crate::execution::{LedgerSettings, LookupCallback, open_state};
 use crate::ordering::{Logs, OpenLog, executed_in};
 use crate::process::{Clock, CommandMonitor, DataLock, DiskWatch, Identity, NodeError, Released};
 use crate::start::shapes::{Upgrade, command_variants};
-use outvote_ledger::{Application, Ledger};
+use outvote_ledger::{Application, Ledger, Monitor as _};
 use outvote_replica::Record;
 use outvote_session::CommitteeFileError;
 use outvote_storage::{DataDir, StateOptions, StateStore, StorageError};
@@ -93,6 +93,10 @@ impl Disk {
         let retain_blocks = config.limits.retain_blocks;
         let opening =
             LedgerSettings { lineage, quorum, me, retain_blocks, is_directory_blank: owner.is_blank, origin };
+        if !quorum.has(me) && !directory.has_state() {
+            // H3: a machine that copies the state again has confirmed none of its earlier results.
+            monitor.forget_outcomes();
+        }
         let check = ReplayCheck { home, settings: &opening, directory: &directory, watch, log: &log };
         let replay =
             if purpose == Purpose::Rebuild { Replay::Unchecked } else { check.run(&mut application)? };
@@ -135,13 +139,17 @@ impl Disk {
         // The process that created this directory may have been killed just before it removed the
         // "unfinished" marker.
         new_directory::confirm(home.root());
-        for record in &log.recovered.records {
-            if let Record::Stable(certificate) | Record::Installed { certificate, .. } = record {
-                ledger.recall_stable(certificate);
-            }
-        }
+        recall_stable(&mut ledger, &log);
         ledger.set_monitor(monitor.clone());
         Ok((Self { logs, log, ledger, upgrade, monitor, replay }, released))
+    }
+}
+
+fn recall_stable(ledger: &mut Ledger<LookupCallback>, log: &OpenLog) {
+    for record in &log.recovered.records {
+        if let Record::Stable(certificate) | Record::Installed { certificate, .. } = record {
+            ledger.recall_stable(certificate);
+        }
     }
 }
 

@@ -7,13 +7,16 @@ use super::home::NodeDir;
 use super::shapes::command_variants;
 use crate::execution::LedgerSettings;
 use crate::process::{CommandMonitor, DataLock, DiskWatch, NodeError};
-use outvote_ledger::{Answer, Application, Archive, Context, Executor, StateReader, StateWriter};
+use outvote_ledger::{
+    Answer, Application, Archive, Context, ExecutionError, Executor, StateReader, StateWriter,
+};
 use outvote_replica::Record;
 use outvote_storage::{Log, RealDisk, StateStore};
 use outvote_types::{Block, Digest, Sequence};
 use outvote_wal::blocks_after;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::thread;
 
 /// How a program that may start relates to a replica's recent blocks.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -85,16 +88,21 @@ impl<'a> PastBlocks<'a> {
         last: Sequence,
     ) -> Result<(), NodeError> {
         executor.swap_application(application);
-        // A wrong initial state has its own error message.
-        let mut has_more = Ok(executor.check_initial_state().is_ok());
-        while matches!(has_more, Ok(true))
-            && executor.executed() < last
-            && self.monitor.check().changed.count == 0
-        {
-            has_more = self.replay_next(executor);
-        }
+        let work = || -> Result<(), NodeError> {
+            // A wrong initial state has its own error message.
+            let mut has_more = executor.check_initial_state().is_ok();
+            while has_more && executor.executed() < last && self.monitor.check().changed.count == 0 {
+                has_more = self.replay_next(executor)?;
+            }
+            Ok(())
+        };
+        // The caller may be an async task, in which the application's blocking calls would panic.
+        let replayed = thread::scope(|scope| {
+            let thread = thread::Builder::new().name("replay".into()).spawn_scoped(scope, work);
+            thread.map_err(NodeError::Thread)?.join().unwrap_or(Err(NodeError::Panicked))
+        });
         executor.swap_application(application);
-        has_more.map(drop)
+        replayed
     }
 }
 
@@ -115,11 +123,19 @@ impl ReplayCheck<'_> {
         if !self.directory.has_state() && monitor.check().outcomes.earlier.is_empty() {
             return Ok(Replay::Unchecked);
         }
-        // Opening the real database reports or repairs damage, and the real replay is checked too.
-        let replay = self.compare(application, &monitor).unwrap_or_else(|error| {
-            tracing::info!(%error, "cannot check the replay in advance");
-            Replay::Unchecked
-        });
+        let file = self.directory.state_path().display().to_string();
+        let replay = match self.compare(application, &monitor) {
+            Ok(replay) => replay,
+            // The application has stopped the replica, because database errors name their file.
+            Err(NodeError::Execution(ExecutionError::Backend(error))) if !error.0.contains(&file) => {
+                return Err(NodeError::Config { path: self.home.root().into(), line: 0, message: error.0 });
+            }
+            // The real start reports or repairs the damage, and its replay is checked too.
+            Err(error) => {
+                tracing::info!(%error, "cannot check the replay in advance");
+                Replay::Unchecked
+            }
+        };
         monitor.check().refusal().map_or(Ok(replay), Err)
     }
 
@@ -141,6 +157,10 @@ impl ReplayCheck<'_> {
         let (mut saved, archive, ()) = self.open(store)?;
         if saved.interrupted_transfer().is_some() {
             return Ok(Replay::Unchecked);
+        }
+        if let Some(outvoted) = saved.outvoted() {
+            // C4: the archive may still have the results of a state that has just been repaired.
+            archive.give_up(outvoted.max(saved.executed()).next());
         }
         let (first, end) = (earlier.as_ref().unwrap_or(&saved).executed(), saved.executed());
         let recorded = monitor.check().outcomes.earlier.keys().next_back().copied();

@@ -143,7 +143,7 @@ async fn blocks_that_are_archived_ahead_of_the_state_are_executed_again() {
     let id = ReplicaId(1);
     // Each operation has its own block.
     until("all of it is executed there, too", || own(&cluster, id).executed >= 80).await;
-    cluster.stop_replica(id).await.expect("stopped");
+    cluster.kill_replica(id).await.expect("stopped");
     // The first batch of archived blocks has 4 MiB, and no checkpoint has flushed the state yet.
     let bytes = cluster.home(id).unwrap().join("data/state.redb").metadata().expect("there").len();
     assert!(bytes > 3 << 20, "the blocks are there: {bytes} bytes");
