@@ -27,6 +27,7 @@ pub struct TypedApplication<M> {
 impl<M: StateMachine> TypedApplication<M> {
     pub(crate) fn new(machine: M) -> Self {
         const { assert!(M::RULES > 0 && M::QUERY_VERSION > 0, "`RULES` and `QUERY_VERSION` count from 1") };
+        rules::assert_unused_versions(&machine);
         let mut application = Self { machine, write_check: WriteCheck::Off, is_sandbox: false };
         if cfg!(debug_assertions) {
             application.set_write_check(WriteCheck::Stop);

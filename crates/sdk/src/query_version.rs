@@ -21,13 +21,12 @@ pub(crate) fn decode_query<M: StateMachine>(
     bytes: &[u8],
     state: &StateReader<'_>,
 ) -> Result<M::Query, Answer> {
-    let body = match bytes.strip_prefix(MARK) {
-        _ if M::QUERY_VERSION <= 1 => Some(bytes),
-        Some(rest) => rest.strip_prefix(&M::QUERY_VERSION.to_le_bytes()),
-        // R10: a barrier has no label, and its replicated result must be that of older programs.
-        None => state.is_ordered().then_some(bytes),
+    // An ordered query's result is replicated, so the version must not affect it.
+    let body = if M::QUERY_VERSION == 1 || state.is_ordered() {
+        Some(bytes)
+    } else {
+        bytes.strip_prefix(MARK).and_then(|rest| rest.strip_prefix(&M::QUERY_VERSION.to_le_bytes()))
     };
-    // This text is replicated and must never change.
     let message = "the application's types have changed; reload the page or update the client";
     Codec::from_bytes(body.ok_or_else(|| Answer::refused(TYPES_CHANGED, message))?)
         .map_err(|_| M::malformed())

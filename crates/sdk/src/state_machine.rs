@@ -85,6 +85,10 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Raise this when you make an [incompatible change](crate::codec) to `Query` or `Response`.
     /// Clients that were built with another number then get
     /// [`CallError::TypesChanged`](crate::CallError::TypesChanged) instead of misreading responses.
+    ///
+    /// Any client can send a query through consensus, where different responses make the replicas'
+    /// states differ. Unless you trust your clients not to, stop all replicas for such an upgrade.
+    /// From version 2 on, the typed client's `order_queries` fallback gets `malformed-input`.
     const QUERY_VERSION: u16 = 1;
 
     /// Executes a command. `context.author` is the verified public key of its sender.
@@ -140,7 +144,8 @@ pub trait StateMachine: Sized + Send + 'static {
 
     /// Returns the newest rules version of a program that switches its rules with its own command.
     /// See [`Application::newest_rules`](crate::Application::newest_rules). New programs should set
-    /// [`RULES`](Self::RULES) instead. Do not add or remove this method once `RULES` is set.
+    /// [`RULES`](Self::RULES) instead. To adopt it later, keep this method unchanged, and use only
+    /// higher numbers for `RULES`. Otherwise `into_application` panics.
     fn rules_version(&self) -> Option<u16> {
         None
     }
