@@ -6,7 +6,7 @@ use crate::file_headers::{CODINGS, is_accepted, is_known, items, with_charset};
 use axum::Extension;
 use axum::http::{HeaderMap, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
-use outvote_node::{ApiError, AppRoutes, PagePolicy};
+use outvote_node::{ApiError, AppRoutes, PagePolicy, TrailingSlash};
 use outvote_types::Digest;
 use percent_encoding::percent_decode_str;
 use std::path::{Path, PathBuf};
@@ -22,11 +22,15 @@ const INDEX: &str = "index.html";
 /// Serves the files below `root`, which must be canonical, for every path that has no route.
 pub fn static_files(root: PathBuf, policy: PagePolicy) -> AppRoutes {
     let places = Arc::new(Semaphore::new(READS_MAX));
-    let serve = move |method: Method, uri: Uri, headers: HeaderMap| async move {
+    let serve = move |method: Method,
+                      uri: Uri,
+                      headers: HeaderMap,
+                      slash: Option<Extension<TrailingSlash>>| async move {
         if method != Method::GET && method != Method::HEAD {
             return Err(if uri.path().starts_with("/api/") { not_found() } else { wrong_method().await });
         }
-        let reading = async { tokio::task::spawn_blocking(move || read(&root, uri.path(), &headers)).await };
+        let reading =
+            async { tokio::task::spawn_blocking(move || read(&root, &uri, slash.is_some(), &headers)).await };
         let response = with_slot(&places, async { reading.await.map_err(|_| stopping())? }).await?;
         Ok((Extension(policy), response))
     };
@@ -45,9 +49,7 @@ fn public_file(root: &Path, path: &Path) -> Option<PathBuf> {
 
 /// Returns the file for a URL's path. A browser that navigates to a path without a file gets the
 /// main page, whose scripts interpret the path.
-fn locate(root: &Path, path: &str, headers: &HeaderMap) -> Option<PathBuf> {
-    let path = percent_decode_str(path).decode_utf8().ok()?;
-    let path = Some(Path::new(path.trim_start_matches('/'))).filter(|path| is_visible(path))?;
+fn locate(root: &Path, path: &Path, headers: &HeaderMap) -> Option<PathBuf> {
     let is_deep_link =
         !path.starts_with("api") && items(headers, header::ACCEPT).any(|kind| kind.starts_with("text/html"));
     public_file(root, path)
@@ -67,7 +69,18 @@ fn compressed_copy(root: &Path, file: &Path, headers: &HeaderMap) -> Option<(&'s
     })
 }
 
-fn read(root: &Path, path: &str, headers: &HeaderMap) -> Result<Response, ApiError> {
+fn read(root: &Path, uri: &Uri, has_slash: bool, headers: &HeaderMap) -> Result<Response, ApiError> {
+    let path = percent_decode_str(uri.path()).decode_utf8().map_err(|_| not_found())?;
+    let path = Some(Path::new(path.trim_start_matches('/')))
+        .filter(|path| is_visible(path))
+        .ok_or_else(not_found)?;
+    if !has_slash && public_file(root, &path.join(INDEX)).is_some() {
+        // The page's relative links need the slash. The target is relative, because a proxy may
+        // serve the files under a path prefix.
+        let name = uri.path().rsplit('/').next().unwrap_or_default();
+        let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
+        return Ok((StatusCode::SEE_OTHER, [(header::LOCATION, format!("./{name}/{query}"))]).into_response());
+    }
     let original = locate(root, path, headers).ok_or_else(not_found)?;
     let kind = with_charset(mime_guess::from_path(&original).first_or_octet_stream().as_ref());
     let (coding, copy) = compressed_copy(root, &original, headers).unzip();

@@ -153,6 +153,11 @@ async fn dev_serves_the_page_restarts_replicas_and_keeps_its_data() {
     let (directory, port) = (tempfile::tempdir().unwrap(), free_ports());
     let directory = directory.path();
     let start = |arguments: &str| Process::start(MY_CHAT, directory, arguments);
+    assert!(
+        start("dev --home web/net --with-parent")
+            .finish(2)
+            .contains("secret keys")
+    );
     let mut dev = start_dev(directory, port);
     assert!(
         start("dev --with-parent")

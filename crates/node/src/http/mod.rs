@@ -34,6 +34,7 @@ pub use openapi::Route;
 pub use page_policy::PagePolicy;
 pub(crate) use public_site::serve_all;
 pub use public_site::{PublicSite, TlsListener};
+pub use request_target::TrailingSlash;
 pub use routes::AppRoutes;
 pub(crate) use runtime::HttpRuntime;
 pub(crate) use serve::serve_stream;

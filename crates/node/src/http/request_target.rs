@@ -2,6 +2,11 @@
 
 use axum::http::Uri;
 
+/// A request extension that records that the path ended in a slash before it was normalised.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct TrailingSlash;
+
 /// Rewrites `/status/` and `//status` to `/status`. Users add trailing slashes. Double slashes come
 /// from proxies that serve a replica under a path prefix: replacing `/chat` with `/` turns
 /// `/chat/status` into `//status`.

@@ -131,6 +131,9 @@ pub(crate) async fn serve_stream<S: AsyncRead + AsyncWrite + Unpin + Send + 'sta
     let activity = Arc::clone(&caller.activity);
     let service = service_fn(move |mut request: Request<Incoming>| {
         let under_way = caller.activity.begin();
+        if request.uri().path().ends_with('/') {
+            request.extensions_mut().insert(request_target::TrailingSlash);
+        }
         request_target::clean(request.uri_mut());
         request.extensions_mut().insert(caller.clone());
         request.extensions_mut().insert(ConnectInfo(caller.from));

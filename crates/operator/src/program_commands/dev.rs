@@ -37,6 +37,9 @@ pub(crate) struct Dev {
     /// the static files, if the program serves any.
     #[arg(long, value_name = "DIR")]
     modules: Option<PathBuf>,
+    /// Represents times as `Date` in the types, as `generate typescript --dates` does.
+    #[arg(long)]
+    dates: bool,
     /// Stops when standard input is closed, so that the replicas exit with their supervisor.
     #[arg(long, hide = true)]
     with_parent: bool,
@@ -52,6 +55,10 @@ impl Dev {
     }
 
     pub(super) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
+        for directory in self.modules.iter().chain(&self.static_files) {
+            fs::create_dir_all(directory).map_err(|error| cannot("create", directory, &error))?;
+        }
+        self.check_is_not_served()?;
         let cluster = self.open_or_create(hooks)?;
         let _lock = cluster.lock().map_err(|_| {
             Failure::failed(format!(
@@ -65,13 +72,27 @@ impl Dev {
             cluster.move_to(&addresses)?;
         }
         cluster.homes().iter().try_for_each(|home| SnapshotMarker::check(home, false))?;
-        for directory in self.modules.iter().chain(&self.static_files) {
-            fs::create_dir_all(directory).map_err(|error| cannot("create", directory, &error))?;
-        }
         if let Some(directory) = self.modules.as_ref().or(self.static_files.as_ref()) {
-            write_modules(hooks, &cluster, directory, output)?;
+            write_modules(hooks, &cluster, directory, self.dates, output)?;
         }
         dev_replicas::run(hooks, &self.home, self.with_parent, output)
+    }
+
+    fn check_is_not_served(&self) -> Result<(), Failure> {
+        let Some(served) = &self.static_files else { return Ok(()) };
+        let served = served.canonicalize().map_err(|error| cannot("find", served, &error))?;
+        let home = std::path::absolute(&self.home).map_err(|error| cannot("find", &self.home, &error))?;
+        // The cluster's directory may not exist yet.
+        let existing = home.ancestors().find_map(|path| path.canonicalize().ok());
+        if existing.is_some_and(|path| path.starts_with(&served)) {
+            return Err(Failure::usage(format!(
+                "the replicas would serve their own secret keys, because {} is among the static files. \
+                 Pass a --home outside {}",
+                self.home.display(),
+                served.display()
+            )));
+        }
+        Ok(())
     }
 
     fn open_or_create(&self, hooks: &dyn Hooks) -> Result<ClusterDir, Failure> {
@@ -79,8 +100,6 @@ impl Dev {
         if !files::exists(&cluster.committee_path())? {
             let settings = ClusterSettings::of(REPLICAS, self.port.unwrap_or(FIRST_PORT));
             cluster.create(ClusterSettings { rules: hooks.newest_rules(), ..settings })?;
-            // The directory contains secret keys, and is usually inside a repository.
-            replace_public(&self.home.join(".gitignore"), b"*\n")?;
         } else if cluster.homes().is_empty() {
             return Err(Failure::usage(format!(
                 "{} has a committee file, but no replicas. Choose another directory with --home",
@@ -95,12 +114,13 @@ fn write_modules(
     hooks: &dyn Hooks,
     cluster: &ClusterDir,
     directory: &Path,
+    dates: bool,
     output: Output,
 ) -> Result<(), Failure> {
     // An application that works with bytes has no types, and its page uses `connectBytes`.
     if hooks.application(&NodeDir::new("."), None)?.schema().is_some() {
         let (file, committee) = (directory.join("types.js"), Some(cluster.committee_path()));
-        Generate::Typescript { file, committee, dates: false }.run(hooks, output)?;
+        Generate::Typescript { file, committee, dates }.run(hooks, output)?;
     }
     let client = directory.join("outvote-client.js");
     replace_public(&client, CLIENT.as_bytes())?;

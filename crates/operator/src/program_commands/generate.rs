@@ -67,7 +67,8 @@ impl Generate {
             if fs::read(path).is_ok_and(|old| !old.starts_with(HEADER.trim_end().as_bytes())) {
                 let path = path.display();
                 return Err(Failure::usage(format!(
-                    "{path} was not written by this command. Choose another name with -o"
+                    "{path} was not written by this command. Choose another name with -o, or give `dev` \
+                     another directory with --modules"
                 )));
             }
         }

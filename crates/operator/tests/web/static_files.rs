@@ -57,6 +57,7 @@ fn a_page_gets_its_policy_deep_links_compression_and_validators() {
         ("/status", any, "policy: default-src 'none'"),
         ("/status", "Origin: tauri://localhost", "allow-origin: tauri://localhost"),
         ("/status", "Origin: capacitor://localhost", "allow-origin: capacitor://localhost"),
+        ("/help?a=1", any, "location: ./help/?a=1"),
         ("/help/", any, "<help/index.html>"),
         ("/users/ada.b", navigation, "<index.html>"),
         ("/missing.js", any, "404 Not Found"),
