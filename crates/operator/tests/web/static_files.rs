@@ -45,7 +45,9 @@ fn a_page_gets_its_policy_deep_links_compression_and_validators() {
     assert_has(&String::from_utf8_lossy(&refusal), "is not printable ASCII");
 
     let mut replica = replica(directory, "img-src *;\n  connect-src {replicas}");
-    let _replica = KillOnDrop(replica.stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap());
+    let _replica = KillOnDrop(
+        replica.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap(),
+    );
     until("the replica serves HTTP", crate::TIMEOUT, || crate::http_get(port, "/livez").ok());
     let get = |path: &str, header: &str| {
         send(port, &format!("GET {path}"), &format!("Host: 127.0.0.1|{header}"), "")
