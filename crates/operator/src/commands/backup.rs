@@ -23,7 +23,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 const DAMAGE_SHOWN_MAX: usize = 20;
 const CLIENT_KEYS: &str = "\nIt includes client/, with the keys of anybody who uses the command-line client in this \
     directory. Those keys open their encrypted conversations, including later ones. To leave them out, pass \
-    --without-client-keys to `outvote backup`.";
+    --without-client-keys to `outvote backup`, and set backup.without_client_keys for daily backups.";
 
 /// Saves a replica's state, files, settings and keys in a directory, even while the replica runs.
 ///
@@ -82,6 +82,9 @@ impl Backup {
         }
         let configured = Settings::load(&home.config())?.backup;
         let mut options = configured.as_ref().map(Options::of).unwrap_or_default();
+        if self.without_client_keys && configured.is_some() && !options.without_client_keys {
+            note("warning: daily backups still include the users' keys. Set backup.without_client_keys too.");
+        }
         options.without_client_keys |= self.without_client_keys;
         options.allow_readable |= self.allow_readable;
         let dir = self.dir.or(configured.map(|config| config.dir)).ok_or_else(|| {

@@ -58,7 +58,8 @@ fn found_successor(stage: &Stage, home: &str, keys: &str) -> Running {
 
 fn client_keys_can_be_left_out(stage: &Stage) {
     assert!(stage.done(&words(SAVE)).out.contains("open their encrypted conversations"));
-    assert_eq!(json(stage, &format!("{SAVE} --without-client-keys"))["without_client_keys"], true);
+    let saved = stage.done(&words(&format!("{SAVE} --without-client-keys")));
+    assert!(saved.err.contains("daily backups still include"), "{saved:?}");
     assert!(!generation(stage).join("client").exists());
 }
 
@@ -92,6 +93,10 @@ fn a_backup_repairs_its_files_notices_a_missing_disk_and_survives_a_trial_run() 
     fails(&stage, "backup verify backup", 1, "its history is intact");
     assert_eq!(json(&stage, SAVE)["repaired_blobs"], 1);
     assert!(!get(port, "/metrics").1.contains("outvote_last_backup_timestamp_seconds 0"));
+    damage(&stage.path("backup/backup.index"));
+    fails(&stage, SAVE, 1, "Delete that file");
+    fs::remove_file(stage.path("backup/backup.index")).unwrap();
+    json(&stage, SAVE);
     a_dry_run_changes_nothing(&stage);
     set_daily(&stage, HOME, "backup");
     client_keys_can_be_left_out(&stage);

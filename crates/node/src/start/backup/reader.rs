@@ -7,7 +7,7 @@ use super::index::{Index, Summary, generation_name, is_backup};
 use super::staging::{Staging, copy_entry};
 use super::writer::{CLIENT, copy_settings, last_complete_generation};
 use super::{UNPACED, files};
-use crate::process::NodeError;
+use crate::process::{NodeError, OUTCOMES_FILE};
 use crate::start::home::NodeDir;
 use crate::start::layout;
 use crate::start::seeding::open_draft;
@@ -40,8 +40,8 @@ pub struct Backup {
     proven: Proven,
     /// The intact blobs.
     blobs: Vec<Listed>,
-    /// The intact settings and keys.
-    settings: Vec<PathBuf>,
+    /// The intact files of the generation.
+    intact: Vec<PathBuf>,
     damage: Vec<String>,
     staging: Option<Staging>,
     lock: File,
@@ -143,15 +143,15 @@ impl Backup {
             index.as_ref().map_or_else(|| last_complete_generation(dir), |index| Ok(index.generation))?;
         let (generation, blob_dir) =
             (NodeDir::new(dir.join(generation_name(number))), dir.join(DIRECTORY_NAME));
-        let mut settings = if let Some(index) = &index {
+        let intact = if let Some(index) = &index {
             intact_files(index, generation.root(), &mut damage)?
         } else {
             let problem = "is damaged or missing, so only the history and the blobs can be checked";
             damage.push(format!("{} {problem}", Index::path(dir).display()));
-            layout::copied().map(PathBuf::from).collect()
+            layout::copied().chain([OUTCOMES_FILE]).map(PathBuf::from).collect()
         };
         let (proven, mut blobs) = (Proven::verify(&generation, UNPACED)?, Vec::new());
-        let has_list = settings.iter().any(|name| name == Path::new(blobs::LIST));
+        let has_list = intact.iter().any(|name| name == Path::new(blobs::LIST));
         for blob in if has_list { blobs::read_list(generation.root()) } else { blobs::find(&blob_dir) }? {
             match blobs::damaged_file(&blob_dir, blob, UNPACED)? {
                 Some(path) if path.exists() => {
@@ -161,23 +161,12 @@ impl Backup {
                 None => blobs.push(blob),
             }
         }
-        settings.retain(|name| layout::copied().any(|part| name.starts_with(part)));
         let mut summary =
             summarise(&generation, &proven, &blobs, index.map(|index| index.summary).unwrap_or_default())?;
         if summary.taken_us == 0 {
             summary.taken_us = summary.time_us;
         }
-        Ok(Self {
-            dir: dir.into(),
-            generation,
-            summary,
-            proven,
-            blobs,
-            settings,
-            damage,
-            staging: None,
-            lock,
-        })
+        Ok(Self { dir: dir.into(), generation, summary, proven, blobs, intact, damage, staging: None, lock })
     }
 
     /// Describes each damaged file in one sentence.
@@ -192,7 +181,8 @@ impl Backup {
     /// Fails if a file cannot be copied.
     pub fn stage(&mut self, staging: Staging) -> Result<(), BackupError> {
         let (from, to) = (self.generation.root(), staging.home());
-        self.settings.iter().try_for_each(|name| copy_entry(from, to.root(), name))?;
+        let is_copied = |name: &&PathBuf| layout::copied().any(|part| name.starts_with(part));
+        self.intact.iter().filter(is_copied).try_for_each(|name| copy_entry(from, to.root(), name))?;
         self.staging = Some(staging);
         Ok(())
     }
@@ -270,7 +260,9 @@ impl Backup {
             .and_then(|blobs| std::os::unix::fs::symlink(blobs, &link));
         linked.map_err(cannot("create", &link))?;
         self.import_state(scratch)?;
-        super::outcomes::unpack(self.generation.root(), scratch)?;
+        if self.intact.iter().any(|name| name == Path::new(OUTCOMES_FILE)) {
+            super::outcomes::unpack(self.generation.root(), scratch)?;
+        }
         let mut replica = StoppedReplica::open_any(&NodeDir::new(scratch), application)?;
         let (mut blocks, _) = Blocks::open(self.generation.root())?;
         while let Some(block) = blocks.next_block()? {

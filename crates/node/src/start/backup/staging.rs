@@ -36,6 +36,8 @@ impl Staging {
             return Err(BackupError::new(Cause::Refused, message));
         }
         files::remove_stale(&root, |_| true)?;
+        // A killed command must not leave keys that `git add` would publish.
+        files::write_bytes(&root.join(".gitignore"), b"*\n")?;
         Ok(Self { root, created, _lock: lock })
     }
 

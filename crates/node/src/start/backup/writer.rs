@@ -81,7 +81,13 @@ pub(super) fn write(mut source: Source<'_>, dir: &Path) -> Result<Summary, Backu
         )
     })?;
     let _lock = claim(source.home, dir, source.options)?;
-    let previous = Index::read(dir)?;
+    let previous = Index::read(dir).map_err(|error| match error.cause() {
+        Cause::Damaged => {
+            let advice = "Delete that file if the backup is this replica's, or choose another directory";
+            BackupError::new(Cause::Damaged, format!("{} is damaged. {advice}", Index::path(dir).display()))
+        }
+        _ => error,
+    })?;
     if let Some(previous) = &previous {
         check_replaces(source.home, capture.end(&*source.home.lineage()?)?.0, &previous.summary, dir)?;
     }

@@ -6,7 +6,7 @@ use crate::cluster_dir::random_bytes;
 use crate::commands::backup::{age, print};
 use crate::common::failure::Failure;
 use crate::common::files;
-use crate::common::output::Output;
+use crate::common::output::{Output, note};
 use crate::hooks::Hooks;
 use std::fs::{self, DirBuilder};
 use std::os::unix::fs::DirBuilderExt as _;
@@ -19,14 +19,19 @@ pub(super) fn run(dir: &Path, skips_damaged: bool, hooks: &dyn Hooks, output: Ou
         .mode(0o700)
         .create(&scratch)
         .map_err(|error| files::cannot("create", &scratch, &error))?;
+    note(&format!(
+        "Working in {}. If this command is interrupted, delete that directory, because it has secret keys.",
+        scratch.display()
+    ));
     let rebuilt = salvage::open(dir, &scratch, skips_damaged).and_then(|salvaged| {
         let backup = salvaged.backup;
         drop(backup.unpack(&scratch.join("replica"), hooks.application(&backup.home(), None)?)?);
-        Ok(backup.summary().clone())
+        Ok((backup.summary().clone(), salvaged.has_lost_keys))
     });
     fs::remove_dir_all(&scratch).map_err(|error| files::cannot("remove", &scratch, &error))?;
-    let summary = rebuilt?;
+    let (summary, has_lost_keys) = rebuilt?;
+    let result = if has_lost_keys { "can only start or join a successor" } else { "can be restored" };
     let (shown, age) = (dir.display(), age(&summary));
-    let verdict = format!("The backup in {shown} can be restored, and is {age} old. Nothing was changed.");
+    let verdict = format!("The backup in {shown} {result}, and is {age} old. Nothing was changed.");
     print(dir, &summary, output, &verdict)
 }

@@ -28,6 +28,7 @@ pub(in crate::commands) fn open(dir: &Path, target: &Path, skips_damaged: bool) 
     let is_damaged = !backup.damage().is_empty();
     if is_damaged {
         note(&format!("warning: {}", describe_damage(backup.damage())));
+        note("Keep a copy of this backup, because the next backup in its directory can delete those files.");
         if !skips_damaged && confirm("Continue without the damaged files?") != Some(true) {
             return Err(Failure::failed(
                 "nothing was changed. Use another copy of the backup, or add --skip-damaged to restore the rest",
@@ -56,7 +57,7 @@ fn own_address(backup: &Backup) -> Result<(String, String, String), Failure> {
 }
 
 fn replace_keys(backup: &Backup) -> Result<(), Failure> {
-    note("warning: the replica's keys are damaged, so it continues as a new machine.");
+    note("warning: the replica's keys are damaged, so it can only start or join a successor.");
     let home = backup.home();
     files::create_private_dir(&home.root().join("keys"))?;
     for (path, role) in [(home.consensus_key(), KeyRole::Consensus), (home.link_key(), KeyRole::Link)] {
