@@ -29,8 +29,9 @@ pub fn static_files(root: PathBuf, policy: PagePolicy) -> AppRoutes {
         if method != Method::GET && method != Method::HEAD {
             return Err(if uri.path().starts_with("/api/") { not_found() } else { wrong_method().await });
         }
-        let reading =
-            async { tokio::task::spawn_blocking(move || read(&root, &uri, slash.is_some(), &headers)).await };
+        let reading = async move {
+            tokio::task::spawn_blocking(move || read(&root, &uri, slash.is_some(), &headers)).await
+        };
         let response = with_slot(&places, async { reading.await.map_err(|_| stopping())? }).await?;
         Ok((Extension(policy), response))
     };
