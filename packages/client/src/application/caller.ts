@@ -136,7 +136,8 @@ export class Caller {
   async ask(purpose: Purpose, query: Uint8Array, first?: Origin, known?: Verified): Promise<Verified> {
     const once = async (origin: Origin) => {
       try {
-        const confirmed = known === undefined ? null : await this.#confirm(origin, query, known);
+        // A response from a tab with an earlier client lacks its bytes.
+        const confirmed = known?.bytes === undefined ? null : await this.#confirm(origin, query, known);
         if (confirmed !== null) {
           return confirmed;
         }

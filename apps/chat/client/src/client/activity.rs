@@ -22,6 +22,9 @@ pub(super) struct Activity {
     /// Whether the watch's last result was a list of rooms. A watch needs a quorum of replicas, so
     /// it can fail while ordinary queries work.
     is_working: bool,
+    /// Whether the last wait ended with a change. The next wait is then short, because a liar and a
+    /// lagging replica could have hidden that change from the caller's queries.
+    has_just_changed: bool,
 }
 
 impl Activity {
@@ -34,10 +37,13 @@ impl Activity {
             *slot = watch_rooms(session).await.ok();
         }
         let Some(watch) = slot else { return sleep(POLL_INTERVAL).await };
-        let limit = if self.is_working && !awaits_keys { RECHECK_INTERVAL } else { POLL_INTERVAL };
+        let is_settled = !std::mem::take(&mut self.has_just_changed) && !awaits_keys;
+        let limit = if self.is_working && is_settled { RECHECK_INTERVAL } else { POLL_INTERVAL };
         match timeout(limit, watch.next()).await {
             Err(_) => {}
-            Ok(Some(Ok(response))) if ChatAnswer::parse(&response.answer).is_ok() => self.is_working = true,
+            Ok(Some(Ok(response))) if ChatAnswer::parse(&response.answer).is_ok() => {
+                (self.is_working, self.has_just_changed) = (true, true)
+            }
             Ok(Some(Err(_))) => self.is_working = false,
             // The query's signature expires after ten minutes, so the next call signs a new one.
             Ok(_) => {

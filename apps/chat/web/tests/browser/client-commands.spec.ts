@@ -185,7 +185,7 @@ test('a reopened stream leaves out the known response, and still delivers the ne
     if (!String(url).endsWith('/watch')) {
       return response;
     }
-    const stream = { text: '', end: () => {} };
+    const stream = { text: '', end: (): void => undefined };
     streams.push(stream);
     const recorder = new TransformStream<Uint8Array, Uint8Array>({
       start: (controller) => void (stream.end = () => controller.terminate()),

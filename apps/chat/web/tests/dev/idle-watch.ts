@@ -24,26 +24,32 @@ const cluster = await ApplicationCluster.start('my-chat');
 /** `folder` is the path of the client and its types on the page's server. */
 async function measure(name: string, folder: string): Promise<void> {
   const proxies = await Promise.all([0, 1, 2, 3].map((id) => distantGateway(cluster.url(id), 0)));
-  const total = () => proxies.reduce((sum, { traffic }) => sum + traffic.sent.length + traffic.received.length, 0);
   // The page's content security policy does not list the proxies.
   const page = await browser.newPage({ bypassCSP: true });
   await page.goto(`${cluster.url(0)}/empty.html`);
   const commands = [{ Join: name }, ...Array.from({ length: 50 }, () => note(name, 'x'.repeat(250)))];
-  await page.evaluate(
-    async ({ name, folder, commands, gateways }) => {
-      const paths = [`${folder}/outvote-client.js`, `${folder}/types.js`, '/types.js'];
-      const [library, { app }, { cluster }] = await Promise.all(paths.map((path) => import(path)));
-      const client = await (library as typeof Package).connect({ app, cluster, gateways });
+  const paths = [`${folder}/outvote-client.js`, `${folder}/types.js`, '/types.js'];
+  // This is a string because the compiler would rewrite `import`.
+  const modules = await page.evaluateHandle<[typeof Package, { app: Package.App }, { cluster: string }]>(
+    `Promise.all(${JSON.stringify(paths)}.map((path) => import(path)))`,
+  );
+  await modules.evaluate(
+    async (modules, { name, commands, gateways }) => {
+      const [library, { app }, { cluster }] = modules;
+      const client = await library.connect({ app, cluster, gateways });
       await Promise.all(commands.map((command) => client.execute(command)));
       await new Promise((resolve, reject) => client.watch(name, resolve, reject));
     },
-    { name, folder, commands, gateways: proxies.map(({ url }) => url) },
+    { name, commands, gateways: proxies.map(({ url }) => url) },
   );
   await sleep(WARM_UP_MS);
-  const before = total();
+  proxies.forEach(({ traffic }) => Object.assign(traffic, { sent: '', received: '' }));
   await sleep(MEASURED_MS);
-  const bytes = total() - before;
-  console.log(`${name} client: ${bytes} bytes, or ${((bytes * DAY_MS) / MEASURED_MS / 1e6).toFixed(1)} MB a day`);
+  const text = proxies.map(({ traffic }) => traffic.sent + traffic.received).join('');
+  const [bytes, requests] = [text.length, text.split(' /api/v1/').length - 1];
+  console.log(
+    `${name} client: ${requests} requests and ${bytes} bytes, or ${((bytes * DAY_MS) / MEASURED_MS / 1e6).toFixed(1)} MB a day`,
+  );
   proxies.forEach((proxy) => proxy.close());
 }
 
