@@ -123,7 +123,6 @@ impl Story {
             self.cluster.kill_replica(**id).await.unwrap();
         }
         let started = self.restart(&awake, old + 1).await;
-        println!("program {old}: sleeper {has_sleeper}, crashed {crashed:?}, refused {}", started.is_err());
         if let Err(refusal) = started {
             assert!(refusal.contains(REFUSAL) && !crashed.is_empty(), "{refusal}");
             self.restart(&awake, old).await.unwrap();
