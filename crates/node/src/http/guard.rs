@@ -246,7 +246,7 @@ pub(crate) async fn check(State(guards): State<Arc<Guards>>, request: Request, n
     let allowed = origin.filter(|_| refusal.is_none());
     let is_preflight = request.method() == Method::OPTIONS
         && request.headers().contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);
-    let is_post = request.method() == Method::POST;
+    let is_confirm = request.method() == Method::POST && request.uri().path() == "/api/v1/confirm";
     let mut response = match refusal {
         Some(refusal) => refusal.into_response(),
         None if is_preflight => StatusCode::NO_CONTENT.into_response(),
@@ -254,9 +254,10 @@ pub(crate) async fn check(State(guards): State<Arc<Guards>>, request: Request, n
     };
     let policy = response.extensions().get::<PagePolicy>().and_then(|page| page.header(&guard.replicas));
     let headers = response.headers_mut();
-    // Browsers neither display nor cache binary data from a POST request. The headers below would
-    // be most of the response that confirms an idle watch.
-    if is_post && headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind == "application/octet-stream") {
+    // The response that confirms an idle watch holds only signed statements, which browsers neither
+    // display nor cache. The headers below would be most of its size.
+    if is_confirm && headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind == "application/octet-stream")
+    {
         headers.extend(allowed.map(|origin| (header::ACCESS_CONTROL_ALLOW_ORIGIN, origin)));
         return response;
     }
