@@ -39,7 +39,9 @@ fn every_thread_and_task_of_a_replica_is_started_by_the_supervisor() {
             "http/health.rs",
             "process/supervisor.rs",
             // This task answers one query of one connection, so a panic loses only that response.
-            "serving/clients/connection.rs"
+            "serving/clients/connection.rs",
+            // This thread replays blocks in memory, and is joined before the replica starts.
+            "start/replay_check.rs",
         ]
     );
 }
