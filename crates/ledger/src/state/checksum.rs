@@ -30,9 +30,12 @@ impl Store {
             Answer::Done(bytes) => absorb(1 << 32, bytes),
             Answer::Refused { code, message } => absorb(absorb(2 << 32, code.as_bytes()), message.as_bytes()),
         };
-        self.undo.writes.sort_unstable_by_key(|(at, _)| *at);
-        for writes in self.undo.writes.chunk_by(|one, other| one.0 == other.0) {
-            let Some((key, entry)) = self.overlay.at(writes[0].0) else { continue };
+        let positions = &mut self.undo.positions;
+        positions.extend(self.undo.writes.iter().map(|(at, _)| *at));
+        positions.sort_unstable();
+        positions.dedup();
+        for at in positions.drain(..) {
+            let Some((key, entry)) = self.overlay.at(at) else { continue };
             let of_key = absorb(3 << 32, &key[..]);
             sum = sum.wrapping_add(entry.current.as_ref().map_or(of_key, |value| absorb(of_key, value)));
         }

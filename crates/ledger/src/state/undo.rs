@@ -25,6 +25,9 @@ pub(crate) struct UndoLog {
     overwritten: Vec<Value>,
     /// Prefetched values whose allocations can be reused if nothing else references them.
     spares: Vec<Value>,
+    /// Reusable space for sorting the written positions. `writes` must keep its order, so that each
+    /// recycled buffer goes to a value of a similar size.
+    pub(super) positions: Vec<usize>,
 }
 
 impl UndoLog {
