@@ -44,6 +44,7 @@ impl UndoLog {
             }
         }
         self.writes.shrink_to(WRITES_KEPT_MAX);
+        self.positions.shrink_to(WRITES_KEPT_MAX);
     }
 
     /// Frees the spare values at the end of a block, because the next block may be far away.
