@@ -2,12 +2,12 @@
 //! command, and the list of the commands that the operator has rejected.
 
 use super::NodeError;
+use super::read_text;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_ledger::LoggedCommand;
 use outvote_ledger::execution::FIRST_TIMER_POSITION;
 use outvote_types::Sequence;
-use outvote_util::fs::atomic_file;
-use outvote_util::fs::text_file::{self, TextFileError};
+use outvote_util::fs::{atomic_file, text_file};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::{fmt, io};
@@ -114,12 +114,10 @@ impl CommandRecords {
         // A shorter record leaves the end of a longer one behind it.
         let progress = <Progress as BorshDeserialize>::deserialize(&mut &bytes[..]).unwrap_or_default();
         let path = home.join(REJECTED_FILE);
-        let text = match text_file::read(&path, FILE_BYTES_MAX) {
-            Ok(text) => text,
-            Err(TextFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => String::new(),
-            Err(TextFileError::System(source)) => return Err(NodeError::Read { path, source }),
-            Err(TextFileError::TooLong { bytes_max }) => return Err(NodeError::TooLong { path, bytes_max }),
-            Err(TextFileError::NotText { line }) => return Err(NodeError::NotText { path, line }),
+        let unreadable = |source| NodeError::Read { path: path.clone(), source };
+        let text = match read_text(&path, FILE_BYTES_MAX, unreadable) {
+            Err(NodeError::Read { source, .. }) if source.kind() == io::ErrorKind::NotFound => String::new(),
+            read => read?,
         };
         let lines = text.lines().map(str::trim).zip(1..).filter(|(id, _)| !id.is_empty());
         let rejected = lines.map(|(id, line)| {

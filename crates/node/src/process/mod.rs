@@ -23,6 +23,7 @@ mod shared_status;
 mod state_comparison;
 pub mod status;
 mod supervisor;
+mod text_file;
 mod workers;
 
 pub(crate) use activity::Activity;
@@ -48,4 +49,5 @@ pub(crate) use retention_hold::RetentionHold;
 pub(crate) use shared_status::SharedStatus;
 pub(crate) use status::{BlobCounts, PushStatus, ReplicaStatus, Status};
 pub(crate) use supervisor::Supervisor;
+pub(crate) use text_file::read_text;
 pub(crate) use workers::Workers;

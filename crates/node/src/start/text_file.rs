@@ -1,6 +1,6 @@
 //! Reads the text files of a replica directory.
 
-use crate::process::NodeError;
+use crate::process::{NodeError, read_text};
 pub use outvote_util::fs::text_file::*;
 use std::io;
 use std::path::Path;
@@ -10,9 +10,5 @@ pub(crate) fn read_of_home(
     path: &Path,
     refused: impl FnOnce(io::Error) -> NodeError,
 ) -> Result<String, NodeError> {
-    read(path, TEXT_BYTES_MAX).map_err(|error| match error {
-        TextFileError::System(source) => refused(source),
-        TextFileError::TooLong { bytes_max } => NodeError::TooLong { path: path.into(), bytes_max },
-        TextFileError::NotText { line } => NodeError::NotText { path: path.into(), line },
-    })
+    read_text(path, TEXT_BYTES_MAX, refused)
 }
