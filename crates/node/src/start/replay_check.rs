@@ -4,7 +4,6 @@
 //! only rules out the savepoint. A difference in a later block rules out the program.
 
 use super::home::NodeDir;
-use super::shapes::command_variants;
 use crate::execution::LedgerSettings;
 use crate::process::{CommandMonitor, DataLock, DiskWatch, NodeError};
 use outvote_ledger::{
@@ -117,8 +116,12 @@ pub(super) struct ReplayCheck<'a> {
 
 impl ReplayCheck<'_> {
     /// Fails if the program would change the outcome of a block that it has to replay.
-    pub(super) fn run(&self, application: &mut Box<dyn Application>) -> Result<Replay, NodeError> {
-        let variants = application.schema().as_ref().map(command_variants).unwrap_or_default();
+    /// `variants` has the names of the commands, for that error.
+    pub(super) fn run(
+        &self,
+        application: &mut Box<dyn Application>,
+        variants: Vec<String>,
+    ) -> Result<Replay, NodeError> {
         let monitor = CommandMonitor::for_dry_run(self.home.root(), variants)?;
         if !self.directory.has_state() && monitor.check().outcomes.earlier.is_empty() {
             return Ok(Replay::Unchecked);
