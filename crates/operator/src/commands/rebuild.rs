@@ -65,19 +65,27 @@ impl Rebuild {
             return Err(Failure::failed("the rebuild was cancelled, so nothing was changed"));
         }
         let kept = kept.map(|path| path.to_string_lossy().into_owned());
-        output.print(&json!({"rebuilt": kept.is_some(), "old_state": kept, "changed_commands": changed}), |_| {
-if self.dry_run { return "Nothing was changed, because this was a dry run.".into(); }
-            let done = match &kept {
-                Some(kept) => format!(
-                    "The state is rebuilt. The old one is in {kept}, which you can delete once the replicas \
-                     agree again."
-                ),
-                None => "This replica is ready, because it can restart from a state that a quorum agrees on.".into(),
-            };
-            format!(
-                "{done}\nAfter you have run this command on every replica, start them again. Each then \
-                 executes the remaining blocks with the corrected program."
-            )
-        })
+        let shown = json!({"rebuilt": kept.is_some(), "old_state": kept, "changed_commands": changed});
+        output.print(&shown, |_| self.describe(kept.as_deref()))
+    }
+
+    /// `kept` is the path of the old state, if that was replaced.
+    fn describe(&self, kept: Option<&str>) -> String {
+        if self.dry_run {
+            return "Nothing was changed, because this was a dry run.".into();
+        }
+        let done = match kept {
+            Some(kept) => format!(
+                "The state is rebuilt. The old one is in {kept}, which you can delete once the replicas \
+                 agree again."
+            ),
+            None => {
+                "This replica is ready, because it can restart from a state that a quorum agrees on.".into()
+            }
+        };
+        format!(
+            "{done}\nAfter you have run this command on every replica, start them again. Each then \
+             executes the remaining blocks with the corrected program."
+        )
     }
 }
