@@ -15,7 +15,7 @@ use crate::report::Report;
 use crate::tree::Tree;
 use declarations::declared_bugs;
 use detection::{Detection, detect};
-pub(crate) use programs::{INJECTED_BUG_BUILD, INJECTED_BUG_FEATURES};
+pub(crate) use programs::{INJECTED_BUG_FEATURES, SELF_INJECTING_PROGRAMS, build};
 use std::io::{self, Write};
 use table::{Detector, ROWS, Row};
 
@@ -55,7 +55,7 @@ pub fn run(tree: &Tree, selection: Selection<'_>, out: &mut impl Write) -> io::R
         report.failures.push(format!("no injected bug matches {selection:?}; see xtask/src/bugs/table.rs"));
         return Ok(report);
     }
-    let programs = match programs::build(tree) {
+    let programs = match build(tree) {
         Ok(programs) => programs,
         Err(reason) => return Ok(Report::one_failed(reason)),
     };

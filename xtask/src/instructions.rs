@@ -26,9 +26,8 @@ const RISE_MAX_PER_MILLE: u64 = 10;
 /// The instructions of each load.
 type Counts = BTreeMap<String, u64>;
 
-/// Builds the test program that holds the loads with these Cargo options, and selects only them.
-pub(crate) fn build_loads(tree: &Tree, options: &[&str]) -> Result<Program, String> {
-    let built = programs::build(tree, &[&["--test", "injected_bugs"], options].concat())?;
+/// Finds the test program that holds the loads, and selects only them.
+pub(crate) fn loads_in(built: Vec<Program>) -> Result<Program, String> {
     let program = built.into_iter().find(|program| program.name() == "sim tests/injected_bugs.rs");
     let program = program.ok_or("Cargo did not build the simulator's test program `injected_bugs`")?;
     Ok(Program { filters: LOADS, ..program })
@@ -62,7 +61,8 @@ pub(crate) fn compare(tree: &Tree) -> io::Result<bool> {
 }
 
 fn count(tree: &Tree) -> io::Result<Counts> {
-    let program = build_loads(tree, &["--features", INJECTED_BUG_FEATURES]).map_err(io::Error::other)?;
+    let built = programs::build(tree, &["--test", "injected_bugs", "--features", INJECTED_BUG_FEATURES]);
+    let program = built.and_then(loads_in).map_err(io::Error::other)?;
     let (path, profile) = (program.path.to_string_lossy(), tree.target().join("cachegrind.out"));
     let output = format!("--cachegrind-out-file={}", profile.display());
     let of_load = |load: &&str| {

@@ -48,7 +48,7 @@ pub(crate) const TESTS: &[&str] = &["units", "examples", "tests", "browser", "me
 
 /// The long steps that only compute, and have no timeout that a busy machine could miss. They call
 /// `use_idle_time`, and run while the real-time tests wait.
-const BACKGROUND: &[&str] = &["proof", "clippy", "api", "mistakes"];
+const BACKGROUND: &[&str] = &["proof", "injection", "clippy", "api", "mistakes"];
 
 impl Step {
     /// Returns the steps that must finish first. The browser tests run in real time. Next to a
@@ -103,18 +103,19 @@ pub(crate) const ALL: &[Step] = &[
     ),
     build_step("examples", "the examples in the tools' documentation pass", examples::run, &["build"]),
     // The next steps hold Cargo's lock for minutes, so they start after the last urgent build.
+    build_step("injection", "the tests compile with the injected bugs", injected_bugs::build, &["examples"]),
     build_step(
         "clippy",
         "clippy and rustdoc have no warnings, with and without the demo feature",
         clippy::run,
-        &["examples"],
+        &["injection"],
     ),
     build_step("api", "the released API is unchanged, and new public types can grow", api::run, &["clippy"]),
     build_step(
         "mistakes",
         "the tests detect the injected bugs that take seconds to find",
         injected_bugs::run,
-        &["examples"],
+        &["injection"],
     ),
     build_step(
         "browser",

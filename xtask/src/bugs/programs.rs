@@ -4,6 +4,7 @@ use super::table::{CAMPAIGN_PROGRAM, Detector, ROWS, SCENARIO_PROGRAM};
 use crate::programs::{self, Program};
 use crate::tree::Tree;
 use std::collections::BTreeSet;
+use std::sync::OnceLock;
 
 /// The Cargo features that compile the bugs in. All crates except storage use the switch in
 /// `types`.
@@ -11,14 +12,20 @@ pub(crate) const INJECTED_BUG_FEATURES: &str = "outvote-sim/injected-bugs,outvot
 
 /// The arguments that build the injected bugs. Their tests are short, so a lower optimisation level
 /// saves more time than it costs.
-pub(crate) const INJECTED_BUG_BUILD: [&str; 3] =
+const INJECTED_BUG_BUILD: [&str; 3] =
     ["--features", INJECTED_BUG_FEATURES, "--config=profile.release.opt-level='s'"];
 
-/// Builds the programs that the table names.
-pub(super) fn build(tree: &Tree) -> Result<Vec<Program>, String> {
-    let wanted: BTreeSet<&str> = ROWS.iter().map(|row| program_of(row.detector).1).collect();
-    let selection = wanted.iter().flat_map(|name| ["--test", name]);
-    programs::build(tree, &selection.chain(INJECTED_BUG_BUILD).collect::<Vec<_>>())
+/// The simulator's test programs that enable a bug themselves, and have no row in the table.
+pub(crate) const SELF_INJECTING_PROGRAMS: [&str; 2] = ["shrink", "injected_bug_searches"];
+
+/// Builds those programs and the ones that the table names. Only the first call runs Cargo, because
+/// a later one could wait minutes for a lock that another step holds.
+pub(crate) fn build(tree: &Tree) -> Result<Vec<Program>, String> {
+    static BUILT: OnceLock<Result<Vec<Program>, String>> = OnceLock::new();
+    let named = ROWS.iter().map(|row| program_of(row.detector).1);
+    let wanted: BTreeSet<&str> = named.chain(SELF_INJECTING_PROGRAMS).collect();
+    let selection = wanted.iter().flat_map(|name| ["--test", name]).chain(INJECTED_BUG_BUILD);
+    BUILT.get_or_init(|| programs::build(tree, &selection.collect::<Vec<_>>())).clone()
 }
 
 /// Returns the program that contains the detector's test.

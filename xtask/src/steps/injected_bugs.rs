@@ -3,24 +3,35 @@
 //! work, so this step also checks the limits on the cost of an operation.
 
 use super::tests::run_programs;
-use crate::bugs::{self, INJECTED_BUG_BUILD, Selection};
+use crate::bugs::{self, SELF_INJECTING_PROGRAMS, Selection};
 use crate::instructions;
 use crate::priority::use_idle_time;
-use crate::programs;
 use crate::report::Report;
 use crate::tree::Tree;
 
-/// The test programs that enable a bug themselves.
-const SELF_INJECTING_TESTS: &[&str] = &["--test", "shrink", "--test", "injected_bug_searches"];
+/// Builds the test programs, so that they can run while other steps use Cargo.
+pub(crate) fn build(tree: &Tree) -> Report {
+    use_idle_time();
+    Report::of(bugs::build(tree))
+}
 
 pub(crate) fn run(tree: &Tree) -> Report {
     use_idle_time();
-    let selection = [SELF_INJECTING_TESTS, &INJECTED_BUG_BUILD].concat();
-    let mut report = match programs::build(tree, &selection) {
-        Ok(programs) => run_programs(tree, "injected_bugs", programs, 1),
+    let built = match bugs::build(tree) {
+        Ok(built) => built,
         Err(reason) => return Report::one_failed(reason),
     };
-    match instructions::build_loads(tree, &INJECTED_BUG_BUILD) {
+    let names = SELF_INJECTING_PROGRAMS.map(|name| format!("sim tests/{name}.rs"));
+    let self_injecting: Vec<_> =
+        built.iter().filter(|program| names.contains(&program.name())).cloned().collect();
+    if self_injecting.len() != names.len() {
+        return Report::one_failed(format!(
+            "Cargo did not build all of these test programs: {}",
+            names.join(", ")
+        ));
+    }
+    let mut report = run_programs(tree, "injected_bugs", self_injecting, 1);
+    match instructions::loads_in(built) {
         Ok(program) => report.add(run_programs(tree, "operation_costs", vec![program], 1)),
         Err(reason) => report.failures.push(reason),
     }
