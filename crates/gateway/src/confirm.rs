@@ -4,9 +4,10 @@
 //! that it already has. An idle watch does that all day, which is why both bodies are binary.
 
 use crate::callers::Callers;
+use axum::Extension;
 use axum::body::Bytes;
 use axum::extract::State;
-use outvote_node::{ApiError, Route};
+use outvote_node::{ApiError, MinimalHeaders, Route};
 use outvote_types::caller::{CallerQuery, Delegation, Purpose};
 use outvote_types::client::MAX_WATCHED_QUERY_BYTES;
 use outvote_types::{Blob, PublicKey, decode, encode};
@@ -29,7 +30,10 @@ fn caller_query(body: &[u8], presenter: PublicKey) -> Option<CallerQuery> {
 }
 
 /// The request needs no content type against forgery, because it is signed and changes nothing.
-pub(crate) async fn confirm(State(callers): State<Callers>, body: Bytes) -> Result<Vec<u8>, ApiError> {
+pub(crate) async fn confirm(
+    State(callers): State<Callers>,
+    body: Bytes,
+) -> Result<(Extension<MinimalHeaders>, Vec<u8>), ApiError> {
     let query = caller_query(&body, callers.relay()?.presenter()).ok_or_else(|| {
         ApiError::bad_input(
             "the request body is too short or too long",
@@ -37,5 +41,7 @@ pub(crate) async fn confirm(State(callers): State<Callers>, body: Bytes) -> Resu
         )
     })?;
     let proof = callers.query_latest(query.to_bytes()).await?.proof;
-    Ok(proof.iter().flat_map(|one| encode(&(one.body.replica, one.body.sequence, one.signature))).collect())
+    let bytes = proof.iter().flat_map(|one| encode(&(one.body.replica, one.body.sequence, one.signature)));
+    // The usual headers would be most of the response's size.
+    Ok((Extension(MinimalHeaders), bytes.collect()))
 }

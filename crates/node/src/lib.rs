@@ -28,7 +28,7 @@ mod sync;
 pub mod probes;
 
 #[doc(hidden)]
-pub use http::{PagePolicy, PublicSite, TlsListener, TrailingSlash, mountable_router, web_url};
+pub use http::{MinimalHeaders, PagePolicy, PublicSite, TlsListener, TrailingSlash, mountable_router, web_url};
 #[doc(hidden)]
 pub use outvote_membership::replacement_time;
 #[doc(hidden)]

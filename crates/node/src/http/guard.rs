@@ -238,6 +238,11 @@ fn add(host: &str) -> String {
     format!("add \"{host}\" to http_hosts in the replica's config/config.toml and restart it")
 }
 
+/// A response extension that omits the security and caching headers. Use it only for a binary
+/// response to a POST request, which browsers neither display nor cache.
+#[derive(Clone, Copy, Debug)]
+pub struct MinimalHeaders;
+
 /// Middleware that refuses cross-site requests and adds the security and CORS headers.
 pub(crate) async fn check(State(guards): State<Arc<Guards>>, request: Request, next: Next) -> Response {
     let guard = guards.present();
@@ -246,18 +251,15 @@ pub(crate) async fn check(State(guards): State<Arc<Guards>>, request: Request, n
     let allowed = origin.filter(|_| refusal.is_none());
     let is_preflight = request.method() == Method::OPTIONS
         && request.headers().contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);
-    let is_confirm = request.method() == Method::POST && request.uri().path() == "/api/v1/confirm";
     let mut response = match refusal {
         Some(refusal) => refusal.into_response(),
         None if is_preflight => StatusCode::NO_CONTENT.into_response(),
         None => next.run(request).await,
     };
     let policy = response.extensions().get::<PagePolicy>().and_then(|page| page.header(&guard.replicas));
+    let is_minimal = response.extensions().get::<MinimalHeaders>().is_some();
     let headers = response.headers_mut();
-    // The response that confirms an idle watch holds only signed statements, which browsers neither
-    // display nor cache. The headers below would be most of its size.
-    if is_confirm && headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind == "application/octet-stream")
-    {
+    if is_minimal {
         headers.extend(allowed.map(|origin| (header::ACCESS_CONTROL_ALLOW_ORIGIN, origin)));
         return response;
     }

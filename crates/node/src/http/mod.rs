@@ -27,6 +27,7 @@ mod tls;
 pub(crate) use connection_permits::Caller;
 pub use error::ApiError;
 pub(crate) use former_members::record_former_members;
+pub use guard::MinimalHeaders;
 pub(crate) use host::named as host_in_setting;
 pub use host::web_url;
 pub use mounted::mountable_router;

@@ -11,6 +11,7 @@ use crate::snapshot_marker::SnapshotMarker;
 use crate::web::Web;
 use clap::Args;
 use outvote::NodeDir;
+use outvote_node::backup::existing_part;
 use serde_json::json;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -81,10 +82,8 @@ impl Dev {
     fn check_is_not_served(&self) -> Result<(), Failure> {
         let Some(served) = &self.static_files else { return Ok(()) };
         let served = served.canonicalize().map_err(|error| cannot("find", served, &error))?;
-        let home = std::path::absolute(&self.home).map_err(|error| cannot("find", &self.home, &error))?;
         // The cluster's directory may not exist yet.
-        let existing = home.ancestors().find_map(|path| path.canonicalize().ok());
-        if existing.is_some_and(|path| path.starts_with(&served)) {
+        if existing_part(&self.home).is_some_and(|path| path.starts_with(&served)) {
             return Err(Failure::usage(format!(
                 "the replicas would serve their own secret keys, because {} is among the static files. \
                  Pass a --home outside {}",

@@ -13,7 +13,8 @@ fn device(path: &Path) -> Option<u64> {
 }
 
 /// Returns the real path of `path`, or of its deepest ancestor that exists.
-pub(super) fn existing_part(path: &Path) -> Option<PathBuf> {
+#[must_use]
+pub fn existing_part(path: &Path) -> Option<PathBuf> {
     std::path::absolute(path).ok()?.ancestors().find_map(|part| fs::canonicalize(part).ok())
 }
 

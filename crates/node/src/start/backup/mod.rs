@@ -24,7 +24,7 @@ mod table_request;
 mod writer;
 
 pub use config::{BACKUP_KEYS, BackupConfig, Options};
-pub use disk::shares_disk;
+pub use disk::{existing_part, shares_disk};
 pub use error::{BackupError, Cause};
 pub use index::{Summary, is_backup};
 pub use reader::Backup;
