@@ -25,9 +25,28 @@
       <div class="t13" role="alert"><b><bdi>{escapeName(upload.name)}</bdi></b> <UploadError {upload} /></div>
     {:else if blob !== null}
       <div class="t12 dim">{summaryOf(blob.outgoing.data.size, blob.outgoing.durationMs)}, ready to be sent</div>
-      {#if blob.isVideoRemoved}<div class="t12" role="status">
-          Only the still picture is sent, without this motion photo’s video.
-        </div>{/if}
+      {#if blob.versions !== null}
+        {@const { cleaned, original } = blob.versions}
+        {@const isOriginal = blob.outgoing === original}
+        <div class="t12">
+          <span aria-live="polite">
+            {#if isOriginal}
+              The file is sent unchanged, and may reveal where it was made.
+            {:else if blob.isVideoRemoved}
+              Only the still picture is sent, without this motion photo’s video.
+            {:else}
+              Embedded data, such as a location or an editable diagram, is left out.
+            {/if}
+          </span>
+          <button
+            type="button"
+            class="link"
+            onclick={() => (upload.blob &&= { ...upload.blob, outgoing: isOriginal ? cleaned : original })}
+          >
+            {isOriginal ? 'Use the cleaned copy' : 'Use the original'}
+          </button>
+        </div>
+      {/if}
     {:else if ready === null}
       <div class="t12 dim">Preparing</div>
     {:else if sent >= ready.size}

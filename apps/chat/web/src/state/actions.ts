@@ -89,7 +89,9 @@ export async function sendFiles(chat: Chat, room: Room, files: readonly Upload[]
       continue;
     }
     if ('outgoing' in ready) {
-      await chat.blobs.send(room.name, { ...ready.outgoing, text, reply, notify: mentioned(chat, text) }, one.signal).then(
+      // The user may have chosen the original file since it was prepared.
+      const { outgoing } = one.blob ?? ready;
+      await chat.blobs.send(room.name, { ...outgoing, text, reply, notify: mentioned(chat, text) }, one.signal).then(
         () => composer.detach(one),
         (error: unknown) => one.fail(error),
       );

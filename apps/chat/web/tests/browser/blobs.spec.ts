@@ -7,6 +7,7 @@ import { expect, type Page, test } from '@playwright/test';
 import { ADA, HttpsChat } from '../support/https-chat.ts';
 import { expectStored } from '../support/https.ts';
 import { composer, createRoom, expectNoProblems, lines, openPage, post, register, waiting } from '../support/page.ts';
+import { gif } from '../support/pictures.ts';
 import { stretchMediaTimeouts } from '../support/video.ts';
 
 const MIB = 1024 * 1024;
@@ -159,6 +160,22 @@ async function deleteAndRetry(page: Page, { cluster }: HttpsChat): Promise<void>
   await waiting(page).getByRole('button', { name: 'Cancel' }).click();
   await expect(waiting(page)).toHaveCount(0);
   expect(await storedChunks(page)).toBe(0);
+  // This file fits only if the cancelled one no longer counts.
+  await stall(page, null);
+  await send(page, 'next.bin', Buffer.alloc(1.5 * MIB));
+  expect(await download(page, 'next.bin')).toHaveLength(1.5 * MIB);
+}
+
+async function sendOriginal(page: Page): Promise<void> {
+  const picture = gif(1, 'a diagram');
+  await attach(page, 'plan.gif', picture);
+  await expect(page.locator('.tray')).toContainText('an editable diagram, is left out');
+  await page.getByRole('button', { name: 'Use the original' }).click();
+  await expect(page.locator('.tray')).toContainText('The file is sent unchanged');
+  await composer(page).fill('the plan');
+  await composer(page).press('Enter');
+  const source = `data:image/gif;base64,${picture.toString('base64')}`;
+  await expect(lines(page, 'the plan').locator('.pic img')).toHaveAttribute('src', source);
 }
 
 async function sendOffline(page: Page): Promise<void> {
@@ -201,6 +218,7 @@ test('files survive reloads and full quotas, play through the service worker, an
     await test.step('ranges work after a hard reload and with a stopped worker', () => streamAfterHardReload(page));
     await test.step('a file that exceeds the quota is refused or kept', () => exceedQuota(page));
     await test.step('deleting a file frees its space, and an upload can be cancelled', () => deleteAndRetry(page, chat));
+    await test.step('a picture can be sent with its embedded data', () => sendOriginal(page));
     await test.step('an empty file waits for the connection', () => sendOffline(page));
     await test.step('signing out deletes waiting files', () => signOut(page));
     expectNoProblems();

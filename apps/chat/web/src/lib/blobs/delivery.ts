@@ -16,7 +16,7 @@ import { abortable } from 'outvote-client/blobs/waiting';
 /** The rejections after which another attempt can succeed. All others are permanent. */
 const TEMPORARY = ['no-such-blob', 'blob-posted', 'bad-approvals', 'nonce-reused', 'state-damaged', 'question-outdated'];
 
-export type BlobOperation = Operation & { kind: 'reserve-blob' | 'post-blob' };
+export type BlobOperation = Operation & { kind: 'reserve-blob' | 'post-blob' | 'drop-file' };
 
 export type DeliveryServices = {
   store: UploadStore;
@@ -49,6 +49,19 @@ export async function deliver(
   } catch (error) {
     throw error instanceof RejectedError && !TEMPORARY.includes(error.code) ? new PermanentError(error.message) : error;
   }
+}
+
+/**
+ * G71: frees the storage that `author` has reserved for a cancelled upload. A failure is ignored,
+ * because either nothing was reserved, or the reservation expires by itself.
+ */
+export async function release(services: DeliveryServices, upload: StoredUpload, author: Uint8Array): Promise<void> {
+  const operation = { kind: 'drop-file', room: upload.room, author, file: digest(upload.manifest) } as const;
+  const submit = () => services.submit(operation, new AbortController().signal);
+  // The cancellation gave up the nonce of a request that may have been executed nevertheless.
+  await submit()
+    .catch((error: unknown) => error instanceof RejectedError && error.code === 'nonce-reused' && submit())
+    .catch(() => undefined);
 }
 
 /** Returns the ID of the upload's reservation, or `null` if its message is already in the room. */

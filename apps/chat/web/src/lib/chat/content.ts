@@ -143,7 +143,7 @@ function read(kind: number, reader: Reader): Content {
       };
     }
     case BLOB:
-      return readBlobFile(reader);
+      return { ...readBlobFile(reader), ...lastFields<Pick<File, 'nick'>>(reader, { nick }) };
     case SEALED_ASIDE:
     case TITLE:
     case NOTEBOOK:

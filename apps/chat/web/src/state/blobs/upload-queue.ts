@@ -4,7 +4,7 @@
  * files. Text does not pass through this queue.
  */
 
-import { deliver, type DeliveryServices } from '../../lib/blobs/delivery.ts';
+import { deliver, type DeliveryServices, release } from '../../lib/blobs/delivery.ts';
 import { MAX_PREVIEW_BYTES } from '../../lib/blobs/layout.ts';
 import { BLOB_CHUNK_BYTES } from 'outvote-client/blobs/manifest';
 import { readStorage } from '../../lib/blobs/responses.ts';
@@ -12,6 +12,7 @@ import { uploadMarker } from '../../lib/blobs/upload-names.ts';
 import type { OutgoingFile, StoredUpload } from '../../lib/blobs/upload-store.ts';
 import { PermanentError } from 'outvote-client/blobs/uploader';
 import { Limiter } from 'outvote-client/blobs/waiting';
+import { bytesOf } from 'outvote-client/encoding/bytes';
 import { MAX_WAVEFORM_LEVELS } from '../../lib/chat/content.ts';
 import { decodeWritten } from '../../lib/chat/operations.ts';
 import { formatSize, MAX_BLOB_FILE_BYTES } from '../../lib/media/files.ts';
@@ -24,6 +25,8 @@ import { type BlobUpload, displayUpload } from './upload.svelte.ts';
 const RETRY_MS = [500, 2_000, 4_000, 8_000, 15_000, 30_000];
 /** The part of the cluster's quota that one user may hold. */
 const USER_SHARE = 1 / 4;
+/** The first rules version in which a reservation can be released. */
+const RELEASE_RULES = 8;
 
 const isVoice = ({ waveform }: { waveform: Uint8Array }) => waveform.length > 0;
 
@@ -42,6 +45,8 @@ export class UploadQueue {
   readonly #run = coalesced(() => this.#sendAll());
   /** The upload that this tab is sending. */
   #current: { id: string; controller: AbortController } | null = null;
+  /** Resolves once the storage of the cancelled uploads is free for the next one. */
+  #released: Promise<unknown> = Promise.resolve();
   #failures = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -147,7 +152,14 @@ export class UploadQueue {
         sender.waiting
           .filter(({ payload }) => decodeWritten(payload)?.blob?.id === blobId)
           .forEach((post) => sender.dismiss(post));
-        apply(store.delete(id));
+        const deleted = store.delete(id);
+        if (this.#chat.version >= RELEASE_RULES && (blobId !== null || this.#current?.id === id)) {
+          // Waiting lets the outbox give up the dismissed requests first. It must keep those that
+          // a later request follows.
+          const earlier = Promise.allSettled([this.#released, deleted]);
+          this.#released = earlier.then(() => release(this.#services, upload, bytesOf(this.#chat.me)));
+        }
+        apply(deleted);
       },
       retry: () => apply(store.update(id, () => ({ errorText: '', isSubmitted: false }))),
     });
@@ -171,6 +183,7 @@ export class UploadQueue {
   /** Ends the next upload, or throws if it must wait. Returns false if there is none. */
   async #sendNext(): Promise<boolean> {
     const { store } = this.#services;
+    await this.#released;
     await this.#refresh();
     const waiting = (await store.list()).filter(({ errorText }) => errorText === '');
     const upload = waiting.find(isVoice) ?? waiting[0];
