@@ -126,7 +126,7 @@ impl<'a> StateReader<'a> {
     /// Stops this replica with `message`, so that the current operation gets no result here.
     #[doc(hidden)]
     pub fn stop_replica(&self, message: String) {
-        self.faults.record(Fault::Database(message));
+        self.faults.record(Fault::Stop(message));
     }
 
     fn checked<T>(&self, result: Result<T, Fault>) -> Option<T> {

@@ -70,6 +70,8 @@ pub enum Fault {
     Rejected(Answer),
     /// This replica's database failed with this message, so the replica must stop.
     Database(String),
+    /// The program cannot execute the operation, and stops this replica with this message.
+    Stop(String),
 }
 
 impl Fault {

@@ -93,6 +93,21 @@ pub enum ExecutionError {
     Stopped,
 }
 
+/// The reason why a call into the application has no result.
+pub(crate) enum CallError {
+    /// The state database failed with this message.
+    Database(String),
+    /// The application has stopped the replica with this message.
+    Stop(String),
+}
+
+/// [`ExecutionError`] is exhaustive, so only the monitor is told which of the two has happened.
+impl From<CallError> for BackendError {
+    fn from((CallError::Database(message) | CallError::Stop(message)): CallError) -> Self {
+        Self(message)
+    }
+}
+
 /// Returns advice for a format mismatch. A newer format just needs the newer program. A state in an
 /// older format can only be fetched again from replicas that still have it, so removing it on all
 /// replicas at once, for example during an upgrade, loses it.

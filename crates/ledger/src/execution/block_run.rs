@@ -1,6 +1,6 @@
 //! Executes the requests of one block.
 
-use crate::error::ExecutionError;
+use crate::error::{CallError, ExecutionError};
 use crate::execution::answer_budget::AnswerBudget;
 use crate::execution::monitor::{CommandOutcome, LoggedCommand, Monitor, rejected_by_operators};
 use crate::execution::session::{Disposition, HeldRequest, Session, SessionError, Sessions};
@@ -268,8 +268,11 @@ impl BlockRun<'_> {
         };
         if let Some((monitor, _)) = self.monitor {
             monitor.end_call();
+            if let Err(CallError::Stop(message)) = &done {
+                monitor.on_stop(message);
+            }
         }
-        let done = done?;
+        let done = done.map_err(BackendError::from)?;
         if let Some(what) = done.differs {
             self.alarms.push(Alarm::NotDeterministic { position: context.position, what });
         }
@@ -326,7 +329,7 @@ pub(crate) fn attempt(
     store: &mut Store,
     call: Call<'_>,
     room: AnswerBudget,
-) -> Result<Attempt, BackendError> {
+) -> Result<Attempt, CallError> {
     let Call { context, operation, authorship } = call;
     store.time = context.time;
     let (faults, entries, is_concealed) = (FaultCell::default(), Cell::new(0), Cell::new(false));
@@ -365,7 +368,7 @@ pub(crate) fn attempt_twice(
     store: &mut Store,
     call: Call<'_>,
     room: AnswerBudget,
-) -> Result<Attempt, BackendError> {
+) -> Result<Attempt, CallError> {
     let first = attempt(application, store, call, room)?;
     let effect = store.effect();
     store.roll_back();
@@ -406,7 +409,7 @@ pub(crate) fn ask(
 ) -> Result<Answer, BackendError> {
     let faults = FaultCell::default();
     let outcome = catch_unwind(AssertUnwindSafe(|| application.query(query, &host::reader(view, &faults))));
-    outcome_of(outcome, faults).map(|done| done.answer)
+    Ok(outcome_of(outcome, faults)?.answer)
 }
 
 /// The rejection message that clients see when the application panics.
@@ -415,9 +418,10 @@ const PANICKED: &str = "the application failed on this operation";
 fn outcome_of(
     outcome: Result<Answer, Box<dyn Any + Send>>,
     faults: FaultCell,
-) -> Result<Attempt, BackendError> {
+) -> Result<Attempt, CallError> {
     let (answer, panic) = match (faults.into_inner(), outcome) {
-        (Some(Fault::Database(message)), _) => return Err(BackendError(message)),
+        (Some(Fault::Database(message)), _) => return Err(CallError::Database(message)),
+        (Some(Fault::Stop(message)), _) => return Err(CallError::Stop(message)),
         (Some(Fault::Rejected(answer)), _) | (None, Ok(answer)) => (bounded(answer), None),
         // Keep the panic message out of the result, because it may differ between replicas (memory
         // addresses, thread names).

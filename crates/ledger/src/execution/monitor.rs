@@ -45,6 +45,9 @@ pub trait Monitor: Send + Sync {
     /// Called when a command or query has returned.
     fn end_call(&self);
 
+    /// Called when the application stops the replica, for example because it lacks the active rules.
+    fn on_stop(&self, _message: &str) {}
+
     /// Called after a block's last command, before any of its results is released. Returns false
     /// if the block had other outcomes before. Execution then stops, and stores nothing (E19).
     fn end_block(&self, block: Sequence, id: Digest, outcomes: &[CommandOutcome]) -> bool;

@@ -198,7 +198,7 @@ impl<A: Application> Sandbox<A> {
                 done.answer
             }
             // The in-memory backend never fails, so the application has stopped the replica.
-            Err(error) => panic!("{}", error.0),
+            Err(error) => panic!("{}", BackendError::from(error).0),
         }
     }
 

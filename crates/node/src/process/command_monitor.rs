@@ -82,22 +82,28 @@ impl CommandMonitor {
     /// # Errors
     /// Fails if the list of rejected commands is unreadable or invalid.
     pub(crate) fn open(home: &Path, is_private: bool, variants: Vec<String>) -> Result<Arc<Self>, NodeError> {
-        Self::new(home, is_private, variants, false)
+        Self::new(home, is_private, variants, Outcomes::read(home)?, false)
     }
 
     /// Creates a monitor that writes nothing, and only collects the changed commands.
     pub(crate) fn for_dry_run(home: &Path, variants: Vec<String>) -> Result<Arc<Self>, NodeError> {
-        Self::new(home, true, variants, true)
+        Self::new(home, true, variants, Outcomes::read(home)?, true)
+    }
+
+    /// Like `for_dry_run`, but takes the outcomes from this monitor instead of reading them again.
+    pub(crate) fn copy_for_dry_run(&self, home: &Path) -> Result<Arc<Self>, NodeError> {
+        Self::new(home, true, self.variants.clone(), self.check().outcomes.copy(), true)
     }
 
     fn new(
         home: &Path,
         is_private: bool,
         variants: Vec<String>,
+        outcomes: Outcomes,
         is_dry_run: bool,
     ) -> Result<Arc<Self>, NodeError> {
         let (records, path) = (CommandRecords::read(home)?, (!is_dry_run).then(|| home.join(PROGRESS_FILE)));
-        let check = Mutex::new(OutcomeCheck::new(Outcomes::read(home)?, is_dry_run));
+        let check = Mutex::new(OutcomeCheck::new(outcomes, is_dry_run));
         let recorder =
             Recorder { path, file: None, idle: records.progress, current: None, started_in_block: 0 };
         let (calls, recorder, stall) = (AtomicU64::new(0), Mutex::new(recorder), Mutex::new(None));
@@ -109,7 +115,7 @@ impl CommandMonitor {
         locked(&self.check)
     }
 
-    /// Replaces the ledger's error with the reason why this monitor has stopped it, if it has.
+    /// Replaces the ledger's error with the reason why this monitor or the application stopped it.
     pub(crate) fn explain(&self, error: impl Into<NodeError>) -> NodeError {
         self.check().refusal().unwrap_or_else(|| error.into())
     }
@@ -229,6 +235,10 @@ impl Monitor for CommandMonitor {
 
     fn end_call(&self) {
         self.count();
+    }
+
+    fn on_stop(&self, message: &str) {
+        self.check().stop_message = Some(message.into());
     }
 
     fn release_outcomes(&self, below: Sequence) {

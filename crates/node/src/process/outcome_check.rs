@@ -32,6 +32,8 @@ impl ChangedCommands {
 pub(crate) struct OutcomeCheck {
     pub(crate) outcomes: Outcomes,
     pub(crate) changed: ChangedCommands,
+    /// The message with which the application has stopped the replica.
+    pub(super) stop_message: Option<String>,
     /// In a dry run, nothing is written, and execution continues after a difference.
     is_dry_run: bool,
     is_failing: bool,
@@ -39,7 +41,7 @@ pub(crate) struct OutcomeCheck {
 
 impl OutcomeCheck {
     pub(super) fn new(outcomes: Outcomes, is_dry_run: bool) -> Self {
-        Self { outcomes, changed: ChangedCommands::default(), is_dry_run, is_failing: false }
+        Self { outcomes, changed: ChangedCommands::default(), stop_message: None, is_dry_run, is_failing: false }
     }
 
     /// Returns false if execution must stop.
@@ -81,8 +83,12 @@ impl OutcomeCheck {
         self.is_failing = error.is_some();
     }
 
-    /// Returns the error for the operator, if a command has differed.
+    /// Returns the error for the operator, if a command has differed or has stopped the replica.
     pub(crate) fn refusal(&self) -> Option<NodeError> {
+        if let Some(message) = self.stop_message.clone() {
+            let data = self.outcomes.path.with_file_name("");
+            return Some(NodeError::Config { path: data, line: 0, message });
+        }
         let message = format!(
             "this program would change confirmed history, because it gives another result or other writes \
              for {}. That change was not stored. Start the previous program, wait until it is ready, and stop \

@@ -20,7 +20,7 @@ const ROTATION_BYTES: u64 = 256 << 10;
 const TRAILER_BYTES: usize = 8;
 
 /// The record of one block.
-#[derive(Debug, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub(crate) struct BlockOutcomes {
     pub(crate) block: Sequence,
     pub(crate) id: Digest,
@@ -87,6 +87,11 @@ impl Outcomes {
             [&current, &earlier].map(|records| records.keys().next_back().copied().unwrap_or_default());
         earlier.extend(current);
         Ok(Self { path, earlier, file: None, length, last, last_of_old })
+    }
+
+    /// Returns a copy for a dry run.
+    pub(super) fn copy(&self) -> Self {
+        Self { path: self.path.clone(), earlier: self.earlier.clone(), file: None, ..*self }
     }
 
     pub(super) fn append(&mut self, record: &BlockOutcomes) -> io::Result<()> {

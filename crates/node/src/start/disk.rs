@@ -77,8 +77,8 @@ impl Disk {
         let upgrade = Upgrade::of(home, schema)?;
         upgrade.as_ref().map_or(Ok(()), Upgrade::check)?;
         let monitor = match purpose {
-            Purpose::Run => CommandMonitor::open(home.root(), application.is_private(), variants.clone())?,
-            _ => CommandMonitor::for_dry_run(home.root(), variants.clone())?,
+            Purpose::Run => CommandMonitor::open(home.root(), application.is_private(), variants)?,
+            _ => CommandMonitor::for_dry_run(home.root(), variants)?,
         };
         let logs = Logs::new(&directory, keys.consensus.public_key(), config.limits.log_segment_mib << 20);
         let epoch = logs.newest()?;
@@ -101,7 +101,7 @@ impl Disk {
         let replay = if purpose == Purpose::Rebuild {
             Replay::Unchecked
         } else {
-            check.run(&mut application, variants)?
+            check.run(&mut application, &monitor)?
         };
         let store = open_store(&directory, config, purpose, &replay, |what| {
             if !is_alone {

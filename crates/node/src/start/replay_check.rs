@@ -6,9 +6,7 @@
 use super::home::NodeDir;
 use crate::execution::LedgerSettings;
 use crate::process::{CommandMonitor, DataLock, DiskWatch, NodeError};
-use outvote_ledger::{
-    Answer, Application, Archive, Context, ExecutionError, Executor, StateReader, StateWriter,
-};
+use outvote_ledger::{Answer, Application, Archive, Context, Executor, StateReader, StateWriter};
 use outvote_replica::Record;
 use outvote_storage::{Log, RealDisk, StateStore};
 use outvote_types::{Block, Digest, Sequence};
@@ -116,30 +114,23 @@ pub(super) struct ReplayCheck<'a> {
 
 impl ReplayCheck<'_> {
     /// Fails if the program would change the outcome of a block that it has to replay.
-    /// `variants` has the names of the commands, for that error.
+    /// `recorded` has the outcomes, and stays unchanged.
     pub(super) fn run(
         &self,
         application: &mut Box<dyn Application>,
-        variants: Vec<String>,
+        recorded: &CommandMonitor,
     ) -> Result<Replay, NodeError> {
-        let monitor = CommandMonitor::for_dry_run(self.home.root(), variants)?;
+        let monitor = recorded.copy_for_dry_run(self.home.root())?;
         if !self.directory.has_state() && monitor.check().outcomes.earlier.is_empty() {
             return Ok(Replay::Unchecked);
         }
-        let file = self.directory.state_path().display().to_string();
-        let replay = match self.compare(application, &monitor) {
-            Ok(replay) => replay,
-            // The application has stopped the replica, because database errors name their file.
-            Err(NodeError::Execution(ExecutionError::Backend(error))) if !error.0.contains(&file) => {
-                return Err(NodeError::Config { path: self.home.root().into(), line: 0, message: error.0 });
-            }
-            // The real start reports or repairs the damage, and its replay is checked too.
-            Err(error) => {
-                tracing::info!(%error, "cannot check the replay in advance");
-                Replay::Unchecked
-            }
-        };
-        monitor.check().refusal().map_or(Ok(replay), Err)
+        let replay = self.compare(application, &monitor);
+        monitor.check().refusal().map_or(Ok(()), Err)?;
+        // The real start reports or repairs any damage, and its replay is checked too.
+        Ok(replay.unwrap_or_else(|error| {
+            tracing::info!(%error, "cannot check the replay in advance");
+            Replay::Unchecked
+        }))
     }
 
     fn open(&self, store: StateStore) -> Result<(Executor, Archive, ()), NodeError> {

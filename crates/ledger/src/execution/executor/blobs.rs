@@ -77,7 +77,7 @@ impl Executor {
         let guarded = || catch_unwind(AssertUnwindSafe(|| read(&host::reader(&self.view(caller), &faults))));
         let outcome = monitored_query(self.monitor.as_deref(), guarded);
         match faults.into_inner() {
-            Some(Fault::Database(message)) => Err(BackendError(message).into()),
+            Some(Fault::Database(message) | Fault::Stop(message)) => Err(BackendError(message).into()),
             Some(Fault::Rejected(_)) => Ok(None),
             None => Ok(outcome.ok()),
         }
