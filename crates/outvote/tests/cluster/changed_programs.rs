@@ -1,9 +1,9 @@
 //! Changes the application's logic between restarts. Confirmed results must never change.
 
-use crate::support::{PATIENCE, count_of, count_up};
+use crate::support::{PATIENCE, count_of, count_up, until};
 use futures_util::FutureExt as _;
 use outvote::{
-    Answer, Application, Client, Cluster, Context, Digest, Embedded, Mode, NodeDir, ReplicaId, Snapshot,
+    Answer, Application, Client, Cluster, Context, Digest, Embedded, MembershipChangeRequest, Mode, NodeDir, ReplicaId, Snapshot,
     StateReader, StateWriter,
 };
 use outvote_node::backup::{self, Backup, Options};
@@ -49,11 +49,25 @@ fn restore(dir: &Path, program: u64) -> Result<u64, String> {
 struct Story {
     cluster: Cluster,
     program: Arc<AtomicU64>,
+    members: Vec<ReplicaId>,
     confirmed: u64,
     random: Digest,
 }
 
 impl Story {
+    async fn start(replicas: u16, mode: Mode, seed: u64) -> Self {
+        raise_open_file_limit();
+        let program = Arc::new(AtomicU64::new(1));
+        let installed = Arc::clone(&program);
+        let builder = Cluster::of(replicas.into())
+            .mode(mode)
+            .checkpoint_interval(8)
+            .configure(move |config| config.limits.retain_blocks = seed % 2 * 8);
+        let cluster = builder.start(move || Adds(installed.load(Ordering::SeqCst))).await.unwrap();
+        let members = (0..replicas).map(ReplicaId).collect();
+        Self { cluster, program, members, confirmed: 0, random: Digest::of(&seed.to_le_bytes()) }
+    }
+
     fn below(&mut self, limit: u8) -> u8 {
         self.random = Digest::of(&self.random.0);
         self.random.0[0] % limit
@@ -103,14 +117,38 @@ impl Story {
         assert_eq!(restored, Ok(self.confirmed));
     }
 
+    /// Starts a machine with the current program, and lets a quorum approve it.
+    async fn invite(&mut self) -> ReplicaId {
+        let (id, learner) = self.cluster.add_machine().await.unwrap();
+        let (first, come) = (self.cluster.handle(FIRST).unwrap(), vec![learner]);
+        let quorum = first.report().quorum;
+        let change = first.propose_change(MembershipChangeRequest { mode: None, leave: Vec::new(), come }).unwrap();
+        for member in &self.members[1..quorum] {
+            let member = self.cluster.handle(*member).unwrap();
+            until("the change is known", || member.approve_change(change).is_ok()).await;
+        }
+        self.members.push(id);
+        id
+    }
+
+    /// Waits until all members of the second committee may vote, and have the confirmed total.
+    async fn until_joined(&mut self) {
+        let votes = |id: &ReplicaId| {
+            let report = self.cluster.report(*id).unwrap();
+            report.epoch == 1 && report.replicas[id.index()].may_vote == Some(true)
+        };
+        until("the new machine is a member", || self.members.iter().all(votes)).await;
+        self.until_intact(&self.members.clone()).await.unwrap();
+    }
+
     async fn upgrade_from(&mut self, old: u64) {
-        let has_sleeper = self.below(3) == 0;
-        let awake: Vec<_> = (0..4).map(ReplicaId).filter(|id| !has_sleeper || *id != SLEEPER).collect();
+        let has_sleeper = self.below(2) == 0;
+        let awake: Vec<_> = self.members.iter().copied().filter(|id| !has_sleeper || *id != SLEEPER).collect();
         if has_sleeper {
             self.cluster.stop_replica(SLEEPER).await.unwrap();
         }
         let client = self.cluster.client().await.unwrap();
-        for _ in 0..=self.below(5) {
+        for _ in 0..=self.below(10) {
             self.write(&client).await;
         }
         drop(client);
@@ -129,35 +167,71 @@ impl Story {
             self.restart(&awake, old + 1).await.unwrap();
         }
         if has_sleeper {
-            // C4: it executes the missed blocks wrongly, and is repaired at a checkpoint.
+            // E20: it executes the missed blocks wrongly, and is repaired without further commands.
             self.cluster.start_replica(SLEEPER).await.unwrap();
-            let client = self.cluster.client().await.unwrap();
-            for _ in 0..16 {
-                self.write(&client).await;
-            }
             self.until_intact(&[SLEEPER]).await.unwrap();
         }
     }
 }
 
-// E18, E19. `UPGRADE_SEEDS=50` tries more seeds.
+// E18, E19, E20. `UPGRADE_SEEDS=50` tries more seeds.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn random_upgrades_keep_the_confirmed_history_or_are_refused_with_a_remedy() {
-    raise_open_file_limit();
     for seed in 0..std::env::var("UPGRADE_SEEDS").map_or(2_u64, |seeds| seeds.parse().unwrap()) {
         println!("seed {seed}");
-        let program = Arc::new(AtomicU64::new(1));
-        let installed = Arc::clone(&program);
-        let builder = Cluster::of(4)
-            .checkpoint_interval(8)
-            .configure(move |config| config.limits.retain_blocks = seed % 2 * 8);
-        let cluster = builder.start(move || Adds(installed.load(Ordering::SeqCst))).await.unwrap();
-        let mut story = Story { cluster, program, confirmed: 0, random: Digest::of(&seed.to_le_bytes()) };
+        let mut story = Story::start(4, Mode::Byzantine, seed).await;
+        let joins_after = 1 + u64::from(story.below(4));
         for old in 1..=4 {
             story.upgrade_from(old).await;
+            if old == joins_after {
+                story.invite().await;
+                story.until_joined().await;
+            }
         }
         story.cluster.stop().await;
     }
+}
+
+/// Returns a single replica that has confirmed commands before and after a checkpoint.
+async fn single_replica_after_ten_commands() -> Story {
+    let mut story = Story::start(1, Mode::Federated, 0).await;
+    let client = story.cluster.client().await.unwrap();
+    for _ in 0..10 {
+        story.write(&client).await;
+    }
+    story
+}
+
+// E20
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_machine_that_has_copied_a_checkpoint_from_before_the_upgrade_copies_the_next() {
+    let mut story = single_replica_after_ten_commands().await;
+    story.program.store(1000, Ordering::SeqCst);
+    let new = story.invite().await;
+    until_async("its total has parts from both programs", PATIENCE, async || {
+        let total = count_of(&story.cluster.handle(new)?.query(Vec::new()).await?.1);
+        (total > 1000 && !total.is_multiple_of(1000)).then_some(())
+    })
+    .await;
+    story.restart(&[FIRST], 1000).await.unwrap();
+    story.until_joined().await;
+    story.cluster.stop().await;
+}
+
+// E20
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_idle_cluster_has_a_signed_state_to_back_up_after_an_upgrade() {
+    let mut story = single_replica_after_ten_commands().await;
+    story.restart(&[FIRST], 2).await.unwrap();
+    let stable = || story.cluster.report(FIRST).unwrap().replicas[0].stable_checkpoint;
+    until("the next checkpoint is stable", || stable() == 16).await;
+    // A command is confirmed only after the log has stored the checkpoint's certificate.
+    story.write(&story.cluster.client().await.unwrap()).await;
+    story.cluster.stop_replica(FIRST).await.unwrap();
+    let (dir, home) = (tempfile::tempdir().unwrap(), NodeDir::new(story.cluster.home(FIRST).unwrap()));
+    let summary = backup::of_stopped(&home, Box::new(Adds(2)), dir.path(), Options::default()).unwrap();
+    assert!(summary.state_certified);
+    assert_eq!(restore(dir.path(), 2), Ok(12));
 }
 
 /// Returns a stopped replica that has confirmed one command of the first program.
@@ -217,4 +291,26 @@ async fn a_backup_gets_other_results_only_if_the_operator_accepts_them() {
     // A backup after the upgrade starts from the saved state, so every program can restore it.
     backup::of_stopped(&home, Box::new(Adds(2)), dir.path(), Options::default()).unwrap();
     assert_eq!(restore(dir.path(), 3), Ok(1));
+}
+
+/// Stops the replica at every command, with this message.
+struct Stops(String);
+
+impl Application for Stops {
+    fn apply(&self, _: &Context, _: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        state.reader().stop_replica(self.0.clone());
+        Answer::done(Vec::new())
+    }
+
+    fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
+        Answer::done(Vec::new())
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_program_that_stops_is_refused_even_if_its_message_names_the_database() {
+    let (_cluster, home) = stopped_after_one_command().await;
+    let message = format!("{} is intact", home.root().join("data/state.redb").display());
+    let refusal = check_replay(&home, Box::new(Stops(message.clone()))).unwrap_err().to_string();
+    assert!(refusal.contains(&message) && !refusal.contains("failed"), "{refusal}");
 }
