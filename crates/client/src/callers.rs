@@ -140,6 +140,7 @@ impl Driver {
     pub(crate) fn on_features(&mut self, now: Instant, replica: ReplicaId, json: &[u8]) {
         let features: serde_json::Value = serde_json::from_slice(json).unwrap_or_default();
         let Some(slot) = self.links.get_mut(replica.index()) else { return };
+        slot.progress.executed = features["executed"].as_u64();
         let has_watches = features["watches"] == true;
         // B3: each report has an effect only once per connection.
         let is_newly_private =

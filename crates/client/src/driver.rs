@@ -7,7 +7,7 @@ use crate::command::{Blocks, Command, Responder, Work};
 use crate::discovery::CommitteeDiscovery;
 use crate::driver_watches::WatchSlot;
 use crate::error::ClientError;
-use crate::heartbeat::Liveness;
+use crate::heartbeat::{Liveness, Progress};
 use crate::latest_committee::LatestCommittee;
 use crate::link::LinkEvent;
 use crate::send_queue::SendQueue;
@@ -48,6 +48,7 @@ pub(crate) struct LinkSlot {
     pub(crate) is_watch_lost: bool,
     pub(crate) features: Features,
     pub(crate) liveness: Liveness,
+    pub(crate) progress: Progress,
     /// The keys that this connection has proven.
     pub(crate) proven: BTreeSet<PublicKey>,
 }

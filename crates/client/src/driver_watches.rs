@@ -142,7 +142,7 @@ impl Driver {
         self.arm_watches(now);
     }
 
-    /// Moves the watches of a replica that has missed a heartbeat to other replicas.
+    /// Moves the watches of a replica that has missed a heartbeat or is behind to other replicas.
     pub(crate) fn on_listener_silent(&mut self, now: Instant, replica: ReplicaId) {
         // If the replica recovers, these watches would otherwise count against its limits.
         for id in self.watches_at(replica).collect::<Vec<_>>() {
@@ -177,7 +177,7 @@ impl Driver {
                 let is_usable = self
                     .links
                     .get(to.index())
-                    .is_some_and(|link| link.features.has_watches && link.liveness != Liveness::Silent);
+                    .is_some_and(|link| link.features.has_watches && link.liveness != Liveness::Silent && !link.progress.is_behind);
                 let is_wanted = slot.listeners.len() < needed && !slot.listeners.contains(&to);
                 if is_usable && is_wanted && !slot.avoided.contains_key(&to) {
                     let message =

@@ -1,5 +1,5 @@
-//! R17: finds the replicas that hold watches but no longer respond. TCP cannot tell, because the
-//! operating system keeps the connections of a hung process open.
+//! R17: finds the replicas that hold watches but no longer respond or execute blocks. TCP cannot
+//! tell, because the operating system keeps the connections of a hung process open.
 
 use crate::driver::Driver;
 use outvote_types::{Instant, ReplicaId, ToReplica};
@@ -16,6 +16,17 @@ pub(crate) enum Liveness {
     Asked,
     /// The replica has missed a heartbeat, and gets no watches until it sends something.
     Silent,
+}
+
+/// Whether a replica keeps up with the others, according to its responses to heartbeats.
+#[derive(Debug, Default)]
+pub(crate) struct Progress {
+    /// The last block that the replica has executed. Older replicas do not report it.
+    pub(crate) executed: Option<u64>,
+    /// A block that an honest replica had executed before the last heartbeat.
+    expected: u64,
+    /// The replica had not reached that block, and gets no watches until it keeps up again.
+    pub(crate) is_behind: bool,
 }
 
 impl Driver {
@@ -38,13 +49,33 @@ impl Driver {
                 self.on_listener_silent(now, replica);
             }
         }
+        self.compare_progress(now);
         for replica in replicas {
             if self.watches_at(replica).next().is_some() {
                 self.links[replica.index()].liveness = Liveness::Asked;
             }
-            if self.links[replica.index()].liveness != Liveness::Responsive {
+            if self.links[replica.index()].features.has_watches {
                 // Every replica that supports watches responds to this short request.
                 self.send_now(replica, ToReplica::features_request());
+            }
+        }
+    }
+
+    /// Moves watches away from replicas that are a whole heartbeat behind. Otherwise, a liar could
+    /// hide a change while a watch's other replica is cut off from its peers.
+    fn compare_progress(&mut self, now: Instant) {
+        let mut reported: Vec<u64> = self.links.iter().filter_map(|link| link.progress.executed).collect();
+        reported.sort_unstable();
+        // Liars cannot raise the block that `f + 1` replicas report.
+        let reached = reported.into_iter().nth_back(self.pool.keyring().quorum().weak() - 1).unwrap_or(0);
+        for replica in (0..).map(ReplicaId).take(self.links.len()) {
+            let progress = &mut self.links[replica.index()].progress;
+            let expected = std::mem::replace(&mut progress.expected, reached);
+            let is_behind = progress.executed.is_some_and(|executed| executed < expected);
+            match (std::mem::replace(&mut progress.is_behind, is_behind), is_behind) {
+                (false, true) => self.on_listener_silent(now, replica),
+                (true, false) => self.arm_watches(now),
+                _ => {}
             }
         }
     }

@@ -9,6 +9,7 @@ use outvote_transport::{
     ClientConnection, FrameReader, Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, bind,
 };
 use outvote_types::client::{FEATURES_ID, ToClient, ToReplica};
+use outvote_types::news::GossipResponse;
 use outvote_types::reply::ResponseStatement;
 use outvote_types::{
     Blob, Digest, Nonce, PublicKey, ReplicaId, Request, ResultKind, Sequence, StatusStatement, decode, encode,
@@ -65,6 +66,10 @@ pub(crate) struct State {
     pub(crate) watches: BTreeSet<(u64, u16)>,
     /// The replicas that keep their connections open, but ignore every message.
     pub(crate) hung: BTreeSet<u16>,
+    /// Every replica's response to a request for gossip.
+    pub(crate) news: Option<Box<GossipResponse>>,
+    /// The last executed block that each replica reports in response to a heartbeat.
+    pub(crate) heights: [u64; 4],
 }
 
 impl State {
@@ -119,7 +124,10 @@ impl State {
             (ToReplica::Inspect { id: FEATURES_ID, .. }, WatchSupport::TooOld) => {
                 report(FEATURES_ID, r#"{"error":"unknown report: ask for status or evidence"}"#)
             }
-            (ToReplica::Inspect { id: FEATURES_ID, .. }, _) => report(FEATURES_ID, r#"{"watches":true}"#),
+            (ToReplica::Inspect { id: FEATURES_ID, .. }, _) => {
+                let executed = self.heights[usize::from(replica)];
+                report(FEATURES_ID, &format!(r#"{{"watches":true,"executed":{executed}}}"#))
+            }
             (ToReplica::Inspect { id, .. }, _) => {
                 let body =
                     StatusStatement { replica: ReplicaId(replica), may_vote: true, ..Default::default() };
@@ -205,6 +213,7 @@ impl State {
                     format!("{{\"replica\":{replica},\"page\":\"{}\"}}", String::from_utf8_lossy(&what));
                 replies.push(ToClient::Report { id, json: Blob::new(json.into_bytes()).unwrap() });
             }
+            ToReplica::GetGossip { .. } => replies.extend(self.news.clone().map(ToClient::News)),
             ToReplica::Behave { id, .. } => {
                 let refusal = Blob::new(b"this is no demo cluster".to_vec()).unwrap();
                 replies.push(ToClient::Behaved { id, refusal });
@@ -303,6 +312,8 @@ pub(crate) fn start(dead: &[u16], liar: Option<u16>) -> Replicas {
         watch_support: None,
         watches: BTreeSet::new(),
         hung: BTreeSet::new(),
+        news: None,
+        heights: [0; 4],
     }));
     let mut links = Vec::new();
     for (listener, replica) in listeners {

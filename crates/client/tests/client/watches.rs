@@ -111,3 +111,23 @@ async fn a_watch_leaves_a_hung_replica_and_reports_a_timeout_while_all_hang() {
     assert_eq!(watch.next().await.unwrap().unwrap().answer, answer("the new truth"));
     working_listener(&replicas).await;
 }
+
+// R17
+#[tokio::test]
+async fn a_watch_leaves_replicas_that_respond_but_fall_behind() {
+    let replicas = start(&[], None);
+    let state = || replicas.state.lock().unwrap();
+    state().watch_support = Some(WatchSupport::Accepts);
+    let tunables = ClientConfig { deadline_ms: 60_000, ..ClientConfig::default() };
+    let client = Client::builder(replicas.file.clone()).tunables(tunables).connect_lazy().unwrap();
+    let mut watch = client.watch("news");
+    watch.next().await.unwrap().unwrap();
+    // One replica's exaggeration excludes no other, and replicas that have caught up are used again.
+    for (heights, expected) in [([0, 0, 5, u64::MAX], [2, 3]), ([9, 9, 5, 5], [0, 1])] {
+        state().heights = heights;
+        fast_forward(until_async("the replicas that keep up have the watch", PATIENCE * 100, async || {
+            state().watches.iter().map(|(_, replica)| *replica).eq(expected).then_some(())
+        }))
+        .await;
+    }
+}

@@ -111,8 +111,10 @@ impl<'a> Callers<'a> {
         let state = &self.context.state;
         // M16: nested requests are accepted from the switch of the engine rules on.
         let nested = state.status.engine_rules() >= EngineRules::V2.number();
+        // R17: a client moves its watches away from a replica that falls behind.
+        let (private, executed) = (state.proven_keys.is_private, state.status.executed().borrow().0);
         let features =
-            serde_json::json!({"watches": true, "private": state.proven_keys.is_private, "nested": nested});
+            serde_json::json!({"watches": true, "private": private, "nested": nested, "executed": executed});
         let json = Blob::new(features.to_string().into_bytes()).unwrap_or_default();
         self.send(ToClient::Report { id: FEATURES_ID, json });
     }
