@@ -8,6 +8,7 @@
 pub(crate) mod backend;
 mod batch;
 mod blocks;
+mod compaction;
 pub(crate) mod error_guard;
 mod savepoints;
 mod scratch;
@@ -15,8 +16,8 @@ mod scratch;
 use std::fs::{OpenOptions, TryLockError};
 use std::ops::Bound;
 use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard};
 
 use redb::backends::{FileBackend, InMemoryBackend};
 use redb::{Database, ReadTransaction, ReadableDatabase, StorageBackend, TableDefinition, TableError};
@@ -85,12 +86,15 @@ pub struct Page {
 pub struct StateStore {
     reader: StateReader,
     poison: Poison,
+    /// `None` if the database is not a real file.
+    path: Option<PathBuf>,
 }
 
 /// A cloneable handle with which other threads read the latest committed state.
 #[derive(Debug, Clone)]
 pub struct StateReader {
-    database: Arc<Database>,
+    /// Only compaction takes the write lock.
+    database: Arc<RwLock<Database>>,
     guard: Guard,
 }
 
@@ -137,7 +141,7 @@ impl StateStore {
             let above = path.parent().filter(|above| !above.as_os_str().is_empty()).unwrap_or(Path::new("."));
             crate::disk::real::sync_dir(above)?;
         }
-        Ok(Self::new(database, guard))
+        Ok(Self { path: Some(path.into()), ..Self::new(database, guard) })
     }
 
     /// Creates an in-memory database.
@@ -161,7 +165,8 @@ impl StateStore {
     }
 
     fn new(database: Database, guard: Guard) -> Self {
-        Self { reader: StateReader { database: Arc::new(database), guard }, poison: Poison::default() }
+        let reader = StateReader { database: Arc::new(RwLock::new(database)), guard };
+        Self { reader, poison: Poison::default(), path: None }
     }
 
     /// Atomically and durably commits a batch of changes. The last change to a key wins. After a
@@ -177,8 +182,8 @@ impl StateStore {
     /// batches that are too large to keep in memory.
     pub fn commit_all(&mut self, add: impl FnOnce(&mut Batch<'_>)) -> Result<(), StorageError> {
         self.poison.check()?;
-        let StateReader { database, guard } = &self.reader;
-        self.poison.keep(guard.run("commit", || batch::write(database, add)))?
+        let (database, guard) = (self.reader.database(), &self.reader.guard);
+        self.poison.keep(guard.run("commit", || batch::write(&database, add)))?
     }
 
     /// Returns a read handle for other threads.
@@ -203,6 +208,10 @@ impl StateStore {
 }
 
 impl StateReader {
+    fn database(&self) -> RwLockReadGuard<'_, Database> {
+        self.database.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Returns the value of a key.
     pub fn get(&self, table: &str, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         self.snapshot()?.get(table, key)
@@ -215,7 +224,7 @@ impl StateReader {
 
     /// Returns a consistent view of the current state.
     pub fn snapshot(&self) -> Result<Snapshot, StorageError> {
-        let transaction = self.guard.run("read", || self.database.begin_read())?;
+        let transaction = self.guard.run("read", || self.database().begin_read())?;
         Ok(Snapshot { transaction, guard: self.guard.clone(), tables: Mutex::default() })
     }
 }

@@ -2,7 +2,7 @@
 
 use redb::Durability;
 
-use super::{StateReader, StateStore};
+use super::StateStore;
 use crate::error::StorageError;
 
 impl StateStore {
@@ -44,7 +44,7 @@ impl StateStore {
 
     /// Returns true if a savepoint exists.
     pub fn has_savepoint(&self) -> Result<bool, StorageError> {
-        let StateReader { database, guard } = &self.reader;
+        let (database, guard) = (self.reader.database(), &self.reader.guard);
         guard.run("read", || -> Result<_, redb::Error> {
             let transaction = database.begin_write()?;
             let has_savepoint = transaction.list_persistent_savepoints()?.next().is_some();
@@ -75,7 +75,7 @@ impl StateStore {
         change: impl FnOnce(&mut redb::WriteTransaction) -> Result<(), redb::Error>,
     ) -> Result<(), StorageError> {
         self.poison.check()?;
-        let StateReader { database, guard } = &self.reader;
+        let (database, guard) = (self.reader.database(), &self.reader.guard);
         self.poison.keep(guard.run(operation, || -> Result<(), redb::Error> {
             let mut transaction = database.begin_write()?;
             transaction.set_durability(Durability::Immediate)?;

@@ -8,6 +8,7 @@ mod harness;
 #[path = "../../../../testing/kit/src/skipped.rs"]
 mod skipped;
 
+mod compaction;
 mod crash_points;
 mod disk;
 mod flips;
