@@ -120,6 +120,16 @@ pub trait Application: Send + 'static {
     /// Answers a read-only query from the current state.
     fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer;
 
+    /// Returns a copy of the application for one of the replica's query threads. Queries then run
+    /// on a snapshot of the state while later blocks are executed, so a slow one delays no write.
+    /// Replicas call only [`query`](Self::query) on a copy.
+    ///
+    /// With the default, `None`, queries run between blocks on the thread that executes them. Keep
+    /// the default if `query` depends on anything that `apply` changes outside the state.
+    fn clone_for_queries(&self) -> Option<Box<dyn Application>> {
+        None
+    }
+
     /// Writes the state with which a new cluster starts, for example to name an administrator. It
     /// may also schedule timers. The default writes nothing.
     ///

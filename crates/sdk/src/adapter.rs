@@ -64,6 +64,10 @@ impl<M: StateMachine> Application for TypedApplication<M> {
         }
     }
 
+    fn clone_for_queries(&self) -> Option<Box<dyn Application>> {
+        Some(Box::new(Self { machine: self.machine.clone_for_queries()?, ..*self }))
+    }
+
     /// Always true. Otherwise a command that `apply` conceals would be visible in the copies that
     /// arrive too early or twice. Subscriptions use neither those copies nor queries.
     fn conceals(&self, _: &Operation, _: &StateReader<'_>) -> bool {

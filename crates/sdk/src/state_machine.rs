@@ -109,6 +109,13 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Return an error to reject the query.
     fn query(&self, query: Self::Query, state: &StateReader<'_>) -> Result<Self::Response, Self::Error>;
 
+    /// Return a copy, such as `Some(Self)`, to run queries on their own threads, where a slow one
+    /// delays no command. With the default, `None`, queries and commands share one thread. See
+    /// [`Application::clone_for_queries`](crate::Application::clone_for_queries).
+    fn clone_for_queries(&self) -> Option<Self> {
+        None
+    }
+
     /// Writes the state with which a new cluster starts, for example to name an administrator. It
     /// must write the same on every machine. See [`Application::init`](crate::Application::init).
     fn init(&self, _state: &mut StateWriter<'_>) {}

@@ -198,6 +198,10 @@ impl Backend for MemoryBackend {
 
     fn snapshot(&self) -> Result<Box<dyn BackendSnapshot>, BackendError> {
         self.refuse_during_commit()?;
+        self.snapshot_during_commit()
+    }
+
+    fn snapshot_during_commit(&self) -> Result<Box<dyn BackendSnapshot>, BackendError> {
         let moment = self.lock().state.hold();
         Ok(Box::new(MemorySnapshot { inner: Arc::clone(&self.inner), moment, pairs: OnceLock::new() }))
     }
@@ -283,5 +287,11 @@ impl BackendSnapshot for MemorySnapshot {
         let first = pairs.partition_point(|(key, _)| key.as_slice() < from);
         let found = pairs[first..].iter().take_while(|(key, _)| to.is_none_or(|to| key.as_slice() < to));
         Ok(found.take(limit).cloned().collect())
+    }
+
+    fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Result<Vec<(Vec<u8>, Value)>, BackendError> {
+        let pairs = self.pairs();
+        let below = &pairs[..pairs.partition_point(|(key, _)| key.as_slice() < to)];
+        Ok(below.iter().rev().take_while(|(key, _)| key.as_slice() >= from).take(limit).cloned().collect())
     }
 }

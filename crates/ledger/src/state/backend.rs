@@ -157,6 +157,15 @@ pub trait Backend: Send {
     /// Fails if the database cannot be read.
     fn snapshot(&self) -> Result<Box<dyn BackendSnapshot>, BackendError>;
 
+    /// Like [`snapshot`](Self::snapshot), but also allowed while a commit is in progress. The
+    /// snapshot may then include that commit or not.
+    ///
+    /// # Errors
+    /// Fails if the database cannot be read.
+    fn snapshot_during_commit(&self) -> Result<Box<dyn BackendSnapshot>, BackendError> {
+        self.snapshot()
+    }
+
     /// Sets a durable savepoint at the current contents, replacing all previous savepoints.
     ///
     /// # Errors
@@ -180,6 +189,16 @@ pub trait Backend: Send {
     /// # Errors
     /// Fails if the database cannot be written.
     fn delete_savepoint(&mut self) -> Result<(), BackendError>;
+
+    /// Gives back the disk space that was kept for the last savepoint, which has been deleted. The
+    /// contents stay the same, even across a failure or a power loss. An open snapshot may prevent
+    /// this.
+    ///
+    /// # Errors
+    /// Fails if the database cannot be written.
+    fn reclaim_space(&mut self) -> Result<(), BackendError> {
+        Ok(())
+    }
 
     /// Returns true if a savepoint exists.
     ///
@@ -213,6 +232,12 @@ pub trait BackendSnapshot: Send + Sync {
         to: Option<&[u8]>,
         limit: usize,
     ) -> Result<Vec<(Vec<u8>, Value)>, BackendError>;
+
+    /// Like [`Backend::range_rev`].
+    ///
+    /// # Errors
+    /// Fails if the database cannot be read.
+    fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Result<Vec<(Vec<u8>, Value)>, BackendError>;
 }
 
 /// Maximum length of a key in a [`Backend`]: the longest replicated key plus the prefix of the

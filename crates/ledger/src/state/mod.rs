@@ -22,8 +22,11 @@ mod metered;
 mod overlay_entry;
 mod query_view;
 mod read_set;
+mod read_view;
+mod shared_rows;
 mod state_source;
 mod store;
+mod stored_sums;
 mod timers;
 mod undo;
 
@@ -33,6 +36,7 @@ pub use hash_memo::HashMemo;
 pub use lthash::{LtHash, bucket_of, state_root};
 pub use outvote_application::{Authorship, MAX_APPLICATION_KEY_BYTES, Members, StateReader, StateWriter};
 pub use read_set::{ReadSet, WrittenKeys};
+pub use read_view::ReadView;
 
 pub(crate) use backend::Row;
 pub(crate) use bucket_set::BucketSet;

@@ -1,7 +1,6 @@
 //! The state as a query sees it: with its caller, the agreed time and a record of its reads.
 
 use crate::state::read_set::ReadSet;
-use crate::state::store::Store;
 use outvote_application::Members;
 use outvote_application::host::{Fault, ReadStorage, Rows};
 use outvote_types::{PublicKey, WallTime};
@@ -9,7 +8,7 @@ use std::cell::RefCell;
 
 /// A view of the state for one query that does not go through consensus.
 pub(crate) struct QueryView<'a> {
-    pub(crate) store: &'a Store,
+    pub(crate) store: &'a dyn ReadStorage,
     pub(crate) caller: Option<PublicKey>,
     pub(crate) time: WallTime,
     /// The reads so far, if the query is watched.
@@ -42,7 +41,7 @@ impl ReadStorage for QueryView<'_> {
     fn members(&self) -> Option<&Members> {
         // R17: an epoch's final block changes the committee without writing to any key.
         self.record(|reads| reads.changes_with_any_block = true);
-        self.store.committee()
+        self.store.members()
     }
 
     fn caller(&self) -> Option<PublicKey> {

@@ -9,19 +9,19 @@ use crate::state::former_value::FormerValue;
 use crate::state::hash_memo::HashMemo;
 use crate::state::key::Key;
 use crate::state::key_map::KeyMap;
-use crate::state::layout;
-use crate::state::lthash::{BUCKET_BYTES, Buckets, LtHash, is_empty_sum};
+use crate::state::lthash::{Buckets, LtHash};
 use crate::state::merge::{Extent, Pairs, merge};
 use crate::state::overlay_entry::{Change, OverlayEntry};
 use crate::state::read_set::WrittenKeys;
+use crate::state::read_view::OverlayCopy;
 use crate::state::state_source::StateSource;
+use crate::state::stored_sums::read_sums;
 use crate::state::timers::TimerCache;
 use crate::state::undo::UndoLog;
 use outvote_application::Members;
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::{Digest, WallTime};
 use std::convert::Infallible;
-use std::iter::from_fn;
 use std::sync::Arc;
 
 /// Maximum size in bytes of the flushed entries that stay in the overlay. If there are more when a
@@ -46,6 +46,8 @@ pub(crate) struct Store {
     /// or new values, so the overlay must keep all flushed entries.
     is_in_progress: bool,
     pub(super) overlay: KeyMap<OverlayEntry>,
+    /// The copy of the overlay for read views. It is discarded whenever entries are evicted.
+    pub(super) copy: Option<OverlayCopy>,
     /// An upper bound on the overlay's size when the last flush started. Reset to 0 after an
     /// eviction.
     kept_bytes: usize,
@@ -58,7 +60,7 @@ pub(crate) struct Store {
     memo: HashMemo,
     /// The committee that the application sees. `None` if it has not been set, as in an
     /// application's unit tests.
-    members: Option<Arc<Members>>,
+    pub(super) members: Option<Arc<Members>>,
     /// The current operation's writes. It is empty between operations.
     pub(super) undo: UndoLog,
     /// The agreed time of the operation that is being executed.
@@ -79,6 +81,7 @@ impl Store {
             backend,
             is_in_progress,
             overlay,
+            copy: None,
             kept_bytes,
             change,
             last_block_writes: 0,
@@ -107,7 +110,7 @@ impl Store {
     }
 
     pub(crate) fn set_members(&mut self, members: Members) {
-        self.members = Some(Arc::new(members));
+        (self.members, self.copy) = (Some(Arc::new(members)), None);
     }
 
     pub(super) fn committee(&self) -> Option<&Members> {
@@ -147,7 +150,7 @@ impl Store {
     /// directly. No flush may be in progress. The caller must then reset the bucket hashes, which
     /// no longer match.
     pub(crate) fn drop_overlay(&mut self) {
-        self.overlay = KeyMap::default();
+        (self.overlay, self.copy) = (KeyMap::default(), None);
         self.kept_bytes = 0;
         self.change = Change::default();
         self.forget_earliest_timer();
@@ -178,6 +181,7 @@ impl Store {
 
     /// Sets the value of the overlay entry at position `at`, and returns its previous value.
     fn set(&mut self, at: usize, value: Option<Value>) -> Option<Value> {
+        self.outdate_copy(at);
         let found = self.overlay.at(at)?;
         self.change.set(at, found, value)
     }
@@ -320,7 +324,7 @@ impl Store {
     fn on_flush_done(&mut self) {
         self.is_in_progress = false;
         if self.kept_bytes > KEPT_BYTES_MAX {
-            self.kept_bytes = 0;
+            (self.kept_bytes, self.copy) = (0, None);
             let moved = self.overlay.retain(|entry| entry.is_written);
             // Entries that are waiting to be hashed were written after the flush started, so they
             // survive the eviction. Just update their positions, because hashing them all now would
@@ -355,30 +359,6 @@ impl Store {
         self.change.clear();
         Ok(rows.into_writes())
     }
-}
-
-fn read_sums(backend: &dyn Backend) -> Result<Option<Buckets>, BackendError> {
-    let mut buckets = Buckets::default();
-    // Use one range read instead of separate lookups, because most rows are missing while the state
-    // is small.
-    let (from, to) = layout::SUMS;
-    let mut stored = backend.range(from, Some(to), usize::MAX)?.into_iter().peekable();
-    for (row, members) in layout::sum_rows(backend.hashes_per_row()) {
-        let found = from_fn(|| stored.next_if(|(key, _)| key[..] <= row[..])).last();
-        let Some((_, value)) = found.filter(|(key, _)| key[..] == row[..]) else { continue };
-        if value.len() != members.len() * BUCKET_BYTES {
-            return Ok(None);
-        }
-        for (bucket, bytes) in members.zip(value.chunks_exact(BUCKET_BYTES)) {
-            // Leave empty buckets alone, so that they keep sharing one hash and its digest.
-            if !is_empty_sum(bytes) {
-                let sum = LtHash::of_value(&value).or_else(|| LtHash::from_bytes(bytes));
-                let Some(sum) = sum else { return Ok(None) };
-                *buckets.sum_mut(bucket) = sum;
-            }
-        }
-    }
-    Ok(Some(buckets))
 }
 
 impl StateSource for Store {

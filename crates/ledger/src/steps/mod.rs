@@ -16,6 +16,7 @@
 //! their replies first (D6). The next step that is not `Input::Answer` starts the flush. Blocks
 //! that are unflushed when the process exits are re-executed from the log.
 
+mod answering;
 mod backup;
 mod digest_schedule;
 mod early_requests;
@@ -26,6 +27,7 @@ mod message;
 mod queries;
 mod saving;
 
+pub use answering::ReadyQuery;
 pub use backup::BackupBase;
 pub use early_requests::MAX_EARLY_BYTES;
 pub use flush_schedule::FLUSH_BLOCKS;
@@ -92,7 +94,7 @@ pub struct Ledger<T> {
     archive: Archive,
     config: LedgerConfig,
     transfer: Option<Transfer>,
-    queries: QueryQueue<(Reading, T)>,
+    queries: QueryQueue<(Option<u64>, Reading, T)>,
     early: EarlyRequests,
     flushes: FlushSchedule,
     digests: DigestSchedule,
@@ -235,10 +237,10 @@ impl<T> Ledger<T> {
             Input::FromOrdering(message) => self.on_ordering(message)?,
             Input::Query { requester, query, reading, min_sequence, to } => {
                 let at = min_sequence.max(self.executor.executed());
-                self.queries.add(now, requester, at, query, (reading, to));
+                self.queries.add(now, requester, at, query, (requester, reading, to));
             }
             // B3: queue session lookups like queries, because they also read the state.
-            Input::Session { key, to } => self.queries.add_session(now, key, (Reading::Anonymous, to)),
+            Input::Session { key, to } => self.queries.add_session(now, key, (None, Reading::Anonymous, to)),
             Input::Answer => self.answer_next()?,
             Input::Tick => self.tick()?,
         }
@@ -379,30 +381,6 @@ impl<T> Ledger<T> {
 
     fn snapshot(&self, checkpoint: Sequence) -> Option<&Arc<CheckpointState>> {
         self.executor.snapshots().iter().find(|state| state.sequence() == checkpoint)
-    }
-
-    /// B3: answers the next queued query or session lookup, if one is ready.
-    fn answer_next(&mut self) -> Result<(), ExecutionError> {
-        let sequence = self.executor.executed();
-        let (to, found) = if let Some((key, (_, to))) = self.queries.take_session(self.now) {
-            (to, self.executor.session(&key).map(LookupResult::Session))
-        } else if let Some((query, (reading, to))) = self.queries.take(self.now, sequence) {
-            (to, self.executor.answer(&query, &reading).map(LookupResult::from))
-        } else {
-            return Ok(());
-        };
-        // Determine this as of the step's start. No block is executed during a query, so afterwards
-        // a slow query would always appear to have run on an idle replica.
-        self.last_long_work = Some(LongWork::Answer { was_at_work: self.is_at_work() });
-        match found {
-            Ok(found) => self.out.push(Output::Answer { to, sequence, found }),
-            // There is no state to read during a state transfer, so drop the query.
-            Err(ExecutionError::Installing) => {}
-            // D20: stop on a database failure now. An idle cluster may never execute a block that
-            // would detect it, and recovery only begins with a restart.
-            Err(error) => return Err(error),
-        }
-        Ok(())
     }
 
     fn send_to_consensus(&mut self, message: FromLedger) {

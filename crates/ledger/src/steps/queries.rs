@@ -143,6 +143,10 @@ impl<T> QueryQueue<T> {
         self.queries.range((Sequence(1), 0, 0)..).next().map(|(place, _)| *place)
     }
 
+    pub(super) fn has_sessions(&self) -> bool {
+        !self.sessions.is_empty()
+    }
+
     /// Takes the next session lookup, unless answering is paused. Call this before [`Self::take`].
     pub fn take_session(&mut self, now: Instant) -> Option<(PublicKey, T)> {
         if self.paused_until > now {

@@ -181,7 +181,12 @@ impl Executor {
         self.set_executed(executed);
         self.installing = None;
         (self.is_installed, self.outvoted) = (true, outvoted);
-        self.drop_savepoint()?;
+        if self.has_savepoint {
+            // Each bucket rewrote pages all over the key space, and the savepoint kept every
+            // version of them. Only now is there neither a savepoint nor a snapshot.
+            self.drop_savepoint()?;
+            self.store.backend_mut().reclaim_space()?;
+        }
         self.take_snapshot()?;
         // C18: a state that members have only vouched for has no votes, and is not stable.
         if !certificate.votes.is_empty() {
@@ -222,6 +227,7 @@ impl Executor {
         }
         self.sessions.clear();
         self.checkpoints.clear();
+        self.store.backend_mut().reclaim_space()?;
         self.installing = None;
         self.reread_executed()?;
         if self.executed.is_checkpoint() {

@@ -18,6 +18,7 @@ mod memory;
 mod network;
 mod query_queue;
 mod ranges;
+mod read_views;
 mod replaced_states;
 mod savepoints;
 mod saving;

@@ -32,6 +32,11 @@ const TURNS: u16 = 4;
 /// A checkpoint counts as large from this many state rows plus KiB of blocks. Smaller ones are
 /// written within milliseconds.
 const LONG_ROWS: usize = 4096;
+/// Compaction reads the whole database, so it is done only if a state transfer has grown the file
+/// by a quarter, and by this many bytes.
+const RECLAIMED_BYTES_MIN: u64 = 8 << 20;
+/// How long compaction waits for other threads to finish their reads.
+const READERS_PATIENCE: Duration = Duration::from_secs(2);
 const LOST: &str = "the state database cannot be used, because an earlier commit was interrupted";
 
 /// Returns how long this replica delays writing a large checkpoint. All replicas have the same data
@@ -57,6 +62,8 @@ pub(crate) struct RedbBackend {
     stagger_guard: Option<Sender<()>>,
     /// A cached snapshot of the last committed state, so that reads do not each open a new one.
     current: RefCell<Option<Snapshot>>,
+    /// The disk space that the file took when this process last set a savepoint, or else 0.
+    bytes_at_savepoint: u64,
 }
 
 impl RedbBackend {
@@ -73,7 +80,7 @@ impl RedbBackend {
         let (reader, current) = (store.reader(), RefCell::new(None));
         let archive = DatabaseArchive::new(store.reader(), None);
         let store = Committer::start(store)?;
-        Ok(Self { store, reader, watch, pending, archive, turn, stagger_guard: None, current })
+        Ok(Self { store, reader, watch, pending, archive, turn, stagger_guard: None, current, bytes_at_savepoint: 0 })
     }
 }
 
@@ -240,7 +247,8 @@ impl Backend for RedbBackend {
     }
 
     fn set_savepoint(&mut self) -> Result<(), BackendError> {
-        self.write(StateStore::set_savepoint)
+        self.bytes_at_savepoint = self.write(|store| store.set_savepoint().map(|()| store.disk_bytes()))?;
+        Ok(())
     }
 
     fn add_savepoint(&mut self) -> Result<(), BackendError> {
@@ -253,6 +261,24 @@ impl Backend for RedbBackend {
 
     fn delete_savepoint(&mut self) -> Result<(), BackendError> {
         self.write(StateStore::delete_savepoint)
+    }
+
+    fn reclaim_space(&mut self) -> Result<(), BackendError> {
+        self.wait_for_flush()?;
+        *self.current.get_mut() = None;
+        let store = self.store.writer_mut().ok_or_else(|| failed(LOST))?;
+        let (before, bytes) = (self.bytes_at_savepoint, store.disk_bytes());
+        if bytes < before + RECLAIMED_BYTES_MIN.max(before / 4) {
+            return Ok(());
+        }
+        tracing::info!(mib = bytes >> 20, "compacting the state database");
+        // D28: this takes long on a healthy disk too, so it must not count as a stuck write.
+        if store.compact(READERS_PATIENCE).map_err(failed)? {
+            tracing::info!(mib = store.disk_bytes() >> 20, "compacted the state database");
+        } else {
+            tracing::info!("the state database is being read, so it keeps its free space for later writes");
+        }
+        Ok(())
     }
 
     fn has_savepoint(&self) -> Result<bool, BackendError> {
@@ -282,6 +308,10 @@ impl BackendSnapshot for RedbSnapshot {
         limit: usize,
     ) -> Result<Vec<(Vec<u8>, Value)>, BackendError> {
         page(&self.0, from, to, limit)
+    }
+
+    fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Result<Vec<(Vec<u8>, Value)>, BackendError> {
+        page_rev(&self.0, from, to, limit)
     }
 }
 

@@ -3,10 +3,10 @@
 
 use super::fetch_queues::{FetchQueues, PeerFetch};
 use super::scheduled_queries::{ScheduledQueries, ScheduledQuery};
-use super::{ExecutionOutputs, Watches, alarms};
+use super::{ExecutionOutputs, QueryThreads, SlowQueries, Watches, alarms};
 use crate::process::{Activity, Clock, NodeError, ReplyPolicy, SharedStatus};
 use outvote_ledger::{
-    ArchivedBlock, ExecutionError, Input, Ledger, LookupResult, Output, Reading, SessionState,
+    ArchivedBlock, ExecutionError, Input, Ledger, LookupResult, Output, Reading, ReadyQuery, SessionState,
 };
 use outvote_types::{Answer, Committee, FromLedger, PublicKey, Quorum, ReplicaId, Sequence, ToLedger};
 use std::sync::Arc;
@@ -15,6 +15,8 @@ use std::time::Duration;
 
 /// How long the thread sleeps when nothing is due.
 const LONGEST_SLEEP: Duration = Duration::from_secs(5);
+const SLOW_QUERY_ADVICE: &str = "No block was executed meanwhile. If the machine is not overloaded, the \
+    application should implement `clone_for_queries`, or read fewer rows";
 
 /// A callback that receives a lookup's result and the last executed sequence number. It is dropped
 /// without being called if there is no response.
@@ -117,6 +119,9 @@ impl ExecutionJob {
 
 /// The ledger and the destinations of its output.
 pub(crate) struct ExecutionThread {
+    /// `None` if the application's queries must run on this thread.
+    pub(crate) query_threads: Option<QueryThreads>,
+    pub(crate) slow_queries: SlowQueries,
     pub(crate) ledger: Ledger<LookupCallback>,
     pub(crate) clock: Clock,
     pub(crate) status: Arc<SharedStatus>,
@@ -147,6 +152,9 @@ impl ExecutionThread {
     /// Runs until told to stop. A database error stops the node.
     pub(crate) fn run(&mut self, jobs: &Receiver<ExecutionJob>) -> Result<(), NodeError> {
         loop {
+            if let Some(threads) = &mut self.query_threads {
+                threads.tick(self.clock.now());
+            }
             while let Some(query) = self.watches.next_query(self.ledger.executor().executed()) {
                 self.step(query)?;
             }
@@ -161,7 +169,7 @@ impl ExecutionThread {
                     // could delay all others for too long. Do this before the tick, which may block
                     // on the disk.
                     while self.ledger.may_answer(self.clock.now()) {
-                        self.step(Input::Answer)?;
+                        self.answer_next()?;
                     }
                     self.step(Input::Tick)?;
                 }
@@ -186,7 +194,7 @@ impl ExecutionThread {
                 Err(RecvTimeoutError::Timeout) => {
                     self.sinks.flush_to_consensus();
                     self.answer_scheduled()?;
-                    self.step(Input::Answer)?;
+                    self.answer_next()?;
                     self.step(Input::Tick)?;
                 }
             }
@@ -201,12 +209,8 @@ impl ExecutionThread {
         for asked in self.leading.take_due(self.clock.now(), sequence) {
             let ScheduledQuery { requester, query, reading, min_sequence, at, to } = asked;
             let started = self.clock.now();
-            if at == sequence
-                && sequence >= self.replay_until
-                && self.leading.has_time(started)
-                && let Ok(found) = self.ledger.executor().answer(&query, &reading)
-            {
-                self.route_outputs(vec![Output::Answer { to, sequence, found: found.into() }]);
+            if at == sequence && sequence >= self.replay_until && self.leading.has_time(started) {
+                self.answer(ReadyQuery { requester, query, reading, to })?;
                 self.leading.answered(started, self.clock.now());
             } else {
                 self.step(Input::Query { requester, query, reading, min_sequence, to })?;
@@ -215,8 +219,41 @@ impl ExecutionThread {
         Ok(())
     }
 
+    /// Handles the next queued query or session lookup, if one is ready.
+    fn answer_next(&mut self) -> Result<(), NodeError> {
+        // Both calls need the same time, or the ledger could answer a query itself.
+        let now = self.clock.now();
+        if let Some(query) = self.ledger.take_query(now) {
+            self.answer(query)?;
+        } else {
+            let outputs = self.ledger.step(now, Input::Answer)?;
+            self.route_outputs(outputs);
+        }
+        self.ledger.ended(self.clock.now());
+        Ok(())
+    }
+
+    /// Hands a query to the query threads with a view of the executed state, or answers it here.
+    fn answer(&mut self, query: ReadyQuery<LookupCallback>) -> Result<(), NodeError> {
+        let (started, sequence) = (self.clock.now(), self.ledger.executor().executed());
+        if self.ledger.executor().interrupted_transfer().is_some() {
+            // There is no state to read during a state transfer, so drop the query.
+            return Ok(());
+        }
+        if let Some(threads) = self.query_threads.as_mut().filter(|_| query.reading.is_for_application()) {
+            let view = self.ledger.read_view(&query.reading)?;
+            threads.add(started, query, view);
+        } else {
+            let found = self.ledger.executor().answer(&query.query, &query.reading)?.into();
+            self.slow_queries.note(&query, started, self.clock.now(), SLOW_QUERY_ADVICE);
+            self.route_outputs(vec![Output::Answer { to: query.to, sequence, found }]);
+        }
+        Ok(())
+    }
+
     fn sleep(&self) -> Duration {
-        let due = [self.ledger.wake_at(), self.leading.wake_at()].into_iter().flatten();
+        let threads = self.query_threads.as_ref().and_then(|threads| threads.wake_at);
+        let due = [self.ledger.wake_at(), self.leading.wake_at(), threads].into_iter().flatten();
         due.map(|at| self.clock.until(at)).chain(self.sinks.buffer_timeout()).min().unwrap_or(LONGEST_SLEEP)
     }
 
@@ -245,7 +282,8 @@ impl ExecutionThread {
                     self.activity.note_work();
                     self.sinks.executed(&block);
                     (self.on_executed)(&block);
-                    self.watches.on_block(|is_wanted| self.ledger.take_written(is_wanted));
+                    let executed = self.ledger.executor().executed();
+                    self.watches.on_block(executed, |is_wanted| self.ledger.take_written(is_wanted));
                 }
                 Output::ExecutedBefore(block) => self.sinks.executed_before(&block),
                 Output::Answer { to, sequence, found } => {
@@ -290,13 +328,15 @@ impl ExecutionThread {
         match &message {
             FromLedger::StateInstalled { certificate, .. } => {
                 tracing::info!(checkpoint = certificate.sequence.0, "installed the fetched state");
-                self.watches.on_new_state();
+                // C4: the replaced state may have been wrong.
+                self.query_threads.iter().for_each(QueryThreads::cancel);
+                self.watches.on_new_state(self.ledger.executor().executed());
                 self.status.set_repairing(false);
             }
             FromLedger::StateKept { header } => {
                 let executed = header.as_ref().map_or(0, |header| header.body.sequence.0);
                 tracing::info!(executed, "state transfer cancelled; continuing from the local state");
-                self.watches.on_new_state();
+                self.watches.on_new_state(self.ledger.executor().executed());
                 self.status.set_repairing(false);
             }
             _ => {}

@@ -1,16 +1,19 @@
-//! Drives the ledger: the execution thread, its state database, and the thread that serves lagging
-//! peers. [`ExecutionOutputs`] defines where the output goes.
+//! Drives the ledger: the execution thread, its state database, the query threads, and the thread
+//! that serves lagging peers. [`ExecutionOutputs`] defines where the output goes.
 
 mod alarms;
 mod archive_store;
 mod backend;
 mod committer;
 mod execution_thread;
+mod fair_queue;
 mod fetch_queues;
 mod fetch_thread;
 mod ledger_settings;
 mod outputs;
+mod query_threads;
 mod scheduled_queries;
+mod slow_queries;
 mod state_file;
 mod watch_index;
 mod watches;
@@ -24,6 +27,8 @@ pub(crate) use fetch_queues::{FetchQueues, PeerFetch};
 pub(crate) use fetch_thread::FetchThread;
 pub(crate) use ledger_settings::LedgerSettings;
 pub(crate) use outputs::{ExecutionOutputs, NoReplica};
+pub(crate) use query_threads::QueryThreads;
 pub(crate) use scheduled_queries::ScheduledQueries;
+pub(crate) use slow_queries::SlowQueries;
 pub(crate) use state_file::open_state;
 pub(crate) use watches::{WatchRequest, Watches};

@@ -4,15 +4,20 @@
 //! query, and runs it again whenever a block writes to a key that it read. Once the response
 //! differs, the client gets a hint and the watch ends. A client therefore learns nothing that the
 //! query would not tell it, and no change is lost before the watch is registered.
+//!
+//! Blocks may be executed while a query thread runs the query. The watch therefore stays listed
+//! under the keys that it read last time. It runs again if those blocks wrote to one of them, or if
+//! it has read other keys this time.
 
-use super::LookupCallback;
 use super::watch_index::WatchIndex;
+use super::{ExecutionJob, LookupCallback};
 use crate::process::locked;
 use outvote_ledger::{Input, LookupResult, ReadSet, Reading, WrittenKeys};
 use outvote_types::client::MAX_WATCHES;
 use outvote_types::{Digest, Sequence};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex};
 
 /// Once a replica has this many watches, connections get only their guaranteed ones.
@@ -42,8 +47,11 @@ struct Watch {
     /// A number that grows whenever the watch is queued. It orders the queue, and tells a run of
     /// this watch from a run of an earlier one with the same ID.
     ticket: u64,
-    /// The prefixes under which the index lists the watch. It is listed only between runs.
+    /// The prefixes that the last run read.
     prefixes: BTreeSet<Vec<u8>>,
+    /// Whether the index has the watch under those prefixes. A write to one of them removes it.
+    is_listed: bool,
+    is_running: bool,
 }
 
 #[derive(Default)]
@@ -61,6 +69,8 @@ struct Table {
     /// The connection whose watch ran last.
     served: u64,
     running: usize,
+    /// The last block whose writes have been looked up in the index.
+    checked: Sequence,
 }
 
 /// All watches on one replica. Connections add and remove them, and the execution thread runs them.
@@ -87,7 +97,7 @@ impl Watches {
         }
         table.count += 1;
         table.early.insert((request.min_sequence, id));
-        let watch = Watch { request, ticket: 0, prefixes: BTreeSet::new() };
+        let watch = Watch { request, ticket: 0, prefixes: BTreeSet::new(), is_listed: false, is_running: false };
         table.by_connection.entry(id.0).or_default().insert(id.1, watch);
         true
     }
@@ -96,6 +106,14 @@ impl Watches {
     /// job is ever queued.
     pub(crate) fn needs_wake(&self) -> bool {
         !self.is_wake_requested.swap(true, Ordering::SeqCst)
+    }
+
+    /// Wakes the execution thread if a run that has ended on a query thread lets another one start.
+    pub(crate) fn wake_if_queued(&self, execution: &Sender<ExecutionJob>) {
+        if !locked(&self.table).queued.is_empty() && self.needs_wake() {
+            // Sending fails only if the node is stopping.
+            let _ = execution.send(ExecutionJob::Step(Input::Tick));
+        }
     }
 
     pub(crate) fn remove(&self, id: WatchId) {
@@ -112,19 +130,24 @@ impl Watches {
     }
 
     /// Queues the watches that a block may have changed. `take_written` learns whether any exist.
-    pub(super) fn on_block(&self, take_written: impl FnOnce(bool) -> WrittenKeys) {
+    pub(super) fn on_block(&self, block: Sequence, take_written: impl FnOnce(bool) -> WrittenKeys) {
         let mut table = locked(&self.table);
+        table.checked = block;
         let written = take_written(table.count > 0);
-        let Some(keys) = written.keys() else { return table.queue_all() };
+        let Some(keys) = written.keys() else {
+            return table.started().into_iter().for_each(|id| table.on_written(id));
+        };
         for key in keys {
-            table.index.matching(key).into_iter().for_each(|id| table.queue(id));
+            table.index.matching(key).into_iter().for_each(|id| table.on_written(id));
         }
         std::mem::take(&mut table.after_every_block).into_iter().for_each(|id| table.queue(id));
     }
 
     /// Queues all watches, because a state transfer has replaced the state.
-    pub(super) fn on_new_state(&self) {
-        locked(&self.table).queue_all();
+    pub(super) fn on_new_state(&self, executed: Sequence) {
+        let mut table = locked(&self.table);
+        table.checked = executed;
+        table.started().into_iter().for_each(|id| table.queue(id));
     }
 
     /// Returns the next watched query to run. B3: connections take turns.
@@ -141,11 +164,13 @@ impl Watches {
         let (&(connection, ticket), &id) = later.or_else(|| table.queued.first_key_value())?;
         table.queued.remove(&(connection, ticket));
         let id = (connection, id);
-        let request = &table.get(id)?.request;
-        let (query, reading) = (request.query.clone(), request.reading.clone());
+        table.list(id);
+        let watch = table.get(id)?;
+        watch.is_running = true;
+        let (query, reading) = (watch.request.query.clone(), watch.request.reading.clone());
         (table.served, table.running) = (connection, table.running + 1);
         let mut run = Run { watches: Arc::clone(self), id, ticket, found: None };
-        let to: LookupCallback = Box::new(move |_, found| run.finish(found));
+        let to: LookupCallback = Box::new(move |sequence, found| run.finish(sequence, found));
         Some(Input::Query { requester: Some(connection), query, reading, min_sequence: executed, to })
     }
 }
@@ -155,12 +180,21 @@ impl Table {
         self.by_connection.get_mut(&connection)?.get_mut(&id)
     }
 
+    /// Adds a watch to the index.
+    fn list(&mut self, id: WatchId) {
+        if let Some(watch) = self.by_connection.get_mut(&id.0).and_then(|watches| watches.get_mut(&id.1)) {
+            watch.is_listed = true;
+            watch.prefixes.iter().for_each(|prefix| self.index.insert(prefix, id));
+        }
+    }
+
     /// Takes a watch out of the index and the queues.
     fn unlist(&mut self, id: WatchId) {
-        let Some(watch) = self.get(id) else { return };
+        let watches = self.by_connection.get_mut(&id.0);
+        let Some(watch) = watches.and_then(|watches| watches.get_mut(&id.1)) else { return };
         let (ticket, min_sequence) = (watch.ticket, watch.request.min_sequence);
-        for prefix in std::mem::take(&mut watch.prefixes) {
-            self.index.remove(&prefix, id);
+        if std::mem::take(&mut watch.is_listed) {
+            watch.prefixes.iter().for_each(|prefix| self.index.remove(prefix, id));
         }
         self.after_every_block.remove(&id);
         self.early.remove(&(min_sequence, id));
@@ -172,19 +206,24 @@ impl Table {
         self.tickets += 1;
         let ticket = self.tickets;
         if let Some(watch) = self.get(id) {
-            watch.ticket = ticket;
+            (watch.ticket, watch.is_running) = (ticket, false);
             self.queued.insert((id.0, ticket), id.1);
         }
     }
 
-    /// Queues every watch that is listed in the index. The others will run anyway.
-    fn queue_all(&mut self) {
-        let mut listed: Vec<WatchId> = self.after_every_block.iter().copied().collect();
+    /// Handles a write to a key that a watch has read. A running watch is queued when its run ends.
+    fn on_written(&mut self, id: WatchId) {
+        if self.get(id).is_some_and(|watch| watch.is_running) { self.unlist(id) } else { self.queue(id) }
+    }
+
+    /// Returns the watches that are running or have run. The others will run anyway.
+    fn started(&self) -> Vec<WatchId> {
+        let mut started = Vec::new();
         for (connection, watches) in &self.by_connection {
-            let idle = watches.iter().filter(|(_, watch)| !watch.prefixes.is_empty());
-            listed.extend(idle.map(|(id, _)| (*connection, *id)));
+            let own = watches.iter().filter(|(_, watch)| watch.is_listed || watch.is_running);
+            started.extend(own.map(|(id, _)| (*connection, *id)));
         }
-        listed.into_iter().for_each(|id| self.queue(id));
+        started
     }
 
     fn remove(&mut self, id: WatchId) -> Option<Watch> {
@@ -199,19 +238,19 @@ impl Table {
     }
 }
 
-/// One run of a watched query. It ends on the execution thread, before the next block.
+/// One run of a watched query. It ends when it is dropped.
 struct Run {
     watches: Arc<Watches>,
     id: WatchId,
     ticket: u64,
-    found: Option<(Digest, ReadSet)>,
+    found: Option<(Sequence, Digest, ReadSet)>,
 }
 
 impl Run {
-    fn finish(&mut self, found: LookupResult) {
+    fn finish(&mut self, sequence: Sequence, found: LookupResult) {
         self.found = match found {
-            LookupResult::Watched(answer, reads) => Some((answer.digest(), reads)),
-            LookupResult::Answer(answer) => Some((answer.digest(), ReadSet::default())),
+            LookupResult::Watched(answer, reads) => Some((sequence, answer.digest(), reads)),
+            LookupResult::Answer(answer) => Some((sequence, answer.digest(), ReadSet::default())),
             LookupResult::Session(_) => None,
         };
     }
@@ -223,16 +262,48 @@ impl Drop for Run {
         table.running -= 1;
         let Some(watch) = table.get(self.id).filter(|watch| watch.ticket == self.ticket) else { return };
         // A query that was dropped without a response also causes a hint, so nothing is missed.
-        let Some((_, reads)) = self.found.take().filter(|(digest, _)| *digest == watch.request.known) else {
+        let unchanged = self.found.take().filter(|(_, digest, _)| *digest == watch.request.known);
+        let Some((sequence, _, reads)) = unchanged else {
             if let Some(watch) = table.remove(self.id) {
                 (watch.request.hint)();
             }
             return;
         };
-        watch.prefixes.clone_from(&reads.prefixes);
-        reads.prefixes.iter().for_each(|prefix| table.index.insert(prefix, self.id));
+        let is_untouched =
+            watch.is_listed && reads.prefixes.is_subset(&watch.prefixes) && !reads.changes_with_any_block;
+        table.unlist(self.id);
+        if let Some(watch) = table.get(self.id) {
+            (watch.prefixes, watch.is_running) = (reads.prefixes, false);
+        }
+        if sequence < table.checked && !is_untouched {
+            return table.queue(self.id);
+        }
+        table.list(self.id);
         if reads.changes_with_any_block {
             table.after_every_block.insert(self.id);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use outvote_types::Answer;
+
+    // R17
+    #[test]
+    fn blocks_that_write_other_keys_repeat_a_watched_query_only_once() {
+        let (watches, answer) = (Arc::new(Watches::default()), Answer::done(Vec::new()));
+        let (reading, known, hint) = (Reading::Watched(None), answer.digest(), Box::new(|| ()));
+        watches.add((0, 0), WatchRequest { query: Vec::new(), reading, known, min_sequence: Sequence(0), hint });
+        let mut reads = ReadSet::default();
+        reads.prefixes.insert(b"key".to_vec());
+        let runs = (0..9).map(Sequence).map_while(|block| {
+            let Input::Query { to, .. } = watches.next_query(block)? else { return None };
+            watches.on_block(block.next(), |_| WrittenKeys::default());
+            to(block, LookupResult::Watched(answer.clone(), reads.clone()));
+            Some(())
+        });
+        assert_eq!(runs.count(), 2);
     }
 }

@@ -10,7 +10,7 @@ use super::own_keys::load_identity;
 use super::rejoining::Rejoining;
 use super::running::{RunningNode, Shutdown, ShutdownOnDrop};
 use super::settings::Settings;
-use crate::execution::{ExecutionJob, ExecutionThread, LookupCallback, NoReplica, ScheduledQueries};
+use crate::execution::{ExecutionJob, ExecutionThread, LookupCallback, NoReplica, QueryThreads, ScheduledQueries, SlowQueries};
 use crate::http::{self, AppRoutes, PublicSite};
 use crate::process::{Clock, CommandMonitor, DiskWatch, NodeError, Released, Workers};
 use crate::serving::{
@@ -341,7 +341,17 @@ fn start_execution(
     jobs: Receiver<ExecutionJob>,
 ) -> Result<(), NodeError> {
     ledger.save_when_idle();
+    let (watches, execution) = (Arc::clone(&resources.state.watches), resources.execution.clone());
+    let query_threads = QueryThreads::start(
+        ledger.executor(),
+        &resources.shutdown.supervisor(),
+        resources.clock,
+        Arc::clone(&resources.state.policy),
+        Box::new(move || watches.wake_if_queued(&execution)),
+    )?;
     let thread = ExecutionThread {
+        query_threads,
+        slow_queries: SlowQueries::default(),
         ledger,
         clock: resources.clock,
         status: Arc::clone(&resources.state.status),

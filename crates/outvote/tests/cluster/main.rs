@@ -29,6 +29,7 @@ mod outcomes;
 mod poison;
 mod privacy;
 mod queries;
+mod query_threads;
 mod receipts;
 mod restarts;
 mod retention;

@@ -58,7 +58,7 @@ async fn a_watch_sees_every_change_despite_restarts_and_a_silent_or_lying_replic
 }
 
 /// Returns the next message about a watch.
-async fn news(reader: &mut FrameReader) -> ToClient {
+pub(crate) async fn news(reader: &mut FrameReader) -> ToClient {
     loop {
         let heard = receive(reader).await.expect("the connection stays open");
         if matches!(heard, ToClient::Changed { .. } | ToClient::WatchRefused { .. }) {

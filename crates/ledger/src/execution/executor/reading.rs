@@ -4,9 +4,12 @@ use super::Executor;
 use crate::error::ExecutionError;
 use crate::execution::block_run::ask;
 use crate::execution::monitor::monitored_query;
-use crate::state::{QueryView, ReadSet, WrittenKeys};
+use crate::state::{QueryView, ReadSet, ReadView, WrittenKeys};
+use outvote_application::Application;
+use outvote_application::host::ReadStorage as _;
 use outvote_types::{Answer, PublicKey, WallTime, encode};
 use std::cell::RefCell;
+use std::sync::Arc;
 
 /// How a query is to be answered. Every key in it must already have been verified (R15).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,7 +27,63 @@ pub enum Reading {
     Refused(&'static [&'static str; 2]),
 }
 
+impl Reading {
+    /// Returns true if the application computes the response.
+    #[must_use]
+    pub const fn is_for_application(&self) -> bool {
+        matches!(self, Self::Anonymous | Self::Caller(_) | Self::Watched(_))
+    }
+
+    /// Returns the caller that the application sees.
+    #[must_use]
+    pub const fn caller(&self) -> Option<PublicKey> {
+        match self {
+            Self::Caller(caller) | Self::Watched(Some(caller)) => Some(*caller),
+            _ => None,
+        }
+    }
+}
+
+impl ReadView {
+    /// Like [`Executor::answer`], for a query [to the application](Reading::is_for_application).
+    /// Returns `None` if the view was closed before the query ended.
+    ///
+    /// # Errors
+    /// Fails if the database fails.
+    pub fn answer(
+        &self,
+        application: &dyn Application,
+        query: &[u8],
+        reading: &Reading,
+    ) -> Result<Option<(Answer, Option<ReadSet>)>, ExecutionError> {
+        assert!(reading.is_for_application(), "only the executor answers other queries");
+        let (store, reads) = (self.reader(), matches!(reading, Reading::Watched(_)).then(RefCell::default));
+        let view = QueryView { store: &store, caller: reading.caller(), time: store.time(), reads };
+        let answer = ask(application, &view, query);
+        Ok(if self.is_closed() { None } else { Some((answer?, view.reads.map(RefCell::into_inner))) })
+    }
+}
+
 impl Executor {
+    /// Returns a view of the executed state, on which another thread can answer a query.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`query`](Self::query).
+    pub fn read_view(&mut self, reading: &Reading) -> Result<Arc<ReadView>, ExecutionError> {
+        self.refuse_if_unreadable()?;
+        if matches!(reading, Reading::Watched(_)) {
+            self.store.written.start();
+        }
+        let (sequence, time) = (self.executed(), self.view(None).time);
+        Ok(self.store.read_view(sequence, time)?)
+    }
+
+    /// See [`Application::clone_for_queries`].
+    #[must_use]
+    pub fn clone_for_queries(&self) -> Option<Box<dyn Application>> {
+        self.application.clone_for_queries()
+    }
+
     /// Answers a query from the executed state. For a watched query, also returns what it read.
     ///
     /// # Errors

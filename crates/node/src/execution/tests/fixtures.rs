@@ -128,6 +128,8 @@ impl TestExecution {
         let scheme: Arc<dyn Scheme> = Arc::new(Ed25519::new(KeyPair::from_seed([1; 32])));
         let (Ports { core, log, dispatcher, fetches, .. }, receivers) = queues();
         let mut thread = ExecutionThread {
+            query_threads: None,
+            slow_queries: Default::default(),
             ledger,
             clock,
             status: Arc::clone(&state.status),

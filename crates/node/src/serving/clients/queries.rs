@@ -24,7 +24,7 @@ const HELD_BYTES_MAX: usize = 32 << 10;
 /// signature.
 ///
 /// The collected responses are sent when the last query drops its reference to the group, whether
-/// or not it was answered. The execution thread therefore also does the signing, within the time
+/// or not it was answered. The thread that answers therefore also does the signing, within the time
 /// budget for queries (B3).
 struct Group {
     connection: ConnectionId,
