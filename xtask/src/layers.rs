@@ -135,7 +135,7 @@ pub(crate) const TABLE: &[Row] = &[
     row(KV, &[SDK, LEDGER, SESSION, CLIENT, NODE, CRYPTO, TYPES]).never(&[SIM]),
     // It measures replicas as processes of their own, from outside: through the client, and as
     // attackers through bare links. Only the library benchmark runs replicas in its own process.
-    row(BENCH, &[OUTVOTE, CLIENT, TRANSPORT, TESTKIT, CRYPTO, TYPES, KV]).never(&[SIM]),
+    row(BENCH, &[OUTVOTE, NODE, CLIENT, TRANSPORT, TESTKIT, CRYPTO, TYPES, KV]).never(&[SIM]),
     // The tests of every layer use it. It depends on our crates only with its feature `cluster`.
     row(TESTKIT, &[CLIENT, TYPES])
         .only_external(&["pty-process", "rustix", "serde_json", "tempfile", "thiserror", "tokio", "vt100"])

@@ -30,8 +30,8 @@ pub(super) enum Caller {
 /// The commands that a variant has executed, and the time that it took.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Work {
-    commands: usize,
-    time: Duration,
+    pub(super) commands: usize,
+    pub(super) time: Duration,
 }
 
 impl Work {
@@ -148,7 +148,7 @@ impl Caller {
     }
 }
 
-async fn new_client(cluster: &Cluster) -> Result<Client, BenchError> {
+pub(super) async fn new_client(cluster: &Cluster) -> Result<Client, BenchError> {
     let client = connect(cluster.committee(), ClientConfig::default()).await?;
     reach_all(&client).await?;
     let session = open_sessions(&client, 1).await?.pop();
@@ -167,6 +167,6 @@ fn check_answer(answer: &Answer) -> Result<(), BenchError> {
     }
 }
 
-fn failed(cause: impl Display) -> BenchError {
+pub(super) fn failed(cause: impl Display) -> BenchError {
     BenchError::Cluster(format!("did not execute a command: {cause}"))
 }

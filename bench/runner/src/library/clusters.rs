@@ -2,15 +2,21 @@
 
 use super::applications::{BytesChat, TypedChat};
 use crate::error::BenchError;
-use outvote::{Cluster, ClusterError, ReplicaId, ReplicaReport, StateMachine as _};
+use outvote::{Application, Cluster, ClusterError, ReplicaId, ReplicaReport, StateMachine as _};
 use std::time::{Duration, Instant};
 use tokio::runtime::{Builder, Runtime};
 
-const REPLICAS: usize = 4;
+pub(super) const REPLICAS: usize = 4;
 /// How long slower replicas may take to catch up after a phase.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(120);
 /// Longer than the interval at which a replica refreshes its report.
 const POLL_INTERVAL: Duration = Duration::from_millis(150);
+
+/// Starts one cluster in this process.
+pub(super) async fn start<A: Application>(make: impl Fn() -> A + Send + 'static) -> Result<Cluster, BenchError> {
+    let failed = |error: ClusterError| BenchError::Cluster(format!("could not be started: {error}"));
+    Cluster::start(REPLICAS, make).await.map_err(failed)
+}
 
 /// Three clusters in this process. They have their own runtime, so that thousands of calling tasks
 /// do not delay the replicas' network tasks.
@@ -30,11 +36,10 @@ impl Clusters {
     /// Fails if threads, ports or temporary files cannot be created.
     pub fn start() -> Result<Self, BenchError> {
         let runtime = Builder::new_multi_thread().enable_all().build()?;
-        let failed = |error: ClusterError| BenchError::Cluster(format!("could not be started: {error}"));
-        let sending = runtime.block_on(Cluster::start(REPLICAS, || BytesChat)).map_err(failed)?;
-        let bytes = runtime.block_on(Cluster::start(REPLICAS, || BytesChat)).map_err(failed)?;
+        let sending = runtime.block_on(start(|| BytesChat))?;
+        let bytes = runtime.block_on(start(|| BytesChat))?;
         let typed =
-            runtime.block_on(Cluster::start(REPLICAS, || TypedChat.into_application())).map_err(failed)?;
+            runtime.block_on(start(|| TypedChat.into_application()))?;
         Ok(Self { sending, bytes, typed, runtime })
     }
 

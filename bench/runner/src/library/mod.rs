@@ -3,7 +3,8 @@
 //! caller, and the typed layer against bytes.
 //!
 //! `applications` implements one messaging application twice. `clusters` runs it, `callers`
-//! generates the load, and `report` computes the ratios.
+//! generates the load, and `report` computes the ratios. `watched_scan` and `replay_check` are
+//! separate, shorter benchmarks.
 //!
 //! The benchmark runs in one process. Replica processes can run only the applications in the
 //! `outvote` program, where two applications that exist only to be measured do not belong. The
@@ -15,6 +16,9 @@ mod clusters;
 
 mod callers;
 mod report;
+
+pub mod replay_check;
+pub mod watched_scan;
 
 pub use clusters::Clusters;
 pub use report::{Comparison, LibraryReport, Round};

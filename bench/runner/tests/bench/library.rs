@@ -1,6 +1,6 @@
 //! The library benchmark's ratios, and a very short run of all its variants.
 
-use outvote_bench::library::{Clusters, LibraryReport, Plan, Round, measure};
+use outvote_bench::library::{Clusters, LibraryReport, Plan, Round, measure, replay_check, watched_scan};
 use std::time::Duration;
 
 #[test]
@@ -26,8 +26,18 @@ fn each_ratio_compares_measurements_from_the_same_round() {
 fn every_variant_executes_its_commands() {
     let clusters = Clusters::start().unwrap();
     let plan = Plan { rounds: 1, tasks: 50, phase: Duration::ZERO };
-    let report = tokio::runtime::Runtime::new().unwrap().block_on(measure(&clusters, plan, &|_| ())).unwrap();
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let report = runtime.block_on(measure(&clusters, plan, &|_| ())).unwrap();
+    let loads = runtime.block_on(replay_check::measure(&clusters, plan)).unwrap();
     clusters.stop();
+    assert!(loads.len() == 2 && loads.iter().all(|load| load.cost.is_finite()), "{loads:?}");
     assert_eq!(report.rounds.len(), 1);
     assert!(report.comparisons.iter().all(|row| row.ratio.is_normal()), "{report:?}");
+}
+
+#[test]
+fn the_watched_scan_runs_with_and_without_query_threads() {
+    let measuring = watched_scan::measure(1000, Duration::ZERO);
+    let variants = tokio::runtime::Runtime::new().unwrap().block_on(measuring).unwrap();
+    assert!(variants.len() == 2 && variants.iter().all(|variant| variant.searches > 0), "{variants:?}");
 }

@@ -2,11 +2,14 @@
 
 mod blobs;
 mod checkpoints;
+mod checksum_probe;
 mod committees;
 mod dry_run;
 mod opening;
 mod reading;
 
+#[doc(hidden)]
+pub use checksum_probe::ChecksumProbe;
 pub(crate) use opening::FORMAT;
 pub use reading::Reading;
 

@@ -1,11 +1,13 @@
-//! Entry points for fuzzers and integration tests only: a decoder for archived blocks, the HTTP
-//! server without a replica, and direct access to the blob service.
+//! Entry points for fuzzers, tests and benchmarks only: a decoder for archived blocks, the HTTP
+//! server without a replica, direct access to the blob service, and the replay check.
 
 mod blob_service;
 mod http_side;
+mod replay_cost;
 
 pub use blob_service::TestBlobService;
 pub use http_side::HttpSide;
+pub use replay_cost::replay_check_time;
 
 use crate::process::Identity;
 use crate::serving::{ServingState, SharedMembership};
