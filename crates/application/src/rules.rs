@@ -1,6 +1,7 @@
 //! The switch to a newer rules version, which the chat (G2) and typed applications (E17) share.
 
 use crate::{Members, StateReader};
+use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::{
     Answer, Approval, Committee, Digest, PublicKey, Signable as _, Signature, Signed, WallTime,
 };
@@ -71,7 +72,7 @@ impl<'a> ApprovalCheck<'a> {
     #[must_use]
     pub fn suffice(&self, now: WallTime, given: &[Signed<Approval>]) -> bool {
         let Ok(quorum) = self.members.committee.quorum() else { return false };
-        let are_all = given.len() == self.members.committee.members.len();
+        let are_all = given.len() == self.members.committee.members.len() || injected_bugs::is_on(Bug::GracePeriodSkipped);
         // Strictly ascending IDs ensure that no replica is counted twice.
         given.is_sorted_by(|item, next| item.body.replica < next.body.replica)
             && (are_all || given.iter().all(|item| is_past_grace_period(item, now)))

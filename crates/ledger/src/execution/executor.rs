@@ -216,7 +216,9 @@ impl Executor {
             let after = session.session.leaf_bytes();
             self.sessions.replace_leaves(before, after);
         }
-        if run.monitor.is_some_and(|(monitor, _)| !monitor.end_block(header.sequence, id, &run.outcomes)) {
+        if run.monitor.is_some_and(|(monitor, _)| !monitor.end_block(header.sequence, id, &run.outcomes))
+            && !injected_bugs::is_on(Bug::ChangedOutcomeKept)
+        {
             return Err(ExecutionError::Stopped);
         }
         // Build the full Merkle tree, because each operation's client needs a proof.

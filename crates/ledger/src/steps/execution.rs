@@ -70,6 +70,7 @@ impl<T> Ledger<T> {
             return Ok(());
         };
         let state_root = self.executor.begin_checkpoint()?;
+        self.needs_checkpoint &= state_root.is_none();
         self.idle.on_executed(self.now, state_root.is_some());
         self.flushes.on_executed(bytes, state_root.is_some());
         self.send_to_consensus(FromLedger::Executed { epoch, sequence, state_root });
@@ -85,7 +86,9 @@ impl<T> Ledger<T> {
     pub(super) fn report_next_timer(&mut self) -> Result<(), ExecutionError> {
         // The initial state may contain timers, and queries must see it before the first block.
         self.executor.try_initialize()?;
-        let (due, executed) = (self.executor.next_timer()?, self.executor.executed());
+        // E20: consensus causes a block for an overdue timer.
+        let due = if self.needs_empty_block() { Some(WallTime(0)) } else { self.executor.next_timer()? };
+        let executed = self.executor.executed();
         let report = due.map(|due| (due, if due == WallTime(0) { executed } else { Sequence(0) }));
         if std::mem::replace(&mut self.reported_timer, report) != report {
             self.send_to_consensus(FromLedger::NextTimer(due));

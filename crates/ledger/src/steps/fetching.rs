@@ -51,6 +51,7 @@ impl<T> Ledger<T> {
                 TransferOutput::Done { certificate, header } => {
                     let (installed, outvoted) = (self.executor.executed(), self.executor.outvoted());
                     self.archive.on_state_installed(installed, outvoted);
+                    self.needs_checkpoint = false;
                     self.require_savepoint_if_needed();
                     self.end_transfer(FromLedger::StateInstalled { certificate, header });
                 }

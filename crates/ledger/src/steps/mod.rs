@@ -19,6 +19,7 @@
 mod answering;
 mod backup;
 mod digest_schedule;
+mod early_checkpoint;
 mod early_requests;
 mod execution;
 mod fetching;
@@ -99,6 +100,8 @@ pub struct Ledger<T> {
     flushes: FlushSchedule,
     digests: DigestSchedule,
     idle: saving::IdleSaves,
+    /// Whether this replica causes empty blocks until the next checkpoint (E20).
+    needs_checkpoint: bool,
     /// The last executed block, if it has not been reported to consensus yet.
     unreported: Option<Unreported>,
     /// The timer that consensus was last told about, with the last executed block if it is overdue.
@@ -151,6 +154,7 @@ impl<T> Ledger<T> {
             config,
             digests: DigestSchedule::default(),
             idle: saving::IdleSaves::default(),
+            needs_checkpoint: false,
             unreported: None,
             reported_timer: None,
             resumes_at: None,

@@ -7,6 +7,7 @@
 use super::digests::DigestComparisons;
 use super::final_state::FinalStateClaims;
 use super::ledger::{LedgerAnswer, LedgerQuery, Position, QueryKind};
+use super::repairs::Repairs;
 use super::visit::{Fetched, Visit, VisitStep};
 use super::{CopyAnswer, CopyVerifier};
 use crate::interface::{Answer, Channel, ConfirmationQuery, Notice, Outbox, Output};
@@ -86,9 +87,7 @@ pub(crate) struct Copier {
     confirmed: Option<ConfirmationQuery>,
     /// How many complete states were fetched since the state was last verified.
     states_fetched: usize,
-    /// True if the state has been replaced because of a digest mismatch. This repair is tried only
-    /// once.
-    has_repaired: bool,
+    repairs: Repairs,
 }
 
 impl Copier {
@@ -112,7 +111,7 @@ impl Copier {
             claims: FinalStateClaims::default(),
             confirmed: None,
             states_fetched: 0,
-            has_repaired: false,
+            repairs: Repairs::default(),
             committee,
         }
     }
@@ -200,6 +199,7 @@ impl Copier {
                 let was_different = self.digests.is_different();
                 self.digests.on_own(executed, own);
                 if !was_different && self.digests.is_different() {
+                    self.repairs.on_difference(executed);
                     state.notices.push(Notice::DifferentState);
                 }
             }
@@ -240,7 +240,8 @@ impl Copier {
         if wants_digest && let Some(heard) = state.heard(&member) {
             self.digests.on_requested(key, heard.executed);
         }
-        let repair = !self.has_repaired && self.digests.is_different() && !self.digests.is_equal();
+        let stable = state.stable.as_ref().map(|stable| stable.sequence);
+        let repair = self.repairs.is_worth_trying(stable) && self.digests.is_different() && !self.digests.is_equal();
         // Skip blocks that this node would not retain anyway, by fetching a checkpoint. Do this
         // only at the start, because the members advance during a transfer, and the node could be
         // just as far behind after each one.
@@ -316,6 +317,8 @@ impl Copier {
                         self.steps.extend(blocks.into_iter().map(Step::Execute));
                     }
                 }
+                Some(Fetched::State { certificate, .. })
+                    if self.digests.is_different() && !self.repairs.accepts(certificate.sequence) => {}
                 Some(Fetched::State { certificate, repair }) if visit.at == self.at => {
                     self.offer = Some(ToLedger::FetchState { certificate, repair });
                 }
@@ -335,7 +338,9 @@ impl Copier {
     fn begin_transfer(&mut self, (state, outbox): Context<'_>, checkpoint: Sequence) {
         // A transfer of checkpoint 0 stands for the snapshot that the cluster began from.
         state.copy = if checkpoint == Sequence(0) { CopyProgress::LacksFirstState } else { self.progress() };
-        self.has_repaired |= self.digests.is_different();
+        if self.digests.is_different() {
+            self.repairs.on_repair(checkpoint);
+        }
         (self.states_fetched, self.wait) = (self.states_fetched + 1, Wait::Transfer);
         outbox.close(|channel| matches!(channel, Channel::Copy(key) if self.visits.contains_key(&key)));
         (self.visits, self.finished) = Default::default();

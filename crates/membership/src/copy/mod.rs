@@ -9,6 +9,7 @@ mod copier;
 mod digests;
 mod final_state;
 mod ledger;
+mod repairs;
 mod verifier;
 mod visit;
 

@@ -92,6 +92,10 @@ bugs! {
     SnapshotDiesWithProcess: "C6", "A restart does not roll back to the last stable checkpoint, so its snapshot is lost";
     HeldNotReleased: "E3", "A request that waited for its predecessor is never executed";
     OnlyLeaderTicks: "E15", "Only the leader submits a tick when a timer is due";
+    GracePeriodSkipped: "E17", "A quorum switches the rules without waiting for the other replicas";
+    SavedWithoutSavepoint: "E18", "Saving the state overwrites the checkpoint at which a restart should begin";
+    ChangedOutcomeKept: "E19", "Execution continues after a block has had other outcomes than before";
+    EarlyCheckpointSkipped: "E20", "A replica that starts between checkpoints waits for clients to cause the next";
     SessionsNotFlushed: "E8", "A flush omits the sessions, so requests run twice after a restart";
     OldValueStaysInSum: "E11", "The state digest still includes overwritten values";
     ExecutedMarkForgotten: "E11", "A flush omits the last executed block, so blocks run again";

@@ -125,9 +125,19 @@ fn log(notice: Notice) {
         Notice::RejoiningApproved(replica) => tracing::warn!(
             "replica {replica} was restored from a backup, and this replica has approved its new keys"
         ),
+        Notice::RejoiningContested(replica) => tracing::warn!(
+            "replica {replica} was still running after its key asked to replace it, so this replica will never \
+             approve that request automatically. Approve it only if the owner of replica {replica} asks you to"
+        ),
+        Notice::OwnPlaceRequested(change) => tracing::warn!(
+            change = change.to_hex(),
+            "this replica's own key has asked to replace it with another machine. If that was not you, somebody \
+             has restored your backup or stolen your keys: run `outvote doctor`"
+        ),
         Notice::DifferentState => tracing::error!(
             "executing the fetched blocks produced a different state than on the members, so this node \
-             refuses to join the committee. Check that it runs the same version as the members"
+             refuses to join the committee with that state. If the application's logic has changed, it copies \
+             a checkpoint instead. Otherwise, check that it runs the same version as the members"
         ),
     }
 }
