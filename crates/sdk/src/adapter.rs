@@ -58,6 +58,9 @@ impl<M: StateMachine> Application for TypedApplication<M> {
         if M::RULES > 1 && query == rules::MARK && !state.is_ordered() {
             return Answer::done(rules::active(state).to_le_bytes().to_vec());
         }
+        if let Some(rejection) = rules::reject_ordered_query(&self.machine, state) {
+            return rejection;
+        }
         match decode_query::<M>(query, state) {
             Ok(query) => to_answer(self.machine.query(query, state), M::encode_response),
             Err(rejection) => rejection,

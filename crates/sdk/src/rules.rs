@@ -57,6 +57,17 @@ pub(crate) fn prepare<M: StateMachine>(machine: &M, context: &Context, state: &m
     true
 }
 
+/// Returns the result of a query through consensus, once all replicas have `RULES`. Such a result
+/// becomes part of the state, so programs with different responses could not run side by side.
+pub(crate) fn reject_ordered_query<M: StateMachine>(machine: &M, state: &StateReader<'_>) -> Option<Answer> {
+    (M::RULES > 1 && state.is_ordered() && active(state) > machine.rules_version().unwrap_or(1)).then(|| {
+        Answer::refused(
+            "ordered-query",
+            "this application answers no queries through consensus; send the query without `order_queries`",
+        )
+    })
+}
+
 fn ensure_supported<M: StateMachine>(version: u16, state: &StateReader<'_>) -> bool {
     if version > M::RULES {
         state.stop_replica(unsupported(version, M::RULES));

@@ -86,9 +86,9 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Clients that were built with another number then get
     /// [`CallError::TypesChanged`](crate::CallError::TypesChanged) instead of misreading responses.
     ///
-    /// Any client can send a query through consensus, where different responses make the replicas'
-    /// states differ. Unless you trust your clients not to, stop all replicas for such an upgrade.
-    /// From version 2 on, the typed client's `order_queries` fallback gets `malformed-input`.
+    /// Under rules version 1, any client can send a query through consensus, where different
+    /// responses make the replicas' states differ. Later [rules](Self::RULES) reject such queries,
+    /// so switch the rules first, or stop all replicas for this upgrade.
     const QUERY_VERSION: u16 = 1;
 
     /// Executes a command. `context.author` is the verified public key of its sender.

@@ -7,7 +7,7 @@ use crate::execution::sandbox::empty_store;
 use crate::state::{BackendError, Key, Store, Value};
 use outvote_application::Application;
 use outvote_application::host::{self, Fault, FaultCell};
-use outvote_types::{Answer, Digest, Sequence, encode};
+use outvote_types::{Answer, Committee, Digest, Sequence, encode};
 use std::cell::Cell;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -18,6 +18,15 @@ const MARK: &[u8; 6] = b"state:";
 const MARK_AT: Range<usize> = 10..16;
 /// The start of the initial state's digest. It detects mistakes, not attacks.
 const DIGEST_AT: Range<usize> = 16..20;
+/// E17: a genesis salt has this mark if a program with `RULES` has chosen its rules version.
+const RULES_MARK: &[u8; 4] = b"auto";
+const RULES_MARK_AT: Range<usize> = 20..24;
+
+/// Returns true if a program with `RULES` has created the cluster with this first committee.
+#[must_use]
+pub fn was_created_with_rules(first: &Committee) -> bool {
+    first.genesis_salt[RULES_MARK_AT] == *RULES_MARK
+}
 
 /// The writes of an application's [`init`](Application::init) method.
 ///
@@ -29,6 +38,8 @@ pub struct InitialState {
     rows: Vec<(Vec<u8>, Value)>,
     /// The reason why `init` failed, if it did.
     pub(super) failure: Option<String>,
+    /// Whether the application switches its rules automatically.
+    has_rules: bool,
 }
 
 impl InitialState {
@@ -39,23 +50,31 @@ impl InitialState {
         let outcome = catch_unwind(AssertUnwindSafe(|| {
             application.init(&mut host::writer(&mut store, &faults, &is_concealed, None));
         }));
+        let has_rules = application.rules_switch().is_some();
         let failure = match (faults.into_inner(), outcome) {
             (None, Ok(())) => {
                 let writes = store.effect().into_rows().into_iter();
                 let rows = writes.filter_map(|(key, value)| Some((key.to_vec(), value?))).collect();
-                return Self { rows, failure: None };
+                return Self { rows, failure: None, has_rules };
             }
             (Some(Fault::Rejected(Answer::Refused { code, message })), _) => format!("{code}: {message}"),
             (Some(fault), _) => format!("{fault:?}"),
             (None, Err(panic)) => format!("it panicked: {}", message_of(&*panic)),
         };
-        Self { rows: Vec::new(), failure: Some(failure) }
+        Self { rows: Vec::new(), failure: Some(failure), has_rules }
     }
 
     /// Records this state in a new cluster's random genesis salt. The salt stays unchanged if
-    /// `init` wrote nothing.
+    /// `init` wrote nothing and the application does not set `RULES`.
     #[must_use]
     pub fn mark_salt(&self, mut salt: [u8; 32]) -> [u8; 32] {
+        if self.has_rules {
+            salt[RULES_MARK_AT].copy_from_slice(RULES_MARK);
+        }
+        self.with_digest(salt)
+    }
+
+    fn with_digest(&self, mut salt: [u8; 32]) -> [u8; 32] {
         if !self.is_empty() {
             let rows: Vec<(&[u8], &[u8])> =
                 self.rows.iter().map(|(key, value)| (&key[..], &value[..])).collect();
@@ -66,7 +85,7 @@ impl InitialState {
     }
 
     fn is_empty(&self) -> bool {
-        *self == Self::default()
+        self.rows.is_empty() && self.failure.is_none()
     }
 
     pub(super) fn write_to(self, store: &mut Store) -> Result<(), BackendError> {
@@ -99,7 +118,7 @@ impl Executor {
                 "the application's `init` failed ({failure}). Fix it, and create the cluster again"
             ));
         }
-        if state.is_empty() || state.mark_salt(salt) != salt {
+        if state.is_empty() || state.with_digest(salt) != salt {
             return Err("the application's `init` does not write the initial state that this cluster was \
                 created with. Start the same program, with the same settings, that created the committee"
                 .into());

@@ -18,7 +18,7 @@ mod session_cache;
 mod timers;
 
 pub use executor::{Executor, ExecutorConfig, Reading};
-pub use initial_state::InitialState;
+pub use initial_state::{InitialState, was_created_with_rules};
 pub use monitor::{CommandOutcome, LoggedCommand, Monitor};
 pub use outvote_application::{Application, Context};
 pub use sandbox::Sandbox;
@@ -26,3 +26,4 @@ pub use session::SessionState;
 pub use timers::FIRST_TIMER_POSITION;
 
 pub(crate) use executor::{Executed, FORMAT};
+pub(crate) use session::without_held_requests;

@@ -9,7 +9,9 @@ use crate::execution::{LedgerSettings, LookupCallback, open_state};
 use crate::ordering::{Logs, OpenLog, executed_in};
 use crate::process::{Clock, CommandMonitor, DataLock, DiskWatch, Identity, NodeError, Released};
 use crate::start::shapes::{Upgrade, command_variants};
-use outvote_ledger::{Application, Ledger, Monitor as _};
+use outvote_ledger::execution::was_created_with_rules;
+use outvote_ledger::rules::{RULES_KEY, unsupported, version_at};
+use outvote_ledger::{Application, Executor, Ledger, Monitor as _};
 use outvote_replica::Record;
 use outvote_session::CommitteeFileError;
 use outvote_storage::{DataDir, StateOptions, StateStore, StorageError};
@@ -68,12 +70,13 @@ impl Disk {
         let (committee, lineage) = (&identity.committee.committee, &*identity.lineage);
         let quorum = committee.quorum().map_err(NodeError::Size)?;
         succession::refuse_if_unfinished(home)?;
-        check_rules(home, committee, application.as_ref())?;
+        check_rules(home, lineage.first(), application.as_ref())?;
         let (directory, released) = DataLock::open(home.root())?;
         let directory = Arc::new(directory);
         home.claim(application.application_name())?;
         let schema = application.schema();
         let variants = schema.as_ref().map(command_variants).unwrap_or_default();
+        let rules = schema.as_ref().map(|schema| schema.rules);
         let upgrade = Upgrade::of(home, schema)?;
         upgrade.as_ref().map_or(Ok(()), Upgrade::check)?;
         let monitor = match purpose {
@@ -113,10 +116,7 @@ impl Disk {
         })?;
         let mut lacks_snapshot = false;
         let opened = opening.open(store, application, &directory, watch, |state| {
-            state.check_initial_state().map_err(|message| NodeError::Committee {
-                path: home.committee(),
-                error: CommitteeFileError::Unsound(message),
-            })?;
+            check_state(home, state, rules)?;
             let mut log = OpenLog::recover(epoch, log, executed_in(state))?;
             if is_alone {
                 let is_first_state_lost = state.interrupted_transfer().is_some();
@@ -214,11 +214,29 @@ fn check_rules(
     application: &dyn Application,
 ) -> Result<(), NodeError> {
     let rules = committee.initial_rules();
-    let Some(known) = application.newest_rules().filter(|known| *known < rules) else { return Ok(()) };
+    // E17: in other clusters, a program may read the initial version without declaring its own.
+    let known = application.newest_rules().or_else(|| was_created_with_rules(committee).then_some(1));
+    let Some(known) = known.filter(|known| *known < rules) else { return Ok(()) };
     let error = CommitteeFileError::Unsound(format!(
         "the cluster starts with rules version {rules} of the application's logic, but this program \
          supports only versions up to {known}. Upgrade the program, or create a new committee with \
          `outvote committee create --rules {known}`"
     ));
     Err(NodeError::Committee { path: home.committee(), error })
+}
+
+/// Fails if the program cannot continue from `state`. `rules` is a typed application's `RULES`.
+fn check_state(home: &NodeDir, state: &Executor, rules: Option<u16>) -> Result<(), NodeError> {
+    state.check_initial_state().map_err(|message| NodeError::Committee {
+        path: home.committee(),
+        error: CommitteeFileError::Unsound(message),
+    })?;
+    let Some(rules) = rules else { return Ok(()) };
+    // E17: a program cannot go back behind a switch.
+    match state.read_guarded(|state| version_at(state, RULES_KEY)) {
+        Ok(Some(Some(active))) if active > rules => {
+            Err(NodeError::Config { path: home.root().into(), line: 0, message: unsupported(active, rules) })
+        }
+        _ => Ok(()),
+    }
 }

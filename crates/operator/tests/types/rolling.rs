@@ -105,6 +105,27 @@ fn check_approvals(cluster: &Cluster) {
     }
 }
 
+// E17
+#[tokio::test(flavor = "multi_thread")]
+async fn a_program_without_rules_refuses_a_cluster_that_was_created_with_rules() {
+    if super::has_run_alone("types::rolling::a_program_without_rules_refuses_a_cluster_that_was_created_with_rules") {
+        return;
+    }
+    let single = || Cluster::of(1).mode(outvote::Mode::Federated);
+    let mut cluster = single().start(|| SECOND.into_application()).await.unwrap();
+    cluster.stop_replica(ReplicaId(0)).await.unwrap();
+    let home = cluster.home(ReplicaId(0)).unwrap();
+    let refusal = Embedded::open(&home, FIRST.into_application()).await.unwrap_err().to_string();
+    assert!(refusal.contains("starts with rules version 2"), "{refusal}");
+
+    // A program may still give the initial version a meaning of its own.
+    let cluster = single().initial_rules(2).start(|| FIRST.into_application()).await.unwrap();
+    let home = NodeDir::new(cluster.home(ReplicaId(0)).unwrap());
+    let warnings = Upgrade::of(&home, Some(schema(SECOND))).unwrap().unwrap().warnings;
+    assert!(warnings.concat().contains("only raises `RULES`"), "{warnings:?}");
+    cluster.stop().await;
+}
+
 fn schema(machine: impl StateMachine) -> Schema {
     machine.into_application().schema().unwrap()
 }

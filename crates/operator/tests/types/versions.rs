@@ -196,3 +196,14 @@ fn a_query_needs_the_right_version_but_a_barrier_keeps_its_result() {
 fn a_program_that_had_its_own_versions_cannot_reuse_their_numbers() {
     let _ = Notes::<String, 2>(PhantomData).into_application();
 }
+
+// E17
+#[test]
+fn programs_with_different_responses_give_an_ordered_query_the_same_result_after_a_switch() {
+    let (mut old, mut new) = (TypedSandbox::new(SECOND), TypedSandbox::with_rules(THIRD, 2));
+    assert_eq!(old.execute(ADA, write(7)), new.execute(ADA, write(7)));
+    let query = Operation { author: None, query: true, payload: Blob::new(vec![7]).unwrap() };
+    let result = old.untyped().apply_signed(ADA, Nonce(1), &query);
+    assert_eq!(new.untyped().apply_signed(ADA, Nonce(1), &query), result);
+    assert!(matches!(result, Answer::Refused { code, .. } if code == "ordered-query"));
+}

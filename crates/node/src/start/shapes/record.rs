@@ -6,7 +6,6 @@ use crate::process::NodeError;
 use crate::start::text_file::read_of_home;
 use crate::start::{NodeDir, atomic_file};
 use outvote_ledger::Executor;
-use outvote_ledger::rules::{RULES_KEY, unsupported, version_at};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
@@ -117,6 +116,15 @@ impl Upgrade {
     fn compare(&mut self) {
         let Some(record) = &self.old else { return };
         self.problems.extend(interface_problems(record, &self.new));
+        let [old, new] = [record, &self.new].map(|record| Some(record.interface.as_ref()?.query_version));
+        if record.rules == 1 && old.unwrap_or(1) != new.unwrap_or(1) {
+            self.warnings.push(
+                "`QUERY_VERSION` has changed under rules version 1, so a query through consensus can make old \
+                 and new replicas disagree. Stop all replicas for this upgrade, or first roll out a program \
+                 that only raises `RULES`"
+                    .into(),
+            );
+        }
         for (name, old) in &record.tables {
             let Some(new) = self.new.tables.get(name) else {
                 if !record.unlisted.contains(name) {
@@ -169,15 +177,6 @@ impl Upgrade {
 
     /// Logs the warnings and records the program's types. Call this before executing any block.
     pub(crate) fn record(&self, executor: &Executor) -> Result<(), NodeError> {
-        // E17: a program cannot go back behind a switch.
-        let active = executor.read_guarded(|state| version_at(state, RULES_KEY)).ok().flatten().flatten();
-        if let Some(active) = active.filter(|active| *active > self.new.rules) {
-            return Err(NodeError::Config {
-                path: self.path.clone(),
-                line: 0,
-                message: unsupported(active, self.new.rules),
-            });
-        }
         for warning in &self.warnings {
             tracing::warn!("{warning}");
         }
