@@ -30,12 +30,11 @@ const RETRY_AFTER: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(
 /// After this many submissions, a replica no longer responds immediately to other replicas'
 /// approvals.
 const QUICK_ANSWERS: u32 = 16;
+/// The delay of all later responses.
+const SLOW_ANSWER: Duration = Duration::from_secs(20);
 /// How often to check whether the approvals are old enough for a quorum to upgrade without the
 /// remaining replicas.
 const POLL_INTERVAL: Duration = Duration::from_secs(3600);
-/// The maximum number of switch operations examined per block, because anybody can submit fake
-/// approvals.
-const READ_AT_ONCE: usize = 256;
 
 /// The task that approves a typed application's newer rules.
 pub(crate) struct RulesTask {
@@ -88,6 +87,43 @@ pub async fn approve_rules<F: Future<Output = ()>>(
     }
 }
 
+/// Decides when a replica next submits the approvals that it knows.
+struct Schedule {
+    turn: Duration,
+    next: Instant,
+    /// The current delay before the next resubmission.
+    pause: Duration,
+    /// The number of submissions so far.
+    submitted: u32,
+}
+
+impl Schedule {
+    fn new(me: ReplicaId, now: Instant) -> Self {
+        let turn = TURN * u32::from(me.0);
+        Self { turn, next: now + turn, pause: RETRY_AFTER[0], submitted: 0 }
+    }
+
+    /// Plans a response to approvals in a block, which may be incomplete. B3: anybody can replay
+    /// an approval, so responses are rate-limited, and a planned submission is never postponed.
+    fn on_approvals(&mut self, now: Instant) {
+        let mut delay = self.turn;
+        if self.submitted < QUICK_ANSWERS {
+            self.pause = RETRY_AFTER[0];
+        } else {
+            self.pause = SLOW_ANSWER;
+            delay += SLOW_ANSWER;
+        }
+        self.next = self.next.min(now + delay);
+    }
+
+    /// Returns the delay before the next resubmission.
+    fn on_submitted(&mut self) -> Duration {
+        self.submitted = self.submitted.saturating_add(1);
+        let doubled = (self.pause * 2).min(RETRY_AFTER[1]);
+        std::mem::replace(&mut self.pause, doubled)
+    }
+}
+
 struct ApprovalCollector<'a> {
     switch: &'a dyn RulesSwitch,
     /// The rules version for which approvals are being collected.
@@ -97,12 +133,9 @@ struct ApprovalCollector<'a> {
     known: BTreeMap<ReplicaId, Signed<Approval>>,
     /// The replicas whose approvals were in the most recent switch operation in the log.
     notified: BTreeSet<ReplicaId>,
-    /// The current delay before the next resubmission.
-    pause: Duration,
+    schedule: Schedule,
     /// The key of the client session that submits the approvals.
     key: Arc<KeyPair>,
-    /// The number of submissions so far.
-    submitted: u32,
     /// The client for submissions. It is kept connected only while submissions are frequent.
     client: Option<Client>,
 }
@@ -119,10 +152,9 @@ impl<'a> ApprovalCollector<'a> {
             members: Members::of(committee),
             known: BTreeMap::from([(own.body.replica, own)]),
             notified: BTreeSet::new(),
-            pause: RETRY_AFTER[0],
+            schedule: Schedule::new(handle.me(), Instant::now()),
             // A random session key suffices, because each approval carries its own signature.
             key: Arc::new(KeyPair::generate().ok()?),
-            submitted: 0,
             client: None,
         })
     }
@@ -133,30 +165,21 @@ impl<'a> ApprovalCollector<'a> {
             return;
         }
         tracing::info!("rules version {} becomes active once the replicas have approved it", self.version);
-        let turn = TURN * u32::from(handle.me().0);
-        let mut next = Instant::now() + turn;
         loop {
             let block = tokio::select! {
                 block = blocks.next() => block,
-                () = tokio::time::sleep_until(next) => {
+                () = tokio::time::sleep_until(self.schedule.next) => {
                     if self.is_active(handle).await {
                         tracing::info!("rules version {} is active", self.version);
                         return;
                     }
-                    next = Instant::now() + self.send_approval(handle).await;
+                    self.schedule.next = Instant::now() + self.send_approval(handle).await;
                     continue;
                 }
             };
             match block {
-                // The approvals in this block may be incomplete, so schedule a submission for this
-                // replica's turn.
-                Some(Ok(block)) if self.read(&block) => {
-                    // B3: rate-limit the responses, because anybody can replay an old approval to
-                    // provoke one.
-                    let is_quick = self.submitted < QUICK_ANSWERS;
-                    next = Instant::now() + if is_quick { turn } else { RETRY_AFTER[0] * 10 + turn };
-                }
-                Some(_) => {}
+                Some(Ok(block)) => self.read(&block).await,
+                Some(Err(_)) => {}
                 None => return,
             }
         }
@@ -169,46 +192,50 @@ impl<'a> ApprovalCollector<'a> {
         if !has_news && !self.is_due() {
             return POLL_INTERVAL;
         }
-        self.submitted = self.submitted.saturating_add(1);
         if let Err(error) = self.submit(handle).await {
             tracing::debug!(%error, "the approval of a newer rules version is not committed yet");
         }
-        let pause = self.pause;
+        let pause = self.schedule.on_submitted();
         if pause > RETRY_AFTER[0] {
             self.client = None;
         }
-        self.pause = (pause * 2).min(RETRY_AFTER[1]);
         pause
     }
 
-    /// Records the valid approvals in a block, and returns true if there were any.
-    fn read(&mut self, block: &ExecutedBlock) -> bool {
-        let (switch, mut has_any) = (self.switch, false);
-        for payload in block.payloads().filter(|payload| switch.is_switch(payload)).take(READ_AT_ONCE) {
-            let Some((version, approvals)) = switch.decode(payload) else { continue };
-            if version != self.version {
-                continue;
-            }
-            let mut notified = BTreeSet::new();
-            for approval in approvals {
-                let Approval { replica, time, .. } = approval.body;
-                let known = self.known.get(&replica);
-                if known == Some(&approval) || self.check().is_valid(&approval) {
-                    notified.insert(replica);
-                    if known.is_none_or(|known| time < known.body.time) {
-                        self.known.insert(replica, approval);
-                    }
-                }
-            }
-            has_any |= !notified.is_empty();
-            // Replace the set rather than extend it. A restarted replica submits fewer approvals
-            // than before, and must be sent the rest again.
-            if !notified.is_empty() {
-                self.notified = notified;
-                self.pause = RETRY_AFTER[0];
+    /// Records the valid approvals in a block. It reads every switch, because a client could
+    /// otherwise hide a replica's switch behind its own.
+    async fn read(&mut self, block: &ExecutedBlock) {
+        let switches: Vec<_> = block.payloads().filter(|payload| self.switch.is_switch(payload)).collect();
+        for payload in switches {
+            if let Some((version, approvals)) = self.switch.decode(payload)
+                && version == self.version
+            {
+                self.record(approvals);
+                // B3: verifying many fake approvals must not hold up the replica's connections.
+                tokio::task::yield_now().await;
             }
         }
-        has_any
+    }
+
+    fn record(&mut self, approvals: Vec<Signed<Approval>>) {
+        let mut notified = BTreeSet::new();
+        for approval in approvals {
+            let Approval { replica, time, .. } = approval.body;
+            let known = self.known.get(&replica);
+            // B3: no honest replica repeats an approval in a switch, or submits an invalid one.
+            if !(known == Some(&approval) || self.check().is_valid(&approval)) || !notified.insert(replica) {
+                break;
+            }
+            if known.is_none_or(|known| time < known.body.time) {
+                self.known.insert(replica, approval);
+            }
+        }
+        // Replace the set rather than extend it. A restarted replica submits fewer approvals than
+        // before, and must be sent the rest again.
+        if !notified.is_empty() {
+            self.notified = notified;
+            self.schedule.on_approvals(Instant::now());
+        }
     }
 
     /// Returns the approvals to submit: all known ones or, if some replicas have not approved, a
@@ -252,5 +279,23 @@ impl<'a> ApprovalCollector<'a> {
     async fn is_active(&self, handle: &NodeHandle) -> bool {
         let response = handle.query(self.switch.query()).await;
         response.and_then(|(_, answer)| self.switch.active(&answer)) >= Some(self.version)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn replayed_approvals_neither_postpone_submissions_nor_cause_a_flood() {
+        let start = Instant::now();
+        let mut schedule = Schedule::new(ReplicaId(3), start);
+        for now in (0..11_000).map(|step| start + Duration::from_millis(10) * step) {
+            schedule.on_approvals(now);
+            if schedule.next <= now {
+                schedule.next = now + schedule.on_submitted();
+            }
+        }
+        assert_eq!(schedule.submitted, QUICK_ANSWERS + 6, "110 seconds allow six slow responses");
     }
 }
