@@ -1,45 +1,39 @@
-//! The checksum of one operation's result and writes (E19).
+//! The checksum of one operation's result and writes (E19), which is a CRC-32.
 //!
 //! A replica only compares it with its own record, to notice that its program has changed. It is
-//! neither signed nor cryptographic. Replicas store it, so the formula must never change.
+//! neither signed nor cryptographic. Replicas store it, so its input must never change.
 
 use crate::state::store::Store;
+use crc32fast::Hasher;
 use outvote_types::Answer;
 
-/// 2^64 divided by the golden ratio.
-const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
-
-#[allow(clippy::cast_possible_truncation, reason = "both halves of the product are used")]
-fn mix(sum: u64, word: u64) -> u64 {
-    let product = u128::from(sum ^ word) * u128::from(MULTIPLIER);
-    product as u64 ^ (product >> 64) as u64
-}
-
-fn absorb(sum: u64, bytes: &[u8]) -> u64 {
-    let (words, rest) = bytes.as_chunks::<8>();
-    let sum = mix(sum, !(bytes.len() as u64));
-    let sum = words.iter().fold(sum, |sum, word| mix(sum, u64::from_le_bytes(*word)));
-    mix(sum, rest.iter().fold(1, |word, byte| word << 8 | u64::from(*byte)))
+/// Adds two lengths of 32 bits, and then both parts. A missing part has the length 2^32 - 1.
+fn add_pair(hasher: &mut Hasher, first: &[u8], second: Option<&[u8]>) {
+    let second_length = second.map_or(u32::MAX.into(), |second| second.len() as u64);
+    hasher.update(&(first.len() as u64 | second_length << 32).to_le_bytes());
+    hasher.update(first);
+    if let Some(second) = second {
+        hasher.update(second);
+    }
 }
 
 impl Store {
     /// Makes the current operation's writes final, and returns their checksum with `answer`. Only
     /// each key's last value counts, and the order of the writes does not.
     pub(crate) fn end_with_checksum(&mut self, answer: &Answer) -> u32 {
-        let mut sum = match answer {
-            Answer::Done(bytes) => absorb(1 << 32, bytes),
-            Answer::Refused { code, message } => absorb(absorb(2 << 32, code.as_bytes()), message.as_bytes()),
-        };
-        let positions = &mut self.undo.positions;
+        let mut hasher = Hasher::new();
+        match answer {
+            Answer::Done(bytes) => add_pair(&mut hasher, bytes, None),
+            Answer::Refused { code, message } => add_pair(&mut hasher, code.as_bytes(), Some(message.as_bytes())),
+        }
+        let (positions, overlay) = (&mut self.undo.positions, &self.overlay);
         positions.extend(self.undo.writes.iter().map(|(at, _)| *at));
-        positions.sort_unstable();
+        positions.sort_unstable_by_key(|at| overlay.get_at(*at).map(|(key, _)| &key[..]));
         positions.dedup();
-        for at in positions.drain(..) {
-            let Some((key, entry)) = self.overlay.at(at) else { continue };
-            let of_key = absorb(3 << 32, &key[..]);
-            sum = sum.wrapping_add(entry.current.as_ref().map_or(of_key, |value| absorb(of_key, value)));
+        for (key, entry) in positions.drain(..).filter_map(|at| overlay.get_at(at)) {
+            add_pair(&mut hasher, &key[..], entry.current.as_deref());
         }
         self.end_operation();
-        (mix(sum, 0) >> 32) as u32
+        hasher.finalize()
     }
 }

@@ -52,6 +52,11 @@ impl<T> KeyMap<T> {
     }
 
     /// Returns the key and value at position `at`.
+    pub(crate) fn get_at(&self, at: usize) -> Option<&(Key, T)> {
+        self.values.get(at)
+    }
+
+    /// Like `get_at`, but the value can be changed.
     pub(crate) fn at(&mut self, at: usize) -> Option<(&Key, &mut T)> {
         self.values.get_mut(at).map(|(key, value)| (&*key, value))
     }

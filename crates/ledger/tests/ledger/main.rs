@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 mod answers;
+mod changed_programs;
 mod checkpoint_flushes;
 mod checkpoints;
 mod common;

@@ -2,8 +2,8 @@
 
 use crate::common::Chain;
 use crate::steps::{blocks, opened_with};
-use outvote_ledger::{Backend as _, Input, MemoryBackend};
-use outvote_types::{Instant, Sequence, ToLedger};
+use outvote_ledger::{Backend as _, Input, MemoryBackend, Output};
+use outvote_types::{FromLedger, Instant, Sequence, ToLedger};
 
 #[test]
 fn an_idle_ledger_saves_its_state_with_growing_gaps_until_the_next_checkpoint() {
@@ -47,4 +47,29 @@ fn a_restart_does_not_undo_a_state_that_was_saved_and_then_frozen() {
     ledger.save().unwrap();
     ledger.freeze().unwrap();
     assert_eq!(opened_with(&backend, 4).executor().executed(), Sequence(1));
+}
+
+// E20
+#[test]
+fn a_start_between_checkpoints_requests_blocks_up_to_the_next_one() {
+    for (interval, keeps_savepoint, last) in [(4, false, 8), (4, true, 4), (8, true, 0), (10_000, false, 5)] {
+        let (mut backend, all) = (MemoryBackend::new(), blocks(&mut Chain::new(), 1..=12));
+        let mut ledger = opened_with(&backend, interval);
+        for block in &all[..5] {
+            ledger.step(Instant(0), ToLedger::Ordered(block.clone()).into()).unwrap();
+        }
+        ledger.save().unwrap();
+        if !keeps_savepoint {
+            backend.delete_savepoint().unwrap();
+        }
+        let mut ledger = opened_with(&backend, interval);
+        ledger.request_early_checkpoint();
+        let mut outputs = ledger.start(Instant(0)).unwrap();
+        while outputs.iter().any(|output| matches!(output, Output::ToOrdering(FromLedger::NextTimer(Some(_))))) {
+            let next = all.iter().find(|block| block.sequence() > ledger.executor().executed()).unwrap();
+            ledger.step(Instant(0), ToLedger::Ordered(next.clone()).into()).unwrap();
+            outputs = ledger.step(Instant(0), Input::Tick).unwrap();
+        }
+        assert_eq!(ledger.executor().executed(), Sequence(last));
+    }
 }
