@@ -11,6 +11,7 @@ mod blob_service;
 mod callers;
 mod changed_programs;
 mod changes;
+mod compaction;
 mod counting;
 mod damage;
 mod disks;

@@ -1,10 +1,11 @@
 //! Tests queries that run on their own threads, while blocks are executed.
 
-use crate::support::PATIENCE;
+use crate::states::assert_a_wrong_replica_answers_no_query;
+use crate::support::{Counter, PATIENCE};
 use crate::watches::news;
 use crate::wire::{connect_to, say};
 use outvote::prelude::*;
-use outvote::{Answer, Blob, Codec as _, Mode, ReplicaId, Sequence};
+use outvote::{Answer, Application, Blob, Codec as _, Mode, ReplicaId, Sequence};
 use outvote_types::{ToClient, ToReplica};
 use std::sync::mpsc::{Sender, channel};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
@@ -105,4 +106,27 @@ async fn a_watch_misses_no_write_that_happens_while_its_query_runs() {
     drop(blocked(&mut gates).await);
     assert_eq!(news(&mut reader).await, ToClient::Changed { id: 0, known });
     cluster.stop().await;
+}
+
+/// A counter whose queries run on query threads.
+struct Threaded(Counter);
+
+impl Application for Threaded {
+    fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        self.0.apply(context, operation, state)
+    }
+
+    fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer {
+        unreachable!("only the copies get queries")
+    }
+
+    fn clone_for_queries(&self) -> Option<Box<dyn Application>> {
+        Some(Box::new(Counter::default()))
+    }
+}
+
+// C4
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn query_threads_answer_nothing_from_a_state_that_is_known_to_be_wrong() {
+    assert_a_wrong_replica_answers_no_query(Threaded).await;
 }

@@ -4,7 +4,7 @@ use crate::support::{
     Counter, PATIENCE, assert_counts, count_up, leader, own, settled, submit, until, until_caught_up,
 };
 use crate::wire::{connect_to, receive, say};
-use outvote::{Blob, Cluster, Outcome, ReplicaId, Sequence};
+use outvote::{Application, Blob, Cluster, Outcome, ReplicaId, Sequence};
 use outvote_transport::{FrameReader, FrameWriter};
 use outvote_types::{ToClient, ToReplica};
 use std::sync::Arc;
@@ -70,8 +70,13 @@ async fn until_receipts(
 // Faults: F-P08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_knows_its_state_is_wrong_answers_no_query() {
+    assert_a_wrong_replica_answers_no_query(|counter| counter).await;
+}
+
+pub(crate) async fn assert_a_wrong_replica_answers_no_query<A: Application>(wrap: fn(Counter) -> A) {
     let is_wrong = Arc::new(AtomicBool::new(false));
-    let make = with_a_wrong_one(Arc::clone(&is_wrong));
+    let counter = with_a_wrong_one(Arc::clone(&is_wrong));
+    let make = move || wrap(counter());
     let mut cluster = Cluster::of(4).checkpoint_interval(4).start(make).await.expect("started");
     let client = cluster.client().await.expect("connected");
     // The operation is not in the first block, because a view begins with an empty one.

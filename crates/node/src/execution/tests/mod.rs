@@ -2,4 +2,5 @@
 
 mod archive;
 mod fixtures;
+mod query_limits;
 mod state_commits;

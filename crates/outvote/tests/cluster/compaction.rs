@@ -1,0 +1,61 @@
+//! Tests the disk space of a replica that has fetched the state.
+
+use crate::support::{PATIENCE, own, until};
+use outvote::prelude::*;
+use outvote::{Mode, ReplicaId};
+use outvote_testkit::until_async;
+use std::os::unix::fs::MetadataExt as _;
+
+const ROWS: Table<(u8, u8), String> = Table::new("rows");
+const LAST: ReplicaId = ReplicaId(2);
+
+/// Each command adds a hundred rows, and a query counts them.
+struct Rows;
+
+impl StateMachine for Rows {
+    type Command = u8;
+    type Output = ();
+    type Query = ();
+    type Response = u64;
+    type Error = ();
+
+    fn apply(&self, _: &Context, group: u8, state: &mut StateWriter<'_>) -> Result<(), ()> {
+        (0..100).for_each(|row| ROWS.insert(state, &(group, row), &"x".repeat(200)));
+        Ok(())
+    }
+
+    fn query(&self, (): (), state: &StateReader<'_>) -> Result<u64, ()> {
+        Ok(ROWS.iter(state).count() as u64)
+    }
+
+    fn clone_for_queries(&self) -> Option<Self> {
+        Some(Self)
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_that_has_fetched_the_state_takes_about_as_much_space_as_its_peers() {
+    let builder = Cluster::of(3).mode(Mode::Federated).checkpoint_interval(8);
+    let builder = builder.configure(|config| config.limits.retain_blocks = 4);
+    let mut cluster = builder.start(|| Rows.into_application()).await.unwrap();
+    let client = cluster.client().await.unwrap().typed::<Rows>();
+    client.execute(0).await.unwrap();
+    cluster.stop_replica(LAST).await.unwrap();
+    for group in 1..100 {
+        client.execute(group).await.unwrap();
+    }
+    for id in (0..2).map(ReplicaId) {
+        until("the first blocks are pruned", || own(&cluster, id).stable_checkpoint >= 96).await;
+    }
+    cluster.start_replica(LAST).await.unwrap();
+    let all = outvote::Answer::done(Rows::encode_response(&10_000).unwrap());
+    until_async("the replica has every row", PATIENCE * 4, async || {
+        cluster.handle(LAST)?.query(Vec::new()).await.filter(|(_, answer)| *answer == all)
+    })
+    .await;
+    let [peer, fetched] =
+        [ReplicaId(0), LAST].map(|id| cluster.home(id).unwrap().join("data/state.redb").metadata().unwrap().blocks());
+    println!("the replica takes {fetched} sectors, and its peer {peer}");
+    assert!(2 * fetched <= 3 * peer);
+    cluster.stop().await;
+}
