@@ -174,10 +174,9 @@ impl Driver {
             let first = usize::try_from(id).unwrap_or(0).checked_rem(replicas.len()).unwrap_or(0);
             replicas.rotate_left(first);
             for to in replicas {
-                let is_usable = self
-                    .links
-                    .get(to.index())
-                    .is_some_and(|link| link.features.has_watches && link.liveness != Liveness::Silent && !link.progress.is_behind);
+                let is_usable = self.links.get(to.index()).is_some_and(|link| {
+                    link.features.has_watches && link.liveness != Liveness::Silent && !link.progress.is_behind
+                });
                 let is_wanted = slot.listeners.len() < needed && !slot.listeners.contains(&to);
                 if is_usable && is_wanted && !slot.avoided.contains_key(&to) {
                     let message =

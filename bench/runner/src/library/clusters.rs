@@ -13,7 +13,9 @@ const SETTLE_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(150);
 
 /// Starts one cluster in this process.
-pub(super) async fn start<A: Application>(make: impl Fn() -> A + Send + 'static) -> Result<Cluster, BenchError> {
+pub(super) async fn start<A: Application>(
+    make: impl Fn() -> A + Send + 'static,
+) -> Result<Cluster, BenchError> {
     let failed = |error: ClusterError| BenchError::Cluster(format!("could not be started: {error}"));
     Cluster::start(REPLICAS, make).await.map_err(failed)
 }
@@ -38,8 +40,7 @@ impl Clusters {
         let runtime = Builder::new_multi_thread().enable_all().build()?;
         let sending = runtime.block_on(start(|| BytesChat))?;
         let bytes = runtime.block_on(start(|| BytesChat))?;
-        let typed =
-            runtime.block_on(start(|| TypedChat.into_application()))?;
+        let typed = runtime.block_on(start(|| TypedChat.into_application()))?;
         Ok(Self { sending, bytes, typed, runtime })
     }
 

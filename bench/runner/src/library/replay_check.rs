@@ -68,7 +68,14 @@ async fn measure_load(cluster: &Cluster, plan: Plan) -> Result<Load, BenchError>
     let check_us = check.map_err(std::io::Error::other)?.as_secs_f64() * 1e6;
     let block_us = work.time.as_secs_f64() * 1e6 / blocks as f64;
     let cost = check_us * REPLICAS.div_ceil(cores()) as f64 / block_us;
-    Ok(Load { tasks: plan.tasks, commands_per_s: work.per_second(), commands_per_block, block_us, check_us, cost })
+    Ok(Load {
+        tasks: plan.tasks,
+        commands_per_s: work.per_second(),
+        commands_per_block,
+        block_us,
+        check_us,
+        cost,
+    })
 }
 
 /// Formats the results as a Markdown table.

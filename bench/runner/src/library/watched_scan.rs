@@ -38,7 +38,11 @@ impl StateMachine for Search {
 
     fn apply(&self, _: &Context, (first, count): (u32, u32), state: &mut StateWriter<'_>) -> Result<(), ()> {
         for key in first..first + count {
-            MESSAGES.insert(state, &key, &format!("We go to the hut on Friday, so bring bread and cheese. {key}"));
+            MESSAGES.insert(
+                state,
+                &key,
+                &format!("We go to the hut on Friday, so bring bread and cheese. {key}"),
+            );
         }
         Ok(())
     }
@@ -103,7 +107,12 @@ pub fn measure(rows: u32, phase: Duration) -> MeasurementFuture<'static, Vec<Var
     })
 }
 
-async fn measure_variant(cluster: &Cluster, search: &Search, rows: u32, phase: Duration) -> Result<Variant, BenchError> {
+async fn measure_variant(
+    cluster: &Cluster,
+    search: &Search,
+    rows: u32,
+    phase: Duration,
+) -> Result<Variant, BenchError> {
     let mut writer = Writer { client: new_client(cluster).await?.typed(), rows: 0 };
     while writer.rows < rows {
         writer.add(ROWS_PER_COMMAND).await?;
@@ -113,7 +122,11 @@ async fn measure_variant(cluster: &Cluster, search: &Search, rows: u32, phase: D
     let mut alone = writer.latencies_ms(phase / 4).await?;
 
     let mut watch = new_client(cluster).await?.typed::<Search>().watch("cheese".into());
-    watch.next().await.transpose().map_err(|error| BenchError::Cluster(format!("did not search: {error}")))?;
+    watch
+        .next()
+        .await
+        .transpose()
+        .map_err(|error| BenchError::Cluster(format!("did not search: {error}")))?;
     let mut updates = 0;
     let watching = async {
         while let Some(response) = watch.next().await {
@@ -128,7 +141,8 @@ async fn measure_variant(cluster: &Cluster, search: &Search, rows: u32, phase: D
     let searches = search.settle().await;
     alone.extend(writer.latencies_ms(phase / 4).await?);
 
-    let [alone_ms, watched_ms] = [alone, watched].map(|all| (median(&all), all.iter().sum::<f64>() / all.len() as f64));
+    let [alone_ms, watched_ms] =
+        [alone, watched].map(|all| (median(&all), all.iter().sum::<f64>() / all.len() as f64));
     Ok(Variant { has_query_threads: search.has_query_threads, alone_ms, watched_ms, searches, updates })
 }
 
@@ -159,7 +173,14 @@ impl Writer {
 /// Formats the results as a Markdown table.
 #[must_use]
 pub fn to_text(variants: &[Variant]) -> String {
-    let head = ["Queries run on", "Median write (mean)", "Beside the watch", "Ratio of medians", "Searches", "Updates"];
+    let head = [
+        "Queries run on",
+        "Median write (mean)",
+        "Beside the watch",
+        "Ratio of medians",
+        "Searches",
+        "Updates",
+    ];
     let latency = |(median, mean): (f64, f64)| format!("{median:.1} ms ({mean:.1})");
     let cells = |variant: &Variant| {
         vec![

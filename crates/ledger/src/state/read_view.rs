@@ -79,7 +79,11 @@ impl Store {
     }
 
     /// Returns a view of the current state, which must be the one after block `sequence`.
-    pub(crate) fn read_view(&mut self, sequence: Sequence, time: WallTime) -> Result<Arc<ReadView>, BackendError> {
+    pub(crate) fn read_view(
+        &mut self,
+        sequence: Sequence,
+        time: WallTime,
+    ) -> Result<Arc<ReadView>, BackendError> {
         let latest = self.copy.as_ref().filter(|copy| copy.outdated.is_empty());
         let latest = latest.and_then(|copy| copy.latest.upgrade());
         if let Some(view) = latest.filter(|view| view.sequence == sequence && !view.is_closed()) {

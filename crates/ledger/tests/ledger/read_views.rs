@@ -19,10 +19,12 @@ impl Application for Everything {
 
     fn query(&self, _: &[u8], state: &StateReader<'_>) -> Answer {
         let values: Vec<_> = (0..KEYS).map(|key| state.get(format!("k{key}").as_bytes())).collect();
-        let ranges = [("k", "", 999), ("k2", "k55", 999), ("k31", "k6", 70), ("k5", "k4", 9)].map(|(from, to, limit)| {
-            let (from, to) = (from.as_bytes(), to.as_bytes());
-            (state.range(from, to, limit), state.range_rev(from, to, limit))
-        });
+        let ranges = [("k", "", 999), ("k2", "k55", 999), ("k31", "k6", 70), ("k5", "k4", 9)].map(
+            |(from, to, limit)| {
+                let (from, to) = (from.as_bytes(), to.as_bytes());
+                (state.range(from, to, limit), state.range_rev(from, to, limit))
+            },
+        );
         let all = format!("{:?}", (values, ranges, state.time(), state.caller()));
         Answer::done(Digest::of(all.as_bytes()).0.to_vec())
     }
@@ -33,7 +35,8 @@ impl Application for Everything {
 fn a_view_keeps_its_state_across_later_blocks_flushes_and_evictions() {
     let backend = Box::new(MemoryBackend::with_commit_delay(2));
     let mut executor = Executor::open(backend, Box::new(Everything), config(7)).unwrap();
-    let (mut chain, mut views, reading) = (Chain::new(), Vec::new(), Reading::Watched(Some(Default::default())));
+    let (mut chain, mut views, reading) =
+        (Chain::new(), Vec::new(), Reading::Watched(Some(Default::default())));
     for block in 1..=50 {
         let verbs = ["put", "del", "put", "refuse", "put"].into_iter().cycle();
         let write = |(at, verb)| format!("{verb} k{} {block}", (block * 131 + at * at) % KEYS);
@@ -45,7 +48,11 @@ fn a_view_keeps_its_state_across_later_blocks_flushes_and_evictions() {
         executor.execute(&chain.block(vec![request(1, block, &operations)])).unwrap();
         // During this gap, the writes outnumber the keys, so the copy of the overlay is discarded.
         if !(33..43).contains(&block) {
-            views.push((block, executor.read_view(&reading).unwrap(), executor.answer(&[], &reading).unwrap()));
+            views.push((
+                block,
+                executor.read_view(&reading).unwrap(),
+                executor.answer(&[], &reading).unwrap(),
+            ));
         }
     }
     for (block, view, expected) in views {
@@ -63,5 +70,8 @@ fn queries_share_a_view_until_it_is_closed() {
     assert!(Arc::ptr_eq(&first, &view()));
     first.close();
     assert_eq!(first.answer(&Words, b"get key", &reading).unwrap(), None);
-    assert_eq!(view().answer(&Words, b"get key", &reading).unwrap(), Some((Answer::done(b"1".to_vec()), None)));
+    assert_eq!(
+        view().answer(&Words, b"get key", &reading).unwrap(),
+        Some((Answer::done(b"1".to_vec()), None))
+    );
 }

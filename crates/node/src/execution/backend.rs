@@ -80,7 +80,17 @@ impl RedbBackend {
         let (reader, current) = (store.reader(), RefCell::new(None));
         let archive = DatabaseArchive::new(store.reader(), None);
         let store = Committer::start(store)?;
-        Ok(Self { store, reader, watch, pending, archive, turn, stagger_guard: None, current, bytes_at_savepoint: 0 })
+        Ok(Self {
+            store,
+            reader,
+            watch,
+            pending,
+            archive,
+            turn,
+            stagger_guard: None,
+            current,
+            bytes_at_savepoint: 0,
+        })
     }
 }
 

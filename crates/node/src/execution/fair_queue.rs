@@ -57,7 +57,10 @@ impl<T> FairQueue<T> {
         let (connection, at) = self.order.iter().find_map(|(_, connection)| {
             let running = self.running.iter().filter(|source| source.connection == *connection).count();
             let account = self.accounts.get(connection).filter(|_| running < self.running_per_connection)?;
-            Some((*connection, account.waiting.iter().position(|(source, _)| !self.running.contains(source))?))
+            Some((
+                *connection,
+                account.waiting.iter().position(|(source, _)| !self.running.contains(source))?,
+            ))
         })?;
         let account = self.accounts.get_mut(&connection)?;
         let (source, query) = account.waiting.remove(at)?;
@@ -80,7 +83,8 @@ impl<T> FairQueue<T> {
         // Otherwise a stream of new connections would always go before those that wait. The floor
         // stops at the first of those, so it never runs ahead of them.
         let first_us = self.order.first().map_or(0, |(used_us, _)| *used_us);
-        self.floor_us = self.floor_us.max(first_us.min(self.floor_us + took_us / (self.order.len() as u64 + 1)));
+        self.floor_us =
+            self.floor_us.max(first_us.min(self.floor_us + took_us / (self.order.len() as u64 + 1)));
     }
 
     /// Removes each connection's oldest queries while `is_expired` holds, and returns them. B1:
@@ -142,7 +146,8 @@ mod tests {
     #[test]
     fn neither_a_caller_nor_a_connection_takes_all_threads() {
         let mut queue = FairQueue::new(2);
-        for (query, (connection, caller)) in [(0, 1), (0, 1), (0, 2), (0, 3), (1, 1)].into_iter().enumerate() {
+        for (query, (connection, caller)) in [(0, 1), (0, 1), (0, 2), (0, 3), (1, 1)].into_iter().enumerate()
+        {
             queue.add(source(connection, caller), query);
         }
         let (sources, started): (Vec<_>, Vec<_>) = std::iter::from_fn(|| queue.take()).unzip();

@@ -75,7 +75,8 @@ impl QueryThreads {
         let copies: Option<Vec<_>> = (0..THREADS).map(|_| executor.clone_for_queries()).collect();
         let Some(copies) = copies else { return Ok(None) };
         let queue = FairQueue::new(THREADS - 1);
-        let state = Mutex::new(State { queue, views: VecDeque::new(), running: Vec::new(), is_stopped: false });
+        let state =
+            Mutex::new(State { queue, views: VecDeque::new(), running: Vec::new(), is_stopped: false });
         let shared = Arc::new(Shared { state, changed: Condvar::new(), clock, policy, after_query });
         let threads = Self { shared, wake_at: None };
         for application in copies {

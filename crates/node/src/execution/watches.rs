@@ -97,7 +97,8 @@ impl Watches {
         }
         table.count += 1;
         table.early.insert((request.min_sequence, id));
-        let watch = Watch { request, ticket: 0, prefixes: BTreeSet::new(), is_listed: false, is_running: false };
+        let watch =
+            Watch { request, ticket: 0, prefixes: BTreeSet::new(), is_listed: false, is_running: false };
         table.by_connection.entry(id.0).or_default().insert(id.1, watch);
         true
     }
@@ -295,7 +296,8 @@ mod tests {
     fn blocks_that_write_other_keys_repeat_a_watched_query_only_once() {
         let (watches, answer) = (Arc::new(Watches::default()), Answer::done(Vec::new()));
         let (reading, known, hint) = (Reading::Watched(None), answer.digest(), Box::new(|| ()));
-        watches.add((0, 0), WatchRequest { query: Vec::new(), reading, known, min_sequence: Sequence(0), hint });
+        watches
+            .add((0, 0), WatchRequest { query: Vec::new(), reading, known, min_sequence: Sequence(0), hint });
         let mut reads = ReadSet::default();
         reads.prefixes.insert(b"key".to_vec());
         let runs = (0..9).map(Sequence).map_while(|block| {

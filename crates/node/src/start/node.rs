@@ -10,7 +10,9 @@ use super::own_keys::load_identity;
 use super::rejoining::Rejoining;
 use super::running::{RunningNode, Shutdown, ShutdownOnDrop};
 use super::settings::Settings;
-use crate::execution::{ExecutionJob, ExecutionThread, LookupCallback, NoReplica, QueryThreads, ScheduledQueries, SlowQueries};
+use crate::execution::{
+    ExecutionJob, ExecutionThread, LookupCallback, NoReplica, QueryThreads, ScheduledQueries, SlowQueries,
+};
 use crate::http::{self, AppRoutes, PublicSite};
 use crate::process::{Clock, CommandMonitor, DiskWatch, NodeError, Released, Workers};
 use crate::serving::{

@@ -53,8 +53,8 @@ async fn a_replica_that_has_fetched_the_state_takes_about_as_much_space_as_its_p
         cluster.handle(LAST)?.query(Vec::new()).await.filter(|(_, answer)| *answer == all)
     })
     .await;
-    let [peer, fetched] =
-        [ReplicaId(0), LAST].map(|id| cluster.home(id).unwrap().join("data/state.redb").metadata().unwrap().blocks());
+    let [peer, fetched] = [ReplicaId(0), LAST]
+        .map(|id| cluster.home(id).unwrap().join("data/state.redb").metadata().unwrap().blocks());
     println!("the replica takes {fetched} sectors, and its peer {peer}");
     assert!(2 * fetched <= 3 * peer);
     cluster.stop().await;

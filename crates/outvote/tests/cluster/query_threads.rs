@@ -96,7 +96,9 @@ async fn a_watch_misses_no_write_that_happens_while_its_query_runs() {
     let (cluster, client, mut gates) = start().await;
     let (mut reader, mut writer) = connect_to(&cluster, ONLY).await;
     let (known, query) = (response(1).digest(), Blob::new(true.to_bytes().unwrap()).unwrap());
-    assert!(say(&mut writer, &ToReplica::WatchQuery { id: 0, min_sequence: Sequence(0), known, query }).await);
+    assert!(
+        say(&mut writer, &ToReplica::WatchQuery { id: 0, min_sequence: Sequence(0), known, query }).await
+    );
     // The replica knows which key the query reads during the second run, but not during the first.
     for value in [1, 2] {
         let _gate = blocked(&mut gates).await;

@@ -18,14 +18,16 @@ fn swollen(disk: &SharedDisk) -> StateStore {
     let mut store = open(disk);
     store.set_savepoint().unwrap();
     for round in 0..ROUNDS {
-        let (keys, value): (Vec<_>, _) = ((0..ROWS_PER_ROUND).map(|row| [row, round]).collect(), [round; 100]);
+        let (keys, value): (Vec<_>, _) =
+            ((0..ROWS_PER_ROUND).map(|row| [row, round]).collect(), [round; 100]);
         store.commit(keys.iter().map(|key| Change { table: "state", key, value: Some(&value) })).unwrap();
     }
     store
 }
 
 fn assert_is_complete(store: &StateStore) {
-    let rows = (0..ROWS_PER_ROUND).flat_map(|row| (0..ROUNDS).map(move |round| (vec![row, round], vec![round; 100])));
+    let rows = (0..ROWS_PER_ROUND)
+        .flat_map(|row| (0..ROUNDS).map(move |round| (vec![row, round], vec![round; 100])));
     assert!(rows.eq(store.range("state", Unbounded, Unbounded).unwrap().entries));
 }
 

@@ -213,7 +213,8 @@ fn measure_library(rounds: usize, output: Output) -> Result<(), Failure> {
 
 fn measure_watched_scan(rows: u32, seconds: u64, output: Output) -> Result<(), Failure> {
     let measuring = watched_scan::measure(rows, Duration::from_secs(seconds));
-    let variants = multi_thread_runtime()?.block_on(unless_stopped(async { measuring.await.map_err(failure_of) }));
+    let variants =
+        multi_thread_runtime()?.block_on(unless_stopped(async { measuring.await.map_err(failure_of) }));
     output.print(&variants?, |variants| watched_scan::to_text(variants))
 }
 

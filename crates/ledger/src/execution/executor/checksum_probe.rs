@@ -23,12 +23,22 @@ impl ChecksumProbe {
     }
 
     /// Applies one block's commands. Computes and returns their outcomes only if `is_checked`.
-    pub fn apply(&mut self, application: &dyn Application, commands: &[Vec<u8>], is_checked: bool) -> Vec<CommandOutcome> {
+    pub fn apply(
+        &mut self,
+        application: &dyn Application,
+        commands: &[Vec<u8>],
+        is_checked: bool,
+    ) -> Vec<CommandOutcome> {
         let mut outcomes = Vec::with_capacity(if is_checked { commands.len() } else { 0 });
         let (faults, is_concealed, author) = (FaultCell::default(), Cell::new(false), PublicKey::default());
         for (position, command) in (0..).zip(commands) {
-            let context = Context { time: WallTime(0), sequence: Sequence(1), position, session: author, author };
-            let answer = application.apply(&context, command, &mut host::writer(&mut self.0, &faults, &is_concealed, None));
+            let context =
+                Context { time: WallTime(0), sequence: Sequence(1), position, session: author, author };
+            let answer = application.apply(
+                &context,
+                command,
+                &mut host::writer(&mut self.0, &faults, &is_concealed, None),
+            );
             if is_checked {
                 let (first_byte, checksum) = (command.first().copied(), self.0.end_with_checksum(&answer));
                 outcomes.push(CommandOutcome { position, author, first_byte, checksum });

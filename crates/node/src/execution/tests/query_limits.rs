@@ -3,7 +3,8 @@
 use crate::execution::{LookupCallback, QueryThreads};
 use crate::process::{Clock, Supervisor};
 use outvote_ledger::{
-    Answer, Application, Context, Executor, ExecutorConfig, MemoryBackend, Reading, ReadyQuery, StateReader, StateWriter,
+    Answer, Application, Context, Executor, ExecutorConfig, MemoryBackend, Reading, ReadyQuery, StateReader,
+    StateWriter,
 };
 use outvote_session::CommitteeFile;
 use std::sync::Arc;
@@ -32,9 +33,11 @@ impl Application for Endless {
 // B1
 #[test]
 fn queries_hold_few_views_and_are_given_up_after_a_minute() {
-    let committee = CommitteeFile::parse(include_str!("../../../../../docs/receipt-example-committee.toml")).unwrap();
+    let committee =
+        CommitteeFile::parse(include_str!("../../../../../docs/receipt-example-committee.toml")).unwrap();
     let (config, (starts, started)) = (ExecutorConfig::new(&committee.committee), channel());
-    let open = || Executor::open(Box::new(MemoryBackend::new()), Box::new(Endless(starts.clone())), config).unwrap();
+    let open =
+        || Executor::open(Box::new(MemoryBackend::new()), Box::new(Endless(starts.clone())), config).unwrap();
     let (clock, (failed, failures)) = (Clock::start(), channel());
     let supervisor = Supervisor::new(move |error| drop(failed.send(error)));
     let threads = QueryThreads::start(&open(), &supervisor, clock, Arc::default(), Box::new(|| ()));
@@ -44,7 +47,11 @@ fn queries_hold_few_views_and_are_given_up_after_a_minute() {
         views.push(Arc::downgrade(&view));
         responses.push(response);
         let to: LookupCallback = Box::new(move |_, found| drop(respond.send(found)));
-        threads.add(clock.now(), ReadyQuery { requester: None, query: Vec::new(), reading: Reading::Anonymous, to }, view);
+        threads.add(
+            clock.now(),
+            ReadyQuery { requester: None, query: Vec::new(), reading: Reading::Anonymous, to },
+            view,
+        );
         if number == 0 {
             started.recv().unwrap();
         }
