@@ -43,6 +43,7 @@ impl<T> Ledger<T> {
         {
             return Ok(Some(BackupBase::Genesis));
         }
+        self.request_early_checkpoint();
         Ok(self.executor.copy_state()?.map(|state| BackupBase::Own(Arc::new(state))))
     }
 }

@@ -1,6 +1,6 @@
 //! The ledger's handling of committed blocks.
 
-use super::{Ledger, LongWork, Output};
+use super::{EarlyCheckpoint, Ledger, LongWork, Output};
 use crate::archive::ArchivedBlock;
 use crate::error::ExecutionError;
 use crate::execution::Monitor;
@@ -70,7 +70,9 @@ impl<T> Ledger<T> {
             return Ok(());
         };
         let state_root = self.executor.begin_checkpoint()?;
-        self.needs_checkpoint &= state_root.is_none();
+        if state_root.is_some() {
+            self.early_checkpoint = EarlyCheckpoint::Unnecessary;
+        }
         self.idle.on_executed(self.now, state_root.is_some());
         self.flushes.on_executed(bytes, state_root.is_some());
         self.send_to_consensus(FromLedger::Executed { epoch, sequence, state_root });

@@ -1,6 +1,6 @@
 //! Drives state transfers. At most one runs at a time.
 
-use super::{Ledger, LongWork, Output};
+use super::{EarlyCheckpoint, Ledger, LongWork, Output};
 use crate::error::ExecutionError;
 use crate::transfer::{Transfer, TransferOutput};
 use outvote_types::{CheckpointCertificate, Data, FromLedger, ReplicaId, Sequence, SequenceOffset};
@@ -51,7 +51,7 @@ impl<T> Ledger<T> {
                 TransferOutput::Done { certificate, header } => {
                     let (installed, outvoted) = (self.executor.executed(), self.executor.outvoted());
                     self.archive.on_state_installed(installed, outvoted);
-                    self.needs_checkpoint = false;
+                    self.early_checkpoint = EarlyCheckpoint::Unnecessary;
                     self.require_savepoint_if_needed();
                     self.end_transfer(FromLedger::StateInstalled { certificate, header });
                 }

@@ -41,6 +41,7 @@ use crate::execution::{Executor, Reading};
 use crate::state::CheckpointState;
 use crate::transfer::Transfer;
 use digest_schedule::DigestSchedule;
+use early_checkpoint::EarlyCheckpoint;
 use early_requests::EarlyRequests;
 use execution::Unreported;
 use flush_schedule::FlushSchedule;
@@ -100,8 +101,7 @@ pub struct Ledger<T> {
     flushes: FlushSchedule,
     digests: DigestSchedule,
     idle: saving::IdleSaves,
-    /// Whether this replica causes empty blocks until the next checkpoint (E20).
-    needs_checkpoint: bool,
+    early_checkpoint: EarlyCheckpoint,
     /// The last executed block, if it has not been reported to consensus yet.
     unreported: Option<Unreported>,
     /// The timer that consensus was last told about, with the last executed block if it is overdue.
@@ -154,7 +154,7 @@ impl<T> Ledger<T> {
             config,
             digests: DigestSchedule::default(),
             idle: saving::IdleSaves::default(),
-            needs_checkpoint: false,
+            early_checkpoint: EarlyCheckpoint::Unnecessary,
             unreported: None,
             reported_timer: None,
             resumes_at: None,
@@ -377,6 +377,9 @@ impl<T> Ledger<T> {
             let (state, after) = (Arc::clone(state), after.clone());
             self.out.push(Output::ReadState { to, state, bucket, after });
             return Ok(());
+        }
+        if matches!(fetch, Fetch::Manifest { .. }) {
+            self.request_early_checkpoint();
         }
         let data = self.executor.serve(fetch, self.archive.oldest())?;
         self.send_to_consensus(FromLedger::Served { to, data });

@@ -63,12 +63,15 @@ fn a_start_between_checkpoints_requests_blocks_up_to_the_next_one() {
             backend.delete_savepoint().unwrap();
         }
         let mut ledger = opened_with(&backend, interval);
-        ledger.request_early_checkpoint();
-        let mut outputs = ledger.start(Instant(0)).unwrap();
-        while outputs.iter().any(|output| matches!(output, Output::ToOrdering(FromLedger::NextTimer(Some(_))))) {
+        ledger.allow_early_checkpoint();
+        let wants_block = |output| matches!(output, Output::ToOrdering(FromLedger::NextTimer(Some(_))));
+        assert!(!ledger.start(Instant(0)).unwrap().into_iter().any(wants_block));
+        ledger.backup_base().unwrap();
+        while ledger.step(Instant(0), Input::Tick).unwrap().into_iter().any(wants_block) {
             let next = all.iter().find(|block| block.sequence() > ledger.executor().executed()).unwrap();
             ledger.step(Instant(0), ToLedger::Ordered(next.clone()).into()).unwrap();
-            outputs = ledger.step(Instant(0), Input::Tick).unwrap();
+            // A liar may repeat its request.
+            ledger.request_early_checkpoint();
         }
         assert_eq!(ledger.executor().executed(), Sequence(last));
     }

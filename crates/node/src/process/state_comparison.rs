@@ -1,6 +1,6 @@
 //! Compares this replica's state digests with those that the other members report. The checkpoint
 //! votes reveal a difference only at the next checkpoint, and only if enough other replicas agree
-//! with each other (C4). The comparison affects nothing but reports.
+//! with each other (C4). The comparison affects only reports and early checkpoints (E20).
 
 use outvote_types::{Digest, Quorum, ReplicaId, Sequence};
 use outvote_util::words::replica_list;
@@ -33,13 +33,13 @@ impl StateComparison {
         self.problem = None;
     }
 
-    /// Records a member's digest, or `None` if it reported none.
+    /// Records a member's digest, or `None` if it reported none. Returns true if it differs.
     pub(crate) fn record_peer(
         &mut self,
         peer: ReplicaId,
         reported: Option<(Sequence, Digest)>,
         quorum: Quorum,
-    ) {
+    ) -> bool {
         self.peers.remove(&peer);
         self.peers.extend(reported.map(|reported| (peer, reported)));
         let differs = |(at, theirs): &(Sequence, Digest)| self.own.get(at).is_some_and(|own| own != theirs);
@@ -57,5 +57,6 @@ impl StateComparison {
             tracing::error!("{problem}. Run `outvote doctor` for the remedy");
         }
         self.problem = problem;
+        reported.as_ref().is_some_and(differs)
     }
 }

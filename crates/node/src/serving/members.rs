@@ -6,12 +6,14 @@
 use super::ServingState;
 use super::clocks::{ClockComparison, ClockReading, compare};
 use super::evidence_exchange::{Examined, OfferedProof};
+use crate::execution::ExecutionJob;
 use crate::process::{Clock, Identity, Report};
 use outvote_crypto::Scheme;
 use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client};
 use outvote_types::{Blob, Digest, ReplicaId, Sequence, ToClient, ToReplica, decode, encode};
 use serde::Deserialize;
 use std::sync::Arc;
+use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
 /// The interval between polls. Members are polled in turn, so the total rate is one request per
@@ -67,7 +69,7 @@ struct Connection {
 }
 
 /// Polls all members in turn until the epoch ends.
-pub(crate) async fn poll_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme>) {
+pub(crate) async fn poll_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme>, execution: Sender<ExecutionJob>) {
     let (identity, status) = (state.identity(), &state.status);
     let committee = &identity.committee.committee;
     let (n, f) = (committee.members.len(), committee.quorum().map_or(0, outvote_types::Quorum::f));
@@ -109,7 +111,9 @@ pub(crate) async fn poll_members(state: Arc<ServingState>, scheme: Arc<dyn Schem
                 // A state that is being replaced is known to differ.
                 let digest =
                     answer.as_ref().and_then(|(_, _, digest, _)| *digest).filter(|_| !status.is_repairing());
-                status.comparison().record_peer(id, digest, quorum);
+                if status.comparison().record_peer(id, digest, quorum) {
+                    request_early_checkpoint(&execution);
+                }
             }
             if let Some((.., offered)) = answer {
                 examined[id.index()].collect(&state, &scheme, offered).await;
@@ -126,6 +130,15 @@ pub(crate) async fn poll_members(state: Arc<ServingState>, scheme: Arc<dyn Schem
             }
         }
     }
+}
+
+/// E20: a member with another state may have missed the blocks of an earlier program.
+fn request_early_checkpoint(execution: &Sender<ExecutionJob>) {
+    // Sending fails only if the replica is stopping.
+    let _ = execution.send(ExecutionJob::With(Box::new(|ledger| {
+        ledger.request_early_checkpoint();
+        Ok(())
+    })));
 }
 
 fn are_clocks_right(report: &Report) -> bool {

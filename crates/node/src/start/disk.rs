@@ -144,6 +144,10 @@ impl Disk {
         new_directory::confirm(home.root());
         recall_stable(&mut ledger, &log);
         ledger.set_monitor(monitor.clone());
+        ledger.allow_early_checkpoint();
+        if matches!(replay, Replay::Skipped(_)) {
+            ledger.request_early_checkpoint();
+        }
         Ok((Self { logs, log, ledger, upgrade, monitor, replay }, released))
     }
 }
@@ -173,7 +177,8 @@ fn open_store(
     if let Replay::Skipped(command) = replay {
         tracing::warn!(
             "this program would handle {command} differently, so the replica continues from its saved \
-             state. All replicas must switch to this program at the same block"
+             state, and adds empty blocks up to the next checkpoint. All replicas must switch to this \
+             program before the next command"
         );
         store.delete_savepoint()?;
     }

@@ -11,7 +11,7 @@ use crate::ordering::{
     LedgerOutputs, LogJob, LogQueue, LogThread, inbox, send_to_core, start_links,
 };
 use crate::ordering::{Logs, OpenLog};
-use crate::process::{Clock, DiskWatch, NodeError, Workers};
+use crate::process::{BlockClock, Clock, ClockGuard, DiskWatch, NodeError, Workers};
 use crate::serving::{
     BlobService, ClientPorts, ConnectionContext, DispatcherJob, DispatcherSender, LookupJob,
     MembershipService, Replies, Services, ServingState, accept, answerers, forward_seen, poll_members,
@@ -179,7 +179,7 @@ impl NodeResources {
             &self.archive,
             pace,
         );
-        let parts = self.core_parts(&ports, links, epoch);
+        let parts = self.core_parts(&ports, links, epoch, self.guard_clock(epoch_runtime));
         let tunables = tunables(&self.config, self.state.identity().committee.committee.demo);
         let (mut core_thread, first) = CoreThread::recover(tunables, log.recovered, scheme, parts);
         let Ports { core, log: log_jobs, dispatcher, lookups, fetches } = ports;
@@ -215,7 +215,7 @@ impl NodeResources {
         epoch_runtime.add_task(shutdown, dispatcher_task.run(dispatcher));
         epoch_runtime.add_task(shutdown, accept(clients, context));
         epoch_runtime.add_task(shutdown, forward_seen(Arc::clone(state)));
-        epoch_runtime.add_task(shutdown, poll_members(Arc::clone(state), Arc::clone(scheme)));
+        epoch_runtime.add_task(shutdown, poll_members(Arc::clone(state), Arc::clone(scheme), self.execution.clone()));
         Ok(())
     }
 
@@ -264,12 +264,24 @@ impl NodeResources {
         Ok(())
     }
 
+    /// W8: returns the core's wall clock, and starts to check it if the replica is alone.
+    fn guard_clock(&self, epoch_runtime: &mut EpochRuntime) -> BlockClock {
+        let members = self.state.identity().committee.committee.members.len();
+        let Some(guard) = ClockGuard::open(&self.logs.data_dir, self.clock, members) else {
+            return BlockClock::default();
+        };
+        let block_clock = guard.block_clock();
+        epoch_runtime.add_task(&self.shutdown, guard.run());
+        block_clock
+    }
+
     /// Builds the core's output channels and status reporting.
     fn core_parts(
         &self,
         ports: &Ports,
         links: PeerSender,
         epoch: mpsc::UnboundedSender<EpochEvent>,
+        block_clock: BlockClock,
     ) -> CoreParts {
         let sinks = CoreOutputs {
             log: LogQueue::new(ports.log.clone()),
@@ -291,7 +303,7 @@ impl NodeResources {
             latency: Arc::clone(&self.state.queue_latency),
         };
         let (recorder, disk) = (self.state.recorder.clone(), Arc::clone(&self.watch));
-        CoreParts { sinks, report, recorder, disk, clock: self.clock }
+        CoreParts { sinks, report, recorder, disk, clock: self.clock, block_clock }
     }
 
     /// Builds the channels to which client connections forward their messages.

@@ -343,12 +343,6 @@ fn start_execution(
     jobs: Receiver<ExecutionJob>,
 ) -> Result<(), NodeError> {
     ledger.save_when_idle();
-    if ledger.request_early_checkpoint() {
-        tracing::info!(
-            "this replica starts between two checkpoints, so it adds empty blocks up to the next one, from \
-             which other replicas can copy the state"
-        );
-    }
     let (watches, execution) = (Arc::clone(&resources.state.watches), resources.execution.clone());
     let query_threads = QueryThreads::start(
         ledger.executor(),

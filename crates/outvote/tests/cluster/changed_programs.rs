@@ -3,11 +3,11 @@
 use crate::support::{PATIENCE, count_of, count_up, until};
 use futures_util::FutureExt as _;
 use outvote::{
-    Answer, Application, Client, Cluster, Context, Digest, Embedded, MembershipChangeRequest, Mode, NodeDir, ReplicaId, Snapshot,
-    StateReader, StateWriter,
+    Answer, Application, Client, Cluster, Context, Digest, Embedded, MembershipChangeRequest, Mode, NodeDir,
+    ReplicaId, Snapshot, StateReader, StateWriter,
 };
 use outvote_node::backup::{self, Backup, Options};
-use outvote_node::{Replay, check_replay};
+use outvote_node::{Replay, StoppedReplica, check_replay};
 use outvote_testkit::{raise_open_file_limit, until_async};
 use std::fs;
 use std::path::Path;
@@ -40,7 +40,7 @@ impl Application for Adds {
 /// Returns the total that `program` restores from a backup.
 fn restore(dir: &Path, program: u64) -> Result<u64, String> {
     let scratch = tempfile::tempdir().unwrap();
-    let replica = Backup::open(dir).unwrap().unpack(scratch.path(), Box::new(Adds(program)));
+    let replica = Backup::salvage(dir).unwrap().unpack(scratch.path(), Box::new(Adds(program)));
     let replica = replica.map_err(|error| error.to_string())?;
     Ok(replica.read(|state| total(state.get(b"total"))).unwrap().unwrap())
 }
@@ -122,7 +122,8 @@ impl Story {
         let (id, learner) = self.cluster.add_machine().await.unwrap();
         let (first, come) = (self.cluster.handle(FIRST).unwrap(), vec![learner]);
         let quorum = first.report().quorum;
-        let change = first.propose_change(MembershipChangeRequest { mode: None, leave: Vec::new(), come }).unwrap();
+        let change =
+            first.propose_change(MembershipChangeRequest { mode: None, leave: Vec::new(), come }).unwrap();
         for member in &self.members[1..quorum] {
             let member = self.cluster.handle(*member).unwrap();
             until("the change is known", || member.approve_change(change).is_ok()).await;
@@ -143,7 +144,8 @@ impl Story {
 
     async fn upgrade_from(&mut self, old: u64) {
         let has_sleeper = self.below(2) == 0;
-        let awake: Vec<_> = self.members.iter().copied().filter(|id| !has_sleeper || *id != SLEEPER).collect();
+        let awake: Vec<_> =
+            self.members.iter().copied().filter(|id| !has_sleeper || *id != SLEEPER).collect();
         if has_sleeper {
             self.cluster.stop_replica(SLEEPER).await.unwrap();
         }
@@ -190,6 +192,35 @@ async fn random_upgrades_keep_the_confirmed_history_or_are_refused_with_a_remedy
         }
         story.cluster.stop().await;
     }
+}
+
+// E20
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn replicas_that_have_not_noticed_their_upgrade_make_a_checkpoint_for_a_peer_that_needs_one() {
+    let mut story = Story::start(3, Mode::Federated, 0).await;
+    let (awake, sleeper) = ([FIRST, ReplicaId(1)], ReplicaId(2));
+    // The sleeper first misses no checkpoint, and then one. Finally, a new machine joins.
+    for (program, commands) in [(2, 1), (3, 9), (4, 1)] {
+        story.cluster.stop_replica(sleeper).await.unwrap();
+        let client = story.cluster.client().await.unwrap();
+        for _ in 0..commands {
+            story.write(&client).await;
+        }
+        story.until_intact(&awake).await.unwrap();
+        for id in awake {
+            story.cluster.stop_replica(id).await.unwrap();
+            // This deletes the savepoint, so the start has no block to compare.
+            StoppedReplica::open(&NodeDir::new(story.cluster.home(id).unwrap()), Box::new(Adds(program))).unwrap();
+        }
+        story.restart(&awake, program).await.unwrap();
+        if program == 4 {
+            let new = story.invite().await;
+            story.until_intact(&[new]).await.unwrap();
+        } else {
+            story.restart(&[sleeper], program).await.unwrap();
+        }
+    }
+    story.cluster.stop().await;
 }
 
 /// Returns a single replica that has confirmed commands before and after a checkpoint.

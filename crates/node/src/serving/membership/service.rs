@@ -165,6 +165,7 @@ impl MembershipService {
             Some(fetch @ Fetch::Manifest { .. }) => {
                 let gossiped = self.state.changes.known().stable_checkpoint().cloned();
                 let data = with_ledger(&self.execution, move |ledger| {
+                    ledger.request_early_checkpoint();
                     ledger.executor().serve_copy(&fetch, oldest, gossiped.as_ref())
                 });
                 data.await
