@@ -72,7 +72,8 @@ impl<'a> ApprovalCheck<'a> {
     #[must_use]
     pub fn suffice(&self, now: WallTime, given: &[Signed<Approval>]) -> bool {
         let Ok(quorum) = self.members.committee.quorum() else { return false };
-        let are_all = given.len() == self.members.committee.members.len() || injected_bugs::is_on(Bug::GracePeriodSkipped);
+        let are_all = given.len() == self.members.committee.members.len()
+            || injected_bugs::is_on(Bug::GracePeriodSkipped);
         // Strictly ascending IDs ensure that no replica is counted twice.
         given.is_sorted_by(|item, next| item.body.replica < next.body.replica)
             && (are_all || given.iter().all(|item| is_past_grace_period(item, now)))

@@ -415,10 +415,7 @@ pub(crate) fn ask(
 /// The rejection message that clients see when the application panics.
 const PANICKED: &str = "the application failed on this operation";
 
-fn outcome_of(
-    outcome: Result<Answer, Box<dyn Any + Send>>,
-    faults: FaultCell,
-) -> Result<Attempt, CallError> {
+fn outcome_of(outcome: Result<Answer, Box<dyn Any + Send>>, faults: FaultCell) -> Result<Attempt, CallError> {
     let (answer, panic) = match (faults.into_inner(), outcome) {
         (Some(Fault::Database(message)), _) => return Err(CallError::Database(message)),
         (Some(Fault::Stop(message)), _) => return Err(CallError::Stop(message)),

@@ -62,7 +62,8 @@ impl Executor {
             return Ok(());
         }
         let mut is_temporary = std::mem::take(&mut self.is_savepoint_temporary);
-        if !self.has_savepoint && !self.needs_savepoint() && !injected_bugs::is_on(Bug::SavedWithoutSavepoint) {
+        if !self.has_savepoint && !self.needs_savepoint() && !injected_bugs::is_on(Bug::SavedWithoutSavepoint)
+        {
             let marked = self.set_savepoint();
             self.stop_on_error(marked)?;
             is_temporary = true;

@@ -24,7 +24,9 @@ impl Store {
         let mut hasher = Hasher::new();
         match answer {
             Answer::Done(bytes) => add_pair(&mut hasher, bytes, None),
-            Answer::Refused { code, message } => add_pair(&mut hasher, code.as_bytes(), Some(message.as_bytes())),
+            Answer::Refused { code, message } => {
+                add_pair(&mut hasher, code.as_bytes(), Some(message.as_bytes()))
+            }
         }
         let (positions, overlay) = (&mut self.undo.positions, &self.overlay);
         positions.extend(self.undo.writes.iter().map(|(at, _)| *at));

@@ -241,7 +241,8 @@ impl Copier {
             self.digests.on_requested(key, heard.executed);
         }
         let stable = state.stable.as_ref().map(|stable| stable.sequence);
-        let repair = self.repairs.is_worth_trying(stable) && self.digests.is_different() && !self.digests.is_equal();
+        let repair =
+            self.repairs.is_worth_trying(stable) && self.digests.is_different() && !self.digests.is_equal();
         // Skip blocks that this node would not retain anyway, by fetching a checkpoint. Do this
         // only at the start, because the members advance during a transfer, and the node could be
         // just as far behind after each one.

@@ -41,7 +41,13 @@ pub(crate) struct OutcomeCheck {
 
 impl OutcomeCheck {
     pub(super) fn new(outcomes: Outcomes, is_dry_run: bool) -> Self {
-        Self { outcomes, changed: ChangedCommands::default(), stop_message: None, is_dry_run, is_failing: false }
+        Self {
+            outcomes,
+            changed: ChangedCommands::default(),
+            stop_message: None,
+            is_dry_run,
+            is_failing: false,
+        }
     }
 
     /// Returns false if execution must stop.

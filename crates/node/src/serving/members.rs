@@ -69,7 +69,11 @@ struct Connection {
 }
 
 /// Polls all members in turn until the epoch ends.
-pub(crate) async fn poll_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme>, execution: Sender<ExecutionJob>) {
+pub(crate) async fn poll_members(
+    state: Arc<ServingState>,
+    scheme: Arc<dyn Scheme>,
+    execution: Sender<ExecutionJob>,
+) {
     let (identity, status) = (state.identity(), &state.status);
     let committee = &identity.committee.committee;
     let (n, f) = (committee.members.len(), committee.quorum().map_or(0, outvote_types::Quorum::f));

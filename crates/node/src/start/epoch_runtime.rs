@@ -215,7 +215,8 @@ impl NodeResources {
         epoch_runtime.add_task(shutdown, dispatcher_task.run(dispatcher));
         epoch_runtime.add_task(shutdown, accept(clients, context));
         epoch_runtime.add_task(shutdown, forward_seen(Arc::clone(state)));
-        epoch_runtime.add_task(shutdown, poll_members(Arc::clone(state), Arc::clone(scheme), self.execution.clone()));
+        epoch_runtime
+            .add_task(shutdown, poll_members(Arc::clone(state), Arc::clone(scheme), self.execution.clone()));
         Ok(())
     }
 

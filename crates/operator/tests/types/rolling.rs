@@ -108,7 +108,9 @@ fn check_approvals(cluster: &Cluster) {
 // E17
 #[tokio::test(flavor = "multi_thread")]
 async fn a_program_without_rules_refuses_a_cluster_that_was_created_with_rules() {
-    if super::has_run_alone("types::rolling::a_program_without_rules_refuses_a_cluster_that_was_created_with_rules") {
+    if super::has_run_alone(
+        "types::rolling::a_program_without_rules_refuses_a_cluster_that_was_created_with_rules",
+    ) {
         return;
     }
     let single = || Cluster::of(1).mode(outvote::Mode::Federated);

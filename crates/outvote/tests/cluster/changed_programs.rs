@@ -210,7 +210,8 @@ async fn replicas_that_have_not_noticed_their_upgrade_make_a_checkpoint_for_a_pe
         for id in awake {
             story.cluster.stop_replica(id).await.unwrap();
             // This deletes the savepoint, so the start has no block to compare.
-            StoppedReplica::open(&NodeDir::new(story.cluster.home(id).unwrap()), Box::new(Adds(program))).unwrap();
+            StoppedReplica::open(&NodeDir::new(story.cluster.home(id).unwrap()), Box::new(Adds(program)))
+                .unwrap();
         }
         story.restart(&awake, program).await.unwrap();
         if program == 4 {
