@@ -4,7 +4,7 @@
  */
 
 import { recordUnsavedFile } from '../lib/blobs/unsaved-files.ts';
-import { fromHex, wellFormed } from 'outvote-client/encoding/bytes';
+import { fromHex, wellFormed } from 'outvote-client/encoding';
 import { encodeContent } from '../lib/chat/content.ts';
 import { mentionsIn } from '../lib/chat/markup.ts';
 import { AT } from '../lib/chat/mentions.ts';
@@ -17,7 +17,7 @@ import { directRoom } from '../lib/encryption/digests.ts';
 import { sentence } from '../lib/text/english.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
-import type { OutgoingRequest, OutgoingState } from './outgoing-request.svelte.ts';
+import type { OutgoingRequest, OutgoingState } from './outgoing-request.ts';
 import type { Upload } from './upload.svelte.ts';
 
 const MAX_MENTIONS = 16;

@@ -3,15 +3,14 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { Approvals } from 'outvote-client/blobs/approvals';
-import { type BlobOperation, deliver, type DeliveryServices } from '../../src/lib/blobs/delivery.ts';
+import { PermanentError } from 'outvote-client/blobs';
+import { RejectedError } from 'outvote-client/core';
+import { toHex, Writer } from 'outvote-client/encoding';
+import { Approvals } from 'outvote-client/test-support/protocol';
+import { type BlobOperation, deliver, type DeliveryServices, release } from '../../src/lib/blobs/delivery.ts';
 import { BlobReader } from '../../src/lib/blobs/reader.ts';
 import { type StoredUpload, UploadStore } from '../../src/lib/blobs/upload-store.ts';
-import { PermanentError } from 'outvote-client/blobs/uploader';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
 import { decodeContent } from '../../src/lib/chat/content.ts';
-import { RejectedError } from 'outvote-client/client/query-client';
 import { BlobReplicas, type Lie, pattern } from '../support/blob-replicas.ts';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 
@@ -248,6 +247,16 @@ test('a cancelled upload is not posted', async () => {
   replicas.onRequest = (request) => request === '0 PUT 1' && controller.abort();
   await assert.rejects(send(controller.signal), { name: 'AbortError' });
   assert.deepEqual([kinds(), uploaded()], [['reserve-blob'], ['0 PUT 0', '0 PUT 1']]);
+});
+
+test('a reservation is released even if the first request loses its nonce', async () => {
+  const { services, store, chat, kinds } = await setUp();
+  const [upload] = (await store.list()) as [StoredUpload];
+  chat.reject = { 'drop-file': 'nonce-reused' };
+  const released = release(services, upload, new Uint8Array(32));
+  chat.reject = {};
+  await released;
+  assert.deepEqual(kinds(), ['drop-file']);
 });
 
 test('deleting an upload deletes its chunks and no others', async () => {

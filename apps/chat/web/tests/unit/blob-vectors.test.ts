@@ -3,16 +3,16 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { approvalStatement } from 'outvote-client/blobs/approvals';
+import { bytesOf, toHex } from 'outvote-client/encoding';
+import { approvalStatement } from 'outvote-client/test-support/protocol';
+import { digest } from 'outvote-client/verify';
 import { BlobLayout } from '../../src/lib/blobs/layout.ts';
 import { readBlob, readReserved, readStorage } from '../../src/lib/blobs/responses.ts';
-import { bytesOf, toHex } from 'outvote-client/encoding/bytes';
 import { decodeContent, encodeContent } from '../../src/lib/chat/content.ts';
 import { transcript } from '../../src/lib/chat/export-format.ts';
 import { decodeWritten, encodeOperation, encodeWritten } from '../../src/lib/chat/operations.ts';
 import { encodeQuery } from '../../src/lib/chat/queries.ts';
 import { Timeline } from '../../src/lib/chat/timeline.ts';
-import { digest } from 'outvote-client/verify/digest';
 import { chunksOf, manifestOf, pattern } from '../support/blob-replicas.ts';
 
 type Vectors = Record<'operations' | 'queries' | 'answers', { name: string; bytes: string }[]> & {
@@ -44,6 +44,7 @@ test('a blob’s message has the same fields and bytes as in Rust', () => {
   } as const;
   assert.deepEqual(decodeContent(vectors.content), content);
   assert.deepEqual(decodeContent(`${vectors.content}ff`), content, 'a later version may add fields');
+  assert.deepEqual(decodeContent(`${vectors.content}01030000006f616b`), { ...content, nick: 'oak' });
   assert.equal(decodeContent(vectors.content.slice(0, -2)).kind, 'unknown');
   assert.equal(toHex(encodeContent(content)), vectors.content);
   const withLevels = (length: number) => ({

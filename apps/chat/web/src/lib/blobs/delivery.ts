@@ -3,15 +3,11 @@
 import { encodeContent } from '../chat/content.ts';
 import type { Operation } from '../chat/operations.ts';
 import type { Query } from '../chat/queries.ts';
-import { RejectedError } from 'outvote-client/client/query-client';
-import type { Committee } from 'outvote-client/verify/committee';
-import { digest } from 'outvote-client/verify/digest';
-import type { BlobClient } from 'outvote-client/blobs/client';
-import type { PendingMessage } from 'outvote-client/blobs/pacing';
+import { abortable, type BlobClient, type PendingMessage, PermanentError, uploadBlob } from 'outvote-client/blobs';
+import { RejectedError } from 'outvote-client/core';
+import { type Committee, digest } from 'outvote-client/verify';
 import { readBlob, readReserved } from './responses.ts';
 import { layoutOf, type StoredUpload, type UploadStore } from './upload-store.ts';
-import { PermanentError, uploadBlob } from 'outvote-client/blobs/uploader';
-import { abortable } from 'outvote-client/blobs/waiting';
 
 /** The rejections after which another attempt can succeed. All others are permanent. */
 const TEMPORARY = ['no-such-blob', 'blob-posted', 'bad-approvals', 'nonce-reused', 'state-damaged', 'question-outdated'];

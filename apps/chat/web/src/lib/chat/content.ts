@@ -3,8 +3,7 @@
  * bytes without interpreting them.
  */
 
-import { BorshError, Reader, Writer } from 'outvote-client/encoding/borsh';
-import { bytesOf, fromHex, toHex, utf8 } from 'outvote-client/encoding/bytes';
+import { BorshError, bytesOf, fromHex, Reader, toHex, utf8, Writer } from 'outvote-client/encoding';
 
 /** Identifies a message by its room and index. */
 export type MessageAddress = { room: string; index: number };

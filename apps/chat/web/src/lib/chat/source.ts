@@ -5,14 +5,10 @@
  */
 
 import { sha256 } from '@noble/hashes/sha2.js';
-import { type QueryClient, RejectedError } from 'outvote-client/client/query-client';
-import { concat, fromHex, toHex } from 'outvote-client/encoding/bytes';
-import { count, field, type Json } from 'outvote-client/encoding/json';
+import { type Origin, type QueryClient, RejectedError, type Signer } from 'outvote-client/core';
+import { concat, count, field, fromHex, type Json, toHex } from 'outvote-client/encoding';
+import { digest, Kind, signingBytes } from 'outvote-client/verify';
 import { saveSetting, readSetting } from '../storage/settings.ts';
-import type { Origin } from 'outvote-client/client/replicas';
-import type { Signer } from 'outvote-client/client/request';
-import { digest } from 'outvote-client/verify/digest';
-import { Kind, signingBytes } from 'outvote-client/verify/signing';
 import * as answers from './responses.ts';
 import { isPart } from './invitation.ts';
 import { encodeQuery, isReplicaSigned, type Query, type Range, signedBody, signedQuery } from './queries.ts';

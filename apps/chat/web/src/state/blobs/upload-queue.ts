@@ -6,18 +6,16 @@
 
 import { deliver, type DeliveryServices, release } from '../../lib/blobs/delivery.ts';
 import { MAX_PREVIEW_BYTES } from '../../lib/blobs/layout.ts';
-import { BLOB_CHUNK_BYTES } from 'outvote-client/blobs/manifest';
+import { BLOB_CHUNK_BYTES, Limiter, PermanentError } from 'outvote-client/blobs';
+import { coalesced } from 'outvote-client/browser';
+import { bytesOf } from 'outvote-client/encoding';
 import { readStorage } from '../../lib/blobs/responses.ts';
 import { uploadMarker } from '../../lib/blobs/upload-names.ts';
 import type { OutgoingFile, StoredUpload } from '../../lib/blobs/upload-store.ts';
-import { PermanentError } from 'outvote-client/blobs/uploader';
-import { Limiter } from 'outvote-client/blobs/waiting';
-import { bytesOf } from 'outvote-client/encoding/bytes';
 import { MAX_WAVEFORM_LEVELS } from '../../lib/chat/content.ts';
 import { decodeWritten } from '../../lib/chat/operations.ts';
 import { formatSize, MAX_BLOB_FILE_BYTES } from '../../lib/media/files.ts';
 import { saveSetting } from '../../lib/storage/settings.ts';
-import { coalesced } from '../../lib/browser/tasks.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { type BlobUpload, displayUpload } from './upload.svelte.ts';
 
