@@ -7,13 +7,37 @@ use crate::state::store::Store;
 use crc32fast::Hasher;
 use outvote_types::Answer;
 
-/// Adds two lengths of 32 bits, and then both parts. A missing part has the length 2^32 - 1.
-fn add_pair(hasher: &mut Hasher, first: &[u8], second: Option<&[u8]>) {
-    let second_length = second.map_or(u32::MAX.into(), |second| second.len() as u64);
-    hasher.update(&(first.len() as u64 | second_length << 32).to_le_bytes());
-    hasher.update(first);
-    if let Some(second) = second {
-        hasher.update(second);
+/// Short parts are collected up to this size, because one long input hashes faster than several.
+const BUFFER_BYTES: usize = 2048;
+
+struct Checksum<'a> {
+    hasher: Hasher,
+    buffer: &'a mut Vec<u8>,
+}
+
+impl Checksum<'_> {
+    /// Adds two lengths of 32 bits, and then both parts. A missing part has the length 2^32 - 1.
+    fn add_pair(&mut self, first: &[u8], second: Option<&[u8]>) {
+        let second_length = second.map_or(u32::MAX.into(), |second| second.len() as u64);
+        self.buffer.extend_from_slice(&(first.len() as u64 | second_length << 32).to_le_bytes());
+        for part in [first, second.unwrap_or_default()] {
+            if self.buffer.len() + part.len() <= BUFFER_BYTES {
+                self.buffer.extend_from_slice(part);
+            } else {
+                self.hash_buffer();
+                self.hasher.update(part);
+            }
+        }
+    }
+
+    fn hash_buffer(&mut self) {
+        self.hasher.update(self.buffer);
+        self.buffer.clear();
+    }
+
+    fn finish(mut self) -> u32 {
+        self.hash_buffer();
+        self.hasher.finalize()
     }
 }
 
@@ -21,11 +45,11 @@ impl Store {
     /// Makes the current operation's writes final, and returns their checksum with `answer`. Only
     /// each key's last value counts, and the order of the writes does not.
     pub(crate) fn end_with_checksum(&mut self, answer: &Answer) -> u32 {
-        let mut hasher = Hasher::new();
+        let mut checksum = Checksum { hasher: Hasher::new(), buffer: &mut self.undo.checksum_input };
         match answer {
-            Answer::Done(bytes) => add_pair(&mut hasher, bytes, None),
+            Answer::Done(bytes) => checksum.add_pair(bytes, None),
             Answer::Refused { code, message } => {
-                add_pair(&mut hasher, code.as_bytes(), Some(message.as_bytes()))
+                checksum.add_pair(code.as_bytes(), Some(message.as_bytes()))
             }
         }
         let (positions, overlay) = (&mut self.undo.positions, &self.overlay);
@@ -33,9 +57,10 @@ impl Store {
         positions.sort_unstable_by_key(|at| overlay.get_at(*at).map(|(key, _)| &key[..]));
         positions.dedup();
         for (key, entry) in positions.drain(..).filter_map(|at| overlay.get_at(at)) {
-            add_pair(&mut hasher, &key[..], entry.current.as_deref());
+            checksum.add_pair(&key[..], entry.current.as_deref());
         }
+        let checksum = checksum.finish();
         self.end_operation();
-        hasher.finalize()
+        checksum
     }
 }

@@ -28,6 +28,8 @@ pub(crate) struct UndoLog {
     /// Reusable space for sorting the written positions. `writes` must keep its order, so that each
     /// recycled buffer goes to a value of a similar size.
     pub(super) positions: Vec<usize>,
+    /// Reusable space for the input of the operation's checksum.
+    pub(super) checksum_input: Vec<u8>,
 }
 
 impl UndoLog {
