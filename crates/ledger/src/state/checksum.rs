@@ -48,9 +48,7 @@ impl Store {
         let mut checksum = Checksum { hasher: Hasher::new(), buffer: &mut self.undo.checksum_input };
         match answer {
             Answer::Done(bytes) => checksum.add_pair(bytes, None),
-            Answer::Refused { code, message } => {
-                checksum.add_pair(code.as_bytes(), Some(message.as_bytes()))
-            }
+            Answer::Refused { code, message } => checksum.add_pair(code.as_bytes(), Some(message.as_bytes())),
         }
         let (positions, overlay) = (&mut self.undo.positions, &self.overlay);
         positions.extend(self.undo.writes.iter().map(|(at, _)| *at));
