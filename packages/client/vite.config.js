@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 /** `npm pack` skips symbolic links, so the build copies the licences. */
 const licences = {
@@ -10,8 +10,8 @@ const licences = {
   },
 };
 
-// The output is one module without imports, which a page can load without a bundler.
-export default {
+/** The main entry point is one module without imports, which a page can load without a bundler. */
+const main = {
   plugins: [licences],
   logLevel: 'warn',
   build: {
@@ -22,3 +22,16 @@ export default {
     rolldownOptions: { output: { codeSplitting: false } },
   },
 };
+
+/** The other entry points share their modules. */
+const entries = {
+  logLevel: 'warn',
+  build: {
+    target: 'es2022',
+    minify: false,
+    outDir: 'dist/entries',
+    lib: { entry: readdirSync(new URL('src/entries', import.meta.url)).map((name) => `src/entries/${name}`), formats: ['es'] },
+  },
+};
+
+export default ({ mode }) => (mode === 'entries' ? entries : main);

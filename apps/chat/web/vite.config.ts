@@ -13,7 +13,7 @@ const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.m
 // security policy allows only scripts and styles from the web app's own origin.
 export default defineConfig({
   base: './',
-  resolve: { alias: { 'outvote-client': fileURLToPath(new URL('../../../packages/client/src', import.meta.url)) } },
+  resolve: { alias: { 'outvote-client': fileURLToPath(new URL('../../../packages/client/src/entries', import.meta.url)) } },
   plugins: [svelte(), manual(read), precompress(), serviceWorker()],
   define: { STAGE_DOCUMENTS: JSON.stringify(readDocuments(read)) },
   build: {

@@ -1,4 +1,4 @@
-/** The package's public interface. The other modules may change in any release. */
+/** The package's main entry point. The others are in `entries/`. */
 
 export { type BlobDescription, describeBlob } from './application/blobs.ts';
 export type {
@@ -13,7 +13,7 @@ export type {
 } from './application/api.ts';
 export { connectBytes } from './application/client.ts';
 export { ApplicationError, KeyUnreadableError, OutcomeUnknownError, TypesChangedError } from './application/errors.ts';
-export type { Status } from './application/status.ts';
+export type { Status } from './core-client.ts';
 export { connect } from './application/typed-client.ts';
 export { RejectedError } from './client/query-client.ts';
 export { UnreachableError } from './client/replicas.ts';

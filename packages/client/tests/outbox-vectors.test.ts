@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { Outbox } from '../src/client/outbox.ts';
+import { Outbox } from '../src/sending/outbox.ts';
 
 type Step = { keep?: (number | null)[]; executed?: number; returned?: number; restart?: number; waiting?: number[] };
 type Case = { name: string; next: number; steps: Step[] };

@@ -4,7 +4,7 @@ import * as ed25519 from '@noble/ed25519';
 import { fromHex, toHex, utf8 } from '../src/encoding/bytes.ts';
 import { committeeIn } from '../src/committee/current-committee.ts';
 import { parseJson } from '../src/encoding/json.ts';
-import { freeNonce, type OutboxEntry } from '../src/client/outbox.ts';
+import { freeNonce, type OutboxEntry } from '../src/sending/outbox.ts';
 import { different, originsIn, otherLoopback, reachableFrom, webUrl, type HttpError, Replicas } from '../src/client/replicas.ts';
 import { requestBody, signRequest } from '../src/client/request.ts';
 import { submit } from '../src/client/submit.ts';

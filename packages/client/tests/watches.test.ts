@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import type { Services } from '../src/application/delivery.ts';
+import type { Services } from '../src/application/services.ts';
 import { Watches } from '../src/application/watches.ts';
 
 // H21

@@ -1,7 +1,7 @@
 /** The types of the public client. */
 
 import type { App, Values } from '../codec.ts';
-import type { Status } from './status.ts';
+import type { Status } from '../core-client.ts';
 
 export type ConnectOptions<V extends Values> = ConnectBytesOptions & {
   /** The export of the module that `my-app generate typescript` writes. */

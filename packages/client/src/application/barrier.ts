@@ -3,24 +3,21 @@
  * every write that was confirmed earlier, and later responses must be at least that recent.
  */
 
-import { keyFromSecret } from '../storage/keys.ts';
-import { Caller } from './caller.ts';
 import { Commands } from './commands.ts';
-import type { Result, Services } from './delivery.ts';
-import type { StatusTracker } from './status.ts';
-import { updateStored } from './stored-value.ts';
+import type { Result } from './results.ts';
+import type { Services } from './services.ts';
+import { sessionKey } from './user-key.ts';
 
 const random = () => crypto.getRandomValues(new Uint8Array(32));
 
 export class Barrier {
   readonly #services: Services;
-  readonly #status: StatusTracker;
   #queries: Commands | null = null;
   #last: Promise<unknown> = Promise.resolve();
   #next: Promise<void> | null = null;
 
-  constructor(services: Services, status: StatusTracker) {
-    [this.#services, this.#status] = [services, status];
+  constructor(services: Services) {
+    this.#services = services;
   }
 
   /** Calls share a barrier that has not started yet. */
@@ -34,7 +31,6 @@ export class Barrier {
           // The random bytes rule out an old receipt.
           result = await this.#queries.execute(random(), this.#services.closed);
         }
-        this.#services.caller.reached(result.block);
       });
       this.#last = this.#next.catch(() => undefined);
     }
@@ -46,10 +42,7 @@ export class Barrier {
    * barrier took its nonce. Each device therefore has a separate key for barriers.
    */
   async #open(): Promise<Commands> {
-    const { replicas, membership } = this.#services;
-    const signer = keyFromSecret(await updateStored<Uint8Array>(`barrier/${membership.cluster}`, (secret) => secret ?? random()));
-    const key = { ...signer, isShared: false };
-    const caller = new Caller(key, replicas, membership, this.#status);
-    return new Commands({ ...this.#services, key, caller, sendsQueries: true }, this.#status);
+    const key = await sessionKey(`barrier/${this.#services.membership.cluster}`);
+    return new Commands(this.#services, { key, author: key, sendsQueries: true });
   }
 }

@@ -1,8 +1,9 @@
 /** Signs and sends queries in the user's name. This mirrors `crates/types/src/caller.rs`. */
 
-import { QueryClient, type SendQuery } from '../client/query-client.ts';
+import type { Exchange, QueryClient, SendQuery } from '../client/query-client.ts';
 import { HttpError, type Origin, type Replicas, UnreachableError } from '../client/replicas.ts';
 import type { Signer } from '../client/request.ts';
+import type { CoreClient } from '../core-client.ts';
 import { Reader, Writer } from '../encoding/borsh.ts';
 import { concat, toHex, utf8 } from '../encoding/bytes.ts';
 import { count, field, type Json } from '../encoding/json.ts';
@@ -12,7 +13,6 @@ import { digest } from '../verify/digest.ts';
 import type { Answer } from '../verify/format.ts';
 import { Kind, signingBytes } from '../verify/signing.ts';
 import { fetchSignatures } from './confirmation.ts';
-import type { Membership } from './membership.ts';
 import type { StatusTracker } from './status.ts';
 
 export const Purpose = { Query: 0, NextNonce: 1, Blob: 2 } as const;
@@ -48,16 +48,14 @@ export function isGatewayFault(json: Json): boolean {
 export class Caller {
   /** The latest block that this client has seen. Responses from earlier blocks are outdated. */
   mark = 0;
-  readonly #key: Signer;
   readonly #replicas: Replicas;
-  readonly #membership: Membership;
+  readonly #core: CoreClient;
   readonly #status: StatusTracker;
   readonly #queries: QueryClient;
   readonly #gateways = new Map<string, Gateway>();
 
-  constructor(key: Signer, replicas: Replicas, membership: Membership, status: StatusTracker) {
-    [this.#key, this.#replicas, this.#membership, this.#status] = [key, replicas, membership, status];
-    this.#queries = new QueryClient(replicas, membership.committee, this, () => void membership.refresh());
+  constructor(core: CoreClient, status: StatusTracker) {
+    [this.#core, this.#replicas, this.#status, this.#queries] = [core, core.replicas, status, core.openQueries(this)];
   }
 
   /** Each query contains random bytes, so its response is recent without any status statements. */
@@ -94,8 +92,8 @@ export class Caller {
   }
 
   /** Returns a caller query that only this gateway can present, and only once. */
-  async sign(origin: Origin, purpose: Purpose, query: Uint8Array): Promise<Uint8Array> {
-    return this.#sign(await this.#gateway(origin, GATEWAY_KEPT_MS), purpose, query);
+  async sign(origin: Origin, purpose: Purpose, query: Uint8Array, key: Signer = this.#core.key): Promise<Uint8Array> {
+    return this.#sign(await this.#gateway(origin, GATEWAY_KEPT_MS), purpose, query, key);
   }
 
   /** Signs the queries of a stream, and says whether its gateway can leave out known responses. */
@@ -105,35 +103,41 @@ export class Caller {
     return { questions, confirms: gateway.confirms };
   }
 
-  async #sign({ presenter, linkKey, aheadMs }: Gateway, purpose: Purpose, query: Uint8Array): Promise<Uint8Array> {
-    const head = concat(MARKER, Uint8Array.of(purpose), this.#key.publicKey);
+  async #sign(
+    { presenter, linkKey, aheadMs }: Gateway,
+    purpose: Purpose,
+    query: Uint8Array,
+    key: Signer = this.#core.key,
+  ): Promise<Uint8Array> {
+    const head = concat(MARKER, Uint8Array.of(purpose), key.publicKey);
     const delegation = new Writer()
       .fixed(purpose === Purpose.Blob ? linkKey : presenter, 32)
       .u64(BigInt(Math.max(0, Date.now() + Math.min(aheadMs, AHEAD_MAX_MS) + VALID_MS)) * 1_000n)
       .fixed(crypto.getRandomValues(new Uint8Array(16)), 16)
       .bytes();
-    const signed = signingBytes(this.#membership.committee.clientDomain, Kind.Query, digest(head, delegation, query));
-    return concat(head, Uint8Array.of(1), delegation, await this.#key.sign(signed), new Writer().blob(query).bytes());
+    const signed = signingBytes(this.#core.committee.clientDomain, Kind.Query, digest(head, delegation, query));
+    return concat(head, Uint8Array.of(1), delegation, await key.sign(signed), new Writer().blob(query).bytes());
   }
 
   /** Returns `known` with new signatures, or `null` if the whole response has to be fetched. */
-  async #confirm(origin: Origin, query: Uint8Array, known: Verified): Promise<{ query: Uint8Array; json: Json } | null> {
+  async #confirm(origin: Origin, query: Uint8Array, known: Verified): Promise<Exchange | null> {
     const gateway = await this.#gateway(origin, GATEWAY_KEPT_FOR_WATCHES_MS);
     if (!gateway.confirms) {
       return null;
     }
     const signed = await this.#sign(gateway, Purpose.Query, query);
     const json = { answer: toHex(known.bytes), signatures: await fetchSignatures(origin, signed, TIMEOUT_MS) };
-    const { committee } = this.#membership;
+    const { committee } = this.#core;
+    const checked = { epoch: committee.epoch, signed: await checkAnswer(json, signed, committee) };
     // Signatures that do not fit are no sign of a lie, because the response may have changed.
-    return provenBlock(await checkAnswer(json, signed, committee), committee) === null ? null : { query: signed, json };
+    return provenBlock(checked.signed, committee) === null ? null : { query: signed, json, checked };
   }
 
   /**
    * Tries each gateway once, starting with `first` if it is given. Throws `UnreachableError` if
    * none has a valid response. If the response is still `known`, only its signatures are fetched.
    */
-  async ask(purpose: Purpose, query: Uint8Array, first?: Origin, known?: Verified): Promise<Verified> {
+  async ask(purpose: Purpose, query: Uint8Array, first?: Origin, known?: Verified, key?: Signer): Promise<Verified> {
     const once = async (origin: Origin) => {
       try {
         // A response from a tab with an earlier client lacks its bytes.
@@ -141,7 +145,7 @@ export class Caller {
         if (confirmed !== null) {
           return confirmed;
         }
-        const signed = await this.sign(origin, purpose, query);
+        const signed = await this.sign(origin, purpose, query, key);
         const json = await this.#replicas.post(origin, '/api/v1/answers', { question: toHex(signed) }, TIMEOUT_MS);
         if (isGatewayFault(json)) {
           throw new UnreachableError('the gateway misused the query');
@@ -171,23 +175,17 @@ export class Caller {
   }
 
   /** Returns the key's next nonce, or `null` if the replicas cannot be reached. */
-  async nextNonce(): Promise<number | null> {
-    const verified = await this.ask(Purpose.NextNonce, new Uint8Array()).catch(() => null);
+  async nextNonce(key?: Signer): Promise<number | null> {
+    const verified = await this.ask(Purpose.NextNonce, new Uint8Array(), undefined, undefined, key).catch(() => null);
     return verified !== null && 'done' in verified.answer ? Number(new Reader(verified.answer.done).u64()) : null;
   }
 
   /** Decodes a response, or returns `null` if too few members have signed it. */
   verified(signed: SignedAnswer): Verified | null {
-    const block = provenBlock(signed, this.#membership.committee);
+    const block = provenBlock(signed, this.#core.committee);
     this.reached(block ?? 0);
     return block === null
       ? null
-      : {
-          answer: readAnswer(signed.bytes),
-          bytes: signed.bytes,
-          id: toHex(signed.id),
-          block,
-          epoch: this.#membership.committee.epoch,
-        };
+      : { answer: readAnswer(signed.bytes), bytes: signed.bytes, id: toHex(signed.id), block, epoch: this.#core.committee.epoch };
   }
 }

@@ -5,28 +5,26 @@ import { abortable } from '../blobs/waiting.ts';
 import { baseUrl } from '../browser/base-url.ts';
 import { RejectedError } from '../client/query-client.ts';
 import { type Origin, Replicas, UnreachableError } from '../client/replicas.ts';
+import { CoreClient, type Status } from '../core-client.ts';
 import { bytesOf, concat, toHex } from '../encoding/bytes.ts';
-import { isPersistent } from '../storage/database.ts';
+import { keyFromSecret, type SigningKey } from '../storage/keys.ts';
 import type { Answer } from '../verify/format.ts';
 import type { ByteClient, ByteValues, CallOptions, ConnectBytesOptions, Pending, Settled } from './api.ts';
 import { Barrier } from './barrier.ts';
+import { requestsAtOnce } from './batches.ts';
 import { download, upload } from './blobs.ts';
 import { Caller, Purpose } from './caller.ts';
 import { Commands } from './commands.ts';
-import { retryPause, type Services } from './delivery.ts';
+import { retryPause, type Services } from './services.ts';
 import { OutcomeUnknownError } from './errors.ts';
 import { Membership } from './membership.ts';
 import { ownGateways } from './own-gateway.ts';
-import { type Status, StatusTracker } from './status.ts';
-import { browserKey, sharedKey } from './user-key.ts';
+import { StatusTracker } from './status.ts';
+import { browserKey, sessionKey } from './user-key.ts';
 import { Watches } from './watches.ts';
 
 const QUERY_TIMEOUT_MS = 30_000;
 const CHECK_MS = 10_000;
-/** E5: a batch must be well within the 64 requests that replicas remember for each key. */
-const BATCH = 32;
-/** Without HTTP/2, which needs HTTPS, each request takes one of a browser's six connections. */
-const SMALL_BATCH = 4;
 /** The replicas' limits. Those of queries leave room for the caller's signature. */
 const MAX_BYTES = { command: 68 * 1024, query: 63 * 1024, watch: 3 * 1024 };
 
@@ -76,53 +74,57 @@ export async function connectBytes(options: ConnectBytesOptions): Promise<ByteCl
     throw new RangeError('checkMs must be between 2,000 and 3,600,000');
   }
   const origins = await originsOf(gateways);
-  const hasFewConnections = 'location' in globalThis && origins.some(({ url }) => url.startsWith('http:'));
-  const largestBatch = hasFewConnections ? SMALL_BATCH : BATCH;
-  // Without a durable outbox, a crash could lose part of a batch while the rest is executed.
-  const batchSize = (await isPersistent()) ? largestBatch : 1;
-  // One more request than a batch leaves room for a query.
-  const replicas = new Replicas(origins, undefined, largestBatch + 1);
+  // One more request leaves room for a query.
+  const replicas = new Replicas(origins, undefined, requestsAtOnce(origins) + 1);
   const membership = await Membership.open(replicas, cluster, gateways === undefined);
-  const key = secretKey === undefined ? await browserKey(membership) : sharedKey(secretKey);
+  const key = secretKey === undefined ? await browserKey(membership) : keyFromSecret(secretKey);
+  // R13: devices that share a key number their requests separately, so these always differ.
+  const session = secretKey === undefined ? key : await sessionKey(`session/${toHex(key.publicKey)}`);
+  const core = new CoreClient({ key, trust: membership.trust, onLie: () => void membership.refresh() });
   const streamName = ['outvote.watches', cluster, toHex(key.publicKey), ...(gateways ?? [])].join(' ');
-  return new Connection({ key, replicas, membership, batchSize }, streamName, checkMs).resume();
+  return new Connection(core, membership, session, streamName, checkMs).resume();
 }
 
 class Connection implements ByteClient {
   readonly publicKey: string;
   readonly isKeyPersistent: boolean;
   readonly #status: StatusTracker;
-  readonly #replicas: Replicas;
+  readonly #core: CoreClient;
   readonly #membership: Membership;
   readonly #caller: Caller;
   readonly #commands: Commands;
+  /** The last is `#commands`. Earlier releases stored a shared key's commands under that key. */
+  readonly #sessions: Commands[];
   readonly #barrier: Barrier;
   readonly #watches: Watches;
-  readonly #closing = new AbortController();
   /** The open calls and watches. `AbortSignal.any` would do, but older browsers lack it. */
   readonly #calls = new Set<AbortController>();
 
   #needsPersistence: boolean;
 
-  constructor(parts: Omit<Services, 'caller' | 'closed'>, streamName: string, checkMs: number) {
-    const { key, replicas, membership } = parts;
+  constructor(core: CoreClient, membership: Membership, session: SigningKey, streamName: string, checkMs: number) {
+    const { key, replicas, closed } = core;
     [this.publicKey, this.isKeyPersistent] = [toHex(key.publicKey), key.isKeyPersistent];
-    [this.#replicas, this.#membership, this.#needsPersistence] = [replicas, membership, !key.isShared];
-    this.#status = new StatusTracker(membership.wasReached ? 'online' : 'offline', () => this.#caller.nextNonce(), checkMs);
-    this.#caller = new Caller(key, replicas, membership, this.#status);
-    const services = { ...parts, caller: this.#caller, closed: this.#closing.signal };
-    this.#commands = new Commands(services, this.#status);
-    this.#barrier = new Barrier(services, this.#status);
+    [this.#core, this.#membership, this.#needsPersistence] = [core, membership, session === key];
+    core.setOnline(membership.wasReached);
+    this.#status = new StatusTracker(core, () => this.#caller.nextNonce(), checkMs);
+    this.#caller = new Caller(core, this.#status);
+    const services: Services = { core, replicas, membership, caller: this.#caller, status: this.#status, closed };
+    this.#commands = new Commands(services, { key: session, author: key });
+    this.#sessions = session === key ? [this.#commands] : [new Commands(services, { key, author: key }), this.#commands];
+    this.#barrier = new Barrier(services);
     this.#watches = new Watches(services, streamName, checkMs);
   }
 
   async resume(): Promise<this> {
-    await this.#commands.resume();
+    for (const [at, commands] of this.#sessions.entries()) {
+      await commands.resume(this.#sessions[at - 1]?.drained);
+    }
     return this;
   }
 
   get status(): Status {
-    return this.#status.current;
+    return this.#core.status;
   }
 
   onStatus(listener: (status: Status) => void): () => void {
@@ -142,13 +144,14 @@ class Connection implements ByteClient {
   }
 
   pending(): Pending<ByteValues>[] {
-    return this.#commands.pending().map(({ id, payload }) => ({ id, command: payload.slice() }));
+    return this.#sessions.flatMap((commands) => commands.pending()).map(({ id, payload }) => ({ id, command: payload.slice() }));
   }
 
   onSettled(listener: (settled: Settled<ByteValues>) => void): () => void {
-    return this.#commands.onSettled(({ id, payload, result }) =>
-      listener({ id, command: payload, ...outcomeOf(result?.answer) }),
+    const removers = this.#sessions.map((commands) =>
+      commands.onSettled(({ id, payload, result }) => listener({ id, command: payload, ...outcomeOf(result?.answer) })),
     );
+    return () => removers.forEach((remove) => remove());
   }
 
   query(query: Uint8Array, options?: CallOptions): Promise<Uint8Array> {
@@ -189,7 +192,7 @@ class Connection implements ByteClient {
     onResponse: (response: Uint8Array) => void,
     onError: (error: Error) => void = console.error,
   ): () => void {
-    this.#closing.signal.throwIfAborted();
+    this.#core.closed.throwIfAborted();
     const call = new AbortController();
     const show = (answer: Answer) => {
       const outcome = outcomeOf(answer);
@@ -215,13 +218,13 @@ class Connection implements ByteClient {
   close(): void {
     const reason = new Error('the client is closed');
     // The watches end first, because they still have to notify the other tabs.
-    [...this.#calls, this.#closing].forEach((call) => call.abort(reason));
-    this.#status.close();
+    [...this.#calls].forEach((call) => call.abort(reason));
+    this.#core.close();
   }
 
   /** Runs `work` with a controller that aborts when the caller's signal does, or on `close`. */
   async #call<T>({ signal }: CallOptions = {}, work: (call: AbortController) => Promise<T>): Promise<T> {
-    this.#closing.signal.throwIfAborted();
+    this.#core.closed.throwIfAborted();
     signal?.throwIfAborted();
     const call = new AbortController();
     const abort = () => call.abort(signal?.reason);
@@ -240,6 +243,6 @@ class Connection implements ByteClient {
       throw new TypeError('a blob ID has 88 hexadecimal digits');
     }
     const query = concat(bytesOf(id), checked('query', access));
-    return new BlobClient(this.#replicas, async (_, origin) => toHex(await this.#caller.sign(origin, Purpose.Blob, query)));
+    return new BlobClient(this.#core.replicas, async (_, origin) => toHex(await this.#caller.sign(origin, Purpose.Blob, query)));
   }
 }

@@ -1,81 +1,126 @@
-/** Stores commands in the outbox, and tracks each until it has a result, also across visits. */
+/** Passes one session's commands to its sender, and reports their results, also across visits. */
 
 import { abortable, pause } from '../blobs/waiting.ts';
-import { Outbox, type OutboxEntry } from '../client/outbox.ts';
-import { toHex } from '../encoding/bytes.ts';
-import { Delivery, type Result, type Services } from './delivery.ts';
+import { coalesced } from '../browser/coalesced.ts';
+import { Listeners } from '../browser/listeners.ts';
+import type { SignedRequest, Signer } from '../client/request.ts';
+import { areEqual, toHex } from '../encoding/bytes.ts';
+import type { Proven } from '../sending/options.ts';
+import { Outbox } from '../sending/outbox.ts';
+import type { Sender } from '../sending/sender.ts';
+import { Submission } from '../sending/submission.ts';
+import type { SigningKey } from '../storage/keys.ts';
+import { BATCH, Batches } from './batches.ts';
 import { OutcomeUnknownError } from './errors.ts';
-import { Listeners } from './listeners.ts';
-import { Results } from './results.ts';
-import type { StatusTracker } from './status.ts';
-import { updateStored } from './stored-value.ts';
+import { type Result, Results } from './results.ts';
+import { RETRY_MS, type Services } from './services.ts';
 
-/** The pause before the delivery continues after the storage has failed. */
+/** The pause before another attempt after the storage has failed. */
 const RECOVERY_MS = 2_000;
+/** How often to ask for the receipt of a request whose nonce is already used. */
+const RECEIPT_ATTEMPTS = 5;
+const NONCE_REUSED = 'another client used this key at the same time, so the command was not executed. Execute it again';
 
-/** `id` is the command's number within this client. */
 type Command = { id: number; payload: Uint8Array };
 export type Settlement = Command & { result: Result };
+/** `key` numbers and signs the requests, and the application sees `author`. */
+export type Session = { key: SigningKey; author: Signer; sendsQueries?: boolean };
 
 type Tracked = Command & {
-  /** The command's ID in the outbox, once it is stored. */
-  storedId?: number;
+  /** Returns the command's ID in the outbox, once it is stored. */
+  storedId(): number | null;
   /** The call that waits for the result. A command from an earlier visit has none. */
   call?: { resolve(result: Result): void; reject(error: unknown): void };
 };
 
-/** Earlier releases stored only a nonce, which is always lower than the queue's IDs. */
-const storedIdOf = ({ letter, nonce }: OutboxEntry) => letter?.id ?? nonce;
+let lastId = 0;
+
+/** Returns true if another request took the nonce, so that this one can never be executed. */
+const isDisplaced = ({ verdict }: Proven, { digest }: SignedRequest) =>
+  verdict.kind === 'nonce-reused' || !areEqual(verdict.request, digest);
 
 export class Commands {
   readonly #services: Services;
-  readonly #status: StatusTracker;
+  readonly #key: SigningKey;
   readonly #outbox: Outbox;
   readonly #results: Results;
-  readonly #delivery: Delivery;
+  readonly #sender: Sender<Submission>;
   readonly #tracked = new Set<Tracked>();
   readonly #listeners = new Listeners<Settlement>();
   /** Results from earlier visits wait here for the first listener. */
-  readonly #unreported: (Settlement & { forget(): Promise<void> })[] = [];
-  #lastId = 0;
-  /** Each queue runs one task at a time, which keeps the commands in the order of their calls. */
-  #storing: Promise<unknown> = Promise.resolve();
-  #sending: Promise<unknown> = Promise.resolve();
-  #isRecovering = false;
+  readonly #unreported: (Settlement & { forget(): Promise<unknown> })[] = [];
+  readonly #collect = coalesced(() => this.#persevere(() => this.#collectResults()));
+  #onDrained = (): void => undefined;
+  /** Resolves when no command is pending for the first time. */
+  readonly drained = new Promise<void>((resolve) => (this.#onDrained = resolve));
+  #after: Promise<void> | undefined;
+  #started: Promise<void> | undefined;
 
-  constructor(services: Services, status: StatusTracker) {
-    [this.#services, this.#status] = [services, status];
-    const session = this.#sessionIn(services.membership.cluster);
-    [this.#outbox, this.#results] = [new Outbox(session), new Results(session)];
-    this.#delivery = new Delivery(services, this.#outbox, (entry, result) => this.#onResult(entry, result));
+  constructor(services: Services, { key, author, sendsQueries = false }: Session) {
+    [this.#services, this.#key] = [services, key];
+    const { cluster } = services.membership;
+    [this.#outbox, this.#results] = [new Outbox(this.#sessionIn(cluster)), new Results(this.#sessionIn(cluster))];
+    const [missed, batches] = [new WeakMap<SignedRequest, number>(), new Batches(services.replicas)];
+    const nextNonce = () => services.caller.nextNonce(key);
+    this.#sender = services.core.openSender({
+      key,
+      nextNonce,
+      restore: (payload) => new Submission(payload),
+      retryMs: RETRY_MS,
+      // All clusters share the key's queue, in which a command's lane is its cluster.
+      queue: {
+        place: () => ({ lane: cluster, isUrgent: false }),
+        owns: (lane) => lane === cluster,
+        isRetried: isDisplaced,
+        batchSize: BATCH,
+        // The author's signature makes a request's digest unguessable, as R16 requires.
+        author,
+        sendsQueries,
+      },
+      isLost: async (request) => {
+        const count = (missed.get(request) ?? 0) + Number(((await nextNonce()) ?? 0) > request.nonce);
+        missed.set(request, count);
+        return count > RECEIPT_ATTEMPTS;
+      },
+      transport: (submission) => batches.transportOf(submission, this.#sender.waiting),
+      record: (outcome, submission) => this.#record(outcome, submission),
+      onProgress: () => void this.#collect(),
+      onError: (cause) => this.#endCalls(cause),
+    });
   }
 
   #sessionIn(cluster: string): string {
-    return `${cluster}/${toHex(this.#services.key.publicKey)}`;
+    return `${cluster}/${toHex(this.#key.publicKey)}`;
   }
 
-  /** Loads the commands that earlier visits left behind, and starts to deliver them. */
-  async resume(): Promise<void> {
-    const { key, membership } = this.#services;
-    if (key.isNew) {
+  /** Loads the commands that earlier visits left behind. Nothing is sent before `after`. */
+  async resume(after?: Promise<void>): Promise<void> {
+    const { cluster, predecessors } = this.#services.membership;
+    this.#after = after;
+    if (this.#key.isNew) {
       await this.#outbox.advance(1);
     }
     // An earlier cluster may have executed its requests, so they must not be signed again.
-    for (const outbox of membership.predecessors.map((cluster) => new Outbox(this.#sessionIn(cluster)))) {
+    for (const outbox of predecessors.map((earlier) => new Outbox(this.#sessionIn(earlier)))) {
       for (const { nonce, payload } of await outbox.waiting()) {
         if (payload !== null) {
-          this.#unreported.push({ id: (this.#lastId += 1), payload, result: null, forget: () => outbox.drop(nonce) });
+          this.#unreported.push({ id: (lastId += 1), payload, result: null, forget: () => outbox.drop(nonce) });
         }
       }
     }
-    const { all } = await this.#stored();
+    await this.#outbox.mergeLanes(predecessors, cluster);
+    const stored = await this.#stored();
     for (const { id, payload, result } of await this.#results.prune()) {
-      if (all.every((waiting) => waiting.id !== id)) {
-        await this.#settle({ id: (this.#lastId += 1), payload }, id, result);
+      if (!stored.has(id)) {
+        this.#settle({ id: (lastId += 1), payload, storedId: () => id }, id, result);
       }
     }
-    all.forEach(({ id, payload }) => this.#tracked.add({ id: (this.#lastId += 1), storedId: id, payload }));
-    this.#send();
+    stored.forEach((payload, id) => this.#tracked.add({ id: (lastId += 1), payload, storedId: () => id }));
+    return stored.size > 0 ? this.#start() : this.#onDrained();
+  }
+
+  #start(): void {
+    this.#started ??= this.#persevere(() => this.#sender.resume(this.#after)).then(this.#collect);
   }
 
   pending(): Command[] {
@@ -99,101 +144,100 @@ export class Commands {
 
   /** Returns the command's verified result. `signal` ends the wait, but not a delivery. */
   async execute(payload: Uint8Array, signal: AbortSignal): Promise<Result> {
-    const command: Tracked = { id: (this.#lastId += 1), payload };
+    const submission = new Submission(payload);
+    const command: Tracked = { id: (lastId += 1), payload, storedId: () => submission.letter };
     const result = new Promise<Result>((resolve, reject) => (command.call = { resolve, reject }));
     this.#tracked.add(command);
-    let mayBeStored = false;
-    const store = async () => {
-      // The queue derives its IDs from the time, which must not repeat even with a coarse clock.
-      const nowMs = await updateStored<number>('queue-time', (last = 0) => Math.max(last + 1, Date.now()));
-      signal.throwIfAborted();
-      mayBeStored = true;
-      command.storedId = await this.#outbox.enqueue(this.#services.membership.cluster, payload, false, nowMs);
-      this.#send();
-    };
-    this.#storing = this.#storing.then(store).catch((error: unknown) => {
+    // A call that is aborted at once stores nothing.
+    await Promise.resolve();
+    if (signal.aborted) {
       this.#tracked.delete(command);
-      command.call?.reject(error);
+      throw signal.reason;
+    }
+    this.#start();
+    void this.#sender.send(submission).end.then((end) => {
+      if (end.kind === 'unsent') {
+        this.#tracked.delete(command);
+        command.call?.reject(new Error('the browser could not store the command. Check that the device has free space'));
+      }
     });
     return abortable(result, signal).catch((cause: unknown) => {
       const message = 'the wait has ended, but the command may still be executed, so do not execute it again';
-      throw mayBeStored && signal.aborted ? new OutcomeUnknownError(message, { cause }) : cause;
+      throw signal.aborted ? new OutcomeUnknownError(message, { cause }) : cause;
     });
   }
 
-  /** All clusters share the key's queue, in which a command's `room` is its cluster. */
-  async #stored() {
-    const { cluster, predecessors } = this.#services.membership;
-    const { entries, waiting } = await this.#outbox.contents();
-    const queued = waiting.filter(({ room }) => room === cluster || predecessors.includes(room));
-    const signed = entries.map((entry) => ({ id: storedIdOf(entry), payload: entry.payload ?? new Uint8Array() }));
-    return { entries, queued, all: [...signed, ...queued] };
+  /** Returns the payloads in the outbox by their IDs, oldest first. */
+  async #stored(): Promise<Map<number, Uint8Array>> {
+    const { entries, waiting } = await this.#outbox.letters();
+    const queued = waiting.filter(({ room }) => room === this.#services.membership.cluster);
+    // Earlier releases stored only a nonce, which is always lower than the queue's IDs.
+    const signed = entries.flatMap(({ letter, nonce, payload }) => (payload ? [{ id: letter?.id ?? nonce, payload }] : []));
+    return new Map([...signed, ...queued].map(({ id, payload }) => [id, payload]));
   }
 
-  #send(): void {
-    this.#sending = this.#sending
-      .then(() => this.#drain())
-      .catch((cause: unknown) => {
-        const error = new OutcomeUnknownError('the client failed while it sent the command, which may still be executed', {
-          cause,
-        });
-        this.#tracked.forEach(({ call }) => call?.reject(error));
-        this.#recover().catch(() => undefined);
-      });
+  #endCalls(cause: unknown): void {
+    const error = new OutcomeUnknownError('the client failed while it sent the command, which may still be executed', { cause });
+    this.#tracked.forEach(({ call }) => call?.reject(error));
   }
 
-  /** Throws if the client is closed. */
-  async #recover(): Promise<void> {
-    if (!this.#isRecovering) {
-      this.#isRecovering = true;
-      await pause(RECOVERY_MS, this.#services.closed);
-      this.#isRecovering = false;
-      this.#send();
-    }
-  }
-
-  async #drain(): Promise<void> {
-    while (!this.#services.closed.aborted) {
-      // Commands that were called together are sent together.
-      await this.#storing;
-      const expected = [...this.#tracked].flatMap((command) => (command.storedId ? [[command.storedId, command] as const] : []));
-      const { entries, queued, all } = await this.#stored();
-      const present = new Set(all.map(({ id }) => id));
-      for (const [id, command] of expected.filter(([id]) => !present.has(id))) {
-        // Another tab has delivered the command.
-        await this.#settle(command, id, (await this.#results.get(id))?.result ?? null);
+  /** Repeats `work` until the storage lets it succeed, or the client is closed. */
+  async #persevere(work: () => Promise<void>): Promise<void> {
+    const { closed } = this.#services;
+    while (!closed.aborted) {
+      try {
+        return await work();
+      } catch (cause) {
+        this.#endCalls(cause);
+        await pause(RECOVERY_MS, closed).catch(() => undefined);
       }
-      if (all.length === 0) {
-        return;
+    }
+  }
+
+  #record(outcome: Proven | null, { letter, nonce, request, payload }: Submission): Promise<void> {
+    const { status, membership } = this.#services;
+    let result: Result = null;
+    if (outcome !== null && request !== null) {
+      const { answer, answeredIn, sequence } = outcome.verdict;
+      status.onVerified();
+      if (answeredIn > membership.committee.epoch) {
+        void membership.refresh();
       }
-      await (entries.length > 0 ? this.#delivery.send(entries) : this.#delivery.sign(queued));
+      // The requests of earlier releases have no place in the queue to which they could return.
+      const refused = { code: 'nonce-reused', message: NONCE_REUSED };
+      result = { answer: isDisplaced(outcome, request) ? { refused } : answer, block: Number(sequence) };
+    }
+    return this.#results.put({ id: letter ?? nonce ?? 0, payload, result });
+  }
+
+  /** Settles the oldest commands that have left the outbox, whichever tab has delivered them. */
+  async #collectResults(): Promise<void> {
+    const known = [...this.#tracked].flatMap((command) => {
+      const id = command.storedId();
+      return id === null ? [] : [{ command, id, isReturned: command.call !== undefined }];
+    });
+    const stored = await this.#stored();
+    const firstWaiting = known.findIndex(({ id }) => stored.has(id));
+    const done = firstWaiting < 0 ? known : known.slice(0, firstWaiting);
+    if (done.length > 0 && !this.#services.closed.aborted) {
+      const results = await this.#results.take(done);
+      done.forEach(({ command, id }, at) => this.#settle(command, id, results[at] ?? null));
+    }
+    if (this.#tracked.size === 0) {
+      this.#onDrained();
     }
   }
 
-  async #onResult(entry: OutboxEntry, result: Result): Promise<void> {
-    const storedId = storedIdOf(entry);
-    if (result !== null) {
-      this.#status.onVerified();
-    }
-    await this.#results.put(storedId, entry.payload ?? new Uint8Array(), result);
-    await this.#outbox.drop(entry.nonce);
-    const command = [...this.#tracked].find((one) => one.storedId === storedId);
-    if (command !== undefined) {
-      await this.#settle(command, storedId, result);
-    }
-  }
-
-  async #settle(command: Tracked, storedId: number, result: Result): Promise<void> {
+  #settle(command: Tracked, storedId: number, result: Result): void {
     const { id, payload, call } = command;
+    this.#tracked.delete(command);
     this.#services.caller.reached(result?.block ?? 0);
     if (call === undefined) {
-      this.#unreported.push({ id, payload, result, forget: () => this.#results.markReported(storedId, false) });
+      this.#unreported.push({ id, payload, result, forget: () => this.#results.markReported(storedId) });
       this.#report();
     } else {
-      await this.#results.markReported(storedId, true);
       this.#listeners.emit({ id, payload, result });
       call.resolve(result);
     }
-    this.#tracked.delete(command);
   }
 }

@@ -1,8 +1,9 @@
-/** Finds the current committee from the caller's trust anchor, and follows its changes. */
+/** Finds the current committee from the caller's trust anchor, and stores it. */
 
 import { baseUrl } from '../browser/base-url.ts';
 import { originsIn, reachableFrom, type Replicas, UnreachableError } from '../client/replicas.ts';
-import { latestCommitteeOf, verifyCommitteeChain } from '../committee/current-committee.ts';
+import { verifyCommitteeChain } from '../committee/current-committee.ts';
+import { askForCommittees, type Described, Trust } from '../committee/trust.ts';
 import { toHex } from '../encoding/bytes.ts';
 import { field, type Json } from '../encoding/json.ts';
 import { transact } from '../storage/database.ts';
@@ -16,8 +17,6 @@ const PATIENCE_MS = 1_000;
 const TIMEOUT_MS = 10_000;
 /** A committee is stored under this prefix and its anchor. */
 const SAVED = 'committee/';
-
-type Described = { description: Json; committee: Committee };
 
 const leadsThrough = (committee: Committee, anchor: string) =>
   lineageOf(committee).some(({ digest }) => toHex(digest) === anchor);
@@ -43,11 +42,11 @@ function predecessorsOf({ description, committee }: Described): string[] {
 }
 
 async function askAll(replicas: Replicas, anchor: string, timeoutMs: number): Promise<Described[]> {
-  const responses = await replicas.getAll('/api/v1/cluster', timeoutMs);
-  return (await Promise.all(responses.map(({ json }) => verified(json, anchor)))).flat();
+  return (await askForCommittees(replicas, timeoutMs)).filter(({ committee }) => leadsThrough(committee, anchor));
 }
 
 export class Membership {
+  readonly trust: Trust;
   /** The current committee. A membership change updates this object in place. */
   readonly committee: Committee;
   /** The IDs of the clusters whose state this one continues, latest first. */
@@ -56,7 +55,6 @@ export class Membership {
   visited: string[] = [];
   /** False if the client started from a stored committee, because no gateway responded. */
   wasReached = false;
-  readonly #replicas: Replicas;
   readonly #anchor: string;
   readonly #findsGateways: boolean;
   /** The handovers that prove `predecessors`. */
@@ -64,7 +62,8 @@ export class Membership {
   #refreshing: Promise<void> | null = null;
 
   private constructor(replicas: Replicas, anchor: string, findsGateways: boolean, committee: Committee) {
-    [this.#replicas, this.#anchor, this.#findsGateways, this.committee] = [replicas, anchor, findsGateways, { ...committee }];
+    this.trust = new Trust(replicas, committee);
+    [this.#anchor, this.#findsGateways, this.committee] = [anchor, findsGateways, this.trust.committee];
   }
 
   /** The cluster ID in hexadecimal. */
@@ -97,7 +96,13 @@ export class Membership {
     }
     const trusted = stored[0]?.committee ?? lineageOf(first).find(({ digest }) => toHex(digest) === anchor) ?? first;
     const membership = new Membership(replicas, anchor, findsGateways, trusted);
-    await membership.#adopt(all);
+    membership.trust.adopt(all);
+    if (membership.trust.fork !== null) {
+      throw new Error(
+        'the replicas signed two conflicting membership changes. Ask an operator for the current committee’s digest',
+      );
+    }
+    await membership.#remember(all);
     membership.visited = saved.map(({ committee }) => toHex(committee.cluster));
     membership.wasReached = shown.length > 0;
     return membership;
@@ -105,26 +110,17 @@ export class Membership {
 
   /** H22: asks every gateway for its committee. Call this when it may have changed. */
   refresh(): Promise<void> {
-    return (this.#refreshing ??= askAll(this.#replicas, this.#anchor, TIMEOUT_MS)
-      .then((shown) => this.#adopt(shown))
+    return (this.#refreshing ??= this.trust
+      .refresh(TIMEOUT_MS)
+      .then((shown) => this.#remember(shown))
       .catch(() => undefined)
       .finally(() => (this.#refreshing = null)));
   }
 
-  async #adopt(shown: Described[]): Promise<void> {
-    const latest = latestCommitteeOf(
-      this.committee,
-      shown.map(({ committee }) => committee),
-    );
-    if ('fork' in latest) {
-      // H20: the client follows neither change.
-      throw new Error(
-        'the replicas signed two conflicting membership changes. Ask an operator for the current committee’s digest',
-      );
-    }
-    Object.assign(this.committee, latest);
+  async #remember(shown: Described[]): Promise<void> {
+    const latest = this.committee;
     const current = shown.filter(({ committee }) => toHex(committee.digest) === toHex(latest.digest));
-    const { origins } = this.#replicas;
+    const { origins } = this.trust.replicas;
     for (const { description } of this.#findsGateways ? current : []) {
       for (const { url } of reachableFrom(baseUrl(), originsIn(description).slice(0, latest.n))) {
         if (origins.length < MAX_MEMBERS && origins.every((known) => known.url !== url)) {

@@ -1,58 +1,49 @@
-/** Tracks whether the client can get verified responses. */
+/** Derives the client's status from the outcomes of its queries. */
 
 import { pause } from '../blobs/waiting.ts';
-import { Listeners } from './listeners.ts';
+import type { CoreClient, Status } from '../core-client.ts';
 
 /** How often an offline client tests the connection. */
 const TICK_MS = 2_000;
 
-/** `offline` means that no gateway had a verified response at the latest attempt. */
-export type Status = 'online' | 'offline' | 'closed';
-
 export class StatusTracker {
-  #current: Status;
+  readonly #core: CoreClient;
   #verifiedAtMs = -Infinity;
   #probing = new AbortController();
-  readonly #listeners = new Listeners<Status>();
+  readonly #listeners = new Set<unknown>();
   readonly #probe: () => Promise<unknown>;
   readonly #checkMs: number;
 
   /** `probe` sends a cheap query, whose outcome comes back through `onVerified` or `onFailed`. */
-  constructor(initial: Status, probe: () => Promise<unknown>, checkMs: number) {
-    [this.#current, this.#probe, this.#checkMs] = [initial, probe, checkMs];
-  }
-
-  get current(): Status {
-    return this.#current;
+  constructor(core: CoreClient, probe: () => Promise<unknown>, checkMs: number) {
+    [this.#core, this.#probe, this.#checkMs] = [core, probe, checkMs];
+    core.closed.addEventListener('abort', () => this.#probing.abort());
   }
 
   onVerified(): void {
     this.#verifiedAtMs = performance.now();
-    this.#set('online');
+    this.#core.setOnline(true);
   }
 
   /** A failure does not count if another attempt has succeeded since the failed one started. */
   onFailed(startMs: number): void {
     if (startMs >= this.#verifiedAtMs) {
-      this.#set('offline');
+      this.#core.setOnline(false);
     }
-  }
-
-  close(): void {
-    this.#set('closed');
-    this.#probing.abort();
   }
 
   /** An idle client tests the connection only while it has a listener. */
   listen(listener: (status: Status) => void): () => void {
-    if (this.#listeners.isEmpty && this.#current !== 'closed') {
+    if (this.#listeners.size === 0 && this.#core.status !== 'closed') {
       this.#probing = new AbortController();
       this.#keepProbing(this.#probing.signal).catch(() => undefined);
     }
-    const remove = this.#listeners.add(listener);
+    const remove = this.#core.onStatus(listener);
+    this.#listeners.add(remove);
     return () => {
       remove();
-      if (this.#listeners.isEmpty) {
+      this.#listeners.delete(remove);
+      if (this.#listeners.size === 0) {
         this.#probing.abort();
       }
     };
@@ -60,17 +51,10 @@ export class StatusTracker {
 
   async #keepProbing(signal: AbortSignal): Promise<never> {
     for (;;) {
-      if (this.#current === 'offline' || performance.now() - this.#verifiedAtMs >= this.#checkMs) {
+      if (this.#core.status === 'offline' || performance.now() - this.#verifiedAtMs >= this.#checkMs) {
         await this.#probe();
       }
       await pause(TICK_MS, signal);
-    }
-  }
-
-  #set(status: Status): void {
-    if (status !== this.#current && this.#current !== 'closed') {
-      this.#current = status;
-      this.#listeners.emit(status);
     }
   }
 }

@@ -9,9 +9,6 @@ import { updateStored } from './stored-value.ts';
 /** This item of `localStorage` tells a broken database from a browser that never offered one. */
 const HAS_KEY = 'outvote.client.has-key';
 
-/** Other devices may use the key too if it `isShared`. */
-export type UserKey = SigningKey & { isShared: boolean };
-
 function withLocalStorage<T>(use: (storage: Storage) => T): T | null {
   try {
     return 'document' in globalThis ? use(localStorage) : null;
@@ -27,7 +24,7 @@ type Clusters = Pick<Membership, 'cluster' | 'predecessors' | 'visited'>;
  * Returns the browser's key for a cluster, which may be that of an earlier cluster. Reusing a key
  * is safe, because every signature names its cluster.
  */
-export async function browserKey(clusters: Clusters): Promise<UserKey> {
+export async function browserKey(clusters: Clusters): Promise<SigningKey> {
   const isLost = !(await isPersistent()) && withLocalStorage((storage) => storage.getItem(HAS_KEY)) !== null;
   const key = isLost ? 'unreadable' : await findOrCreate(clusters);
   if (key === 'unreadable') {
@@ -38,7 +35,7 @@ export async function browserKey(clusters: Clusters): Promise<UserKey> {
   if (key.isKeyPersistent) {
     withLocalStorage((storage) => storage.setItem(HAS_KEY, 'true'));
   }
-  return { ...key, isShared: false };
+  return key;
 }
 
 /** Earlier releases stored substitutes for unreadable keys. A user never switches to one now. */
@@ -75,5 +72,12 @@ async function findOrCreate({ cluster, predecessors, visited }: Clusters): Promi
   return createKey(cluster);
 }
 
-/** Returns the key with this secret, which other devices may have too. */
-export const sharedKey = (secret: Uint8Array): UserKey => ({ ...keyFromSecret(secret), isShared: true });
+/**
+ * Returns a key that only numbers this device's requests, and that has no rights in the
+ * application. It is stored together with its outbox, so the two are also lost together.
+ */
+export async function sessionKey(name: string): Promise<SigningKey> {
+  const fresh = crypto.getRandomValues(new Uint8Array(32));
+  const secret = await updateStored<Uint8Array>(name, (stored) => stored ?? fresh);
+  return { ...keyFromSecret(secret), isNew: secret === fresh };
+}

@@ -6,7 +6,7 @@ import { bytesOf, toHex } from '../encoding/bytes.ts';
 import { count, field, type Json, parseJson } from '../encoding/json.ts';
 import { checkAnswer } from '../verify/answer.ts';
 import { isGatewayFault, type Verified } from './caller.ts';
-import { retryPause, type Services } from './delivery.ts';
+import { retryPause, type Services } from './services.ts';
 
 /** A gateway's limit for one stream. */
 export const MAX_WATCHES = 32;

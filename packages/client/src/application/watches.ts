@@ -9,7 +9,7 @@ import { canShareStreams } from '../browser/shared-stream.ts';
 import { bytesOf, toHex } from '../encoding/bytes.ts';
 import type { Answer } from '../verify/format.ts';
 import { Purpose, type Verified } from './caller.ts';
-import type { Services } from './delivery.ts';
+import type { Services } from './services.ts';
 import { type OpenStream, SharedWatches, type WatchSource } from './shared-watches.ts';
 import { MAX_WATCHES, type Update, WatchStream } from './watch-stream.ts';
 

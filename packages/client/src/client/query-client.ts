@@ -6,6 +6,7 @@
 import { toHex } from '../encoding/bytes.ts';
 import type { Json } from '../encoding/json.ts';
 import { type OnLie, type Origin, type Replicas, UnreachableError } from './replicas.ts';
+import type { Describe } from './submit.ts';
 import { checkAnswer, convicted, provenBlock, readAnswer, type SignedAnswer } from '../verify/answer.ts';
 import type { Committee } from '../verify/committee.ts';
 import type { Rejection } from '../verify/format.ts';
@@ -28,21 +29,31 @@ export type Freshness = {
   reached(sequence: number): void;
 };
 
-/** Asks one replica for a response from block `from` or later. Also returns the bytes it sent. */
-export type SendQuery = (origin: Origin, from: number) => Promise<{ query: Uint8Array; json: Json }>;
+/** The query that was sent, and its response. `checked` saves checking the signatures again. */
+export type Exchange = { query: Uint8Array; json: Json; checked?: { signed: SignedAnswer; epoch: bigint } };
+/** Asks one replica for a response from block `from` or later. */
+export type SendQuery = (origin: Origin, from: number) => Promise<Exchange>;
 
 export class QueryClient {
   readonly #replicas: Replicas;
   readonly #committee: Committee;
   readonly #freshness: Freshness;
   readonly #onLie: OnLie;
+  readonly #describe: Describe;
   /**
    * A block that one replica announced without proof. Only that replica is required to respond at
    * this block or a later one.
    */
   #hint = { replica: -1, sequence: 0 };
 
-  constructor(replicas: Replicas, committee: Committee, freshness: Freshness, onLie: OnLie) {
+  constructor(
+    replicas: Replicas,
+    committee: Committee,
+    freshness: Freshness,
+    onLie: OnLie,
+    describe: Describe = ({ message }) => message,
+  ) {
+    this.#describe = describe;
     [this.#replicas, this.#committee, this.#freshness, this.#onLie] = [replicas, committee, freshness, onLie];
   }
 
@@ -76,8 +87,8 @@ export class QueryClient {
     const markAtStart = this.#freshness.current();
     const attempt = async (origin: Origin): Promise<SignedAnswer> => {
       const from = Math.max(this.mark, origin.id === this.#hint.replica ? this.#hint.sequence : 0);
-      const { json, query } = await send(origin, from);
-      const signed = await this.#check(json, query);
+      const { json, query, checked } = await send(origin, from);
+      const signed = checked?.epoch === this.#committee.epoch ? checked.signed : await this.#check(json, query);
       const block = this.#verify(signed, origin, from);
       if (block === null) {
         // A false response can arrive before or after the verified one.
@@ -99,14 +110,9 @@ export class QueryClient {
   #done({ bytes }: SignedAnswer): Uint8Array {
     const answer = readAnswer(bytes);
     if ('refused' in answer) {
-      throw new RejectedError({ code: answer.refused.code, message: this.describe(answer.refused) });
+      throw new RejectedError({ code: answer.refused.code, message: this.#describe(answer.refused) });
     }
     return answer.done;
-  }
-
-  /** Returns the message of a `RejectedError`. An application may reword it for its users. */
-  protected describe({ message }: Rejection): string {
-    return message;
   }
 
   /** Once a response is verified, empties `others` and reports the signers that contradict it. */

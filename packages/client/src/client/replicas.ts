@@ -6,8 +6,6 @@
 import { baseUrl, isLocal } from '../browser/base-url.ts';
 import { field, type Json, JsonError, parseJson } from '../encoding/json.ts';
 
-export { field };
-
 /** The default timeout for one HTTP request. */
 const TIMEOUT_MS = 5_000;
 /** The delay before a hedged request is also sent to the next replica. The first response wins. */
@@ -191,8 +189,12 @@ export class Replicas {
 
   /** Returns the replicas in the order in which to ask them, with recently failed ones last. */
   order(): Origin[] {
-    const isSilent = (origin: Origin) => performance.now() - (this.#failedMs.get(origin.id) ?? -Infinity) < AVOID_MS;
-    return [...this.origins.filter((origin) => !isSilent(origin)), ...this.origins.filter(isSilent)];
+    return [...this.origins].sort((a, b) => Number(this.isAvoided(a)) - Number(this.isAvoided(b)));
+  }
+
+  /** Returns true if this replica has recently failed or lied. */
+  isAvoided({ id }: Origin): boolean {
+    return performance.now() - (this.#failedMs.get(id) ?? -Infinity) < AVOID_MS;
   }
 
   /**

@@ -4,8 +4,8 @@
  */
 
 import { areEqual, toHex } from '../encoding/bytes.ts';
-import type { Json } from '../encoding/json.ts';
-import { field, HEDGE_MS, type Origin, HttpError, type Replicas } from './replicas.ts';
+import { field, type Json } from '../encoding/json.ts';
+import { HEDGE_MS, type Origin, HttpError, type Replicas } from './replicas.ts';
 import type { SignedRequest } from './request.ts';
 import type { Committee } from '../verify/committee.ts';
 import { ReceiptError, type Rejection } from '../verify/format.ts';
@@ -27,10 +27,15 @@ export type Outcome =
   /** A gateway claimed an outcome with an invalid receipt, and no other outcome was proven. */
   | { kind: 'unproven'; claimed: string; reason: string };
 
+export const NO_RESPONSE: Outcome = { kind: 'pending', reason: 'no machine responded in time' };
+
+/** The gateways in the order in which to ask them, and how long the first one may take. */
+export type Transport = Pick<Replicas, 'order' | 'post'> & { hedgeMs?: number };
+
 export type Report = { outcome: Outcome; liars: { replica: number; reason: string }[] };
 
 /** Returns the reason to report for a rejection. An application may reword it for its users. */
-type Describe = (rejection: Rejection) => string;
+export type Describe = (rejection: Rejection) => string;
 
 type Response = { proven: Outcome } | { claimed: string; reason: string } | { pending: string };
 
@@ -105,7 +110,7 @@ function proven(verdict: VerifiedReceipt, receipt: Json, describe: Describe): Re
 
 /** Submits a request, and waits up to `timeoutMs` for a proven outcome. */
 export async function submit(
-  replicas: Replicas,
+  replicas: Transport,
   committee: Committee,
   session: Uint8Array,
   request: SignedRequest,
@@ -113,7 +118,7 @@ export async function submit(
   describe: Describe = ({ message }) => message,
 ): Promise<Report> {
   const liars: Report['liars'] = [];
-  let last: Outcome = { kind: 'pending', reason: 'no machine responded in time' };
+  let last: Outcome = NO_RESPONSE;
   let finish: (outcome: Outcome) => void = () => undefined;
   const finished = new Promise<Outcome>((resolve) => {
     finish = resolve;
@@ -142,7 +147,7 @@ export async function submit(
   };
 
   const deadline = delay(timeoutMs);
-  const everybody = askInWaves(replicas.order(), submitNow, Math.min(ASK_ALL_MS, timeoutMs / 2));
+  const everybody = askInWaves(replicas.order(), submitNow, Math.min(ASK_ALL_MS, timeoutMs / 2), replicas.hedgeMs);
   // The first proven outcome ends the wait, without waiting for the remaining responses.
   const outcome = await Promise.race([finished, everybody.then((isProven) => (isProven ? finished : null)), deadline.over]);
   deadline.cancel();
@@ -157,6 +162,7 @@ async function askInWaves(
   order: readonly Origin[],
   submitNow: (origin: Origin) => Promise<boolean>,
   allMs: number,
+  hedgeMs = HEDGE_MS,
 ): Promise<boolean> {
   const asked: Promise<boolean>[] = [];
   const proven = { is: false };
@@ -165,7 +171,7 @@ async function askInWaves(
     return isProven;
   };
   for (const [wave, pauseMs] of [
-    [order.slice(0, 1), Math.min(HEDGE_MS, allMs)],
+    [order.slice(0, 1), Math.min(hedgeMs, allMs)],
     [order.slice(1, 2), allMs],
   ] as const) {
     asked.push(...wave.map((origin) => submitNow(origin).then(note)));

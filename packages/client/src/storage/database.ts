@@ -11,7 +11,7 @@ export type StoreName = (typeof STORES)[number];
 
 /** The subset of `IDBObjectStore` that the web app uses. */
 export type Table = Pick<IDBObjectStore, 'get' | 'count' | 'put' | 'delete' | 'getAll' | 'getAllKeys'>;
-type Wait = <T>(asked: IDBRequest<T>) => Promise<T>;
+export type Wait = <T>(asked: IDBRequest<T>) => Promise<T>;
 
 function result<T>(asked: IDBRequest<T>): Promise<T> {
   return new Promise((resolve, reject) => {

@@ -15,19 +15,28 @@ function approvalBytes({ replicaDomain }: Committee, replica: number, timeUs: bi
 }
 
 /**
+ * Returns true if the handover's `successorKey` designated the first committee `next`. That alone
+ * authorises nothing, but shows who claims a successor if the caller knows the key (H39).
+ */
+export async function isSignedClaim(handover: Handover, next: Uint8Array): Promise<boolean> {
+  const { committee, signature, successorKey } = handover;
+  const naming = approvalBytes(decodeCommittee(committee), 0, 0n, digest(utf8('outvote/named'), decodeCommittee(next).cluster));
+  return signature !== null && isSuccessor(handover, next) && (await isValid(successorKey, naming, signature));
+}
+
+/**
  * Returns true if a quorum of the old committee approved the handover, and the key that they
  * approved designated `next`.
  */
 async function namesNext(handover: Handover, next: Uint8Array): Promise<boolean> {
-  const { approvals, signature, successorKey, statement, timeUs } = handover;
-  const [ended, successor] = [decodeCommittee(handover.committee), decodeCommittee(next)];
+  const { approvals, statement, timeUs } = handover;
+  const ended = decodeCommittee(handover.committee);
   const isAscending = approvals.every(({ replica }, at) => replica > (approvals[at - 1]?.replica ?? -1) && replica < ended.n);
-  if (signature === null || !isAscending || approvals.length < ended.quorum || !isSuccessor(handover, next)) {
+  if (!isAscending || approvals.length < ended.quorum) {
     return false;
   }
-  const naming = digest(utf8('outvote/named'), successor.cluster);
   const checks = [
-    isValid(successorKey, approvalBytes(ended, 0, 0n, naming), signature),
+    isSignedClaim(handover, next),
     ...approvals.map((one) =>
       isValid(
         ended.members[one.replica]?.consensusKey ?? new Uint8Array(32),

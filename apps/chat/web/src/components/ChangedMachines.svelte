@@ -1,6 +1,6 @@
 <script lang="ts">
-  import type { Json } from 'outvote-client/encoding/json';
-  import type { PinCheck } from '../lib/committee/pinned-committee.ts';
+  import type { PinCheck } from 'outvote-client/core';
+  import type { Json } from 'outvote-client/encoding';
   import { successionIn } from '../lib/committee/successor.ts';
   import IdentityWarning from './IdentityWarning.svelte';
   import SuccessorConsent from './SuccessorConsent.svelte';

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { utf8 } from 'outvote-client/encoding/bytes';
+  import { utf8 } from 'outvote-client/encoding';
   import { mentionsIn } from '../lib/chat/markup.ts';
   import { AT, partialMention } from '../lib/chat/mentions.ts';
   import { isTouchDevice, leadTo } from '../lib/browser/fields.ts';

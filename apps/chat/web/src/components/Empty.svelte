@@ -1,7 +1,7 @@
 <script lang="ts">
   import { copy } from '../lib/browser/copy.ts';
   import { escapeName } from '../lib/text/escape.ts';
-  import { baseUrl, isLocal } from 'outvote-client/browser/base-url';
+  import { baseUrl, isLocal } from 'outvote-client/browser';
   import { sentence } from '../lib/text/english.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';

@@ -1,6 +1,6 @@
 <script lang="ts">
-  import type { PinCheck } from '../lib/committee/pinned-committee.ts';
-  import { areEqual, toHex } from 'outvote-client/encoding/bytes';
+  import type { PinCheck } from 'outvote-client/core';
+  import { areEqual, toHex } from 'outvote-client/encoding';
 
   let { change, onaccept }: { change: PinCheck & { kind: 'changed' }; onaccept: () => void } = $props();
   /**

@@ -1,7 +1,7 @@
 <script lang="ts">
   import { type Snippet, untrack } from 'svelte';
   import { copy } from '../lib/browser/copy.ts';
-  import { baseUrl, isLocal as isLocalAddress } from 'outvote-client/browser/base-url';
+  import { baseUrl, isLocal as isLocalAddress } from 'outvote-client/browser';
   import { placeIn } from '../lib/chat/invitation.ts';
   import Icon from './Icon.svelte';
   import Qr from './Qr.svelte';

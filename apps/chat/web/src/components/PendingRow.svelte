@@ -4,7 +4,7 @@
   import { ordinal } from '../lib/text/english.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
-  import type { OutgoingRequest } from '../state/outgoing-request.svelte.ts';
+  import type { OutgoingRequest } from '../state/outgoing-request.ts';
   import { view } from '../state/view.svelte.ts';
   import Attachment from './Attachment.svelte';
   import Icon from './Icon.svelte';

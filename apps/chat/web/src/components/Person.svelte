@@ -1,6 +1,6 @@
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { fromHex } from 'outvote-client/encoding/bytes';
+  import { fromHex } from 'outvote-client/encoding';
   import { outranks } from '../lib/chat/moderation.ts';
   import { HOUR_US, NO_END_US, until } from '../lib/chat/restrictions.ts';
   import type { Operation, Role } from '../lib/chat/operations.ts';

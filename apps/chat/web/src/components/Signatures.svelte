@@ -1,14 +1,12 @@
 <script lang="ts">
   import type { Snippet } from 'svelte';
-  import { placeIn } from 'outvote-client/committee/current-committee';
-  import { toHex } from 'outvote-client/encoding/bytes';
+  import { explanationOf } from 'outvote-client/audit';
+  import { formatJson, type Json, toHex } from 'outvote-client/encoding';
+  import { placeIn, type VerifiedReceipt } from 'outvote-client/verify';
   import type { MessageAddress } from '../lib/chat/content.ts';
   import { escapeName } from '../lib/text/escape.ts';
-  import { formatJson, type Json } from 'outvote-client/encoding/json';
   import { midSentence } from '../lib/committee/machine-names.ts';
   import { saveBytes } from '../lib/browser/save.ts';
-  import { explanationOf } from 'outvote-client/verify/conclusion';
-  import type { VerifiedReceipt } from 'outvote-client/verify/receipt';
   import { number } from '../lib/text/english.ts';
   import { getChat } from '../state/context.ts';
   import { view } from '../state/view.svelte.ts';

@@ -3,11 +3,11 @@
   import { readRegistered } from '../lib/chat/entries.ts';
   import { titleOf } from '../lib/chat/titles.ts';
   import { escapeName, typedName } from '../lib/text/escape.ts';
-  import { baseUrl } from 'outvote-client/browser/base-url';
+  import { baseUrl } from 'outvote-client/browser';
   import { failureMessage } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { nameFromBefore } from '../state/restart-name.ts';
-  import type { OutgoingRequest } from '../state/outgoing-request.svelte.ts';
+  import type { OutgoingRequest } from '../state/outgoing-request.ts';
   import Avatar from './Avatar.svelte';
   import LazyStorageWarning from './LazyStorageWarning.svelte';
   import WelcomeLayout from './WelcomeLayout.svelte';

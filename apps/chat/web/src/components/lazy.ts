@@ -33,12 +33,12 @@ export { finishSignIn } from '../state/devices/sign-in.svelte.ts';
 export { RoomHistory } from '../state/room-history.svelte.ts';
 export { RoomPins } from '../state/devices/room-pins.svelte.ts';
 export { checkSignedLists } from '../state/devices/signed-lists.ts';
+export { checkRemovals } from '../state/encryption/removals.ts';
 export { DeviceSync } from '../state/devices/sync.ts';
 export { default as ApprovalPrompt } from './machines/ApprovalPrompt.svelte';
 export { default as FounderNotice } from './machines/FounderNotice.svelte';
 export { default as ServerDown } from './machines/ServerDown.svelte';
 // These are imported on demand. Fetching them now keeps them available if the server fails.
 export { statusChanges } from '../lib/status/status-changes.ts';
-export { followEpochChanges } from 'outvote-client/verify/epoch-change';
-export { checkEvidence } from 'outvote-client/verify/evidence';
+export * as audit from 'outvote-client/audit';
 export { default as Waiting } from './machines/Waiting.svelte';

@@ -3,8 +3,8 @@
  * replaying.
  */
 
-import { toHex } from 'outvote-client/encoding/bytes';
-import { SharedStream } from 'outvote-client/browser/shared-stream';
+import { SharedStream } from 'outvote-client/browser';
+import { toHex } from 'outvote-client/encoding';
 import { scoped } from '../lib/storage/scope.ts';
 import { StoryLog } from '../lib/stage/story-log.ts';
 import { type Story, summary } from '../lib/stage/story.ts';

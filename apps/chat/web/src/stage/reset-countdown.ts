@@ -1,7 +1,6 @@
 /** Turns the replicas' announcements of a demo's reset into the status line's countdown. */
 
-import { count, parseJson } from 'outvote-client/encoding/json';
-import { field } from 'outvote-client/client/replicas';
+import { count, field, parseJson } from 'outvote-client/encoding';
 import { demo } from '../state/demo.svelte.ts';
 
 /**

@@ -3,7 +3,7 @@
  * their message.
  */
 
-import { bytesOf } from 'outvote-client/encoding/bytes';
+import { bytesOf } from 'outvote-client/encoding';
 import type { FileReference } from '../lib/chat/content.ts';
 import { previewUrl, toDataUrl } from '../lib/media/files.ts';
 import { decryptFile } from '../lib/encryption/file.ts';

@@ -1,7 +1,7 @@
 /** Sets the behaviour of a demo replica, for example to make it lie. */
 
 import { midSentence } from '../lib/committee/machine-names.ts';
-import { HttpError } from 'outvote-client/client/replicas';
+import { HttpError } from 'outvote-client/core';
 import { capital, number } from '../lib/text/english.ts';
 import type { Chat } from './chat.svelte.ts';
 

@@ -4,11 +4,10 @@
  */
 
 import { readOfflineSince, signChangeRequest, type MembershipChangeRequest } from '../lib/committee/membership-request.ts';
-import { baseUrl } from 'outvote-client/browser/base-url';
-import { count, field, type Json } from 'outvote-client/encoding/json';
+import { baseUrl } from 'outvote-client/browser';
+import { HttpError } from 'outvote-client/core';
+import { count, field, type Json, textIn } from 'outvote-client/encoding';
 import { changesIn, delayOf, type PendingChange } from '../lib/committee/pending-changes.ts';
-import { HttpError } from 'outvote-client/client/replicas';
-import { textIn } from 'outvote-client/verify/attestation';
 import type { Chat } from './chat.svelte.ts';
 import { view } from './view.svelte.ts';
 

@@ -5,27 +5,32 @@
 
 import { forceReload } from '../lib/browser/leaving.ts';
 import { skeletonOf } from '../lib/text/lookalike-names.ts';
-import { ChatQueryClient } from '../lib/client/chat-client.ts';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { describeRejection } from '../lib/client/rejections.ts';
+import { baseUrl, isLocal } from 'outvote-client/browser';
+import {
+  CoreClient,
+  type Outcome,
+  ownKey,
+  type Replicas,
+  replicasOf,
+  type Signer,
+  type SigningKey,
+  Trust,
+} from 'outvote-client/core';
+import { field, type Json, toHex } from 'outvote-client/encoding';
+import type { Committee } from 'outvote-client/verify';
 import { provenEntry } from '../lib/chat/entries.ts';
 import type { Operation } from '../lib/chat/operations.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
 import { ChatSource } from '../lib/chat/source.ts';
-import { baseUrl, isLocal } from 'outvote-client/browser/base-url';
-import type { Json } from 'outvote-client/encoding/json';
-import { type SigningKey, ownKey } from 'outvote-client/storage/keys';
 import { namesOf, ownMachine } from '../lib/committee/machine-names.ts';
 import { Notifications } from '../lib/notifications/show.ts';
 import { blocksBefore, clusterBefore, clustersOf } from '../lib/committee/handover.ts';
 import { recordLastSeen } from '../lib/committee/last-seen.ts';
 import { Receipts } from '../lib/client/receipts.ts';
-import { field, type Replicas, replicasOf } from 'outvote-client/client/replicas';
-import type { Signer } from 'outvote-client/client/request';
 import { scoped } from '../lib/storage/scope.ts';
 import { isAppStorable } from '../lib/browser/service-worker.ts';
 import { Statements } from '../lib/status/statements.ts';
-import type { Outcome } from 'outvote-client/client/submit';
-import type { Committee } from 'outvote-client/verify/committee';
 import { sentence } from '../lib/text/english.ts';
 import { InvitationFlow } from './invitation-flow.svelte.ts';
 import { Attachments } from './attachments.ts';
@@ -34,6 +39,7 @@ import { Cluster } from './cluster.svelte.ts';
 import { CheckedLists } from '../lib/devices/checked-lists.ts';
 import { OwnDevices } from './devices/own.svelte.ts';
 import { CommitteeFollower } from './committee-follower.svelte.ts';
+import { encryptingQueue } from './encrypted-send-queue.ts';
 import { Live } from './live.ts';
 import { namedRoom, openRoom, showRoom } from './navigation.ts';
 import { Notifier } from './notifier.ts';
@@ -43,8 +49,8 @@ import type { Push } from './push.svelte.ts';
 import { Reading } from './reading.svelte.ts';
 import { Rooms } from './rooms.svelte.ts';
 import { EncryptedRooms } from './encryption/encrypted-rooms.svelte.ts';
-import { Sender } from './sender.svelte.ts';
-import type { OutgoingRequest, OutgoingState } from './outgoing-request.svelte.ts';
+import { ChatSender } from './sender.ts';
+import type { OutgoingRequest, OutgoingState } from './outgoing-request.ts';
 import { view } from './view.svelte.ts';
 
 /** The maximum number of user names that are searched for lookalikes. */
@@ -56,6 +62,7 @@ const NAME_MS = 1_500;
 const CALLED = scoped('outvote.called');
 
 export class Chat {
+  readonly client: CoreClient;
   /** The current committee. This object reflects membership changes as they happen. */
   readonly committee: Committee;
   readonly committeeFollower: CommitteeFollower;
@@ -69,7 +76,7 @@ export class Chat {
   readonly lists: CheckedLists;
   readonly devices: OwnDevices;
   readonly rooms: Rooms;
-  readonly sender: Sender;
+  readonly sender: ChatSender;
   readonly encryption: EncryptedRooms;
   /** Resolves to `null` where the web app cannot start offline. */
   readonly offlineCopy: Promise<OfflineCopy | null> = isAppStorable()
@@ -102,10 +109,18 @@ export class Chat {
   private constructor(description: Json, first: Committee, key: SigningKey, wasReset: boolean) {
     const own = Number(field(description, 'me') ?? 0);
     this.replicas = replicasOf(description);
-    this.committeeFollower = new CommitteeFollower(description, first, this.replicas, (before) => this.#crossed(before));
-    const { committee } = this.committeeFollower;
+    const [{ cluster }, trust] = [this, new Trust(this.replicas, first)];
+    const client = (this.client = new CoreClient({
+      key,
+      trust,
+      onLie: cluster.catchLiar.bind(cluster),
+      describe: describeRejection,
+    }));
+    const { committee, onLie } = client;
+    this.committeeFollower = new CommitteeFollower(description, trust, (before) => this.#crossed(before));
+    cluster.setOnline = (isOnline) => client.setOnline(isOnline);
+    client.onStatus((status) => (cluster.connectionCount += Number(status === 'online')));
     const clusterId = toHex(committee.cluster);
-    const { cluster } = this;
     [cluster.committee, cluster.me] = [committee, own];
     cluster.nameOf = (id) => namesOf(this.description, committee.demo, () => this.ownMachine)(id);
     cluster.suspect = (replica, reason, accuse) => this.committeeFollower.suspect(replica, reason, accuse);
@@ -116,11 +131,10 @@ export class Chat {
     this.key = key;
     this.wasReset = wasReset;
     [this.me, this.device] = [key.person, toHex(key.publicKey)];
-    const onLie = cluster.catchLiar.bind(cluster);
     this.#statements = new Statements(this.replicas, committee, onLie);
     const record = recordLastSeen(clusterId);
     this.#statements.onMark = (mark) => record(this.blocksBefore + mark);
-    const queryClient = new ChatQueryClient(this.replicas, committee, this.#statements, onLie);
+    const queryClient = client.openQueries(this.#statements);
     this.source = new ChatSource(queryClient, key, committee.clientDomain, committee.demo);
     const { replicas, source, me, offlineCopy } = this;
     const receipts = new Receipts(replicas, committee, onLie, this.blocksBefore);
@@ -131,15 +145,11 @@ export class Chat {
     this.rooms = new Rooms(services, new Reading(clusterId), me, (room, entry) => this.notifier.notify(room, entry));
     this.encryption = source.opener = new EncryptedRooms(this);
     this.rooms.appearances.encrypted = (room) => this.encryption.marks.of(room)?.title;
-    this.sender = new Sender(
-      key,
-      committee,
-      replicas,
-      cluster,
-      (outcome, sending) => this.#agreed(outcome, sending),
-      clusterBefore(clusterId),
-      this.encryption.sealing,
-    );
+    this.sender = new ChatSender(client, cluster, {
+      queue: encryptingQueue(this.encryption.sealing),
+      previousCluster: clusterBefore(clusterId),
+      onAgreed: (outcome, sending) => this.#agreed(outcome, sending),
+    });
     this.#live = new Live(this, this.#statements, queryClient);
   }
 
@@ -383,7 +393,7 @@ export class Chat {
    * receipt.
    */
   async #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: OutgoingRequest): Promise<void> {
-    const { rooms } = this;
+    const [{ rooms }, tookMs] = [this, Date.now() - sending.sentAtMs];
     this.reached(verdict);
     const entry = provenEntry(verdict, this.name ?? '', this.me);
     if (entry === null) {
@@ -404,7 +414,7 @@ export class Chat {
       // The receipt lists only a quorum, so also count the other healthy replicas, which commit
       // moments later.
       const by = Math.max(verdict.committers.length, this.cluster.sides.filter((side) => side === 'agrees').length);
-      this.agreed = { room: entry.room, index: entry.index, tookMs: sending.tookMs, by, isFirst };
+      this.agreed = { room: entry.room, index: entry.index, tookMs, by, isFirst };
       localStorage.setItem(scoped('outvote.wrote'), 'yes');
     }
     if (room.entries.newest < entry.index) {

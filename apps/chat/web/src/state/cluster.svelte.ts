@@ -4,11 +4,12 @@
  */
 
 import { SvelteMap } from 'svelte/reactivity';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
+import type { EvidenceCheck } from 'outvote-client/audit';
+import type { Origin } from 'outvote-client/core';
+import { field, fromHex, type Json, toHex } from 'outvote-client/encoding';
+import { type Committee, digest, keysOf, lineageOf } from 'outvote-client/verify';
 import type { StatusChange } from '../lib/status/status-changes.ts';
-import { field, type Json } from 'outvote-client/encoding/json';
 import { replicaName, SERVING_MACHINE } from '../lib/committee/machine-names.ts';
-import type { Origin } from 'outvote-client/client/replicas';
 import type { Statements } from '../lib/status/statements.ts';
 import { type ReplicaStatus, type Status, statusOf } from '../lib/status/status.ts';
 import {
@@ -22,11 +23,6 @@ import {
   type Trust,
   trust,
 } from '../lib/status/trust.ts';
-import { keysOf } from 'outvote-client/verify/attestation';
-import { lineageOf } from 'outvote-client/verify/lineage';
-import type { Committee } from 'outvote-client/verify/committee';
-import { digest } from 'outvote-client/verify/digest';
-import type { EvidenceCheck } from 'outvote-client/verify/evidence';
 
 /**
  * Valid evidence. `id` is the digest of its bytes and `key` is the liar's consensus key. Both
@@ -71,7 +67,8 @@ export class Cluster {
   isLive = $state(false);
   /** Counts how often this tab has come online, so that views can load again what had failed. */
   connectionCount = $state(0);
-  #wasOnline = false;
+  /** Tells the client whether fresh statements arrive. */
+  setOnline = (_isOnline: boolean): void => undefined;
   /**
    * True if the event stream comes from a replica other than the serving one. The serving replica
    * is then not shown as healthy.
@@ -184,10 +181,7 @@ export class Cluster {
     // statement.
     const here = this.status?.replicas.filter(({ reachable }) => reachable).length ?? 0;
     const isOnline = isLive && navigator.onLine && here > 0;
-    if (isOnline && !this.#wasOnline) {
-      this.connectionCount += 1;
-    }
-    this.#wasOnline = isOnline;
+    this.setOnline(isOnline);
     // If several replicas fall silent together, the user's own connection is the likely cause.
     const isServerDown = !isOnline && navigator.onLine && !this.hasFallback();
     const server = this.serving === null ? SERVING_MACHINE : this.nameOf(this.serving);
@@ -263,7 +257,7 @@ export class Cluster {
     if (typeof proof !== 'string' || committee === null) {
       return;
     }
-    const { checkEvidence } = await import('outvote-client/verify/evidence');
+    const { checkEvidence } = await import('outvote-client/audit');
     for (const signedIn of lineageOf({ ...committee }).reverse()) {
       const check = await checkEvidence(proof, signedIn);
       if (check.kind === 'proven') {

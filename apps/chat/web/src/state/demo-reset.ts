@@ -1,6 +1,6 @@
 /** Resets the demo, or cancels an announced reset. */
 
-import { HttpError } from 'outvote-client/client/replicas';
+import { HttpError } from 'outvote-client/core';
 import type { Chat } from './chat.svelte.ts';
 import { rememberName } from './restart-name.ts';
 

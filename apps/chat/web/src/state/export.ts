@@ -4,13 +4,12 @@
  */
 
 import { sha256 } from '@noble/hashes/sha2.js';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { formatJson, toHex } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import type { FileReference } from '../lib/chat/content.ts';
 import { messageJson, transcript } from '../lib/chat/export-format.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
-import { formatJson } from 'outvote-client/encoding/json';
 import { saveBytes } from '../lib/browser/save.ts';
-import { digest } from 'outvote-client/verify/digest';
 import { list, plural } from '../lib/text/english.ts';
 import { crc32, zip, type ZipEntry } from '../lib/encoding/zip.ts';
 import type { Chat } from './chat.svelte.ts';

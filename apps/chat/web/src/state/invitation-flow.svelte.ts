@@ -3,7 +3,7 @@
  * used, so that the flow survives a reload.
  */
 
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
 import { anchorIn, claimsOf, isInvitation, readInvitation, type Secret, ticketOf } from '../lib/chat/invitation.ts';
 import type { Appearance } from '../lib/chat/rooms.ts';
 import { invitationError } from '../lib/chat/issued-invitations.ts';
@@ -11,7 +11,7 @@ import { keeps } from '../lib/committee/handover.ts';
 import { saveSetting, readSetting } from '../lib/storage/settings.ts';
 import { sentence } from '../lib/text/english.ts';
 import type { Chat } from './chat.svelte.ts';
-import type { OutgoingRequest, OutgoingState } from './outgoing-request.svelte.ts';
+import type { OutgoingRequest, OutgoingState } from './outgoing-request.ts';
 
 /**
  * The maximum number of attempts to join. An attempt fails if an encrypted room rotates its key at

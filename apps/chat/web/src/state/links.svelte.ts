@@ -1,6 +1,6 @@
 /** Manages a private room's invitation links: the one being displayed, and those in use. */
 
-import { bytesOf, fromHex, toHex } from 'outvote-client/encoding/bytes';
+import { bytesOf, fromHex, toHex } from 'outvote-client/encoding';
 import { ticketOf, withReplicas, withTitle, writeInvitation } from '../lib/chat/invitation.ts';
 import type { IssuedInvitation } from '../lib/chat/issued-invitations.ts';
 import { clusterNowMs } from '../lib/status/cluster-clock.ts';

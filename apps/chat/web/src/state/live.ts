@@ -4,14 +4,12 @@
  * that, and the data is queried.
  */
 
-import type { QueryClient } from 'outvote-client/client/query-client';
-import { areEqual, toHex } from 'outvote-client/encoding/bytes';
+import { SharedStream } from 'outvote-client/browser';
+import type { Origin, QueryClient } from 'outvote-client/core';
+import { areEqual, count, field, formatJson, type Json, parseJson, toHex } from 'outvote-client/encoding';
+import { committeeIn } from 'outvote-client/verify';
 import { NEWEST_RULES } from '../lib/chat/source.ts';
 import { Events, type News, type ServerEvent } from '../lib/client/events.ts';
-import { count, field, formatJson, type Json, parseJson } from 'outvote-client/encoding/json';
-import { committeeIn } from 'outvote-client/committee/current-committee';
-import type { Origin } from 'outvote-client/client/replicas';
-import { SharedStream } from 'outvote-client/browser/shared-stream';
 import { scoped } from '../lib/storage/scope.ts';
 import type { Statements } from '../lib/status/statements.ts';
 import { Backlog } from '../lib/browser/tasks.ts';

@@ -1,6 +1,6 @@
 /** Deleting and reporting messages, and leaving rooms. Only dialogs need this, so it loads late. */
 
-import { bytesOf, fromHex, wellFormed } from 'outvote-client/encoding/bytes';
+import { bytesOf, fromHex, wellFormed } from 'outvote-client/encoding';
 import { changeLogOf } from '../lib/chat/change-log.ts';
 import { decodeContent, encodeContent } from '../lib/chat/content.ts';
 import { recipientsOf } from '../lib/chat/moderation.ts';

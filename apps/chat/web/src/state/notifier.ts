@@ -6,7 +6,7 @@ import type { RoomInfo } from '../lib/chat/rooms.ts';
 import { MAX_ROOMS } from '../lib/chat/source.ts';
 import { previewOf } from '../lib/chat/titles.ts';
 import { isWatched, type Notifications } from '../lib/notifications/show.ts';
-import { coalesced } from '../lib/browser/tasks.ts';
+import { coalesced } from 'outvote-client/browser';
 import type { Chat } from './chat.svelte.ts';
 import { notificationSettings } from './notification-settings.svelte.ts';
 import { shownTitle } from './titles.ts';

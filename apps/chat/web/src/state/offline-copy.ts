@@ -12,14 +12,15 @@
  * database version, and would lose their keys.
  */
 
-import { toHex } from 'outvote-client/encoding/bytes';
+import { coalesced } from 'outvote-client/browser';
+import { UnreachableError } from 'outvote-client/core';
+import { toHex } from 'outvote-client/encoding';
 import { decodeContent } from '../lib/chat/content.ts';
 import type { Entry } from '../lib/chat/entries.ts';
 import { isStandalone, withLaterChanges } from '../lib/chat/previews.ts';
 import { type Appearance, latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
 import type { DeviceChain } from '../lib/devices/lists.ts';
 import { listOf } from '../lib/encryption/roster.ts';
-import { UnreachableError } from 'outvote-client/client/replicas';
 import {
   bytesIn,
   fetchAdded,
@@ -29,7 +30,6 @@ import {
   type SavedRoom,
   SavedRooms,
 } from '../lib/storage/saved-rooms.ts';
-import { coalesced } from '../lib/browser/tasks.ts';
 import type { Chat } from './chat.svelte.ts';
 import { decryptWithKnownKeys, showsEncryption, withVerifiedNames } from '../lib/encryption/decryption.ts';
 import { EncryptedRoom } from '../lib/encryption/room.ts';

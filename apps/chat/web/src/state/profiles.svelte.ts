@@ -1,10 +1,9 @@
 /** Fetches the machines' signed profiles, and keeps them so that an offline machine has a name. */
 
-import { toHex } from 'outvote-client/encoding/bytes';
+import type { Replicas } from 'outvote-client/core';
+import { toHex } from 'outvote-client/encoding';
+import { type Committee, keysOf } from 'outvote-client/verify';
 import { type Profiles, storedProfiles, storeProfiles, withProfiles } from '../lib/committee/profiles.ts';
-import type { Replicas } from 'outvote-client/client/replicas';
-import { keysOf } from 'outvote-client/verify/attestation';
-import type { Committee } from 'outvote-client/verify/committee';
 
 /** While a profile is missing, the pause between attempts doubles from the first to the second. */
 const RETRY_MS = [2_000, 1_800_000] as const;

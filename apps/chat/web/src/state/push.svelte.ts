@@ -4,22 +4,21 @@
  */
 
 import { untrack } from 'svelte';
-import { toHex, utf8 } from 'outvote-client/encoding/bytes';
+import { coalesced } from 'outvote-client/browser';
+import { DESCRIPTION, replicasOf } from 'outvote-client/core';
+import { formatJson, parseJson, toHex, utf8 } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import type { MessageAddress } from '../lib/chat/content.ts';
 import type { Operation, PushRecord } from '../lib/chat/operations.ts';
-import { formatJson, parseJson } from 'outvote-client/encoding/json';
 import { LEVELS } from '../lib/notifications/preferences.ts';
 import { isWatched } from '../lib/notifications/show.ts';
 import { fetchPushReports, sendSeen } from '../lib/push/seen.ts';
 import { exchangeState, isShared, type PageState, type SharedState } from '../lib/push/shared-state.ts';
 import { endSubscription, updateSubscription } from '../lib/push/subscription.ts';
 import { pushTag } from '../lib/push/tags.ts';
-import { replicasOf } from 'outvote-client/client/replicas';
-import { DESCRIPTION, Pins } from '../lib/storage/scope.ts';
+import { Pins } from '../lib/storage/scope.ts';
 import { isAppStorable, registerWorker, WORKER_QUERY } from '../lib/browser/service-worker.ts';
 import { onSettingSaved, readSetting, saveText } from '../lib/storage/settings.ts';
-import { coalesced } from '../lib/browser/tasks.ts';
-import { digest } from 'outvote-client/verify/digest';
 import { blocked } from './blocked.svelte.ts';
 import type { Chat } from './chat.svelte.ts';
 import { notificationSettings } from './notification-settings.svelte.ts';

@@ -1,6 +1,6 @@
 /** Makes the cells of `src/lib` reactive. This module is imported only for its side effect. */
 
-import { setCellFactory } from '../lib/browser/cell.ts';
+import { setCellFactory } from 'outvote-client/browser';
 
 class ReactiveCell<T> {
   value: T;

@@ -7,7 +7,7 @@
 import { type ChangeLog, changeLogOf, readSpan, targetOf } from '../lib/chat/change-log.ts';
 import type { Entry } from '../lib/chat/entries.ts';
 import { isAccessDenied, type ChatSource } from '../lib/chat/source.ts';
-import { coalesced } from '../lib/browser/tasks.ts';
+import { coalesced } from 'outvote-client/browser';
 import type { LoadedEntries } from './loaded-entries.svelte.ts';
 
 /** Entries loaded before and after the target of a jump, and per page while the user scrolls. */

@@ -5,7 +5,7 @@ import type { Entry } from '../lib/chat/entries.ts';
 import { isAccessDenied, isAccessLost } from '../lib/chat/source.ts';
 import type { Item } from '../lib/chat/timeline.ts';
 import type { Checked } from '../lib/client/receipts.ts';
-import { coalesced } from '../lib/browser/tasks.ts';
+import { coalesced } from 'outvote-client/browser';
 import { LoadedEntries } from './loaded-entries.svelte.ts';
 import type { RoomHistory } from './room-history.svelte.ts';
 import type { RoomServices } from './room-services.ts';

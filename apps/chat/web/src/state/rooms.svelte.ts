@@ -6,7 +6,7 @@ import type { Entry } from '../lib/chat/entries.ts';
 import { countsAsNew, isStandalone, withLaterChanges, withNewerEntries, withoutLatest, withText } from '../lib/chat/previews.ts';
 import { latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
 import type { ChatSource } from '../lib/chat/source.ts';
-import { coalesced } from '../lib/browser/tasks.ts';
+import { coalesced } from 'outvote-client/browser';
 import { Appearances } from './appearances.svelte.ts';
 import type { Reading } from './reading.svelte.ts';
 import { Room } from './room.svelte.ts';

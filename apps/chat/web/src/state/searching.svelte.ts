@@ -6,7 +6,7 @@
 import { type Budget, type Found, isMatch, RoomSearch, searchable } from '../lib/chat/room-search.ts';
 import type { RoomInfo } from '../lib/chat/rooms.ts';
 import { isAccessDenied, type ChatSource } from '../lib/chat/source.ts';
-import { coalesced } from '../lib/browser/tasks.ts';
+import { coalesced } from 'outvote-client/browser';
 import type { Rooms } from './rooms.svelte.ts';
 
 /** Entries searched before the user asks for all: in the open room, and in each other room. */

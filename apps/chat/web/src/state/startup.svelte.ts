@@ -1,27 +1,30 @@
 /** The startup sequence, from fetching and checking the committee to opening the chat. */
 
 import { isOutage } from '../lib/client/outage.ts';
-import { latestCommitteeOf, placeIn, verifyCommitteeChain } from 'outvote-client/committee/current-committee';
-import { areEqual, toHex } from 'outvote-client/encoding/bytes';
-import { followHandover } from '../lib/committee/handover.ts';
-import { baseUrl } from 'outvote-client/browser/base-url';
-import { type Json, type JsonObject, parseJson } from 'outvote-client/encoding/json';
-import { ownKey } from 'outvote-client/storage/keys';
-import { checkPin, COMMITTEE, DESCRIPTION, keepDescription, type PinCheck, trust } from '../lib/committee/pinned-committee.ts';
-import { continueFrom } from '../lib/committee/remembered-cluster.ts';
+import { baseUrl } from 'outvote-client/browser';
 import {
-  field,
+  checkPin,
+  COMMITTEE,
+  continueFrom,
+  DESCRIPTION,
   HttpError,
+  keepDescription,
+  latestDescribed,
   type Origin,
   originsIn,
   otherLoopback,
+  ownKey,
+  type PinCheck,
   reachableFrom,
+  replacePin,
   Replicas,
   UnreachableError,
-} from 'outvote-client/client/replicas';
+} from 'outvote-client/core';
+import { field, type Json, parseJson, toHex } from 'outvote-client/encoding';
+import { type Committee, verifyCommitteeChain } from 'outvote-client/verify';
+import { followHandover } from '../lib/committee/handover.ts';
 import { Pins } from '../lib/storage/scope.ts';
 import { isAppStorable } from '../lib/browser/service-worker.ts';
-import type { Committee } from 'outvote-client/verify/committee';
 import { Chat } from './chat.svelte.ts';
 
 /**
@@ -65,32 +68,6 @@ async function describe(): Promise<Json> {
   const description = await Promise.any([asked, describedBefore(() => isWanted)]).catch(() => asked);
   isWanted = false;
   return description;
-}
-
-/**
- * H22: returns the later of the served and the pinned committee. The serving replica may be behind,
- * and a browser never goes back to an earlier committee.
- */
-async function latest(description: Json): Promise<[Json, Committee]> {
-  const shown = await verifyCommitteeChain(description);
-  const pinned = pins.getItem(COMMITTEE);
-  if (pinned !== null && pinned !== field(description, 'committee')) {
-    try {
-      const before = storedDescription();
-      const known = await verifyCommitteeChain(before);
-      if (
-        field(before, 'committee') === pinned &&
-        areEqual(known.cluster, shown.cluster) &&
-        latestCommitteeOf(shown, [known]) === known
-      ) {
-        const me = BigInt(placeIn(known, shown, Number(field(description, 'me'))));
-        return [{ ...(before as JsonObject), me }, known];
-      }
-    } catch {
-      // There is no valid stored description, so only the pinned committee is checked.
-    }
-  }
-  return [description, shown];
 }
 
 async function enter(description: Json, committee: Committee, wasReset: boolean): Promise<Phase> {
@@ -149,7 +126,7 @@ export class Startup {
         return;
       }
       this.phase = { kind: 'starting' };
-      const [cluster, shown] = await latest(description);
+      const [cluster, shown] = await latestDescribed(description, pins);
       if (this.#moveToOwnAddress(cluster)) {
         return;
       }
@@ -241,7 +218,7 @@ export class Startup {
   /** Pins the changed committee and opens the chat, after the user has chosen to trust it. */
   async acceptChange(cluster: Json): Promise<void> {
     const committee = await verifyCommitteeChain(cluster);
-    trust(cluster, pins);
+    replacePin(cluster, pins);
     this.phase = await enter(cluster, committee, false);
   }
 }

@@ -3,13 +3,13 @@
  * it once the user sends it. In an older chat, its chunks are sent while the user is still writing.
  */
 
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
+import { fromHex, toHex } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import { toDataUrl, isPicture, CHUNK_BYTES, type Ready } from '../lib/media/files.ts';
 import { encryptFile } from '../lib/encryption/file.ts';
 import { random } from '../lib/encryption/hpke.ts';
 import type { PreparedBlob } from '../lib/media/prepare.ts';
 import type { Recording } from '../lib/media/voice.ts';
-import { digest } from 'outvote-client/verify/digest';
 import type { Chat } from './chat.svelte.ts';
 
 const loadPreparation = () =>

@@ -1,6 +1,6 @@
 /** Shows the notifications of one push in time, whatever happens to the work that finds them. */
 
-import { baseUrl } from 'outvote-client/browser/base-url';
+import { baseUrl } from 'outvote-client/browser';
 import { CONSTANT_TITLE } from '../lib/push/payload.ts';
 import { pushTag } from '../lib/push/tags.ts';
 

@@ -5,27 +5,31 @@
  * chance to notice an outdated response.
  */
 
-import { baseUrl } from 'outvote-client/browser/base-url';
-import { areEqual, toHex } from 'outvote-client/encoding/bytes';
+import { baseUrl } from 'outvote-client/browser';
+import {
+  continueFrom,
+  CoreClient,
+  ownKey,
+  type Replicas,
+  replicasOf,
+  sendOnce,
+  type SigningKey,
+  Trust,
+  UnreachableError,
+} from 'outvote-client/core';
+import { formatJson, type Json, parseJson, toHex } from 'outvote-client/encoding';
+import { type Committee, verifyCommitteeChain } from 'outvote-client/verify';
 import { encodeOperation, type Operation } from '../lib/chat/operations.ts';
 import { People } from '../lib/chat/people.ts';
 import type { RoomInfo } from '../lib/chat/rooms.ts';
 import { ChatSource } from '../lib/chat/source.ts';
-import { latestCommitteeOf, verifyCommitteeChain } from 'outvote-client/committee/current-committee';
 import { CheckedLists } from '../lib/devices/checked-lists.ts';
 import { RoomDecryptor } from '../lib/encryption/room-decryptor.ts';
 import { clustersOf } from '../lib/committee/handover.ts';
-import { formatJson, type Json, parseJson } from 'outvote-client/encoding/json';
-import { ownKey, type SigningKey } from 'outvote-client/storage/keys';
 import { MemoryStorage } from '../lib/storage/memory-storage.ts';
-import { Outbox } from 'outvote-client/client/outbox';
 import { type SharedState, sharedState } from '../lib/push/shared-state.ts';
-import { ChatQueryClient, submitToChat } from '../lib/client/chat-client.ts';
-import { continueFrom } from '../lib/committee/remembered-cluster.ts';
-import { type Replicas, replicasOf, UnreachableError } from 'outvote-client/client/replicas';
-import { signRequest } from 'outvote-client/client/request';
+import { describeRejection } from '../lib/client/rejections.ts';
 import { Statements } from '../lib/status/statements.ts';
-import type { Committee } from 'outvote-client/verify/committee';
 
 /** How often the replicas are asked for statements. A phone's radio may need time to wake up. */
 const SURVEYS = 3;
@@ -49,14 +53,16 @@ export class Session {
     info: (name: string): RoomInfo | undefined => this.rooms.list.find((room) => room.name === name),
     reopen: () => undefined,
   };
+  readonly #client: CoreClient;
   readonly #statements: Statements;
 
   private constructor(state: SharedState, description: Json, committee: Committee, key: SigningKey) {
     [this.committee, this.key, this.me, this.device] = [committee, key, state.person, state.device];
     this.replicas = replicasOf(description);
+    this.#client = new CoreClient({ key, trust: new Trust(this.replicas, committee), onLie, describe: describeRejection });
     this.#statements = new Statements(this.replicas, committee, onLie);
     this.#statements.reached(state.block);
-    const queryClient = new ChatQueryClient(this.replicas, committee, this.#statements, onLie);
+    const queryClient = this.#client.openQueries(this.#statements);
     this.source = new ChatSource(queryClient, key, committee.clientDomain, committee.demo);
     this.people = new People(this.source);
     this.lists = new CheckedLists(this.source, clustersOf(description, committee));
@@ -92,34 +98,19 @@ export class Session {
 
   /** H20, H22: returns the description of the latest committee that the replicas can prove. */
   async #latestDescription(known: Json): Promise<Json> {
-    const shown = new Map<Committee, Json>();
-    for (const { json } of await this.replicas.getAll('/api/v1/cluster', COMMITTEE_MS)) {
-      const committee = await verifyCommitteeChain(json).catch(() => null);
-      if (committee !== null && areEqual(committee.cluster, this.committee.cluster)) {
-        shown.set(committee, json);
-      }
-    }
-    const latest = latestCommitteeOf(this.committee, [...shown.keys()]);
-    if ('fork' in latest) {
+    const { trust } = this.#client;
+    let latest = known;
+    trust.onChange = ({ description }) => (latest = description);
+    await trust.refresh(COMMITTEE_MS);
+    if (trust.fork !== null) {
       throw new Error('the machines have signed conflicting membership changes');
     }
-    return continueFrom(known, shown.get(latest) ?? known, baseUrl());
+    return continueFrom(known, latest, baseUrl());
   }
 
   /** Submits an operation like another tab. If it gets no outcome, the page's next start will. */
   async send(operation: Operation): Promise<void> {
-    const { committee, key } = this;
-    const [outbox, payload] = [new Outbox(`${toHex(committee.cluster)}/${this.device}`), encodeOperation(operation)];
-    const nonce = (await outbox.known()) === null ? null : await outbox.reserve(Date.now(), payload);
-    if (nonce === null) {
-      throw new Error('no request number is available');
-    }
-    const request = await signRequest(key, committee.clientDomain, BigInt(nonce), payload);
-    const { outcome } = await submitToChat(this.replicas, committee, key.publicKey, request);
-    if (outcome.kind === 'agreed' || outcome.kind === 'rejected') {
-      await outbox.advance(nonce + 1);
-      await outbox.drop(nonce);
-    }
+    const outcome = await sendOnce(this.#client, encodeOperation(operation));
     if (outcome.kind !== 'agreed') {
       throw new Error(outcome.reason);
     }

@@ -1,6 +1,6 @@
 /** The share target. It only stores a draft and opens the web app, and never sends anything. */
 
-import { baseUrl } from 'outvote-client/browser/base-url';
+import { baseUrl } from 'outvote-client/browser';
 import { MAX_SHARED_BYTES, saveShare, shareOf, shareUrl, TOO_LARGE } from '../lib/chat/share-draft.ts';
 
 export function serveShareTarget(worker: ServiceWorkerGlobalScope): void {

@@ -1,8 +1,7 @@
 /** The promises of encrypted rooms, tested against a cluster in which every replica lies. */
 
 import { expect, type Page } from '@playwright/test';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { bytesOf, concat } from 'outvote-client/encoding/bytes';
+import { bytesOf, concat, Writer } from 'outvote-client/encoding';
 import { readEntries } from '../../src/lib/chat/responses.ts';
 import { contentOfText } from '../../src/lib/chat/content.ts';
 import { readEncryptionStates } from '../../src/lib/encryption/responses.ts';

@@ -1,10 +1,11 @@
 /** The JavaScript client's commands, reads and status, with four real replicas. */
 
 import { randomBytes } from 'node:crypto';
+import { readFile, writeFile } from 'node:fs/promises';
 import { mock } from 'node:test';
-import { expect, test } from '@playwright/test';
-import type * as Package from 'outvote-client/index';
-import { ApplicationCluster } from '../support/application.ts';
+import { expect, type Page, test } from '@playwright/test';
+import type * as Package from 'outvote-client';
+import { ApplicationCluster, CLIENT } from '../support/application.ts';
 import { connectIn, note, textsIn } from '../support/client-page.ts';
 
 let cluster: ApplicationCluster;
@@ -31,24 +32,48 @@ function intercept(route: string, handle: (send: () => Promise<Response>) => Pro
   return mock.method(globalThis, 'fetch', fake).mock;
 }
 
-test('two devices with one key store equal commands in turns, and different ones at the same time', async () => {
+// R13
+test('two devices with one key store equal commands, in turns and at the same moment', async () => {
   const secretKey = randomBytes(32);
   const [laptop, phone] = [
     await join('ada', { secretKey }, 'laptop'),
     await join('ada', { secretKey, gateways: [cluster.url(1)] }, 'phone'),
   ];
+  // Both devices sign before either request arrives.
+  const held: (() => void)[] = [];
+  const holding = intercept('/submit', (send) => new Promise<void>((release) => held.push(release)).then(send));
+  const written = Promise.all([laptop, phone].map((device) => write(device, 'ada', ['ok'])));
+  await expect.poll(() => held.length).toBeGreaterThan(1);
+  holding.restore();
+  held.forEach((release) => release());
+  await written;
   for (const device of [laptop, phone, laptop]) {
     await write(device, 'ada', ['ok']);
   }
-  await phone.queryLatest('ada');
-  await write(laptop, 'ada', ['ok']);
-  await Promise.all([laptop, phone].map((device, at) => write(device, 'ada', numbered(`device ${at}`, 3))));
-  expect(textsIn(await phone.query('ada'))).toHaveLength(10);
+  expect(textsIn(await phone.queryLatest('ada'))).toEqual(Array(5).fill('ok'));
 
-  // E5: the laptop falls further behind than the replicas remember.
+  // E5: these are more requests than the replicas remember.
   await write(phone, 'ada', numbered('phone', 70));
   await write(laptop, 'ada', numbered('laptop', 3));
   expect(textsIn(await laptop.query('ada'))).toEqual([...numbered('phone', 70), ...numbered('laptop', 3)].slice(-50));
+});
+
+test('the guide’s recipe makes a second browser the same user', async ({ page, browser }) => {
+  const [, recipe] = /## Use a second device.*?```js(.*?)```/s.exec(await readFile(`${CLIENT}/README.md`, 'utf8')) ?? [];
+  const imports = "import { connect } from './outvote-client.js'; import { app, cluster } from './types.js';";
+  await writeFile(cluster.path('web/recipe.js'), `${imports}${recipe}export { signIn };`);
+  const signIn = async (device: Page, code?: string) => {
+    await device.goto(`${cluster.url(0)}/empty.html`);
+    return device.evaluateHandle<Package.Client>(`import('/recipe.js').then(({ signIn }) => signIn(${JSON.stringify(code)}))`);
+  };
+  await (await signIn(page)).evaluate((client) => client.execute({ Join: 'hal' }));
+  const phone = await browser.newPage();
+  await expect(signIn(phone, 'mistyped')).rejects.toThrow('64 hexadecimal digits');
+  await signIn(phone, await page.evaluate(() => localStorage['account']));
+  await expect(signIn(phone, '0'.repeat(64))).rejects.toThrow('already has another account');
+  await (await signIn(phone)).evaluate((client, command) => client.execute(command), note('hal', 'from the phone'));
+  expect(textsIn(await (await signIn(page)).evaluate((client) => client.query('hal')))).toEqual(['from the phone']);
+  await phone.close();
 });
 
 // E3
@@ -74,19 +99,37 @@ test('a browser’s waiting commands go together, and keep their order if they a
   await page.unrouteAll({ behavior: 'wait' });
 });
 
-test('without a durable outbox, each command is sent only after the previous one has settled', async () => {
+test('in Node, waiting commands go together and settle in order', async () => {
   const [client, texts] = [await join('ben'), numbered('note', 5)];
   const settled: number[] = [];
   client.onSettled(({ id }) => settled.push(id));
-  const sentAfter = new Set<number>();
-  intercept('/submit', (send) => (sentAfter.add(settled.length), send()));
+  const held: (() => void)[] = [];
+  const holding = intercept('/submit', (send) => new Promise<void>((release) => held.push(release)).then(send));
   const written = write(client, 'ben', texts);
   const pending = client.pending();
   expect(pending.map(({ command }) => command)).toEqual(texts.map((text) => note('ben', text)));
+  await expect.poll(() => held.length).toBeGreaterThanOrEqual(5);
+  holding.restore();
+  held.reverse().forEach((release) => release());
   await written;
-  expect([...sentAfter]).toEqual([0, 1, 2, 3, 4]);
   expect(textsIn(await client.query('ben'))).toEqual(texts);
   expect([settled, client.pending()]).toEqual([pending.map(({ id }) => id), []]);
+});
+
+test('a command that a crash has lost keeps the rest of its batch from ever being executed', async () => {
+  const secretKey = randomBytes(32);
+  const crashing = await join('ida', { secretKey }, 'crashing');
+  const [real, lost] = [fetch, Buffer.from('lost').toString('hex')];
+  const committed = async () => ((await (await real(`${cluster.url(0)}/status`)).json()) as { replicas: [{ committed: number }] }).replicas[0].committed;
+  const gateway: typeof fetch = async (url, init) => (String(init?.body).includes(lost) ? Response.error() : real(url, init));
+  mock.method(globalThis, 'fetch', gateway);
+  const before = await committed();
+  void write(crashing, 'ida', ['lost', 'later']).catch(() => undefined);
+  await expect.poll(committed).toBeGreaterThan(before);
+  crashing.close();
+  const restarted = await join('ida', { secretKey }, 'restarted');
+  await write(restarted, 'ida', ['new']);
+  expect(textsIn(await restarted.query('ida'))).toEqual(['new']);
 });
 
 // R10

@@ -16,25 +16,35 @@ test('a released script reads its stored message with the released client and wi
   expect(await run('node', ['read.js'], cluster.folder)).toBe(expected);
 });
 
-test('the key and the waiting commands that the released client stored survive the upgrade', async ({ page }) => {
-  const released = await connectIn(page, cluster);
-  await released.execute({ Join: 'cy' });
-  await page.route('**/submit', (route) => route.abort());
-  const commands = [note('cy', 'old'), { Join: 'ada' }];
-  for (const command of commands) {
-    await released.start(command);
+test('the keys and the waiting commands that the released client stored survive the upgrade', async ({ page }) => {
+  const users = [
+    { name: 'cy', options: {} },
+    { name: 'dee', options: { secretKey: new Uint8Array(32).fill(9) } },
+  ].map((user) => ({ ...user, key: '', commands: [note(user.name, 'old'), { Join: 'ada' }] }));
+  for (const [at, user] of users.entries()) {
+    const released = await connectIn(page, cluster, user.options);
+    user.key = released.key;
+    await page.unrouteAll();
+    await released.execute({ Join: user.name });
+    await page.route('**/submit', (route) => route.abort());
+    for (const command of user.commands) {
+      await released.start(command);
+    }
+    await expect.poll(() => storedIn(page, 'outbox')).toHaveLength(2 * (at + 1));
   }
-  await expect.poll(() => storedIn(page, 'outbox')).toHaveLength(2);
 
   await cluster.installClient();
-  const current = await connectIn(page, cluster);
-  expect(current.key).toBe(released.key);
-  expect(await current.client.evaluate((client) => client.pending().map(({ command }) => command))).toEqual(commands);
-  await page.unrouteAll();
-  await current.execute(note('cy', 'new'));
-  expect(await current.settled(2)).toEqual([
-    [commands[0], 'done'],
-    [commands[1], 'NameTaken'],
-  ]);
-  expect(await current.texts('cy')).toEqual(['old', 'new']);
+  for (const { name, options, key, commands } of users) {
+    await page.route('**/submit', (route) => route.abort());
+    const current = await connectIn(page, cluster, options);
+    expect(current.key).toBe(key);
+    expect(await current.client.evaluate((client) => client.pending().map(({ command }) => command))).toEqual(commands);
+    await page.unrouteAll();
+    await current.execute(note(name, 'new'));
+    expect(await current.settled(2)).toEqual([
+      [commands[0], 'done'],
+      [commands[1], 'NameTaken'],
+    ]);
+    expect(await current.texts(name)).toEqual(['old', 'new']);
+  }
 });

@@ -59,6 +59,37 @@ test('a delivery outlasts a storage failure, and its rejection waits for a visit
   expect(await (await connectIn(page, cluster)).settled(1)).toEqual([[note('ada', 'early'), 'NotJoined']]);
 });
 
+// E5
+test('commands whose numbers are already used return to the queue in order', async ({ page }) => {
+  const tab = await connectIn(page, cluster);
+  const write = (...texts: string[]) =>
+    tab.client.evaluate(
+      (client, all) => Promise.all(all.map((one) => client.execute(one))),
+      texts.map((text) => note('eve', text)),
+    );
+  await tab.execute({ Join: 'eve' });
+  await write('a', 'b', 'c');
+  // The browser's data is restored from an old copy.
+  const session = `${(await cluster.load<{ cluster: string }>('types.js')).cluster}/${tab.key}`;
+  await page.evaluate(async (session) => {
+    const opening = indexedDB.open('outvote');
+    await new Promise((resolve) => (opening.onsuccess = resolve));
+    opening.result.transaction('sessions', 'readwrite').objectStore('sessions').put(2, session);
+  }, session);
+  await write('d', 'e');
+  expect(await tab.texts('eve')).toEqual(['a', 'b', 'c', 'd', 'e']);
+});
+
+test('a command whose receipt is gone has an unknown outcome, and is not repeated', async ({ page }) => {
+  const tab = await connectIn(page, cluster);
+  await tab.execute({ Join: 'fay' });
+  await page.route('**/submit', (route) => route.fetch().then(() => route.fulfill({ json: { outcome: 'committed' } })));
+  await expect(tab.execute(note('fay', 'once'))).rejects.toThrow('no longer have the result');
+  await page.unrouteAll({ behavior: 'wait' });
+  await tab.execute(note('fay', 'next'));
+  expect(await tab.texts('fay')).toEqual(['once', 'next']);
+});
+
 test('eight tabs share one stream, which outlives the tab that holds it', async ({ context }) => {
   const holders = new Set<Page>();
   context.on('request', (request) => request.url().endsWith('/watch') && holders.add(request.frame().page()));

@@ -5,12 +5,12 @@
 
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { createServer, get, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { resolve } from 'node:path';
 import { expect, type Page, test } from '@playwright/test';
-import type * as Package from 'outvote-client/index';
+import type * as Package from 'outvote-client';
 import { ALONE, ApplicationCluster, CLIENT, MODULES, run } from '../support/application.ts';
 import { type DistantGateway, distantGateway } from '../support/distant-gateway.ts';
 import { faultyGateways } from '../support/faulty-gateway.ts';
@@ -182,7 +182,16 @@ test('the packed archive works outside the checkout, with types and a key from a
   const types = ['--types', 'node', '--typeRoots', resolve(MODULES, '@types'), '--lib', 'es2023', '--skipLibCheck'];
   await run(resolve(MODULES, '.bin/tsc'), ['--strict', '--module', 'nodenext', ...types, 'main.ts'], project);
   expect(await run('node', ['main.js'], project)).toBe('again\n');
-  expect(await run('node', ['main.js'], project), 'a new process finds the key’s next nonce').toBe('again,again\n');
+  expect(await run('node', ['main.js'], project), 'a new process is the same user').toBe('again,again\n');
+
+  const [, example] = /```js(.*?)```/s.exec(await readFile('../../../docs/reference/javascript-core.md', 'utf8')) ?? [];
+  const usage = `import { encode } from 'outvote-client';
+    import { app, cluster } from '../web/types.js';
+    console.log(await send('${cluster.url(3)}', cluster, encode(app, 'command', { Join: 'core' })));
+    await Promise.all(['audit', 'blobs', 'browser'].map((name) => import('outvote-client/' + name)));
+    await import('outvote-client/sending/outbox').catch(({ code }) => console.log(code));`;
+  await writeFile(`${project}/core.js`, example + usage);
+  expect(await run('node', ['core.js'], project)).toBe('agreed\nERR_PACKAGE_PATH_NOT_EXPORTED\n');
 });
 
 test('files stay private, and the client follows a membership change', async () => {

@@ -4,7 +4,7 @@
  */
 
 import { type Browser, expect, type Page, test } from '@playwright/test';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
 import { encodeContent } from '../../src/lib/chat/content.ts';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';

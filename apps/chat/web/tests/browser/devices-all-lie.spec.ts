@@ -1,16 +1,16 @@
 /** Linking and recovery while every replica lies, and the steps that end a device's access. */
 
 import { expect, type Page } from '@playwright/test';
-import { bytesOf, toHex, utf8 } from 'outvote-client/encoding/bytes';
+import type { Signer } from 'outvote-client/core';
+import { bytesOf, toHex, utf8, Writer } from 'outvote-client/encoding';
+import { signRequest } from 'outvote-client/test-support/protocol';
+import { digest } from 'outvote-client/verify';
 import { ticketOf } from '../../src/lib/chat/invitation.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
 import { type Offer, readOffer } from '../../src/lib/devices/offer.ts';
 import { listedCode, newRecoveryCode, offerKey, recoveryKeys } from '../../src/lib/devices/codes.ts';
 import { COMMITMENT_LABEL, Link } from '../../src/lib/devices/link.ts';
 import { type DeviceList, type Listed, NO_KEY } from '../../src/lib/devices/list.ts';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { type Signer, signRequest } from 'outvote-client/client/request';
-import { digest } from 'outvote-client/verify/digest';
 import { LyingReplicas, QUERY, replaced } from '../support/all-lie.ts';
 import { complaints } from '../support/axe.ts';
 import { Client, committeeAt } from '../support/client.ts';

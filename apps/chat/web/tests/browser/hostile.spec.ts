@@ -5,8 +5,8 @@
 
 import { expect, type Page, test } from '@playwright/test';
 import { contentOfText } from '../../src/lib/chat/content.ts';
-import { toHex } from 'outvote-client/encoding/bytes';
-import type { Member } from 'outvote-client/verify/committee';
+import { toHex } from 'outvote-client/encoding';
+import type { Member } from 'outvote-client/test-support/protocol';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { forged, Gateways, type Shown } from '../support/gateway.ts';
 import {

@@ -1,7 +1,7 @@
 /** Who could read along, said where it matters: among real replicas that are no demonstration. */
 
 import { expect } from '@playwright/test';
-import { bytesOf } from 'outvote-client/encoding/bytes';
+import { bytesOf } from 'outvote-client/encoding';
 import { complaints } from '../support/axe.ts';
 import { Client } from '../support/client.ts';
 import { lines, post, register, title } from '../support/page.ts';

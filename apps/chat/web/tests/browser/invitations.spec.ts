@@ -1,7 +1,7 @@
 /** Invitation links, among real replicas. */
 
 import { expect, type Page } from '@playwright/test';
-import { fromHex } from 'outvote-client/encoding/bytes';
+import { fromHex } from 'outvote-client/encoding';
 import { readInvitation, writeInvitation } from '../../src/lib/chat/invitation.ts';
 import { complaints } from '../support/axe.ts';
 import {

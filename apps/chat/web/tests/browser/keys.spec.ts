@@ -2,7 +2,7 @@
 
 import * as ed25519 from '@noble/ed25519';
 import { expect, type Page, test } from '@playwright/test';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways } from '../support/gateway.ts';
 import { look } from '../support/look.ts';

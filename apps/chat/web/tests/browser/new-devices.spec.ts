@@ -1,7 +1,7 @@
 /** What a recovered browser accepts from lying replicas, and how it notices a copy of itself. */
 
 import { expect, type Page } from '@playwright/test';
-import { utf8 } from 'outvote-client/encoding/bytes';
+import { utf8 } from 'outvote-client/encoding';
 import { directRoom } from '../../src/lib/encryption/digests.ts';
 import { LyingReplicas, QUERY } from '../support/all-lie.ts';
 import { complaints } from '../support/axe.ts';

@@ -2,8 +2,7 @@
 
 import { EventEmitter, once } from 'node:events';
 import { expect, type Page } from '@playwright/test';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex, Writer } from 'outvote-client/encoding';
 import { encodeQuery, type Query } from '../../src/lib/chat/queries.ts';
 import { Chat, type Shown } from '../support/chat.ts';
 import type { Demo } from '../support/demo.ts';

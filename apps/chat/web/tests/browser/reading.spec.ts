@@ -1,7 +1,7 @@
 /** Reading and writing in several rooms: what is new, what was begun, and where the page stands. */
 
 import { type Browser, expect, type Page, test } from '@playwright/test';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
 import { encodeContent } from '../../src/lib/chat/content.ts';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 import { Gateways, type Shown } from '../support/gateway.ts';

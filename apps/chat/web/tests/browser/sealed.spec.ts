@@ -2,8 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { type Browser, expect, type Page } from '@playwright/test';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { concat } from 'outvote-client/encoding/bytes';
+import { concat, Writer } from 'outvote-client/encoding';
 import { LyingReplicas, QUERY } from '../support/all-lie.ts';
 import { complaints } from '../support/axe.ts';
 import { Client } from '../support/client.ts';

@@ -8,7 +8,7 @@ import { Demo } from '../support/demo.ts';
 import { composer, createRoom, lines, openPage, post, settleIn, texts, title, write } from '../support/page.ts';
 
 // H39, H40
-test('the user is asked before following a successor, and keeps the name, the keys and a removal', async ({ page }) => {
+test('the user is asked before following each successor, and keeps the name, the keys and a removal', async ({ page }) => {
   test.slow();
   const demo = await Demo.start();
   const press = (name: string | RegExp) => page.getByRole('button', { name, exact: true }).click();
@@ -22,6 +22,11 @@ test('the user is asked before following a successor, and keeps the name, the ke
     await press('Close details');
   };
   let successor: ChildProcess | undefined;
+  const stopSuccessor = async () => {
+    if (successor?.kill('SIGKILL')) {
+      await once(successor, 'exit');
+    }
+  };
   try {
     await openPage(page, demo.url(0));
     await settleIn(page, 'Mira');
@@ -41,19 +46,30 @@ test('the user is asked before following a successor, and keeps the name, the ke
     await demo.end();
 
     const code = (await demo.run('gather', '--print-code', '--home', `${demo.home}/replica-0`)).trim();
-    successor = spawn(Demo.program(), ['restore', backup, '--home', home, '--successor', '--expect', code], { stdio: 'ignore' });
-    const isReady = async () => (await fetch(`${demo.url(0)}/readyz`).catch(() => null))?.ok;
-    await expect.poll(isReady).toBe(true);
+    const restore = async (directory: string) => {
+      await stopSuccessor();
+      successor = spawn(Demo.program(), ['restore', backup, '--home', directory, '--successor', '--expect', code], {
+        stdio: 'ignore',
+      });
+      await expect.poll(async () => (await fetch(`${demo.url(0)}/readyz`).catch(() => null))?.ok).toBe(true);
+    };
+    await restore(home);
     // Neither the open tab nor a later visit follows by itself.
     const question = page.getByRole('heading', { name: 'This chat has moved to new machines' });
     await expect(question).toBeVisible();
     await page.reload();
     await expect(page.getByRole('main')).toContainText('This browser has seen block');
+    await expect(page.getByRole('main')).toContainText('The claim is signed with the key of machine 0');
     await expect(composer(page)).toHaveCount(0);
     expect(await complaints(page)).toEqual([]);
 
     await press('Continue with these machines');
     await expect(page.getByRole('button', { name: 'Your profile, Mira' })).toBeVisible();
+
+    // The first successor dies before its first backup, and another starts from the old one.
+    await restore(`${home}.2`);
+    await expect(page.getByRole('main')).toContainText('It replaces the machines that you accepted last time');
+    await press('Continue with these machines');
     await page.locator('.room-row', { hasText: 'Plans' }).click();
     await expect(texts(page)).toHaveText(['kept']);
     await write(page, 'not for Eve');
@@ -62,9 +78,7 @@ test('the user is asked before following a successor, and keeps the name, the ke
     await write(page, 'after');
     await expect(lines(page, 'after').locator('[data-check=checked]')).toBeVisible();
   } finally {
-    if (successor?.kill('SIGKILL')) {
-      await once(successor, 'exit');
-    }
+    await stopSuccessor();
     await demo.stop();
   }
 });

@@ -6,7 +6,7 @@
 import { mkdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chromium } from '@playwright/test';
-import type * as Package from 'outvote-client/index';
+import type * as Package from 'outvote-client';
 import { ApplicationCluster, RELEASED, run } from '../support/application.ts';
 import { fullBrowser, launchOptionsFor } from '../support/chromium.ts';
 import { note } from '../support/client-page.ts';

@@ -4,9 +4,8 @@
  */
 
 import { expect, type Page, type Route } from '@playwright/test';
-import { Reader } from 'outvote-client/encoding/borsh';
-import { areEqual, bytesOf } from 'outvote-client/encoding/bytes';
-import { readAnswer } from 'outvote-client/verify/answer';
+import { areEqual, bytesOf, Reader } from 'outvote-client/encoding';
+import { readAnswer } from 'outvote-client/test-support/protocol';
 import type { TestCluster } from 'outvote-client/test-support/cluster';
 import type { Demo } from './demo.ts';
 import { allReplicas, operationIn } from './sealed.ts';

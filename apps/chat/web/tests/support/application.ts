@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import type * as Package from 'outvote-client/index';
+import type * as Package from 'outvote-client';
 import { Demo } from './demo.ts';
 import { freePorts } from './ports.ts';
 import { until } from './webdriver.ts';

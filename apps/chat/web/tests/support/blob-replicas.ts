@@ -1,14 +1,11 @@
 /** Simulated blob routes of four replicas, each of which can lie. */
 
-import { approvalStatement } from 'outvote-client/blobs/approvals';
-import { BlobClient, TIMING } from 'outvote-client/blobs/client';
+import { BLOB_CHUNK_BYTES, BlobClient, encodeManifest } from 'outvote-client/blobs';
+import { Replicas } from 'outvote-client/core';
+import { bytesOf, concat, toHex, Writer } from 'outvote-client/encoding';
+import { approvalStatement, decodeManifest, TIMING } from 'outvote-client/test-support/protocol';
+import { digest, Kind } from 'outvote-client/verify';
 import { BlobLayout } from '../../src/lib/blobs/layout.ts';
-import { BLOB_CHUNK_BYTES, decodeManifest, encodeManifest } from 'outvote-client/blobs/manifest';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { bytesOf, concat, toHex } from 'outvote-client/encoding/bytes';
-import { Replicas } from 'outvote-client/client/replicas';
-import { digest } from 'outvote-client/verify/digest';
-import { Kind } from 'outvote-client/verify/signing';
 import { makeCluster, sign } from 'outvote-client/test-support/cluster';
 
 export type Lie =

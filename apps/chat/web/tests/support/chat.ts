@@ -3,11 +3,10 @@
  * need it.
  */
 
-import { Reader, Writer } from 'outvote-client/encoding/borsh';
-import { concat, fromHex, toHex } from 'outvote-client/encoding/bytes';
+import { concat, fromHex, Reader, toHex, Writer } from 'outvote-client/encoding';
+import type { Answer } from 'outvote-client/test-support/protocol';
+import { digest } from 'outvote-client/verify';
 import { decodeContent } from '../../src/lib/chat/content.ts';
-import { digest } from 'outvote-client/verify/digest';
-import type { Answer } from 'outvote-client/verify/format';
 
 export const POSITION = 2;
 const MOST = 1 << 20;

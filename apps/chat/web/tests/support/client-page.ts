@@ -1,7 +1,7 @@
 /** Drives the JavaScript client of the tutorial's application, in a page or in Node. */
 
 import type { Page } from '@playwright/test';
-import type * as Package from 'outvote-client/index';
+import type * as Package from 'outvote-client';
 import type { ApplicationCluster } from './application.ts';
 
 export const note = (to: string, text: string) => ({ Send: { to, text, seconds: 3600 } });

@@ -1,12 +1,12 @@
 /** A person with an older program: it hands in operations, and seals nothing. */
 
 import * as ed25519 from '@noble/ed25519';
-import { bytesOf, toHex, utf8 } from 'outvote-client/encoding/bytes';
+import type { Signer } from 'outvote-client/core';
+import { bytesOf, toHex, utf8 } from 'outvote-client/encoding';
+import { signRequest } from 'outvote-client/test-support/protocol';
+import { type Committee, decodeCommittee, digest } from 'outvote-client/verify';
 import { readInvitation, ticketOf } from '../../src/lib/chat/invitation.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
-import { type Signer, signRequest } from 'outvote-client/client/request';
-import { type Committee, decodeCommittee } from 'outvote-client/verify/committee';
-import { digest } from 'outvote-client/verify/digest';
 import { signNatively } from 'outvote-client/test-support/native';
 
 export async function committeeAt(url: string): Promise<Committee> {

@@ -8,15 +8,11 @@
 import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import * as ed25519 from '@noble/ed25519';
-import { Reader } from 'outvote-client/encoding/borsh';
-import { areEqual, fromHex, toHex } from 'outvote-client/encoding/bytes';
+import { areEqual, fromHex, Reader, toHex } from 'outvote-client/encoding';
+import { type Answer, type OperationPart, signRequest } from 'outvote-client/test-support/protocol';
+import { digest, Kind, signingBytes, type Statement } from 'outvote-client/verify';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { encodeQuery } from '../../src/lib/chat/queries.ts';
-import { signRequest } from 'outvote-client/client/request';
-import { digest } from 'outvote-client/verify/digest';
-import type { Answer, OperationPart } from 'outvote-client/verify/format';
-import { Kind, signingBytes } from 'outvote-client/verify/signing';
-import type { Statement } from 'outvote-client/verify/statement';
 import { Chat, POSITION, type Shown, timeOf } from './chat.ts';
 import { makeReceipt, type TestCluster, write } from 'outvote-client/test-support/cluster';
 import { signNatively, verifyNatively } from 'outvote-client/test-support/native';

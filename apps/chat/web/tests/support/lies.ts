@@ -1,8 +1,8 @@
 /** What a lying proxy makes of a replica's answers, and a watch for what the page shows of it. */
 
 import { expect, type Page } from '@playwright/test';
-import { toHex, utf8 } from 'outvote-client/encoding/bytes';
-import { digest } from 'outvote-client/verify/digest';
+import { toHex, utf8 } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import { openMachines } from './page.ts';
 import { Proxies } from './proxy.ts';
 import { test as real } from './real.ts';

@@ -5,7 +5,7 @@
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { keysOf } from 'outvote-client/verify/attestation';
+import { keysOf } from 'outvote-client/verify';
 import type { TestCluster } from 'outvote-client/test-support/cluster';
 import type { Demo } from './demo.ts';
 import { policy } from './gateway.ts';

@@ -1,9 +1,8 @@
 /** What the chat of a made-up cluster answers, in the bytes of `ChatAnswer`. */
 
-import { Reader, Writer } from 'outvote-client/encoding/borsh';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
+import { fromHex, Reader, toHex, Writer } from 'outvote-client/encoding';
+import type { Answer } from 'outvote-client/test-support/protocol';
 import { contentOfText, decodeContent } from '../../src/lib/chat/content.ts';
-import type { Answer } from 'outvote-client/verify/format';
 import { type Chat, POSITION, type Room, type Shown, timeOf } from './chat.ts';
 
 export type RoomShown = { room: string; access: string; owner: string; members?: number; next_index?: number };

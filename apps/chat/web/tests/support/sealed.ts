@@ -3,8 +3,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page, Request } from '@playwright/test';
-import { Reader } from 'outvote-client/encoding/borsh';
-import { bytesOf, toHex } from 'outvote-client/encoding/bytes';
+import { bytesOf, Reader, toHex } from 'outvote-client/encoding';
 import { decodeWritten } from '../../src/lib/chat/operations.ts';
 import { type KeyPair, pairOf } from '../../src/lib/encryption/hpke.ts';
 import { committeeAt } from './client.ts';

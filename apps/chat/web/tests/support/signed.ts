@@ -1,14 +1,8 @@
 /** Answers and statements as replicas sign them, with the keys of a made-up committee. */
 
-import { Writer } from 'outvote-client/encoding/borsh';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
-import { signedDigest } from 'outvote-client/verify/answer';
-import { attestationBytes, keysOf } from 'outvote-client/verify/attestation';
-import { digest } from 'outvote-client/verify/digest';
-import type { Member } from 'outvote-client/verify/committee';
-import type { Answer } from 'outvote-client/verify/format';
-import { Kind } from 'outvote-client/verify/signing';
-import type { Statement } from 'outvote-client/verify/statement';
+import { fromHex, toHex, Writer } from 'outvote-client/encoding';
+import { type Answer, attestationBytes, type Member, signedDigest } from 'outvote-client/test-support/protocol';
+import { digest, keysOf, Kind, type Statement } from 'outvote-client/verify';
 import { sign, type TestCluster } from 'outvote-client/test-support/cluster';
 import { signNatively } from 'outvote-client/test-support/native';
 

@@ -2,7 +2,7 @@
 
 import * as ed25519 from '@noble/ed25519';
 import type { Page } from '@playwright/test';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
 import { type Content, encodeContent } from '../../src/lib/chat/content.ts';
 import type { TestCluster } from 'outvote-client/test-support/cluster';
 import type { Gateways } from './gateway.ts';

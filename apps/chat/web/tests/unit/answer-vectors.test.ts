@@ -5,14 +5,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
+import { field, fromHex, type Json, parseJson, toHex } from 'outvote-client/encoding';
+import { checkAnswer, provenBlock, readAnswer } from 'outvote-client/test-support/protocol';
+import { checkStatement, committeeIn } from 'outvote-client/verify';
 import * as read from '../../src/lib/chat/responses.ts';
 import { contentOfText } from '../../src/lib/chat/content.ts';
 import { encodeQuery } from '../../src/lib/chat/queries.ts';
-import { field, type Json, parseJson } from 'outvote-client/encoding/json';
-import { committeeIn } from 'outvote-client/committee/current-committee';
-import { checkAnswer, provenBlock, readAnswer } from 'outvote-client/verify/answer';
-import { checkStatement } from 'outvote-client/verify/statement';
 import type { Loose } from 'outvote-client/test-support/cluster';
 
 const text = readFileSync('../vectors/answers.json', 'utf8');

@@ -2,18 +2,14 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { NO_REPLICA_ID } from 'outvote-client/committee/current-committee';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
-import { field, parseJson } from 'outvote-client/encoding/json';
+import { originsIn, Replicas } from 'outvote-client/core';
+import { field, parseJson, toHex, Writer } from 'outvote-client/encoding';
+import type { Member } from 'outvote-client/test-support/protocol';
+import { digest, Kind, NO_REPLICA_ID, signingBytes } from 'outvote-client/verify';
 import { namesOf } from '../../src/lib/committee/machine-names.ts';
-import { signedNonce } from 'outvote-client/client/nonces';
+import { signedNonce } from '../../src/lib/client/nonces.ts';
 import { changesIn, delayOf } from '../../src/lib/committee/pending-changes.ts';
 import { confirmed, serves, withProfiles } from '../../src/lib/committee/profiles.ts';
-import { originsIn, Replicas } from 'outvote-client/client/replicas';
-import type { Member } from 'outvote-client/verify/committee';
-import { digest } from 'outvote-client/verify/digest';
-import { Kind, signingBytes } from 'outvote-client/verify/signing';
 import { makeCluster, type TestCluster, write } from 'outvote-client/test-support/cluster';
 import { signNatively } from 'outvote-client/test-support/native';
 import { attest, nonceOf, profileOf, signChange } from '../support/signed.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { BLOB_CHUNK_BYTES } from 'outvote-client/blobs/manifest';
+import { BLOB_CHUNK_BYTES } from 'outvote-client/blobs';
 import { BlobReader } from '../../src/lib/blobs/reader.ts';
 import type { FileReference } from '../../src/lib/chat/content.ts';
 import { crc32, zip } from '../../src/lib/encoding/zip.ts';

@@ -5,16 +5,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
+import { field, fromHex, type Json, parseJson, toHex } from 'outvote-client/encoding';
+import { digest, Kind, signingBytes } from 'outvote-client/verify';
 import { decodeContent, encodeContent } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { encodeQuery, type Query, signedBody, signedQuery } from '../../src/lib/chat/queries.ts';
 import { type Item, Timeline } from '../../src/lib/chat/timeline.ts';
-import { type Json, parseJson } from 'outvote-client/encoding/json';
-import { field } from 'outvote-client/client/replicas';
-import { digest } from 'outvote-client/verify/digest';
-import { Kind, signingBytes } from 'outvote-client/verify/signing';
 
 const key = (byte: number) => new Uint8Array(32).fill(byte);
 const read = (name: string) => parseJson(readFileSync(`../vectors/${name}.json`, 'utf8'));

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { type QueryClient, RejectedError } from 'outvote-client/client/query-client';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { fromHex, toHex, utf8 } from 'outvote-client/encoding/bytes';
+import { RejectedError } from 'outvote-client/core';
+import { fromHex, toHex, utf8, Writer } from 'outvote-client/encoding';
+import type { QueryClient } from 'outvote-client/test-support/protocol';
+import type { VerifiedReceipt } from 'outvote-client/verify';
 import { notShownYet } from '../../src/lib/chat/local-echo.ts';
 import { contentOfText, encodeContent } from '../../src/lib/chat/content.ts';
 import { type Entry, isReceiptOf, provenEntry, readPosted } from '../../src/lib/chat/entries.ts';
 import { decodeWritten, encodeOperation } from '../../src/lib/chat/operations.ts';
 import { latestFirst, type RoomInfo } from '../../src/lib/chat/rooms.ts';
 import { ChatSource } from '../../src/lib/chat/source.ts';
-import type { VerifiedReceipt } from 'outvote-client/verify/receipt';
 import { makeCluster } from 'outvote-client/test-support/cluster';
 
 const key = new Uint8Array(32).fill(0xab);

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { Reader, Writer } from 'outvote-client/encoding/borsh';
-import { concat, toHex } from 'outvote-client/encoding/bytes';
+import { concat, Reader, toHex, Writer } from 'outvote-client/encoding';
 import { contentOfText, decodeContent, type Text } from '../../src/lib/chat/content.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
 import { encodeQuery, isReplicaSigned } from '../../src/lib/chat/queries.ts';

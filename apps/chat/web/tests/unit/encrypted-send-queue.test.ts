@@ -1,19 +1,19 @@
 /**
- * Queued encrypted messages that two tabs share. One tab is a `Sender`, and the other is
+ * Queued encrypted messages that two tabs share. One tab is a `ChatSender`, and the other is
  * represented only by its outbox.
  */
 
 import assert from 'node:assert/strict';
 import test, { mock } from 'node:test';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
+import { CoreClient, Replicas, Trust } from 'outvote-client/core';
+import { fromHex, toHex } from 'outvote-client/encoding';
+import { Outbox } from 'outvote-client/test-support/protocol';
+import { digest } from 'outvote-client/verify';
 import { contentOfText } from '../../src/lib/chat/content.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
-import { Outbox } from 'outvote-client/client/outbox';
-import { Replicas } from 'outvote-client/client/replicas';
-import { digest } from 'outvote-client/verify/digest';
 import type { Cluster } from '../../src/state/cluster.svelte.ts';
-import type { Encryptor } from '../../src/state/encrypted-send-queue.ts';
-import { Sender } from '../../src/state/sender.svelte.ts';
+import { encryptingQueue, type Encryptor } from '../../src/state/encrypted-send-queue.ts';
+import { ChatSender } from '../../src/state/sender.ts';
 import { makeCluster, makeReceipt } from 'outvote-client/test-support/cluster';
 import { keyOf, PAYLOAD_AT, until } from '../support/sender.ts';
 
@@ -38,7 +38,8 @@ async function tabs(seed: number, seal: Encryptor['seal']) {
     Promise.resolve(new Response(answerTo((JSON.parse(String(body)) as { request: string }).request))),
   );
   const encryptor = { mayBeEncrypted: () => true, isUrgent: () => false, isCurrent: () => Promise.resolve(true), seal };
-  const tab = new Sender(key, cluster.committee, replicas, {} as Cluster, () => undefined, null, encryptor);
+  const client = new CoreClient({ key, trust: new Trust(replicas, cluster.committee) });
+  const tab = new ChatSender(client, {} as Cluster, { queue: encryptingQueue(encryptor) });
   await tab.resume();
   return { tab, other: new Outbox(`${toHex(cluster.committee.cluster)}/${toHex(key.publicKey)}`) };
 }
@@ -68,7 +69,7 @@ test('a closed tab’s letter that comes back is sealed anew by a tab that never
     return Promise.resolve({ content, isFresh: () => true });
   });
   const payload = encodeOperation(LETTER);
-  const id = await other.enqueue(LETTER.room, payload, false, 0);
+  const [id = 0] = await other.enqueue([{ lane: LETTER.room, payload, isUrgent: false }], 0);
   await other.claim({ id, room: LETTER.room, payload }, payload, 0);
   tab.send({ ...LETTER, room: 'hut' });
   await until(() => sealed.length === 2);

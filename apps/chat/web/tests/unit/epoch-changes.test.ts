@@ -3,16 +3,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { latestCommitteeOf, NO_REPLICA_ID, placeIn, verifyCommitteeChain } from 'outvote-client/committee/current-committee';
+import { followEpochChanges } from 'outvote-client/audit';
+import { checkPin, COMMITTEE, continueFrom, originsIn } from 'outvote-client/core';
+import { bytesOf, field, toHex } from 'outvote-client/encoding';
+import { latestCommitteeOf, readEpochChangeProof } from 'outvote-client/test-support/protocol';
+import { CommitteeError, lineageOf, NO_REPLICA_ID, placeIn, verifyCommitteeChain } from 'outvote-client/verify';
 import { keeps } from '../../src/lib/committee/handover.ts';
-import { bytesOf, toHex } from 'outvote-client/encoding/bytes';
-import { checkPin, COMMITTEE } from '../../src/lib/committee/pinned-committee.ts';
-import { field } from 'outvote-client/encoding/json';
-import { continueFrom } from '../../src/lib/committee/remembered-cluster.ts';
-import { originsIn } from 'outvote-client/client/replicas';
-import { followEpochChanges, readEpochChangeProof } from 'outvote-client/verify/epoch-change';
-import { CommitteeError } from 'outvote-client/verify/committee';
-import { lineageOf } from 'outvote-client/verify/lineage';
 
 type Vector = { about: string; first: string; proofs: string[]; holds: boolean; present?: string; digest?: string };
 const vectors: Vector[] = JSON.parse(readFileSync('../../../docs/border-vectors.json', 'utf8'));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { Events, MAX_EVENTS } from '../../src/lib/client/events.ts';
-import { MAX_ANSWER_BYTES, Replicas } from 'outvote-client/client/replicas';
+import { MAX_ANSWER_BYTES, Replicas } from 'outvote-client/core';
 
 /** A connection of which the test says what becomes of it. */
 class Source {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { digest } from 'outvote-client/verify/digest';
+import { digest } from 'outvote-client/verify';
 import { committee, vote, votes } from 'outvote-client/test-support/evidence';
 import { Cluster } from '../../src/state/cluster.svelte.ts';
 import '../support/sender.ts';

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex, Writer } from 'outvote-client/encoding';
 import type { EntryPage } from '../../src/lib/chat/responses.ts';
 import { encodeContent, FIRST_NOTE } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';

@@ -3,8 +3,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import type { QueryClient } from 'outvote-client/client/query-client';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
+import type { QueryClient } from 'outvote-client/core';
+import { fromHex, toHex } from 'outvote-client/encoding';
+import { signRequest } from 'outvote-client/test-support/protocol';
 import {
   anchorIn,
   claimsOf,
@@ -20,7 +21,6 @@ import {
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
 import { encodeQuery } from '../../src/lib/chat/queries.ts';
 import { ChatSource } from '../../src/lib/chat/source.ts';
-import { signRequest } from 'outvote-client/client/request';
 
 type Vectors = {
   operations: { name: string; bytes: string }[];

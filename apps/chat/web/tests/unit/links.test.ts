@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
 import { readInvitation, ticketOf } from '../../src/lib/chat/invitation.ts';
 import type { Operation } from '../../src/lib/chat/operations.ts';
 import { setClusterClock } from '../../src/lib/status/cluster-clock.ts';

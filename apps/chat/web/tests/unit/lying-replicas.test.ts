@@ -3,9 +3,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import * as ed25519 from '@noble/ed25519';
-import type { QueryClient } from 'outvote-client/client/query-client';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { bytesOf, toHex } from 'outvote-client/encoding/bytes';
+import type { QueryClient } from 'outvote-client/core';
+import { bytesOf, toHex, Writer } from 'outvote-client/encoding';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import type { RoomInfo } from '../../src/lib/chat/rooms.ts';
 import { ChatSource } from '../../src/lib/chat/source.ts';

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { Reader } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { Reader, toHex } from 'outvote-client/encoding';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { readPersonDevices } from '../../src/lib/devices/responses.ts';
 import { bytesOf } from '../../src/lib/devices/list.ts';

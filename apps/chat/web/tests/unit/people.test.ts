@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
+import { isLocal } from 'outvote-client/browser';
+import { fromHex, parseJson, toHex } from 'outvote-client/encoding';
 import { readTitles } from '../../src/lib/chat/responses.ts';
 import { decodeContent } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
@@ -14,8 +15,6 @@ import { encodeOperation, type Role } from '../../src/lib/chat/operations.ts';
 import { encodeQuery } from '../../src/lib/chat/queries.ts';
 import type { Appearance } from '../../src/lib/chat/rooms.ts';
 import { iconTextOf } from '../../src/lib/chat/titles.ts';
-import { isLocal } from 'outvote-client/browser/base-url';
-import { parseJson } from 'outvote-client/encoding/json';
 import { namesOf, ownMachine } from '../../src/lib/committee/machine-names.ts';
 import { Swipe } from '../../src/lib/browser/swipe.ts';
 import { Appearances } from '../../src/state/appearances.svelte.ts';

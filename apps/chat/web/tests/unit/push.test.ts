@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createECDH, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { toHex, utf8 } from 'outvote-client/encoding/bytes';
+import { toHex, utf8 } from 'outvote-client/encoding';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { MemoryStorage } from '../../src/lib/storage/memory-storage.ts';
 import { encryptPush } from '../../src/lib/push/payload.ts';

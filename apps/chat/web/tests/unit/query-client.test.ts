@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { ChatQueryClient } from '../../src/lib/client/chat-client.ts';
-import { RejectedError } from 'outvote-client/client/query-client';
-import { utf8 } from 'outvote-client/encoding/bytes';
-import { MAX_ANSWER_BYTES, Replicas, UnreachableError } from 'outvote-client/client/replicas';
+import { describeRejection } from '../../src/lib/client/rejections.ts';
+import { MAX_ANSWER_BYTES, RejectedError, Replicas, UnreachableError } from 'outvote-client/core';
+import { utf8 } from 'outvote-client/encoding';
+import { QueryClient } from 'outvote-client/test-support/protocol';
 import { Statements } from '../../src/lib/status/statements.ts';
 import { makeCluster, write } from 'outvote-client/test-support/cluster';
 import { signAnswer, signStatement, statementOf } from '../support/signed.ts';
@@ -34,7 +34,13 @@ function page(...answers: unknown[]) {
   const onLie = (replica: number, reason: string) => void caught.push(`${replica}: ${reason}`);
   const statements = new Statements(replicas, cluster.committee, onLie);
   void statements.survey();
-  return { queryClient: new ChatQueryClient(replicas, cluster.committee, statements, onLie), statements, origins, asked, caught };
+  return {
+    queryClient: new QueryClient(replicas, cluster.committee, statements, onLie, describeRejection),
+    statements,
+    origins,
+    asked,
+    caught,
+  };
 }
 
 const own = signAnswer(cluster, query, lie, 8, [0]);

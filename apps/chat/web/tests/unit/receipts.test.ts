@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Writer } from 'outvote-client/encoding/borsh';
+import { Replicas } from 'outvote-client/core';
+import { Writer } from 'outvote-client/encoding';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
 import { Receipts } from '../../src/lib/client/receipts.ts';
-import { Replicas } from 'outvote-client/client/replicas';
 import { makeCluster, makeReceipt } from 'outvote-client/test-support/cluster';
 
 const cluster = makeCluster('receipts');

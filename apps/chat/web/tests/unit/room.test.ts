@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
 import { contentOfText, encodeContent } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import type { Range } from '../../src/lib/chat/queries.ts';

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { bytesOf, concat } from 'outvote-client/encoding/bytes';
+import { bytesOf, concat, Writer } from 'outvote-client/encoding';
 import type { Query } from '../../src/lib/chat/queries.ts';
 import { readDevices } from '../../src/lib/devices/responses.ts';
 import { DeviceChain } from '../../src/lib/devices/lists.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { toHex } from 'outvote-client/encoding/bytes';
-import { checkPin } from '../../src/lib/committee/pinned-committee.ts';
+import { checkPin } from 'outvote-client/core';
+import { toHex } from 'outvote-client/encoding';
 import { inheritSettings, Pins, scoped } from '../../src/lib/storage/scope.ts';
 import { makeCluster, type TestCluster } from 'outvote-client/test-support/cluster';
 

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { expand, extract } from '@noble/hashes/hkdf.js';
 import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesOf, toHex } from 'outvote-client/encoding/bytes';
+import { bytesOf, toHex } from 'outvote-client/encoding';
 import { decodeContent, encodeContent } from '../../src/lib/chat/content.ts';
 import { readInvitation, ticketOf, withTitle } from '../../src/lib/chat/invitation.ts';
 import { decryptFile, paddedSize, encryptFile } from '../../src/lib/encryption/file.ts';

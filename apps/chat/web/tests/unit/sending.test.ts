@@ -1,14 +1,13 @@
-/** Pending requests when the committee changes. Each `Sender` represents a browser tab. */
+/** Pending requests when the committee changes. Each `ChatSender` represents a browser tab. */
 
 import assert from 'node:assert/strict';
 import test, { mock } from 'node:test';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
+import { CoreClient, Replicas, Trust } from 'outvote-client/core';
+import { fromHex, toHex } from 'outvote-client/encoding';
+import { Outbox } from 'outvote-client/test-support/protocol';
+import { digest } from 'outvote-client/verify';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
-import { Outbox } from 'outvote-client/client/outbox';
-import { Replicas } from 'outvote-client/client/replicas';
-import type { Cluster } from '../../src/state/cluster.svelte.ts';
-import { Sender } from '../../src/state/sender.svelte.ts';
-import { digest } from 'outvote-client/verify/digest';
+import { ChatSender } from '../../src/state/sender.ts';
 import { makeCluster, makeReceipt, type TestCluster } from 'outvote-client/test-support/cluster';
 import { keyOf, PAYLOAD_AT, turn, until } from '../support/sender.ts';
 import { attest, nonceOf } from '../support/signed.ts';
@@ -55,14 +54,8 @@ async function browser(seed: number) {
       },
     );
     const from = cluster === after ? toHex(before.committee.cluster) : null;
-    return new Sender(
-      { ...key, sign },
-      cluster.committee,
-      replicas,
-      { currentBlock: () => Promise.resolve(0) } as Cluster,
-      () => undefined,
-      from,
-    );
+    const client = new CoreClient({ key: { ...key, sign }, trust: new Trust(replicas, cluster.committee) });
+    return new ChatSender(client, { currentBlock: () => Promise.resolve(0) }, { previousCluster: from });
   };
   /** The requests that the replicas got, by their numbers. */
   const sent = (cluster = after) =>

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { parseJson } from 'outvote-client/encoding/json';
-import { Replicas } from 'outvote-client/client/replicas';
+import { Replicas } from 'outvote-client/core';
+import { parseJson } from 'outvote-client/encoding';
+import type { Statement } from 'outvote-client/verify';
 import { clockWithSleep, Statements } from '../../src/lib/status/statements.ts';
 import { statusOf } from '../../src/lib/status/status.ts';
 import { replicaStateOf } from '../../src/lib/status/trust.ts';
-import type { Statement } from 'outvote-client/verify/statement';
 import { makeCluster, write } from 'outvote-client/test-support/cluster';
 import { signStatement, statementOf } from '../support/signed.ts';
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Backlog, coalesced } from '../../src/lib/browser/tasks.ts';
+import { coalesced } from 'outvote-client/browser';
+import { Backlog } from '../../src/lib/browser/tasks.ts';
 
 test('calls that come during a run share one more run, also after a failure', async () => {
   const ends: (() => void)[] = [];

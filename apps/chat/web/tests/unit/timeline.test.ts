@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex, Writer } from 'outvote-client/encoding';
 import { type Content, decodeContent, encodeContent } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import { type MessageItem, Timeline } from '../../src/lib/chat/timeline.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
 import { readInvitation } from '../../src/lib/chat/invitation.ts';
 import { findMentions } from '../../src/lib/chat/mentions.ts';
 import { fileName } from '../../src/lib/media/files.ts';

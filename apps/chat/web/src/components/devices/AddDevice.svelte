@@ -2,7 +2,7 @@
   import { onMount } from 'svelte';
   import { deviceName, deviceTypeOf } from '../../lib/devices/labels.ts';
   import { escapeName } from '../../lib/text/escape.ts';
-  import { isLocal } from 'outvote-client/browser/base-url';
+  import { isLocal } from 'outvote-client/browser';
   import { linkAddress } from '../../lib/chat/link-address.ts';
   import { midSentence } from '../../lib/committee/machine-names.ts';
   import { getChat } from '../../state/context.ts';

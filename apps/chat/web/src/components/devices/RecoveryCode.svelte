@@ -1,7 +1,7 @@
 <script lang="ts">
   import { newRecoveryCode } from '../../lib/devices/codes.ts';
   import { escapeName } from '../../lib/text/escape.ts';
-  import { baseUrl } from 'outvote-client/browser/base-url';
+  import { baseUrl } from 'outvote-client/browser';
   import { getChat } from '../../state/context.ts';
   import { listCode } from '../../state/devices/changes.ts';
   import { view } from '../../state/view.svelte.ts';

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { isLocal } from 'outvote-client/browser/base-url';
+  import { isLocal } from 'outvote-client/browser';
   import { hasRandomName } from '../../lib/chat/rooms.ts';
   import { escapeName } from '../../lib/text/escape.ts';
   import { safetyNumber } from '../../lib/encryption/digests.ts';

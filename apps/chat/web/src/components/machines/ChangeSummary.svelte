@@ -2,7 +2,7 @@
   import type { PendingChange } from '../../lib/committee/pending-changes.ts';
   import { escapeName } from '../../lib/text/escape.ts';
   import { describeFaultTolerance } from '../../lib/status/guarantees.ts';
-  import { sizes } from 'outvote-client/verify/committee';
+  import { sizes } from 'outvote-client/verify';
   import { getChat } from '../../state/context.ts';
   import { ownerName } from '../../state/machines.ts';
   import CodeDisplay from '../devices/CodeDisplay.svelte';

@@ -1,9 +1,9 @@
 <script lang="ts">
   import type { Item } from '../../lib/chat/timeline.ts';
-  import { NO_REPLICA_ID, placeIn } from 'outvote-client/committee/current-committee';
+  import { type Ended, NO_REPLICA_ID, placeIn } from 'outvote-client/verify';
+  import { founderNotice } from '../../lib/committee/founder-notice.ts';
   import { midSentence } from '../../lib/committee/machine-names.ts';
   import { placeOf } from '../../lib/browser/rows.ts';
-  import type { Ended } from 'outvote-client/verify/committee';
   import { getChat } from '../../state/context.ts';
   import type { Room } from '../../state/room.svelte.ts';
 
@@ -19,12 +19,11 @@
   let next = $derived(items[placeOf(items, item.index) + 1]);
   let founder = $derived(placeIn(chat.committee, founding.committee, 0));
   let name = $derived(founder === NO_REPLICA_ID ? 'one machine' : midSentence(chat.cluster.nameOf(founder)));
+  let text = $derived(founderNotice(name, room.entries.at(item.index)?.entry.sequence ?? 0, chat.blocksBefore));
 </script>
 
-{#if isEarly(item) && (next === undefined ? !room.hasLater : !isEarly(next))}
-  <div class="note">
-    Up to here, {name} ran this chat alone. No other machine witnessed the messages above, so its owner could have changed them.
-  </div>
+{#if text !== null && isEarly(item) && (next === undefined ? !room.hasLater : !isEarly(next))}
+  <div class="note">{text}</div>
 {/if}
 
 <style>

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { NO_REPLICA_ID, placeIn } from 'outvote-client/committee/current-committee';
+  import { NO_REPLICA_ID, placeIn } from 'outvote-client/verify';
   import { midSentence } from '../../lib/committee/machine-names.ts';
   import { fullTime } from '../../lib/text/times.ts';
   import { getChat } from '../../state/context.ts';

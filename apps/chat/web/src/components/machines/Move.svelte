@@ -1,6 +1,6 @@
 <script lang="ts">
-  import { baseUrl } from 'outvote-client/browser/base-url';
-  import { originsIn, reachableFrom } from 'outvote-client/client/replicas';
+  import { baseUrl } from 'outvote-client/browser';
+  import { originsIn, reachableFrom } from 'outvote-client/core';
   import { getChat } from '../../state/context.ts';
   import { view } from '../../state/view.svelte.ts';
   import Choice from '../Choice.svelte';

@@ -1,10 +1,8 @@
 <script lang="ts">
-  import { baseUrl } from 'outvote-client/browser/base-url';
-  import { toHex } from 'outvote-client/encoding/bytes';
-  import { NO_REPLICA_ID } from 'outvote-client/committee/current-committee';
-  import { field, type Json } from 'outvote-client/encoding/json';
+  import { baseUrl } from 'outvote-client/browser';
+  import { field, type Json, toHex } from 'outvote-client/encoding';
+  import { committeeIn, NO_REPLICA_ID } from 'outvote-client/verify';
   import { namesOf, SERVING_MACHINE } from '../../lib/committee/machine-names.ts';
-  import { committeeIn } from 'outvote-client/committee/current-committee';
   import { confirmed, storedProfiles } from '../../lib/committee/profiles.ts';
 
   /** Shown if no replica responds at startup. `description` is the one from the last visit. */

@@ -1,12 +1,11 @@
 <script lang="ts">
-  import { baseUrl } from 'outvote-client/browser/base-url';
-  import { count, field, type Json } from 'outvote-client/encoding/json';
+  import { baseUrl } from 'outvote-client/browser';
+  import { Replicas } from 'outvote-client/core';
+  import { count, field, type Json, textIn } from 'outvote-client/encoding';
+  import { type Committee, keysOf } from 'outvote-client/verify';
   import { namesOf } from '../../lib/committee/machine-names.ts';
   import { changesIn, delayOf, type PendingChange, reportOf } from '../../lib/committee/pending-changes.ts';
   import { confirmed, type Profiles, withProfiles } from '../../lib/committee/profiles.ts';
-  import { Replicas } from 'outvote-client/client/replicas';
-  import { keysOf, textIn } from 'outvote-client/verify/attestation';
-  import type { Committee } from 'outvote-client/verify/committee';
   import { plural } from '../../lib/text/english.ts';
   import CodeDisplay from '../devices/CodeDisplay.svelte';
   import WelcomeLayout from '../WelcomeLayout.svelte';

@@ -3,10 +3,10 @@
  * mirrors `BlobLayout`.
  */
 
-import { bytesOf, concat } from 'outvote-client/encoding/bytes';
+import { BLOB_CHUNK_BYTES, chunkCount } from 'outvote-client/blobs';
+import { bytesOf, concat } from 'outvote-client/encoding';
 import { decrypt, encrypt } from '../encryption/cipher.ts';
 import { paddedSize } from '../encryption/file.ts';
-import { BLOB_CHUNK_BYTES, chunkCount } from 'outvote-client/blobs/manifest';
 
 export const MAX_PREVIEW_BYTES = 1024 * 1024;
 const TAG_BYTES = 16;

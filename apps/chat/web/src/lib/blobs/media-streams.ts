@@ -1,8 +1,8 @@
 /** Gives the service worker the bytes of the audio and video files that this tab plays. */
 
 import { CLAIM, MEDIA_PATH, type MediaRequest } from '../../worker/media-protocol.ts';
-import { baseUrl } from 'outvote-client/browser/base-url';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { baseUrl } from 'outvote-client/browser';
+import { toHex } from 'outvote-client/encoding';
 import { isAppStorable, registerWorker } from '../browser/service-worker.ts';
 import { playableType } from './media-types.ts';
 import type { BlobReader } from './reader.ts';

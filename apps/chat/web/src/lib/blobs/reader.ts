@@ -1,11 +1,10 @@
 /** Reads a message's preview and file. Only the necessary chunks are downloaded and decrypted. */
 
-import { concat } from 'outvote-client/encoding/bytes';
+import { BLOB_CHUNK_BYTES, type BlobClient, type Manifest } from 'outvote-client/blobs';
+import { concat } from 'outvote-client/encoding';
 import type { FileReference } from '../chat/content.ts';
 import { MAX_BLOB_FILE_BYTES } from '../media/files.ts';
-import type { BlobClient } from 'outvote-client/blobs/client';
 import { BlobLayout, MAX_PREVIEW_BYTES } from './layout.ts';
-import { BLOB_CHUNK_BYTES, type Manifest } from 'outvote-client/blobs/manifest';
 import { safeType } from './media-types.ts';
 
 const DAMAGED = 'the file is damaged or was changed. Ask the sender to send it again';

@@ -1,7 +1,6 @@
 /** Decodes the chat's responses about blobs. */
 
-import { BorshError, Reader } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { BorshError, Reader, toHex } from 'outvote-client/encoding';
 
 const [RESERVED, BLOB, STORAGE] = [30, 158, 159];
 

@@ -3,15 +3,14 @@
  * only once, because encrypting a changed file with the same key would reuse nonces.
  */
 
-import { toHex } from 'outvote-client/encoding/bytes';
-import { Database } from 'outvote-client/storage/database';
+import { chunkDigest, encodeManifest, pause } from 'outvote-client/blobs';
+import { Database } from 'outvote-client/browser';
+import { toHex } from 'outvote-client/encoding';
 import { yieldIfBusy } from '../browser/tasks.ts';
 import { BlobLayout } from './layout.ts';
-import { chunkDigest, encodeManifest } from 'outvote-client/blobs/manifest';
 import { addMemoryPressure } from './memory-pressure.ts';
 import type { Reservation } from './responses.ts';
 import { uploadDatabaseName } from './upload-names.ts';
-import { pause } from 'outvote-client/blobs/waiting';
 
 /** Newer chunks without a record may belong to a tab that is still encrypting. */
 const ORPHAN_MS = 60 * 60 * 1_000;

@@ -1,7 +1,7 @@
 /** Registers the service worker, whose source is in `src/worker`. */
 
 import { BUILD_LOCK } from '../../worker/locks.ts';
-import { baseUrl } from 'outvote-client/browser/base-url';
+import { baseUrl } from 'outvote-client/browser';
 import { once } from './once.ts';
 import { scoped } from '../storage/scope.ts';
 

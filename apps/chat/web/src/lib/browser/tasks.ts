@@ -3,6 +3,8 @@
  * responsive.
  */
 
+import { coalesced } from 'outvote-client/browser';
+
 /**
  * Resolves in a new event loop task. It avoids timers, which hidden tabs throttle to one per
  * minute.
@@ -29,23 +31,6 @@ export async function yieldIfBusy(): Promise<void> {
     await nextTask();
     yieldedMs = performance.now();
   }
-}
-
-/**
- * Wraps `work` so that only one run is active at a time. All calls made during a run share the next
- * run.
- */
-export function coalesced(work: () => Promise<void>): () => Promise<void> {
-  let last = Promise.resolve();
-  let next: Promise<void> | null = null;
-  return () => {
-    next ??= last.then(() => {
-      next = null;
-      return work();
-    });
-    last = next.catch(() => undefined);
-    return next;
-  };
 }
 
 /** A bounded queue that handles items sequentially, each in its own task. */

@@ -3,7 +3,7 @@
  * anywhere.
  */
 
-import { cell } from '../browser/cell.ts';
+import { cell } from 'outvote-client/browser';
 import { scoped } from '../storage/scope.ts';
 import { saveSetting, readSetting } from '../storage/settings.ts';
 

@@ -1,8 +1,7 @@
 /** The entries of a room's log, and their relation to receipts. */
 
-import { Reader } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
-import type { VerifiedReceipt } from 'outvote-client/verify/receipt';
+import { Reader, toHex } from 'outvote-client/encoding';
+import type { VerifiedReceipt } from 'outvote-client/verify';
 import { decodeWritten } from './operations.ts';
 
 export type Entry = {

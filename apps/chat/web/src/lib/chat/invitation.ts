@@ -5,9 +5,8 @@
 
 import * as ed25519 from '@noble/ed25519';
 import { sha512 } from '@noble/hashes/sha2.js';
-import { Reader } from 'outvote-client/encoding/borsh';
-import { bytesOf as hexBytes, concat, toHex } from 'outvote-client/encoding/bytes';
-import type { Signer } from 'outvote-client/client/request';
+import type { Signer } from 'outvote-client/core';
+import { bytesOf as hexBytes, concat, Reader, toHex } from 'outvote-client/encoding';
 import { clean } from '../text/pasted.ts';
 
 ed25519.hashes.sha512 = sha512;

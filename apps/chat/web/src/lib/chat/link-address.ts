@@ -1,7 +1,7 @@
 /** Chooses the addresses that go into a link for other people. */
 
-import { baseUrl, isLocal } from 'outvote-client/browser/base-url';
-import { field, type Json } from 'outvote-client/encoding/json';
+import { baseUrl, isLocal } from 'outvote-client/browser';
+import { field, type Json } from 'outvote-client/encoding';
 
 /**
  * The web address for a link. It is the current one, unless that only works on this machine and

@@ -1,11 +1,10 @@
 /** Encodes the chat's operations. This mirrors `ChatOperation`. */
 
-import { BorshError, Reader, Writer } from 'outvote-client/encoding/borsh';
-import { bytesOf, fromHex, toHex } from 'outvote-client/encoding/bytes';
+import type { BlobApproval } from 'outvote-client/blobs';
+import { BorshError, bytesOf, fromHex, Reader, toHex, Writer } from 'outvote-client/encoding';
+import { MAX_MEMBERS } from 'outvote-client/verify';
 import { type DeviceList, writeList } from '../devices/list.ts';
 import { type EncryptionOperation, writeEncryptionOperation } from '../encryption/operations.ts';
-import { MAX_MEMBERS } from 'outvote-client/verify/committee';
-import type { BlobApproval } from 'outvote-client/blobs/approvals';
 import { BLOB_ID_BYTES, contentOfText } from './content.ts';
 
 export type Access = 'public' | 'invite-only';

@@ -3,7 +3,7 @@
  * about other people. A name never changes and belongs to one person.
  */
 
-import { cell } from '../browser/cell.ts';
+import { cell } from 'outvote-client/browser';
 import { skeletonOf, hasTagSuffix, tagged } from '../text/lookalike-names.ts';
 import type { ChatSource } from './source.ts';
 import { escapeName } from '../text/escape.ts';

@@ -1,6 +1,6 @@
 /** Applies edits and deletions to the newest message that the room list shows for a room. */
 
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
 import { type Content, contentOfText, decodeContent } from './content.ts';
 import type { Entry } from './entries.ts';
 import type { RoomInfo } from './rooms.ts';

@@ -1,7 +1,6 @@
 /** Encodes the chat's queries. This mirrors `ChatQuestion`. */
 
-import { Writer } from 'outvote-client/encoding/borsh';
-import { areEqual, fromHex } from 'outvote-client/encoding/bytes';
+import { areEqual, fromHex, Writer } from 'outvote-client/encoding';
 import { BLOB_ID_BYTES } from './content.ts';
 
 export type Range = { before?: number; after?: number; limit: number };

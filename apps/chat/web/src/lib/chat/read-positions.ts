@@ -1,6 +1,6 @@
 /** Stores the user's read position in each room, which is the index after the last message seen. */
 
-import type { Store } from '../committee/pinned-committee.ts';
+import type { Store } from 'outvote-client/core';
 
 export type ReadPositions = ReadonlyMap<string, number>;
 

@@ -3,8 +3,7 @@
  * `ChatAnswer`. Each function also accepts the format of rules version 1, if there is one.
  */
 
-import { BorshError, Reader } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { BorshError, Reader, toHex } from 'outvote-client/encoding';
 import { contentOfText } from './content.ts';
 import type { Entry } from './entries.ts';
 import { type Access, type Role, ROLES } from './operations.ts';

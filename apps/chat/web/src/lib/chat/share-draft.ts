@@ -3,7 +3,7 @@
  * website can post to the share target, so there is only one draft, with a limited size and age.
  */
 
-import { baseUrl } from 'outvote-client/browser/base-url';
+import { baseUrl } from 'outvote-client/browser';
 import { scoped } from '../storage/scope.ts';
 
 export const MAX_SHARED_FILES = 10;

@@ -3,7 +3,7 @@
  * lost.
  */
 
-import { MAX_ANSWER_BYTES, type Origin, type Replicas } from 'outvote-client/client/replicas';
+import { MAX_ANSWER_BYTES, type Origin, type Replicas } from 'outvote-client/core';
 
 /** How long a connection may take to open before the next replica is tried. */
 const OPEN_MS = 1_000;

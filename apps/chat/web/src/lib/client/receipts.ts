@@ -1,11 +1,9 @@
 /** Fetches and verifies an entry's receipt, so that the user can inspect or save it. */
 
 import { type Entry, isReceiptOf } from '../chat/entries.ts';
-import type { Json } from 'outvote-client/encoding/json';
-import { type OnLie, type Replicas } from 'outvote-client/client/replicas';
-import type { Committee } from 'outvote-client/verify/committee';
-import { NewerFormatError, ReceiptError } from 'outvote-client/verify/format';
-import { type VerifiedReceipt, verifyReceipt } from 'outvote-client/verify/receipt';
+import type { OnLie, Replicas } from 'outvote-client/core';
+import type { Json } from 'outvote-client/encoding';
+import { type Committee, NewerFormatError, ReceiptError, type VerifiedReceipt, verifyReceipt } from 'outvote-client/verify';
 
 export type Checked =
   | { kind: 'checked'; verdict: VerifiedReceipt; receipt: Json }

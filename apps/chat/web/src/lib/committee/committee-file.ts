@@ -3,16 +3,10 @@
  * key in it. This mirrors `CommitteeFile::to_toml_with_names` in `crates/session`.
  */
 
-import { Reader } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
-import { field, type Json } from 'outvote-client/encoding/json';
+import { rulesIn } from 'outvote-client/audit';
+import { bytesIn, field, type Json, listIn, Reader, textIn, toHex } from 'outvote-client/encoding';
+import { clustersBefore, type Committee, lineageOf, readCommitteeFields } from 'outvote-client/verify';
 import { plainName, type Profiles } from './profiles.ts';
-import { bytesIn, listIn, textIn } from 'outvote-client/verify/attestation';
-import { lineageOf } from 'outvote-client/verify/lineage';
-import type { Committee } from 'outvote-client/verify/committee';
-import { rulesIn } from 'outvote-client/verify/committee-encoder';
-import { readCommitteeFields } from 'outvote-client/verify/committee-fields';
-import { clustersBefore } from 'outvote-client/verify/handover';
 
 /** The placeholder for an unknown address in a committee file. */
 const NOWHERE = '0.0.0.0:0';

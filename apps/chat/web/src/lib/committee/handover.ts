@@ -3,17 +3,18 @@
  * committee keeps its key, user name and read positions.
  */
 
-import { verifyCommitteeChain } from 'outvote-client/committee/current-committee';
-import { COMMITTEE, type Store } from './pinned-committee.ts';
-import { areEqual, fromHex, toHex } from 'outvote-client/encoding/bytes';
-import type { Json } from 'outvote-client/encoding/json';
-import { carryKeys } from 'outvote-client/storage/keys';
-import { field } from 'outvote-client/client/replicas';
-import { lineageOf } from 'outvote-client/verify/lineage';
-import { type Committee, decodeCommittee } from 'outvote-client/verify/committee';
-import { clustersBefore, lastBlockBefore } from 'outvote-client/verify/handover';
+import { carryKeys, COMMITTEE, type Store } from 'outvote-client/core';
+import { areEqual, field, fromHex, type Json, toHex } from 'outvote-client/encoding';
+import {
+  clustersBefore,
+  type Committee,
+  decodeCommittee,
+  lastBlockBefore,
+  lineageOf,
+  verifyCommitteeChain,
+} from 'outvote-client/verify';
 
-const signatures = () => import('outvote-client/verify/succession');
+const signatures = () => import('outvote-client/audit');
 const place = (cluster: string) => `outvote.before.${cluster}`;
 
 /** Returns the hexadecimal ID of the cluster that this browser used before `cluster`, or `null`. */

@@ -1,11 +1,9 @@
 /** The display names of replicas, used consistently throughout the web app. */
 
 import { skeletonOf } from '../text/lookalike-names.ts';
-import { NO_REPLICA_ID } from 'outvote-client/committee/current-committee';
+import { field, type Json, listIn, textIn } from 'outvote-client/encoding';
+import { NO_REPLICA_ID } from 'outvote-client/verify';
 import { escapeName } from '../text/escape.ts';
-import type { Json } from 'outvote-client/encoding/json';
-import { field } from 'outvote-client/client/replicas';
-import { listIn, textIn } from 'outvote-client/verify/attestation';
 
 export type NameOf = (id: number) => string;
 

@@ -1,16 +1,11 @@
 /** The request that a machine's owner signs to propose or approve a membership change. */
 
-import { Writer } from 'outvote-client/encoding/borsh';
-import { fromHex, toHex, utf8 } from 'outvote-client/encoding/bytes';
+import { isLocal } from 'outvote-client/browser';
+import type { Signer } from 'outvote-client/core';
+import { count, field, fromHex, type Json, listIn, parseJson, textIn, toHex, utf8, Writer } from 'outvote-client/encoding';
+import { type Committee, digest, Kind, MAX_MEMBERS, signingBytes } from 'outvote-client/verify';
 import { BASE32_ALPHABET } from '../chat/invitation.ts';
-import { isLocal } from 'outvote-client/browser/base-url';
-import { count, field, type Json, parseJson } from 'outvote-client/encoding/json';
-import type { Signer } from 'outvote-client/client/request';
 import { clean } from '../text/pasted.ts';
-import { listIn, textIn } from 'outvote-client/verify/attestation';
-import { type Committee, MAX_MEMBERS } from 'outvote-client/verify/committee';
-import { digest } from 'outvote-client/verify/digest';
-import { Kind, signingBytes } from 'outvote-client/verify/signing';
 
 const CODE_SIGNS = 12;
 

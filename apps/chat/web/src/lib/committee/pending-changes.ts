@@ -1,15 +1,21 @@
 /** Verifies and describes pending membership changes. */
 
-import { BorshError, Reader, Writer } from 'outvote-client/encoding/borsh';
-import { areEqual, toHex } from 'outvote-client/encoding/bytes';
+import {
+  areEqual,
+  BorshError,
+  bytesIn,
+  count,
+  field,
+  type Json,
+  listIn,
+  Reader,
+  textIn,
+  toHex,
+  Writer,
+} from 'outvote-client/encoding';
+import { type Committee, digest, isValid, Kind, MAX_MEMBERS, signingBytes } from 'outvote-client/verify';
 import { codeOf } from './membership-request.ts';
-import { count, field, type Json } from 'outvote-client/encoding/json';
 import { plainName } from './profiles.ts';
-import { bytesIn, listIn, textIn } from 'outvote-client/verify/attestation';
-import { type Committee, MAX_MEMBERS } from 'outvote-client/verify/committee';
-import { digest } from 'outvote-client/verify/digest';
-import { isValid } from 'outvote-client/verify/ed25519';
-import { Kind, signingBytes } from 'outvote-client/verify/signing';
 
 /** Replicas keep this many pending changes for each member. */
 const CHANGES_PER_MEMBER = 4;

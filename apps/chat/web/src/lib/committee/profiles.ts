@@ -3,12 +3,10 @@
  * description is unsigned, so the web app shows only the parts that profiles confirm.
  */
 
-import { NO_REPLICA_ID } from 'outvote-client/committee/current-committee';
-import { count, field, type Json, type JsonObject } from 'outvote-client/encoding/json';
-import { webUrl } from 'outvote-client/client/replicas';
+import { webUrl } from 'outvote-client/core';
+import { count, field, type Json, type JsonObject, listIn, textIn } from 'outvote-client/encoding';
+import { attestedIn, type Committee, keysOf, NO_REPLICA_ID } from 'outvote-client/verify';
 import { readSetting, saveSetting } from '../storage/settings.ts';
-import { attestedIn, keysOf, listIn, textIn } from 'outvote-client/verify/attestation';
-import type { Committee } from 'outvote-client/verify/committee';
 
 export type Profile = {
   timeUs: number;

@@ -7,8 +7,8 @@ import type { ChatSource } from '../chat/source.ts';
 import { readDevices } from './responses.ts';
 import { DeviceChain, DeviceChainError } from './lists.ts';
 import { Pins } from './pins.ts';
-import type { Signer } from 'outvote-client/client/request';
-import { coalesced } from '../browser/tasks.ts';
+import { coalesced } from 'outvote-client/browser';
+import type { Signer } from 'outvote-client/core';
 
 /** The maximum number of users per query. The query is sent in a URL, whose length is limited. */
 const MAX_PEOPLE = 50;

@@ -2,11 +2,11 @@
 
 import { hkdf } from '@noble/hashes/hkdf.js';
 import { sha256 } from '@noble/hashes/sha2.js';
-import { areEqual, concat, toHex, utf8 } from 'outvote-client/encoding/bytes';
+import type { Signer } from 'outvote-client/core';
+import { areEqual, concat, toHex, utf8 } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import { BASE32_ALPHABET, ticketOf } from '../chat/invitation.ts';
-import type { Signer } from 'outvote-client/client/request';
 import { pairOf } from '../encryption/hpke.ts';
-import { digest } from 'outvote-client/verify/digest';
 import { bytesOf, type Listed, NO_KEY } from './list.ts';
 import type { DeviceChain } from './lists.ts';
 import { after, normalized, whole, wordsOf } from './letters.ts';

@@ -5,8 +5,7 @@
 
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 } from '@noble/hashes/sha2.js';
-import { Writer } from 'outvote-client/encoding/borsh';
-import { concat, utf8 } from 'outvote-client/encoding/bytes';
+import { concat, utf8, Writer } from 'outvote-client/encoding';
 import type { Offer, Proposal } from './offer.ts';
 import { derive } from './codes.ts';
 import { bytesOf } from './list.ts';

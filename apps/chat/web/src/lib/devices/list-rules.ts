@@ -4,7 +4,7 @@
  * such changes. Between two overrides, the one signed by older keys wins.
  */
 
-import { areEqual } from 'outvote-client/encoding/bytes';
+import { areEqual } from 'outvote-client/encoding';
 import { type DeviceList, type Listed, NO_KEY } from './list.ts';
 
 export const DAY_US = 24 * 3_600 * 1_000_000;

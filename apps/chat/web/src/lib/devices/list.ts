@@ -1,7 +1,6 @@
 /** Encodes and decodes a user's list of devices and recovery codes, as used in `SetDevices`. */
 
-import { BorshError, Reader, type Writer } from 'outvote-client/encoding/borsh';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
+import { BorshError, fromHex, Reader, toHex, type Writer } from 'outvote-client/encoding';
 
 /**
  * An entry of a device list. The encryption key and label are set when a key is first listed, and

@@ -1,7 +1,7 @@
 /** Verifies a user's chain of device lists by signatures alone. This mirrors `devices/chain.rs`. */
 
-import { areEqual, toHex, utf8 } from 'outvote-client/encoding/bytes';
-import { digest } from 'outvote-client/verify/digest';
+import { areEqual, toHex, utf8 } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import type { PersonDevices, SignedList } from './responses.ts';
 import { bytesOf, NO_KEY, readEncryptionKey, readList } from './list.ts';
 import { hasValidSignature, type SignedOperation } from './signed.ts';

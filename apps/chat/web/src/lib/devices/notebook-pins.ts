@@ -4,8 +4,7 @@
  */
 
 import { NOTEBOOK } from '../chat/content.ts';
-import { BorshError, Reader, Writer } from 'outvote-client/encoding/borsh';
-import { bytesOf, toHex } from 'outvote-client/encoding/bytes';
+import { BorshError, bytesOf, Reader, toHex, Writer } from 'outvote-client/encoding';
 
 export type Pin = { kind: 'room'; room: string; number: number; id: string } | { kind: 'name'; name: string; person: string };
 /** The pins that a device has read or written, each with the index of its latest notebook entry. */

@@ -3,8 +3,7 @@
  * preferences and drafts. This mirrors `Note`.
  */
 
-import { BorshError, Reader, Writer } from 'outvote-client/encoding/borsh';
-import { concat } from 'outvote-client/encoding/bytes';
+import { BorshError, concat, Reader, Writer } from 'outvote-client/encoding';
 
 /**
  * A notification preference's `level` is 0 for the default, 1 for always, 2 for mentions

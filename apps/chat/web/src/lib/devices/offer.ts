@@ -1,6 +1,6 @@
 /** Decodes an offer to link a device. Only linking needs this, so it loads on demand. */
 
-import type { Reader } from 'outvote-client/encoding/borsh';
+import type { Reader } from 'outvote-client/encoding';
 import { key, number, read, text } from '../chat/responses.ts';
 
 export type Proposal = { device: string; encryptionKey: Uint8Array; label: string };

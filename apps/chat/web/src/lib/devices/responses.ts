@@ -1,6 +1,6 @@
 /** Decodes the chat's responses about devices. This mirrors those variants of `ChatAnswer`. */
 
-import type { Reader } from 'outvote-client/encoding/borsh';
+import type { Reader } from 'outvote-client/encoding';
 import { key, LIMITS, number, oneOf, read, text } from '../chat/responses.ts';
 import { readSignedOperation, type SignedOperation } from './signed.ts';
 

@@ -1,10 +1,7 @@
 /** An operation together with its author's signature. This mirrors `SignedOperation`. */
 
-import type { Reader } from 'outvote-client/encoding/borsh';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
-import { authorBytes } from 'outvote-client/client/request';
-import { isUsableKey, isValid } from 'outvote-client/verify/ed25519';
-import { clientDomain } from 'outvote-client/verify/signing';
+import { fromHex, type Reader, toHex } from 'outvote-client/encoding';
+import { authorBytes, clientDomain, isUsableKey, isValid } from 'outvote-client/verify';
 
 export type SignedOperation = {
   /**

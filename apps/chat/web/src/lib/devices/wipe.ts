@@ -4,8 +4,8 @@
  */
 
 import { deleteUploads } from '../blobs/upload-names.ts';
-import { toHex } from 'outvote-client/encoding/bytes';
-import { STORES, transact } from 'outvote-client/storage/database';
+import { STORES, transact } from 'outvote-client/browser';
+import { toHex } from 'outvote-client/encoding';
 import { clearDrafts } from '../chat/drafts.ts';
 import { endSubscription } from '../push/subscription.ts';
 import { readSetting } from '../storage/settings.ts';

@@ -1,6 +1,6 @@
 /** Writes uncompressed ZIP archives. */
 
-import { utf8 } from 'outvote-client/encoding/bytes';
+import { utf8 } from 'outvote-client/encoding';
 
 const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
   let value = byte;

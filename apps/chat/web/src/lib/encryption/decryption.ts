@@ -1,7 +1,6 @@
 /** Decrypts the entries of encrypted rooms. All reads pass through this module. */
 
-import { Writer } from 'outvote-client/encoding/borsh';
-import { bytesOf, toHex } from 'outvote-client/encoding/bytes';
+import { bytesOf, toHex, Writer } from 'outvote-client/encoding';
 import { decodeContent, FIRST_NOTE, SEALED, SEALED_ASIDE, SEALING } from '../chat/content.ts';
 import type { Entry } from '../chat/entries.ts';
 import { hasRandomName } from '../chat/rooms.ts';

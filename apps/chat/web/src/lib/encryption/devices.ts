@@ -3,7 +3,7 @@
  * K6).
  */
 
-import { areEqual } from 'outvote-client/encoding/bytes';
+import { areEqual } from 'outvote-client/encoding';
 import { NO_KEY } from '../devices/list.ts';
 import { type DeviceChain, DeviceChainError } from '../devices/lists.ts';
 import type { RosterEntry } from './responses.ts';

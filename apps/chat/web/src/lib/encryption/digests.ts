@@ -3,9 +3,8 @@
  * `apps/chat/core/src/formats/sealed/roster.rs`.
  */
 
-import { Writer } from 'outvote-client/encoding/borsh';
-import { bytesOf, concat, toHex, utf8 } from 'outvote-client/encoding/bytes';
-import { digest } from 'outvote-client/verify/digest';
+import { bytesOf, concat, toHex, utf8, Writer } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import type { RosterEntry } from './responses.ts';
 
 /** The value of `previous` in a room's first key rotation. */

@@ -1,6 +1,6 @@
 /** Encrypts and decrypts attachments. This mirrors `apps/chat/core/src/formats/sealed/file.rs`. */
 
-import { concat } from 'outvote-client/encoding/bytes';
+import { concat } from 'outvote-client/encoding';
 import { MAX_FILE_BYTES } from '../media/files.ts';
 import { decrypt, encrypt } from './cipher.ts';
 

@@ -5,7 +5,7 @@
  */
 
 import type { CipherSuite } from 'hpke';
-import { areEqual, concat } from 'outvote-client/encoding/bytes';
+import { areEqual, concat } from 'outvote-client/encoding';
 
 export type KeyPair = { publicKey: Uint8Array; secret: Uint8Array };
 

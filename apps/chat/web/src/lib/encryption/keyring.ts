@@ -4,7 +4,7 @@
  * handover.
  */
 
-import { transact } from 'outvote-client/storage/database';
+import { transact } from 'outvote-client/browser';
 import { agree, type VerifiedRoster, unsealed } from './roster.ts';
 
 export type RoomKeys = ReadonlyMap<string, Uint8Array>;

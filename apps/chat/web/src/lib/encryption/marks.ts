@@ -3,7 +3,7 @@
  * encrypted, so replicas cannot downgrade it.
  */
 
-import { cell } from '../browser/cell.ts';
+import { cell } from 'outvote-client/browser';
 import { saveSetting, readSetting } from '../storage/settings.ts';
 import type { Title } from './title.ts';
 
@@ -29,6 +29,8 @@ export type Mark = {
   seen?: { id: string; atMs: number };
   /** K11: the ID of the last rotation that was reported as the work of a copy of this device. */
   reported?: string;
+  /** H40: set if the mark comes from before a successor, which may lack the room. */
+  isInherited?: true;
 };
 
 const isNewer = (title: TitleRecord, known?: TitleRecord) =>
@@ -57,6 +59,12 @@ export class Marks {
       this.#known.set(room, readSetting(this.#prefix + room) as Mark | null);
     }
     return this.#known.get(room) ?? null;
+  }
+
+  /** Returns true if the room is encrypted, and is known to exist in the present cluster. */
+  exists(room: string): boolean {
+    const mark = this.of(room);
+    return mark !== null && (!mark.isInherited || mark.seen !== undefined);
   }
 
   set(room: string, change: Mark = {}): void {

@@ -2,12 +2,10 @@
 
 import { expand, extract } from '@noble/hashes/hkdf.js';
 import { sha256 } from '@noble/hashes/sha2.js';
-import { Reader, Writer } from 'outvote-client/encoding/borsh';
-import { areEqual, concat, utf8 } from 'outvote-client/encoding/bytes';
+import type { Signer } from 'outvote-client/core';
+import { areEqual, concat, Reader, utf8, Writer } from 'outvote-client/encoding';
+import { digest, isValid } from 'outvote-client/verify';
 import { FIRST_NOTE, NOTEBOOK, SEALED, SEALED_ASIDE, TITLE } from '../chat/content.ts';
-import type { Signer } from 'outvote-client/client/request';
-import { digest } from 'outvote-client/verify/digest';
-import { isValid } from 'outvote-client/verify/ed25519';
 import { decrypt, encrypt } from './cipher.ts';
 
 export const MAX_CONTENT_BYTES = 17 * 1024;

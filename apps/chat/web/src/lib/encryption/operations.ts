@@ -1,7 +1,6 @@
 /** The operations that are specific to encrypted rooms. Keys and digests are in hexadecimal. */
 
-import type { Writer } from 'outvote-client/encoding/borsh';
-import { bytesOf } from 'outvote-client/encoding/bytes';
+import { bytesOf, type Writer } from 'outvote-client/encoding';
 
 type Rotating = { previous: string; roster: string; commitment: string };
 export type EncryptionOperation = { room: string } & (

@@ -3,8 +3,7 @@
  * `apps/chat/core/src/formats/sealed/views.rs`.
  */
 
-import { BorshError, Reader } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { BorshError, Reader, toHex } from 'outvote-client/encoding';
 import { readSignedOperation, type SignedOperation } from '../devices/signed.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Verifies and decrypts what a chat reads. The page and the service worker both use it. */
 
-import { bytesOf, toHex } from 'outvote-client/encoding/bytes';
-import { cell } from '../browser/cell.ts';
+import { cell } from 'outvote-client/browser';
+import { bytesOf, toHex } from 'outvote-client/encoding';
 import { type MessageAddress, NOTEBOOK } from '../chat/content.ts';
 import type { Entry } from '../chat/entries.ts';
 import type { EntryPage } from '../chat/responses.ts';
@@ -185,7 +185,7 @@ export class RoomDecryptor implements Decryptor {
   async notes(after: number): Promise<{ contents: Uint8Array[]; indices: number[]; last: number }> {
     const found = { contents: [] as Uint8Array[], indices: [] as number[], last: after };
     const read = (range: { after?: number; limit: number }) => this.#chat.source.entries(this.notebook, range);
-    if (!this.isRoomEncrypted(this.notebook)) {
+    if (!this.marks.exists(this.notebook)) {
       return found;
     }
     let [at, isLocked] = [after < 0 ? Math.max(0, (await read({ limit: 1 })).nextIndex - FIRST_NOTES) - 1 : after, false];

@@ -5,8 +5,7 @@
 
 import { hkdf } from '@noble/hashes/hkdf.js';
 import { sha256 } from '@noble/hashes/sha2.js';
-import { Reader, Writer } from 'outvote-client/encoding/borsh';
-import { concat, utf8 } from 'outvote-client/encoding/bytes';
+import { concat, Reader, utf8, Writer } from 'outvote-client/encoding';
 import { nextTask } from '../browser/tasks.ts';
 import { decryptWith, type KeyPair, random, encryptFor } from './hpke.ts';
 

@@ -3,7 +3,8 @@
  * has.
  */
 
-import { areEqual, bytesOf, toHex } from 'outvote-client/encoding/bytes';
+import { type Cell, cell } from 'outvote-client/browser';
+import { areEqual, bytesOf, toHex } from 'outvote-client/encoding';
 import { hasRandomName } from '../chat/rooms.ts';
 import {
   readNextRoster,
@@ -20,7 +21,6 @@ import { commitmentOf, type Numbered, openShared, unwrap } from './room-keys.ts'
 import { agree, type VerifiedRoster, VerificationError, nextRoster, type Roster, take, unsealed } from './roster.ts';
 import { secretsOf } from './secrets.ts';
 import { yieldIfBusy } from '../browser/tasks.ts';
-import { type Cell, cell } from '../browser/cell.ts';
 import type { People } from '../chat/people.ts';
 import type { ChatSource } from '../chat/source.ts';
 import type { Devices } from './devices.ts';

@@ -4,13 +4,12 @@
  * plain data, and no function here mutates it.
  */
 
-import { Reader } from 'outvote-client/encoding/borsh';
-import { bytesOf, toHex } from 'outvote-client/encoding/bytes';
+import { bytesOf, Reader, toHex } from 'outvote-client/encoding';
+import { isUsableKey, isValid } from 'outvote-client/verify';
 import { isDirect, hasRandomName } from '../chat/rooms.ts';
 import type { DeviceChain } from '../devices/lists.ts';
 import { hasValidSignature } from '../devices/signed.ts';
 import { yieldIfBusy } from '../browser/tasks.ts';
-import { isUsableKey, isValid } from 'outvote-client/verify/ed25519';
 import type { Admission, Rotation, RosterEntry, Step } from './responses.ts';
 import { directRoom, guestMark, NO_ID, rosterDigest, rotationBytes, rotationId } from './digests.ts';
 

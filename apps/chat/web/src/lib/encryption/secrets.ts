@@ -3,8 +3,8 @@
  * by cluster, so they survive a handover.
  */
 
-import { areEqual, toHex } from 'outvote-client/encoding/bytes';
-import { transact } from 'outvote-client/storage/database';
+import { transact } from 'outvote-client/browser';
+import { areEqual, toHex } from 'outvote-client/encoding';
 import { newPair, type KeyPair } from './hpke.ts';
 
 export type Secret = KeyPair & { madeMs: number };

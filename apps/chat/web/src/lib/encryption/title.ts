@@ -1,7 +1,6 @@
 /** An encrypted room's title, which is sent as an encrypted message. This mirrors `TitleEntry`. */
 
-import { Reader, Writer } from 'outvote-client/encoding/borsh';
-import { areEqual } from 'outvote-client/encoding/bytes';
+import { areEqual, Reader, Writer } from 'outvote-client/encoding';
 import { FIRST_NOTE, TITLE } from '../chat/content.ts';
 import type { Appearance } from '../chat/rooms.ts';
 

@@ -1,6 +1,6 @@
 /** Finds and removes location data in an MP4 or QuickTime file, without reading its frames. */
 
-import { concat } from 'outvote-client/encoding/bytes';
+import { concat } from 'outvote-client/encoding';
 import { asLetters } from './files.ts';
 import { CAMERA_METADATA } from '../pictures/formats.ts';
 

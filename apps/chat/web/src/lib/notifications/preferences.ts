@@ -1,7 +1,7 @@
 /** Decides which messages cause a notification, in the page and in the service worker. */
 
 import type { Blocked } from '../chat/blocked.ts';
-import { cell } from '../browser/cell.ts';
+import { cell } from 'outvote-client/browser';
 import type { Entry } from '../chat/entries.ts';
 import type { RoomInfo } from '../chat/rooms.ts';
 import { scoped } from '../storage/scope.ts';

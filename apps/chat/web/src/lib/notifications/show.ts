@@ -3,7 +3,7 @@
  */
 
 import type { MessageAddress } from '../chat/content.ts';
-import { baseUrl } from 'outvote-client/browser/base-url';
+import { baseUrl } from 'outvote-client/browser';
 import { scoped } from '../storage/scope.ts';
 import { registerWorker } from '../browser/service-worker.ts';
 

@@ -3,7 +3,7 @@
  * to draw it, because metadata can reveal where the picture was taken.
  */
 
-import { concat } from 'outvote-client/encoding/bytes';
+import { concat } from 'outvote-client/encoding';
 import { asLetters } from '../media/files.ts';
 import { crc32 } from '../encoding/zip.ts';
 

@@ -1,9 +1,9 @@
 /** Prepares a selected file for a chat without blobs, where files pass through the log. */
 
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import { fileName, MAX_FILE_BYTES, type Ready, formatSize } from '../media/files.ts';
 import { mayContainLocation } from '../media/location.ts';
-import { digest } from 'outvote-client/verify/digest';
 import { hasCameraMetadata } from './formats.ts';
 import type { Drawn } from './redraw.ts';
 import { openPicture, type SelectedPicture } from './selected.ts';

@@ -3,7 +3,7 @@
  * subscription's keys never leave the browser and no replica can choose the text.
  */
 
-import { concat, utf8 } from 'outvote-client/encoding/bytes';
+import { concat, utf8 } from 'outvote-client/encoding';
 
 /** The text that is shown if the new messages cannot be loaded. */
 export const CONSTANT_TITLE = 'New message';

@@ -1,12 +1,8 @@
 /** `Seen` tells the replicas that a device needs no push for the messages up to a block. */
 
-import { Writer } from 'outvote-client/encoding/borsh';
-import { concat, toHex, utf8 } from 'outvote-client/encoding/bytes';
-import { field, type Json } from 'outvote-client/encoding/json';
-import type { Origin, Replicas } from 'outvote-client/client/replicas';
-import type { Signer } from 'outvote-client/client/request';
-import { digest } from 'outvote-client/verify/digest';
-import { Kind, signingBytes } from 'outvote-client/verify/signing';
+import type { Origin, Replicas, Signer } from 'outvote-client/core';
+import { concat, field, type Json, toHex, utf8, Writer } from 'outvote-client/encoding';
+import { digest, Kind, signingBytes } from 'outvote-client/verify';
 
 const TIMEOUT_MS = 3_000;
 

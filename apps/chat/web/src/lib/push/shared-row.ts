@@ -4,7 +4,7 @@
  * names its person, so that signing out deletes it.
  */
 
-import { transact } from 'outvote-client/storage/database';
+import { transact } from 'outvote-client/browser';
 import { scoped } from '../storage/scope.ts';
 
 export class SharedRow<T extends { person: string }> {

@@ -1,8 +1,8 @@
 /** Keeps this device's push subscription, and the replicas' record of it, up to date. */
 
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import { encodeOperation, type Operation, type PushRecord } from '../chat/operations.ts';
-import { digest } from 'outvote-client/verify/digest';
 import { CONSTANT_MESSAGE, encryptPush } from './payload.ts';
 import type { PushReport } from './seen.ts';
 import { SharedRow } from './shared-row.ts';

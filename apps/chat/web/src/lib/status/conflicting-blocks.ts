@@ -2,9 +2,8 @@
  * Extracts the two conflicting blocks that a replica signed for one slot from a piece of evidence.
  */
 
-import { BorshError, Reader } from 'outvote-client/encoding/borsh';
-import { fromHex, toHex } from 'outvote-client/encoding/bytes';
-import { headerId, readHeader } from 'outvote-client/verify/bodies';
+import { BorshError, fromHex, Reader, toHex } from 'outvote-client/encoding';
+import { headerId, readHeader } from 'outvote-client/verify';
 
 /** Returns the two block IDs, or `null` if the evidence is not a pair of headers or votes. */
 export function conflictingBlocksIn(proof: string): [string, string] | null {

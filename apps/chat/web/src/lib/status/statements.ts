@@ -4,12 +4,10 @@
  * a replica's reply to a random challenge relates its clock to the local one.
  */
 
-import { toHex } from 'outvote-client/encoding/bytes';
+import type { OnLie, Origin, Replicas } from 'outvote-client/core';
+import { field, type Json, toHex } from 'outvote-client/encoding';
+import { checkStatement, type Committee, type Statement } from 'outvote-client/verify';
 import { setClusterClock } from './cluster-clock.ts';
-import { field, type Json } from 'outvote-client/encoding/json';
-import type { OnLie, Origin, Replicas } from 'outvote-client/client/replicas';
-import type { Committee } from 'outvote-client/verify/committee';
-import { checkStatement, type Statement } from 'outvote-client/verify/statement';
 
 /** A statement that could be older than this is not treated as fresh. */
 export const FRESH_MS = 2_000;

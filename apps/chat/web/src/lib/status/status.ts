@@ -1,7 +1,6 @@
 /** Derives the cluster's status from the members' signed status statements. */
 
-import type { Committee } from 'outvote-client/verify/committee';
-import type { Statement } from 'outvote-client/verify/statement';
+import type { Committee, Statement } from 'outvote-client/verify';
 
 export type ReplicaStatus = {
   id: number;

@@ -1,7 +1,7 @@
 /** The text of the status chip, which says how many replicas agree and whether that is enough. */
 
 import type { ReplicaStatus } from './status.ts';
-import type { Committee } from 'outvote-client/verify/committee';
+import type { Committee } from 'outvote-client/verify';
 import { capital, number, ordinal } from '../text/english.ts';
 
 /**

@@ -11,7 +11,7 @@ import type { Entry } from '../chat/entries.ts';
 import type { EntryPage } from '../chat/responses.ts';
 import type { Appearance, RoomInfo } from '../chat/rooms.ts';
 import type { ChatSource } from '../chat/source.ts';
-import { type Table, transact } from 'outvote-client/storage/database';
+import { type Table, transact } from 'outvote-client/browser';
 import type { EncryptionState } from '../encryption/responses.ts';
 
 /** The most entries, and the most bytes of content, that are saved per room. */

@@ -4,13 +4,9 @@
  * identity must therefore contain the path.
  */
 
-import { ownDirectory } from 'outvote-client/browser/base-url';
+import { ownDirectory } from 'outvote-client/browser';
+import { COMMITTEE, type Store } from 'outvote-client/core';
 
-type Store = Pick<Storage, 'getItem' | 'setItem'>;
-
-/** The keys under which earlier versions kept one committee for the whole host. */
-export const COMMITTEE = 'outvote.committee';
-export const DESCRIPTION = 'outvote.description';
 /** Holds the host-wide committee once a path has adopted it. */
 const ADOPTED = 'outvote.committee-adopted';
 /** Settings and drafts that earlier versions shared between the paths of a host. */

@@ -1,19 +1,17 @@
 /** Connects blob uploads and downloads to the chat. This module is loaded on demand. */
 
-import { BlobClient } from 'outvote-client/blobs/client';
+import { abortable, BlobClient, PermanentError } from 'outvote-client/blobs';
+import { RejectedError } from 'outvote-client/core';
+import { areEqual } from 'outvote-client/encoding';
 import type { BlobOperation } from '../../lib/blobs/delivery.ts';
 import { MediaStreams } from '../../lib/blobs/media-streams.ts';
 import { BlobReader } from '../../lib/blobs/reader.ts';
 import { UploadStore } from '../../lib/blobs/upload-store.ts';
-import { PermanentError } from 'outvote-client/blobs/uploader';
-import { abortable } from 'outvote-client/blobs/waiting';
-import { areEqual } from 'outvote-client/encoding/bytes';
 import type { FileReference } from '../../lib/chat/content.ts';
 import { decodeWritten, encodeOperation } from '../../lib/chat/operations.ts';
-import { RejectedError } from 'outvote-client/client/query-client';
 import type { Chat } from '../chat.svelte.ts';
-import type { OutgoingRequest } from '../outgoing-request.svelte.ts';
-import type { Sender } from '../sender.svelte.ts';
+import type { OutgoingRequest } from '../outgoing-request.ts';
+import type { ChatSender } from '../sender.ts';
 import { UploadQueue } from './upload-queue.ts';
 
 export class Transfers {
@@ -40,7 +38,7 @@ export class Transfers {
 }
 
 /** Submits an operation, unless an earlier visit has left the same one in the outbox. */
-async function submit(sender: Sender, operation: BlobOperation, signal: AbortSignal): Promise<Uint8Array> {
+async function submit(sender: ChatSender, operation: BlobOperation, signal: AbortSignal): Promise<Uint8Array> {
   const isSame = ({ payload }: OutgoingRequest) =>
     operation.kind === 'post-blob'
       ? decodeWritten(payload)?.blob?.id === operation.blob.id

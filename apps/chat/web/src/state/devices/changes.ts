@@ -3,7 +3,7 @@
  * message, or `''` on success.
  */
 
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
 import { listedCode, readRecoveryCode, recoveryKeys } from '../../lib/devices/codes.ts';
 import { labelOf } from '../../lib/devices/labels.ts';
 import { type DeviceList, type Listed, MAX_DEVICES } from '../../lib/devices/list.ts';
@@ -13,7 +13,7 @@ import { saveSetting } from '../../lib/storage/settings.ts';
 import { sentence } from '../../lib/text/english.ts';
 import { failureMessage } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
-import type { OutgoingState } from '../outgoing-request.svelte.ts';
+import type { OutgoingState } from '../outgoing-request.ts';
 import { submitList } from './signed-lists.ts';
 
 /** The maximum number of attempts when a concurrent change to the list gets in first. */

@@ -1,6 +1,6 @@
 /** The old device's side of linking a new one. `lib/devices/link.ts` has the handshake's values. */
 
-import { areEqual } from 'outvote-client/encoding/bytes';
+import { areEqual } from 'outvote-client/encoding';
 import { type Offer, type Proposal, readOffer } from '../../lib/devices/offer.ts';
 import { newOfferCode, offerKey, secondOfferKey } from '../../lib/devices/codes.ts';
 import { COMMITMENT_LABEL, deadlineWith, Link, newNonce } from '../../lib/devices/link.ts';

@@ -1,6 +1,8 @@
 /** The state of the user's own devices, and the warnings and prompts about them. */
 
-import { toHex } from 'outvote-client/encoding/bytes';
+import { coalesced } from 'outvote-client/browser';
+import { nextKey } from 'outvote-client/core';
+import { toHex } from 'outvote-client/encoding';
 import { LOBBY } from '../../lib/chat/rooms.ts';
 import { type MyDevices, readMyDevices } from '../../lib/devices/responses.ts';
 import { type SignInRecord, dropOldSecrets } from '../../lib/devices/sign-in-record.ts';
@@ -8,8 +10,6 @@ import { type CodeUse, type DeviceRecord, DeviceChain } from '../../lib/devices/
 import { DAY_US } from '../../lib/devices/list-rules.ts';
 import { storageEvictingBrowser } from '../../lib/browser/home-screen.ts';
 import { saveSetting, readSetting } from '../../lib/storage/settings.ts';
-import { nextKey } from 'outvote-client/storage/keys';
-import { coalesced } from '../../lib/browser/tasks.ts';
 import type { Chat } from '../chat.svelte.ts';
 import type { RoomPins } from './room-pins.svelte.ts';
 import type { DeviceSync } from './sync.ts';

@@ -3,9 +3,9 @@
  * keeps a new device from writing in a room that nothing confirms.
  */
 
-import { coalesced } from '../../lib/browser/tasks.ts';
+import { coalesced } from 'outvote-client/browser';
+import { RejectedError } from 'outvote-client/core';
 import { isDirect } from '../../lib/chat/rooms.ts';
-import { RejectedError } from 'outvote-client/client/query-client';
 import { encodePins, isDue, type Pin, PINS_PER_ENTRY, type PinSet, pinsIn, withPin } from '../../lib/devices/notebook-pins.ts';
 import { directRoom } from '../../lib/encryption/digests.ts';
 import type { EncryptedRoom } from '../../lib/encryption/room.ts';

@@ -4,8 +4,8 @@
  * user's device list.
  */
 
-import { RejectedError } from 'outvote-client/client/query-client';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { makeNextKey, nextKey, RejectedError, settleNextKey, type Signer, type SigningKey } from 'outvote-client/core';
+import { toHex } from 'outvote-client/encoding';
 import { type Offer, readOffer } from '../../lib/devices/offer.ts';
 import { type MyDevices, readMyDevices } from '../../lib/devices/responses.ts';
 import { type SignInRecord, forgetSignIn, type Linked } from '../../lib/devices/sign-in-record.ts';
@@ -17,15 +17,12 @@ import type { DeviceRecord, DeviceChain } from '../../lib/devices/lists.ts';
 import { nextList } from '../../lib/devices/plans.ts';
 import { saveSetting, readSetting } from '../../lib/storage/settings.ts';
 import { clearDrafts } from '../../lib/chat/drafts.ts';
-import { nextKey, type SigningKey } from 'outvote-client/storage/keys';
-import { makeNextKey, settleNextKey } from 'outvote-client/storage/next-key';
-import type { Signer } from 'outvote-client/client/request';
 import { pairOf } from '../../lib/encryption/hpke.ts';
 import { encryptionKeyOf } from '../../lib/encryption/secrets.ts';
 import { clearReadPositions } from '../../lib/chat/read-positions.ts';
 import { failureMessage } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
-import { Sender } from '../sender.svelte.ts';
+import { ChatSender } from '../sender.ts';
 import { NO_CODE, setDevices, errorMessageOf } from './changes.ts';
 import { ASK_MS } from './link-offer.svelte.ts';
 
@@ -54,8 +51,8 @@ function offerOf(chat: Chat, author: Signer): Promise<Offer | null> {
   return chat.source.ask({ kind: 'offer', key: author.publicKey }, author).then(readOffer);
 }
 
-async function senderOf(chat: Chat, key: SigningKey): Promise<Sender> {
-  const sender = new Sender(key, chat.committee, chat.replicas, chat.cluster, ({ verdict }) => chat.reached(verdict));
+async function senderOf(chat: Chat, key: SigningKey): Promise<ChatSender> {
+  const sender = new ChatSender(chat.client, chat.cluster, { key, onAgreed: ({ verdict }) => chat.reached(verdict) });
   await sender.resume();
   return sender;
 }
@@ -170,7 +167,7 @@ export class SignIn {
     return isConfirmed ? null : '';
   }
 
-  async #newDevice(person: string, record: SignInRecord): Promise<{ key: SigningKey; sender: Sender }> {
+  async #newDevice(person: string, record: SignInRecord): Promise<{ key: SigningKey; sender: ChatSender }> {
     const chat = this.#chat;
     const key = await makeNextKey(clusterOf(chat), person);
     if (key === null) {
@@ -226,7 +223,7 @@ export class SignIn {
   async #handshake(
     code: string,
     linked: Linked,
-    created: { key: SigningKey; sender: Sender },
+    created: { key: SigningKey; sender: ChatSender },
     isWanted: () => boolean,
   ): Promise<string> {
     const [chat, { key, sender }, first, second] = [this.#chat, created, offerKey(code), secondOfferKey(code)];

@@ -1,7 +1,7 @@
 /** Signs this browser out. Each function returns why it failed, or `''` as the web app reloads. */
 
 import { forceReload } from '../../lib/browser/leaving.ts';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { toHex } from 'outvote-client/encoding';
 import { nextList } from '../../lib/devices/plans.ts';
 import { wipe } from '../../lib/devices/wipe.ts';
 import { clustersOf } from '../../lib/committee/handover.ts';

@@ -5,11 +5,11 @@
 
 import { encodeOperation } from '../../lib/chat/operations.ts';
 import type { DeviceList } from '../../lib/devices/list.ts';
-import { toHex } from 'outvote-client/encoding/bytes';
-import { transact } from 'outvote-client/storage/database';
-import { digest } from 'outvote-client/verify/digest';
+import { transact } from 'outvote-client/browser';
+import { toHex } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import type { Chat } from '../chat.svelte.ts';
-import type { OutgoingState } from '../outgoing-request.svelte.ts';
+import type { OutgoingState } from '../outgoing-request.ts';
 
 /** A row's name contains no cluster ID, because the lists outlast a move to a new cluster. */
 const rowOf = (chat: Chat, payload: Uint8Array) => `signed-list/${chat.device}/${toHex(digest(payload))}`;

@@ -9,7 +9,7 @@ import { draftStore, saveDraft, readDraft, type Written } from '../../lib/chat/d
 import { LEVELS } from '../../lib/notifications/preferences.ts';
 import { saveSetting, readSetting } from '../../lib/storage/settings.ts';
 import { scoped } from '../../lib/storage/scope.ts';
-import { coalesced } from '../../lib/browser/tasks.ts';
+import { coalesced } from 'outvote-client/browser';
 import type { Chat } from '../chat.svelte.ts';
 import { notificationSettings } from '../notification-settings.svelte.ts';
 

@@ -1,9 +1,8 @@
 /** The interface between encrypted rooms and the rest of the web app. */
 
-import { RejectedError } from 'outvote-client/client/query-client';
-import { bytesOf, toHex } from 'outvote-client/encoding/bytes';
+import { RejectedError, type Signer } from 'outvote-client/core';
+import { bytesOf, toHex } from 'outvote-client/encoding';
 import { isDirect, hasRandomName, type RoomInfo } from '../../lib/chat/rooms.ts';
-import type { Signer } from 'outvote-client/client/request';
 import { readEncryptionStates, type EncryptionState } from '../../lib/encryption/responses.ts';
 import { guestMark, NO_ID } from '../../lib/encryption/digests.ts';
 import type { KeyPair } from '../../lib/encryption/hpke.ts';
@@ -161,7 +160,7 @@ export class EncryptedRooms extends RoomDecryptor {
   /** Sends a synchronisation message to the user's other devices. Returns true on success. */
   async note(content: Uint8Array): Promise<boolean> {
     const { sender, me } = this.#chat;
-    if (!this.isRoomEncrypted(this.notebook)) {
+    if (!this.marks.exists(this.notebook)) {
       await sender.send({ kind: 'open-direct', person: bytesOf(me) }).end;
     }
     return (await sender.send({ kind: 'post-content', room: this.notebook, notify: [], content }).end).kind === 'agreed';

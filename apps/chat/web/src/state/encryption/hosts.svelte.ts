@@ -3,11 +3,9 @@
  * and grants no permissions.
  */
 
-import { Reader } from 'outvote-client/encoding/borsh';
-import { toHex } from 'outvote-client/encoding/bytes';
+import { field, Reader, toHex } from 'outvote-client/encoding';
 import type { Named } from '../../lib/chat/rooms.ts';
 import { escapeName } from '../../lib/text/escape.ts';
-import { field } from 'outvote-client/encoding/json';
 import type { Chat } from '../chat.svelte.ts';
 
 const MAX_LENGTH = 1 << 16;

@@ -4,8 +4,8 @@
  */
 
 import { splitNameAndTag } from '../../lib/text/lookalike-names.ts';
-import { RejectedError } from 'outvote-client/client/query-client';
-import { bytesOf, toHex, utf8 } from 'outvote-client/encoding/bytes';
+import { RejectedError } from 'outvote-client/core';
+import { bytesOf, toHex, utf8 } from 'outvote-client/encoding';
 import type { Operation } from '../../lib/chat/operations.ts';
 import { isDirect, type Appearance } from '../../lib/chat/rooms.ts';
 import { plainTitle } from '../../lib/chat/titles.ts';
@@ -15,7 +15,7 @@ import { MAX_TITLE_BYTES, MAX_TITLE_NUMBER } from '../../lib/encryption/title.ts
 import { sentence } from '../../lib/text/english.ts';
 import { submitOperation, failureMessage } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
-import type { OutgoingState } from '../outgoing-request.svelte.ts';
+import type { OutgoingState } from '../outgoing-request.ts';
 import { StaleDataError, type EncryptedRoom } from '../../lib/encryption/room.ts';
 
 const NO_NAME = 'This name is too long or contains invisible characters. Choose another one.';

@@ -3,10 +3,10 @@
  * background.
  */
 
-import { bytesOf, utf8 } from 'outvote-client/encoding/bytes';
+import { bytesOf, utf8 } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import { type KeyRequest, readKeyRequests, type RosterEntry } from '../../lib/encryption/responses.ts';
 import { MAX_SHARED, share } from '../../lib/encryption/room-keys.ts';
-import { digest } from 'outvote-client/verify/digest';
 import type { Chat } from '../chat.svelte.ts';
 import type { EncryptedRoom } from '../../lib/encryption/room.ts';
 

@@ -1,7 +1,8 @@
 /** Encrypts outgoing messages and rotates room keys. No other module does either. */
 
-import { RejectedError } from 'outvote-client/client/query-client';
-import { areEqual, bytesOf, concat, toHex } from 'outvote-client/encoding/bytes';
+import { RejectedError, UnsendableError } from 'outvote-client/core';
+import { areEqual, bytesOf, concat, toHex } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import { TITLE } from '../../lib/chat/content.ts';
 import type { Written } from '../../lib/chat/operations.ts';
 import { isAccessLost } from '../../lib/chat/source.ts';
@@ -13,12 +14,12 @@ import { commitmentOf, wrapForAll } from '../../lib/encryption/room-keys.ts';
 import { VerificationError, newestId } from '../../lib/encryption/roster.ts';
 import { WEEK_MS } from '../../lib/encryption/secrets.ts';
 import { encodeTitle, type Title } from '../../lib/encryption/title.ts';
-import { digest } from 'outvote-client/verify/digest';
 import type { Chat } from '../chat.svelte.ts';
-import { freshness, type Encryptor, UnsendableError } from '../encrypted-send-queue.ts';
-import type { OutgoingRequest } from '../outgoing-request.svelte.ts';
+import { freshness, type Encryptor } from '../encrypted-send-queue.ts';
+import type { OutgoingRequest } from '../outgoing-request.ts';
 import { StaleDataError, type EncryptedRoom } from '../../lib/encryption/room.ts';
-import { checkRemovals } from './removals.ts';
+import { clusterBefore } from '../../lib/committee/handover.ts';
+import type { Recipients } from './removals.ts';
 
 /** The maximum number of immediate attempts when concurrent changes by others get in first. */
 const MAX_TRIES = 6;
@@ -191,5 +192,12 @@ export class MessageEncryptor implements Encryptor {
     } else if (title !== undefined && title.rotation < number && isDue && !this.#titled.has(id)) {
       await this.sendTitle(room, title).kept;
     }
+  }
+}
+
+/** Only a chat that has moved needs this check, so it is loaded on demand. */
+async function checkRemovals(chat: Chat, room: EncryptedRoom, recipients: Recipients): Promise<void> {
+  if (clusterBefore(toHex(chat.committee.cluster)) !== null) {
+    await (await import('../../components/lazy.ts')).checkRemovals(chat, room, recipients);
   }
 }

@@ -1,6 +1,6 @@
 /** K11: publishes this device's encryption key on the first visit, and replaces it every week. */
 
-import { areEqual, toHex } from 'outvote-client/encoding/bytes';
+import { areEqual, toHex } from 'outvote-client/encoding';
 import { saveSetting, readSetting } from '../../lib/storage/settings.ts';
 import { loadSuite } from '../../lib/encryption/hpke.ts';
 import type { EncryptedRoom } from '../../lib/encryption/room.ts';

@@ -1,9 +1,9 @@
 /** Starts the web app through the replicas of the last visit, while its own replica is down. */
 
-import { areEqual, toHex } from 'outvote-client/encoding/bytes';
-import { latestCommitteeOf, NO_REPLICA_ID, placeIn, verifyCommitteeChain } from 'outvote-client/committee/current-committee';
-import { field, type Json, type JsonObject } from 'outvote-client/encoding/json';
-import { originsIn, reachableFrom } from 'outvote-client/client/replicas';
+import { areEqual, toHex } from '../encoding/bytes.ts';
+import { latestCommitteeOf, NO_REPLICA_ID, placeIn, verifyCommitteeChain } from './current-committee.ts';
+import { field, type Json, type JsonObject } from '../encoding/json.ts';
+import { originsIn, reachableFrom } from '../client/replicas.ts';
 
 /**
  * Returns the cluster description with which the web app at `here` can start. `stored` is the one

@@ -3,7 +3,8 @@
  * which makes a retry idempotent.
  */
 
-import { numberedKeys, type Table, transact } from '../storage/database.ts';
+import { batched } from '../browser/coalesced.ts';
+import { numberedKeys, type Table, transact, type Wait } from '../storage/database.ts';
 
 /**
  * Earlier versions reserved a nonce without a payload while a second key signed. Such a reservation
@@ -12,14 +13,16 @@ import { numberedKeys, type Table, transact } from '../storage/database.ts';
 const RESERVATION_MS = 30_000;
 /** Replicas hold requests only this far ahead of the next nonce. */
 const WINDOW = 64;
+const QUEUE_TIME = 'queue-time';
 
 /**
- * K8: an unsent plaintext operation (a "letter") for a room that may be encrypted. It is stored
- * either in the queue or inside the one request that carries it, never in both.
+ * A queued command (a "letter"). It is stored either in the queue or inside the one request that
+ * carries it, never in both.
  */
 export type QueuedMessage = {
-  /** A room's letters are sent in the order of their IDs. */
+  /** A lane's letters are sent in the order of their IDs. */
   id: number;
+  /** The lane, under the name with which earlier releases stored it. */
   room: string;
   payload: Uint8Array;
   /** The reason why the letter can never be sent, if it has failed permanently. */
@@ -40,18 +43,15 @@ export type OutboxEntry = {
   letter?: QueuedMessage | undefined;
 };
 
-/** The queued letters, the letters that already have a request, and the first unused nonce. */
-export type QueuedMessages = { waiting: QueuedMessage[]; sent: (QueuedMessage & { nonce: number })[]; next: number };
+export type NewLetter = { lane: string; payload: Uint8Array; isUrgent: boolean };
 
-export const nextQueuedMessage = ({ waiting }: QueuedMessages, room: string) =>
-  waiting.find((letter) => letter.room === room && letter.refusal === undefined);
-
-/**
- * Returns the room's letter that is in flight. The next letter must wait, because this one may
- * return to the queue.
- */
-export const inFlight = ({ sent, next }: QueuedMessages, room: string) =>
-  sent.find((letter) => letter.room === room && letter.nonce >= next);
+/** The queued letters, the letters that have a request, the first unused nonce and all requests. */
+export type QueuedMessages = {
+  waiting: QueuedMessage[];
+  sent: (QueuedMessage & { nonce: number })[];
+  next: number;
+  entries: OutboxEntry[];
+};
 
 /**
  * Returns the first unreserved nonce from `next` on, or `null` if too many requests are pending.
@@ -87,7 +87,7 @@ export class Outbox {
   }
 
   /** Runs `body` in one transaction, and passes it the outbox with the queued letters in order. */
-  #withQueue<T>(body: (now: QueuedMessages & { entries: OutboxEntry[] }, outbox: Table) => T): Promise<T> {
+  #withQueue<T>(body: (now: QueuedMessages, outbox: Table, sessions: Table, wait: Wait) => T | Promise<T>): Promise<T> {
     return transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
       const next = (await wait<number | undefined>(store('sessions').get(this.#session))) ?? 1;
       const entries = await wait<OutboxEntry[]>(store('outbox').getAll(this.#range()));
@@ -95,7 +95,7 @@ export class Outbox {
         (a, b) => a.id - b.id,
       );
       const sent = entries.flatMap(({ nonce, letter }) => (letter === undefined ? [] : [{ ...letter, nonce }]));
-      return body({ next, waiting, sent, entries }, store('outbox'));
+      return body({ next, waiting, sent, entries }, store('outbox'), store('sessions'), wait);
     });
   }
 
@@ -103,21 +103,27 @@ export class Outbox {
     return this.#withQueue((now) => now);
   }
 
-  /** Returns the requests and the queued letters as they are at one moment. */
-  contents(): Promise<{ entries: OutboxEntry[]; waiting: QueuedMessage[] }> {
-    return this.#withQueue((now) => now);
+  /** Queues each letter last, or first if it `isUrgent`, and returns their IDs. */
+  enqueue(letters: readonly NewLetter[], nowMs: number): Promise<number[]> {
+    return this.#withQueue(async ({ waiting, sent }, outbox, sessions, wait) => {
+      const ids = [...waiting, ...sent].map((letter) => letter.id);
+      // Other tabs remember IDs, so the time on which they are based must never repeat or go back.
+      const base = 1_000 * Math.max(nowMs, ((await wait<number | undefined>(sessions.get(QUEUE_TIME))) ?? 0) + 1);
+      for (const { lane: room, payload, isUrgent } of letters) {
+        const id = isUrgent ? Math.min(base, ...ids) - 1 : Math.max(base, ...ids) + 100;
+        outbox.put({ id, room, payload } satisfies QueuedMessage, [this.#queueKey, id]);
+        ids.push(id);
+      }
+      sessions.put(Math.ceil(Math.max(base, ...ids) / 1_000), QUEUE_TIME);
+      return ids.slice(waiting.length + sent.length);
+    });
   }
 
-  /** Queues a letter last, or first if `isUrgent`, and returns its ID. */
-  enqueue(room: string, payload: Uint8Array, isUrgent: boolean, nowMs: number): Promise<number> {
-    return this.#withQueue(({ waiting, sent }, outbox) => {
-      const ids = [...waiting, ...sent].map((letter) => letter.id);
-      // IDs are based on the clock, so that an ID is not reused while another tab still remembers
-      // it.
-      const id = isUrgent ? Math.min(1_000 * nowMs, ...ids) - 1 : Math.max(1_000 * nowMs, ...ids) + 100;
-      outbox.put({ id, room, payload } satisfies QueuedMessage, [this.#queueKey, id]);
-      return id;
-    });
+  /** Moves the queued letters of these lanes into another. */
+  mergeLanes(from: string[], room: string): Promise<void> {
+    return this.#withQueue(({ waiting }, outbox) =>
+      waiting.forEach((letter) => from.includes(letter.room) && outbox.put({ ...letter, room }, [this.#queueKey, letter.id])),
+    );
   }
 
   /** Abandons a queued letter. It is deleted, or marked as failed if a `refusal` is given. */
@@ -138,7 +144,9 @@ export class Outbox {
    */
   claim(letter: QueuedMessage, payload: Uint8Array, nowMs: number): Promise<number | null> {
     return this.#withQueue((now, outbox) => {
-      if (nextQueuedMessage(now, letter.room)?.id !== letter.id || inFlight(now, letter.room) !== undefined) {
+      const first = now.waiting.find(({ room, refusal }) => room === letter.room && refusal === undefined);
+      // A letter in flight may return to the queue, so the next one must wait.
+      if (first?.id !== letter.id || now.sent.some(({ room, nonce }) => room === letter.room && nonce >= now.next)) {
         return null;
       }
       const nonce = freeNonce(now.next, now.entries, nowMs);
@@ -152,18 +160,26 @@ export class Outbox {
     });
   }
 
-  /** Marks this nonce as used, and returns its letter to its original position in the queue. */
-  async putBack(nonce: number): Promise<void> {
-    await transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
-      const known = await wait<number | undefined>(store('sessions').get(this.#session));
-      const letter = (await wait<OutboxEntry | undefined>(store('outbox').get([this.#session, nonce])))?.letter;
-      await wait(store('sessions').put(Math.max(known ?? 0, nonce + 1), this.#session));
+  /** Marks this nonce as used, and moves its letter back into the queue. Returns its lane. */
+  putBack(nonce: number): Promise<string | undefined> {
+    return this.#withQueue(({ next, entries }, outbox, sessions) => {
+      const letter = entries.find((entry) => entry.nonce === nonce)?.letter;
+      sessions.put(Math.max(next, nonce + 1), this.#session);
       if (letter !== undefined) {
-        await wait(store('outbox').put(letter, [this.#queueKey, letter.id]));
-        await wait(store('outbox').delete([this.#session, nonce]));
+        outbox.put(letter, [this.#queueKey, letter.id]);
+        outbox.delete([this.#session, nonce]);
       }
+      return letter?.room;
     });
   }
+
+  /** Marks a nonce as used. If its request `isKept`, the next visit fetches its outcome again. */
+  readonly settle = batched<{ nonce: number; isKept: boolean }>((used) =>
+    this.advance(
+      Math.max(...used.map(({ nonce }) => nonce)) + 1,
+      used.flatMap(({ nonce, isKept }) => (isKept ? [] : nonce)),
+    ),
+  );
 
   /** Returns the locally stored next nonce, or `null` before the first request. */
   async known(): Promise<number | null> {
@@ -173,10 +189,11 @@ export class Outbox {
     return next ?? null;
   }
 
-  /** Records that all nonces below `next` have been executed. */
-  async advance(next: number): Promise<void> {
+  /** Records that all nonces below `next` have been executed, and deletes some requests. */
+  async advance(next: number, dropped: number[] = []): Promise<void> {
     await transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
       const known = await wait<number | undefined>(store('sessions').get(this.#session));
+      dropped.forEach((nonce) => store('outbox').delete([this.#session, nonce]));
       if (known === undefined || next > known) {
         await wait(store('sessions').put(next, this.#session));
       }
@@ -244,21 +261,24 @@ export class Outbox {
   }
 
   /**
-   * Stores a signed request, and removes its letter from the queue. Returns false if its nonce is
-   * no longer the next free one, or if another tab has taken the letter.
+   * Stores signed requests, and removes their letters from the queue. Stops and returns false at
+   * the first whose nonce is no longer the next free one, or whose letter another tab has taken.
    */
-  storeSigned(entry: OutboxEntry): Promise<boolean> {
-    return this.#withQueue(({ next, entries, waiting }, outbox) => {
-      const { nonce, letter, reservedAtMs } = entry;
-      if (freeNonce(next, entries, reservedAtMs) !== nonce || (letter && !waiting.some(({ id }) => id === letter.id))) {
-        return false;
-      }
-      outbox.put(entry, [this.#session, nonce]);
-      if (letter !== undefined) {
-        outbox.delete([this.#queueKey, letter.id]);
-      }
-      return true;
-    });
+  storeSigned(signed: readonly OutboxEntry[]): Promise<boolean> {
+    return this.#withQueue(({ next, entries, waiting }, outbox) =>
+      signed.every((entry) => {
+        const { nonce, letter, reservedAtMs } = entry;
+        if (freeNonce(next, entries, reservedAtMs) !== nonce || (letter && !waiting.some(({ id }) => id === letter.id))) {
+          return false;
+        }
+        entries.push(entry);
+        outbox.put(entry, [this.#session, nonce]);
+        if (letter !== undefined) {
+          outbox.delete([this.#queueKey, letter.id]);
+        }
+        return true;
+      }),
+    );
   }
 
   async drop(nonce: number): Promise<void> {

@@ -1,6 +1,6 @@
 /**
- * A mutable value that the page's components can observe. It lets the service worker, which has no
- * Svelte, share the classes that hold such values.
+ * A mutable value. The client keeps its observable state in cells, which a page can replace with
+ * the reactive values of its framework.
  */
 
 export type Cell<T> = { value: T };

@@ -1,9 +1,8 @@
 /** Finds a session's next nonce when the browser has lost its own counter. */
 
-import { count, field } from '../encoding/json.ts';
-import type { Replicas } from './replicas.ts';
-import { attestedIn, keysOf } from '../verify/attestation.ts';
-import type { Committee } from '../verify/committee.ts';
+import type { Replicas } from 'outvote-client/core';
+import { count, field } from 'outvote-client/encoding';
+import { attestedIn, type Committee, keysOf } from 'outvote-client/verify';
 
 /**
  * The nonce that `f + 1` members signed for this session at block `mark` or later, or `null` if

@@ -3,14 +3,14 @@
  * A different committee triggers a warning, unless proofs lead to it from the pinned one.
  */
 
-import { areEqual, fromHex, toHex } from 'outvote-client/encoding/bytes';
-import { formatJson, type Json } from 'outvote-client/encoding/json';
-import { committeeIn } from 'outvote-client/committee/current-committee';
-import { field } from 'outvote-client/client/replicas';
-import { COMMITTEE, DESCRIPTION } from '../storage/scope.ts';
-import { type Committee, CommitteeError, decodeCommittee } from 'outvote-client/verify/committee';
+import { areEqual, fromHex, toHex } from '../encoding/bytes.ts';
+import { field, formatJson, type Json, type JsonObject, parseJson } from '../encoding/json.ts';
+import { committeeIn, latestCommitteeOf, placeIn, verifyCommitteeChain } from './current-committee.ts';
+import { type Committee, CommitteeError, decodeCommittee } from '../verify/committee.ts';
 
-export { COMMITTEE, DESCRIPTION };
+/** The names of the pinned committee and its description in a `Store`. */
+export const COMMITTEE = 'outvote.committee';
+export const DESCRIPTION = 'outvote.description';
 
 export type Store = Pick<Storage, 'getItem' | 'setItem'>;
 
@@ -72,8 +72,34 @@ export function keepDescription(description: Json, store: Store): void {
 }
 
 /** Pins the committee that the replica presents, after the user has chosen to trust it. */
-export function trust(cluster: Json, store: Store): Committee {
+export function replacePin(cluster: Json, store: Store): Committee {
   const committee = committeeIn(cluster);
   store.setItem(COMMITTEE, String(field(cluster, 'committee')));
   return committee;
+}
+
+/**
+ * H22: returns the later of the served and the pinned committee. The serving replica may be behind,
+ * and a browser never goes back to an earlier committee.
+ */
+export async function latestDescribed(description: Json, store: Store): Promise<[Json, Committee]> {
+  const shown = await verifyCommitteeChain(description);
+  const pinned = store.getItem(COMMITTEE);
+  if (pinned !== null && pinned !== field(description, 'committee')) {
+    try {
+      const before = parseJson(store.getItem(DESCRIPTION) ?? 'null');
+      const known = await verifyCommitteeChain(before);
+      if (
+        field(before, 'committee') === pinned &&
+        areEqual(known.cluster, shown.cluster) &&
+        latestCommitteeOf(shown, [known]) === known
+      ) {
+        const me = BigInt(placeIn(known, shown, Number(field(description, 'me'))));
+        return [{ ...(before as JsonObject), me }, known];
+      }
+    } catch {
+      // There is no valid stored description, so only the pinned committee is checked.
+    }
+  }
+  return [description, shown];
 }

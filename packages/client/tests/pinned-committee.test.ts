@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { toHex } from 'outvote-client/encoding/bytes';
-import { checkPin, trust } from '../../src/lib/committee/pinned-committee.ts';
-import { makeCluster } from 'outvote-client/test-support/cluster';
+import { toHex } from '../src/encoding/bytes.ts';
+import { checkPin, replacePin } from '../src/committee/pinned-committee.ts';
+import { makeCluster } from './support/cluster.ts';
 
 const cluster = makeCluster('pinned');
 const shown = (of: typeof cluster) => ({ committee: toHex(of.bytes), cluster: toHex(of.committee.cluster) });
@@ -23,7 +23,7 @@ test('the committee of the first visit is pinned, and another one is an alarm un
   assert.ok(again.kind === 'pinned' && !again.isNew);
   assert.equal(checkPin(shown(other), pinned).kind, 'changed');
   assert.equal(checkPin(shown(cluster), pinned).kind, 'pinned');
-  trust(shown(other), pinned);
+  replacePin(shown(other), pinned);
   assert.equal(checkPin(shown(other), pinned).kind, 'pinned');
   assert.equal(checkPin(shown(cluster), pinned).kind, 'changed');
 });

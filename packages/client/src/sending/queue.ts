@@ -1,0 +1,251 @@
+/**
+ * Commands that wait without a nonce ("letters"). Each lane has at most one letter or one batch in
+ * flight across all tabs, so a letter that must be retried keeps its position in the queue (K8).
+ */
+
+import { coalesced } from '../browser/coalesced.ts';
+import type { SignedRequest, Signer } from '../client/request.ts';
+import { NO_RESPONSE, type Outcome } from '../client/submit.ts';
+import type { Batching, Preparing, SenderOptions } from './options.ts';
+import { freeNonce, type NewLetter, type Outbox, type QueuedMessage, type QueuedMessages } from './outbox.ts';
+import type { Submission, SubmissionState } from './submission.ts';
+
+const AGAIN_MS = 2_000;
+
+/** A permanent failure to prepare a command. */
+export class UnsendableError extends Error {}
+
+/** The parts of `Sender` that the queue uses. */
+type Post<S> = {
+  closed: AbortSignal;
+  started(): Promise<void>;
+  waiting(): readonly S[];
+  adopt(letter: QueuedMessage): S;
+  takeUp(from: number, below: number): Promise<void>;
+  finish(sending: S, state: SubmissionState): void;
+  sign(nonce: number, payload: Uint8Array, author?: Signer, isQuery?: boolean): Promise<SignedRequest>;
+};
+
+export class SendQueue<S extends Submission> {
+  readonly isBatching: boolean;
+  readonly #outbox: Outbox;
+  readonly #options: SenderOptions<S>;
+  readonly #post: Post<S>;
+  /** For each lane, the function that works through its queue. */
+  readonly #rounds = new Map<string, () => Promise<void>>();
+  /** The retry timers of lanes whose letters are waiting for the replicas. */
+  readonly #stuck = new Map<string, ReturnType<typeof setTimeout>>();
+  /** The letters that the next transaction stores. */
+  readonly #unstored: (NewLetter & { sending: S })[] = [];
+  /** Serializes outbox changes with the updates of what this tab displays. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(outbox: Outbox, options: SenderOptions<S>, post: Post<S>) {
+    [this.#outbox, this.#options, this.#post] = [outbox, options, post];
+    this.isBatching = 'batchSize' in (options.queue ?? {});
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#turn.then(work);
+    this.#turn = done.catch(() => undefined);
+    return done;
+  }
+
+  /** Queues the command and returns true, unless the policy lets it bypass the queue. */
+  take(sending: S): boolean {
+    const place = this.#options.queue?.place(sending.payload);
+    if (place) {
+      this.#unstored.push({ ...place, payload: sending.payload, sending });
+      sending.kept = this.#inTurn(() => this.#store());
+    }
+    return Boolean(place);
+  }
+
+  async #store(): Promise<void> {
+    const letters = this.#unstored.splice(0);
+    const ids = letters.length > 0 ? await this.#outbox.enqueue(letters, Date.now()).catch(() => []) : [];
+    letters.forEach(({ sending, lane }, at) => {
+      sending.letter = ids[at] ?? null;
+      if (sending.letter === null) {
+        this.#post.finish(sending, { kind: 'unsent', reason: 'this browser could not save the message' });
+      } else {
+        this.#send(lane);
+      }
+    });
+  }
+
+  /** Resumes sending the letters that earlier visits left. */
+  async resume(): Promise<void> {
+    const { waiting, sent } = await this.#outbox.letters();
+    [...waiting, ...sent].forEach((one) => this.#options.queue?.owns?.(one.room) !== false && this.#send(one.room));
+  }
+
+  /** Continues the queues after a request has finished. */
+  goOn(): void {
+    if (this.isBatching && this.#post.waiting().some(({ isOpen, request }) => isOpen && request)) {
+      return;
+    }
+    [...this.#rounds.keys()].filter((lane) => !this.#stuck.has(lane)).forEach((lane) => this.#send(lane));
+  }
+
+  /** Retries the stalled queues immediately, because the replicas are reachable again. */
+  retryNow(): void {
+    [...this.#stuck.keys()].forEach((lane) => this.#send(lane));
+  }
+
+  drop(sending: S): void {
+    void this.#inTurn(async () => (sending.letter === null ? undefined : this.#outbox.failQueuedMessage(sending.letter)));
+  }
+
+  /** Puts a rejected letter back in the queue if the policy retries it. Returns true if so. */
+  async takeBack(sending: S, request: SignedRequest, rejection: Outcome & { kind: 'rejected' }): Promise<boolean> {
+    if (sending.letter === null || sending.isHidden || !this.#options.queue?.isRetried(rejection, request)) {
+      return false;
+    }
+    const lane = await this.#outbox.putBack(Number(request.nonce));
+    [sending.nonce, sending.request] = [null, null];
+    // The letter may come from another tab, so make sure that `goOn` knows its lane.
+    this.#roundOf(lane ?? this.#options.queue.place(sending.payload)?.lane ?? '');
+    return true;
+  }
+
+  /**
+   * Submits a request, or its substitute if the prepared bytes are outdated. If the substitute's
+   * nonce is already used, the replicas already have the letter.
+   */
+  async submit({ letter }: S, request: SignedRequest, attempt: (request: SignedRequest) => Promise<Outcome>): Promise<Outcome> {
+    const { queue } = this.#options;
+    const needsNoCheck = letter === null || (queue !== undefined && 'batchSize' in queue);
+    const substitute = needsNoCheck ? null : await queue?.substitute(request.payload).catch(() => undefined);
+    if (!substitute) {
+      return substitute === null ? attempt(request) : NO_RESPONSE;
+    }
+    const outcome = await attempt(await this.#post.sign(Number(request.nonce), substitute));
+    if (outcome.kind !== 'rejected') {
+      return outcome;
+    }
+    return outcome.code === 'nonce-reused' ? attempt(request) : { ...outcome, code: 'outdated' };
+  }
+
+  #roundOf(lane: string): () => Promise<void> {
+    const round = this.#rounds.get(lane) ?? coalesced(() => this.#round(lane));
+    this.#rounds.set(lane, round);
+    return round;
+  }
+
+  #send(lane: string): void {
+    void this.#roundOf(lane)();
+  }
+
+  async #round(lane: string): Promise<void> {
+    clearTimeout(this.#stuck.get(lane));
+    this.#stuck.delete(lane);
+    const { closed } = this.#post;
+    try {
+      await this.#post.started();
+      while (!closed.aborted && (await this.#step(lane))) {
+        // Each step advances one letter, or finds that another letter must go first.
+      }
+      this.#options.onProgress?.();
+    } catch (error) {
+      if (closed.aborted) {
+        return;
+      }
+      this.#options.onError?.(error);
+      this.#stuck.set(
+        lane,
+        setTimeout(() => this.#send(lane), AGAIN_MS),
+      );
+      const { waiting } = await this.#outbox.letters().catch(() => ({ waiting: [] }));
+      for (const sending of this.#post.waiting()) {
+        if (sending.state.kind === 'sending' && waiting.some((one) => one.id === sending.letter && one.room === lane)) {
+          sending.state = NO_RESPONSE;
+        }
+      }
+    }
+  }
+
+  /** Advances a lane's queue by one step. Returns true if another step can follow immediately. */
+  async #step(lane: string): Promise<boolean> {
+    const now = await this.#inTurn(() => this.#follow(lane));
+    // E5: a batch waits for all earlier receipts, because replicas remember only 64 requests.
+    const hasFailed = (id: number) => this.#post.waiting().some((one) => one.letter === id && one.isOver);
+    const sent = now.sent.filter((one) => one.room === lane && (this.isBatching ? !hasFailed(one.id) : one.nonce >= now.next));
+    if (sent.length > 0) {
+      // The queue continues when the requests in flight finish.
+      return !(await this.#takeUp(sent));
+    }
+    const [letters, { queue }] = [now.waiting.filter((one) => one.room === lane && one.refusal === undefined), this.#options];
+    if (letters[0] === undefined || queue === undefined) {
+      return false;
+    }
+    return 'batchSize' in queue ? this.#signBatch(letters, now, queue) : this.#prepare(letters[0], queue);
+  }
+
+  /** An author's signature may be random, so the outbox must hold the finished requests. */
+  async #signBatch(
+    letters: QueuedMessage[],
+    now: QueuedMessages,
+    { batchSize, author, sendsQueries }: Batching,
+  ): Promise<boolean> {
+    const reservedAtMs = Date.now();
+    const first = freeNonce(now.next, now.entries, reservedAtMs);
+    if (first === null) {
+      await this.#post.takeUp(0, Infinity);
+      return false;
+    }
+    const signing = letters.slice(0, batchSize).map(async (letter, at) => {
+      const nonce = first + at;
+      return { ...(await this.#post.sign(nonce, letter.payload, author, sendsQueries)), nonce, reservedAtMs, letter };
+    });
+    await this.#outbox.storeSigned(await Promise.all(signing));
+    return true;
+  }
+
+  async #prepare(letter: QueuedMessage, policy: Preparing): Promise<boolean> {
+    try {
+      await this.#outbox.claim(letter, await policy.prepare(letter.payload), Date.now());
+    } catch (error) {
+      if (!(error instanceof UnsendableError)) {
+        throw error;
+      }
+      await this.#outbox.failQueuedMessage(letter.id, error.message);
+    }
+    return true;
+  }
+
+  /**
+   * Resumes the letters' requests, and returns true if this tab now awaits their outcomes. Another
+   * tab may have just completed them.
+   */
+  async #takeUp(sent: QueuedMessages['sent']): Promise<boolean> {
+    const nonces = sent.map(({ nonce }) => nonce);
+    await this.#post.takeUp(Math.min(...nonces), Math.max(...nonces) + 1);
+    const waiting = this.#post.waiting();
+    return sent.every(({ id, nonce }) => waiting.some((one) => one.nonce === nonce || (one.letter === id && one.request)));
+  }
+
+  /**
+   * Updates this tab's pending commands for a lane from the outbox, which other tabs also change.
+   */
+  async #follow(lane: string): Promise<QueuedMessages> {
+    const post = this.#post;
+    const now = await this.#outbox.letters();
+    for (const sending of post.waiting()) {
+      const isGone = sending.letter !== null && [...now.waiting, ...now.sent].every(({ id }) => id !== sending.letter);
+      if (isGone && sending.request === null) {
+        post.finish(sending, { kind: 'elsewhere' });
+      }
+    }
+    for (const letter of now.waiting.filter((one) => one.room === lane)) {
+      const sending = post.waiting().find((one) => one.letter === letter.id) ?? post.adopt(letter);
+      if (letter.refusal !== undefined && !sending.isOver) {
+        post.finish(sending, { kind: 'unsent', reason: letter.refusal });
+        await (this.#options.keepsFailure?.(sending) ? undefined : this.#outbox.failQueuedMessage(letter.id));
+      }
+    }
+    // Track the letters that another tab has sent, so that this tab shows their outcome too.
+    const sent = now.sent.filter(({ id }) => post.waiting().some((one) => one.letter === id && one.nonce === null));
+    return sent.length === 0 || (await this.#takeUp(sent)) ? now : this.#follow(lane);
+  }
+}

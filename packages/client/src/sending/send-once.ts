@@ -1,0 +1,23 @@
+import { signRequest } from '../client/request.ts';
+import { type Outcome, submit } from '../client/submit.ts';
+import type { CoreClient } from '../core-client.ts';
+import { toHex } from '../encoding/bytes.ts';
+import { Outbox } from './outbox.ts';
+
+/**
+ * Stores a command and makes one attempt, for a service worker that cannot wait. If there is no
+ * outcome, the key's next `Sender` continues. Throws if no sender has used the key in this browser.
+ */
+export async function sendOnce({ key, committee, replicas, describe }: CoreClient, payload: Uint8Array): Promise<Outcome> {
+  const outbox = new Outbox(`${toHex(committee.cluster)}/${toHex(key.publicKey)}`);
+  const nonce = (await outbox.known()) === null ? null : await outbox.reserve(Date.now(), payload);
+  if (nonce === null) {
+    throw new Error('no request number is available');
+  }
+  const request = await signRequest(key, committee.clientDomain, BigInt(nonce), payload);
+  const { outcome } = await submit(replicas, committee, key.publicKey, request, undefined, describe);
+  if (outcome.kind === 'agreed' || outcome.kind === 'rejected') {
+    await outbox.settle({ nonce, isKept: false });
+  }
+  return outcome;
+}
