@@ -39,8 +39,8 @@ fn a_view_keeps_its_state_across_later_blocks_flushes_and_evictions() {
         (Chain::new(), Vec::new(), Reading::Watched(Some(Default::default())));
     for block in 1..=50 {
         let verbs = ["put", "del", "put", "refuse", "put"].into_iter().cycle();
-        let write = |(at, verb)| format!("{verb} k{} {block}", (block * 131 + at * at) % KEYS);
-        let mut operations: Vec<String> = (0..150).zip(verbs).map(write).collect();
+        let write = |(at, verb): (u64, &str)| format!("{verb} k{} {block}", (block * 131 + at * at) % KEYS);
+        let mut operations: Vec<String> = (0..150u64).zip(verbs).map(write).collect();
         if block == 19 {
             // The next flush evicts the overlay, because it is now too large.
             operations.extend((0..17).map(|at| format!("heap a{at}")));

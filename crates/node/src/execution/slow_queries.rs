@@ -21,7 +21,7 @@ impl SlowQueries {
         if let Some(slow_queries) = self.count(started, now) {
             tracing::warn!(
                 first_byte = query.query.first(),
-                caller = query.reading.caller().map(tracing::field::display),
+                caller = query.reading.caller().map(|caller| caller.to_hex()),
                 slow_queries,
                 "a query took {} ms. {advice}",
                 now.since(started) / 1000

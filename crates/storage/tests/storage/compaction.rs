@@ -56,7 +56,7 @@ fn a_crash_or_a_full_disk_at_any_point_of_a_compaction_loses_nothing() {
             let disk = SharedDisk::of(base.copy());
             let mut store = open(&disk);
             let failing = disk.operations() + point;
-            disk.fail_in(point, fault);
+            disk.fail_in(point, fault.clone());
             let is_over = store.compact(Duration::ZERO).is_ok() && disk.operations() <= failing;
             for crash in [Crash::LoseAll, Crash::KillProcess, Crash::Random(point)] {
                 let mut crashed = disk.copy();
