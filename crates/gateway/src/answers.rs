@@ -13,7 +13,7 @@ use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use outvote_client::QueryResponse;
-use outvote_node::schema::{count, hexadecimal, list, maybe, object, one_of, text, up_to};
+use outvote_node::schema::{self, count, hexadecimal, list, maybe, object, one_of, up_to};
 use outvote_node::{ApiError, NodeHandle, Route};
 use outvote_session::ANSWER_FORMAT;
 use outvote_types::limits::MAX_QUERY_BYTES;
@@ -56,12 +56,12 @@ fn described() -> Route {
 
 /// Describes the GET route. `query_doc` describes the application's queries.
 pub fn about(query_doc: &'static str) -> Route {
-    described().required_query("question", query_doc, text()).query("from", FROM, up_to(u64::MAX))
+    described().required_query("question", query_doc, schema::query()).query("from", FROM, up_to(u64::MAX))
 }
 
 /// Describes the POST route.
 pub fn about_long() -> Route {
-    let mut body: Value = object(&[("question", hexadecimal()), ("from", maybe(up_to(u64::MAX)))]);
+    let mut body: Value = object(&[("question", schema::query()), ("from", maybe(up_to(u64::MAX)))]);
     body["required"] = json!(["question"]);
     described().body(body)
 }

@@ -11,7 +11,7 @@ use axum::response::{IntoResponse, Response};
 use futures_util::future::select_all;
 use futures_util::stream::{self, BoxStream, StreamExt as _};
 use outvote_client::Watch;
-use outvote_node::schema::{hexadecimal, list, maybe, object};
+use outvote_node::schema::{self, fixed_bytes, list, maybe, object};
 use outvote_node::{ApiError, Route};
 use outvote_types::Digest;
 use outvote_types::caller::CallerQuery;
@@ -33,7 +33,14 @@ pub(crate) fn about() -> Route {
     let about = "Watches up to 32 queries. Each line has the `index` of a query and its current \
         `response`, as in /api/v1/answers. A query's first response has an empty `answer` if its \
         digest is the query's entry in `known`";
-    let mut body = object(&[("questions", list(hexadecimal())), ("known", list(maybe(hexadecimal())))]);
+    let mut questions = list(schema::query());
+    questions["items"]["maxLength"] = json!(2 * QUERY_BYTES_MAX);
+    questions["minItems"] = json!(1);
+    questions["maxItems"] = json!(QUERIES_MAX);
+    let mut known = list(maybe(fixed_bytes(size_of::<Digest>())));
+    known["maxItems"] = json!(QUERIES_MAX);
+    known["description"] = json!("has no more entries than `questions`");
+    let mut body = object(&[("questions", questions), ("known", known)]);
     body["required"] = json!(["questions"]);
     Route::text(about, MEDIA_TYPE).body(body)
 }

@@ -7,14 +7,22 @@ use axum::Json;
 use axum::extract::State;
 use outvote_chat_core::{ChatAnswer, ChatQuestion};
 pub(super) use outvote_gateway::extract::query_bytes as bytes;
-use outvote_node::schema::{count, hexadecimal, object, open_object, text};
+use outvote_node::schema::{self, count, object, open_object, text};
 use outvote_node::{ApiError, NodeHandle, Route};
+use outvote_types::limits::MAX_QUERY_BYTES;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// The OpenAPI description of the `question` parameter.
 pub(super) const QUERY_DOC: &str = "the query's canonical bytes in hexadecimal; queries about private \
     rooms must be signed, and so must nearly all others outside a demo";
+
+/// Returns the schema of a `question` parameter. No query of the chat is empty.
+pub(super) fn query_schema() -> Value {
+    let mut query = schema::bytes(MAX_QUERY_BYTES);
+    query["description"] = "bytes that encode no query of the chat are rejected".into();
+    query
+}
 
 fn answers() -> Route {
     let result =
@@ -24,11 +32,11 @@ fn answers() -> Route {
 }
 
 pub(crate) fn about() -> Route {
-    answers().required_query("question", QUERY_DOC, text())
+    answers().required_query("question", QUERY_DOC, query_schema())
 }
 
 pub(crate) fn about_long() -> Route {
-    answers().body(object(&[("question", hexadecimal())]))
+    answers().body(object(&[("question", query_schema())]))
 }
 
 pub(crate) fn about_rules() -> Route {

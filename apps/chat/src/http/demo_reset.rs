@@ -7,7 +7,7 @@ use super::extract::{Json, NoParameters};
 use axum::extract::State;
 use axum::http::StatusCode;
 use outvote_chat_core::{ChatAnswer, ChatQuestion, LOBBY, ReadMark};
-use outvote_node::schema::{flag, hexadecimal, object, up_to};
+use outvote_node::schema::{flag, object, up_to};
 use outvote_node::{ApiError, DemoReset, NodeHandle, Route, demo_directory};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -32,7 +32,7 @@ pub(crate) struct ResetRequest {
 
 pub(crate) fn about() -> Route {
     let answer = object(&[("starts_over", flag())]);
-    let mut request = object(&[("question", hexadecimal()), ("wait_s", up_to(WAIT_MAX_S))]);
+    let mut request = object(&[("question", super::ask::query_schema()), ("wait_s", up_to(WAIT_MAX_S))]);
     request["required"] = json!([]);
     request["description"] =
         "If the Lobby has owners, one of them must sign a query for its summary with the mark \

@@ -11,7 +11,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 pub(super) use outvote_gateway::listener_slots::{Caller, UNBUFFERED, address_of};
-use outvote_node::schema::{key, text};
+use outvote_node::schema::key;
 use outvote_node::{ApiError, NodeHandle, Report, Route};
 use outvote_types::PublicKey;
 use serde::Deserialize;
@@ -40,7 +40,7 @@ pub(crate) fn about() -> Route {
         "question",
         "a signed query for your rooms; required for events from private rooms, and for all rooms \
          outside a demo",
-        text(),
+        super::ask::query_schema(),
     )
 }
 

@@ -25,7 +25,7 @@ use axum::extract::State;
 use axum::response::Response;
 use futures_util::{FutureExt, StreamExt, stream};
 use outvote_chat_core::{ChatAnswer, ChatQuestion};
-use outvote_node::schema::{flag, text};
+use outvote_node::schema::flag;
 use outvote_node::{ApiError, ExecutedBlocks, NodeHandle, Report, Route};
 use outvote_types::Sequence;
 use serde::Deserialize;
@@ -56,7 +56,7 @@ pub(crate) fn about() -> Route {
             "question",
             "a signed query for your rooms; required for events from private rooms, and for all rooms \
              outside a demo",
-            text(),
+            super::ask::query_schema(),
         )
         .query(
             "idle",

@@ -11,7 +11,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use outvote_chat_core::{ChatAnswer, ChatQuestion};
 use outvote_crypto::{Check, Verifier};
-use outvote_node::schema::{hexadecimal, object, text, up_to};
+use outvote_node::schema::{fixed_bytes, hexadecimal, object, text, up_to};
 use outvote_node::{ApiError, Learner, MembershipChangeRequest, NodeHandle, Route};
 use outvote_types::{Digest, Domain, Kind, Member, PublicKey, ReplicaId, Signature};
 use serde::Deserialize;
@@ -47,10 +47,10 @@ enum ChangeRequest {
 
 pub(crate) fn about() -> Route {
     let mut body = object(&[
-        ("question", hexadecimal()),
+        ("question", super::ask::query_schema()),
         ("wish", text()),
         ("time_us", up_to(u64::MAX)),
-        ("signature", hexadecimal()),
+        ("signature", fixed_bytes(64)),
     ]);
     body["description"] =
         "`question` is a signed query for the rooms of this replica's owner. `wish` is the JSON text \

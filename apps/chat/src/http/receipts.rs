@@ -11,7 +11,7 @@ use axum::http::StatusCode;
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, is_personal};
 use outvote_client::{ClientError, Receipt};
 use outvote_gateway::submission::{RECEIPT_TIMEOUT, receipt_schema};
-use outvote_node::schema::{key, text, up_to};
+use outvote_node::schema::{key, up_to};
 use outvote_node::{ApiError, NodeHandle, Route};
 use outvote_types::{PublicKey, Sequence};
 use serde::Deserialize;
@@ -28,7 +28,7 @@ pub(crate) fn about() -> Route {
     .required_query("sequence", "the block that executed it", up_to(u64::MAX))
     .required_query("position", "its position in that block's results", up_to(u32::MAX.into()))
     .query("reader", READER, key())
-    .query("question", QUERY_DOC, text())
+    .query("question", QUERY_DOC, super::ask::query_schema())
 }
 
 /// How long to wait for a receipt from a block that this replica has already executed. The other

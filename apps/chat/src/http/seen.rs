@@ -5,7 +5,7 @@ use super::extract::Json;
 use crate::push::{Failure, Notifier, Seen, SeenError};
 use axum::extract::State;
 use axum::http::StatusCode;
-use outvote_node::schema::{bytes, maybe, object, one_of, text};
+use outvote_node::schema::{fixed_bytes, maybe, object, one_of, text};
 use outvote_node::{ApiError, Route};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -17,7 +17,7 @@ pub(crate) fn about() -> Route {
         ("error", maybe(object(&[("code", text()), ("message", text())]))),
     ]);
     let about = "Acknowledges the messages up to a block, so that replicas send no more pushes for them";
-    Route::new(about, response).body(object(&[("seen", bytes(Seen::SIGNED_BYTES))]))
+    Route::new(about, response).body(object(&[("seen", fixed_bytes(Seen::SIGNED_BYTES))]))
 }
 
 #[derive(Deserialize)]

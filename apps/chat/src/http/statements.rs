@@ -11,7 +11,7 @@ use axum::extract::State;
 use axum::response::Response;
 use futures_util::future::join_all;
 use outvote_client::Client;
-use outvote_node::schema::{hexadecimal, list, object, text};
+use outvote_node::schema::{fixed_bytes, hexadecimal, list, object};
 use outvote_node::{ApiError, NodeHandle, Route};
 use outvote_types::{Challenge, ReplicaId};
 use serde::Deserialize;
@@ -36,7 +36,7 @@ pub(crate) fn about() -> Route {
     Route::new(about, object(&[("statements", list(statement))])).query(
         "challenge",
         "16 random bytes in hexadecimal; a statement that includes them was signed after your request",
-        text(),
+        fixed_bytes(size_of::<Challenge>()),
     )
 }
 

@@ -63,12 +63,17 @@ fn number(value: &Value) -> Option<i128> {
     value.as_i64().map(i128::from).or(value.as_u64().map(i128::from))
 }
 
-/// Whether a text has one of the patterns that the document uses: hexadecimal digits, of small
-/// letters alone, or so many.
+/// Returns true if a text matches one of the patterns that the document uses. Each is a prefix and
+/// hexadecimal digits, which may have to come in pairs or in a fixed number.
 fn is_hexadecimal(text: &str, pattern: &str) -> bool {
+    let Some(text) = text.strip_prefix(&pattern[1..pattern.find(['(', '[']).unwrap()]) else { return false };
     let is_digit =
         |byte: u8| byte.is_ascii_hexdigit() && (pattern.contains("A-F") || !byte.is_ascii_uppercase());
-    text.bytes().all(is_digit) && (!pattern.contains("{64}") || text.len() == 64)
+    let has_length = match pattern.split(['{', '}']).nth(1) {
+        Some("2") => text.len().is_multiple_of(2),
+        count => count.is_none_or(|count| count == text.len().to_string()),
+    };
+    text.bytes().all(is_digit) && has_length
 }
 
 /// What is wrong with a value of this shape, if anything. These are the words of JSON Schema that
@@ -258,10 +263,38 @@ fn edges(schema: &Value) -> (Vec<String>, Vec<String>) {
             [least - 1, most + 1].map(|edge| edge.to_string()).into(),
         );
     }
-    match schema["pattern"].as_str() {
+    match schema["pattern"].as_str().filter(|pattern| pattern.contains("{64}")) {
         Some(_) => (["0", "F"].map(|digit| digit.repeat(64)).into(), ["0".repeat(63), "g".repeat(64)].into()),
         None => (Vec::new(), Vec::new()),
     }
+}
+
+/// Sends texts of many forms for each encoded input. The document must allow exactly the forms that
+/// the route can decode, whatever the route then makes of the bytes.
+async fn check_encoded_inputs(cluster: &Cluster, route: &Served) -> usize {
+    let fields = &route.about["requestBody"]["content"]["application/json"]["schema"]["properties"];
+    let parameters = route.about["parameters"].as_array().unwrap();
+    let input = ["question", "challenge", "seen", "Authorization"].into_iter().find_map(|name| {
+        let parameter = parameters.iter().find(|parameter| parameter["name"] == name);
+        Some((name, parameter.map(|parameter| &parameter["schema"]).or(fields.get(name))?))
+    });
+    let Some((name, schema)) = input else { return 0 };
+    let path = route.path.replace("{id}", &"0".repeat(88)).replace("{chunk}", "0");
+    for mut text in ["f".into(), "zz".into(), "fF".into(), "fF".repeat(16), "fF".repeat(105)] {
+        let response = if name == "Authorization" {
+            text.insert_str(0, "Query ");
+            cluster.send(0, &route.method.to_uppercase(), &path, &[(name, &text)], "").await
+        } else if route.method == "post" {
+            cluster.post(0, &path, &json!({name: text})).await
+        } else {
+            let others = if path == "/api/v1/receipts" { "&sequence=0&position=0" } else { "" };
+            cluster.get(0, &format!("{path}?{name}={text}{others}")).await
+        };
+        let body = String::from_utf8_lossy(&response.body);
+        let is_malformed = body.contains(&format!("\"{name}: ")) || body.contains("header is malformed");
+        assert_eq!(is_malformed, misfit(&json!(text), schema).is_some(), "{path} with {text}: {body}");
+    }
+    1
 }
 
 // Faults: F-M12
@@ -299,6 +332,11 @@ async fn the_openapi_document_lists_exactly_the_rejections() {
         let answer = cluster.get(0, &path).await;
         assert_eq!(answer.status == 400, is_refused, "{path}: {}", String::from_utf8_lossy(&answer.body));
     }
+    let mut checked = 0;
+    for route in &routes {
+        checked += check_encoded_inputs(&cluster, route).await;
+    }
+    assert!(checked >= 16, "only {checked} routes have encoded inputs");
     let traitor = routes.iter().find(|route| route.path == "/api/v1/traitor").unwrap();
     let fields = &traitor.about["requestBody"]["content"]["application/json"]["schema"]["properties"];
     assert_eq!(fields["replica"]["maximum"], 3);

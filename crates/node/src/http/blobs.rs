@@ -35,9 +35,11 @@ type Outcome = Result<Response, ApiError>;
 pub(super) fn routes(handle: &NodeHandle) -> AppRoutes {
     let of_blob = |route: Route| {
         let id = json!({"type": "string", "pattern": "^[0-9a-f]{88}$"});
+        let longest = "Query ".len() + 2 * MAX_QUERY_BYTES;
         route.path_of("id", "The blob's ID", id).required_header(
             "Authorization",
             "`Query`, a space, and the hexadecimal query that the application checks",
+            json!({"type": "string", "pattern": "^Query ([0-9a-fA-F]{2})+$", "maxLength": longest}),
         )
     };
     let of_chunk = |route| of_blob(route).path_of("chunk", "The chunk's number, from 0", schema::up_to(511));

@@ -66,8 +66,8 @@ impl Route {
     }
 
     /// Describes a required request header.
-    pub(super) fn required_header(self, name: &'static str, about: &'static str) -> Self {
-        self.parameter("header", name, about, schema::text(), true)
+    pub(super) fn required_header(self, name: &'static str, about: &'static str, shape: Value) -> Self {
+        self.parameter("header", name, about, shape, true)
     }
 
     fn parameter(mut self, place: &str, name: &str, about: &str, shape: Value, is_required: bool) -> Self {

@@ -1,5 +1,6 @@
 //! Helpers that build JSON Schema values for describing routes.
 
+use outvote_types::limits::MAX_QUERY_BYTES;
 use serde_json::{Map, Value, json};
 
 /// Returns the schema for any string.
@@ -26,10 +27,22 @@ pub fn bytes(max: usize) -> Value {
     json!({"type": "string", "pattern": "^([0-9a-fA-F]{2})+$", "maxLength": 2 * max})
 }
 
+/// Returns the schema for an input of exactly `length` bytes in hexadecimal.
+#[must_use]
+pub fn fixed_bytes(length: usize) -> Value {
+    json!({"type": "string", "pattern": format!("^[0-9a-fA-F]{{{}}}$", 2 * length)})
+}
+
+/// Returns the schema for an application's encoded query as an input, in hexadecimal.
+#[must_use]
+pub fn query() -> Value {
+    json!({"type": "string", "pattern": "^([0-9a-fA-F]{2})*$", "maxLength": 2 * MAX_QUERY_BYTES})
+}
+
 /// Returns the schema for a public key as an input: 32 bytes in hexadecimal.
 #[must_use]
 pub fn key() -> Value {
-    json!({"type": "string", "pattern": "^[0-9a-fA-F]{64}$"})
+    fixed_bytes(32)
 }
 
 /// Returns the schema for a signed 64-bit integer.

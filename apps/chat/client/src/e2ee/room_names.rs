@@ -4,10 +4,26 @@ use super::device::Device;
 use crate::error::Error;
 use crate::notice::Notice;
 use crate::session::unexpected_response;
-use crate::store::{RoomRecord, TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_plain_title, tagged};
-use outvote_chat_core::sealed::is_random_name;
+use crate::store::{
+    KeyringData, RoomRecord, TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_plain_title, tagged,
+};
+use outvote_chat_core::sealed::{KeyHistory, is_random_name};
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::{Access, ChatAnswer, ChatQuestion, composed};
+use outvote_types::PublicKey;
+use std::collections::BTreeSet;
+
+/// H40: frees the name of a room that a successor has lost, if its founder has created it again as
+/// `room`. Nobody else's room may receive the messages that are sent to that name.
+fn free_lost_name(data: &mut KeyringData, listed: &BTreeSet<String>, room: &str, title: &str) {
+    let checked = data.room(room).progress.checked.read::<KeyHistory>();
+    let Some(founder) = checked.and_then(|checked| Some(checked.key(1)?.person)) else { return };
+    for (_, lost) in data.rooms.iter_mut().filter(|(id, old)| old.may_be_lost() && !listed.contains(*id)) {
+        if lost.name.as_deref() == Some(title) && lost.founder.read::<PublicKey>() == Some(founder) {
+            lost.name = None;
+        }
+    }
+}
 
 impl Device {
     /// Assigns local names to those of these rooms whose titles are now known.
@@ -29,6 +45,7 @@ impl Device {
                     continue;
                 }
                 let title = data.room(room).title().map(|message| message.title.title).unwrap_or_default();
+                free_lost_name(data, &listed, room, &title);
                 let name = free_name(data, &listed, room, &title);
                 // Also tag an earlier room with this title whose name is still unused. Otherwise
                 // whoever invites the user first would receive messages meant for the second room.
@@ -89,6 +106,23 @@ impl Device {
         is_unresolved: bool,
     ) -> Result<Option<String>, Error> {
         if is_unresolved { self.find_room(room).await } else { Ok(Some(room.into())) }
+    }
+
+    /// Like [`Device::find_room`], but never sends the name to the replicas, because it may become
+    /// the title of an encrypted room. It finds only public rooms and the user's own.
+    pub async fn find_room_privately(&self, typed: &str) -> Result<Option<String>, Error> {
+        if let Some(room) = self.keyring.known_room(typed) {
+            return Ok(Some(room));
+        }
+        let unencrypted = typed.strip_suffix(UNENCRYPTED_SUFFIX);
+        if unencrypted.is_none()
+            && let Some(room) = self.find_encrypted_room(typed).await?
+        {
+            return Ok(Some(room));
+        }
+        let listed = self.reader.visible_rooms().await?;
+        let mut names = [typed].into_iter().chain(unencrypted).flat_map(|name| [name.into(), composed(name)]);
+        Ok(names.find(|name| listed.iter().any(|view| view.room == *name)))
     }
 
     /// Resolves a typed room name by querying the replicas, for names that `Keyring::known_room`

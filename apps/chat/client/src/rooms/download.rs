@@ -1,9 +1,9 @@
 //! Saves a message's file to disk, and reconstructs the operation that posted a blob.
 
 use super::attachments::mismatch;
-use super::upload::{Progress, transfer_error};
+use super::upload::Progress;
 use crate::error::Error;
-use crate::session::{Reader, unexpected_response};
+use crate::session::{Reader, transfer_error, unexpected_response};
 use outvote_chat_core::{BlobAttachment, ChatAnswer, ChatQuestion, Content, EntryView};
 use outvote_client_dir::files;
 use outvote_types::Digest;

@@ -31,17 +31,42 @@ impl Reader {
         }
     }
 
-    /// Fetches and decrypts one entry of a room.
+    /// Fetches and decrypts one entry of a room. Unless the room is public, the queries do not
+    /// single out the entry, because that would tell the replicas what a reply or an edit is about.
     pub async fn entry(&self, room: &str, index: u64) -> Result<EntryView, Error> {
-        let stored = self.stored_entry(room, index).await?;
+        let stored = if self.keyring().is_none_or(|keyring| keyring.is_public(room)) {
+            self.stored_entry(room, index).await?
+        } else {
+            self.stored_among_others(room, index).await?.ok_or_else(|| no_message(index))?
+        };
         self.decrypt(room, vec![stored]).await?.pop().ok_or_else(unexpected_response)
+    }
+
+    /// Looks for an entry on the latest page, and then in the fixed range that contains it.
+    async fn stored_among_others(&self, room: &str, index: u64) -> Result<Option<EntryView>, Error> {
+        let find = |page: Vec<EntryView>| page.into_iter().find(|entry| entry.index == index);
+        let (latest, ..) = self.stored_entries(room, (None, None), MAX_PAGE).await?;
+        if latest.first().is_none_or(|first| first.index <= index) {
+            return Ok(find(latest));
+        }
+        let mut next = index - index % u64::from(MAX_PAGE);
+        let (end, mut found) = (next.saturating_add(MAX_PAGE.into()), None);
+        // Long messages spread the range over several pages, and stopping early would narrow it.
+        while next < end {
+            let (page, ..) =
+                self.stored_entries(room, (Some(end), Some(next.wrapping_sub(1))), MAX_PAGE).await?;
+            let Some(last) = page.last().filter(|last| last.index >= next) else { break };
+            next = last.index.saturating_add(1);
+            found = found.or_else(|| find(page));
+        }
+        Ok(found)
     }
 
     /// Fetches one entry of a room without decrypting it.
     pub async fn stored_entry(&self, room: &str, index: u64) -> Result<EntryView, Error> {
         let around = (Some(index.saturating_add(1)), index.checked_sub(1));
         let found = self.stored_entries(room, around, 1).await?.0.pop().filter(|entry| entry.index == index);
-        found.ok_or_else(|| Error::refused(format!("the room has no message {index}")))
+        found.ok_or_else(|| no_message(index))
     }
 
     /// Fetches an entry and checks that it is a readable message. Replicas do not check this for
@@ -63,4 +88,8 @@ impl Reader {
         }
         Ok(entry)
     }
+}
+
+fn no_message(index: u64) -> Error {
+    Error::refused(format!("the room has no message {index}"))
 }

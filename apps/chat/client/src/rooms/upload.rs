@@ -4,21 +4,18 @@
 use super::measured_file::MeasuredFile;
 use crate::error::{Error, ErrorKind};
 use crate::notice::Notice;
-use crate::session::{ChatSession, Frontend, Reader, Sent, unexpected_response};
+use crate::session::{ChatSession, Frontend, Reader, Sent, transfer_error, unexpected_response};
 use crate::store::{LockedUpload, UploadRecord, UploadStep, UploadsDir};
 use outvote_chat_core::sealed::FileKey;
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::{
     Attachment, BlobAttachment, BlobRefusal, ChatAnswer, ChatOperation, ChatQuestion, Content, GivenApproval,
 };
-use outvote_client::BlobError;
 use outvote_client_dir::identities::UPLOADS;
 use outvote_types::{Blob, BlobId, BoundedVec, Digest, Sequence};
 use std::io::{Read, Seek};
 use std::sync::Arc;
 
-/// The first rules version with blobs.
-const BLOB_RULES: u16 = 6;
 /// How often approvals are collected for one message. They become invalid if the committee changes.
 const POST_ATTEMPTS: usize = 3;
 
@@ -69,6 +66,7 @@ impl ChatSession {
     ///
     /// Dropping the future cancels the upload, and reports [`Notice::UploadCancelled`]. The file is
     /// then not posted, unless its message was already submitted or you repeat the call.
+    /// [`ChatSession::release_cancelled_uploads`] frees the storage that it had reserved.
     pub async fn send_file(
         &self,
         room: &str,
@@ -79,7 +77,7 @@ impl ChatSession {
             move || MeasuredFile::measure(&mut attachment, source).map(|source| (attachment, source));
         let (attachment, source) = on_blocking_thread(measuring).await?;
         let (name, size) = (escape_name(&attachment.name), attachment.size);
-        if self.reader().await?.rules().await? < BLOB_RULES {
+        if !self.reader().await?.has_blobs().await? {
             let file = on_blocking_thread(move || source.load(attachment)).await?;
             return self.send(&self.upload(room, file).await?).await;
         }
@@ -88,8 +86,10 @@ impl ChatSession {
         let upload =
             upload.ok_or_else(|| Error::pending(format!("another process is already sending {name}")))?;
         upload.restore();
-        self.uploads()?.remove_cancelled();
         let upload = CancelOnDrop { upload, frontend: Some(Arc::clone(&self.frontend)) };
+        // A problem with another upload must not cancel this one.
+        let _ = self.release_cancelled_uploads().await;
+        self.uploads()?.remove_cancelled();
         if let Some(record) = upload.upload.record() {
             return upload.finish(self, record, progress).await;
         }
@@ -117,6 +117,7 @@ impl ChatSession {
     /// stops at the first [retryable](Error::is_retryable) error. It deletes the cancelled
     /// uploads, but dropping its future cancels none.
     pub async fn resume_uploads(&self, progress: Progress) -> Result<(), Error> {
+        self.release_cancelled_uploads().await?;
         let uploads = self.uploads()?;
         for name in uploads.names() {
             let Some(upload) = uploads.lock(&name)? else { continue };
@@ -133,6 +134,30 @@ impl ChatSession {
             }
         }
         Ok(())
+    }
+
+    /// Frees the storage that cancelled uploads have reserved, and deletes those uploads. Sending a
+    /// file or resuming the uploads does this too. Before rules version 8, it does nothing, and the
+    /// reservations expire after a day.
+    pub async fn release_cancelled_uploads(&self) -> Result<(), Error> {
+        for (upload, record) in self.uploads()?.cancelled() {
+            if let Some(operation) = self.cancellation(&record).await? {
+                // The upload must not be continued with a reservation that is about to end.
+                upload.remove();
+                self.release(&operation).await;
+            }
+        }
+        Ok(())
+    }
+
+    async fn cancellation(&self, record: &UploadRecord) -> Result<Option<ChatOperation>, Error> {
+        self.reader().await?.blob_cancellation(&record.room, record.manifest()?.digest()).await
+    }
+
+    /// The result does not matter. A rejection means that nothing was reserved, and the outbox
+    /// keeps a pending request.
+    async fn release(&self, cancellation: &ChatOperation) {
+        let _ = self.execute_plain(None, cancellation).await;
     }
 
     fn uploads(&self) -> Result<UploadsDir, Error> {
@@ -160,6 +185,12 @@ impl ChatSession {
             }
             result => {
                 upload.remove();
+                if result.is_err()
+                    && record.step != UploadStep::Saved
+                    && let Ok(Some(operation)) = self.cancellation(&record).await
+                {
+                    self.release(&operation).await;
+                }
                 result
             }
         }
@@ -246,17 +277,6 @@ fn post_operation(record: &UploadRecord, approvals: Vec<GivenApproval>) -> Resul
     let (notify, approvals) =
         (BoundedVec::truncated(record.notify.clone()), BoundedVec::truncated(approvals));
     Ok(ChatOperation::PostBlob { room: record.room.clone(), notify, content, id: record.file.id, approvals })
-}
-
-/// Converts the error of an upload or download. Only temporary failures become retryable.
-pub(super) fn transfer_error(error: BlobError) -> Error {
-    match error {
-        BlobError::Denied | BlobError::NotFound => {
-            Error::rejected(BlobRefusal::NotFound.code(), &BlobRefusal::NotFound.to_string())
-        }
-        error if error.is_permanent() => Error::new(ErrorKind::Directory, error),
-        error => Error::new(ErrorKind::Unavailable, error),
-    }
 }
 
 impl Reader {

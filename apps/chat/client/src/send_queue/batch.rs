@@ -58,7 +58,9 @@ impl EncryptedBatch {
         let state = device.prepare_key(session, &self.room).await?;
         let (mut operations, mut bytes) = (Vec::new(), OVERHEAD_BYTES);
         for mut planned in self.remaining.iter().take(MAX_OPERATIONS_PER_REQUEST).cloned() {
-            if let ChatOperation::PostContent { content, .. } = &mut planned.operation {
+            if let ChatOperation::PostContent { content, .. } | ChatOperation::PostBlob { content, .. } =
+                &mut planned.operation
+            {
                 *content = Blob::new(device.encrypt(&state, content)?).ok_or_else(unexpected_response)?;
             }
             bytes += OVERHEAD_BYTES + planned.operation.encode().len();
@@ -82,6 +84,11 @@ fn with_encrypted_files(
         let mut content = match &one.operation {
             ChatOperation::PutPiece { data, .. } => {
                 pieces.extend_from_slice(data);
+                continue;
+            }
+            // The blob was encrypted before its upload.
+            ChatOperation::PostBlob { .. } => {
+                all.push_back(one);
                 continue;
             }
             ChatOperation::Post { text, .. } => Content::text(text).encode(),

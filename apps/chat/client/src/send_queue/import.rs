@@ -4,17 +4,20 @@
 //! messages, so only its session key is saved, which lets a later run cancel its pending requests.
 
 use super::batch::EncryptedBatch;
+use super::import_blob::BlobSender;
 use super::pipeline::{Pipeline, RequestResult, cancel_pending};
 use super::retry::RETRY_DELAY;
 use crate::error::{Error, ErrorKind};
 use crate::session::ChatSession;
 use crate::store::{ImportSessionFile, LockedFile};
-use outvote_chat_core::import::{Envelope, ImportPlan, PlannedOperation};
+use outvote_chat_core::import::{Envelope, ImportPlan, PlannedBlob, PlannedOperation};
 use outvote_client_dir::files;
 use outvote_crypto::KeyPair;
-use outvote_types::{Answer, PublicKey, Sequence};
+use outvote_types::{Answer, Digest, Nonce, PublicKey, Sequence};
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::File;
+use std::mem::take;
+use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::time::sleep;
 
@@ -33,6 +36,7 @@ const ROOM_EXISTS: &str = "room-exists";
 pub struct Importer<'a> {
     session: &'a ChatSession,
     file: ImportSessionFile,
+    paths: BTreeMap<Digest, PathBuf>,
     _lock: LockedFile,
 }
 
@@ -86,8 +90,16 @@ impl<'a> Importer<'a> {
         Ok(Self {
             session,
             file: ImportSessionFile(directory.join("unfinished.json")),
+            paths: BTreeMap::new(),
             _lock: LockedFile(lock),
         })
+    }
+
+    /// Sets the paths of attachments, by digest. A plan's blobs are then read one at a time, so
+    /// their contents need not be in memory.
+    #[must_use]
+    pub fn with_files(self, paths: BTreeMap<Digest, PathBuf>) -> Self {
+        Self { paths, ..self }
     }
 
     /// Makes sure that no request of an interrupted import can commit later, so that the room's
@@ -119,45 +131,115 @@ impl<'a> Importer<'a> {
     ) -> Result<ImportOutcome, Error> {
         let session = self.session;
         if session.keyring()?.is_some() {
-            session.with_deadline(session.send_queued()).await?;
+            session.with_deadline(session.send_queued_for(Some(room))).await?;
         }
         self.cancel_interrupted(room).await?;
         let pipeline = Pipeline::open(session, self.file.create()?, signers).await?;
         let mut outcome = ImportOutcome { session: pipeline.session_key(), ..ImportOutcome::default() };
-        match mode {
-            ImportMode::Unencrypted(window) if !session.is_encrypted(room) => {
-                let envelopes = plan.envelopes().collect();
-                send_unencrypted(&pipeline, envelopes, window.max(1), &mut outcome, on_progress).await?;
+        let mode = if session.is_encrypted(room) { ImportMode::Encrypted } else { mode };
+        let reservation = self.file.0.with_file_name("reservation");
+        let blobs = BlobSender { pipeline: &pipeline, room, mode, paths: &self.paths, reservation };
+        blobs.release(&mut outcome).await?;
+        let steps = steps_of(plan);
+        let (total, mut done) = (steps.iter().map(Step::operations).sum(), 0);
+        let mut on_progress = move |done| on_progress(done, total);
+        for step in steps {
+            let (size, on_progress) = (step.operations(), &mut on_progress);
+            on_progress(done);
+            match step {
+                Step::Requests(envelopes) => {
+                    let on_progress = move |more| on_progress(done + more);
+                    send_envelopes(&pipeline, (room, mode), envelopes, &mut outcome, on_progress).await?;
+                }
+                Step::Blob(message) => Box::pin(blobs.send(*message, &mut outcome)).await?,
             }
-            _ => {
-                let batch =
-                    EncryptedBatch::new(room, plan.envelopes().flat_map(|envelope| envelope.operations))?;
-                send_encrypted(&pipeline, batch, &mut outcome, on_progress).await?;
+            if outcome.rejected.contains_key(ROOM_EXISTS) {
+                break;
             }
+            done += size;
         }
         self.file.remove().map(|()| outcome)
     }
 }
 
-/// Keeps up to `window` requests in flight. Nonce `n` always carries envelope `n - 1`, so the order
-/// is kept even if the client does not accept a submission at first.
+/// A part of an import, which must be finished before the next one starts.
+enum Step {
+    Requests(Vec<Envelope>),
+    Blob(Box<(PlannedOperation, PlannedBlob)>),
+}
+
+impl Step {
+    fn operations(&self) -> usize {
+        match self {
+            Self::Requests(envelopes) => envelopes.iter().map(|envelope| envelope.operations.len()).sum(),
+            Self::Blob(_) => 1,
+        }
+    }
+}
+
+/// Splits a plan's requests at the messages that have a blob.
+fn steps_of(plan: ImportPlan) -> Vec<Step> {
+    let (mut blobs, mut steps, mut envelopes) = (plan.blobs().clone(), Vec::new(), Vec::new());
+    let packed = |operations: Vec<_>| (!operations.is_empty()).then_some(Envelope { operations });
+    for envelope in plan.envelopes() {
+        let mut operations = Vec::new();
+        for planned in envelope.operations {
+            match planned.origin.and_then(|origin| blobs.remove(&origin)) {
+                Some(blob) => {
+                    envelopes.extend(packed(take(&mut operations)));
+                    steps.extend([
+                        Step::Requests(take(&mut envelopes)),
+                        Step::Blob(Box::new((planned, blob))),
+                    ]);
+                }
+                None => operations.push(planned),
+            }
+        }
+        envelopes.extend(packed(operations));
+    }
+    steps.push(Step::Requests(envelopes));
+    steps
+}
+
+/// Sends requests in order. `on_progress` receives the number of finished operations.
+pub(super) async fn send_envelopes(
+    pipeline: &Pipeline<'_>,
+    (room, mode): (&str, ImportMode),
+    envelopes: Vec<Envelope>,
+    outcome: &mut ImportOutcome,
+    on_progress: impl FnMut(usize),
+) -> Result<(), Error> {
+    match mode {
+        ImportMode::Unencrypted(window) => {
+            send_unencrypted(pipeline, envelopes.into(), window.max(1), outcome, on_progress).await
+        }
+        ImportMode::Encrypted => {
+            let batch =
+                EncryptedBatch::new(room, envelopes.into_iter().flat_map(|envelope| envelope.operations))?;
+            send_encrypted(pipeline, batch, outcome, on_progress).await
+        }
+    }
+}
+
+/// Keeps up to `window` requests in flight. Each envelope belongs to a fixed nonce, so the order is
+/// kept even if the client does not accept a submission at first.
 async fn send_unencrypted(
     pipeline: &Pipeline<'_>,
     envelopes: Arc<[Envelope]>,
     window: usize,
     outcome: &mut ImportOutcome,
-    on_progress: impl Fn(usize, usize),
+    mut on_progress: impl FnMut(usize),
 ) -> Result<(), Error> {
-    let total = envelopes.iter().map(|envelope| envelope.operations.len()).sum();
+    let first = Nonce(outcome.requests + 1);
     let (mut in_flight, mut done, mut operations_done) = (VecDeque::new(), 0, 0);
     while let Some(oldest) = envelopes.get(done) {
-        on_progress(operations_done, total);
+        on_progress(operations_done);
         while in_flight.len() < window && done + in_flight.len() < envelopes.len() {
             // Nothing may follow the request that creates the room until that one has succeeded.
             if envelopes[done..done + in_flight.len()].last().is_some_and(Envelope::opens_room) {
                 break;
             }
-            in_flight.push_back(pipeline.start_by_nonce(Arc::clone(&envelopes)));
+            in_flight.push_back(pipeline.start_by_nonce(Arc::clone(&envelopes), first));
         }
         let Some(submission) = in_flight.pop_front() else { break };
         match outcome.finish(pipeline.wait(submission).await?, oldest.operations.len()) {
@@ -185,11 +267,11 @@ async fn send_encrypted(
     pipeline: &Pipeline<'_>,
     mut batch: EncryptedBatch,
     outcome: &mut ImportOutcome,
-    on_progress: impl Fn(usize, usize),
+    mut on_progress: impl FnMut(usize),
 ) -> Result<(), Error> {
     let total = batch.remaining();
     while batch.remaining() > 0 {
-        on_progress(total - batch.remaining(), total);
+        on_progress(total - batch.remaining());
         let envelope = batch.next_request(pipeline.chat).await?;
         let size = envelope.operations.len();
         match outcome.finish(pipeline.wait(pipeline.start(envelope)).await?, size) {
@@ -205,7 +287,11 @@ async fn send_encrypted(
 impl ImportOutcome {
     /// Counts a request of `size` operations, and returns their results. Returns `None` if the
     /// request has to be submitted again.
-    fn finish(&mut self, (result, retries): (RequestResult, u64), size: usize) -> Option<Vec<Answer>> {
+    pub(super) fn finish(
+        &mut self,
+        (result, retries): (RequestResult, u64),
+        size: usize,
+    ) -> Option<Vec<Answer>> {
         self.retries += retries;
         let answers = match result {
             RequestResult::NotAccepted => return None,
@@ -219,7 +305,7 @@ impl ImportOutcome {
         Some(answers)
     }
 
-    fn count(&mut self, planned: &PlannedOperation, answer: Answer) {
+    pub(super) fn count(&mut self, planned: &PlannedOperation, answer: Answer) {
         match answer {
             Answer::Done(_) => self.posted += u64::from(planned.origin.is_some()),
             // An interrupted import has registered this nick.

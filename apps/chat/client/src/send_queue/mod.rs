@@ -4,11 +4,14 @@
 //! sends many.
 
 // `delivery` manages the queue, `attempt` makes one attempt, and `retry` repeats attempts. `import`
-// sends many messages at once through `pipeline`, and `batch` encrypts them.
+// sends many messages at once through `pipeline`, and `batch` encrypts them. `import_blob` uploads
+// their large files.
 mod attempt;
 mod batch;
 mod delivery;
 mod import;
+mod import_blob;
+mod order;
 mod pipeline;
 mod retry;
 

@@ -73,17 +73,22 @@ impl<'a> Pipeline<'a> {
         self.signers.session
     }
 
+    pub(super) fn signer(&self, nick: &str) -> Option<&KeyPair> {
+        self.signers.by_nick.get(nick).map(|pair| &**pair)
+    }
+
     /// Submits an envelope under the session's next nonce.
     pub(super) fn start(&self, envelope: Envelope) -> Submission {
         let signers = Arc::clone(&self.signers);
         self.client.start_with(move |nonce| signers.sign(&envelope, nonce))
     }
 
-    /// Submits the envelope that belongs to the session's next nonce, counting from 1.
-    pub(super) fn start_by_nonce(&self, envelopes: Arc<[Envelope]>) -> Submission {
+    /// Submits the envelope that belongs to the session's next nonce. The first envelope has the
+    /// nonce `first`.
+    pub(super) fn start_by_nonce(&self, envelopes: Arc<[Envelope]>, first: Nonce) -> Submission {
         let signers = Arc::clone(&self.signers);
         self.client.start_with(move |nonce| {
-            let index = usize::try_from(nonce.0.saturating_sub(1)).unwrap_or(usize::MAX);
+            let index = usize::try_from(nonce.0.saturating_sub(first.0)).unwrap_or(usize::MAX);
             envelopes.get(index).map(|envelope| signers.sign(envelope, nonce)).unwrap_or_default()
         })
     }

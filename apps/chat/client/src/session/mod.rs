@@ -30,9 +30,11 @@
 //! }
 //! ```
 
+mod blobs;
 mod chat_session;
 mod freshness;
 mod frontend;
+mod outage;
 mod outbox;
 mod preferences;
 mod queries;
@@ -40,6 +42,7 @@ mod reader;
 mod responses;
 
 pub use crate::store::{NotifyLevel, NotifyLevels};
+pub(crate) use blobs::transfer_error;
 pub use chat_session::{ChatSession, check_name};
 pub(crate) use chat_session::{LastReview, no_identity};
 pub(crate) use freshness::DualInstant;

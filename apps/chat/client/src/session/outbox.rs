@@ -37,7 +37,8 @@ pub struct Sent {
 /// reported, because the user hears about the operation that they asked for instead.
 fn is_internal(operation: &[u8]) -> bool {
     use ChatOperation::{
-        Admit, PostBlob, PostContent, RequestKeys, ReserveBlob, RotateKey, SetEncryptionKey, ShareKeys,
+        Admit, DropFile, PostBlob, PostContent, RequestKeys, ReserveBlob, RotateKey, SetEncryptionKey,
+        ShareKeys,
     };
     match ChatOperation::decode(operation) {
         Ok(PostContent { content, .. } | PostBlob { content, .. }) => EncryptedMessage::is_kind_of(&content),
@@ -47,7 +48,8 @@ fn is_internal(operation: &[u8]) -> bool {
             | RequestKeys { .. }
             | ShareKeys { .. }
             | SetEncryptionKey { .. }
-            | ReserveBlob { .. },
+            | ReserveBlob { .. }
+            | DropFile { .. },
         ) => true,
         _ => false,
     }

@@ -81,6 +81,18 @@ impl UploadsDir {
         }
     }
 
+    /// Locks and returns the cancelled uploads whose messages were never submitted.
+    pub(crate) fn cancelled(&self) -> Vec<(LockedUpload, UploadRecord)> {
+        let locked = |name: Digest| {
+            // Locking any other upload could turn away the process that wants to continue it.
+            let path = Some(self.0.join(name.to_hex()).join(CANCELLED_FILE)).filter(|path| path.exists())?;
+            let upload = self.lock(&name).ok()??;
+            let record: UploadRecord = decode(&files::read_cache(&path)?).ok()?;
+            (record.step != UploadStep::Posting).then_some((upload, record))
+        };
+        self.names().into_iter().filter_map(locked).collect()
+    }
+
     /// Returns the names of the uploads, oldest first.
     pub(crate) fn names(&self) -> Vec<Digest> {
         let mut entries: Vec<_> = fs::read_dir(&self.0).into_iter().flatten().flatten().collect();

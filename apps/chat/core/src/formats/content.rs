@@ -171,6 +171,9 @@ impl Nick {
     /// Encodes a text or file message with this nickname appended.
     #[must_use]
     pub fn behind(&self, content: &Content) -> Vec<u8> {
+        if matches!(content, Content::Blob(_)) {
+            return [content.encode(), encode(&Some(self))].concat();
+        }
         [content.encode(), encode(&None::<Reported>), encode(&Some(self))].concat()
     }
 
@@ -180,6 +183,7 @@ impl Nick {
         match Content::deserialize(&mut content).ok()? {
             Content::Text { .. } => drop(Option::<Reported>::deserialize(&mut content).ok()?),
             Content::File(_) => drop(Option::<[u8; 32]>::deserialize(&mut content).ok()?),
+            Content::Blob(_) => {}
             _ => return None,
         }
         Option::<Self>::deserialize(&mut content).ok()?.filter(|nick| is_name(&nick.0))

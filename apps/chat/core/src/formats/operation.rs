@@ -289,7 +289,8 @@ pub enum ChatOperation {
         /// The piece's bytes.
         data: Blob<PIECE_BYTES>,
     } = 22,
-    /// Deletes a file.
+    /// Deletes a file. From rules version 8, it also cancels the author's own reservation of a
+    /// blob with this digest.
     DropFile {
         /// The room's name.
         #[borsh(deserialize_with = "outvote_types::bounded::text")]

@@ -8,7 +8,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::WallTime;
 
 /// The newest rules version that this program supports.
-pub const NEWEST_RULES: u16 = 7;
+pub const NEWEST_RULES: u16 = 8;
 
 /// The rules version that is in effect, and the time at which it took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -80,5 +80,10 @@ impl Rules {
     /// Returns true if a quorum of replicas can release a user's files and transfer the lobby.
     pub(crate) const fn has_decisions(self) -> bool {
         self.version >= 7
+    }
+
+    /// Returns true if an author can cancel the reservation of a blob.
+    pub(crate) const fn cancels_reservations(self) -> bool {
+        self.version >= 8
     }
 }

@@ -24,6 +24,7 @@ pub struct Message {
 pub struct LoggedFile {
     /// The attachment's metadata, such as its name and size.
     pub about: Attachment,
-    /// The attachment's contents.
+    /// The attachment's contents. They may be left empty for a file that is sent as a blob, if the
+    /// importer knows the file's path.
     pub bytes: Vec<u8>,
 }

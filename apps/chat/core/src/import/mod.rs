@@ -13,5 +13,5 @@ mod stamp;
 
 pub use log_time::{LogDay, LogTime};
 pub use message::{LoggedFile, Message};
-pub use plan::{Envelope, ImportPlan, Origin, PlannedOperation};
+pub use plan::{Envelope, ImportPlan, Origin, PlannedBlob, PlannedOperation};
 pub use stamp::read_stamp;

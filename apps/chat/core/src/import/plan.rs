@@ -3,17 +3,21 @@
 
 use super::message::{LoggedFile, Message};
 use super::stamp::stamped;
-use crate::formats::{Access, Attachment, ChatOperation, Content, Nick, PIECE_BYTES};
+use crate::formats::{Access, Attachment, ChatOperation, Content, MAX_SEALED_FILE_BYTES, Nick, PIECE_BYTES};
 use outvote_crypto::{Sign, sign_author};
 use outvote_types::limits::{MAX_OPERATIONS_PER_REQUEST, MAX_REQUEST_BYTES};
-use outvote_types::{Blob, BoundedVec, Domain, Nonce, Operation, PublicKey};
-use std::collections::BTreeSet;
+use outvote_types::{Blob, BoundedVec, Domain, Nonce, Operation, PublicKey, WallTime};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// An upper bound on a request's size in bytes, excluding its operations.
 const ENVELOPE_BYTES: usize = 256;
 /// An upper bound on the per-operation overhead in bytes: the author's key and signature, lengths
 /// and flags.
 const OPERATION_BYTES: usize = 128;
+/// The total size of the files that an import sends through the log if the chat has blobs. It is
+/// half of a user's daily quota (G19), which leaves room for padding.
+const INLINE_BYTES_MAX: usize = 16 << 20;
 
 /// The location of a message in the imported files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,6 +37,19 @@ pub struct PlannedOperation {
     pub operation: ChatOperation,
     /// The location of the imported message, or `None` if the operation does not post a message.
     pub origin: Option<Origin>,
+}
+
+/// A message whose file is stored as a blob. Its operation cannot be planned, because it must
+/// contain the replicas' approvals of the upload.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PlannedBlob {
+    /// The file and its caption.
+    pub file: Arc<LoggedFile>,
+    /// The time at which the message was first sent.
+    pub original_time: WallTime,
+    /// The original sender, if another user posts the message.
+    pub sender: Option<Nick>,
 }
 
 /// A multi-operation request: operations that are submitted together under one nonce.
@@ -91,6 +108,10 @@ pub struct ImportPlan {
     opening: Vec<PlannedOperation>,
     posts: Vec<PlannedOperation>,
     files: usize,
+    has_blobs: bool,
+    blobs: BTreeMap<Origin, PlannedBlob>,
+    /// The total size of the files that go through the log.
+    inline_bytes: usize,
 }
 
 impl ImportPlan {
@@ -108,6 +129,9 @@ impl ImportPlan {
             opening: Vec::new(),
             posts: Vec::new(),
             files: 0,
+            has_blobs: false,
+            blobs: BTreeMap::new(),
+            inline_bytes: 0,
         }
     }
 
@@ -115,6 +139,21 @@ impl ImportPlan {
     /// log has the full date. Requires rules version 2 or later.
     pub fn keep_times_as_fields(&mut self) {
         self.has_fields = true;
+    }
+
+    /// Sets whether the files that do not fit in the log become [blobs](Self::blobs), which
+    /// requires rules version 6 or later. Call this before you add messages.
+    ///
+    /// Small files stay in the log, where a later import can recognise their deleted messages.
+    pub fn allow_blobs(&mut self, is_allowed: bool) {
+        self.has_blobs = is_allowed;
+    }
+
+    /// Returns the messages whose files must be uploaded as blobs. Each replaces the operation with
+    /// the same origin, which posts only the message's text.
+    #[must_use]
+    pub const fn blobs(&self) -> &BTreeMap<Origin, PlannedBlob> {
+        &self.blobs
     }
 
     /// Makes one registered user post all messages, each labelled with its original sender's
@@ -136,7 +175,10 @@ impl ImportPlan {
     pub fn leave_out(&mut self, payload: &[u8]) {
         if let Some(at) = self.posts.iter().position(|planned| planned.operation.encode() == payload) {
             let before = self.posts[..at].iter().rposition(|planned| planned.origin.is_some());
-            self.posts.drain(before.map_or(0, |before| before + 1)..=at);
+            let removed = self.posts.drain(before.map_or(0, |before| before + 1)..=at);
+            for origin in removed.filter_map(|planned| planned.origin) {
+                self.blobs.remove(&origin);
+            }
         }
     }
 
@@ -174,6 +216,11 @@ impl ImportPlan {
             self.introduce(&nick);
             let original_time = time.as_wall().filter(|_| self.has_fields);
             let content = match (original_time, sent) {
+                (Some(time), Some(sent)) if self.needs_blob(&sent) => {
+                    let blob = PlannedBlob { file: sent, original_time: time, sender: named.clone() };
+                    self.blobs.insert(Origin { file, line }, blob);
+                    Some(Content::Text { text: text.clone(), reply: None, original_time })
+                }
                 (Some(_), Some(sent)) => {
                     self.store(&nick, &sent);
                     Some(Content::File(Attachment { original_time, reply: None, ..sent.about.clone() }))
@@ -192,9 +239,15 @@ impl ImportPlan {
         }
     }
 
+    fn needs_blob(&self, sent: &LoggedFile) -> bool {
+        let most = MAX_SEALED_FILE_BYTES.min(INLINE_BYTES_MAX.saturating_sub(self.inline_bytes));
+        self.has_blobs && !(1..=most).contains(&sent.bytes.len())
+    }
+
     /// Adds the operations that upload a file, which must precede the file's message.
     fn store(&mut self, nick: &str, sent: &LoggedFile) {
         let (file, size) = (sent.about.file, sent.about.size);
+        self.inline_bytes += sent.bytes.len();
         for (piece, number) in sent.bytes.chunks(PIECE_BYTES).zip(0u16..) {
             let data = Blob::new(piece.to_vec()).unwrap_or_default();
             let operation = ChatOperation::PutPiece { room: self.room.clone(), file, size, number, data };

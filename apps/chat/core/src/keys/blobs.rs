@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `B` `b` id(44) | [`crate::state::StoredBlob`] |
 //! | `B` `r` id(44) | this blob is unposted; since version 7, the `B` `p` keys that count it |
+//! | `B` `a` length(1) room person(32) digest(32) id(44) | since version 8, an unposted blob's ID |
 //! | `B` `m` length(1) room index(8) | the ID of this message's blob, and its approvals |
 //! | `B` `u` | the bytes that all blobs count towards the quota |
 //! | `B` `u` person(32) | the bytes that this user's blobs count towards the quota |
@@ -12,7 +13,7 @@
 //! | `B` `c` key(32) | [`crate::state::Capacity`] of the replica with this consensus key |
 
 use super::{in_room, key};
-use outvote_types::{BlobId, PublicKey};
+use outvote_types::{BlobId, Digest, PublicKey};
 
 const BLOBS: u8 = b'B';
 
@@ -31,6 +32,15 @@ pub(crate) fn reservation(id: BlobId) -> Vec<u8> {
 
 pub(crate) fn all_reservations() -> Vec<u8> {
     key(BLOBS, &[b"r"])
+}
+
+/// Returns the prefix of the keys that list an author's reservations for one file in one room.
+pub(crate) fn reservations_by(room: &str, author: &PublicKey, digest: Digest) -> Vec<u8> {
+    key(BLOBS, &[&in_room(b'a', room, &author.0), &digest.0])
+}
+
+pub(crate) fn reservation_by(room: &str, author: &PublicKey, id: BlobId) -> Vec<u8> {
+    [&reservations_by(room, author, id.digest())[..], &id.to_bytes()].concat()
 }
 
 /// Extracts the ID from the key of a blob or a reservation.

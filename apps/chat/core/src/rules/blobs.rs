@@ -20,8 +20,8 @@ const RESERVED_BYTES_A_DAY: u64 = 1 << 30;
 const SHARES: u64 = 4;
 /// The total size of one account's unposted reservations.
 const UNPOSTED_BYTES_MAX: u64 = 512 << 20;
-/// The maximum number of expired reservations that one clean-up removes.
-const EXPIRED_AT_ONCE: usize = 64;
+/// The maximum number of reservations that one clean-up or cancellation removes.
+const RELEASED_AT_ONCE: usize = 64;
 
 /// G58, G59: reserves storage for a blob that the author is about to upload.
 pub(super) fn reserve(
@@ -50,7 +50,30 @@ pub(super) fn reserve(
     } else {
         state.0.put(&rows::reservation(id), &[]);
     }
+    if state.read().rules()?.cancels_reservations() {
+        state.save(&rows::reservation_by(&blob.room, &author, id), &id);
+    }
     Ok(ChatAnswer::BlobReserved { sequence: sequence.0, position, expires_us: expires.0 })
+}
+
+/// G71: releases the author's reservations for a file, and returns true if there were any. They are
+/// found by digest, because a client may cancel before it has learnt the reservation's ID.
+pub(super) fn cancel(
+    room: &str,
+    author: &PublicKey,
+    digest: Digest,
+    state: &mut Writer<'_, '_>,
+) -> Outcome<bool> {
+    if !state.read().rules()?.cancels_reservations() {
+        return Ok(false);
+    }
+    let reserved = state.0.prefix(&rows::reservations_by(room, author, digest), RELEASED_AT_ONCE);
+    for (_, id) in &reserved {
+        let id = record(id)?;
+        let blob = state.read().blob(id)?.ok_or(Refusal::StateDamaged)?;
+        release(id, &blob, state)?;
+    }
+    Ok(!reserved.is_empty())
 }
 
 /// Returns the keys of the counters that include a user's blobs.
@@ -115,16 +138,19 @@ fn charge_pools(
 
 /// Removes a blob from the list of reservations, and from the pools that count it. A reservation
 /// from before rules version 7 has an empty row, and is in no pool.
-fn end_reservation(id: BlobId, bytes: u64, state: &mut Writer<'_, '_>) -> Outcome<()> {
+fn end_reservation(id: BlobId, blob: &StoredBlob, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let row = rows::reservation(id);
     let pools = state.0.get(&row).filter(|pools| !pools.is_empty());
     for key in pools.map(|pools| record::<Vec<Vec<u8>>>(&pools)).transpose()?.unwrap_or_default() {
-        match state.read().usage(&key)?.saturating_sub(bytes) {
+        match state.read().usage(&key)?.saturating_sub(blob.charged_bytes()) {
             0 => state.0.delete(&key),
             used => state.save(&key, &used),
         }
     }
     state.0.delete(&row);
+    if state.read().rules()?.cancels_reservations() {
+        state.0.delete(&rows::reservation_by(&blob.room, &blob.author, id));
+    }
     Ok(())
 }
 
@@ -164,7 +190,7 @@ pub(super) fn post(
         return Err(Refusal::Blob(BlobRefusal::BadApprovals));
     }
     state.save(&rows::of_message(&blob.room, index), attached);
-    end_reservation(id, blob.charged_bytes(), state)?;
+    end_reservation(id, &blob, state)?;
     state.save(&rows::blob(id), &StoredBlob { status: BlobStatus::Posted { index }, ..blob });
     Ok(posted)
 }
@@ -203,7 +229,7 @@ pub(super) fn release_of_message(room: &str, index: u64, state: &mut Writer<'_, 
 /// because all of them have the same lifetime.
 pub(super) fn release_expired(now: WallTime, state: &mut Writer<'_, '_>) -> Outcome<()> {
     // Reading one row at a time keeps the usual case cheap, in which nothing has expired.
-    for _ in 0..EXPIRED_AT_ONCE {
+    for _ in 0..RELEASED_AT_ONCE {
         let Some((key, _)) = state.0.prefix(&rows::all_reservations(), 1).pop() else { break };
         let id = rows::id(&key).ok_or(Refusal::StateDamaged)?;
         let blob = state.read().blob(id)?.ok_or(Refusal::StateDamaged)?;
@@ -218,7 +244,7 @@ pub(super) fn release_expired(now: WallTime, state: &mut Writer<'_, '_>) -> Outc
 /// Removes a blob's record and refunds its storage. The daily quota is not refunded.
 pub(super) fn release(id: BlobId, blob: &StoredBlob, state: &mut Writer<'_, '_>) -> Outcome<()> {
     if matches!(blob.status, BlobStatus::Reserved { .. }) {
-        end_reservation(id, blob.charged_bytes(), state)?;
+        end_reservation(id, blob, state)?;
     }
     state.0.delete(&rows::blob(id));
     for key in usage_keys(&blob.author, state.read())? {

@@ -1,7 +1,7 @@
 //! Uploads and deletes files. A file's pieces are stored apart from the room's entries, so that
 //! reading the history does not load them.
 
-use super::{Result, quota};
+use super::{Result, blobs, quota};
 use crate::formats::{ChatAnswer, MAX_FILE_BYTES, PIECE_BYTES, Refusal, Role};
 use crate::keys::{self, QuotaKind};
 use crate::state::{StoredFile, Writer};
@@ -81,6 +81,10 @@ pub(super) fn drop(
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let room = state.read().load_room(typed)?;
+    // G71: this needs no access to the room, which the author may have lost during the upload.
+    if author == context.author && blobs::cancel(&room.name, &author, file, state)? {
+        return Ok(ChatAnswer::FileDropped { room: room.name, file });
+    }
     state.read().check_access(&room.name, &room.record, Some(&context.author))?;
     if author != context.author {
         room.check_role(context, Role::Moderator)?;

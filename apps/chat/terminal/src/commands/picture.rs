@@ -40,22 +40,27 @@ const HEIF_STARTS: [&[u8]; 6] = [b"ftyphei", b"ftyphev", b"ftypavi", b"ftypmif",
 /// Up to this many bytes after a picture count as metadata, which many phones put there.
 const TRAILER_BYTES_MAX: usize = 1024;
 
-/// A picture without metadata, its orientation, and the bytes that followed it in the file.
-type Stripped<'b> = (Vec<u8>, u8, &'b [u8]);
+/// The beginnings of the keywords of PNG text chunks that only describe the picture. Editors store
+/// their documents under keywords of their own.
+const PNG_DESCRIPTIONS: &str = "Title,Author,Description,Copyright,Creation Time,Software,Disclaimer,Warning,\
+    Source,Comment,comment,XML:com.adobe.xmp,Raw profile type,date:,exif:,Thumb::";
+
+/// A picture without metadata, its orientation, and a description of other content that it lost.
+type Stripped = (Vec<u8>, u8, Option<&'static str>);
 
 /// A picture with its metadata removed.
 pub(super) struct Picture {
     pub(super) bytes: Vec<u8>,
     /// True if the picture is displayed rotated by 90 or 270 degrees.
     pub(super) is_on_its_side: bool,
-    /// A description of the content that followed the picture in the file, and was removed too.
+    /// A description of the file's content other than metadata that was removed too.
     pub(super) appendix: Option<&'static str>,
 }
 
 /// Removes a picture's metadata. Returns `None` unless it is an intact JPEG, PNG or WebP.
 pub(super) fn strip_metadata(bytes: &[u8]) -> Option<Picture> {
-    let (bytes, orientation, rest) = jpeg(bytes).or_else(|| png(bytes)).or_else(|| webp(bytes))?;
-    Some(Picture { bytes, is_on_its_side: orientation >= FIRST_ROTATED, appendix: describe_appendix(rest) })
+    let (bytes, orientation, appendix) = jpeg(bytes).or_else(|| png(bytes)).or_else(|| webp(bytes))?;
+    Some(Picture { bytes, is_on_its_side: orientation >= FIRST_ROTATED, appendix })
 }
 
 fn describe_appendix(rest: &[u8]) -> Option<&'static str> {
@@ -67,6 +72,17 @@ fn describe_appendix(rest: &[u8]) -> Option<&'static str> {
         () if rest.iter().filter(|byte| **byte != 0).count() > TRAILER_BYTES_MAX => Some("other data"),
         () => None,
     }
+}
+
+/// Describes a removed PNG chunk if it holds more than metadata.
+fn describe_chunk(kind: &[u8], data: &[u8]) -> Option<&'static str> {
+    let is_content = match kind {
+        b"tEXt" | b"zTXt" | b"iTXt" => {
+            !PNG_DESCRIPTIONS.split(',').any(|start| data.starts_with(start.as_bytes()))
+        }
+        _ => data.len() > TRAILER_BYTES_MAX,
+    };
+    is_content.then_some("embedded data, such as an editable diagram")
 }
 
 /// Returns true if a file that starts with `head` is a picture in any format.
@@ -128,12 +144,19 @@ pub(super) fn box_size(header: &[u8]) -> Option<u64> {
     (size >= 8).then_some(size)
 }
 
-fn jpeg(bytes: &[u8]) -> Option<Stripped<'_>> {
+fn jpeg(bytes: &[u8]) -> Option<Stripped> {
     let (mut rest, mut kept, mut orientation) = (bytes.strip_prefix(JPEG)?, JPEG.to_vec(), UPRIGHT);
+    let mut embedded = None;
     loop {
         let (marker, length) = match *rest {
             // Drop everything after the end marker, where phones append more pictures and videos.
-            [0xff, 0xd9, ..] | [] => return Some(([&kept[..], b"\xff\xd9"].concat(), orientation, rest)),
+            [0xff, 0xd9, ..] | [] => {
+                return Some((
+                    [&kept[..], b"\xff\xd9"].concat(),
+                    orientation,
+                    describe_appendix(rest).or(embedded),
+                ));
+            }
             [0xff, 0xff, ..] => {
                 rest = &rest[1..];
                 continue;
@@ -156,6 +179,9 @@ fn jpeg(bytes: &[u8]) -> Option<Stripped<'_>> {
             0xe0 if data.starts_with(b"JFIF\0") => kept.extend(segment),
             0xe2 if data.starts_with(b"ICC_PROFILE\0") => kept.extend(segment),
             0xee if data.starts_with(b"Adobe") => kept.extend(segment),
+            0xe1 if has_marker(data, &[b"GPano:", b"GDepth:", b"FLIR\0"]) => {
+                embedded = Some("panorama, depth or thermal data");
+            }
             0xe0..=0xef | 0xfe => {}
             // Pixel data follows the scan header, up to the next marker that is not a restart
             // marker.
@@ -170,8 +196,9 @@ fn jpeg(bytes: &[u8]) -> Option<Stripped<'_>> {
     }
 }
 
-fn png(bytes: &[u8]) -> Option<Stripped<'_>> {
+fn png(bytes: &[u8]) -> Option<Stripped> {
     let (mut rest, mut kept, mut orientation) = (bytes.strip_prefix(PNG)?, PNG.to_vec(), UPRIGHT);
+    let mut embedded = None;
     loop {
         // A chunk consists of length, type, data and checksum.
         let length = usize::try_from(u32::from_be_bytes(*rest.first_chunk()?)).ok()?;
@@ -188,14 +215,16 @@ fn png(bytes: &[u8]) -> Option<Stripped<'_>> {
             }
         } else if kind[0].is_ascii_uppercase() || PNG_KEPT.contains(&kind) {
             kept.extend(chunk);
+        } else {
+            embedded = embedded.or_else(|| describe_chunk(kind, &chunk[8..8 + length]));
         }
         if kind == b"IEND" {
-            return Some((kept, orientation, rest));
+            return Some((kept, orientation, describe_appendix(rest).or(embedded)));
         }
     }
 }
 
-fn webp(bytes: &[u8]) -> Option<Stripped<'_>> {
+fn webp(bytes: &[u8]) -> Option<Stripped> {
     // A chunk consists of type, length, data, and a padding byte if the length is odd.
     let length_of = |chunk: &[u8]| usize::try_from(u32::from_le_bytes(*chunk.get(4..)?.first_chunk()?)).ok();
     let all = bytes.get(8..)?.get(..length_of(bytes)?).filter(|_| bytes.starts_with(b"RIFF"))?;
@@ -219,7 +248,7 @@ fn webp(bytes: &[u8]) -> Option<Stripped<'_>> {
     }
     let length = u32::try_from(kept.len() - 8).ok()?;
     kept[4..8].copy_from_slice(&length.to_le_bytes());
-    Some((kept, orientation, &bytes[8 + all.len()..]))
+    Some((kept, orientation, describe_appendix(&bytes[8 + all.len()..])))
 }
 
 /// Reads the orientation, from 1 to 8, from Exif data in TIFF format.

@@ -16,7 +16,11 @@ use outvote_operator::common::stopping::unless_stopped;
 use serde_json::json;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::time::timeout;
 
+/// How long a stopped command waits for the replicas to free its upload's storage.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(3);
 /// The notes that explain what Ctrl-C did not cancel.
 const STILL_QUEUED: &str = "the replicas may already have the message, so it cannot be cancelled. If it is still \
                             pending, your next command that writes sends it. `outvote chat delete` removes it afterwards";
@@ -62,10 +66,13 @@ impl Send {
             Some(path) => {
                 let file = file::prepare(path, text, self.original.is_some())?;
                 // Stopping drops the upload, which cancels it and tells the user.
-                unless_stopped(async {
-                    Ok(context.send_file(&room, file, context.transfer_progress()).await)
-                })
-                .await?
+                let sending = async { Ok(context.send_file(&room, file, context.transfer_progress()).await) };
+                let finished = unless_stopped(sending).await;
+                if finished.is_err() {
+                    // If the replicas are unreachable, the next upload frees the storage.
+                    let _ = timeout(RELEASE_TIMEOUT, context.release_cancelled_uploads()).await;
+                }
+                finished?
             }
             None => {
                 let operation = context.compose_text(room.clone(), text).await;

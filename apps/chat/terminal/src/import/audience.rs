@@ -2,10 +2,11 @@
 
 use crate::context::CommandContext;
 use crate::error::CommandError;
+use outvote_chat::sealed::is_random_name;
 use outvote_chat::view::People;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title, composed};
 use outvote_chat_client::e2ee::Device;
-use outvote_chat_client::session::{Reader, unexpected_response};
+use outvote_chat_client::session::{Reader, check_name, unexpected_response};
 
 /// The room that an import posts in.
 #[derive(Clone, Debug, Default)]
@@ -90,7 +91,12 @@ impl Audience {
         Ok(Self { privacy, is_new: false, members })
     }
 
-    async fn of_new_room(device: Option<Device>, room: &str, is_private: bool) -> Result<Self, CommandError> {
+    /// Describes a room that the import has to create.
+    pub(super) async fn of_new_room(
+        device: Option<Device>,
+        room: &str,
+        is_private: bool,
+    ) -> Result<Self, CommandError> {
         if room.strip_prefix('@').is_some_and(|digits| outvote_types::PublicKey::from_hex(digits).is_some()) {
             return Err(CommandError::usage(
                 "you have no direct messages with this person yet. Send one with `outvote chat direct`, then import",
@@ -133,6 +139,26 @@ impl Audience {
             ),
         }
     }
+}
+
+/// Resolves the typed name of the import's room. Returns `None` if it is the title of a new
+/// encrypted room, which no query or operation may contain.
+pub(super) async fn find_room(
+    context: &CommandContext,
+    reader: &Reader,
+    typed: &str,
+    wants_private: bool,
+) -> Result<Option<String>, CommandError> {
+    check_name(typed)?;
+    if wants_private
+        && !typed.starts_with('@')
+        && !is_random_name(typed)
+        && let Some(device) = Device::of(reader)
+    {
+        return Ok(device.find_room_privately(typed).await?);
+    }
+    let room = context.resolve_room(typed).await?;
+    Ok(Some(context.confirm_room(&room).await?.unwrap_or(room)))
 }
 
 /// Creates an encrypted room with this title and returns its id. `room` is the id of an earlier,

@@ -6,7 +6,7 @@ use super::source::Source;
 use crate::error::CommandError;
 use outvote_chat::import::{LogTime, LoggedFile, Message, read_stamp};
 use outvote_chat::view::file_name;
-use outvote_chat::{Attachment, Content, MAX_FILE_BYTES, MAX_TEXT_BYTES, Nick, is_name};
+use outvote_chat::{Attachment, Content, MAX_BLOB_FILE_BYTES, MAX_FILE_BYTES, MAX_TEXT_BYTES, Nick, is_name};
 use outvote_types::{Digest, WallTime};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 /// Media types are cut to this many characters.
 const MEDIA_CHARACTERS: usize = 120;
-/// The maximum total size of the attachments in one import, in bytes. They are held in memory.
+/// The maximum total size of one import's small attachments, in bytes. They are held in memory.
 const ATTACHED_BYTES_MAX: usize = 512 << 20;
 /// The folder beside `messages.json` that holds the attachments.
 const FILES: &str = "files";
@@ -66,7 +66,10 @@ pub(super) fn read(source: &Source, attached_bytes: &mut usize) -> Result<Parsed
                         Ok(file) => message.file = file.map(Arc::new),
                         Err(skipped) => parsed.skipped_files.push(skipped),
                     }
-                    *attached_bytes += message.file.as_ref().map_or(0, |file| file.bytes.len());
+                    if let Some(file) = &message.file {
+                        *attached_bytes += file.bytes.len();
+                        parsed.file_paths.insert(file.about.file, files.join(file.about.file.to_hex()));
+                    }
                     parsed.messages.push(message);
                 }
                 None => parsed
@@ -74,7 +77,7 @@ pub(super) fn read(source: &Source, attached_bytes: &mut usize) -> Result<Parsed
             }
             if *attached_bytes > ATTACHED_BYTES_MAX {
                 return Err(CommandError::usage(format!(
-                    "the attachments of one import are limited to {} MiB, and nothing was sent. Split {name}, or move \
+                    "the attachments of up to 1 MiB in one import are limited to {} MiB in total, and nothing was sent. Split {name}, or move \
                      some files out of {} to import only their names",
                     ATTACHED_BYTES_MAX >> 20,
                     files.display()
@@ -131,6 +134,7 @@ impl Exported {
             Some(Content::File(file)) => {
                 (file.original_time, Some(Attachment { text: self.text.clone(), ..file }))
             }
+            Some(Content::Blob(file)) => (file.original_time, None),
             _ => (None, None),
         };
         let about = self.file.as_ref().map(|file| self.attachment(file)).or(of_page);
@@ -158,17 +162,19 @@ impl Exported {
     }
 }
 
-/// Loads an attachment from `files`, where it is named by its digest.
+/// Loads an attachment from `files`, where it is named by its digest. A large one is only checked,
+/// and is read again when it is sent.
 fn load_attachment(files: &Path, about: Attachment) -> Result<LoggedFile, SkippedFile> {
     let (path, mut bytes) = (files.join(about.file.to_hex()), Vec::new());
     let reason = match File::open(&path) {
         Err(_) => SkipReason::Unreadable,
-        Ok(_) if !(1..=MAX_FILE_BYTES).contains(&about.size) => SkipReason::Size,
-        Ok(file) => match file.take(u64::from(MAX_FILE_BYTES) + 1).read_to_end(&mut bytes) {
+        Ok(_) if about.size > MAX_BLOB_FILE_BYTES => SkipReason::Size,
+        Ok(file) => match file.take(u64::from(about.size) + 1).read_to_end(&mut bytes) {
             Err(_) => SkipReason::Unreadable,
             Ok(size) if size != about.size as usize || Digest::of(&bytes) != about.file => {
                 SkipReason::Damaged
             }
+            Ok(_) if about.size > MAX_FILE_BYTES => return Ok(LoggedFile { about, bytes: Vec::new() }),
             Ok(_) => return Ok(LoggedFile { about, bytes }),
         },
     };

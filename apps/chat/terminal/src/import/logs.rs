@@ -1,7 +1,7 @@
 //! Parsing all files of an import before anything is sent.
 
 use super::capped::{MESSAGES_MAX, too_many_messages};
-use super::parsed::{EXAMPLES_MAX, Parsed, SkippedFile};
+use super::parsed::{EXAMPLES_MAX, Parsed, SkipReason, SkippedFile};
 use super::source::Source;
 use super::{exported, telegram, whatsapp};
 use crate::error::CommandError;
@@ -11,6 +11,8 @@ use outvote_chat::import::{LogDay, LogTime, Message};
 use outvote_chat::terminal::escape;
 use outvote_client_dir::clock::now_us;
 use outvote_operator::common::output::note;
+use outvote_types::Digest;
+use std::collections::BTreeMap;
 use std::io::BufRead;
 use std::path::PathBuf;
 
@@ -72,6 +74,8 @@ pub(super) struct Logs {
     pub(super) unreadable: u64,
     /// See [`Parsed::skipped_files`].
     pub(super) skipped_files: Vec<SkippedFile>,
+    /// See [`Parsed::file_paths`].
+    pub(super) file_paths: BTreeMap<Digest, PathBuf>,
     /// The first file whose messages may be private.
     pub(super) private_file: Option<String>,
 }
@@ -120,6 +124,7 @@ impl Logs {
             logs.events += parsed.events;
             logs.unreadable += parsed.unreadable;
             logs.skipped_files.extend(parsed.skipped_files);
+            logs.file_paths.extend(parsed.file_paths);
             logs.messages.push(parsed.messages);
         }
         if logs.events == 0 && logs.messages.iter().all(Vec::is_empty) {
@@ -128,6 +133,16 @@ impl Logs {
             ));
         }
         Ok(logs)
+    }
+
+    /// Keeps only the names of the attachments that a chat without blobs cannot store.
+    pub(super) fn skip_large_files(&mut self) {
+        for message in self.messages.iter_mut().flatten() {
+            let Some(file) = message.file.take_if(|file| file.bytes.is_empty()) else { continue };
+            let path = self.file_paths.get(&file.about.file).map(|path| path.to_string_lossy().into());
+            let (name, path) = (file.about.name.clone(), path.unwrap_or_default());
+            self.skipped_files.push(SkippedFile { name, path, reason: SkipReason::Size });
+        }
     }
 }
 

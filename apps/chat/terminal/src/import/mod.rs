@@ -30,7 +30,8 @@ use logs::{Logs, Reading};
 use names::NickNames;
 use outvote::KeyPair;
 use outvote_chat::import::{ImportPlan, Message};
-use outvote_chat::{composed, is_name};
+use outvote_chat::{LOBBY, composed, is_name};
+use outvote_chat_client::e2ee::Device;
 use outvote_chat_client::send_queue::{ImportMode, ImportOutcome, Importer};
 use outvote_chat_client::session::{Reader, invitation_required};
 use outvote_operator::common::identities::Identities;
@@ -111,20 +112,27 @@ impl Import {
         let started = Instant::now();
         let folder = context.folder_for_keys()?;
         self.check()?;
-        let logs = Logs::read(&self.files, &self.reading)?;
-        self.room = context.resolve_room(&self.room).await?;
+        let mut logs = Logs::read(&self.files, &self.reading)?;
         // Two imports at once would both generate keys.
         let importer = if self.dry_run { None } else { Some(Importer::lock(context)?) };
+        let importer = importer.map(|importer| importer.with_files(logs.file_paths.clone()));
         let mut keys = NickKeys::load(&keys::file(folder))?;
 
         let reader = context.reader().await?;
-        self.room = context.confirm_room(&self.room).await?.unwrap_or(self.room);
+        if !reader.has_blobs().await? {
+            logs.skip_large_files();
+        }
+        let is_private = self.invite_only || logs.private_file.is_some() && !self.public;
+        let found = audience::find_room(context, &reader, &self.room, is_private).await?;
         let resumed = match &importer {
-            Some(importer) => importer.cancel_interrupted(&self.room).await?,
+            Some(importer) => importer.cancel_interrupted(found.as_deref().unwrap_or(LOBBY)).await?,
             None => false,
         };
-        let is_private = self.invite_only || logs.private_file.is_some() && !self.public;
-        let audience = Audience::of(context, &reader, &self.room, is_private).await?;
+        let audience = match &found {
+            Some(room) => Audience::of(context, &reader, room, is_private).await?,
+            None => Audience::of_new_room(Device::of(&reader), &self.room, is_private).await?,
+        };
+        self.room = found.unwrap_or_else(|| composed(&self.room));
         let warnings = self.warnings(&logs, is_private && audience.privacy != Privacy::Encrypted);
         let mut planned = self.plan(context, &reader, &keys, (logs, &audience)).await?;
         let (summary, has_work) = (std::mem::take(&mut planned.summary), planned.plan.messages() > 0);
@@ -269,11 +277,12 @@ impl Import {
             let room = (&*self.room, audience.privacy != Privacy::Public);
             room::read(reader, room, &keys.used_by_imports(&identities), posters_name).await?
         };
-        let new = new_messages(logs, posted);
+        let (new, has_blobs) = (new_messages(logs, posted), reader.has_blobs().await?);
 
         if let Some((name, (_, key))) = poster {
             let mut plan = ImportPlan::new(&self.room, usize::from(self.envelope), []);
             plan.keep_times_as_fields();
+            plan.allow_blobs(has_blobs);
             plan.post_as(&name);
             summary.owner = is_new_room.then(|| name.clone());
             summary.owner.iter().filter(|_| !is_encrypted).for_each(|owner| plan.open_room(owner));
@@ -300,6 +309,7 @@ impl Import {
         if reader.has_rules_v2().await? {
             plan.keep_times_as_fields();
         }
+        plan.allow_blobs(has_blobs);
         let known_as = |nick: String| names.of_nicks.get(&nick).cloned().unwrap_or(nick);
         summary.owner = owner.map(known_as);
         if let Some(owner) = &summary.owner {

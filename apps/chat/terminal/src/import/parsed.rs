@@ -1,7 +1,10 @@
 //! The result of parsing one file.
 
 use outvote_chat::import::Message;
+use outvote_types::Digest;
 use serde::Serialize;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 /// How many unreadable lines are shown.
 pub(super) const EXAMPLES_MAX: usize = 10;
@@ -18,6 +21,8 @@ pub(super) struct Parsed {
     pub(super) examples: Vec<String>,
     /// The attachments of which only the name is imported.
     pub(super) skipped_files: Vec<SkippedFile>,
+    /// The paths of the other attachments, by digest.
+    pub(super) file_paths: BTreeMap<Digest, PathBuf>,
     pub(super) has_twelve_hours: bool,
     /// Whether a messenger wrote the file. Its next export may show the same messages differently.
     pub(super) is_messenger_export: bool,
@@ -37,7 +42,7 @@ pub(super) struct SkippedFile {
 #[derive(Clone, Copy, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum SkipReason {
-    /// The file is empty or larger than 1 MiB. It would need a blob, which an import cannot post.
+    /// The file is larger than 100 MiB, or it needs a blob and the chat's rules have none.
     Size,
     Unreadable,
     /// The file does not have the size or the digest that its message states.

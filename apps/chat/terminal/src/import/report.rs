@@ -110,7 +110,7 @@ impl Summary {
             let (name, path) = (escape_name(name), escape_name(path));
             match reason {
                 SkipReason::Size => {
-                    format!("{name} (empty or over 1 MiB; send {path} with `chat send --file`)")
+                    format!("{name} (this chat cannot store a file of the size of {path})")
                 }
                 SkipReason::Unreadable => format!("{name} (missing or unreadable)"),
                 SkipReason::Damaged => format!("{name} (damaged)"),
@@ -184,6 +184,14 @@ pub(super) fn note_differences(Differences { renamed, shifted, changed }: &Diffe
         if count > 0 {
             note(&format!("already in the room {difference}: {}", counted(count, "message")));
         }
+    }
+}
+
+/// Lists the names that got a tag because several senders in `file` have them.
+pub(super) fn note_namesakes(file: &str, names: &BTreeSet<String>) {
+    if !names.is_empty() {
+        let names = list(names.iter().map(|name| escape_name(name).into_owned()));
+        note(&format!("{file}: different senders have the same name, so they are imported as {names}"));
     }
 }
 

@@ -111,6 +111,7 @@ pub(super) fn note_deleted(count: usize) {
 /// Replicas do not reveal their text, but they issue a receipt to a client that supplies the
 /// matching payload.
 pub(super) async fn skip_deleted(deleted: &[(Sequence, u32)], reader: &Reader, plan: &mut ImportPlan) {
+    let mut unmatched = deleted.len();
     for some in deleted.chunks(CONCURRENT_LOOKUPS) {
         if plan.messages() == 0 {
             return;
@@ -124,7 +125,15 @@ pub(super) async fn skip_deleted(deleted: &[(Sequence, u32)], reader: &Reader, p
         }
         for receipt in requests.join_all().await.into_iter().flatten().flatten() {
             plan.leave_out(&receipt.operation.payload.0);
+            unmatched -= 1;
         }
+    }
+    if unmatched > 0 && !plan.blobs().is_empty() {
+        let count = counted(unmatched as u64, "deleted message");
+        note(&format!(
+            "{count} of yours cannot be compared with the large attachments of this import. An attachment \
+             that was imported before and then deleted will be posted again"
+        ));
     }
 }
 

@@ -3,6 +3,7 @@
 use super::capped::{MESSAGES_MAX, too_many_messages};
 use super::logs::Reading;
 use super::parsed::{EXAMPLES_MAX, Parsed};
+use super::report::note_namesakes;
 use super::source::Source;
 use crate::error::CommandError;
 use crate::output::counted;
@@ -14,11 +15,12 @@ pub(super) fn read(source: &Source, options: &Reading) -> Result<Parsed, Command
     let file = &source.name;
     let mut chat = WhatsAppChat::read(&source.bytes, file, options.date_order, MESSAGES_MAX).map_err(|error| match error {
         WhatsAppError::AmbiguousDates { line, date } => CommandError::usage(format!(
-            "{file}, line {line}: the date {date} in this WhatsApp export could have the day or the month first, so \
-             nothing was sent. Pass --date-order dmy (day first) or --date-order mdy (month first)"
+            "{file}, line {line}: the date {date} in this WhatsApp export could have the day, the month or the year first, so \
+             nothing was sent. Pass --date-order dmy (day first), --date-order mdy (month first) or --date-order ymd (year first)"
         )),
         _ => CommandError::usage(format!("{file}: {}", too_many_messages())),
     })?;
+    note_namesakes(file, &chat.namesakes);
     name_exporter(&mut chat, options.me.as_deref(), file)?;
     if let (Some(order), Some(first), Some(last)) =
         (chat.date_order, chat.messages.first(), chat.messages.last())

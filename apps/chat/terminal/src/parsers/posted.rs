@@ -2,6 +2,7 @@
 
 use super::decode::without_formatting;
 use super::forms::without_signs;
+use super::namesakes::without_tag;
 use super::repeated_export::{Comparable, Differences, find_copies};
 use outvote_chat::import::{LogTime, Message, read_stamp};
 use outvote_chat::view::VIA;
@@ -146,7 +147,7 @@ fn key(name: &str, text: &str) -> (String, String) {
     let text = without_formatting(restore_escaped(text).into_owned());
     let text: Vec<_> = text.lines().map(|line| escape(line.trim_end())).collect();
     (
-        composed(without_signs(nick_of(without_importer(name)))),
+        composed(without_signs(without_tag(nick_of(without_importer(name))))),
         without_annotations(text.join("\n").trim_end()).into(),
     )
 }

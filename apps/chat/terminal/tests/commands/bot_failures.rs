@@ -38,6 +38,7 @@ fn a_bot_survives_a_failing_room_and_a_storage_error_and_learns_of_its_revocatio
         let message = a_failing_room_does_not_starve_the_others(&replicas, &chat, &mut events).await;
         a_repeated_reply_or_message_is_posted_once(&replicas, &directory, &chat, &message).await;
         a_committed_message_is_not_reported_as_failed(&replicas, &directory, &chat).await;
+        a_stuck_message_holds_up_only_its_own_room(&replicas, &chat).await;
         a_message_in_an_unreadable_outbox_is_reported_as_queued(&directory).await;
         a_file_that_changes_is_not_posted(&directory, &chat).await;
         a_cancelled_file_is_posted_only_if_it_is_sent_again(&directory, &chat).await;
@@ -84,6 +85,32 @@ async fn a_failing_room_does_not_starve_the_others(
     let message = next_message(events).await;
     assert_eq!(message.room_id(), "broken");
     message
+}
+
+async fn a_stuck_message_holds_up_only_its_own_room(replicas: &LyingReplicas<'_>, chat: &ChatClient) {
+    for room in ["stuck", "free"] {
+        replicas.done("dice", &["create", room]);
+        chat.send(room, "first").await.unwrap();
+    }
+    let (sender, mut notices) = mpsc::unbounded_channel();
+    chat.on_notice(move |notice| drop(sender.send(notice.clone())));
+    replicas.lie(|query, answer| {
+        if matches!(query, ChatQuestion::Room { room } if room == "stuck") {
+            *answer = ChatAnswer::Titles { titles: Vec::new() };
+        }
+    });
+    let overtake = async {
+        while !matches!(notices.recv().await, Some(Notice::Retrying { .. })) {}
+        chat.send("free", "while its sender waits").await.unwrap();
+    };
+    tokio::select! {
+        sent = chat.send("stuck", "second") => panic!("the message was not stuck: {sent:?}"),
+        () = overtake => {}
+    }
+    chat.send("free", "after its sender has left").await.unwrap();
+    replicas.stop_lying();
+    chat.send("stuck", "third").await.unwrap();
+    assert_eq!(texts(chat, "stuck").await, ["first", "second", "third"]);
 }
 
 /// Drives the stream until it has stopped listing the rooms.
@@ -278,4 +305,24 @@ async fn a_cancelled_file_is_posted_only_if_it_is_sent_again(directory: &Path, c
         session.resume_uploads(Arc::new(|_, _| {})).await.unwrap();
         assert_eq!(texts(chat, "garden").await.len(), before + usize::from(is_sent_again));
     }
+
+    // The record first changes when the storage has been reserved.
+    let reader = session.reader().await.unwrap();
+    let storage = async || match reader.query(&ChatQuestion::Storage {}).await.unwrap().0 {
+        ChatAnswer::Storage { used, .. } => used,
+        other => panic!("expected the storage, got {other:?}"),
+    };
+    let (before, mut saved) = (storage().await, None);
+    let mut is_reserved = || {
+        let record = uploads().find_map(|upload| fs::read(upload.join("record")).ok());
+        record.is_some_and(|record| *saved.get_or_insert_with(|| record.clone()) != record)
+    };
+    tokio::select! {
+        biased;
+        () = std::future::poll_fn(|_| if is_reserved() { Poll::Ready(()) } else { Poll::Pending }) => {}
+        _ = send() => panic!("the upload ended before its reservation was seen"),
+    }
+    assert!(storage().await > before);
+    session.release_cancelled_uploads().await.unwrap();
+    assert_eq!(storage().await, before);
 }

@@ -173,14 +173,10 @@ fn a_pipe_gets_only_the_file(demo: &Demo, index: &str, bytes: &[u8]) {
 fn an_import_names_the_files_that_it_cannot_restore(demo: &Demo, digest: &str) {
     let (arguments, path) =
         (["chat", "import", "kept", "--room", "attic", "--dry-run"], format!("kept/files/{digest}"));
-    let plan = demo.done(&arguments).out;
-    assert!(plan.contains("the contents of 2 attachments") && plan.contains(&path), "{plan}");
+    assert_eq!(demo.json(&arguments)["skipped_files"], serde_json::json!([]));
     fs::remove_file(demo.stage.path(&path)).unwrap();
     let skipped = demo.json(&arguments)["skipped_files"].take();
-    assert_eq!(
-        [&skipped[0]["name"], &skipped[0]["reason"], &skipped[1]["reason"]],
-        ["walk.bin", "unreadable", "size"]
-    );
+    assert_eq!([&skipped[0]["name"], &skipped[0]["reason"]], ["walk.bin", "unreadable"]);
 }
 
 #[test]
@@ -206,6 +202,11 @@ fn a_chat_below_rules_version_6_sends_small_files_through_the_log() {
     );
     assert!(replicas.operations().iter().all(|operation| operation.rules() < 6));
     assert!(fetch(&demo, "lobby", &index) == contents(100_000));
+
+    send(&demo, "lobby", b"");
+    demo.done(&["chat", "export", "lobby", "-o", "kept"]);
+    let plan = replicas.json("ada", &["import", "kept", "--room", "attic", "--dry-run"]);
+    assert_eq!(plan["skipped_files"][0]["reason"], "size");
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! Tests importing private conversations: they arrive complete, and become public only on request.
 
+use super::lying::LyingReplicas;
 use crate::PROGRAM;
+use outvote_chat::{ChatQuestion, MAX_PAGE};
 use outvote_testkit::{Demo, history, until_is};
 use serde_json::{Value, json};
 use std::fs;
@@ -50,6 +52,35 @@ fn private_conversations_are_imported_whole_and_stay_private() {
     the_author_of_a_whatsapp_web_export_gets_a_name(&demo);
     files_that_are_not_fully_understood_are_refused(&demo);
     flags_and_direction_marks_survive_a_transcript(&demo);
+    telegram_senders_with_one_name_stay_apart(&demo);
+    replicas_learn_neither_the_title_nor_the_subject_of_a_reply(&demo);
+}
+
+fn telegram_senders_with_one_name_stay_apart(demo: &Demo) {
+    let messages = [("user1", "I owe 50"), ("user2", "I owe nothing"), ("user1", "or 60")].map(|(id, text)| {
+        json!({"type": "message", "date": "2025-12-14T20:01:07", "from": "Alex", "from_id": id, "text": text})
+    });
+    for count in [1, 3] {
+        write(demo, "alex.json", &json!({"messages": messages[..count]}).to_string());
+        let done = demo.done(&["chat", "import", "alex.json", "--room", "debts"]);
+        assert_eq!(done.err.contains("different senders have the same name"), count == 3, "{done:?}");
+    }
+    let expected = ["Alex: I owe 50", "Alex (#6025d1): I owe nothing", "Alex (#0a041b): or 60"];
+    until_is(&expected, || conversation(demo, "debts"));
+}
+
+fn replicas_learn_neither_the_title_nor_the_subject_of_a_reply(demo: &Demo) {
+    let (replicas, title) = (LyingReplicas::in_front_of(demo), "surprise party");
+    replicas.done("eve", &["register", "eve"]);
+    replicas.done("eve", &["import", "chat.txt", "--room", title, "--dry-run"]);
+    replicas.done("eve", &["import", "chat.txt", "--room", title]);
+    let index = replicas.json("eve", &["history", title])["messages"][0]["index"].as_u64().unwrap();
+    for command in ["reply", "react", "edit"] {
+        replicas.done("eve", &[command, title, &index.to_string(), "yes"]);
+    }
+    assert!(!replicas.has_seen(title.as_bytes()));
+    let singles_it_out = |query: &ChatQuestion| matches!(query, ChatQuestion::Entries { before, limit, .. } if *before == Some(index + 1) && *limit < MAX_PAGE);
+    assert_eq!(replicas.count_queries(singles_it_out), 0);
 }
 
 fn whatsapp_creates_an_encrypted_room(demo: &Demo) {

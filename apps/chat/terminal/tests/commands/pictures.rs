@@ -58,6 +58,7 @@ fn a_photo_loses_its_location_and_keeps_its_orientation() {
     fs::write(demo.stage.path("motion.jpg"), [PHOTOS[0].1, b"\0\0\0\x10ftypisom"].concat()).unwrap();
     let motion = demo.done(&["chat", "send", "lobby", "--file", "motion.jpg"]);
     assert!(motion.err.contains("video") && motion.err.contains("--original"), "{motion:?}");
+    the_sender_is_told_about_embedded_content(&demo);
     an_iphone_video_loses_its_location_unless_a_track_records_it(&demo);
 
     // If metadata cannot be removed, the user is warned. At a terminal, that happens before
@@ -118,4 +119,17 @@ fn an_iphone_video_loses_its_location_unless_a_track_records_it(demo: &Demo) {
     fs::write(demo.stage.path("route.mov"), video("location.ISO6709", &tags)).unwrap();
     let script = demo.done(&["chat", "send", "lobby", "--file", "route.mov"]);
     assert!(script.err.contains("may contain the location"), "{script:?}");
+}
+
+fn the_sender_is_told_about_embedded_content(demo: &Demo) {
+    let (jpeg, png) = (PHOTOS[0].1.split_at(2), PHOTOS[1].1.split_at(33));
+    for ((start, end), part, is_told) in [
+        (png, &b"\0\0\0\x08tEXtmxfile\0xsum."[..], true),
+        (png, b"\0\0\0\x08tEXtAuthor\0xsum.", false),
+        (jpeg, b"\xff\xe1\0\x08GPano:", true),
+    ] {
+        fs::write(demo.stage.path("plan"), [start, part, end].concat()).unwrap();
+        let done = demo.done(&["chat", "send", "lobby", "--file", "plan"]);
+        assert_eq!(done.err.contains("--original"), is_told, "{done:?}");
+    }
 }

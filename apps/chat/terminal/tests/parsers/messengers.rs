@@ -145,9 +145,19 @@ fn the_date_order_comes_from_the_whole_file_or_from_the_user() {
         (&["01.02.26"], "2026-02-01"),
         (&["03/03/26"], "2026-03-03"),
         (&["26/01/30", "26/02/01", "26/02/27", "26/03/02"], "2026-01-30"),
-        (&["26/12/14", "26/12/15"], "2026-12-14"),
+        (&["14/03/2023", "14/03/2024"], "2023-03-14"),
     ] {
         assert!(lines(&read(&export(dates)))[0].starts_with(first_day), "{dates:?}");
+    }
+    // Birthday greetings look like days of one year, and one odd date decides nothing.
+    for dates in [
+        &["14/03/23", "14/03/24", "14/03/25"][..],
+        &["24.12.23", "24.12.24"],
+        &["25/12/20", "26/01/10"],
+        &["14/04/26", "31/04/26"],
+    ] {
+        let read = WhatsAppChat::read(export(dates).as_bytes(), "chat.txt", None, 1000);
+        assert!(matches!(read, Err(WhatsAppError::AmbiguousDates { .. })), "{dates:?}");
     }
     let ambiguous = export(&["01/01/26", "01/02/26", "01/03/26"]);
     let attempt = |order| WhatsAppChat::read(ambiguous.as_bytes(), "chat.txt", order, 1000);
@@ -272,5 +282,16 @@ fn other_programs_are_recognised_by_name() {
         (Format::Binary, "\0\0\0\0"),
     ] {
         assert_eq!(Format::detect("a", start.as_bytes()), format, "{start}");
+    }
+}
+
+#[test]
+fn different_senders_never_get_the_same_nick() {
+    let long = "a".repeat(MAX_NAME_BYTES);
+    for (one, other) in [("Alex".into(), "~ Alex".into()), (format!("{long}1"), format!("{long}2"))] {
+        let chat =
+            read(&[&one, &other, &one].map(|name| format!("[14.12.26, 20:01:00] {name}: hi\n")).concat());
+        let [first, second, third] = [0, 1, 2].map(|at| &chat.messages[at].nick);
+        assert!(first != second && first == third && first.len() <= MAX_NAME_BYTES, "{first} and {second}");
     }
 }

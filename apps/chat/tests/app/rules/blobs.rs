@@ -241,3 +241,43 @@ fn earlier_rules_treat_a_blob_message_as_unknown_content() {
     town.upgrade_through(6..=6);
     assert_eq!(shown(&town), ("(file walk.mp4)".into(), file(BlobId::MIN).encode()));
 }
+
+fn cancel(town: &mut Town, who: &KeyPair, author: &KeyPair, id: BlobId) -> Result<ChatAnswer, String> {
+    town.act(
+        who,
+        &ChatOperation::DropFile { room: "attic".into(), author: author.public_key(), file: id.digest() },
+    )
+}
+
+// G71
+#[test]
+fn cancelling_frees_only_the_authors_unposted_reservations_in_that_room() {
+    let (mut town, [ada, ben, _]) = attic();
+    let others = [(&ben, "attic"), (&ben, "lobby"), (&ada, "attic")]
+        .map(|(who, room)| reserve(&mut town, who, room, 5).unwrap());
+    post(&mut town, &ben, "attic", others[0]).unwrap();
+    let before = (kept(&town), town.ask(&ChatQuestion::Storage {}));
+    // Together, these reservations would exceed the cap on unfinished uploads.
+    for _ in 0..5 {
+        let id = reserve(&mut town, &ben, "attic", 128 << 20).unwrap();
+        assert_eq!(refused(cancel(&mut town, &ada, &ben, id)), "no-such-file");
+        cancel(&mut town, &ben, &ben, id).unwrap();
+        assert_eq!(refused(cancel(&mut town, &ben, &ben, id)), "no-such-file");
+        assert_eq!(refused(post(&mut town, &ben, "attic", id)), "no-such-blob");
+    }
+    let id = reserve(&mut town, &ben, "attic", 5).unwrap();
+    town.act(&ben, &ChatOperation::Leave { room: "attic".into() }).unwrap();
+    cancel(&mut town, &ben, &ben, id).unwrap();
+    assert_eq!((kept(&town), town.ask(&ChatQuestion::Storage {})), before);
+}
+
+// G3, G71
+#[test]
+fn a_reservation_from_rules_version_7_cannot_be_cancelled() {
+    let (mut town, ada) = (Town::with_rules(7), person(1));
+    let id = reserve(&mut town, &ada, "attic", 5).unwrap();
+    assert_eq!(refused(cancel(&mut town, &ada, &ada, id)), "no-such-file");
+    town.upgrade_through(8..=8);
+    assert_eq!(refused(cancel(&mut town, &ada, &ada, id)), "no-such-file");
+    post(&mut town, &ada, "attic", id).unwrap();
+}

@@ -5,6 +5,7 @@ use super::rich;
 use crate::import::capped::{Capped, CappedValue};
 use crate::output::counted;
 use outvote_chat::import::LogTime;
+use outvote_types::Digest;
 use serde::Deserialize;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
@@ -31,6 +32,8 @@ const KNOWN_FIELDS: &str = "\
 pub(super) enum Entry {
     Message {
         sender: String,
+        /// The digest of the sender's account ID. Names are not unique.
+        account: Option<Digest>,
         text: String,
         time: LogTime,
         has_media: bool,
@@ -181,7 +184,13 @@ impl Entry {
         }
         let sender =
             raw.from.filter(|name| !name.trim().is_empty()).unwrap_or_else(|| DELETED_ACCOUNT.into());
-        Ok(Self::Message { sender, text, time, has_media, unknown_field })
+        // Older exports write a user's ID as a number.
+        let account = match &value["from_id"] {
+            Value::String(id) => Some(Digest::of(id.as_bytes())),
+            Value::Number(id) => Some(Digest::of(format!("user{id}").as_bytes())),
+            _ => None,
+        };
+        Ok(Self::Message { sender, account, text, time, has_media, unknown_field })
     }
 }
 

@@ -6,10 +6,11 @@ mod rich;
 
 use super::capped::Capped;
 use super::parsed::{EXAMPLES_MAX, Parsed};
+use super::report::note_namesakes;
 use super::source::Source;
 use crate::error::CommandError;
 use crate::output::counted;
-use crate::parsers::messenger_messages;
+use crate::parsers::{messenger_messages, tag_namesakes};
 use entry::Entry;
 use outvote_chat::terminal::escape_name;
 use outvote_operator::common::output::note;
@@ -57,16 +58,17 @@ pub(super) fn read(source: &Source, wanted: Option<&str>) -> Result<Parsed, Comm
     let chat = choose(all.filter(|chat| !chat.messages.0.is_empty()).collect(), wanted, file)?;
     note(&format!("{file}: a Telegram export of {}", chat.description()));
     let mut parsed = Parsed { is_messenger_export: true, ..Parsed::default() };
-    let (mut with_media, mut ignored) = (0, BTreeSet::new());
+    let (mut with_media, mut ignored, mut accounts) = (0, BTreeSet::new(), Vec::new());
     for (entry, number) in chat.messages.0.into_iter().zip(1..) {
         match entry {
-            Entry::Message { sender, text, time, has_media, unknown_field } => {
+            Entry::Message { sender, account, text, time, has_media, unknown_field } => {
                 ignored.extend(unknown_field);
                 with_media += u64::from(has_media);
                 match messenger_messages(&sender, &text, time, number) {
                     Ok(messages) => parsed.messages.extend(messages),
                     Err(reason) => parsed.add_unreadable(|| format!("{file}, message {number}: {reason}")),
                 }
+                accounts.resize(parsed.messages.len(), account);
             }
             Entry::Service => parsed.events += 1,
             Entry::Unreadable(reason) => {
@@ -74,6 +76,7 @@ pub(super) fn read(source: &Source, wanted: Option<&str>) -> Result<Parsed, Comm
             }
         }
     }
+    note_namesakes(file, &tag_namesakes(&mut parsed.messages, &accounts));
     if with_media > 0 {
         note(&format!(
             "{file}: photos and files are not imported; a placeholder such as [photo] replaces them in {}",

@@ -81,16 +81,22 @@ impl DateOrder {
             (headers.len() - days.len(), days.windows(2).filter(|pair| pair[0] > pair[1]).count())
         };
         let [day, month, year] = [Self::DayFirst, Self::MonthFirst, Self::YearFirst].map(faults);
-        // Nearly every date with a two-digit year also exists with the year first, which few
-        // phones write. That order is chosen only if it fits better.
-        if year < day.min(month) && (year.0 < day.0.min(month.0) || day.min(month).1 > year.1 + 1) {
+        let year_last = day.min(month);
+        if year.0 == 0 && headers.iter().any(|header| header.is_year_first) {
             return Ok(Self::YearFirst);
         }
-        // Dates that differ in their last number but never in their first are days of one year.
+        // Nearly every date with a two-digit year also exists with the year first, which few
+        // phones write. That order is chosen only if it fits clearly better.
+        if year < year_last {
+            // A single impossible date, or a single step back in time, may be a quotation.
+            let is_clear = year_last.0 == headers.len() || year_last.0 + year_last.1 > year.0 + year.1 + 1;
+            return if is_clear { Ok(Self::YearFirst) } else { Err(0) };
+        }
+        // Dates that differ in their last number but never in their first are either days of one
+        // year, or anniversaries.
         let varies = |at: usize| headers.windows(2).any(|pair| pair[0].date[at] != pair[1].date[at]);
-        let is_one_year = year <= day.min(month) && !varies(0) && varies(2);
-        if year.0 == 0 && (is_one_year || headers.iter().any(|header| header.is_year_first)) {
-            return Ok(Self::YearFirst);
+        if year == year_last && year.0 < headers.len() && !varies(0) && varies(2) {
+            return Err(0);
         }
         if day != month {
             let has_dots = headers.first().is_some_and(|header| header.layout.date_separator == '.');

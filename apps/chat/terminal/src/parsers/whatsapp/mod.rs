@@ -7,11 +7,14 @@ pub(super) mod markers;
 use super::decode::text_of;
 use super::lines::{ImportError, ImportErrorKind};
 use super::messenger::messenger_messages;
+use super::namesakes::tag_namesakes;
 pub use dates::DateOrder;
 use dates::sort_key;
 use header::{Delimiter, Header};
+use outvote_chat::composed;
 use outvote_chat::import::{LogTime, Message};
-use std::collections::BTreeMap;
+use outvote_types::Digest;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How many characters of a line an error shows.
 const SHOWN_MAX: usize = 100;
@@ -36,6 +39,8 @@ pub struct WhatsAppChat {
     pub presumed_notices: Vec<u64>,
     /// The sender, such as "You", that stands for the person who made the export.
     pub exporter_alias: Option<&'static str>,
+    /// The names that got a tag, because several senders have them.
+    pub namesakes: BTreeSet<String>,
     /// The order in which the dates were read.
     pub date_order: Option<DateOrder>,
     /// Whether some of the file is not UTF-8 and was read as Windows-1252.
@@ -46,7 +51,7 @@ pub struct WhatsAppChat {
 #[derive(Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum WhatsAppError {
-    /// Every date makes sense both with the day first and with the month first.
+    /// The dates make sense in more than one order of day, month and year.
     AmbiguousDates {
         /// The number of the first line with such a date, from 1.
         line: u64,
@@ -112,7 +117,7 @@ impl WhatsAppChat {
                 ImportErrorKind::NoMessage,
             );
         }
-        let group = group_name(&entries, &text);
+        let (group, mut senders) = (group_name(&entries, &text), Vec::new());
         for (at, entry) in entries.iter().enumerate() {
             let end = entries.get(at + 1).map_or(text.len(), |next| next.start);
             let (first_line, more) = (&text[entry.start..entry.end], &text[entry.end..end]);
@@ -141,7 +146,13 @@ impl WhatsAppChat {
                 Ok(messages) => chat.messages.extend(messages),
                 Err(reason) => chat.add_unreadable(file, entry.line, first_line, reason),
             }
+            // The tilde of a stranger and the end of a long name are not part of the nick.
+            senders.resize(
+                chat.messages.len(),
+                Some(Digest::of_canonical(&(sender.contains('~'), composed(&name)))),
+            );
         }
+        chat.namesakes = tag_namesakes(&mut chat.messages, &senders);
         // The words of other languages are also names, so they count only where they are expected.
         let mut aliases =
             markers::EXPORTER_ALIASES.into_iter().filter(|alias| is_web || has_brackets && *alias == "You");

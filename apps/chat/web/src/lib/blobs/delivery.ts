@@ -56,7 +56,7 @@ export async function release(services: DeliveryServices, upload: StoredUpload, 
   const submit = () => services.submit(operation, new AbortController().signal);
   // The cancellation gave up the nonce of a request that may have been executed nevertheless.
   await submit()
-    .catch((error: unknown) => error instanceof RejectedError && error.code === 'nonce-reused' && submit())
+    .catch((error: unknown) => (error instanceof RejectedError && error.code === 'nonce-reused' ? submit() : undefined))
     .catch(() => undefined);
 }
 
