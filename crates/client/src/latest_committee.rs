@@ -88,7 +88,8 @@ impl LatestCommittee {
             let proofs = news.clone().flat_map(|news| news.gossip.epoch_proofs.iter());
             lineage.follow(&verifier, proofs.filter(|proof| proof.epoch() >= Some(now)).cloned())?;
             announcements.extend(news.flat_map(|news| news.gossip.addresses.iter().cloned()));
-            let latest = Self::with_addresses(lineage, &file, &announcements, &responses);
+            let mut latest = Self::with_addresses(lineage, &file, &announcements, &responses);
+            latest.undo_unconfirmed_moves(&file, &responses).await;
             // Repeat the search unless the committee is unchanged, because the new members may know
             // of a further change. With `is_urgent`, the client instead finds out when they close
             // the connection.
@@ -96,6 +97,33 @@ impl LatestCommittee {
                 return Ok(latest);
             }
             (file, proven) = (latest.file, Some(latest.lineage));
+        }
+    }
+
+    /// H25: a liar can replay a member's outdated announcement. Unless an honest member must be
+    /// among the responders, a known address is replaced only if its member responds at the new one.
+    async fn undo_unconfirmed_moves(&mut self, old: &CommitteeFile, responses: &[Response]) {
+        let CommitteeFile { committee, addresses, http } = &mut self.file;
+        let is_among = |member: &Member, all: &[Response]| all.iter().any(|(key, _)| *key == member.link_key);
+        let responded = committee.members.iter().filter(|member| is_among(member, responses)).count();
+        if committee.quorum().is_ok_and(|quorum| responded >= quorum.weak()) {
+            return;
+        }
+        let stored = |member: &Member| {
+            let index = old.committee.members.iter().position(|known| known == member)?;
+            old.addresses.get(index).filter(|address| *address != NOWHERE).zip(old.http.get(index))
+        };
+        let mut moved = Vec::new();
+        for (member, address) in committee.members.iter().zip(addresses.iter()) {
+            if stored(member).is_some_and(|(stored, _)| stored != address) {
+                moved.push(address.clone());
+            }
+        }
+        let confirmations = ask_all(moved.iter(), committee.epoch, false).await;
+        for (id, member) in committee.members.iter().enumerate() {
+            if let Some(stored) = stored(member).filter(|_| !is_among(member, &confirmations)) {
+                (addresses[id], http[id]) = (stored.0.clone(), stored.1.clone());
+            }
         }
     }
 

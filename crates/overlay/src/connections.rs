@@ -2,6 +2,7 @@
 
 use crate::binding::widen;
 use crate::peers::Peers;
+use crate::record::Record;
 use crate::stream::StreamCount;
 use iroh::TransportAddr;
 use iroh::endpoint::Connection;
@@ -40,6 +41,8 @@ struct Entry {
     data_frames: u64,
     /// The addresses at which the other side says that it sees further endpoints.
     introductions: Peers,
+    /// Unverified records from the other side. They wait here until their keys are followed.
+    records: Vec<Record>,
 }
 
 impl Entry {
@@ -84,9 +87,17 @@ impl Connections {
     pub(crate) fn insert(&mut self, connection: Connection, source: Source) -> bool {
         self.entries.retain(|entry| entry.connection.close_reason().is_none());
         let key = key_of(&connection);
-        let (streams, introductions) = Default::default();
-        let entry =
-            Entry { key, connection, source, streams, idle_seconds: 0, data_frames: 0, introductions };
+        let (streams, introductions, records) = Default::default();
+        let entry = Entry {
+            key,
+            connection,
+            source,
+            streams,
+            idle_seconds: 0,
+            data_frames: 0,
+            introductions,
+            records,
+        };
         if self.entries.iter().filter(|other| other.key == key).count() >= PER_KEY_MAX {
             let same_key = self.entries.iter().enumerate().filter(|(_, other)| other.key == key);
             // Prefer the oldest connection that carries no stream.
@@ -170,11 +181,22 @@ impl Connections {
         peers
     }
 
-    pub(crate) fn set_introductions(&mut self, connection: &Connection, list: Peers) {
+    pub(crate) fn set_introductions(&mut self, connection: &Connection, list: Peers, records: Vec<Record>) {
         let is_same = |entry: &&mut Entry| entry.connection.stable_id() == connection.stable_id();
         if let Some(entry) = self.entries.iter_mut().find(is_same) {
-            entry.introductions = list;
+            (entry.introductions, entry.records) = (list, records);
         }
+    }
+
+    /// Removes and returns the received records of these keys.
+    pub(crate) fn take_records(&mut self, keys: &[PublicKey]) -> Vec<Record> {
+        let lists = self.entries.iter_mut().map(|entry| &mut entry.records);
+        lists.flat_map(|list| list.extract_if(.., |record| keys.contains(&record.key))).collect()
+    }
+
+    /// Returns the key of each connected endpoint, and its address unless it is relayed.
+    pub(crate) fn remotes(&self) -> Vec<(PublicKey, Option<SocketAddr>)> {
+        self.open().map(|entry| (entry.key, direct_address(&entry.connection))).collect()
     }
 
     /// Returns the addresses at which members see `key`. Each connection contributes at most one.
@@ -221,7 +243,7 @@ pub(crate) fn key_of(connection: &Connection) -> PublicKey {
 }
 
 /// Returns the other end of the path that carries the connection's data.
-fn remote_of(connection: &Connection) -> Option<TransportAddr> {
+pub(crate) fn remote_of(connection: &Connection) -> Option<TransportAddr> {
     let paths = connection.paths();
     paths.iter().max_by_key(|path| path.is_selected()).map(|path| path.remote_addr().clone())
 }

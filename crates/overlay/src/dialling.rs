@@ -9,10 +9,10 @@ use crate::error::with_causes;
 use crate::handshakes::HANDSHAKE_TIMEOUT;
 use crate::shared::Shared;
 use iroh::endpoint::Connection;
-use iroh::{Endpoint, EndpointAddr};
+use iroh::{Endpoint, EndpointAddr, TransportAddr};
 use outvote_types::PublicKey;
 use std::time::{Duration, Instant};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 const NO_ANSWER: &str = "no answer, directly or through a relay";
 /// How long a dial waits before it may name all relays.
@@ -29,6 +29,37 @@ pub(crate) struct Target {
 
 /// Connects to the peer. `stuck_since` is the time since which some replica has been unreachable.
 pub(crate) async fn connect(
+    shared: &Shared,
+    endpoint: &Endpoint,
+    target: Target,
+    stuck_since: Option<Instant>,
+) -> Result<Connection, String> {
+    let tried = target.all.clone();
+    tokio::select! {
+        outcome = connect_to_target(shared, endpoint, target, stuck_since) => outcome,
+        Ok(connection) = connect_to_signed(shared, endpoint, tried) => Ok(connection),
+    }
+}
+
+/// Tries the peer's signed addresses if a dial is slow. Its relays may be broken, or its record
+/// may have arrived since the dial began.
+async fn connect_to_signed(
+    shared: &Shared,
+    endpoint: &Endpoint,
+    tried: EndpointAddr,
+) -> Result<Connection, String> {
+    loop {
+        sleep(HEAD_START).await;
+        let mut signed = shared.signed_addresses(&PublicKey(*tried.id.as_bytes())).unwrap_or_default();
+        signed.retain(|address| !tried.addrs.contains(&TransportAddr::Ip(*address)));
+        if !signed.is_empty() {
+            let address = EndpointAddr::from_parts(tried.id, signed.into_iter().map(TransportAddr::Ip));
+            return handshake(endpoint, address).await;
+        }
+    }
+}
+
+async fn connect_to_target(
     shared: &Shared,
     endpoint: &Endpoint,
     Target { all, first }: Target,

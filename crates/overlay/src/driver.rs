@@ -1,7 +1,7 @@
 //! The thread `overlay`. It owns the UDP socket, makes connections, and replaces iroh's endpoint
 //! when that may be stuck.
 
-use crate::connections::{Source, direct_address, key_of};
+use crate::connections::{Source, direct_address, key_of, remote_of};
 use crate::dialling::{self, Target};
 use crate::handshakes::{HANDSHAKE_TIMEOUT, Handshakes, Sender, Verdict};
 use crate::memory::MemoryWatch;
@@ -79,7 +79,14 @@ async fn serve(
         tokio::select! {
             () = shared.stopping() => break None,
             Some(request) = requests.recv() => driver.dial(request),
-            Some(Ok(attempt)) = driver.attempts.join_next() => driver.finish(attempt, &mut watchdog),
+            Some(Ok(attempt)) = driver.attempts.join_next() => {
+                if let Attempt::Dialled(_, Ok(connection)) | Attempt::Accepted(_, Some(connection)) = &attempt
+                    && !driver.relays.is_empty()
+                {
+                    senders.check(matches!(remote_of(connection), Some(TransportAddr::Relay(_))));
+                }
+                driver.finish(attempt, &mut watchdog);
+            }
             incoming = endpoint.accept() => match incoming {
                 Some(incoming) => driver.accept(incoming, &mut handshakes),
                 None => break Some("its socket closed"),
@@ -152,6 +159,7 @@ impl Driver<'_> {
             return;
         }
         if !self.waiting.contains_key(&remote) {
+            self.shared.follow_dialled(remote);
             let (endpoint, target) = (self.endpoint.clone(), self.target(&request));
             let (shared, stuck_since) = (Arc::clone(self.shared), self.stuck_since);
             self.attempts.spawn(async move {
@@ -186,7 +194,8 @@ impl Driver<'_> {
         let saved = settings.peers_file.as_deref().map(Peers::load).unwrap_or_default();
         let mut direct = [hints, saved.of(remote), self.shared.peers().of(remote)].concat();
         if self.relays.is_empty() {
-            direct.extend(self.shared.connections().introduced(remote));
+            let signed = self.shared.signed_addresses(remote);
+            direct.extend(signed.unwrap_or_else(|| self.shared.connections().introduced(remote)));
         } else {
             // Many homes use the same private addresses. If the wrong replica answered first, the
             // whole dial would fail, although the relay could have carried it.
@@ -260,8 +269,10 @@ impl Driver<'_> {
     }
 
     fn adopt(&self, connection: Connection, source: Source) {
-        if self.shared.connections().insert(connection.clone(), source) && self.shared.is_replica {
-            tokio::spawn(accept_streams(Arc::clone(self.shared), connection.clone()));
+        if self.shared.connections().insert(connection.clone(), source) {
+            if self.shared.is_replica {
+                tokio::spawn(accept_streams(Arc::clone(self.shared), connection.clone()));
+            }
             tokio::spawn(introductions::exchange(Arc::clone(self.shared), connection, self.relays.clone()));
         }
     }

@@ -1,6 +1,7 @@
 //! The handle of an endpoint, through which the transport opens and accepts streams.
 
 use crate::error::OverlayError;
+use crate::records::AddressRecords;
 use crate::settings::Settings;
 use crate::shared::{DialRequest, Shared, Socket, lock};
 use crate::{driver, stream};
@@ -93,7 +94,21 @@ impl Endpoint {
     /// Replaces the URLs of the relays that members run. They are used besides those in the
     /// settings.
     pub fn set_member_relays(&self, urls: &[String]) {
-        self.shared.relays().set_members(urls);
+        self.shared.book().listed_relays = urls.to_vec();
+        self.shared.apply_records();
+    }
+
+    /// Sets the address records to start with, and the link keys of the members whose records the
+    /// endpoint keeps up to date.
+    pub fn set_records(&self, records: AddressRecords, members: &[PublicKey]) {
+        self.shared.book().records = records;
+        self.shared.follow_members(members);
+    }
+
+    /// Returns the key of each connected endpoint, and its address unless it is relayed.
+    #[must_use]
+    pub fn connected(&self) -> Vec<(PublicKey, Option<SocketAddr>)> {
+        self.shared.connections().remotes()
     }
 
     /// Tells all peers that the endpoint closes, and blocks until its thread has ended. Dropping
@@ -107,7 +122,9 @@ impl Endpoint {
         }
     }
 
-    pub(crate) fn key(&self) -> PublicKey {
+    /// Returns the key that this endpoint proves to others.
+    #[must_use]
+    pub fn key(&self) -> PublicKey {
         self.shared.key()
     }
 
@@ -188,6 +205,7 @@ impl Overlay for Endpoint {
 
     fn set_members(&self, members: &[PublicKey]) {
         self.shared.connections().set_members(members);
+        self.shared.follow_members(members);
     }
 
     fn path(&self, remote: &PublicKey) -> Option<Path> {

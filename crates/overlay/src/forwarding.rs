@@ -137,6 +137,12 @@ impl ForwardedClient {
         Self { own, file }
     }
 
+    /// Returns the client's own endpoint.
+    #[must_use]
+    pub const fn endpoint(&self) -> &Endpoint {
+        &self.own
+    }
+
     async fn try_through_replica(&self, remote: PublicKey) -> Option<Box<dyn OverlayStream>> {
         sleep(HEAD_START).await;
         // The file is read each time, because the replica may have restarted.

@@ -1,11 +1,13 @@
-//! Members without a relay tell each other the addresses at which they see other endpoints.
+//! Replicas send their members' address records to every connected replica and client.
 //!
-//! A join token leads only to the inviter. On a network that drops multicast, the other machines
-//! have no other way to find each other. Each list travels on a unidirectional stream, in the
-//! format of [`Peers`]. Only a member's list is used, and only as a hint for dialling.
+//! Each list travels on a unidirectional stream, with one record per line. Members without a relay
+//! add the addresses at which they see other endpoints, in the format of [`Peers`]. Those unsigned
+//! lines lead to machines that have no record: joining machines, and replicas of earlier releases,
+//! which skip the records.
 
 use crate::connections::key_of;
 use crate::peers::Peers;
+use crate::record::Record;
 use crate::shared::Shared;
 use iroh::RelayMap;
 use iroh::endpoint::Connection;
@@ -15,40 +17,47 @@ use std::time::Duration;
 /// Each connection carries at most one list per interval, in each direction.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// Enough for the largest committee and all other connections. A longer list is ignored.
-const LIST_BYTES_MAX: usize = 32 << 10;
+const LIST_BYTES_MAX: usize = 128 << 10;
 
 /// Exchanges lists until the connection closes. `relays` is the map that the endpoint uses.
 pub(crate) async fn exchange(shared: Arc<Shared>, connection: Connection, relays: RelayMap) {
     tokio::select! {
         _ = connection.closed() => {}
-        _ = send(&shared, &connection, &relays) => {}
+        _ = send(&shared, &connection, &relays), if shared.is_replica => {}
         () = receive(&shared, &connection) => {}
     }
 }
 
 /// Sends the list whenever it has changed. Returns if the connection fails.
 async fn send(shared: &Shared, connection: &Connection, relays: &RelayMap) -> Option<()> {
-    let mut sent = Peers::default();
+    let mut sent = String::new();
     loop {
+        let mut current = shared.book().records.to_text();
         if relays.is_empty() && shared.connections().is_member(&key_of(connection)) {
-            // This includes non-members, because members must reach a new machine before it joins.
-            let current = shared.connections().direct_addresses();
-            if current != sent {
-                // Dropping the stream finishes it.
-                connection.open_uni().await.ok()?.write_all(current.to_text().as_bytes()).await.ok()?;
-                sent = current;
-            }
+            current += &shared.connections().direct_addresses().to_text();
+        }
+        if current != sent {
+            // Dropping the stream finishes it.
+            connection.open_uni().await.ok()?.write_all(current.as_bytes()).await.ok()?;
+            sent = current;
         }
         tokio::time::sleep(INTERVAL).await;
     }
 }
 
 async fn receive(shared: &Shared, connection: &Connection) {
+    let mut is_first = true;
     while let Ok(mut stream) = connection.accept_uni().await {
         if let Ok(bytes) = stream.read_to_end(LIST_BYTES_MAX).await {
-            let list = Peers::parse(&String::from_utf8_lossy(&bytes));
-            shared.connections().set_introductions(connection, list);
+            let text = String::from_utf8_lossy(&bytes);
+            let (list, records) = (Peers::parse(&text), Record::parse_all(&text).collect());
+            shared.connections().set_introductions(connection, list, records);
+            // A command exits as soon as it has its response, so its packets wait for this write.
+            if shared.apply_records() && is_first && !shared.is_replica {
+                shared.save_records();
+            }
         }
+        is_first = false;
         drop(stream);
         tokio::time::sleep(INTERVAL).await;
     }

@@ -13,6 +13,7 @@
 //!
 //! iroh links `ring` beside AWS-LC, so every TLS configuration must name its provider.
 
+mod address_book;
 mod binding;
 mod connections;
 mod dialling;
@@ -25,6 +26,8 @@ mod introductions;
 mod mdns;
 mod memory;
 mod peers;
+mod record;
+mod records;
 mod recovery;
 mod relay;
 mod relay_list;
@@ -41,6 +44,7 @@ pub use endpoint::Endpoint;
 pub use error::OverlayError;
 pub use forwarding::{ForwardedClient, Forwarder};
 pub use peers::Peers;
+pub use records::AddressRecords;
 pub use relay::{AddressDiscovery, DISCOVERY_PORT, Relay};
 pub use relay_list::{PUBLIC_RELAYS, parse_relay};
 pub use settings::Settings;

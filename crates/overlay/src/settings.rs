@@ -24,6 +24,9 @@ pub struct Settings {
     pub(crate) mdns: bool,
     pub(crate) port_mapping: bool,
     pub(crate) peers_file: Option<PathBuf>,
+    pub(crate) records_file: Option<PathBuf>,
+    pub(crate) own_relay: String,
+    pub(crate) uses_offered_relays: bool,
     pub(crate) memory_growth_max: u64,
 }
 
@@ -40,6 +43,9 @@ impl Settings {
             mdns: false,
             port_mapping: false,
             peers_file: None,
+            records_file: None,
+            own_relay: String::new(),
+            uses_offered_relays: false,
             memory_growth_max: MEMORY_GROWTH_MAX,
         }
     }
@@ -91,6 +97,27 @@ impl Settings {
     #[must_use]
     pub const fn memory_growth_max(mut self, bytes: u64) -> Self {
         self.memory_growth_max = bytes;
+        self
+    }
+
+    /// Offers this relay, which the replica serves itself, in the replica's address record.
+    #[must_use]
+    pub fn own_relay(mut self, url: String) -> Self {
+        self.own_relay = url;
+        self
+    }
+
+    /// Uses the relays that members offer in their address records.
+    #[must_use]
+    pub const fn offered_relays(mut self, is_on: bool) -> Self {
+        self.uses_offered_relays = is_on;
+        self
+    }
+
+    /// Saves new [`AddressRecords`](crate::AddressRecords) in this file.
+    #[must_use]
+    pub fn records_file(mut self, path: PathBuf) -> Self {
+        self.records_file = Some(path);
         self
     }
 

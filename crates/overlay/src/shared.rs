@@ -1,5 +1,6 @@
 //! The state that an endpoint shares with its thread. It outlives each of iroh's endpoints.
 
+use crate::address_book::AddressBook;
 use crate::connections::Connections;
 use crate::peers::Peers;
 use crate::relay_list::RelayList;
@@ -42,6 +43,8 @@ pub(crate) struct Shared {
     pub(crate) incoming: mpsc::Sender<IncomingStream>,
     pub(crate) socket: watch::Sender<Socket>,
     pub(crate) is_stopping: watch::Sender<bool>,
+    /// This lock is taken before the others.
+    book: Mutex<AddressBook>,
     connections: Mutex<Connections>,
     peers: Mutex<Peers>,
     relays: Mutex<RelayList>,
@@ -67,6 +70,7 @@ impl Shared {
             incoming,
             socket: watch::Sender::default(),
             is_stopping: watch::Sender::default(),
+            book: Mutex::default(),
             connections: Mutex::default(),
             peers: Mutex::default(),
         }
@@ -74,6 +78,10 @@ impl Shared {
 
     pub(crate) fn key(&self) -> PublicKey {
         PublicKey(*self.secret.public().as_bytes())
+    }
+
+    pub(crate) fn book(&self) -> MutexGuard<'_, AddressBook> {
+        lock(&self.book)
     }
 
     pub(crate) fn connections(&self) -> MutexGuard<'_, Connections> {

@@ -5,6 +5,8 @@ use crate::binding::ALPN;
 use crate::error::with_causes;
 use crate::mdns;
 use crate::peers::{Peers, rank};
+use crate::record::Routes;
+use crate::records::AddressRecords;
 use crate::relay::FULL;
 use crate::shared::{Shared, Socket};
 use iroh::{Endpoint, RelayConfig, RelayMap, SecretKey, Watcher as _};
@@ -12,7 +14,7 @@ use iroh_relay::client::{ClientBuilder, ConnectError};
 use iroh_relay::protos::handshake::Error::ServerDeniedAuth;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const RELAY_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
@@ -23,7 +25,7 @@ const OWN_ADDRESSES_MAX: usize = 7;
 
 /// Runs until it is aborted. `relays` is the map that `endpoint` uses.
 pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMap) {
-    let mut saved = Peers::default();
+    let (mut saved, mut saved_records) = Default::default();
     let (mut needs_mdns, mut has_warned) = (shared.settings.mdns, false);
     let started = Instant::now();
     let (mut kept, mut has_had_home) = (None, false);
@@ -56,6 +58,7 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
         if shared.is_replica {
             save_addresses(&shared, &addresses, &mut saved).await;
         }
+        update_records(&shared, &addresses, &mut saved_records).await;
         shared.socket.send_replace(Socket::Open { addresses, is_settled });
         tokio::time::sleep(INTERVAL).await;
     }
@@ -143,6 +146,31 @@ fn own_addresses(endpoint: &Endpoint) -> Vec<SocketAddr> {
     });
     addresses.extend(local.filter(|local| !addresses.contains(local)));
     addresses
+}
+
+/// Signs a member's current routes, and writes the records to the file if they differ from `saved`.
+async fn update_records(shared: &Arc<Shared>, own: &[SocketAddr], saved: &mut AddressRecords) {
+    {
+        let mut book = shared.book();
+        if shared.is_replica && book.followed.contains(&shared.key()) {
+            let is_local = shared.settings.listen.ip().is_loopback();
+            let addresses = own.iter().copied().filter(|address| is_local || !address.ip().is_loopback());
+            let now_seconds = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+            book.records.sign(
+                &shared.secret,
+                Routes::new(&shared.settings.own_relay, addresses),
+                now_seconds,
+            );
+        }
+        if book.records == *saved {
+            return;
+        }
+        saved.clone_from(&book.records);
+    }
+    shared.apply_records();
+    let shared = Arc::clone(shared);
+    // A panic is reported where it happens.
+    let _ = tokio::task::spawn_blocking(move || shared.save_records()).await;
 }
 
 /// Records this endpoint's addresses and those at which members are connected, and writes them to

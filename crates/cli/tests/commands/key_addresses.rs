@@ -2,11 +2,12 @@
 //! traversal. In a build without it, these tests check the explanation instead.
 
 use crate::PROGRAM;
+use crate::gather::{answer, token_on};
 use crate::own_machines::{PEOPLE, agree_on_a_committee, done, texts};
 use outvote_chat::Invitation;
-use outvote_operator::overlay::IS_AVAILABLE;
+use outvote_operator::overlay::{IS_AVAILABLE, contact_of};
 use outvote_testkit::{
-    PATIENCE, Running, Stage, all_reach_each_other, free_ports, until, until_is, wait_for_quorum,
+    PATIENCE, Running, Stage, Terminal, all_reach_each_other, free_ports, until, until_is, wait_for_quorum,
 };
 use serde_json::json;
 use std::fs;
@@ -70,7 +71,7 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
     });
     ada.stop();
     others.pop().unwrap().stop();
-    let _dee = Running::start(&stage, "dee");
+    let dee = Running::start(&stage, "dee");
     wait_for_quorum(&stage, "ben");
     stage.done(&words("chat send lobby again --home ben"));
     until_is(&["hello", "again"], || texts(&stage, "lobby", "dee"));
@@ -91,6 +92,74 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
             serde_json::from_str(&stage.run(&words("status --home stripped --output json")).out).unwrap();
         (0..4).map(|id| status["replicas"][id]["reachable"].clone()).collect::<serde_json::Value>()
     });
+    assert!(!dee.said().contains("cannot count the senders"), "{}", dee.said());
+    check_that_the_guest_follows(&stage, dee, port + 3);
+}
+
+/// The link named one replica's address and the relay, which is down by now.
+fn check_that_the_guest_follows(stage: &Stage, dee: Running, web_port: u16) {
+    until_is(&["hello", "again"], || texts(stage, "lobby", "eve"));
+    // H35: this copy knows no direct address, and the others wait for its relay.
+    copy_settings(stage, "ada", "backup");
+    let rival = stage.run(&words("restore backup --successor --home rival"));
+    let expected = ["find this machine's relay", "3 of its 4 replicas are running"];
+    assert!(rival.code == 2 && expected.iter().all(|text| rival.err.contains(text)), "{rival:?}");
+
+    dee.stop();
+    let host = format!("localhost:{web_port}");
+    let start =
+        format!("start --with-parent --home dee --https {host} --behind-proxy --relays https://{host}");
+    let _dee = Running::of(stage.command(&words(&start)), stage, "dee");
+    until("the guest has the new relay and web address", PATIENCE, || {
+        stage.run(&words("committee fetch --home eve"));
+        let has_host = |file| fs::read_to_string(stage.path(file)).is_ok_and(|text| text.contains(&host));
+        (has_host("eve/client/address-records") && has_host("eve/client/committee.toml")).then_some(())
+    });
+    let contact = contact_of(&stage.path("eve"), Default::default()).unwrap();
+    assert!(contact.relays.contains(&format!("https://{host}")), "{contact:?}");
+}
+
+fn copy_settings(stage: &Stage, home: &str, backup: &str) {
+    for part in ["config", "keys"] {
+        let target = stage.path(backup).join(part);
+        fs::create_dir_all(&target).unwrap();
+        for entry in fs::read_dir(stage.path(home).join(part)).unwrap().flatten() {
+            fs::copy(entry.path(), target.join(entry.file_name())).unwrap();
+        }
+    }
+}
+
+// H35
+#[test]
+fn a_guest_and_an_outdated_backup_find_the_others_after_the_founder_is_lost() {
+    let (stage, port) = (Stage::new(PROGRAM), free_ports());
+    if !IS_AVAILABLE {
+        return assert_refused(&stage, "init --home ada --relays none", "--features overlay");
+    }
+    let terminal = |line: &str| Terminal::start(&stage, Some((100, 400)), &words(line));
+    let gather = |command: &str, id: u16| {
+        let (name, listen, http) = (PEOPLE[usize::from(id)], port + 100 + id, port + id);
+        terminal(&format!(
+            "{command} --home {name} --name {name} --listen 127.0.0.1:{listen} --http 127.0.0.1:{http} \
+             --relays none --no-mdns --no-port-mapping"
+        ))
+    };
+    let ada = gather("gather", 0);
+    let token = token_on(&ada);
+    // The backup knows none of the others' keys.
+    copy_settings(&stage, "ada", "backup");
+    let others = [1, 2, 3].map(|id| gather(&format!("gather {token}"), id));
+    others.iter().chain([&ada]).for_each(|one| answer(one, "exactly these codes? [y/n]", "y"));
+    others.iter().chain([&ada]).for_each(|one| drop(one.until_shown("The cluster is byzantine")));
+    let saved = || fs::read_to_string(stage.path("ada/data/address-records")).unwrap_or_default();
+    until_is(&4, || saved().lines().count());
+    stage.done(&words("chat register ada --home ada"));
+    let invitation = stage.json(&words("chat invite lobby --home ada"));
+    drop(ada);
+
+    stage.done(&["join", invitation["link"].as_str().unwrap(), "--as", "eve", "--home", "eve"]);
+    assert_refused(&stage, "restore backup --successor --home new", "3 of its 4 replicas are running");
+    terminal("restore backup --yes --home new").until_shown("votes again");
 }
 
 #[test]

@@ -100,11 +100,16 @@ impl Search {
             )));
         }
         for (id, key) in members.iter().enumerate() {
+            // H25: other members' statements replace neither a stored nor a signed address.
+            let is_usable = self.directory_of(key).is_some() || latest.file.addresses[id] == NOWHERE;
             let is_kept = stored(key).is_some_and(|(address, _)| !self.has_moved(key, address));
             if let Some(MemberInfo { address, http, name }) = self.info_of(key, &members).cloned() {
                 latest.names[id] = name;
-                if !is_kept {
-                    (latest.file.addresses[id], latest.file.http[id]) = (address, http);
+                if is_usable {
+                    latest.file.http[id] = http;
+                }
+                if is_usable && !is_kept {
+                    latest.file.addresses[id] = address;
                 }
             }
         }
@@ -155,7 +160,9 @@ impl Search {
     fn info_of(&self, link_key: &PublicKey, members: &[PublicKey]) -> Option<&MemberInfo> {
         let stated_by = |member: &PublicKey| self.directory_of(member)?.member_info.get(link_key);
         let stated: Vec<&MemberInfo> = members.iter().filter_map(stated_by).collect();
-        let votes = |info: &&MemberInfo| stated.iter().filter(|other| other.address == info.address).count();
+        let votes = |info: &&MemberInfo| {
+            stated.iter().filter(|other| other.address == info.address && other.http == info.http).count()
+        };
         let of_web_app = || self.directories().find(|one| one.sender.is_none())?.member_info.get(link_key);
         stated_by(link_key).or_else(|| stated.iter().copied().max_by_key(votes)).or_else(of_web_app)
     }

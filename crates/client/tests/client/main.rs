@@ -6,5 +6,6 @@ mod support;
 
 mod replicas;
 
+mod addresses;
 mod over_tls;
 mod watches;

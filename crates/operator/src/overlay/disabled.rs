@@ -74,3 +74,43 @@ pub(crate) fn dial_committee(_: &CommitteeFile, relays: &[String]) -> Result<(),
 
 /// Does nothing. Dialling a key address then fails with an explanation.
 pub fn dial_from(_: PathBuf) {}
+
+/// Returns no address records.
+pub(super) fn records_of(_: &Path, _: &[PublicKey], _: &str) -> Result<String, Failure> {
+    Ok(String::new())
+}
+
+/// Does nothing, because no address record can be used.
+pub(super) fn save_records(_: &Path, _: &str) -> Result<(), Failure> {
+    Ok(())
+}
+
+/// Fails, because no key address can be dialled.
+pub(super) fn dial_with_records(
+    _: &OverlayConfig,
+    _: Digest,
+    _: (PublicKey, &[SocketAddr]),
+    _: &str,
+) -> Result<(), Failure> {
+    require()
+}
+
+/// Stands in for the search for replicas with unknown key addresses.
+pub(crate) struct Callers(());
+
+impl Callers {
+    /// Fails, because no key address can be dialled.
+    pub(crate) fn dial_from(_: &NodeDir) -> Result<Self, Failure> {
+        require().map(Self)
+    }
+
+    /// Fails, because this program cannot listen at a key address.
+    pub(crate) async fn listen(&mut self, _: &NodeDir) -> Result<(), Failure> {
+        require()
+    }
+
+    /// Returns no addresses.
+    pub(crate) fn addresses(&self, _: &Endpoint) -> Vec<String> {
+        Vec::new()
+    }
+}

@@ -1,15 +1,24 @@
 //! Sets up the endpoints of `outvote-overlay` from a directory's files.
 
-use super::config::only_refuses_relays;
+#[path = "callers.rs"]
+mod callers;
+#[path = "dialling.rs"]
+mod dialling;
+
+pub(crate) use callers::Callers;
+pub(crate) use dialling::{dial_committee, dial_with_records};
+pub use dialling::{dial_from, dial_with};
+
+use super::config::{only_refuses_relays, read_config};
 use super::paths::{RelayReport, SavedPaths};
 use super::{Contact, Files, OverlayConfig, check_section, key_in_address};
 use crate::common::failure::Failure;
 use crate::common::files;
-use crate::common::home_dir::HomeDir;
 use outvote::{CommitteeFile, NodeDir, NodeHandle};
+use outvote_client_dir::ClientDir;
 use outvote_https::Server;
 use outvote_node::Settings as NodeSettings;
-use outvote_overlay::{AddressDiscovery, DISCOVERY_PORT, ForwardedClient, Forwarder, Peers, Relay, Settings};
+use outvote_overlay::{AddressDiscovery, AddressRecords, DISCOVERY_PORT, Forwarder, Peers, Relay, Settings};
 use outvote_transport::overlay::{Overlay, RelayState, install_for_clients, install_for_replica};
 use outvote_types::{Digest, PublicKey};
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
@@ -31,12 +40,20 @@ fn forwarding_file(files: &Files) -> PathBuf {
     files.peers.with_file_name("forwarding")
 }
 
-fn has_key_addresses(file: &CommitteeFile) -> bool {
-    file.addresses.iter().any(|address| key_in_address(address).is_some())
+fn records_file(files: &Files) -> PathBuf {
+    files.peers.with_file_name("address-records")
 }
 
-fn committee_in(directory: &Path) -> Result<CommitteeFile, Failure> {
-    HomeDir { home: directory.into() }.committee()
+fn is_of_guest(files: &Files, directory: &Path) -> bool {
+    files.peers == Files::of_guest(directory).peers
+}
+
+fn link_keys(file: &CommitteeFile) -> Vec<PublicKey> {
+    file.committee.members.iter().map(|member| member.link_key).collect()
+}
+
+fn has_key_addresses(file: &CommitteeFile) -> bool {
+    file.addresses.iter().any(|address| key_in_address(address).is_some())
 }
 
 /// A member whose web app is on port 443 serves HTTPS, and therefore a relay.
@@ -49,6 +66,23 @@ fn member_relays(config: &OverlayConfig, file: &CommitteeFile) -> Vec<String> {
         return Vec::new();
     }
     file.http.iter().filter_map(|address| relay_at(address)).collect()
+}
+
+/// Returns the relays in the members' saved address records.
+fn offered_relays(config: &OverlayConfig, file: &CommitteeFile, files: &Files) -> Vec<String> {
+    if config.ignore_member_relays {
+        return Vec::new();
+    }
+    let records = AddressRecords::load(&records_file(files));
+    link_keys(file).iter().filter_map(|key| records.relay_of(key)).map(String::from).collect()
+}
+
+/// Returns the relay that a replica offers to the others. Another port than 443 may be meant only
+/// for a local network, so the operator must also have listed that relay.
+fn own_offer(node: &NodeSettings, config: &OverlayConfig) -> Option<String> {
+    let host = &node.https.as_ref()?.host;
+    relay_at(&host.address())
+        .or_else(|| parse_relay(&host.url()).ok().filter(|url| config.relays.contains(url)))
 }
 
 /// Refusing the members' relays does not cover the relay that this replica serves itself, so this
@@ -96,7 +130,7 @@ impl Endpoint {
     pub async fn start(home: &NodeDir, node: &NodeSettings) -> Result<Self, Failure> {
         check_section(node, &home.config())?;
         // The replica itself explains missing keys and an unusable committee file.
-        let (Ok(keys), Ok(file)) = (home.keys(), committee_in(home.root())) else {
+        let (Ok(keys), Ok(file)) = (home.keys(), ClientDir::of_replica(home.root()).committee()) else {
             return Ok(Self::default());
         };
         let is_required = node.overlay.as_ref().is_some_and(|config| !only_refuses_relays(config))
@@ -104,9 +138,14 @@ impl Endpoint {
         let is_bound = is_required || has_key_addresses(&file);
         let config = with_own_relay(node);
         let settings = settings(&config, node.network.listen, file.committee.cluster_id())?;
-        let settings = settings.port_mapping(config.port_mapping).peers_file(Files::of_replica(home).peers);
+        let files = Files::of_replica(home);
+        let settings = settings.port_mapping(config.port_mapping).peers_file(files.peers.clone());
+        let settings =
+            settings.records_file(records_file(&files)).offered_relays(!config.ignore_member_relays);
+        let settings = settings.own_relay(own_offer(node, &config).unwrap_or_default());
         let endpoint = Arc::new(outvote_overlay::Endpoint::for_replica(&keys.link, settings));
         endpoint.set_member_relays(&member_relays(&config, &file));
+        endpoint.set_records(AddressRecords::load(&records_file(&files)), &link_keys(&file));
         if is_bound && let Err(error) = endpoint.bind().await {
             // Another member's key address must not stop this replica, because a liar may announce
             // one.
@@ -123,7 +162,7 @@ impl Endpoint {
 
     /// Serves a relay for the cluster on the replica's HTTPS listener.
     pub(crate) fn mount_relay(&mut self, server: &mut Server, home: &NodeDir) {
-        let Ok(file) = committee_in(home.root()) else { return };
+        let Ok(file) = ClientDir::of_replica(home.root()).committee() else { return };
         let relay = Relay::new(file.committee.cluster_id());
         server.mount(relay.router());
         self.relay = Some(relay);
@@ -156,8 +195,7 @@ impl Endpoint {
                 }
                 endpoint.set_member_relays(&member_relays(&config, file));
                 if let Some(relay) = &relay {
-                    let keys: Vec<_> = file.committee.members.iter().map(|member| member.link_key).collect();
-                    relay.set_members(&keys);
+                    relay.set_members(&link_keys(file));
                 }
                 let current = paths_of(&endpoint, file);
                 if current != saved {
@@ -219,14 +257,21 @@ pub(super) fn check_roots(path: &Path) -> Result<(), Failure> {
 
 /// Returns how the replica with the link key `key` can be reached, as far as `directory` knows.
 pub fn contact_of(directory: &Path, key: PublicKey) -> Result<Contact, Failure> {
-    let (files, config) = files_in(directory)?;
+    let (files, config) = files_in(&ClientDir::new(directory))?;
     let mut relays = config.relays.clone();
-    for relay in member_relays(&config, &committee_in(directory)?) {
+    let file = ClientDir::new(directory).committee()?;
+    for relay in [member_relays(&config, &file), offered_relays(&config, &file, &files)].concat() {
         if !relays.contains(&relay) {
             relays.push(relay);
         }
     }
     let mut addresses = Peers::load(&files.peers).of(&key).to_vec();
+    // Only a replica keeps its file of peers up to date.
+    if is_of_guest(&files, directory)
+        && let Some(signed) = AddressRecords::load(&records_file(&files)).addresses_of(&key)
+    {
+        addresses = signed.to_vec();
+    }
     if addresses.iter().any(|address| !address.ip().is_loopback()) {
         addresses.retain(|address| !address.ip().is_loopback());
     }
@@ -239,63 +284,41 @@ pub(super) fn save_addresses(file: &Path, key: PublicKey, addresses: &[SocketAdd
     peers.merge_into(file).map_err(Failure::failed)
 }
 
-/// Lets this process's clients reach the replica with the link key `key` without a directory.
-pub fn dial_with(
-    config: &OverlayConfig,
-    cluster: Digest,
-    key: PublicKey,
-    addresses: &[SocketAddr],
-) -> Result<(), Failure> {
-    let listen = client_listen(addresses.iter().copied());
-    let endpoint = outvote_overlay::Endpoint::for_client(settings(config, listen, cluster)?);
-    endpoint.set_addresses(key, addresses);
-    install_for_clients(Arc::new(endpoint));
-    Ok(())
+/// Returns the newest valid address records of these link keys, one per line. They come from the
+/// directory and from the lines in `more`.
+pub(super) fn records_of(directory: &Path, keys: &[PublicKey], more: &str) -> Result<String, Failure> {
+    let mut records = AddressRecords::load(&records_file(&files_in(&ClientDir::new(directory))?.0));
+    records.add(more);
+    records.retain(keys);
+    Ok(records.to_text())
 }
 
-/// Lets this process's clients dial key addresses through `relays` and the members' relays, or on
-/// the local network if there are none.
-pub(crate) fn dial_committee(file: &CommitteeFile, relays: &[String]) -> Result<(), Failure> {
-    let mut config = OverlayConfig::default();
-    let of_members = member_relays(&config, file);
-    (config.relays, config.mdns) = (relays.into(), relays.is_empty() && of_members.is_empty());
-    // A cluster whose relays are all on loopback runs on this machine.
-    let address_of = |relay: &String| relay.split_once("://")?.1.parse().ok();
-    let addresses: Option<Vec<_>> = relays.iter().chain(&of_members).map(address_of).collect();
-    let listen = client_listen(addresses.unwrap_or_default());
-    let endpoint =
-        outvote_overlay::Endpoint::for_client(settings(&config, listen, file.committee.cluster_id())?);
-    endpoint.set_member_relays(&of_members);
-    install_for_clients(Arc::new(endpoint));
-    Ok(())
-}
-
-/// Lets this process's clients dial key addresses with the relays and addresses that `directory`
-/// knows, or through its running replica. Nothing is read or opened until a client dials one.
-pub fn dial_from(directory: PathBuf) {
-    outvote_transport::overlay::install_for_clients_on_demand(move || {
-        let endpoint = client_endpoint(&directory).map_err(|failure| failure.to_string())?;
-        Ok(Arc::new(endpoint))
-    });
+/// Saves the members' records among these lines in a guest's directory.
+pub(super) fn save_records(directory: &Path, lines: &str) -> Result<(), Failure> {
+    let (mut records, path) = (AddressRecords::default(), records_file(&Files::of_guest(directory)));
+    records.add(lines);
+    records.merge_into(&path, &link_keys(&ClientDir::new(directory).committee()?)).map_err(Failure::failed)
 }
 
 /// Returns the files of a replica directory, of the first replica in a cluster's directory, or of a
 /// guest's directory, with the settings in them.
-fn files_in(directory: &Path) -> Result<(Files, OverlayConfig), Failure> {
-    let mut homes = HomeDir { home: directory.into() }.homes().into_iter().map(NodeDir::new);
-    let home = homes.find(|home| home.config().is_file());
-    let files = home.map_or_else(|| Files::of_guest(directory), |home| Files::of_replica(&home));
+fn files_in(dir: &ClientDir) -> Result<(Files, OverlayConfig), Failure> {
+    let home = dir.replica_dirs().into_iter().map(NodeDir::new).find(|home| home.config().is_file());
+    let files = home.map_or_else(|| Files::of_guest(dir.path()), |home| Files::of_replica(&home));
     let node =
         if files.config.is_file() { NodeSettings::load(&files.config)? } else { NodeSettings::default() };
     check_section(&node, &files.config)?;
-    Ok((files, with_own_relay(&node)))
-}
-
-fn client_endpoint(directory: &Path) -> Result<ForwardedClient, Failure> {
-    let (file, (files, config)) = (committee_in(directory)?, files_in(directory)?);
-    let listen = client_listen(Peers::load(&files.peers).best_addresses());
-    let settings = settings(&config, listen, file.committee.cluster_id())?;
-    let endpoint = outvote_overlay::Endpoint::for_client(settings.peers_file(files.peers.clone()));
-    endpoint.set_member_relays(&member_relays(&config, &file));
-    Ok(ForwardedClient::new(endpoint, forwarding_file(&files)))
+    if !dir.has_left_replica() {
+        return Ok((files, with_own_relay(&node)));
+    }
+    // The users are guests of a successor now, and keep the relays that they chose for the replica.
+    let (files, mut config) = (Files::of_guest(dir.path()), node.overlay.unwrap_or_default());
+    if let Some(added) = files.config.is_file().then(|| read_config(&files.config)).transpose()?.flatten() {
+        config.relays.retain(|_| !added.ignore_member_relays);
+        config.relays.extend(added.relays);
+        config.relay_ca = added.relay_ca.or(config.relay_ca);
+        config.mdns |= added.mdns;
+        config.ignore_member_relays |= added.ignore_member_relays;
+    }
+    Ok((files, config))
 }

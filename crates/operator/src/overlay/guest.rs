@@ -2,10 +2,8 @@
 
 use super::config::{RELAYS_MAX, read_config};
 use super::consent::ask_for_consent;
-use super::implementation::save_addresses;
-use super::{
-    Files, OverlayConfig, RelayOptions, contact_of, dial_from, dial_with, key_in_address, parse_relay,
-};
+use super::implementation::{dial_with_records, records_of, save_addresses, save_records};
+use super::{Files, OverlayConfig, RelayOptions, contact_of, dial_from, key_in_address, parse_relay};
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::note;
@@ -14,21 +12,31 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 const RELAY: &str = "relay=";
+const RECORD: &str = "record=";
 const UDP: &str = "udp=";
 /// Every hint makes the link longer.
 const HINTED_RELAYS_MAX: usize = 3;
 const ADDRESSES_MAX: usize = 2;
 
-/// The relays in an invitation link, and the direct addresses of its first key address.
+/// The relays and address records in an invitation link, and the unsigned direct addresses of its
+/// first key address.
 #[derive(Debug)]
 pub struct GuestRoutes {
     config: OverlayConfig,
     replica: Option<PublicKey>,
     addresses: Vec<SocketAddr>,
+    /// One record per line. They are verified when they are used.
+    records: String,
+    /// The relays that the guest uses already, which need no consent and are not saved again.
+    known_relays: Vec<String>,
 }
 
 fn first_key(replicas: &[String]) -> Option<PublicKey> {
     replicas.iter().find_map(|address| key_in_address(address))
+}
+
+fn keys_of(replicas: &[String]) -> Vec<PublicKey> {
+    replicas.iter().filter_map(|address| key_in_address(address)).collect()
 }
 
 impl GuestRoutes {
@@ -38,7 +46,10 @@ impl GuestRoutes {
         let contact = contact_of(directory, key)?;
         let relays = contact.relays.iter().take(HINTED_RELAYS_MAX).map(|relay| format!("{RELAY}{relay}"));
         let addresses = contact.addresses.iter().take(ADDRESSES_MAX).map(|address| format!("{UDP}{address}"));
-        Ok(relays.chain(addresses).collect())
+        // Records make a link much longer, and a relay leads to every replica without them.
+        let keys = if contact.relays.is_empty() { keys_of(replicas) } else { Vec::new() };
+        let records = records_of(directory, &keys, "")?;
+        Ok(relays.chain(addresses).chain(records.lines().map(|record| format!("{RECORD}{record}"))).collect())
     }
 
     /// Lets this process dial the replicas in a link. `options` replace the link's relays. Without
@@ -74,6 +85,10 @@ impl GuestRoutes {
         let Some(contact) = contact.transpose()? else { return Ok(None) };
         new.retain(|relay| !contact.relays.contains(relay));
         options.apply(&mut routes.config)?;
+        if !routes.config.ignore_member_relays {
+            routes.known_relays =
+                contact.relays.into_iter().filter(|one| !saved.relays.contains(one)).collect();
+        }
         if !options.is_given() && !saved.ignore_member_relays {
             match ask_for_consent(&new) {
                 Ok(()) => {
@@ -85,7 +100,10 @@ impl GuestRoutes {
         }
         routes.use_local_network_if_needed();
         let has_new_address = routes.addresses.iter().any(|address| !contact.addresses.contains(address));
-        Ok((has_new_address || routes.config != saved).then_some(routes))
+        let keys = keys_of(replicas);
+        routes.records = records_of(directory, &keys, &routes.records)?;
+        let has_new_record = routes.records != records_of(directory, &keys, "")?;
+        Ok((has_new_address || has_new_record || routes.config != saved).then_some(routes))
     }
 
     /// Lets this process dial the replicas in a link to another cluster than the directory's, such
@@ -104,10 +122,7 @@ impl GuestRoutes {
             None if path.is_file() => read_config(&path)?.unwrap_or_default(),
             None => OverlayConfig::default(),
         };
-        // The guest uses these relays already, so they need no consent.
-        let mut known = contact_of(directory, key)?.relays;
-        known.retain(|relay| !routes.config.relays.contains(relay));
-        routes.config.relays.extend(known);
+        routes.known_relays = contact_of(directory, key)?.relays;
         routes.install(cluster)
     }
 
@@ -116,10 +131,11 @@ impl GuestRoutes {
         let addresses = values(UDP).filter_map(|text| text.parse().ok()).take(ADDRESSES_MAX).collect();
         let mut config = OverlayConfig::default();
         config.relays = values(RELAY).filter_map(|text| parse_relay(text).ok()).take(RELAYS_MAX).collect();
-        Self { config, replica: first_key(replicas), addresses }
+        let records = values(RECORD).collect::<Vec<_>>().join("\n");
+        Self { config, replica: first_key(replicas), addresses, records, known_relays: Vec::new() }
     }
 
-    /// A group without a relay shares a local network, and the link names only one address.
+    /// A group without a relay shares a local network, on which its addresses may change.
     fn use_local_network_if_needed(&mut self) {
         self.config.mdns |=
             self.config.relays.is_empty() && self.addresses.iter().any(|one| !one.ip().is_loopback());
@@ -128,18 +144,27 @@ impl GuestRoutes {
     /// Lets this process dial the replicas of `cluster` over these routes.
     pub fn install(&self, cluster: Digest) -> Result<(), Failure> {
         let replica = self.replica.filter(|_| super::IS_AVAILABLE);
-        replica.map_or(Ok(()), |key| dial_with(&self.config, cluster, key, &self.addresses))
+        let mut config = self.config.clone();
+        config.relays.extend_from_slice(&self.known_relays);
+        replica
+            .map_or(Ok(()), |key| dial_with_records(&config, cluster, (key, &self.addresses), &self.records))
     }
 
     /// Saves the routes in the guest's directory, which must have its committee file by now.
     pub fn save(&self, directory: &Path) -> Result<(), Failure> {
         let replica = self.replica.filter(|_| super::IS_AVAILABLE && !self.addresses.is_empty());
-        if self.config != OverlayConfig::default() || replica.is_some() {
+        if self.config != OverlayConfig::default() || replica.is_some() || !self.records.is_empty() {
             let Files { config, peers } = Files::of_guest(directory);
             config.parent().map_or(Ok(()), files::create_private_dir)?;
             files::replace(&config, b"# How this directory reaches replicas without a public address.\n")?;
             self.config.save(&config)?;
-            replica.map_or(Ok(()), |key| save_addresses(&peers, key, &self.addresses))?;
+            // Anybody can send a link, so unsigned addresses are not kept beside a signed record.
+            if let Some(key) = replica
+                && records_of(directory, &[key], "")?.is_empty()
+            {
+                save_addresses(&peers, key, &self.addresses)?;
+            }
+            save_records(directory, &self.records)?;
         }
         // The committee file names the members' relays too.
         dial_from(directory.into());

@@ -2,7 +2,7 @@
 //! for commands that only dial.
 //!
 //! The feature `overlay` selects between `enabled.rs` and `disabled.rs`, which have the same
-//! interface. No other file depends on that feature.
+//! interface. Only `enabled.rs` and its two submodules depend on that feature.
 
 mod config;
 pub(crate) mod consent;
@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 pub(crate) use config::check_section;
 pub use config::{RelayOptions, load_config, save_config};
 pub use guest::GuestRoutes;
-pub(crate) use implementation::dial_committee;
+pub(crate) use implementation::{Callers, dial_committee};
 pub use implementation::{Endpoint, IS_AVAILABLE, contact_of, dial_from, dial_with, parse_relay};
 pub use outvote_node::OverlayConfig;
 pub use outvote_transport::overlay::{key_address, key_in_address};

@@ -75,6 +75,12 @@ impl Relay {
         lock(&self.slots).set_members(members);
     }
 
+    /// Returns the keys of the endpoints that are logged in.
+    #[must_use]
+    pub fn users(&self) -> Vec<PublicKey> {
+        lock(&self.slots).keys()
+    }
+
     /// Returns the routes `/relay` and `/ping`. The server must support upgrades, on Tokio's
     /// `TcpStream` or on `tokio_rustls`'s server stream over it. It should give each request its
     /// client's address as `ConnectInfo<IpAddr>`.

@@ -75,6 +75,10 @@ impl Slots {
         self.to_member_until.retain(|key, _| members.contains(key));
     }
 
+    pub(super) fn keys(&self) -> Vec<PublicKey> {
+        self.entries.values().filter_map(|entry| entry.key).collect()
+    }
+
     fn member(&self, entry: &Entry) -> Option<PublicKey> {
         entry.key.filter(|key| self.members.contains(key))
     }

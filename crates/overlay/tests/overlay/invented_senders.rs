@@ -34,8 +34,6 @@ async fn proxy(mut client: TcpStream, honest: SocketAddr, mut lies: watch::Recei
 
 #[tokio::test]
 async fn an_endpoint_bans_the_relay_that_invents_senders_and_keeps_the_other() {
-    // With a single subscriber, `tracing` would let another test's thread switch iroh's event off.
-    let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::default());
     let (behind, honest) = (Server::start_plain().await, Server::start_plain().await);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let (liar, (lie, lies)) = (format!("http://{}", listener.local_addr().unwrap()), watch::channel(false));

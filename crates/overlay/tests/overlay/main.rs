@@ -2,6 +2,7 @@
 //! behind NAT.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
+mod address_records;
 #[path = "../../../transport/tests/transport/any_carrier.rs"]
 mod any_carrier;
 mod common;

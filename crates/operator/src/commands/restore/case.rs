@@ -43,6 +43,7 @@ impl Restore {
                 return Err(found.refuse_rival());
             }
             note(&format!("The cluster needs no successor: {}.", found.describe_quorum()));
+            found.install_committee(settings)?;
             return Ok(false);
         }
         note(&found.describe_silence());

@@ -5,23 +5,31 @@ use super::super::POLL_INTERVAL;
 use super::meeting::serve_relay;
 use crate::common::connection::runtime;
 use crate::common::failure::Failure;
+use crate::common::files;
 use crate::common::output::note;
 use crate::https::HttpsOptions;
-use crate::overlay::{self, Endpoint};
+use crate::overlay::{self, Callers, Endpoint, key_address, key_in_address};
 use outvote::NodeDir;
+use outvote_client::request_directory;
 use outvote_client_dir::ClientDir;
-use outvote_client_dir::discovery::{Attendance, attendance};
+use outvote_client_dir::discovery::{Attendance, Discovered, attendance, attendance_with, find_current};
 use outvote_node::Settings;
 use std::time::{Duration, Instant};
 
 /// How long the members may take to connect to a relay that has come back.
 const RECONNECT_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long the roll call waits otherwise. Members dial a missing replica every few seconds.
+const REDIAL_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long this directory's own replica may take to respond.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(8);
 
 pub(in crate::commands) struct RollCall {
     found: Attendance,
     /// True if this machine's own replica, which is stopped, could vote.
     votes: bool,
     has_key_addresses: bool,
+    /// The current committee, if the directory's addresses did not lead to a quorum at once.
+    current: Option<Discovered>,
 }
 
 impl RollCall {
@@ -31,29 +39,51 @@ impl RollCall {
         votes: bool,
         https: &HttpsOptions,
     ) -> Result<Self, Failure> {
-        let dir = ClientDir::new(home.root());
-        let by_key = dir.committee()?.addresses.iter().find_map(|address| overlay::key_in_address(address));
-        let dialled = by_key.filter(|_| overlay::IS_AVAILABLE);
-        if let Some(key) = dialled.filter(|_| !home.root().join("data/peers").exists()) {
-            // This may be the working copy of a backup, which the usual endpoint does not read.
-            let mut config = overlay::load_config(home)?;
-            config.relays = overlay::contact_of(home.root(), key)?.relays;
-            overlay::dial_with(&config, dir.committee()?.committee.cluster_id(), key, &[])?;
+        let dir = ClientDir::of_replica(home.root());
+        let has_key_addresses = dir.committee()?.addresses.iter().any(|one| key_in_address(one).is_some());
+        let call = |found| Self { found, votes, has_key_addresses, current: None };
+        if has_key_addresses && !overlay::IS_AVAILABLE {
+            note(
+                "warning: this program has no NAT traversal, so it cannot reach replicas with key addresses.",
+            );
         }
+        // With a relay, machines behind NAT may have joined since this committee file was written.
+        let has_relay = overlay::contact(home).is_ok_and(|contact| !contact.relays.is_empty());
+        if !(overlay::IS_AVAILABLE && (has_key_addresses || has_relay)) {
+            return Ok(call(runtime()?.block_on(attendance(&dir))?));
+        }
+        let mut callers = Callers::dial_from(home)?;
         runtime()?.block_on(async {
             // This endpoint has no key, so it cannot displace a replica that is still running.
             let mut endpoint = Endpoint::default();
-            let is_relay = dialled.is_some() && start_relay(home, https, &mut endpoint).await?;
-            let deadline = Instant::now() + RECONNECT_TIMEOUT;
-            loop {
-                let call =
-                    Self { found: attendance(&dir).await?, votes, has_key_addresses: by_key.is_some() };
-                if call.has_quorum() || !is_relay || Instant::now() >= deadline {
-                    return Ok(call);
-                }
+            let is_relay = start_relay(home, https, &mut endpoint).await?;
+            let deadline = Instant::now() + if is_relay { RECONNECT_TIMEOUT } else { REDIAL_TIMEOUT };
+            let (found, is_running) = tokio::join!(attendance(&dir), responds(home));
+            let mut latest = call(found?);
+            let is_listening = !latest.has_quorum() && !is_running && listen(home, &mut callers).await;
+            let mut is_over = !is_relay && !is_listening;
+            while !latest.has_quorum() && !is_over {
                 tokio::time::sleep(POLL_INTERVAL).await;
+                is_over = Instant::now() >= deadline;
+                let addresses = callers.addresses(&endpoint);
+                latest = call(attendance_with(&dir, &addresses).await?);
+                if latest.has_quorum() && !votes {
+                    latest.current = find_current(&dir, None, &addresses, None).await.ok();
+                }
             }
+            Ok(latest)
         })
+    }
+
+    /// Gives the replica in `home` the committee that only the callers have revealed. It could not
+    /// find any member without that.
+    pub(in crate::commands) fn install_committee(&self, home: &NodeDir) -> Result<(), Failure> {
+        let Some(current) = &self.current else { return Ok(()) };
+        let known = home.lineage()?;
+        if current.continues(&known) && current.latest.lineage.epoch() > known.epoch() {
+            files::replace_public(&home.committee(), current.to_toml().as_bytes())?;
+        }
+        Ok(())
     }
 
     pub(in crate::commands) fn has_quorum(&self) -> bool {
@@ -83,7 +113,7 @@ impl RollCall {
             _ => format!("{reached} of the cluster's {members} replicas responded, and it needs {quorum}"),
         };
         let causes = match self.has_key_addresses {
-            true => "their relay is down, or they have new keys",
+            true => "their relay is down, or they have changed relays or replaced this replica",
             false => "a firewall blocks them, or they have new addresses",
         };
         format!(
@@ -107,6 +137,23 @@ impl RollCall {
             "nothing was changed, because the cluster needs no successor: {quorum}. {advice}"
         ))
     }
+}
+
+/// Returns true if a replica with this directory's link key is running.
+async fn responds(home: &NodeDir) -> bool {
+    let Ok(keys) = home.keys() else { return false };
+    let address = key_address(&keys.link.public_key());
+    matches!(tokio::time::timeout(RESPONSE_TIMEOUT, request_directory(&address)).await, Ok(Ok(_)))
+}
+
+/// Members with new keys can be found only when they call. Returns true if they now can.
+async fn listen(home: &NodeDir, callers: &mut Callers) -> bool {
+    let started = callers.listen(home).await;
+    note(&match &started {
+        Ok(()) => "Waiting for replicas with new keys to contact this machine.".into(),
+        Err(reason) => format!("warning: replicas with new keys cannot contact this machine: {reason}"),
+    });
+    started.is_ok()
 }
 
 /// The others may be reachable only through this machine's relay. Returns true if it now runs.
