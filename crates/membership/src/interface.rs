@@ -139,6 +139,10 @@ pub enum Notice {
     CannotRejoin(String),
     /// H34: this node has approved that the member with this ID gets new keys.
     RejoiningApproved(outvote_types::ReplicaId),
+    /// H34: the member with this ID was still running after its key had asked to replace it.
+    RejoiningContested(outvote_types::ReplicaId),
+    /// H34: this change would replace this running replica, and its own key has approved it.
+    OwnPlaceRequested(Digest),
 }
 
 /// The outputs that the driver has not taken yet, and the requests in flight.

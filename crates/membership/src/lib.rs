@@ -39,7 +39,7 @@ pub use exchange::{Exchange, ExchangeStep, GOSSIP_TIMEOUT_US};
 pub use interface::{Channel, Completion, ConfirmationQuery, Input, Notice, Output, Request};
 pub use machine::{Duties, LocalNode, Membership, Role, Runtime, Transition};
 pub use readiness::learner_code;
-pub use rejoining::replacement_time;
+pub use rejoining::{ContestedRequests, replacement_time};
 pub use report::{ChangeReport, ForkReport, LearnerReport};
 pub use signing::{ChangeRejection, Learner, MembershipChangeRequest, Proposal};
 pub use state::{Forged, Fork, LedgerStatus, MembershipState};

@@ -4,15 +4,51 @@
 //! could already act as the member, so the request grants no new power.
 
 use crate::open::Entry;
-use crate::{Learner, LocalNode, MembershipChangeRequest, MembershipState, Notice};
+use crate::{ChangeRejection, Learner, LocalNode, MembershipChangeRequest, MembershipState, Notice};
 use outvote_crypto::{CommitteeChain, Scheme};
 use outvote_types::injected_bugs::{self, Bug};
-use outvote_types::{Digest, Member, Quorum, ReplicaId, SignedChange, WallTime};
+use outvote_types::{Digest, Instant, Member, PublicKey, Quorum, ReplicaId, SignedChange, WallTime};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How long the old replica must be unreachable, so that a restart does not count.
 const OFFLINE_US: u64 = 10_000_000;
 /// A member that has replaced another one must wait this long before it can rejoin by itself.
 const REJOIN_INTERVAL_US: u64 = 24 * 60 * 60 * 1_000_000;
+/// A response that arrives this soon after a request to rejoin may have been sent before it.
+const IN_FLIGHT_US: u64 = 1_000_000;
+/// How long the connection to a dead machine may still seem to be open.
+const STALE_LINK_US: u64 = 20_000_000;
+/// B1: once a member has this many contested requests, all of its requests count as contested.
+const CONTESTED_MAX: usize = 16;
+
+/// H34: for each member, the new machines that asked for its place while it was running. Both are
+/// named by their consensus keys, because a request gets a new ID whenever it is proposed again.
+pub type ContestedRequests = BTreeMap<PublicKey, BTreeSet<PublicKey>>;
+
+/// A node's knowledge of the requests to rejoin.
+#[derive(Default)]
+pub(crate) struct Rejoining {
+    /// The open requests, by change ID.
+    requests: BTreeMap<Digest, Request>,
+    contested: ContestedRequests,
+    /// H33: why this node's own last request was not possible.
+    refusal: Option<ChangeRejection>,
+}
+
+/// An open request to rejoin.
+#[derive(Clone, Copy)]
+struct Request {
+    old: ReplicaId,
+    member: Member,
+    /// The new machine's consensus key.
+    new: PublicKey,
+    seen_at: Instant,
+    /// Since when the old replica has been unreachable.
+    offline_since: Option<Instant>,
+    is_contested: bool,
+    /// True if this process has approved the request automatically.
+    is_approved: bool,
+}
 
 /// Returns the time at which this member took the place of another one, if it did.
 #[must_use]
@@ -39,10 +75,58 @@ impl MembershipState {
             .draft(MembershipChangeRequest { mode: None, leave: vec![old], come })
             .and_then(|proposal| self.propose(previous, &proposal));
         let refusal = proposed.err();
-        if refusal != self.rejoining_refusal {
+        if refusal != self.rejoining.refusal {
             self.notices.extend(refusal.as_ref().map(|refusal| Notice::CannotRejoin(refusal.to_string())));
-            self.rejoining_refusal = refusal;
+            self.rejoining.refusal = refusal;
         }
+    }
+
+    /// Returns the requests that are never approved automatically. The caller saves them, and puts
+    /// them back after a restart.
+    pub const fn contested_requests(&mut self) -> &mut ContestedRequests {
+        &mut self.rejoining.contested
+    }
+
+    /// H34: records which requests to rejoin have an old replica that is still running. Call this
+    /// at least once per second, unless you call [`Self::approve_rejoining`].
+    pub fn watch_rejoining(&mut self, key: &dyn Scheme, is_linked: impl Fn(ReplicaId) -> bool) {
+        let open: Vec<_> = self
+            .open
+            .wanted()
+            .filter_map(|entry| Some((entry.change.id(), self.request_in(entry)?)))
+            .collect();
+        let (present, known) = (self.lineage.present(), std::mem::take(&mut self.rejoining.requests));
+        self.rejoining.contested.retain(|old, _| present.keys().any(|key| key == *old));
+        for (id, new) in open {
+            let mut request = known.get(&id).copied().unwrap_or(new);
+            let (old, is_own) = (request.old, request.member.consensus_key == key.public_key());
+            let is_ignored = injected_bugs::is_on(Bug::OnlineMemberRejoins);
+            let is_running = !is_ignored && (is_own || self.has_outlived(&request, is_linked(old)));
+            let is_offline = is_ignored || !is_linked(old) && self.heard(&request.member).is_none();
+            request.offline_since = is_offline.then(|| request.offline_since.unwrap_or(self.now));
+            let contested = self.rejoining.contested.entry(request.member.consensus_key).or_default();
+            let is_full = contested.len() >= CONTESTED_MAX;
+            if is_running && !is_full {
+                contested.insert(request.new);
+            }
+            if !request.is_contested && (is_full || contested.contains(&request.new)) {
+                request.is_contested = true;
+                self.notices.push(if is_own {
+                    Notice::OwnPlaceRequested(id)
+                } else {
+                    Notice::RejoiningContested(old)
+                });
+            }
+            self.rejoining.requests.insert(id, request);
+        }
+    }
+
+    /// Returns true if the old replica was running after the request had been made.
+    fn has_outlived(&self, request: &Request, is_linked: bool) -> bool {
+        let is_link_fresh =
+            request.offline_since.is_some() || self.now.since(request.seen_at) > STALE_LINK_US;
+        is_linked && is_link_fresh
+            || self.heard(&request.member).is_some_and(|heard| heard.at.since(request.seen_at) > IN_FLIGHT_US)
     }
 
     /// H34: approves the requests to rejoin that meet all conditions, and returns their IDs. Call
@@ -55,30 +139,26 @@ impl MembershipState {
         is_liar: impl Fn(ReplicaId) -> bool,
     ) -> Vec<Digest> {
         let Ok(me) = self.place_of(key) else { return Vec::new() };
-        self.withdraw_from_liars(key, &is_liar);
-        let is_offline = |old: ReplicaId, member: &Member| {
-            old != me && !is_linked(old) && self.heard(member).is_none()
-                || injected_bugs::is_on(Bug::OnlineMemberRejoins)
-        };
-        let requests: Vec<_> = self
-            .open
-            .wanted()
-            .filter_map(|entry| Some((entry.change.id(), self.rejoining_member(entry)?)))
-            .filter(|(_, (old, member))| is_offline(*old, member))
-            .collect();
-        self.offline_since.retain(|id, _| requests.iter().any(|(request, _)| request == id));
+        self.watch_rejoining(key, is_linked);
         let mut approved = Vec::new();
-        for (id, (old, member)) in requests {
-            let since = *self.offline_since.entry(id).or_insert(self.now);
+        for (id, mut request) in self.rejoining.requests.clone() {
+            let Request { old, member, offline_since, .. } = request;
             let has_rejoined = replacement_time(&self.lineage, &member)
                 .is_some_and(|time| self.wall.since(time) < REJOIN_INTERVAL_US);
-            let is_allowed = !is_liar(old) && !has_rejoined && !self.has_precedence_over(&id, old, me);
-            let is_ready = self.now.since(since) >= OFFLINE_US && self.has_ready_newcomer(&id);
-            if is_allowed && is_ready && self.approve(key, id).is_ok() {
+            let is_allowed = !has_rejoined && !self.has_precedence_over(&id, old, me);
+            let is_gone = offline_since.is_some_and(|since| self.now.since(since) >= OFFLINE_US);
+            if request.is_contested || is_liar(old) {
+                // Otherwise, a request could collect its approvals now and use them later.
+                if std::mem::take(&mut request.is_approved) {
+                    // This fails only if the approval is already gone.
+                    let _ = self.withdraw(key, id);
+                }
+            } else if is_allowed && is_gone && self.has_ready_newcomer(&id) && self.approve(key, id).is_ok() {
                 self.notices.push(Notice::RejoiningApproved(old));
-                self.approved_rejoinings.insert(id, old);
+                request.is_approved = true;
                 approved.push(id);
             }
+            self.rejoining.requests.insert(id, request);
         }
         approved
     }
@@ -95,25 +175,25 @@ impl MembershipState {
         })
     }
 
-    /// Keeps a liar from collecting approvals first, and completing the change once it is caught.
-    fn withdraw_from_liars(&mut self, key: &dyn Scheme, is_liar: impl Fn(ReplicaId) -> bool) {
-        self.approved_rejoinings.retain(|id, _| self.open.get(id).is_some());
-        let abused: Vec<_> = self.approved_rejoinings.extract_if(.., |_, old| is_liar(*old)).collect();
-        for (id, _) in abused {
-            // This fails only if the approval is already gone.
-            let _ = self.withdraw(key, id);
-        }
-    }
-
-    /// Returns the member that asks with this change to be replaced by one new machine.
-    fn rejoining_member(&self, entry: &Entry) -> Option<(ReplicaId, Member)> {
+    /// Returns the request if a member asks with this change to be replaced by one new machine.
+    fn request_in(&self, entry: &Entry) -> Option<Request> {
         let (change, present) = (&entry.change, self.lineage.present());
-        let ([old], [_]) = (&change.leave[..], &change.come[..]) else { return None };
-        let has_asked = entry.is_approved_by(*old) || injected_bugs::is_on(Bug::AnybodyRequestsRejoining);
-        present
-            .member(*old)
-            .filter(|_| has_asked && change.mode == present.mode)
-            .map(|member| (*old, *member))
+        let (&[old], [new]) = (&change.leave[..], &change.come[..]) else { return None };
+        // An automatic approval is still watched after the member has withdrawn its request.
+        let has_asked = entry.is_approved_by(old)
+            || self.rejoining.requests.get(&change.id()).is_some_and(|known| known.is_approved)
+            || injected_bugs::is_on(Bug::AnybodyRequestsRejoining);
+        let member = *present.member(old).filter(|_| has_asked && change.mode == present.mode)?;
+        let (new, seen_at) = (new.consensus_key, self.now);
+        Some(Request {
+            old,
+            member,
+            new,
+            seen_at,
+            offline_since: None,
+            is_contested: false,
+            is_approved: false,
+        })
     }
 
     fn has_ready_newcomer(&self, change: &Digest) -> bool {

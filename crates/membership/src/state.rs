@@ -3,13 +3,14 @@
 use crate::contacts::Contacts;
 use crate::obstacles::CopyProgress;
 use crate::open::OpenChanges;
-use crate::{AddressBook, ChangeRejection, ForkReport, Notice};
+use crate::rejoining::Rejoining;
+use crate::{AddressBook, ForkReport, Notice};
 use outvote_crypto::{CommitteeChain, Keyring, Verify, check_checkpoint};
 use outvote_session::SharedVerify;
 use outvote_types::news::{MAX_EPOCH_PROOFS_PER_MESSAGE, MembershipGossip, PendingChange};
 use outvote_types::{
     BoundedVec, CheckpointCertificate, Committee, Digest, Domain, Epoch, EpochChangeError, EpochChangeProof,
-    Instant, Member, PublicKey, ReplicaId, Sequence, SignedChange, WallTime, encode,
+    Instant, Member, PublicKey, Sequence, SignedChange, WallTime, encode,
 };
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -96,12 +97,7 @@ pub struct MembershipState {
     pub(crate) contacts: Contacts,
     /// The peers' latest status, by link key.
     pub(crate) heard: BTreeMap<PublicKey, ReceivedStatus>,
-    /// H34: for each request to rejoin, since when its old replica has been unreachable.
-    pub(crate) offline_since: BTreeMap<Digest, Instant>,
-    /// H34: the open requests that this process has approved, each with its leaving member.
-    pub(crate) approved_rejoinings: BTreeMap<Digest, ReplicaId>,
-    /// H33: why this node's last request to rejoin was not possible.
-    pub(crate) rejoining_refusal: Option<ChangeRejection>,
+    pub(crate) rejoining: Rejoining,
     pub(crate) verifier: SharedVerify,
     pub(crate) now: Instant,
     pub(crate) wall: WallTime,
@@ -130,9 +126,7 @@ impl MembershipState {
             copy: CopyProgress::default(),
             contacts: Contacts::default(),
             heard: BTreeMap::new(),
-            offline_since: BTreeMap::new(),
-            approved_rejoinings: BTreeMap::new(),
-            rejoining_refusal: None,
+            rejoining: Rejoining::default(),
             verifier,
             now: Instant(0),
             wall: WallTime(0),

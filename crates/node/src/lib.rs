@@ -28,13 +28,15 @@ mod sync;
 pub mod probes;
 
 #[doc(hidden)]
-pub use http::{MinimalHeaders, PagePolicy, PublicSite, TlsListener, TrailingSlash, mountable_router, web_url};
+pub use http::{
+    MinimalHeaders, PagePolicy, PublicSite, TlsListener, TrailingSlash, mountable_router, web_url,
+};
 #[doc(hidden)]
 pub use outvote_membership::replacement_time;
 #[doc(hidden)]
 pub use outvote_util::words::replica_list;
 #[doc(hidden)]
-pub use process::{ChangedCommands, CommandName, CommandRecords, CommandStage, DataLock};
+pub use process::{ChangedCommands, CommandName, CommandRecords, CommandStage, DataLock, ignored_clock_jump};
 #[doc(hidden)]
 pub use serving::{approve_rules, joining};
 #[doc(hidden)]

@@ -73,6 +73,7 @@ mod log_filter;
 mod log_writer;
 mod membership;
 mod parameters;
+mod rejoining;
 mod snapshot_marker;
 mod stuck_commands;
 mod votes;

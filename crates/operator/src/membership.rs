@@ -6,6 +6,7 @@ use crate::common::cluster_status::{ClusterStatus, MemberStatus};
 use crate::common::following::FETCH_ADVICE;
 use crate::common::time_format::{DAY_US, day, format_duration, now_us};
 use crate::hooks::Hooks;
+use crate::rejoining::approval_warning;
 use crate::votes::{QuorumStatus, Votes};
 use outvote_node::status::{ChangeStatus, ForkStatus};
 use outvote_text::{escape, escape_name};
@@ -140,6 +141,7 @@ pub(crate) fn describe_change(change: &ChangeStatus, report: &ClusterStatus) -> 
 /// Like `describe_change`, followed by the remedy if an operator has to act.
 pub(crate) fn describe_change_with_fix(change: &ChangeStatus, report: &ClusterStatus) -> String {
     let remedy = Obstacle::of(change).map(|obstacle| obstacle.remedy).filter(|remedy| !remedy.is_empty());
+    let remedy = remedy.or_else(|| approval_warning(change));
     let remedy = remedy.map(|remedy| format!("\n  what to do: {remedy}")).unwrap_or_default();
     format!("{}{remedy}", describe_change(change, report))
 }

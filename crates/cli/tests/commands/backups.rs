@@ -52,13 +52,19 @@ fn manual_command(name: &str) -> String {
         .replace(MANUAL_DIR, "backup")
 }
 
-fn files_in(dir: &Path) -> Vec<PathBuf> {
+pub(crate) fn files_in(dir: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
     paths.flat_map(|path| if path.is_dir() { files_in(&path) } else { vec![path] }).collect()
 }
 
+pub(crate) fn intact(dir: &Path) -> Backup {
+    let backup = Backup::salvage(dir).unwrap();
+    assert!(backup.damage().is_empty(), "{:?}", backup.damage());
+    backup
+}
+
 fn generation(stage: &Stage) -> PathBuf {
-    Backup::open(&stage.path("backup")).unwrap().home().root().into()
+    intact(&stage.path("backup")).home().root().into()
 }
 
 fn set_daily(stage: &Stage, home: &str, dir: &str) {
@@ -79,7 +85,11 @@ fn each_damage_is_named(stage: &Stage) {
         let Some((_, shorter)) = whole.split_last() else { continue };
         let mut changed = whole.clone();
         changed[whole.len() / 2] ^= 1;
-        let is_named = || assert!(Backup::open(&root).unwrap_err().to_string().contains(name), "{name}");
+        let is_named = || {
+            let found = Backup::salvage(&root)
+                .map_or_else(|error| error.to_string(), |backup| backup.damage().concat());
+            assert!(found.contains(name), "{name}: {found}");
+        };
         for damaged in [&changed[..], shorter, &[&whole[..], b"\n"].concat()] {
             fs::write(&path, damaged).unwrap();
             is_named();
@@ -227,8 +237,7 @@ fn the_manuals_commands_back_up_a_busy_replica_and_restore_its_dead_disk() {
 /// Checks that the backup rebuilds exactly the state of the stopped replica in `home`.
 fn assert_unpacks_to(stage: &Stage, home: &str) {
     let scratch = tempfile::tempdir().unwrap();
-    let mut unpacked =
-        Backup::open(&stage.path("backup")).unwrap().unpack(scratch.path(), Box::new(Kv)).unwrap();
+    let mut unpacked = intact(&stage.path("backup")).unpack(scratch.path(), Box::new(Kv)).unwrap();
     let mut original = StoppedReplica::open(&NodeDir::new(stage.path(home)), Box::new(Kv)).unwrap();
     assert!(unpacked.executed() == original.executed() && !unpacked.votes());
     let [unpacked, original] =

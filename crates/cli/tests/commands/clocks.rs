@@ -2,8 +2,14 @@
 
 use crate::PROGRAM;
 use crate::door::get;
-use outvote_testkit::{PATIENCE, Running, Stage, cannot_be_done_here, clock_library, until, wait_for_quorum};
+use crate::gather::{Machine, token_on};
+use outvote_operator::common::time_format::{DAY_US, now_us};
+use outvote_testkit::{
+    PATIENCE, Running, Stage, cannot_be_done_here, chat_goes_on, clock_library, ended, free_ports, until,
+    wait_for_quorum,
+};
 use serde_json::Value;
+use std::fs;
 use std::path::Path;
 
 /// A replica of the network whose clock is off by so much, as `-60s`.
@@ -85,4 +91,75 @@ fn timestamps_in_the_future_are_explained() {
     running[0].says(&["WARN", "a timestamp in the future"]);
     let history = stage.done(&["chat", "history", "lobby", "--home", "net"]).err;
     assert!(history.contains("some messages are dated in the future"), "{history}");
+}
+
+// W8
+#[test]
+fn a_single_replica_ignores_a_jump_of_its_clock_until_the_owner_confirms_it() {
+    const HOME: &str = "net/replica-0";
+    let Some(library) = clock_library() else {
+        return cannot_be_done_here("a_single_replica_ignores_a_jump_of_its_clock", "libfaketime");
+    };
+    let stage = Stage::new(PROGRAM);
+    stage.json(&[
+        "testnet",
+        "-o",
+        "net",
+        "--mode",
+        "federated",
+        "-n",
+        "1",
+        "--starting-port",
+        &free_ports().to_string(),
+    ]);
+    let set_clock = |offset: &str| {
+        fs::write(stage.path("draft"), offset)
+            .and_then(|()| fs::rename(stage.path("draft"), stage.path("clock")))
+            .unwrap();
+    };
+    let start = || {
+        let mut command = stage.command(&["start", "--with-parent", "--home", HOME]);
+        command.env("LD_PRELOAD", &library).env("FAKETIME_TIMESTAMP_FILE", stage.path("clock"));
+        command.env("FAKETIME_NO_CACHE", "1").env("FAKETIME_DONT_FAKE_MONOTONIC", "1");
+        Running::of(command, &stage, HOME)
+    };
+    let days_ahead_of_next_message = || {
+        stage.json(&["chat", "send", "lobby", "hello", "--home", HOME]);
+        let history = stage.json(&["chat", "history", "lobby", "--limit", "1", "--home", HOME]);
+        (history["messages"][0]["time_us"].as_u64().unwrap() + DAY_US / 2 - now_us()) / DAY_US
+    };
+    set_clock("+0");
+    let replica = start();
+    chat_goes_on(&stage, HOME, "ada");
+    set_clock("+400d");
+    assert_eq!(days_ahead_of_next_message(), 0);
+    replica.says(&["ERROR", "has jumped 400 days ahead"]);
+    replica.stop();
+    let replica = start();
+    says(&stage, "doctor", &["FAIL  replica-0: clock", "data/accept-clock"]);
+    wait_for_quorum(&stage, "net");
+    assert_eq!(days_ahead_of_next_message(), 0);
+    fs::write(stage.path(HOME).join("data/accept-clock"), "").unwrap();
+    replica.says(&["follows the machine's clock again"]);
+    assert_eq!(days_ahead_of_next_message(), 400);
+}
+
+/// Checks that `token` is of no use to a machine whose clock is five hours behind.
+pub(crate) fn check_that_gather_compares_the_clocks(stage: &Stage, token: &str) {
+    let Some(library) = clock_library() else {
+        return cannot_be_done_here("check_that_gather_compares_the_clocks", "libfaketime");
+    };
+    let mut command =
+        stage.command(&Machine::new(stage, "slow").arguments(&[token, "--expect", "0123456789ab"]));
+    command.env("LD_PRELOAD", library).env("FAKETIME", "-310m").env("FAKETIME_DONT_FAKE_MONOTONIC", "1");
+    let done = ended(command.output().unwrap());
+    assert!(done.code == 1 && done.err.contains("the inviter's clock is 5 hours ahead"), "{done:?}");
+}
+
+#[test]
+fn a_machine_does_not_join_an_inviter_whose_clock_differs() {
+    let stage = Stage::new(PROGRAM);
+    let inviter = Machine::new(&stage, "ada").gather(&[]);
+    check_that_gather_compares_the_clocks(&stage, &token_on(&inviter));
+    assert!(!stage.path("slow").exists());
 }

@@ -7,7 +7,6 @@ use crate::PROGRAM;
 use crate::hosts::{Host, Network};
 use crate::released::{holds, read, releases_with, unpacked};
 use outvote_chat::Chat;
-use outvote_node::backup::Backup;
 use outvote_testkit::{PATIENCE, cannot_be_done_here, until};
 use std::fs;
 use std::path::Path;
@@ -89,7 +88,7 @@ fn a_released_backup_verifies_and_unpacks_to_its_last_block() {
         assert!(summary["blobs"] == 2 && summary["missing_blobs"] == 0, "{summary}");
         let scratch = tempfile::tempdir().unwrap();
         let replica =
-            Backup::open(&stage.path("demo")).unwrap().unpack(scratch.path(), Box::new(Chat)).unwrap();
+            crate::backups::intact(&stage.path("demo")).unpack(scratch.path(), Box::new(Chat)).unwrap();
         let (last_block, _) = replica.executed();
         assert_eq!(summary["sequence"], last_block.0);
     }

@@ -1,7 +1,8 @@
 //! Tests `outvote restore`, which brings back a member that has lost its disk.
 
 use crate::PROGRAM;
-use outvote_testkit::{PATIENCE, Running, Stage, all_reach_each_other, chat_goes_on, until};
+use outvote::NodeDir;
+use outvote_testkit::{PATIENCE, Running, Stage, all_reach_each_other, chat_goes_on, free_ports, until};
 use std::fs;
 use std::process::Command;
 
@@ -72,4 +73,56 @@ fn members_that_lost_their_disk_or_their_data_vote_again_without_the_other_opera
     drop(restored);
     refuses(&stage, &["backup", "--home", "again", "--yes"], "no longer a member's");
     assert!(["config", "keys", "data"].iter().all(|part| !stage.path("again").join(part).exists()));
+}
+
+// H34
+#[test]
+fn a_copy_of_a_running_replica_is_reported_and_never_approved_automatically() {
+    const REAL: &str = "net/replica-2";
+    const REFUSAL: &[&str] = &["replica 2 was still running", "never approve"];
+    let (stage, port) = (Stage::new(PROGRAM), free_ports());
+    stage.json(&[
+        "testnet",
+        "-o",
+        "net",
+        "--mode",
+        "federated",
+        "--app",
+        "kv",
+        "--starting-port",
+        &free_ports().to_string(),
+    ]);
+    let [first, second, real] = [0, 1, 2].map(|id| Running::start(&stage, &format!("net/replica-{id}")));
+    all_reach_each_other(&stage, "net");
+    let doctor_says = |home: &str, text: &str| {
+        until(text, PATIENCE, || {
+            Some(stage.run(&["doctor", "--home", home]).out).filter(|out| out.contains(text))
+        })
+    };
+    let [planned, address, http] = [101, 100, 0].map(|offset| format!("127.0.0.1:{}", port + offset));
+    let identity = stage.json(&["init", "--home", "planned", "--address", &planned]).to_string();
+    let change = stage.json(&["committee", "replace", "2", &identity, "--yes", "--home", REAL]);
+    assert!(!doctor_says(REAL, &planned).contains("has a copy"), "the owner's own proposal is no alarm");
+    stage.json(&["committee", "withdraw", change["id"].as_str().unwrap(), "--yes", "--home", REAL]);
+
+    copy_keys_and_settings(&stage, REAL, "backup");
+    let mut command = stage.command(&["restore", "backup", "--home", "copy", "--yes", "--address", &address]);
+    command.env("OUTVOTE_NETWORK__LISTEN", &address).env("OUTVOTE_NETWORK__HTTP", http);
+    let _copy = Running::of(command, &stage, ".");
+    real.says(&["own key has asked to replace it"]);
+    doctor_says(REAL, &format!("FAIL  replica-2: keys: a machine at {address} has a copy"));
+    doctor_says("net/replica-0", "only if the owner of replica 2 asks you to");
+    let key = NodeDir::new(stage.path("copy")).keys().unwrap().consensus.public_key();
+    until("the other members have saved their refusal", PATIENCE, || {
+        let saved = |id| {
+            fs::read(stage.path(&format!("net/replica-{id}/data/contested-requests"))).unwrap_or_default()
+        };
+        (0..2).all(|id| saved(id).windows(32).any(|bytes| bytes == key.0)).then_some(())
+    });
+    first.says(REFUSAL);
+
+    drop((real, first, second));
+    let restarted = Running::start(&stage, "net/replica-0");
+    restarted.says(REFUSAL);
+    doctor_says("net/replica-0", "`outvote restore --successor`");
 }

@@ -8,8 +8,11 @@ use outvote::NodeDir;
 use outvote_chat_client::{ChatClient, Event, Events, Remedy};
 use outvote_node::StoppedReplica;
 use outvote_node::joining::{JoinToken, TokenKind};
+use outvote_replica::Record;
+use outvote_storage::{DataDir, Log, LogOptions};
 use outvote_testkit::{PATIENCE, Running, Stage, Terminal, free_ports, until, until_is};
-use outvote_types::{BoundedVec, Certificate, Phase};
+use outvote_types::{BoundedVec, Certificate, Phase, Sequence, encode};
+use outvote_wal::{Executed, ReplicaLog};
 use serde_json::Value;
 use std::fs;
 
@@ -76,11 +79,41 @@ fn until_level(stage: &Stage, count: usize) {
     until("Ben has the file", PATIENCE, || (blobs(1) >= blobs(2).max(blobs(3))).then_some(()));
 }
 
+fn open_stopped(stage: &Stage, home: &str) -> StoppedReplica {
+    StoppedReplica::open(&NodeDir::new(stage.path(home)), Box::new(outvote_chat::Chat)).unwrap()
+}
+
+/// Leaves a replica as if it had voted for the blocks after `last`, but had not seen them commit.
+fn forget_commits_after(home: &NodeDir, last: Sequence) {
+    let (data, key) = (DataDir::open(home.root()).unwrap(), home.keys().unwrap().consensus.public_key());
+    let open = || Log::open(data.log_disk().unwrap(), key.0, LogOptions::default()).unwrap().0;
+    let genesis =
+        Executed { sequence: Sequence(0), id: home.lineage().unwrap().first().genesis_id(), header: None };
+    let mut records = ReplicaLog::recover(open(), genesis.clone()).unwrap().1.records;
+    records.retain(|record| !matches!(record, Record::Certificate(it) if it.phase == Phase::Commit && it.sequence > last));
+    fs::remove_dir_all(data.log_path(0)).and_then(|()| fs::remove_file(data.state_path())).unwrap();
+    let promise =
+        records.iter().find_map(|record| if let Record::Promise(it) = record { Some(it) } else { None });
+    open().init_voting_state(&encode(promise.unwrap())).unwrap();
+    let mut log = ReplicaLog::recover(open(), genesis).unwrap().0;
+    records.iter().for_each(|record| log.append(record).unwrap());
+    log.sync().unwrap();
+}
+
+/// H36: afterwards, the last confirmed message exists only in Ben's lock.
+fn check_that_a_lock_is_executed_only_on_a_copy(stage: &Stage) {
+    let confirmed = open_stopped(stage, BEN).executed().0;
+    let (blocks, _) = open_stopped(stage, BEN).page_from(Sequence(1), 256).unwrap();
+    let last_write = blocks.iter().rfind(|block| !block.batches.is_empty()).unwrap().header.body.sequence;
+    forget_commits_after(&NodeDir::new(stage.path(BEN)), Sequence(last_write.0 - 1));
+    let copy = open_stopped(stage, BEN).into_locked_copy(&stage.path("copy"), Box::new(outvote_chat::Chat));
+    assert!(copy.unwrap().executed().0 >= confirmed);
+    assert!(open_stopped(stage, BEN).executed().0 < last_write);
+}
+
 // H36
 fn check_that_forged_blocks_change_nothing(stage: &Stage) {
-    let open =
-        |home| StoppedReplica::open(&NodeDir::new(stage.path(home)), Box::new(outvote_chat::Chat)).unwrap();
-    let (mut behind, ahead) = (open(ADA), open(BEN));
+    let (mut behind, ahead) = (open_stopped(stage, ADA), open_stopped(stage, BEN));
     let before = behind.executed();
     let (blocks, commit) = ahead.page_from(before.0.next(), 256).unwrap();
     let commit = commit.unwrap();
@@ -95,6 +128,7 @@ fn check_that_forged_blocks_change_nothing(stage: &Stage) {
     ] {
         behind.extend(blocks, commit).unwrap();
         assert_eq!(behind.executed(), before);
+        assert!(behind.locked_blocks().is_none());
     }
 }
 
@@ -114,9 +148,9 @@ fn two_survivors_continue_with_the_longer_history_and_a_guest_follows_only_after
     let written = texts(&stage, "hut", "gus");
     until_level(&stage, 3);
     drop(lost);
-    // A replica logs a COMMIT certificate after it has executed the block, so a kill could lose it.
     ben.stop();
     check_that_forged_blocks_change_nothing(&stage);
+    check_that_a_lock_is_executed_only_on_a_copy(&stage);
     let unchosen = stage.run(&["restore", "--yes", "--home", ADA]);
     assert!(unchosen.code == 2 && unchosen.err.contains("pass --successor"), "{unchosen:?}");
 
@@ -129,6 +163,7 @@ fn two_survivors_continue_with_the_longer_history_and_a_guest_follows_only_after
     let (again, at_ada) = found();
     assert_eq!(JoinToken::parse(&token).unwrap().kind, TokenKind::Meeting);
     assert_eq!(again, token, "the token outlives a killed command");
+    crate::clocks::check_that_gather_compares_the_clocks(&stage, &token);
     let [at_cy, at_dee] = ["cy", "dee"].map(|name| Machine::new(&stage, name).gather(&[&token]));
     let at_ben = terminal(&[manual("other-survivor", &[("TOKEN", &token)]), vec!["--home", BEN]].concat());
     answer(&at_ben, "gone for good? [y/N]", "y");
@@ -146,6 +181,10 @@ fn two_survivors_continue_with_the_longer_history_and_a_guest_follows_only_after
     }
     everybody.iter().for_each(|terminal| drop(terminal.until_shown(BYZANTINE)));
     at_ben.until_shown("The old replica is retired");
+    for shown in everybody.map(Terminal::shown) {
+        println!("{shown}");
+        assert!(!shown.contains("state.redb") && !shown.contains("the successor lacks"), "{shown}");
+    }
     assert!(!at_ada.shown().contains("/#"), "Ada still owns her machine, and needs no link");
 
     let (link, before) = (invite(&stage, ADA, "lobby"), fs::read(stage.path("gus/committee.toml")).unwrap());

@@ -1,7 +1,7 @@
 //! Client sessions, which ensure that each client's requests are executed exactly once and in
 //! order. Sessions are part of the replicated state and are never evicted.
 
-use crate::state::{BackendError, Key, StateSource, Store, layout};
+use crate::state::{BackendError, Key, StateSource, Store, Value, layout};
 use borsh::io::{ErrorKind, Read, Result as IoResult, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::injected_bugs::{self, Bug};
@@ -239,6 +239,19 @@ pub(crate) fn decode_session(bytes: &[u8]) -> Result<Session, SessionError> {
     // later.
     let is_ours = u64::from(session.held) <= NONCE_WINDOW && session.executed.len() as u64 <= NONCE_WINDOW;
     if is_ours { Ok(session) } else { Err(None) }
+}
+
+/// H37: returns a pair of the state as it is without any held requests, or `None` if the pair is
+/// such a request. A value that fails to decode stays, and is reported when it is read.
+pub(crate) fn without_held_requests((key, value): (Vec<u8>, Value)) -> Option<(Vec<u8>, Value)> {
+    let changed = if layout::is_session(&key) {
+        decode(&value).ok().map(|session| encode(&Session { held: 0, held_bytes: 0, ..session }))
+    } else if key[..] == layout::admission()[..] {
+        decode(&value).ok().map(|shared| encode(&Shared { held_bytes: 0, ..shared }))
+    } else {
+        None
+    };
+    (!layout::is_held(&key)).then(|| (key, changed.map_or(value, Value::from)))
 }
 
 impl Sessions<'_> {

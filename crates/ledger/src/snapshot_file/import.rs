@@ -1,10 +1,11 @@
 //! Imports a snapshot into an empty database, as the initial state of a new cluster.
 
 use super::{SnapshotError, SnapshotReader};
-use crate::execution::{Executed, FORMAT};
-use crate::state::{Backend, BucketSet, Buckets, CommitRows, Key, Writes, layout};
+use crate::execution::{Executed, FORMAT, without_held_requests};
+use crate::state::{Backend, BucketSet, Buckets, CommitRows, Key, LtHash, Value, Writes, layout};
 use crate::transfer::rows_of;
-use outvote_types::{Digest, SequenceOffset, encode};
+use outvote_types::limits::STATE_BUCKETS;
+use outvote_types::{Digest, Sequence, SequenceOffset, encode};
 use std::io::Read;
 
 /// The approximate number of bytes imported per commit.
@@ -25,7 +26,7 @@ pub fn import_state(
     cluster: (Digest, SequenceOffset),
     progress: impl FnMut(u64),
 ) -> Result<(), SnapshotError> {
-    import(snapshot, backend, cluster, None, progress)
+    import(snapshot, backend, cluster, None, None, progress)
 }
 
 /// Like [`import_state`], but for the cluster that wrote the snapshot. Execution continues after
@@ -39,18 +40,42 @@ pub fn import_checkpoint(
     cluster: (Digest, SequenceOffset),
 ) -> Result<(), SnapshotError> {
     let executed = Executed::at_checkpoint(snapshot.head().header.clone());
-    import(snapshot, backend, cluster, Some(executed), |_| ())
+    import(snapshot, backend, cluster, Some(executed), None, |_| ())
 }
+
+/// H37: like [`import_state`], but for the only replica of a successor. The first block becomes a
+/// checkpoint, and the held requests are dropped, because their clients may renumber them (H40).
+/// Both are sound only because no other replica starts from this snapshot.
+///
+/// # Errors
+/// See [`import_state`].
+pub fn import_for_successor(
+    snapshot: SnapshotReader<impl Read>,
+    backend: &mut dyn Backend,
+    cluster: (Digest, SequenceOffset),
+) -> Result<(), SnapshotError> {
+    let executed = Executed { sequence: Sequence(0), id: cluster.0, header: None, bytes: u64::MAX };
+    import(snapshot, backend, cluster, Some(executed), Some(without_held_requests), |_| ())
+}
+
+/// Changes the value of a pair, or drops the pair.
+type Filter = fn((Vec<u8>, Value)) -> Option<(Vec<u8>, Value)>;
 
 fn import(
     mut snapshot: SnapshotReader<impl Read>,
     backend: &mut dyn Backend,
     (genesis, origin): (Digest, SequenceOffset),
     executed: Option<Executed>,
+    filter: Option<Filter>,
     mut progress: impl FnMut(u64),
 ) -> Result<(), SnapshotError> {
     let (mut rows, mut bytes, mut written) = (Vec::new(), 0, 0);
-    while let Some((bucket, pairs)) = snapshot.next_pairs()? {
+    let mut filtered = filter.map(|filter| (filter, vec![LtHash::default(); STATE_BUCKETS]));
+    while let Some((bucket, mut pairs)) = snapshot.next_pairs()? {
+        if let Some((filter, sums)) = &mut filtered {
+            pairs = pairs.into_iter().filter_map(*filter).collect();
+            pairs.iter().for_each(|(key, value)| sums[usize::from(bucket)].add(key, value));
+        }
         bytes += pairs.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();
         rows.extend(rows_of(bucket, pairs));
         if bytes >= COMMIT_BYTES {
@@ -61,7 +86,8 @@ fn import(
     }
     backend.commit(Writes::of(rows))?;
     let (mut buckets, mut changed) = (Buckets::default(), BucketSet::default());
-    for (sum, bucket) in snapshot.into_parts().1.into_iter().zip(0..=u8::MAX) {
+    let sums = filtered.map_or_else(|| snapshot.into_parts().1, |(_, sums)| sums);
+    for (sum, bucket) in sums.into_iter().zip(0..=u8::MAX) {
         *buckets.sum_mut(bucket) = sum;
         changed.insert(bucket);
     }

@@ -11,7 +11,7 @@ mod import;
 mod reader;
 mod writer;
 
-pub use import::{import_checkpoint, import_state};
+pub use import::{import_checkpoint, import_for_successor, import_state};
 pub use reader::SnapshotReader;
 pub use writer::{write_snapshot, write_snapshot_with_blobs};
 

@@ -86,6 +86,14 @@ pub(crate) fn held(key: &PublicKey, nonce: Nonce) -> Key {
     Key::of(&[&[1, b'h'], &key.0, &nonce.0.to_be_bytes()])
 }
 
+pub(crate) fn is_session(key: &[u8]) -> bool {
+    key.starts_with(b"\x01s")
+}
+
+pub(crate) fn is_held(key: &[u8]) -> bool {
+    key.starts_with(b"\x01h")
+}
+
 pub(crate) const TIMER_COUNTS: &[u8] = b"\x01tc";
 /// The start and exclusive end of the key range that holds the timers in the order of firing.
 pub(crate) const TIMER_QUEUE: (&[u8], &[u8]) = (b"\x01tq", b"\x01tr");

@@ -1,7 +1,7 @@
 //! Tests snapshot files: writing, reading, and starting another committee from one.
 
 use crate::common::{Bench, GENESIS, Words, config, kinds, request};
-use outvote_ledger::snapshot_file::SNAPSHOT_FORMAT;
+use outvote_ledger::snapshot_file::{SNAPSHOT_FORMAT, import_for_successor};
 use outvote_ledger::{
     Answer, BlockResult, ExecutionError, Executor, ExecutorConfig, MemoryBackend, SnapshotError,
     SnapshotReader, import_state, write_snapshot, write_snapshot_with_blobs,
@@ -66,6 +66,10 @@ fn successor(file: &[u8]) -> Bench {
     let origin = snapshot.head().record.origin;
     let mut backend = MemoryBackend::new();
     import_state(snapshot, &mut backend, (SUCCESSOR, origin), |_| {}).unwrap();
+    continue_from(backend, origin)
+}
+
+fn continue_from(backend: MemoryBackend, origin: SequenceOffset) -> Bench {
     let config = ExecutorConfig { genesis: SUCCESSOR, origin, ..config(1_000) };
     let executor = Executor::open(Box::new(backend.clone()), Box::new(Words), config).unwrap();
     let mut bench = Bench::with(config);
@@ -111,6 +115,24 @@ fn a_successor_committee_continues_where_the_first_one_ended() {
     let mut third = successor(&saved(&mut new));
     assert_eq!(third.config.origin.sequence, Sequence(6));
     assert_eq!(third.executor.state_digest(), new.executor.state_digest());
+}
+
+// H37, H40
+#[test]
+fn a_held_request_that_its_client_renumbers_runs_once_after_a_lost_quorum() {
+    let mut old = Bench::new();
+    old.run(vec![request(1, 1, &["put colour green"])]);
+    let before = old.executor.state_digest();
+    assert_eq!(old.kinds(vec![request(1, 3, &["put colour red"])]), [ResultKind::Held]);
+    let file = saved(&mut old);
+    let (snapshot, mut backend) = (SnapshotReader::open(&file[..]).unwrap(), MemoryBackend::new());
+    let origin = snapshot.head().record.origin;
+    import_for_successor(snapshot, &mut backend, (SUCCESSOR, origin)).unwrap();
+    let mut new = continue_from(backend, origin);
+    assert_eq!(new.executor.state_digest(), before);
+    assert_eq!(new.kinds(vec![request(1, 2, &["put colour red"])]), [ResultKind::Applied]);
+    assert_eq!(new.kinds(vec![request(1, 3, &["put colour blue"])]), [ResultKind::Applied]);
+    read(&saved(&mut new)).unwrap();
 }
 
 #[test]

@@ -4,7 +4,7 @@
 use super::fetch_queues::{FetchQueues, PeerFetch};
 use super::scheduled_queries::{ScheduledQueries, ScheduledQuery};
 use super::{ExecutionOutputs, QueryThreads, SlowQueries, Watches, alarms};
-use crate::process::{Activity, Clock, NodeError, ReplyPolicy, SharedStatus};
+use crate::process::{Activity, Clock, NOT_A_MEMBER, NodeError, ReplyPolicy, SharedStatus};
 use outvote_ledger::{
     ArchivedBlock, ExecutionError, Input, Ledger, LookupResult, Output, Reading, ReadyQuery, SessionState,
 };
@@ -299,6 +299,12 @@ impl ExecutionThread {
                     self.fetches.ask(to, PeerFetch::State { state, bucket, after });
                 }
                 Output::Digest { sequence, digest } => self.status.set_digest(sequence, digest),
+                // A new machine is expected to lack the state. Its change reports any obstacle.
+                Output::FetchBegins { checkpoint: Sequence(0), .. }
+                    if self.status.read(|report| report.me == NOT_A_MEMBER.0) =>
+                {
+                    self.status.set_repairing(true)
+                }
                 Output::FetchBegins { checkpoint: Sequence(0), .. } => {
                     tracing::error!(
                         "this replica lacks the snapshot from which its cluster started, so it is \

@@ -10,7 +10,7 @@ use super::logs::last_replayed;
 use super::operator_log;
 use super::reachability::Reachability;
 use crate::execution::{ExecutionJob, FetchQueues, PeerFetch};
-use crate::process::{Clock, DemoBehaviour, DiskWatch, NodeError, RetentionHold, Workers};
+use crate::process::{BlockClock, Clock, DemoBehaviour, DiskWatch, NodeError, RetentionHold, Workers};
 use crate::serving::{CopyPolicy, DispatcherJob, DispatcherSender, Recorder};
 use outvote_crypto::Scheme;
 use outvote_ledger::Input;
@@ -92,6 +92,7 @@ pub(crate) struct CoreThread {
     /// The last block that is replayed from the log.
     replay_until: Sequence,
     clock: Clock,
+    block_clock: BlockClock,
     reachability: Reachability,
 }
 
@@ -102,6 +103,7 @@ pub(crate) struct CoreParts {
     pub(crate) recorder: Option<Arc<Recorder>>,
     pub(crate) disk: Arc<DiskWatch>,
     pub(crate) clock: Clock,
+    pub(crate) block_clock: BlockClock,
 }
 
 impl CoreThread {
@@ -112,14 +114,14 @@ impl CoreThread {
         scheme: &Arc<dyn Scheme>,
         parts: CoreParts,
     ) -> (Self, Vec<Action>) {
-        let CoreParts { sinks, report, recorder, disk, clock } = parts;
+        let CoreParts { sinks, report, recorder, disk, clock, block_clock } = parts;
         report.show_proofs(&recovered.records);
         let (committee, me) = (report.identity.committee.committee.clone(), report.identity.me);
         let reachability = Reachability::new(me, committee.members.len());
         let config = Config { committee, base: report.identity.lineage.base(), me, tunables };
-        let replay_until = last_replayed(&recovered);
+        let (replay_until, now) = (last_replayed(&recovered), clock.now());
         let (replica, first) =
-            Replica::recover(config, recovered, Arc::clone(scheme), clock.now(), Clock::wall());
+            Replica::recover(config, recovered, Arc::clone(scheme), now, block_clock.wall(now));
         // Set the reply policy now, because the lookup thread may start before the core and is not
         // notified later that it may reply.
         report.policy.update_from(&replica);
@@ -134,6 +136,7 @@ impl CoreThread {
             is_disk_stuck: false,
             has_news_for_clients: false,
             clock,
+            block_clock,
             reachability,
             replay_until,
         };
@@ -356,7 +359,7 @@ impl CoreThread {
             recorder.record_frame(Clock::wall(), self.report.identity.me, *from, bytes);
         }
         let actions = match self.lies.on_event(now, event) {
-            Some(event) => self.replica.step(now, Clock::wall(), event),
+            Some(event) => self.replica.step(now, self.block_clock.wall(now), event),
             None => Vec::new(),
         };
         self.act(now, actions);

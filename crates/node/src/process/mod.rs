@@ -4,6 +4,7 @@
 mod activity;
 mod behaviour;
 mod clock;
+mod clock_guard;
 mod command_monitor;
 mod command_records;
 mod data_lock;
@@ -29,6 +30,8 @@ mod workers;
 pub(crate) use activity::Activity;
 pub(crate) use behaviour::{BehaviourCallback, DemoBehaviour, LieCounts};
 pub(crate) use clock::Clock;
+pub use clock_guard::ignored_clock_jump;
+pub(crate) use clock_guard::{BlockClock, ClockGuard};
 pub(crate) use command_monitor::CommandMonitor;
 pub use command_records::{CommandName, CommandRecords, CommandStage};
 pub use data_lock::DataLock;

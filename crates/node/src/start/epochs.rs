@@ -153,7 +153,7 @@ impl Epochs {
                 Transition::WaitUntil(at) => membership.until(at),
                 Transition::CaughtUp | Transition::NextEpoch => return Ok(next),
             };
-            self.rejoining.maintain(&resources, &self.node, self.maintenance.role);
+            self.rejoining.maintain(&resources, &self.node, self.maintenance.role).await;
             self.maintenance.run_once(&resources).await?;
             tokio::select! {
                 biased;
@@ -199,6 +199,7 @@ impl Epochs {
             report.evidence = evidence;
             true
         });
+        self.rejoining.start(&self.resources);
         self.start_runtime(true).await
     }
 

@@ -29,6 +29,8 @@ const ENTRIES: &[(&str, Handling)] = &[
     ("data/state.redb", RETIRED),
     ("data/CLUSTER", RETIRED),
     ("data/changes", RETIRED),
+    ("data/contested-requests", RETIRED),
+    ("data/own-replacement", RETIRED),
     ("data/evidence", RETIRED),
     ("data/fork", RETIRED),
     ("data/before-restore", RETIRED),

@@ -1,45 +1,81 @@
 //! Asks to rejoin after a restore (H33), and approves such requests from other members (H34).
 
 use super::epoch_runtime::NodeResources;
+use super::epochs::blocking;
 use super::home::NodeDir;
+use super::membership_files::replace;
 use super::recovery_config::RecoveryConfig;
-use super::renewal;
+use super::{renewal, text_file};
 use crate::process::NodeError;
 use outvote_crypto::Ed25519;
-use outvote_membership::{LocalNode, Role};
-use outvote_types::ReplicaId;
+use outvote_membership::{ContestedRequests, LocalNode, Role};
+use outvote_types::{ReplicaId, decode, encode};
+use std::sync::Arc;
+
+/// The file with the [`ContestedRequests`]. No peer can supply them again.
+const CONTESTED_FILE: &str = "data/contested-requests";
+const CONTESTED_BYTES_MAX: u64 = 1 << 20;
 
 /// A node's part in rejoining.
 pub(super) struct Rejoining {
     /// The consensus keys from before this directory was restored. At most one is a member's.
     previous_keys: Vec<Ed25519>,
     config: RecoveryConfig,
+    /// The contested requests that were last read or written.
+    saved: ContestedRequests,
 }
 
 impl Rejoining {
     pub(super) fn load(home: &NodeDir, config: RecoveryConfig) -> Result<Self, NodeError> {
+        let saved = text_file::read_bytes(&home.root().join(CONTESTED_FILE), CONTESTED_BYTES_MAX);
         Ok(Self {
             previous_keys: renewal::previous_keys(home)?.into_iter().map(Ed25519::new).collect(),
             config,
+            saved: saved.ok().and_then(|bytes| decode(&bytes).ok()).unwrap_or_default(),
         })
     }
 
-    pub(super) fn maintain(&self, resources: &NodeResources, node: &LocalNode, role: Role) {
+    /// Passes the saved requests to the state machine.
+    pub(super) fn start(&self, resources: &NodeResources) {
+        resources.state.changes.update(|machine| machine.state.contested_requests().clone_from(&self.saved));
+    }
+
+    pub(super) async fn maintain(&mut self, resources: &Arc<NodeResources>, node: &LocalNode, role: Role) {
         let (membership, status) = (&resources.state.changes, &resources.state.status);
         for previous in self.previous_keys.iter().filter(|_| role == Role::Newcomer) {
             membership.update(|machine| machine.state.request_rejoining(node, previous));
         }
-        if role == Role::Member && self.config.approve_rejoining {
+        if role == Role::Member {
             let accused: Vec<u16> =
                 status.read(|report| report.evidence.iter().map(|proof| proof.accused).collect());
             let epoch = resources.state.identity().lineage.epoch();
             let (is_linked, is_liar) = (|id| status.reaches(id), |id: ReplicaId| accused.contains(&id.0));
             membership.update(|machine| {
                 // The IDs above belong to the committee in which this replica runs.
-                if machine.state.lineage.epoch() == epoch {
+                if machine.state.lineage.epoch() != epoch {
+                    return;
+                }
+                if self.config.approve_rejoining {
                     machine.state.approve_rejoining(&*node.key, is_linked, is_liar);
+                } else {
+                    machine.state.watch_rejoining(&*node.key, is_linked);
                 }
             });
+        }
+        self.save(resources).await;
+    }
+
+    async fn save(&mut self, resources: &Arc<NodeResources>) {
+        let mut contested =
+            resources.state.changes.update(|machine| machine.state.contested_requests().clone());
+        contested.retain(|_, machines| !machines.is_empty());
+        if contested == self.saved {
+            return;
+        }
+        let (path, bytes) = (resources.home.root().join(CONTESTED_FILE), encode(&contested));
+        self.saved = contested;
+        if let Err(error) = blocking(resources, move |_| replace(&path, &bytes)).await {
+            tracing::warn!(%error, "cannot save which requests to rejoin need approval by hand, so a restart forgets them");
         }
     }
 }

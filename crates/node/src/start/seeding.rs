@@ -3,7 +3,8 @@
 use super::home::NodeDir;
 use crate::execution::RedbBackend;
 use crate::process::{Clock, DataLock, DiskWatch, NodeError};
-use outvote_ledger::{Executor, PendingBlocks, SnapshotError, SnapshotReader, import_state};
+use outvote_ledger::snapshot_file::import_for_successor;
+use outvote_ledger::{PendingBlocks, SnapshotError, SnapshotReader, import_state};
 use outvote_storage::{StateOptions, StateStore};
 use outvote_types::{Committee, SequenceOffset};
 use std::fs::{self, File};
@@ -71,9 +72,7 @@ pub(super) fn seed_founder(
 ) -> Result<(), SeedError> {
     let application = String::from_utf8_lossy(&snapshot.head().application).into_owned();
     let write = |path: &Path| {
-        let (mut backend, genesis) = (open_draft(path)?, committee.genesis_id());
-        import_state(snapshot, &mut backend, (genesis, origin), |_| ())?;
-        Ok(Executor::checkpoint_first_block(&mut backend, genesis).map_err(SnapshotError::from)?)
+        Ok(import_for_successor(snapshot, &mut open_draft(path)?, (committee.genesis_id(), origin))?)
     };
     found(home, &application, write).map(drop)
 }

@@ -1,6 +1,7 @@
 //! Opens a stopped replica offline, to read and sign its last committed state.
 
 mod later_blocks;
+mod lock;
 
 use super::config::NodeConfig;
 use super::disk::{Disk, Purpose};
@@ -30,11 +31,12 @@ pub struct StoppedReplica {
     identity: Identity,
     keys: NodeKeys,
     found: UnexecutedLog,
+    lock: Option<lock::Lock>,
     clock: Clock,
     ledger: Ledger<LookupCallback>,
     pub(super) monitor: Arc<CommandMonitor>,
-    // Declared last, so that the lock is released after the other fields are dropped.
-    _folder: Arc<DataLock>,
+    // Declared last, so that the directories are unlocked after the other fields are dropped.
+    folders: Vec<Arc<DataLock>>,
 }
 
 impl std::fmt::Debug for StoppedReplica {
@@ -67,7 +69,8 @@ impl StoppedReplica {
         let (directory, ledger, recovered) = (disk.logs.data_dir, disk.ledger, disk.log.recovered);
         let found = UnexecutedLog::of(&recovered, identity.committee.committee.epoch());
         let (keyring, verifier) = (Keyring::new(identity.committee.committee.clone()), Verifier::default());
-        let mut replica = Self { identity, keys, found, clock, ledger, monitor, _folder: directory };
+        let mut replica =
+            Self { identity, keys, found, lock: None, clock, ledger, monitor, folders: vec![directory] };
         let commits: Vec<Certificate> = replica.found.commits.values().rev().cloned().collect();
         for commit in commits {
             // Verify the certificate, because the directory may contain forged data. Blocks above a
@@ -75,6 +78,11 @@ impl StoppedReplica {
             if check_certificate(&verifier, &keyring, &commit) && replica.execute_up_to(commit.id)? {
                 replica.found.proven = Some(commit.id);
                 break;
+            }
+        }
+        for record in recovered.records.into_iter().rev() {
+            if let Record::Certificate(certificate) = record {
+                replica.try_lock(certificate);
             }
         }
         // E18: opening has returned to the savepoint, and the next program may be another one.

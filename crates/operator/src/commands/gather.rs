@@ -9,6 +9,7 @@
 //! The waiting list is frozen while owners are asked about it, so that nobody approves an unread
 //! list. The question about the codes has no default, because the inviter's "no" revokes the token.
 
+mod clocks;
 mod finish;
 mod inviter;
 mod joiner;

@@ -6,6 +6,7 @@ pub mod failure;
 pub mod output;
 pub mod program_name;
 pub mod progress;
+pub(crate) mod remedy_delay;
 pub mod time_format;
 
 // Arguments and input files.

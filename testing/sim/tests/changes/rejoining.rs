@@ -20,11 +20,11 @@ fn cluster(trust: Mode, replicas: usize, liar: Option<Behaviour>) -> Result<Epoc
 }
 
 /// Waits until only approvals are missing, and checks that no member gives one by itself.
-fn nobody_approves(mut epochs: Epochs) -> Verdict {
+fn nobody_approves(epochs: &mut Epochs) -> Verdict {
     let (epoch, before) = (epochs.epoch(), epochs.automatic_approvals());
-    reach(&mut epochs, "the new machine consents", |it| it.knows_a_consent(WITNESS))?;
+    reach(epochs, "the new machine consents", |it| it.knows_a_consent(WITNESS))?;
     let has_approved = epochs.run_until(30 * SECOND, |it| it.automatic_approvals() > before);
-    require(&epochs, !has_approved && epochs.epoch() == epoch, "nobody approves")
+    require(epochs, !has_approved && epochs.epoch() == epoch, "nobody approves")
 }
 
 /// Scenario 78.
@@ -43,14 +43,19 @@ pub(crate) fn a_member_loses_its_disk_twice(trust: Mode, replicas: usize, lost: 
     epochs.kill(WITNESS, 0);
     epochs.kill(restored, FOR_GOOD_US);
     epochs.restore(restored);
-    nobody_approves(epochs)
+    nobody_approves(&mut epochs)
 }
 
 /// Scenario 79.
 pub(crate) fn a_thief_has_the_key_of_an_online_member() -> Verdict {
     let mut epochs = cluster(Mode::Byzantine, 4, None)?;
     epochs.restore(3);
-    nobody_approves(epochs)
+    nobody_approves(&mut epochs)?;
+    // The request must not wait for the member's next outage, but a later restore still works.
+    epochs.kill(3, FOR_GOOD_US);
+    nobody_approves(&mut epochs)?;
+    epochs.restore(3);
+    settle(&mut epochs, 1)
 }
 
 /// Scenario 80.
@@ -58,7 +63,7 @@ pub(crate) fn a_liar_wants_the_place_of_an_offline_member() -> Verdict {
     let mut epochs = cluster(Mode::Byzantine, 4, None)?;
     epochs.kill(3, FOR_GOOD_US);
     epochs.propose_replacement_by(&[0], 3).map_err(|refusal| refusal.to_string())?;
-    nobody_approves(epochs)
+    nobody_approves(&mut epochs)
 }
 
 /// Scenario 81.
@@ -67,7 +72,7 @@ pub(crate) fn a_proven_liar_asks_for_new_keys() -> Verdict {
     reach(&mut epochs, "the lie is proven", |it| (1..4).all(|home| it.has_evidence(home, ReplicaId(0))))?;
     epochs.kill(0, FOR_GOOD_US);
     epochs.restore(0);
-    nobody_approves(epochs)
+    nobody_approves(&mut epochs)
 }
 
 /// Scenario 82.
@@ -76,5 +81,5 @@ pub(crate) fn a_member_tries_to_escape_its_replacement() -> Verdict {
     epochs.kill(3, FOR_GOOD_US);
     epochs.propose_replacement_by(&[0, 1], 3).map_err(|refusal| refusal.to_string())?;
     epochs.restore(3);
-    nobody_approves(epochs)
+    nobody_approves(&mut epochs)
 }

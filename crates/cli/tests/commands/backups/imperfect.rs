@@ -2,13 +2,17 @@
 
 use super::{fails, files_in, generation, json, manual_command, set_daily, words};
 use crate::PROGRAM;
+use crate::disk_faults::can_trace;
 use crate::door::get;
 use crate::own_machines::texts;
-use outvote_testkit::{PATIENCE, Running, Stage, chat_goes_on, free_ports, set_mode, until};
+use outvote_testkit::{
+    PATIENCE, Running, Stage, cannot_be_done_here, chat_goes_on, free_ports, set_mode, until,
+};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 const HOME: &str = "net/replica-0";
 const SAVE: &str = "backup backup --home net/replica-0";
@@ -75,6 +79,30 @@ fn an_unmounted_disk_is_noticed(stage: &Stage) {
     assert!(stage.run(&["doctor", "--home", HOME]).out.contains("on the replica's own disk"));
 }
 
+/// Like FAT, strace ignores changes of permissions without an error. The replica must be stopped.
+fn a_readable_directory_needs_consent(stage: &Stage) {
+    if !can_trace() {
+        return cannot_be_done_here(
+            "a_readable_directory_needs_consent",
+            "strace, and the right to trace a process",
+        );
+    }
+    fs::create_dir(stage.path("stick")).unwrap();
+    set_mode(&stage.path("stick"), 0o755);
+    let save = |option: &str| {
+        let mut traced = Command::new("strace");
+        traced.args(words("-f -qq -o /dev/null -e trace=fchmod -e inject=fchmod:retval=0")).arg(PROGRAM);
+        traced.args(words(&format!("backup stick --home {HOME} {option}"))).current_dir(stage.folder.path());
+        outvote_testkit::ended(traced.output().unwrap())
+    };
+    let refused = save("");
+    assert!(refused.code == 2 && refused.err.contains("pass --allow-readable"), "{refused:?}");
+    assert!(files_in(&stage.path("stick")).is_empty());
+    let saved = save("--allow-readable");
+    assert_eq!(saved.code, 0, "{saved:?}");
+    assert_eq!(json(stage, "backup verify stick")["blobs"], 2);
+}
+
 fn a_dry_run_changes_nothing(stage: &Stage) {
     let before = contents(&stage.path("backup"));
     fs::create_dir(stage.path("tmp")).unwrap();
@@ -120,11 +148,15 @@ fn a_backup_needs_only_its_history_to_be_restored() {
     let (stage, replica, _) = backed_up_chat();
     let (written, root) = (texts(&stage, "lobby", HOME), generation(&stage));
     replica.stop();
+    a_readable_directory_needs_consent(&stage);
     damage(&blobs(&stage, "backup")[0]);
+    damage(&root.join("data/outcomes"));
     fs::remove_file(root.join("keys/http.token")).unwrap();
     File::create(root.join("config/stray")).unwrap().set_len(1 << 30).unwrap();
     files_in(&stage.path("backup")).iter().for_each(|path| set_mode(path, 0o644));
-    for reason in ["http.token is missing", ".blob was modified", "add --skip-damaged"] {
+    for reason in
+        ["http.token is missing", ".blob was modified", "outcomes was modified", "add --skip-damaged"]
+    {
         fails(&stage, "restore backup --home new --successor --yes", 1, reason);
     }
     assert!(!stage.path("new").exists());
@@ -140,6 +172,8 @@ fn a_backup_needs_only_its_history_to_be_restored() {
     is_restored("new", HOME);
 
     fs::remove_file(root.join("config/stray")).unwrap();
+    // Without the index, nothing shows that the outcomes are damaged, so undo that damage.
+    damage(&root.join("data/outcomes"));
     fs::rename(stage.path("backup/backup.index"), stage.path("index")).unwrap();
     assert_eq!(json(&stage, "restore backup --dry-run --skip-damaged")["blobs"], 1);
     fs::rename(stage.path("index"), stage.path("backup/backup.index")).unwrap();

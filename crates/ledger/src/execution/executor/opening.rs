@@ -89,17 +89,6 @@ impl Executor {
         Ok(executor)
     }
 
-    /// H37: makes the first block a checkpoint, in a state that has just been imported. This is
-    /// sound only if no other replica executes that block, because they would disagree (C1).
-    ///
-    /// # Errors
-    /// Fails if the backend fails.
-    #[doc(hidden)]
-    pub fn checkpoint_first_block(backend: &mut dyn Backend, genesis: Digest) -> Result<(), BackendError> {
-        let executed = Executed { sequence: Sequence(0), id: genesis, header: None, bytes: u64::MAX };
-        backend.commit(Writes::from([(layout::EXECUTED.to_vec(), Some(encode(&executed).into()))]))
-    }
-
     /// Reloads the execution progress from the durable state.
     pub(crate) fn reread_executed(&mut self) -> Result<(), ExecutionError> {
         let executed = read_executed(self.store.backend(), &self.config)?;

@@ -20,6 +20,7 @@ mod record;
 mod request;
 mod service;
 mod staging;
+mod stopped_copy;
 mod table_request;
 mod writer;
 
@@ -32,6 +33,7 @@ pub use record::{LastBackup, Record};
 pub use request::request;
 pub(super) use service::Service;
 pub use staging::{Staging, copy_entry};
+pub(super) use stopped_copy::copy_stopped;
 pub use table_request::request_entries;
 pub use writer::of_stopped;
 

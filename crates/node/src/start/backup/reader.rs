@@ -119,18 +119,7 @@ fn intact_files(
 impl Backup {
     /// Checks every file against its checksum, every blob against its ID, and the state and the
     /// blocks against the quorum's signatures. Waits for a run that is writing to `dir`.
-    ///
-    /// # Errors
-    /// Fails if `dir` has no backup, and names the first file that is changed or missing.
-    pub fn open(dir: &Path) -> Result<Self, BackupError> {
-        let backup = Self::salvage(dir)?;
-        match backup.damage.first() {
-            Some(first) => Err(BackupError::new(Cause::Damaged, format!("the backup is damaged: {first}"))),
-            None => Ok(backup),
-        }
-    }
-
-    /// Like [`Backup::open`], but requires only the history. [`Backup::damage`] lists the rest.
+    /// Only the history must be intact, and [`Backup::damage`] lists the other damaged files.
     ///
     /// # Errors
     /// Fails if `dir` has no backup, or if its history is damaged.

@@ -36,27 +36,31 @@ impl StoppedReplica {
         Ok((blocks, archive.certificate(last)?.or_else(|| self.found.commits.get(&last).cloned())))
     }
 
+    /// H9: no block after the final one of an epoch is executed, even if it has a certificate.
+    pub(super) fn has_epoch_ended(&self) -> bool {
+        let header = self.ledger.executor().executed_header();
+        header.is_some_and(|last| last.body.is_change() && last.body.epoch == self.committee().epoch())
+    }
+
     /// Executes the blocks that lead from the last executed one to the one that `commit` names.
     /// Does nothing unless a quorum of this replica's committee has signed `commit`, and `blocks`
-    /// has all of those blocks.
+    /// has all of those blocks. A prepare certificate only makes them the
+    /// [locked blocks](Self::locked_blocks).
     ///
     /// # Errors
     /// Fails if the state database fails.
     #[doc(hidden)]
     pub fn extend(&mut self, blocks: Vec<Block>, commit: Certificate) -> Result<(), NodeError> {
-        let (keyring, header) =
-            (Keyring::new(self.committee().clone()), self.ledger.executor().executed_header());
-        // H9: no block after the final one of an epoch is executed, even if it has a certificate.
-        let has_ended =
-            header.is_some_and(|last| last.body.is_change() && last.body.epoch == keyring.epoch());
-        if has_ended
-            || commit.phase != Phase::Commit
-            || !check_certificate(&Verifier::default(), &keyring, &commit)
-        {
+        let keyring = Keyring::new(self.committee().clone());
+        if self.has_epoch_ended() || !check_certificate(&Verifier::default(), &keyring, &commit) {
             return Ok(());
         }
         let sound = blocks.into_iter().filter(Block::is_consistent);
         self.found.blocks = sound.map(|block| (block.header.body.id(), Arc::new(block))).collect();
+        if commit.phase != Phase::Commit {
+            self.try_lock(commit);
+            return Ok(());
+        }
         let Some(path) = self.blocks(self.executed().1, commit.id) else { return Ok(()) };
         let final_block = path.iter().map(|block| &block.header.body).find(|header| header.is_change());
         let goal = final_block.map_or(commit.id, |header| header.id());

@@ -29,7 +29,8 @@ pub struct Offer {
 pub struct Page {
     /// The blocks, oldest first.
     pub blocks: BoundedVec<Block, PAGE_BLOCKS>,
-    /// The last block's COMMIT certificate. Without it, the blocks wait for a later page.
+    /// The last block's COMMIT certificate, or its prepare certificate if it is the sender's lock.
+    /// Without a certificate, the blocks wait for a later page.
     pub commit: Option<Certificate>,
 }
 

@@ -16,6 +16,7 @@ use crate::common::time_format::day;
 use crate::hooks::Hooks;
 use crate::membership::short;
 use crate::mode_option::ModeOption;
+use crate::rejoining::{record_proposal, rejoining_member, rejoining_warning};
 use clap::Args;
 use outvote::{
     ChangeRejection, Learner, Member, MembershipChangeRequest, NodeDir, Operator, PendingChange, ReplicaId,
@@ -165,6 +166,10 @@ impl OperatorSession {
         let is_valid = |id: &ReplicaId| open.withdrawals.iter().all(|(other, _)| other != id);
         summary.approved_by =
             open.approvals.iter().map(|(id, _)| *id).filter(is_valid).map(|id| id.0).collect();
+        let leave: Vec<u16> = open.change.leave.iter().map(|id| id.0).collect();
+        summary
+            .warnings
+            .extend(rejoining_member(&leave, joining.len(), &summary.approved_by).map(rejoining_warning));
         Ok((open, summary))
     }
 }
@@ -212,6 +217,7 @@ impl SigningOptions {
             summary.warnings.push(NEEDS_SNAPSHOT.into());
         }
         self.ask(&summary, "Propose and approve this change?")?;
+        record_proposal(self.home_dir.path(), new);
         session.runtime.block_on(session.operator.propose(&proposal)).map_err(refused)?;
         print_approval(summary, session.me, output)
     }

@@ -12,6 +12,7 @@ use crate::common::following::FETCH_ADVICE;
 use crate::common::time_format::{describe_clock_offsets, describe_wrong_clock, future_date_warning};
 use crate::fork::{Divergence, Fork};
 use crate::membership::{self, Obstacle};
+use crate::rejoining::approval_warning;
 use crate::votes::{QuorumStatus, Votes};
 use outvote::CommitteeFile;
 use outvote_node::demo_directory;
@@ -26,6 +27,11 @@ const LAG_MAX: u64 = 256;
 /// replicas are intact.
 const KEEP_DATA: &str = "Until then, the cluster commits no writes. Keep every replica directory, because \
     the latest writes may be stored only on replicas that are offline";
+
+/// The way out if the quorum does not come back.
+const START_SUCCESSOR: &str = "continue in a successor cluster: one owner stops their replica and runs `outvote \
+    restore --successor`, or adds a backup's directory to that command on a new machine. Lost replicas cannot \
+    rejoin without a quorum";
 
 /// Runs all cluster checks on the replicas' status report.
 pub(super) fn examine(
@@ -85,7 +91,7 @@ fn changes(report: &ClusterStatus, findings: &mut Vec<Finding>) {
     findings.extend(report.changes.iter().map(|change| {
         let message = membership::describe_change(change, report);
         let remedy = Obstacle::of(change).map(|obstacle| obstacle.remedy).filter(|remedy| !remedy.is_empty());
-        match (remedy, membership::is_agreed(change)) {
+        match (remedy.or_else(|| approval_warning(change)), membership::is_agreed(change)) {
             (Some(remedy), true) => Finding::fail("members", message, remedy),
             (Some(remedy), false) => Finding::note("members", message, remedy),
             (None, true) => {
@@ -161,7 +167,10 @@ fn quorum(report: &ClusterStatus, home: &Path) -> Finding {
         return Finding::note(
             "quorum",
             shortage,
-            "run `outvote doctor` on one of the machines that this machine cannot reach",
+            format!(
+                "run `outvote doctor` on one of the machines that this machine cannot reach. If they are gone \
+                 for good, {START_SUCCESSOR}"
+            ),
         );
     }
     let fix = match (votes.lost > votes.spare(), report.demo) {
@@ -170,19 +179,19 @@ fn quorum(report: &ClusterStatus, home: &Path) -> Finding {
                 "correct the wrong clocks with NTP, and start replicas until a quorum can vote. {KEEP_DATA}"
             )
         }
-        (false, false) => format!("start replicas until a quorum is running. {KEEP_DATA}"),
+        (false, false) => format!(
+            "start replicas until a quorum is running. {KEEP_DATA}. If too many are gone for good, {START_SUCCESSOR}"
+        ),
         (false, true) => format!(
             "start replicas until a quorum is running. `outvote demo` starts all of them, and a \
              replica that was made `mute` counts as offline until you run `outvote traitor ID honest`. \
              {KEEP_DATA}"
         ),
-        (true, false) => {
+        (true, false) => format!(
             "start the offline replicas, and restore the latest data of each replica that can no \
-             longer vote. If that is impossible, the cluster can never commit again: export its data \
-             and create a new cluster. Keep the old replica directories, because client/ may contain \
-             users' keys"
-                .into()
-        }
+             longer vote. If that is impossible, the cluster can never commit again, so {START_SUCCESSOR}. \
+             Keep the old replica directories, because client/ may contain users' keys"
+        ),
         (true, true) => format!(
             "too many replicas can never vote again, so this demo cannot commit any more. To start \
              over, stop the demo and delete its directory, {}. This deletes all of its messages, names \

@@ -3,6 +3,7 @@
 mod backup;
 mod cluster;
 mod connections;
+mod copies;
 mod https;
 mod paths;
 mod replica_dir;

@@ -90,6 +90,12 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
     super::https::examine(&name, &home, is_running, findings);
     disk(&name, path, findings);
     super::backup::examine(&name, &home, findings);
+    if let Some((latest, report)) = survey {
+        super::copies::examine(&name, &home, &latest.file, report, findings);
+    }
+    if let Some((found, fix)) = outvote_node::ignored_clock_jump(path).filter(|_| is_running) {
+        findings.push(Finding::fail(format!("{name}: clock"), found, fix));
+    }
 }
 
 /// Returns the committees that this directory knows, extended by the changes that it has missed.

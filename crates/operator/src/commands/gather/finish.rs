@@ -5,6 +5,7 @@ use crate::commands::restore::backup::install_latest_committee;
 use crate::commands::start::{StartedReplica, report_membership_changes};
 use crate::common::failure::Failure;
 use crate::common::output::note;
+use crate::common::remedy_delay::RemedyDelay;
 use crate::hooks::Hooks;
 use crate::membership::short;
 use crate::service::{Scope, Service, check_https_port};
@@ -12,10 +13,11 @@ use outvote::{ChangeReport, CommitteeFile, Digest, NodeHandle, Report};
 use outvote_types::{Epoch, SignedChange};
 use serde_json::{Value, json};
 use std::path::Path;
+use std::time::Instant;
 
 /// Describes what an open change is waiting for.
-pub(super) fn describe_progress(change: &ChangeReport) -> String {
-    let ChangeReport { id, approved_by, needed, waits_for, remedy, .. } = change;
+pub(super) fn describe_progress(change: &ChangeReport, delay: &RemedyDelay) -> String {
+    let ChangeReport { id, approved_by, needed, waits_for, obstacle, remedy, .. } = change;
     if approved_by.len() < *needed {
         return format!(
             "The change has {} of the {needed} approvals that it needs. Members approve it with `outvote \
@@ -24,7 +26,7 @@ pub(super) fn describe_progress(change: &ChangeReport) -> String {
             short(id)
         );
     }
-    let remedy = if remedy.is_empty() { String::new() } else { format!(" {remedy}.") };
+    let remedy = delay.sentence(obstacle, remedy, Instant::now());
     format!("Waiting: {waits_for}.{remedy}")
 }
 
@@ -35,11 +37,12 @@ pub(super) async fn wait_for_change(
     epoch: Epoch,
     id: Digest,
 ) -> Result<(), Failure> {
+    let delay = RemedyDelay::default();
     while tokio::time::timeout(POLL_INTERVAL, handle.until_after(epoch)).await.is_err() {
         let change = handle.changes().into_iter().find(|change| change.id == id.to_hex());
         context.terminal.status(change.as_ref().map_or_else(
             || "The change is no longer open. To propose it again, restart this command.".into(),
-            describe_progress,
+            |change| describe_progress(change, &delay),
         ));
     }
     let lineage = handle.lineage();

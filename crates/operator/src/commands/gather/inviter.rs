@@ -13,6 +13,7 @@ use crate::common::output::note;
 use crate::common::time_format::{DAY_US, day};
 use crate::membership::short;
 use crate::overlay::{IS_AVAILABLE, key_in_address};
+use crate::rejoining::record_proposal;
 use outvote::{
     Change, Committee, Digest, Member, MembershipChangeRequest, Operator, ReplicaId, learner_code,
 };
@@ -316,6 +317,7 @@ impl<'a> Inviter<'a> {
                     .operator
                     .draft(MembershipChangeRequest { mode: Some(plan.mode), leave, come })
                     .map_err(refused)?;
+                record_proposal(self.context.dir.home.root(), &proposal.change);
                 self.operator.propose(&proposal).await.map_err(refused)?;
                 proposal.change.id()
             }

@@ -4,13 +4,14 @@ use super::finish::describe_progress;
 use super::relays::{self, inviter_address};
 use super::replica_dir::{ReplicaDir, default_name};
 use super::roster::{BYZANTINE_MIN, Roster, display_name, show_waiting, usual_mode};
-use super::{Context, Gather, POLL_INTERVAL};
+use super::{Context, Gather, POLL_INTERVAL, clocks};
 use crate::commands::init::machine_name;
 use crate::common::clock::now_us;
 use crate::common::connection::runtime;
 use crate::common::discovery::fetch_committee_file;
 use crate::common::failure::Failure;
 use crate::common::output::note;
+use crate::common::remedy_delay::RemedyDelay;
 use crate::common::time_format::day;
 use crate::overlay;
 use outvote::{CommitteeFile, NodeHandle};
@@ -85,7 +86,7 @@ pub(super) async fn check_token(options: &Gather, token: &JoinToken) -> Result<(
     loop {
         match inviter.ask(&JoinRequest { secret: token.secret, applicant: None }).await {
             Ok(JoinResponse::Refused(refusal)) => return Err(refused(refusal)),
-            Ok(_) => return Ok(()),
+            Ok(_) => return clocks::compare(token).await,
             Err(reason) if Instant::now() >= deadline => return Err(unreachable(token, &reason)),
             Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
         }
@@ -107,6 +108,7 @@ pub(super) async fn join(
     let own_key = context.dir.own.consensus_key.to_hex();
     // After the first response, the inviter may be offline for any length of time.
     let mut deadline = Some(deadline(context.options));
+    let delay = RemedyDelay::default();
     while handle.place().is_none() {
         let response = inviter.ask(&request).await;
         let mut changes = handle.changes().into_iter();
@@ -135,7 +137,9 @@ pub(super) async fn join(
             }
             Err(_) => Some("The inviter's machine does not respond. This command keeps trying."),
         };
-        if let Some(status) = change.as_ref().map(describe_progress).or(status.map(String::from)) {
+        if let Some(status) =
+            change.as_ref().map(|change| describe_progress(change, &delay)).or(status.map(String::from))
+        {
             context.terminal.status(status);
         }
         // The timeout is the pause before the next request.

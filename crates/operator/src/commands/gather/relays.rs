@@ -140,6 +140,20 @@ impl Routes {
             member_relays: BoundedVec::truncated(members),
         })
     }
+
+    /// Keeps only the member's relay that the inviter serves itself, at `https`. The other members
+    /// are lost or stopped while a successor is gathered.
+    pub(super) fn without_other_members(self, https: Option<&str>) -> Self {
+        let own = https
+            .and_then(|address| address.strip_suffix(":443"))
+            .map(|host| format!("https://{host}").to_lowercase());
+        Self {
+            member_relays: BoundedVec::truncated(
+                own.into_iter().filter(|own| self.member_relays.contains(own)).collect(),
+            ),
+            ..self
+        }
+    }
 }
 
 fn has_relay(token: &JoinToken) -> bool {
@@ -187,4 +201,24 @@ pub(super) fn advice(token: &JoinToken) -> Option<String> {
         );
     }
     (!lines.is_empty()).then(|| lines.join("\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_successors_token_names_no_relay_of_another_member() {
+        let routes = || Routes {
+            route: InviterRoute::Key(BoundedVec::default()),
+            outside_relays: BoundedVec::truncated(vec![PUBLIC.into()]),
+            member_relays: BoundedVec::truncated(vec!["https://lost.test".into(), "https://own.test".into()]),
+        };
+        assert_eq!(
+            routes().without_other_members(Some("own.test:443")).member_relays[..],
+            ["https://own.test"]
+        );
+        let at_home = routes().without_other_members(None);
+        assert!(at_home.member_relays.is_empty() && at_home.outside_relays[..] == [PUBLIC]);
+    }
 }

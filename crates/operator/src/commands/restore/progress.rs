@@ -4,13 +4,14 @@ use super::backup::install_latest_committee;
 use crate::commands::start::{StartedReplica, report_membership_changes};
 use crate::common::failure::Failure;
 use crate::common::output::{Output, line, note};
+use crate::common::remedy_delay::RemedyDelay;
 use crate::hooks::Hooks;
 use crate::membership::short;
 use outvote::{ChangeReport, NodeDir, NodeHandle};
 use outvote_crypto::KeyPair;
 use outvote_node::renewal;
 use serde_json::json;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -24,7 +25,7 @@ pub(super) async fn follow(
     let StartedReplica { handle, own, .. } = replica;
     let home = NodeDir::new(handle.home());
     let previous: Vec<_> = renewal::previous_keys(&home)?.iter().map(KeyPair::public_key).collect();
-    let mut shown = String::new();
+    let (mut shown, delay) = (String::new(), RemedyDelay::default());
     let id = loop {
         let (report, lineage) = (handle.report(), handle.lineage());
         let place =
@@ -37,7 +38,7 @@ pub(super) async fn follow(
         if place.is_none() && was_member && !previous.iter().copied().any(is_member) {
             return Ok(false);
         }
-        let status = describe(handle, &own.consensus_key.to_hex());
+        let status = describe(handle, &own.consensus_key.to_hex(), &delay);
         if place.is_none() && status != shown {
             note(&status);
             shown = status;
@@ -56,7 +57,7 @@ pub(super) async fn follow(
     Ok(true)
 }
 
-fn describe(handle: &NodeHandle, key: &str) -> String {
+fn describe(handle: &NodeHandle, key: &str, delay: &RemedyDelay) -> String {
     let is_own = |change: &ChangeReport| change.come.iter().any(|new| new.consensus_key == key);
     let Some(change) = handle.changes().into_iter().find(is_own) else {
         return "Contacting the other replicas at the addresses in config/committee.toml.".into();
@@ -66,12 +67,18 @@ fn describe(handle: &NodeHandle, key: &str) -> String {
         return format!("The other replicas have approved the new keys. Waiting: {waits_for}.");
     }
     match come.first().filter(|new| !new.obstacle.is_empty()) {
-        Some(new) if new.remedy.is_empty() => format!("Waiting: {}.", new.waits_for),
-        Some(new) => format!("Waiting: {}. {}.", new.waits_for, new.remedy),
+        Some(new) if new.obstacle == "cannot-reach-members" => {
+            let remedy = "This replica can rejoin only while a quorum is running. If too many replicas are gone for \
+                good, stop this command and start a successor cluster instead, as `outvote doctor` explains";
+            format!("Waiting: {}.{}", new.waits_for, delay.sentence(new.obstacle, remedy, Instant::now()))
+        }
+        Some(new) => {
+            format!("Waiting: {}.{}", new.waits_for, delay.sentence(new.obstacle, new.remedy, Instant::now()))
+        }
         None => format!(
             "The state is copied, and the other replicas should approve within ten seconds. They do not \
-             if the old replica is online, has lied or was replaced within a day, or if their operators \
-             have turned this off. Their operators must then run `outvote committee approve {}`.",
+             if the old replica has been online since this request, has lied or was replaced within a day, or if \
+             their operators have turned this off. Their operators must then run `outvote committee approve {}`.",
             short(id)
         ),
     }

@@ -17,6 +17,7 @@ use crate::common::output::{Output, note};
 use crate::hooks::Hooks;
 use outvote::{Learner, Member, MemberEntry, NodeDir, learner_code};
 use outvote_client_dir::ClientDir;
+use outvote_node::Settings;
 use outvote_node::backup::Backup;
 use outvote_node::joining::{JoinToken, OpenInvitation, TokenKind};
 use outvote_node::succession::{self, Offer};
@@ -56,8 +57,10 @@ impl Gather {
                  Start it on another machine, or from a backup",
             ));
         }
-        let names =
-            ClientDir::new(home.root()).machine_names().into_iter().chain(std::iter::repeat(String::new()));
+        let names = ClientDir::of_replica(home.root())
+            .machine_names()
+            .into_iter()
+            .chain(std::iter::repeat(String::new()));
         let members = history.replica.committee().members.iter().copied().zip(names).enumerate();
         let named = members.map(|(id, (member, name))| match name.is_empty() {
             true => (member, format!("replica {id}")),
@@ -66,7 +69,7 @@ impl Gather {
         let others = named.filter(|(member, _)| *member != dir.own).collect();
         let founder =
             Founder { options: &self, terminal: &terminal, dir, history, others, offers: Vec::new() };
-        let unheard = multi_thread_runtime()?.block_on(founder.run())?;
+        let unheard = multi_thread_runtime()?.block_on(founder.run(hooks))?;
         drop(backup);
         finish_switch(&home)?;
         if let Some(latest) = home.handovers()?.first() {
@@ -80,7 +83,7 @@ impl Gather {
 
 impl Founder<'_> {
     /// Binds the directory to the successor, and returns the names of the members that stayed away.
-    async fn run(mut self) -> Result<Vec<String>, Failure> {
+    async fn run(mut self, hooks: &dyn Hooks) -> Result<Vec<String>, Failure> {
         let (home, mut invitation) = (self.dir.home.clone(), self.invitation()?);
         let mut meeting = None;
         if !self.is_complete() {
@@ -105,6 +108,7 @@ impl Founder<'_> {
         }
         let Learner { member, address, http, name } = self.dir.identity()?;
         let (founder, machines) = (MemberEntry { member, address }, self.ready().count().min(MAX_APPLICANTS));
+        self.history = self.history.up_to_lock(&home, hooks)?;
         let cluster = succession::found(
             &home,
             &mut self.history.replica,
@@ -136,8 +140,9 @@ impl Founder<'_> {
     }
 
     fn show_token(&self, &OpenInvitation { secret, expires, .. }: &OpenInvitation) -> Result<(), Failure> {
+        let https = Settings::load(&self.dir.home.config())?.https.map(|https| https.host.address());
         let Routes { route, outside_relays, member_relays } =
-            Routes::of(&self.dir.home, self.dir.identity()?.address)?;
+            Routes::of(&self.dir.home, self.dir.identity()?.address)?.without_other_members(https.as_deref());
         let (cluster, inviter) = (self.history.replica.committee().cluster_id(), self.dir.own.link_key);
         let token = JoinToken {
             cluster,

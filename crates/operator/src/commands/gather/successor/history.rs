@@ -2,24 +2,36 @@
 
 use crate::common::failure::Failure;
 use crate::common::files;
+use crate::common::output::note;
 use crate::hooks::Hooks;
 use outvote::NodeDir;
 use outvote_node::StoppedReplica;
 use outvote_node::backup::Backup;
 use outvote_node::succession::{self, PAGE_BLOCKS, Page};
-use outvote_types::{BoundedVec, Certificate, HandoverRecord, Sequence};
+use outvote_types::{Block, BoundedVec, Certificate, HandoverRecord, Sequence};
+use std::collections::VecDeque;
 use std::path::PathBuf;
 
 pub(super) struct History {
     pub(super) replica: StoppedReplica,
     /// The certificate of a backup's last block, which its archive lacks.
     last_commit: Option<Certificate>,
-    // Declared last, so that it is deleted after the replica has closed its files.
-    _unpacked: Option<Unpacked>,
+    // Declared last, so that they are deleted after the replica has closed its files.
+    unpacked: Vec<Unpacked>,
 }
 
-/// The directory with a backup's state and keys, which is deleted after use.
+/// A directory with a copy of the state and the keys, which is deleted after use.
 struct Unpacked(PathBuf);
+
+impl Unpacked {
+    fn reserve(home: &NodeDir, name: &str) -> Result<Self, Failure> {
+        let work = succession::work_directory(home);
+        files::create_private_dir(&work)?;
+        // An interrupted attempt may have left this directory behind.
+        drop(Self(work.join(name)));
+        Ok(Self(work.join(name)))
+    }
+}
 
 impl Drop for Unpacked {
     fn drop(&mut self) {
@@ -33,15 +45,11 @@ impl History {
     pub(super) fn open(home: &NodeDir, backup: Option<&Backup>, hooks: &dyn Hooks) -> Result<Self, Failure> {
         let Some(backup) = backup else {
             let replica = StoppedReplica::open(home, hooks.application(home, None)?)?;
-            return Ok(Self { replica, last_commit: None, _unpacked: None });
+            return Ok(Self { replica, last_commit: None, unpacked: Vec::new() });
         };
-        let work = succession::work_directory(home);
-        files::create_private_dir(&work)?;
-        // An interrupted attempt may have left this directory behind.
-        drop(Unpacked(work.join("unpacked")));
-        let unpacked = Unpacked(work.join("unpacked"));
+        let unpacked = Unpacked::reserve(home, "unpacked")?;
         let replica = backup.unpack(&unpacked.0, hooks.application(&backup.home(), None)?)?;
-        Ok(Self { replica, last_commit: backup.last_certificate().cloned(), _unpacked: Some(unpacked) })
+        Ok(Self { replica, last_commit: backup.last_certificate().cloned(), unpacked: vec![unpacked] })
     }
 
     /// Returns the sequence number of the last block.
@@ -62,8 +70,44 @@ impl History {
         Ok(Page { blocks: BoundedVec::truncated(blocks), commit })
     }
 
+    /// Returns the pages that lead from the last block to the latest lock.
+    pub(super) fn locked_pages(&self) -> VecDeque<Page> {
+        let Some((lock, blocks)) = self.replica.locked_blocks() else { return VecDeque::new() };
+        let page = |block: &Block| Page {
+            blocks: BoundedVec::truncated(vec![block.clone()]),
+            commit: (block.header.body.sequence == lock.sequence).then(|| lock.clone()),
+        };
+        blocks.iter().map(|block| page(block)).collect()
+    }
+
+    /// H36: continues the history up to the latest lock, in a temporary directory within `home`.
+    pub(super) fn up_to_lock(mut self, home: &NodeDir, hooks: &dyn Hooks) -> Result<Self, Failure> {
+        if self.replica.locked_blocks().is_some() {
+            let application = hooks.application(&NodeDir::new(self.replica.home()), None)?;
+            let copy = Unpacked::reserve(home, "locked")?;
+            self.replica = self.replica.into_locked_copy(&copy.0, application)?;
+            self.unpacked.push(copy);
+        }
+        Ok(self)
+    }
+
     /// H36: fails if the successor that starts from `record` lacks or contradicts this history.
-    pub(super) fn check_is_in(&mut self, record: &HandoverRecord) -> Result<(), Failure> {
+    pub(super) fn check_is_in(
+        mut self,
+        record: &HandoverRecord,
+        home: &NodeDir,
+        hooks: &dyn Hooks,
+    ) -> Result<(), Failure> {
+        match self.replica.locked_blocks().map(|(lock, _)| (lock.sequence, lock.id)) {
+            Some((_, id)) if id == record.checkpoint.id => self = self.up_to_lock(home, hooks)?,
+            // This is no error, because another machine may have had a later lock.
+            Some((locked, _)) if locked >= record.checkpoint.sequence => note(&format!(
+                "warning: the successor lacks block {}, which this machine has voted for. If the missing \
+                 machines committed that block, its writes are lost.",
+                self.number_of(locked)
+            )),
+            _ => {}
+        }
         let ((last, id), taken) = (self.replica.executed(), &record.checkpoint);
         let problem = if taken.sequence < last {
             format!(

@@ -4,7 +4,7 @@ use super::super::joiner::{check_committee, check_token, deadline, refused, unre
 use super::super::relays::{self, inviter_address};
 use super::super::replica_dir::ReplicaDir;
 use super::super::terminal::Terminal;
-use super::super::{Gather, POLL_INTERVAL};
+use super::super::{Gather, POLL_INTERVAL, clocks};
 use super::history::History;
 use super::meeting::PAGE_TIMEOUT;
 use super::{RollCall, describe_history, finish_switch};
@@ -62,8 +62,7 @@ pub(in super::super) fn join(
     let history = old.map(|_| History::open(&home, backup.as_ref(), hooks)).transpose()?;
     let mut joiner = Joiner { options, terminal, dir, history, deadline: Some(deadline(options)) };
     let (token, committee) = runtime()?.block_on(joiner.find_successor(token))?;
-    joiner.check_successor(&token, &committee)?;
-    drop(joiner);
+    joiner.check_successor(&token, &committee, hooks)?;
     if let Some(backup) = backup {
         backup.copy_blobs(&home)?;
         copy_client_files(&backup.home(), &home)?;
@@ -166,11 +165,17 @@ impl Joiner<'_> {
                 Ok(connection) => connection,
                 Err(error) => return Ok(Err(error.to_string())),
             };
+        clocks::compare(token).await?;
         let (key, last) =
             (self.dir.home.keys()?.consensus, self.history.as_ref().map_or(Sequence(0), History::last));
-        let offer = Offer::sign(&key, (&token.cluster, token.secret), self.dir.own, &self.dir.name(), last);
-        let mut page = Page::default();
+        let shared = self.history.as_ref().filter(|history| may_receive_blocks(history, token));
+        let (mut locked, mut page) = (shared.map(History::locked_pages).unwrap_or_default(), Page::default());
         loop {
+            // Until the last page of the lock, the offer includes it, so that the founder waits.
+            let offered =
+                locked.back().and_then(|page| page.commit.as_ref()).map_or(last, |lock| lock.sequence);
+            let offer =
+                Offer::sign(&key, (&token.cluster, token.secret), self.dir.own, &self.dir.name(), offered);
             let reached = match exchange(&mut connection, &offer, &page).await {
                 Some(Reply::Reached(reached)) => reached,
                 Some(Reply::Founded(cluster)) => return Ok(Ok(cluster)),
@@ -180,6 +185,7 @@ impl Joiner<'_> {
             self.deadline = None;
             page = match self.history.as_ref().filter(|_| reached < last) {
                 Some(history) => next_page(history, token, &page, reached)?,
+                None if !locked.is_empty() => locked.pop_front().unwrap_or_default(),
                 None => {
                     self.terminal.status("Waiting for the inviter to start the successor.".into());
                     tokio::time::sleep(POLL_INTERVAL).await;
@@ -190,7 +196,7 @@ impl Joiner<'_> {
     }
 
     /// H36, H38: checks the successor before anything in the directory is given up.
-    fn check_successor(&mut self, token: &JoinToken, committee: &str) -> Result<(), Failure> {
+    fn check_successor(self, token: &JoinToken, committee: &str, hooks: &dyn Hooks) -> Result<(), Failure> {
         check_committee(token, committee, None)?;
         let (_, lineage) = CommitteeFile::parse_with_lineage(committee).map_err(Failure::failed)?;
         let own = self.dir.own.consensus_key;
@@ -207,20 +213,25 @@ impl Joiner<'_> {
         else {
             return Err(Failure::usage("this token is not for a successor of this machine's cluster"));
         };
-        self.history.iter_mut().try_for_each(|history| history.check_is_in(record))?;
+        self.history
+            .into_iter()
+            .try_for_each(|history| history.check_is_in(record, &self.dir.home, hooks))?;
         note(&describe_history(record));
         Ok(())
     }
+}
+
+/// Blocks contain private rooms, so they go only to a machine that was entitled to them.
+fn may_receive_blocks(history: &History, token: &JoinToken) -> bool {
+    history.replica.committee().members.iter().any(|member| member.link_key == token.inviter)
 }
 
 /// Returns the page that follows `sent`, for a founder whose last block is `reached`.
 fn next_page(history: &History, token: &JoinToken, sent: &Page, reached: Sequence) -> Result<Page, Failure> {
     let sent_up_to = sent.blocks.last().map_or(reached, |block| block.header.body.sequence);
     let was_refused = sent.commit.is_some() && reached < sent_up_to;
-    // Blocks contain private rooms, so they go only to a machine that was entitled to them.
-    let is_member = history.replica.committee().members.iter().any(|member| member.link_key == token.inviter);
     let page = history.page_after(reached.max(sent_up_to))?;
-    if is_member && !was_refused && !page.blocks.is_empty() {
+    if may_receive_blocks(history, token) && !was_refused && !page.blocks.is_empty() {
         return Ok(page);
     }
     Err(Failure::rejected(format!(

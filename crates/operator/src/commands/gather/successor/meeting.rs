@@ -1,5 +1,6 @@
 //! H36: the founder's listener, which receives the other machines' offers and blocks.
 
+use super::super::clocks;
 use crate::common::failure::Failure;
 use crate::overlay::Endpoint;
 use outvote::{Committee, NodeDir};
@@ -124,6 +125,10 @@ impl ConnectionHandler {
                 frame = reader.next() => frame.ok()??,
                 _ = &mut displaced => return None,
             };
+            if let Some(time) = clocks::response_to(&frame) {
+                writer.send(&[time]).await.ok()?;
+                continue;
+            }
             let (offer, page): (Offer, Page) = decode(&frame).ok()?;
             let reply = if offer.is_valid((&self.old, self.secret)) {
                 bytes += if page.blocks.is_empty() { 0 } else { frame.len() };

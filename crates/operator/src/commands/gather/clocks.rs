@@ -1,0 +1,68 @@
+//! Compares this machine's clock with the inviter's, before either relies on the other.
+
+use super::relays::inviter_address;
+use crate::common::clock::now_us;
+use crate::common::failure::Failure;
+use crate::common::output::note;
+use crate::common::time_format::{format_duration, minute};
+use outvote_node::clocks::{ClockReading, prevents_voting};
+use outvote_node::joining::{JoinToken, TokenKind};
+use outvote_transport::{Limits, connect_client};
+use outvote_types::{Blob, ToClient, ToReplica, decode, encode};
+use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+
+/// W7: even a crash-tolerant cluster doubts a clock that differs by more than this.
+const DIFFERENCE_MAX_US: u64 = 10_000_000;
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Returns the request for an inviter's time. A meeting has no status, because it is no replica.
+fn request(kind: TokenKind) -> Vec<u8> {
+    let what = if kind == TokenKind::Meeting { "clock" } else { "status" };
+    encode(&ToReplica::Inspect { id: 0, what: Blob::new(what.into()).unwrap_or_default() })
+}
+
+/// Returns a meeting's response, if `frame` asks for its time.
+pub(super) fn response_to(frame: &[u8]) -> Option<Vec<u8>> {
+    let json = Blob::new(json!({"now_us": now_us()}).to_string().into())?;
+    (frame == request(TokenKind::Meeting)).then(|| encode(&ToClient::Report { id: 0, json }))
+}
+
+async fn read(token: &JoinToken) -> Option<ClockReading> {
+    let (mut reader, mut writer) =
+        connect_client(&inviter_address(token), token.inviter, &Limits::default()).await.ok()?;
+    let (asked_us, asked_at) = (now_us(), Instant::now());
+    writer.send(&[request(token.kind)]).await.ok()?;
+    loop {
+        if let ToClient::Report { json, .. } = decode(&reader.next().await.ok()??).ok()? {
+            let report: Value = serde_json::from_slice(&json).ok()?;
+            return Some(ClockReading::new(report["now_us"].as_u64()?, asked_us, asked_at.elapsed()));
+        }
+    }
+}
+
+/// Fails if the clocks are far apart, and warns if they differ enough to cost a vote. The founder
+/// of a successor reports no time if it runs an older release.
+pub(super) async fn compare(token: &JoinToken) -> Result<(), Failure> {
+    let Ok(Some(ClockReading { ahead_us, error_us })) = tokio::time::timeout(TIMEOUT, read(token)).await
+    else {
+        return Ok(());
+    };
+    let certain_us = ahead_us.unsigned_abs().saturating_sub(error_us);
+    let side = if ahead_us > 0 { "ahead of" } else { "behind" };
+    let found =
+        format!("the inviter's clock is {} {side} this machine's", format_duration(ahead_us.unsigned_abs()));
+    if certain_us > DIFFERENCE_MAX_US {
+        return Err(Failure::failed(format!(
+            "this machine did not join, because {found}, which shows {}. Correct the wrong clock with NTP, and \
+             run this command again. If it is the inviter's, the inviter should then run `outvote doctor`",
+            minute(now_us())
+        )));
+    }
+    if prevents_voting(0_i64.saturating_sub_unsigned(certain_us)) {
+        note(&format!(
+            "warning: {found}. Synchronize both with NTP, because a replica with a wrong clock may be unable to vote."
+        ));
+    }
+    Ok(())
+}
