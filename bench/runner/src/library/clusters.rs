@@ -14,7 +14,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(150);
 
 /// Starts one cluster in this process.
 pub(super) async fn start<A: Application>(
-    make: impl Fn() -> A + Send + 'static,
+    make: impl Fn() -> A + Send + Sync + 'static,
 ) -> Result<Cluster, BenchError> {
     let failed = |error: ClusterError| BenchError::Cluster(format!("could not be started: {error}"));
     Cluster::start(REPLICAS, make).await.map_err(failed)

@@ -154,6 +154,10 @@ impl ExecutionThread {
         loop {
             if let Some(threads) = &mut self.query_threads {
                 threads.tick(self.clock.now());
+                // An open view would prevent the compaction at the end of the transfer.
+                if self.ledger.executor().interrupted_transfer().is_some() {
+                    threads.cancel();
+                }
             }
             while let Some(query) = self.watches.next_query(self.ledger.executor().executed()) {
                 self.step(query)?;
