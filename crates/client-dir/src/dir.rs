@@ -14,6 +14,9 @@ const OF_REPLICA: &str = "config/committee.toml";
 /// The paths at which a replica and the command-line client save later committees.
 const SAVED_BY_REPLICA: &str = "data/committee.toml";
 const SAVED_BY_CLIENT: &str = "client/committee.toml";
+/// The committee file of a successor that the users of a replica directory have followed without
+/// the replica. It is retired with `data/committee.toml` if the replica joins a successor later.
+const FOLLOWED: &str = "data/committee.toml.followed";
 /// The file that stores the web app's URL.
 const WEB_ADDRESS: &str = "client/web-address";
 
@@ -22,6 +25,7 @@ const WEB_ADDRESS: &str = "client/web-address";
 #[derive(Clone, Debug)]
 pub struct ClientDir {
     path: PathBuf,
+    is_for_replica: bool,
 }
 
 impl From<&Self> for ClientDir {
@@ -33,7 +37,33 @@ impl From<&Self> for ClientDir {
 impl ClientDir {
     /// Refers to the directory at `path`, which need not exist yet.
     pub fn new(path: impl Into<PathBuf>) -> Self {
-        Self { path: path.into() }
+        Self { path: path.into(), is_for_replica: false }
+    }
+
+    /// Like [`ClientDir::new`], but talks to the cluster of the directory's replica, even if the
+    /// directory's users have followed a successor.
+    pub fn of_replica(path: impl Into<PathBuf>) -> Self {
+        Self { path: path.into(), is_for_replica: true }
+    }
+
+    /// Returns true if this is the directory of one replica.
+    pub fn has_replica(&self) -> bool {
+        self.path.join(OF_REPLICA).exists()
+    }
+
+    /// Returns true if the users have followed a successor without the directory's replica.
+    pub fn has_left_replica(&self) -> bool {
+        !self.is_for_replica && self.path.join(FOLLOWED).exists()
+    }
+
+    /// Switches the directory's users to another cluster. A replica's own files stay unchanged.
+    pub(crate) fn switch_committee(&self, text: &str) -> Result<(), Error> {
+        if !self.has_replica() && !self.has_left_replica() {
+            return self.install_committee(text);
+        }
+        let path = self.path.join(FOLLOWED);
+        path.parent().map_or(Ok(()), files::create_private_dir)?;
+        files::replace_public(&path, text.as_bytes())
     }
 
     /// Creates the directory if necessary, and writes its committee file.
@@ -56,7 +86,9 @@ impl ClientDir {
 
     /// Returns true if a committee file has been installed in this directory.
     pub fn has_committee(&self) -> Result<bool, Error> {
-        Ok(files::exists(&self.path.join(OF_CLUSTER))? || files::exists(&self.path.join(OF_REPLICA))?)
+        Ok(self.has_left_replica()
+            || files::exists(&self.path.join(OF_CLUSTER))?
+            || files::exists(&self.path.join(OF_REPLICA))?)
     }
 
     /// The IDs of this cluster and of the earlier clusters whose state it took over.
@@ -128,6 +160,9 @@ impl ClientDir {
     /// Returns the path of the committee file that was installed in this cluster or replica
     /// directory.
     fn installed_path(&self) -> Result<PathBuf, Error> {
+        if self.has_left_replica() {
+            return Ok(self.path.join(FOLLOWED));
+        }
         for path in [self.path.join(OF_CLUSTER), self.path.join(OF_REPLICA)] {
             if files::exists(&path)? {
                 return Ok(path);

@@ -10,7 +10,7 @@ mod successor;
 
 use crate::dir::ClientDir;
 use crate::error::Error;
-use crate::{files, following, seen};
+use crate::{files, following, moves, seen};
 use outvote_client::LatestCommittee;
 use outvote_crypto::CommitteeChain;
 pub use outvote_session::chain_selection::Anchor;
@@ -18,7 +18,7 @@ use outvote_session::epoch_changes::with_lineage;
 use outvote_session::handovers::with_handovers;
 use outvote_types::{Digest, Handovers};
 use search::Search;
-pub use successor::{Attendance, Successor, attendance};
+pub use successor::{Attendance, Signer, Successor, attendance, attendance_with};
 
 /// A cluster's current committee, and the handovers that led to that cluster.
 #[derive(Debug)]
@@ -55,8 +55,17 @@ impl Discovered {
                     .into(),
             });
         }
+        self.switch(dir)
+    }
+
+    /// Makes this the directory's committee, although no membership change leads to it.
+    fn switch(&self, dir: &ClientDir) -> Result<(), Error> {
+        let next = self.latest.file.committee.cluster_id();
+        if dir.committee()?.committee.cluster_id() != next {
+            moves::record(dir, next, &self.handovers)?;
+        }
         // Install first, so that a crash cannot leave only an earlier committee in the directory.
-        dir.install_committee(&self.to_toml())?;
+        dir.switch_committee(&self.to_toml())?;
         // A saved committee of the abandoned chain could otherwise count as the later one.
         let saved = dir.saved_committee_path();
         if files::exists(&saved)? {
@@ -66,10 +75,10 @@ impl Discovered {
     }
 }
 
-/// Returns true if the directory contains no replica. A replica gets its committee file from its
-/// operator, and never from a link.
+/// Returns true if the directory contains no replica of its users' cluster. A replica gets its
+/// committee file from its operator, and never from a link.
 pub fn is_client_only(dir: &ClientDir) -> bool {
-    dir.replica_dirs().iter().all(|replica| !replica.join("config").exists())
+    dir.has_left_replica() || dir.replica_dirs().iter().all(|replica| !replica.join("config").exists())
 }
 
 /// Fetches and verifies the committee file of the cluster with this ID, or of the cluster that

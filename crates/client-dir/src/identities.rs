@@ -2,11 +2,11 @@
 
 use crate::dir::ClientDir;
 use crate::error::Error;
-use crate::files;
+use crate::{files, moves};
 use outvote_client::SessionKey;
 use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole};
 use outvote_text::composed;
-use outvote_types::{Digest, MigrationCertificate};
+use outvote_types::Digest;
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -65,16 +65,17 @@ impl Identity {
         self.file.with_extension(format!("{}.{extension}", &session[..16]))
     }
 
-    /// Renames this identity's data files from a predecessor cluster so that they apply to
+    /// Renames this identity's data files from an earlier cluster so that they apply to
     /// `cluster`. This preserves pending requests, read positions and room keys across a snapshot.
-    pub fn migrate_files(&self, cluster: &Digest, handovers: &[MigrationCertificate]) {
+    pub fn migrate_files(&self, cluster: &Digest, dir: &ClientDir) {
+        let earlier = moves::earlier_clusters(dir);
         for extension in
             [OUTBOX, READ, NOTIFICATION_LEVELS, DEVICES, DRAFTS, KEYRING, UNSENT, UPLOADS, EVENTS]
         {
             let own = self.data_file(cluster, extension);
-            for handover in handovers.iter().filter(|_| !own.exists()) {
+            for (before, _) in earlier.iter().filter(|_| !own.exists()) {
                 // Errors are ignored, because the old file usually does not exist.
-                let _ = fs::rename(self.data_file(&handover.record.committee.cluster_id(), extension), &own);
+                let _ = fs::rename(self.data_file(before, extension), &own);
             }
         }
     }

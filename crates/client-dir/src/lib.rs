@@ -13,6 +13,7 @@ mod error;
 pub mod committee_file;
 pub mod files;
 pub mod identities;
+pub mod moves;
 pub mod seen;
 
 // Communication with the cluster.

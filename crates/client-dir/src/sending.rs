@@ -45,7 +45,7 @@ impl Sender {
     ) -> Result<Self, Error> {
         let committee = dir.committee()?;
         let cluster = committee.committee.cluster_id();
-        identity.migrate_files(&cluster, &dir.handovers());
+        identity.migrate_files(&cluster, dir);
         // Nonces are specific to a key and a cluster, so each pair has its own outbox.
         let outbox_file = identity.data_file(&cluster, OUTBOX);
         // Lock the key file, as older versions do, because one of them may be running at the same

@@ -90,6 +90,13 @@ pub enum Notice {
     /// This device's key has signed a change of the user's devices or recovery codes, and the
     /// directory has no record of that. It was restored from a backup, or a copy of it is in use.
     UnknownDeviceList,
+    /// Too few replicas respond to commit anything. If they are lost for good, a person must get a
+    /// link to the successor for [`accept_successor`](crate::ChatClient::accept_successor).
+    #[non_exhaustive]
+    NoQuorum {
+        /// True if a server at a replica's address claims to run a successor, which proves nothing.
+        has_successor: bool,
+    },
 }
 
 impl Display for Notice {
@@ -145,6 +152,16 @@ impl Display for Notice {
             Self::Locked { user } => {
                 write!(f, "another process is using the identity `{}`: waiting for it", escape_name(user))
             }
+            Self::NoQuorum { has_successor } => write!(
+                f,
+                "Too few of the chat's machines respond. {}. Ask their owners, and accept the successor with a \
+                 new invitation link from them",
+                if *has_successor {
+                    "A server at one of their addresses says that it runs a successor, which continues the chat"
+                } else {
+                    "If they are lost for good, the chat may continue in a successor"
+                }
+            ),
             Self::Retrying { reason } => write!(f, "{reason}; trying again"),
             Self::QueuedMessageDropped { reason } => write!(f, "a queued message was not sent: {reason}"),
             Self::UploadCancelled { name, was_submitted: false } => {

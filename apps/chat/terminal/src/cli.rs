@@ -60,7 +60,7 @@ impl Chat {
             Command::History(command) => runtime.block_on(command.run(&context, output)),
             Command::Tail(command) => {
                 let done = runtime.block_on(warn_during(&context, command.run(&context, output)));
-                return done.map_err(|failure| failure.with_room_names(&context.room_names()));
+                return done.map_err(|failure| runtime.block_on(context.explain_failure(failure)));
             }
             Command::Import(command) => return command.run(context, output),
             command => runtime
@@ -71,7 +71,7 @@ impl Chat {
         if done.is_ok() && context.is_connected() {
             runtime.block_on(context.maintain_keys());
         }
-        done.map_err(|failure| failure.with_room_names(&context.room_names()))
+        done.map_err(|failure| runtime.block_on(context.explain_failure(failure)))
     }
 }
 

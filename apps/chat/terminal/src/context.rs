@@ -1,6 +1,6 @@
 //! The chat session of a command, and the way in which it reports to the terminal.
 
-use crate::error::{CommandError, REPLACE_ROOM_HINT};
+use crate::error::{CommandError, REPLACE_ROOM_HINT, SUCCESSOR_HINT};
 use crate::output::CommandOutput;
 use crate::pending::{describe_outbox_outcome, describe_queue_outcome};
 use clap::Args;
@@ -106,6 +106,19 @@ impl CommandContext {
         })
     }
 
+    /// Prepares a command's failure for the user. If the chat has no quorum, this explains how to
+    /// follow a successor.
+    pub(crate) async fn explain_failure(&self, failure: CommandError) -> CommandError {
+        let failure = failure.with_room_names(&self.room_names());
+        if failure.is_outage
+            && let Some(notice) = self.check_quorum().await
+        {
+            let message = format!("{failure}\n{notice}. {SUCCESSOR_HINT}");
+            return failure.with_message(message);
+        }
+        failure
+    }
+
     /// Submits one operation, and returns the command's output with `text` as its text.
     pub(crate) async fn run_operation(
         &self,
@@ -138,6 +151,7 @@ impl Frontend for TerminalFrontend {
     fn notice(&self, notice: &Notice) {
         match notice {
             Notice::RoomTampering { .. } => note(&format!("{notice}. {REPLACE_ROOM_HINT}")),
+            Notice::NoQuorum { .. } => note(&format!("{notice}. {SUCCESSOR_HINT}")),
             Notice::UnknownDeviceKey | Notice::UnknownKeyChange | Notice::UnknownDeviceList => {
                 note(&format!("{notice} with `outvote chat devices remove`"))
             }

@@ -16,12 +16,16 @@ use std::path::Path;
 pub(crate) const REPLACE_ROOM_HINT: &str =
     "To create a new room with the same members, run `outvote chat recreate ROOM`";
 
+pub(crate) const SUCCESSOR_HINT: &str = "To do that, run `outvote join LINK` for this directory";
+
 /// The failure of a chat command.
 #[derive(Debug)]
 pub(crate) struct CommandError {
     failure: Failure,
     /// The code and the reason, if the replicas rejected the request.
     rejection: Option<(String, String)>,
+    /// True if the replicas did not respond.
+    pub(crate) is_outage: bool,
 }
 
 impl CommandError {
@@ -102,7 +106,7 @@ impl From<CommandError> for Failure {
 
 impl From<Failure> for CommandError {
     fn from(failure: Failure) -> Self {
-        Self { failure, rejection: None }
+        Self { is_outage: failure.is_pending(), failure, rejection: None }
     }
 }
 
@@ -124,7 +128,11 @@ impl From<Error> for CommandError {
         let rejection = error.rejection_code().zip(error.rejection_reason());
         let rejection = rejection.map(|(code, reason)| (code.to_owned(), reason.to_owned()));
         let error = match (error.into_source(), kind) {
-            (Some(source), _) => Self { failure: source.into(), rejection },
+            (Some(source), _) => Self {
+                failure: source.into(),
+                rejection,
+                is_outage: matches!(kind, ErrorKind::Pending | ErrorKind::Unavailable),
+            },
             (None, ErrorKind::InvalidInput | ErrorKind::Directory | ErrorKind::QueueFull) => {
                 Self::usage(message)
             }

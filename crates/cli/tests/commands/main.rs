@@ -48,6 +48,7 @@ mod own_machines;
 mod receipt_places;
 mod receipt_vectors;
 mod receipts;
+mod recoveries;
 mod released;
 mod released_blocks;
 mod released_members;

@@ -2,12 +2,13 @@
 //! the state can start one, so only the user can decide to follow it.
 
 use super::search::Search;
-use super::{Anchor, Discovered};
+use super::{Anchor, Discovered, is_client_only};
 use crate::dir::ClientDir;
 use crate::error::Error;
 use crate::{following, seen};
 use outvote_client::ClientError;
-use outvote_types::{Digest, Sequence, WallTime};
+use outvote_crypto::{Check, Verifier};
+use outvote_types::{Committee, Digest, MigrationCertificate, Sequence, Signable as _, WallTime};
 
 /// How many members of a cluster respond.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,9 +26,14 @@ pub struct Attendance {
 
 /// Asks the members of the directory's cluster whether they are running.
 pub async fn attendance(dir: &ClientDir) -> Result<Attendance, Error> {
+    attendance_with(dir, &[]).await
+}
+
+/// Like [`attendance`], but also asks at these addresses. Only proven members count.
+pub async fn attendance_with(dir: &ClientDir, also: &[String]) -> Result<Attendance, Error> {
     let known = following::stored(dir)?;
     let cluster = known.file.committee.cluster_id();
-    let search = Search::run(cluster, &known.file.addresses, None).await;
+    let search = Search::run(cluster, &[&known.file.addresses, also].concat(), None).await;
     let (own, successors): (Vec<_>, Vec<_>) =
         search.directories().partition(|one| one.chain.lineage().first().cluster_id() == cluster);
     let lineages = own.iter().map(|one| one.chain.lineage());
@@ -42,6 +48,43 @@ pub async fn attendance(dir: &ClientDir) -> Result<Attendance, Error> {
     })
 }
 
+/// The machine that has signed a successor's claim.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Signer {
+    /// A member of the directory's committee, with the name that the directory had stored for it.
+    Member(String),
+    /// A machine that belongs only to an earlier committee, and may have been removed since.
+    FormerMember,
+    /// The claim has no valid signature from any key that the directory knows.
+    Unknown,
+}
+
+impl Signer {
+    /// The claim's own copy of the old committee could be invented, so only stored keys count.
+    fn of(dir: &ClientDir, found: &Discovered) -> Result<Self, Error> {
+        let Some(MigrationCertificate { record, signature: Some(signature) }) = found.handovers.first()
+        else {
+            return Ok(Self::Unknown);
+        };
+        let (key, naming) =
+            (record.successor_key, MigrationCertificate::naming(found.latest.lineage.first()));
+        let bytes = record.committee.domain().signing_bytes(naming.kind(), &naming.digest());
+        if !Verifier::default().verify_one(&Check { key, bytes, signature: *signature }) {
+            return Ok(Self::Unknown);
+        }
+        let known = following::stored(dir)?;
+        if let Some(id) = known.file.committee.keys().position(|member| member == key) {
+            let name = known.names.get(id).filter(|name| !name.is_empty()).cloned();
+            return Ok(Self::Member(name.unwrap_or_else(|| format!("replica {id}"))));
+        }
+        let has_key = |committee: &Committee| committee.keys().any(|member| member == key);
+        let was_member = known.lineage.committees().iter().any(|(_, committee)| has_key(committee))
+            || dir.handovers().iter().any(|earlier| has_key(&earlier.record.committee));
+        Ok(if was_member { Self::FormerMember } else { Self::Unknown })
+    }
+}
+
 /// A cluster that claims to continue a directory's cluster, without a proof.
 #[derive(Debug)]
 pub struct Successor {
@@ -54,11 +97,16 @@ pub struct Successor {
     pub seen_block: Option<Sequence>,
     /// How many of the old cluster's members still respond.
     pub old: Attendance,
+    /// The machine that has signed the claim.
+    pub signer: Signer,
+    /// True if the successor continues an ancestor of the directory's cluster, and so lacks
+    /// everything that the directory's cluster has committed.
+    pub is_second_attempt: bool,
 }
 
 impl Successor {
     /// Fetches the committee of `cluster` as a new client would (H30). Returns `None` unless that
-    /// cluster claims to continue the one in `dir`. Nothing is saved.
+    /// cluster claims to continue the one in `dir`, or one of its ancestors. Nothing is saved.
     pub async fn find(
         dir: &ClientDir,
         (cluster, anchor): (Digest, Option<Anchor>),
@@ -69,13 +117,27 @@ impl Successor {
         let search = Search::run(cluster, replicas, web_app).await;
         let found = search.resolve(anchor.unwrap_or(Anchor::first(cluster)), None).await?;
         let mut records = found.handovers.iter().map(|handover| &handover.record);
-        let Some(record) = records.find(|record| record.committee.cluster_id() == own) else {
+        let known = dir.cluster_ids()?;
+        let Some(record) = records.find(|record| known.contains(&record.committee.cluster_id())) else {
             return Ok(None);
         };
+        // After a signed snapshot, the operator moves the replica, and its users move with it.
+        if !is_client_only(dir) && !record.approvals.is_empty() {
+            return Ok(None);
+        }
+        let (signer, is_second_attempt) = (Signer::of(dir, &found)?, record.committee.cluster_id() != own);
         let (last_block, time) = (record.origin.sequence, record.origin.time);
         let seen = dir.origin().number_of(seen::latest(dir, &own));
         let seen_block = Some(seen).filter(|seen| *seen > last_block);
-        Ok(Some(Self { found, last_block, time, seen_block, old: attendance(dir).await? }))
+        Ok(Some(Self {
+            found,
+            last_block,
+            time,
+            seen_block,
+            old: attendance(dir).await?,
+            signer,
+            is_second_attempt,
+        }))
     }
 
     /// Returns the successor's cluster ID.
@@ -95,6 +157,6 @@ impl Successor {
 
     /// Switches the directory to the successor. Call this only after the user has agreed.
     pub fn accept(&self, dir: &ClientDir) -> Result<(), Error> {
-        self.found.save(dir)
+        if dir.has_replica() { self.found.switch(dir) } else { self.found.save(dir) }
     }
 }

@@ -103,11 +103,11 @@ impl ChatClient {
                 if let Err(error) = refresh_committee(&session.dir, link, &[]).await {
                     tracing::warn!(%error, "could not update the list of replicas from the link");
                 }
-                if let Some(successor) = find_successor(&session.dir, link, &[]).await? {
-                    return Err(consent_needed(&successor));
-                }
                 // The session has opened the keyring for the cluster that it knew before.
                 (session, notices) = new_session(directory.as_ref(), name);
+            }
+            if let Some(successor) = find_successor(&session.dir, link, &[]).await? {
+                return Err(consent_needed(&successor));
             }
             session.join(&invitation, Invitation::title_in(link)).await?;
             // Publish the encryption key now, so that the room's next key reaches this device.
@@ -124,7 +124,7 @@ impl ChatClient {
     /// one. Call this only on the word of a person who has asked the machines' owners, and never
     /// automatically when [`ChatClient::open_or_join`] fails with
     /// [`Remedy::AcceptSuccessor`](crate::Remedy::AcceptSuccessor). That error says which blocks
-    /// are missing. Afterwards, open the directory again.
+    /// are missing, and who has signed the claim. Afterwards, open the directory again.
     ///
     /// # Errors
     /// Fails if the link is incomplete, or if a quorum of the old machines is still running.
@@ -169,8 +169,8 @@ impl ChatClient {
     ///
     /// The call saves the message and waits until the replicas have committed it, however long that
     /// takes. If the future is dropped or the program stops after the message was saved, the
-    /// message is sent before the next one, or when the client is next opened. Do not send it
-    /// again.
+    /// message is sent before the room's next one, or when the client is next opened. Do not send
+    /// it again.
     ///
     /// # Errors
     /// Fails if the text is empty or too long, if the chat rejects the message, if no replica can

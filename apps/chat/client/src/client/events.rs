@@ -11,7 +11,8 @@ use crate::store::{EventCursor, RoomCursor};
 use outvote_chat_core::view::{Item, MessageItem, Timeline};
 use outvote_chat_core::{EntryView, MAX_PAGE, RoomSummary};
 use outvote_client_dir::identities::EVENTS;
-use outvote_types::PublicKey;
+use outvote_client_dir::moves::last_shared_block;
+use outvote_types::{Digest, PublicKey};
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::sync::Arc;
@@ -190,11 +191,11 @@ async fn poll(
             _ => {}
         }
     }
-    let (mut first_error, origin) = (None, session.dir.origin().sequence.0);
+    let mut first_error = None;
     for RoomSummary { room, next_index, .. } in rooms {
         let keys = device.keyring.room(&room, |record| (record.key_count(), record.progress.rotations));
         let has_new_keys = keys_tried.get(&room) != Some(&keys);
-        match poll_room(&device, cursor, (&room, next_index, origin), has_new_keys).await {
+        match poll_room(session, &device, cursor, (&room, next_index), has_new_keys).await {
             // The user was removed after the rooms were listed.
             Err(error) if error.is_rejection() => {}
             Err(error) if error.is_retryable() => first_error = first_error.or(Some(error)),
@@ -208,9 +209,10 @@ async fn poll(
 }
 
 async fn poll_room(
+    session: &ChatSession,
     device: &Device,
     cursor: &mut EventCursor,
-    (room, end, origin): (&str, u64, u64),
+    (room, end): (&str, u64),
     has_new_keys: bool,
 ) -> Result<Vec<Fetched>, Error> {
     let (reader, me) = (&device.reader, device.person().await?);
@@ -223,13 +225,7 @@ async fn poll_room(
         cursor.rooms.insert(room.into(), RoomCursor { next, ..RoomCursor::default() });
     }
     if let Some(position) = cursor.rooms.get_mut(room) {
-        if position.origin.is_some_and(|before| before != origin) {
-            // H40: if the chat lost entries in a move, new entries get their indices.
-            let kept = first_index_after(reader, room, |entry| entry.sequence <= origin).await?;
-            position.deferred.retain(|index| *index < kept);
-            position.next = position.next.min(kept);
-        }
-        position.origin = Some(origin);
+        rewind_after_move(session, reader, room, position).await?;
     }
     let (position, mut stored) = (&cursor.rooms[room], Vec::new());
     if has_new_keys {
@@ -264,6 +260,30 @@ async fn poll_room(
     Ok(entries.into_iter().zip(awaiting).map(classify).collect())
 }
 
+/// H40: if the chat has lost entries in a move, new entries get their indices.
+async fn rewind_after_move(
+    session: &ChatSession,
+    reader: &Reader,
+    room: &str,
+    position: &mut RoomCursor,
+) -> Result<(), Error> {
+    let (cluster, before) =
+        (reader.client.committee().committee.cluster_id(), Digest::from_hex(&position.cluster));
+    if before == Some(cluster) {
+        return Ok(());
+    }
+    let origin = session.dir.origin().sequence.0;
+    let last = before.map(|before| last_shared_block(&session.dir, &before).0);
+    if let Some(last) = last.or(position.origin.filter(|before| *before != origin).and(Some(origin))) {
+        let kept = reader.first_index_after(room, |entry| entry.sequence <= last).await?;
+        session.queue()?.forget_replies(room, |index| index >= kept);
+        position.deferred.retain(|index| *index < kept);
+        position.next = position.next.min(kept);
+    }
+    (position.cluster, position.origin) = (cluster.to_hex(), Some(origin));
+    Ok(())
+}
+
 fn as_message(entry: EntryView) -> Option<Box<MessageItem>> {
     let (mut timeline, index) = (Timeline::default(), entry.index);
     timeline.take(entry);
@@ -278,26 +298,5 @@ async fn first_index_since_joining(reader: &Reader, room: &str, me: PublicKey) -
     let (members, _) = reader.members(room).await?;
     let member = members.iter().find(|member| member.key == me);
     let since_us = member.ok_or_else(|| Error::refused("the user is no longer in this room"))?.since_us;
-    first_index_after(reader, room, |entry| entry.time_us < since_us).await
-}
-
-/// Returns the index after the room's last entry that is old.
-async fn first_index_after(
-    reader: &Reader,
-    room: &str,
-    is_old: impl Fn(&EntryView) -> bool,
-) -> Result<u64, Error> {
-    let mut before = None;
-    loop {
-        let (page, ..) = reader.stored_entries(room, (before, None), MAX_PAGE).await?;
-        if let Some(older) = page.iter().rfind(|entry| is_old(entry)) {
-            return Ok(older.index.saturating_add(1));
-        }
-        match page.first() {
-            Some(first) if first.index > 0 && before.is_none_or(|before| first.index < before) => {
-                before = Some(first.index)
-            }
-            _ => return Ok(0),
-        }
-    }
+    reader.first_index_after(room, |entry| entry.time_us < since_us).await
 }

@@ -40,10 +40,12 @@ impl Handle {
         let session = Arc::new(session);
         let background = Arc::clone(&session);
         let task = tokio::spawn(async move {
-            while background.send_queued().await.is_err() {
-                sleep(RESUME_DELAY).await;
-            }
-            background.maintain_keys_forever().await
+            let resume = async {
+                while background.send_queued().await.is_err() {
+                    sleep(RESUME_DELAY).await;
+                }
+            };
+            background.maintain_keys_during(resume).await
         });
         Self { session, notices, task: task.abort_handle() }
     }

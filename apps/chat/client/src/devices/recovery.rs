@@ -38,7 +38,9 @@ impl DeviceState {
             ));
         };
         // K2: lists that were verified in this directory before are never undone.
-        let stored = session.for_user(&report.name).stored_device_lists().map(|(chain, _)| chain);
+        let owner = session.for_user(&report.name);
+        let stored =
+            owner.stored_device_lists().filter(|_| !owner.has_inherited_lists()).map(|(chain, _)| chain);
         let mut chain = stored
             .filter(|chain| chain.person() == report.person)
             .unwrap_or_else(|| Chain::new(report.person));

@@ -62,11 +62,25 @@ impl DeviceState {
             return Err(device_tampering("the replicas claim that this device belongs to somebody else"));
         }
         let mut devices = Self { report, chain, last_review };
-        if devices.chain.number() != devices.report.number {
+        if session.has_inherited_lists() {
+            devices.verify_after_move(session, reader).await?;
+        } else if devices.chain.number() != devices.report.number {
             catch_up(session, reader, &mut devices.chain, devices.report.number).await?;
             devices.save(session);
         }
         Ok(devices)
+    }
+
+    /// H40: verifies the lists from their start, because a successor may lack the latest ones.
+    async fn verify_after_move(&mut self, session: &ChatSession, reader: &Reader) -> Result<(), Error> {
+        let old = std::mem::replace(&mut self.chain, Chain::new(self.report.person));
+        catch_up(session, reader, &mut self.chain, self.report.number).await?;
+        // A new list must not count as reviewed because a lost one had its number.
+        let new_use = self.chain.code_uses().iter().find(|used| !old.code_uses().contains(used));
+        let known = new_use.map_or(self.chain.number(), |used| used.list.saturating_sub(1));
+        self.last_review.0 = self.last_review.0.min(known);
+        self.save(session);
+        Ok(())
     }
 
     /// Returns the number of the last device list that the user reviewed on this device, and the
@@ -84,9 +98,19 @@ impl DeviceState {
     /// Saves the verified lists. Errors are ignored, because the lists are then simply verified and
     /// reported again next time.
     pub(crate) fn save(&self, session: &ChatSession) {
-        if let Ok(Some(path)) = session.user_file_if_any(DEVICES) {
-            let _ = files::replace(&path, &encode(&(&self.chain, self.last_review)));
+        let _ = self.try_save(session);
+    }
+
+    fn try_save(&self, session: &ChatSession) -> Result<(), Error> {
+        let is_inherited = session.has_inherited_lists();
+        if is_inherited && let Some((old, _)) = session.stored_device_lists() {
+            session.require_keyring()?.update(|data| data.removals.remember_revoked(&old))?;
         }
+        files::replace(&session.user_file(DEVICES)?, &encode(&(&self.chain, self.last_review)))?;
+        if is_inherited {
+            session.require_keyring()?.update(|data| data.has_inherited_lists = false)?;
+        }
+        Ok(())
     }
 
     /// Builds the next device list with `next`, signs it with `signer` (or else this device), and
@@ -211,6 +235,11 @@ pub(crate) fn default_label() -> String {
 }
 
 impl ChatSession {
+    /// Returns true if the stored device lists were verified in an earlier cluster.
+    pub(super) fn has_inherited_lists(&self) -> bool {
+        self.keyring().ok().flatten().is_some_and(|keyring| keyring.read(|data| data.has_inherited_lists))
+    }
+
     /// Fetches and verifies the device lists of any user.
     pub async fn devices_of(&self, person: PublicKey) -> Result<Chain, Error> {
         let mut chain = Chain::new(person);

@@ -5,7 +5,7 @@ use super::maintenance::WEEK_US;
 use super::rotations::{stale_response, verification_failed};
 use crate::error::Error;
 use crate::session::{ChatSession, DualInstant, Sent, unexpected_response};
-use crate::store::is_direct;
+use crate::store::{RoomRecord, is_direct};
 use outvote_chat_core::sealed::{
     EncryptionStatus, FileKey, KeyHistory, Lie, MAX_SEALED_FILE_BYTES, RoomKey, Roster, TitleEntry,
     VerificationError, is_random_name,
@@ -74,7 +74,19 @@ impl Device {
         if self.keyring.room(room, |data| data.since.is_some()) {
             // Usually the user was removed from the room, and this query returns that error.
             self.reader.query(&ChatQuestion::Room { room: room.into() }).await?;
-            return Err(stale_response());
+            let is_lost = self.keyring.room(room, RoomRecord::may_be_lost)
+                && self.reader.clusters.len() > 1
+                && self.keyring.pins().room(room).is_none();
+            if !is_lost {
+                return Err(stale_response());
+            }
+            // H40: only the ID of a direct message room proves who may get a new first key.
+            if !is_direct(room) {
+                return Err(Error::refused(
+                    "nothing was sent, because the chat continues from a state in which this room was not \
+                     encrypted yet. An owner of the room must turn on encryption again",
+                ));
+            }
         }
         if self.must_start_encrypted(room).await? {
             let state = self.rotate(session, room).await?;
@@ -109,7 +121,11 @@ impl Device {
         let (id, operation) = plan.rotate(&self.keys, &key).ok_or_else(unexpected_response)?;
         self.keyring.update(|data| data.room(room).record_submitted(&id))?;
         session.submit(None, &operation).await?;
-        self.keyring.update(|data| data.room(room).store_key(&id, &key))?;
+        self.keyring.update(|data| {
+            let record = data.room(room);
+            record.store_key(&id, &key);
+            record.has_inherited_key = false;
+        })?;
         let mut state = self.key_state(room).await?.ok_or_else(stale_response)?;
         // Use the new key directly, because a local clock that is a week ahead would consider every
         // key expired.

@@ -9,6 +9,8 @@ use crate::store::{Keyring, KeyringData, OwnSecret};
 use outvote_chat_core::ChatOperation;
 use outvote_chat_core::sealed::{EncryptionStatus, KeyHistory, Rotation};
 use outvote_client_dir::clock::now_us;
+use std::convert::Infallible;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
@@ -28,11 +30,29 @@ impl ChatSession {
     }
 
     /// Like [`ChatSession::maintain_keys`], but repeats forever. A long-running client should run
-    /// this in a task.
-    pub async fn maintain_keys_forever(&self) -> std::convert::Infallible {
-        loop {
-            let _ = maintain_keys(self, true).await;
-            sleep(MAINTENANCE_INTERVAL).await;
+    /// this in a task. It also reports [`Notice::NoQuorum`].
+    pub async fn maintain_keys_forever(&self) -> Infallible {
+        let has_responded = AtomicBool::new(false);
+        let maintain = async {
+            loop {
+                let has_failed = maintain_keys(self, true).await.is_err_and(|error| error.is_retryable());
+                has_responded.store(!has_failed, Ordering::Relaxed);
+                sleep(MAINTENANCE_INTERVAL).await;
+            }
+        };
+        tokio::select! {
+            never = maintain => never,
+            never = self.report_outages(&has_responded) => never,
+        }
+    }
+
+    /// Like [`ChatSession::maintain_keys_forever`], but also runs `work`, which may never finish.
+    pub async fn maintain_keys_during(&self, work: impl Future<Output = ()>) -> Infallible {
+        let mut maintenance = Box::pin(self.maintain_keys_forever());
+        tokio::select! {
+            biased;
+            () = work => maintenance.await,
+            never = &mut maintenance => never,
         }
     }
 }

@@ -8,6 +8,7 @@ use crate::session::{ChatSession, Sent};
 use crate::store::{Hex, NotifyLevel, NotifyLevels};
 use outvote_chat_core::sealed::{MAX_SEALED_CONTENT_BYTES, Note, PinSet};
 use outvote_chat_core::{ChatOperation, MAX_PAGE, ReadMark, direct_name};
+use outvote_client_dir::moves::last_shared_block;
 use std::collections::BTreeMap;
 
 /// The notification levels, indexed by their number in a note.
@@ -97,6 +98,30 @@ impl Device {
         Ok(direct_name(&me, &me))
     }
 
+    /// Returns true if this device has seen the notebook in the present cluster.
+    fn has_notebook(&self, room: &str) -> bool {
+        self.keyring.room(room, |data| data.progress.rotations > 0)
+    }
+
+    /// H40: moves the read positions back to the end of the history that a move has kept, because
+    /// new entries get the indices of lost ones.
+    async fn rewind_read_marks(&self, session: &ChatSession) -> Result<(), Error> {
+        let Some(cluster) = self.keyring.read(|data| data.read_in.read()) else { return Ok(()) };
+        let (last, mut marks) = (last_shared_block(&session.dir, &cluster).0, session.read_marks()?);
+        for mark in &mut marks {
+            mark.next = match self.reader.first_index_after(&mark.room, |entry| entry.sequence <= last).await
+            {
+                Err(error) if error.is_rejection() => 0,
+                kept => kept?.min(mark.next),
+            };
+        }
+        // A read-only directory stays readable, and the next call tries again.
+        if marks.is_empty() || session.save_read_marks(&marks).is_ok() {
+            self.keyring.cache(|data| data.read_in = Hex::default())?;
+        }
+        Ok(())
+    }
+
     /// Adds an entry to the notebook, and creates the notebook if necessary.
     pub(crate) async fn post_to_notebook(
         &self,
@@ -104,7 +129,7 @@ impl Device {
         content: &[u8],
     ) -> Result<Sent, Error> {
         let room = self.notebook().await?;
-        if !self.keyring.is_encrypted(&room) {
+        if !self.has_notebook(&room) {
             session.submit(None, &ChatOperation::OpenDirect { person: self.person().await? }).await?;
         }
         self.post_encrypted(session, &self.prepare_key(session, &room).await?, content).await
@@ -119,11 +144,12 @@ impl Device {
     }
 
     async fn read_notes(&self, session: &ChatSession) -> Result<(), Error> {
+        self.rewind_read_marks(session).await?;
         if !self.keyring.read(|data| data.rooms.keys().any(|room| room.starts_with('@'))) {
             return Ok(());
         }
         let room = self.notebook().await?;
-        while self.keyring.is_encrypted(&room) {
+        while self.has_notebook(&room) {
             let from = self.keyring.read(|data| data.notebook);
             let (entries, end, _) =
                 self.reader.stored_entries(&room, (None, Some(from.wrapping_sub(1))), MAX_PAGE).await?;

@@ -3,8 +3,9 @@
 use super::join::parse_link;
 use crate::error::{Error, ErrorKind, Remedy};
 use outvote_chat_core::Invitation;
+use outvote_chat_core::terminal::escape_name;
 use outvote_client_dir::ClientDir;
-use outvote_client_dir::discovery::{self, Anchor, Successor};
+use outvote_client_dir::discovery::{self, Anchor, Signer, Successor};
 
 /// Returns the successor to which a link leads, if the link's cluster is unknown to the directory
 /// and claims to continue its chat. Fails if the directory's own cluster still has a quorum.
@@ -14,7 +15,7 @@ pub async fn find_successor(
     replicas: &[String],
 ) -> Result<Option<Successor>, Error> {
     let cluster = parse_link(link)?.cluster;
-    if dir.cluster_ids()?.contains(&cluster) || !discovery::is_client_only(dir) {
+    if dir.cluster_ids()?.contains(&cluster) || !(discovery::is_client_only(dir) || dir.has_replica()) {
         return Ok(None);
     }
     let replicas = [replicas, &Invitation::replicas_in(link)].concat();
@@ -44,14 +45,30 @@ pub fn accept_successor(dir: &ClientDir, link: &str, successor: &Successor) -> R
     Ok(successor.accept(dir)?)
 }
 
+/// Says who has signed a successor's claim, in a sentence without its full stop.
+pub fn describe_signer(successor: &Successor) -> String {
+    match &successor.signer {
+        Signer::Member(name) => format!(
+            "The claim is signed with the key of the old machine \"{}\", which is also in that machine's backups",
+            escape_name(name)
+        ),
+        Signer::FormerMember => {
+            "The claim is signed by a machine that ran this chat earlier, but was not among its last machines"
+                .into()
+        }
+        _ => "No machine that this device knows has signed the claim, so anybody could have made it".into(),
+    }
+}
+
 /// Returns the error for a successor that the user has not agreed to.
 pub fn consent_needed(successor: &Successor) -> Error {
     let seen = successor.seen_block.map(|seen| format!(", although this directory has seen block {seen}"));
     let message = format!(
         "this link leads to a successor of the chat that its old machines have not authorised. It has the \
-         history up to block {}{}. Nothing was changed",
+         history up to block {}{}. {}. Nothing was changed",
         successor.last_block,
-        seen.unwrap_or_default()
+        seen.unwrap_or_default(),
+        describe_signer(successor)
     );
     Error::new(ErrorKind::Directory, message).with_remedy(Remedy::AcceptSuccessor)
 }

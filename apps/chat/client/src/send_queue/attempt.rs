@@ -104,6 +104,11 @@ impl Device {
         room: &str,
     ) -> Result<Option<KeyState>, Error> {
         let state = match self.key_state_for_writing(session, room).await? {
+            // H40: a new rotation shows the other members who is out in this cluster, so that they
+            // do not mistake an invitation for a removal that the move has undone.
+            Some(_) if self.keyring.room(room, |data| data.has_inherited_key) => {
+                Some(self.make_usable(session, self.rotate(session, room).await?).await?)
+            }
             Some(state) => Some(self.make_usable(session, state).await?),
             None => None,
         };

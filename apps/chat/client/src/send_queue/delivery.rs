@@ -1,7 +1,8 @@
-//! Sends operations in the order in which they were issued, exactly once, and encrypted if their
-//! room is. An import first waits until this queue is empty.
+//! Sends each room's operations in the order in which they were issued, exactly once, and encrypted
+//! if the room is.
 
-use super::retry::{Persistence, RETRY_DELAY, retry};
+use super::order::Scope;
+use super::retry::{Persistence, RETRY_DELAY, is_temporary, retry};
 use crate::e2ee::Device;
 use crate::error::Error;
 use crate::notice::Notice;
@@ -11,6 +12,7 @@ use outvote_chat_core::sealed::is_random_name;
 use outvote_chat_core::{Access, ChatAnswer, ChatOperation};
 use outvote_client_dir::identities::UNSENT;
 use outvote_types::Sequence;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::PoisonError;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -66,8 +68,8 @@ impl ChatSession {
         self.with_deadline(Box::pin(self.send_without_deadline(operation))).await
     }
 
-    /// Saves an operation to disk, and sends it after all queued ones. It is encrypted if its room
-    /// is.
+    /// Saves an operation to disk, and sends it after its room's queued ones. It is encrypted if
+    /// the room is.
     ///
     /// If the error's remedy is [`Remedy::SendQueued`](crate::Remedy::SendQueued), the operation is
     /// saved. Call [`ChatSession::send_queued`] instead of sending it again.
@@ -104,7 +106,7 @@ impl ChatSession {
         self.send_in_turn(&queue, queued).await
     }
 
-    /// Sends an operation after all queued ones, for a caller that keeps its own record of it.
+    /// Sends an operation after its room's queued ones, for a caller that keeps its own record.
     pub(crate) async fn send_unsaved(&self, operation: &ChatOperation) -> Result<Sent, Error> {
         self.send_in_turn(&self.queue()?, QueuedOperation::in_memory(operation, false)).await
     }
@@ -113,7 +115,7 @@ impl ChatSession {
     pub(crate) async fn send_reply(&self, operation: &ChatOperation, id: ReplyId) -> Result<u64, Error> {
         let queue = self.queue()?;
         // If an earlier process queued this reply, sending the queue turns it into a record.
-        self.send_before(&queue, u64::MAX).await?;
+        self.send_before(&queue, u64::MAX, Some(&Scope::of(self, operation, false))).await?;
         if let Some(index) = queue.sent_reply(&id)? {
             return Ok(index);
         }
@@ -123,7 +125,13 @@ impl ChatSession {
 
     /// Sends all queued operations, without a deadline.
     pub async fn send_queued(&self) -> Result<(), Error> {
-        self.send_before(&self.queue()?, u64::MAX).await?;
+        self.send_queued_for(None).await
+    }
+
+    /// Like [`ChatSession::send_queued`], but waits only for the operations of `room` if given.
+    pub(crate) async fn send_queued_for(&self, room: Option<&str>) -> Result<(), Error> {
+        let scope = room.map(|room| Scope::Room(room.into(), None));
+        self.send_before(&self.queue()?, u64::MAX, scope.as_ref()).await?;
         if self.sender()?.waiting()?.is_empty() { Ok(()) } else { flush(self).await }
     }
 
@@ -134,8 +142,9 @@ impl ChatSession {
     }
 
     async fn send_in_turn(&self, queue: &QueueDir, queued: QueuedOperation) -> Result<Sent, Error> {
-        let sent = match self.send_before(queue, queued.number()).await {
-            Ok(()) => self.deliver(&queued).await,
+        let scope = Scope::of(self, &queued.operation, queued.is_unresolved);
+        let sent = match self.send_before(queue, queued.number(), Some(&scope)).await {
+            Ok(()) => retry(self, Persistence::UntilCommitted, || self.try_deliver(&queued)).await,
             Err(error) => Err(error),
         };
         record_if_reply(queue, &queued, &sent)?;
@@ -145,32 +154,67 @@ impl ChatSession {
         sent
     }
 
-    /// Sends the operations before position `end`, or waits for the senders that hold them.
-    async fn send_before(&self, queue: &QueueDir, end: u64) -> Result<(), Error> {
-        for number in queue.numbers().into_iter().filter(|number| *number < end) {
-            let Some(queued) = queue.take(number).await? else { continue };
-            let (operation, was_attempted) = (&queued.operation, !queued.attempts().is_empty());
-            let sent = self.deliver(&queued).await;
-            let removed = record_if_reply(queue, &queued, &sent).and_then(|()| queued.remove());
-            // If the operation had reached the outbox unchanged, the outbox has already reported
-            // its outcome.
-            let is_encrypted = operation.room().is_some_and(|room| self.is_encrypted(room));
-            let is_post = matches!(operation, ChatOperation::Post { .. } | ChatOperation::PostContent { .. });
-            if !was_attempted || is_encrypted && (is_post || sent.is_ok()) {
-                self.frontend.queue_outcome(operation, sent.map(|sent| sent.answer), &self.room_names());
+    /// Tries to send the operations before position `end`. Returns once those that `next` must
+    /// follow are sent, or all of them if `next` is `None`.
+    async fn send_before(&self, queue: &QueueDir, end: u64, next: Option<&Scope>) -> Result<(), Error> {
+        let (mut numbers, mut reported, mut attempted) = (queue.numbers(), BTreeSet::new(), BTreeMap::new());
+        numbers.retain(|number| *number < end);
+        loop {
+            let mut left: Vec<Scope> = Vec::new();
+            for &number in &numbers {
+                let scope = queue
+                    .peek(number)
+                    .map(|(operation, is_unresolved)| Scope::of(self, &operation, is_unresolved));
+                let scope = scope.unwrap_or(Scope::AnyRoom);
+                let waits = next.is_some_and(|next| next.follows(&scope));
+                if !left.iter().any(|earlier| scope.follows(earlier))
+                    && let Some(queued) = queue.take(number, waits).await?
+                {
+                    let was_attempted = *attempted.entry(number).or_insert(!queued.attempts().is_empty());
+                    match self.try_deliver(&queued).await {
+                        Err(error) if is_temporary(&error) => {
+                            if error.is_retryable()
+                                && !error.is_pending()
+                                && reported.insert(error.to_string())
+                            {
+                                self.frontend.notice(&Notice::Retrying { reason: error.to_string() });
+                            }
+                        }
+                        sent => self.conclude(queue, &queued, sent, was_attempted)?,
+                    }
+                }
+                left.extend(queue.contains(number).then_some(scope));
             }
-            removed?;
+            if !left.iter().any(|earlier| next.is_none_or(|next| next.follows(earlier))) {
+                return Ok(());
+            }
+            sleep(RETRY_DELAY).await;
         }
-        Ok(())
     }
 
-    /// Retries until the operation is committed or finally rejected.
-    async fn deliver(&self, queued: &QueuedOperation) -> Result<Sent, Error> {
-        let attempt = || async move {
-            flush(self).await?;
-            Device::for_session(self).await?.attempt(self, queued).await
-        };
-        retry(self, Persistence::UntilCommitted, attempt).await
+    /// Removes an operation that an earlier sender left queued, and reports its outcome.
+    fn conclude(
+        &self,
+        queue: &QueueDir,
+        queued: &QueuedOperation,
+        sent: Result<Sent, Error>,
+        was_attempted: bool,
+    ) -> Result<(), Error> {
+        let operation = &queued.operation;
+        let removed = record_if_reply(queue, queued, &sent).and_then(|()| queued.remove());
+        // If the operation had reached the outbox unchanged, the outbox has already reported its
+        // outcome.
+        let is_encrypted = operation.room().is_some_and(|room| self.is_encrypted(room));
+        let is_post = matches!(operation, ChatOperation::Post { .. } | ChatOperation::PostContent { .. });
+        if !was_attempted || is_encrypted && (is_post || sent.is_ok()) {
+            self.frontend.queue_outcome(operation, sent.map(|sent| sent.answer), &self.room_names());
+        }
+        removed
+    }
+
+    async fn try_deliver(&self, queued: &QueuedOperation) -> Result<Sent, Error> {
+        flush(self).await?;
+        Device::for_session(self).await?.attempt(self, queued).await
     }
 }
 

@@ -20,6 +20,11 @@ pub(crate) enum Persistence {
     UntilCommitted,
 }
 
+/// Returns true if another attempt may succeed.
+pub(super) fn is_temporary(error: &Error) -> bool {
+    error.is_retryable() || OUTDATED.iter().any(|code| error.has_code(code))
+}
+
 /// Repeats `attempt`, which must encrypt for the room's current members each time.
 pub(crate) async fn retry<T, F: Future<Output = Result<T, Error>>>(
     session: &ChatSession,

@@ -200,7 +200,7 @@ impl ChatSession {
         let cluster = self.dir.committee()?.committee.cluster_id();
         let me = self.identity();
         Ok(me.ok().map(|me| {
-            me.migrate_files(&cluster, &self.dir.handovers());
+            me.migrate_files(&cluster, &self.dir);
             me.data_file(&cluster, extension)
         }))
     }

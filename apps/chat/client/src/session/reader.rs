@@ -13,7 +13,8 @@ use outvote_chat_core::devices::OwnDevices;
 use outvote_chat_core::sealed::VerifiedNames;
 use outvote_chat_core::view::People;
 use outvote_chat_core::{
-    ChatAnswer, ChatError, ChatQuestion, Content, EntryView, GivenApproval, MessageView, Registration,
+    ChatAnswer, ChatError, ChatQuestion, Content, EntryView, GivenApproval, MAX_PAGE, MessageView,
+    Registration,
 };
 use outvote_client::{Client, QueryResponse, Watch};
 use outvote_client_dir::clock::now_us;
@@ -274,6 +275,27 @@ impl Reader {
     /// Returns true if the chat has rules version 2 or later.
     pub async fn has_rules_v2(&self) -> Result<bool, Error> {
         Ok(self.rules().await? > 1)
+    }
+
+    /// Returns the index after the room's last entry that is old.
+    pub(crate) async fn first_index_after(
+        &self,
+        room: &str,
+        is_old: impl Fn(&EntryView) -> bool,
+    ) -> Result<u64, Error> {
+        let mut before = None;
+        loop {
+            let (page, ..) = self.stored_entries(room, (before, None), MAX_PAGE).await?;
+            if let Some(older) = page.iter().rfind(|entry| is_old(entry)) {
+                return Ok(older.index.saturating_add(1));
+            }
+            match page.first() {
+                Some(first) if first.index > 0 && before.is_none_or(|before| first.index < before) => {
+                    before = Some(first.index)
+                }
+                _ => return Ok(0),
+            }
+        }
     }
 
     /// Fetches a page of entries without decrypting them, which is the form that receipts prove.

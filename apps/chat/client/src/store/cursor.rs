@@ -24,6 +24,9 @@ pub(crate) struct RoomCursor {
     /// The last block of the previous cluster when this position was checked, or 0 if the chat had
     /// never moved. Another value shows that it has moved since. Older versions stored none.
     pub(crate) origin: Option<u64>,
+    /// The ID of the cluster in which this position was checked. It takes priority over `origin`,
+    /// which two successors can have in common. Older versions stored none.
+    pub(crate) cluster: String,
 }
 
 impl RoomCursor {

@@ -8,7 +8,7 @@ use super::signed_lists::SignedLists;
 use crate::error::{Error, ErrorKind};
 use crate::notice::Notice;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_chat_core::sealed::{DecryptionKey, KeyHistory, RoomKey, TitleEntry, is_random_name};
+use outvote_chat_core::sealed::{DecryptionKey, RoomKey, TitleEntry};
 use outvote_client_dir::files;
 use outvote_types::{Digest, PublicKey};
 use serde::{Deserialize, Serialize};
@@ -26,15 +26,19 @@ const SUBMITTED_ROTATIONS: usize = 8;
 #[serde(default)]
 pub(crate) struct KeyringData {
     /// The ID of the cluster in which the rosters and device lists were verified.
-    cluster: Hex,
+    pub(super) cluster: Hex,
     /// The identity key of this device's user, once it is known.
-    person: Hex,
+    pub(super) person: Hex,
     /// This device's decryption keys, newest last.
     pub(crate) secrets: Vec<OwnSecret>,
     /// K11: the highest version of its encryption key that this device has submitted or reported.
     pub(crate) key_version: Option<u32>,
     /// True from a move to a new cluster until `key_version` is lowered to that cluster's version.
     pub(crate) has_moved: bool,
+    /// True while the file of the user's own device lists still comes from an earlier cluster.
+    pub(crate) has_inherited_lists: bool,
+    /// The earlier cluster to which the read positions still refer, if there is one.
+    pub(crate) read_in: Hex,
     pub(crate) signed_lists: SignedLists,
     /// The version of the last encryption key that was reported as the work of a copy.
     pub(crate) reported_version: Option<u32>,
@@ -80,9 +84,9 @@ pub(crate) struct RoomRecord {
     /// True once the user has used the local name, after which it is not reassigned automatically.
     pub(crate) is_typed: bool,
     /// The room's current title entry, and that entry's index.
-    title: Hex,
+    pub(super) title: Hex,
     /// The room keys, by the ID of the rotation that introduced each.
-    keys: BTreeMap<String, Hex>,
+    pub(super) keys: BTreeMap<String, Hex>,
     /// The lowest entry index from which the room is known to be encrypted. Once set, it is never
     /// cleared.
     pub(crate) since: Option<u64>,
@@ -97,9 +101,11 @@ pub(crate) struct RoomRecord {
     /// it. The value is the number of the pinned rotation that the user chose to do without, or 0.
     pub(crate) accepted: Option<u64>,
     /// K11: the IDs of the latest rotations that this device has submitted.
-    submitted: Vec<Hex>,
+    pub(super) submitted: Vec<Hex>,
     /// K4: the ID of the newest rotation, and when this device first saw it, by its own clock.
-    first_seen: (Hex, u64),
+    pub(super) first_seen: (Hex, u64),
+    /// True from a move to a new cluster until this device has replaced the room's key there.
+    pub(crate) has_inherited_key: bool,
     pub(crate) progress: Progress,
 }
 
@@ -161,15 +167,10 @@ impl KeyringData {
 }
 
 impl RoomRecord {
-    /// Forgets the verified rotations, but not the founder. Replicas can announce a move at any
-    /// time, and could otherwise follow it with a history that no member has signed.
-    fn reset_history(&mut self, room: &str) {
-        let checked = std::mem::take(&mut self.progress).checked.read::<KeyHistory>();
-        if let Some(first) = checked.as_ref().and_then(|checked| checked.key(1))
-            && is_random_name(room)
-        {
-            self.founder = Hex::of(&first.person);
-        }
+    /// Returns true if the room must be encrypted, but none of its rotations has been verified in
+    /// this cluster. A successor may lack the room, or its first key.
+    pub(crate) const fn may_be_lost(&self) -> bool {
+        self.since.is_some() && self.progress.rotations == 0
     }
 
     pub(crate) fn key(&self, rotation: &Digest) -> Option<RoomKey> {
@@ -345,7 +346,7 @@ impl Keyring {
 
     fn load(&self) -> Result<KeyringData, Error> {
         let text = files::read_secret(&self.path)?;
-        let mut data: KeyringData = serde_json::from_str(text.as_deref().unwrap_or("{}")).map_err(|error| {
+        let data: KeyringData = serde_json::from_str(text.as_deref().unwrap_or("{}")).map_err(|error| {
             Error::new(
                 ErrorKind::Directory,
                 format!(
@@ -356,17 +357,6 @@ impl Keyring {
                 ),
             )
         })?;
-        if data.cluster.read() != Some(self.cluster) {
-            // A chat that moved to a new cluster may have continued from an earlier state.
-            data.remember_removals();
-            data.rooms.iter_mut().for_each(|(name, room)| room.reset_history(name));
-            data.lists.clear();
-            data.names.clear();
-            data.pins.forget();
-            data.signed_lists.checked = data.signed_lists.checked.and(Some(0));
-            (data.has_moved, data.reported_version) = (true, None);
-            (data.cluster, data.notebook) = (Hex::of(&self.cluster), 0);
-        }
-        Ok(data)
+        Ok(if data.cluster.read() == Some(self.cluster) { data } else { data.carry_over(&self.cluster) })
     }
 }

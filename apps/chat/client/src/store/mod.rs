@@ -1,5 +1,6 @@
 //! The files in which a device keeps its keys, its send queue and its preferences.
 
+mod carry_over;
 mod cursor;
 mod import_session;
 mod json_file;

@@ -136,15 +136,31 @@ impl QueueDir {
         })
     }
 
-    /// Waits for the lock on a queued operation. Returns the operation if the sender that held it
-    /// left it unsent.
-    pub(crate) async fn take(&self, number: u64) -> Result<Option<QueuedOperation>, Error> {
+    /// Reads a queued operation without its lock, and whether its room name is unresolved. Returns
+    /// `None` if the file is gone or damaged.
+    pub(crate) fn peek(&self, number: u64) -> Option<(ChatOperation, bool)> {
+        let text = files::read(&self.0.join(number.to_string()), BYTES_MAX).ok()?;
+        let operation = ChatOperation::decode(&hex::decode(text.lines().next()?).ok()?).ok()?;
+        Some((operation, text.lines().any(|line| line == UNRESOLVED)))
+    }
+
+    /// Returns true if the operation with this number is still queued.
+    pub(crate) fn contains(&self, number: u64) -> bool {
+        self.0.join(number.to_string()).exists()
+    }
+
+    /// Locks a queued operation. Returns `None` if it has been sent, or if another sender holds it
+    /// and `waits` is false.
+    pub(crate) async fn take(&self, number: u64, waits: bool) -> Result<Option<QueuedOperation>, Error> {
         let path = self.0.join(number.to_string());
         let mut file = match File::options().read(true).append(true).open(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             opened => opened.map_err(|error| files::cannot("open", &path, &error))?,
         };
         while matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
+            if !waits {
+                return Ok(None);
+            }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         if !path.exists() {

@@ -18,6 +18,8 @@ pub(crate) struct Removals {
     revoked: BTreeSet<String>,
     /// For each room, the ID of its last verified rotation, and the users who had left by then.
     rooms: BTreeMap<String, Hex>,
+    /// The IDs of all rotations of those rooms.
+    rotations: BTreeMap<String, Hex>,
 }
 
 type Departures = (Digest, Vec<PublicKey>);
@@ -30,7 +32,24 @@ impl Removals {
     /// Returns the users whose departure from a room is missing from `checked`.
     fn undone(&self, room: &str, checked: &KeyHistory) -> Departures {
         let known = self.rooms.get(room).and_then(Hex::read::<Departures>);
-        known.filter(|(last, _)| checked.number_of(last).is_none()).unwrap_or_default()
+        let (last, mut gone) =
+            known.filter(|(last, _)| checked.number_of(last).is_none()).unwrap_or_default();
+        if let Some(old) =
+            self.rotations.get(room).filter(|_| !gone.is_empty()).and_then(Hex::read::<BTreeSet<Digest>>)
+        {
+            // A user whom a new rotation has left out can only be back through a new invitation.
+            let is_new = |number: &u64| checked.key(*number).is_some_and(|key| !old.contains(&key.id));
+            gone.retain(|person| {
+                (1..=checked.number()).filter(is_new).all(|number| checked.had_member(number, person))
+            });
+        }
+        (last, gone)
+    }
+
+    /// Remembers the revoked keys in an earlier cluster's device lists.
+    pub(crate) fn remember_revoked(&mut self, chain: &Chain) {
+        let revoked = chain.keys().filter(|(_, known)| known.struck.is_some());
+        self.revoked.extend(revoked.map(|(key, _)| key.to_hex()));
     }
 }
 
@@ -38,15 +57,20 @@ impl KeyringData {
     /// Call this before the verified rotations and device lists are forgotten.
     pub(super) fn remember_removals(&mut self) {
         for chain in self.lists.values().filter_map(Hex::read::<Chain>) {
-            let revoked = chain.keys().filter(|(_, known)| known.struck.is_some());
-            self.removals.revoked.extend(revoked.map(|(key, _)| key.to_hex()));
+            self.removals.remember_revoked(&chain);
         }
         for (room, record) in &self.rooms {
             let Some(checked) = record.progress.checked.read::<KeyHistory>() else { continue };
-            let (_, mut gone) = self.removals.undone(room, &checked);
+            let (earlier, mut gone) = self.removals.undone(room, &checked);
+            // A departure that is still undone stays so, even if the next cluster loses nothing.
+            let last = if gone.is_empty() { checked.id() } else { earlier };
             gone.extend(checked.former_members());
             if !gone.is_empty() {
-                self.removals.rooms.insert(room.clone(), Hex::of(&(checked.id(), gone)));
+                self.removals.rooms.insert(room.clone(), Hex::of(&(last, gone)));
+                let stored = self.removals.rotations.entry(room.clone()).or_default();
+                let mut ids: BTreeSet<Digest> = stored.read().unwrap_or_default();
+                ids.extend((1..=checked.number()).filter_map(|number| Some(checked.key(number)?.id)));
+                *stored = Hex::of(&ids);
             }
         }
     }

@@ -2,7 +2,7 @@
 //! the title that it had when this device first saw it. Once used, the name stays fixed, so that
 //! scripts keep working and no later room can take it over.
 
-use super::keyring::{Keyring, KeyringData};
+use super::keyring::{Keyring, KeyringData, RoomRecord};
 use crate::error::Error;
 use outvote_chat_core::sealed::{TitleEntry, is_random_name, primitives};
 use outvote_chat_core::terminal::escape_name;
@@ -96,7 +96,10 @@ impl Keyring {
     /// Resolves a typed room name, if that is possible without querying the replicas.
     pub(crate) fn known_room(&self, typed: &str) -> Option<String> {
         let is_known = self.read(|data| data.public.contains(typed) || data.rooms.contains_key(typed));
-        self.named_room(typed).or_else(|| is_known.then(|| typed.into()))
+        // The room may have been created again under another ID.
+        let named = self.named_room(typed).filter(|room| !self.room(room, RoomRecord::may_be_lost));
+        let is_known = is_known && self.room_names().room(typed).is_none();
+        named.or_else(|| is_known.then(|| typed.into()))
     }
 
     /// Returns the room with this local name, and marks the name as used so that it stays fixed.

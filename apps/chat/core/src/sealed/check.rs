@@ -96,6 +96,13 @@ impl KeyHistory {
         self.membership_history.keys().copied().filter(|person| self.roster().seat(person).is_none())
     }
 
+    /// Returns true if the user was on the roster of the verified rotation with this number.
+    #[must_use]
+    pub fn had_member(&self, number: u64, person: &PublicKey) -> bool {
+        let mut changes = self.membership_history.get(person).into_iter().flatten();
+        changes.rfind(|(from, _)| *from <= number).is_some_and(|(_, list)| list.is_some())
+    }
+
     /// Returns the verified rotation with this number.
     #[must_use]
     pub fn key(&self, number: u64) -> Option<&VerifiedRotation> {

@@ -6,8 +6,8 @@ use outvote::NodeDir;
 use outvote_chat::Invitation;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::rooms::{
-    accept_successor, check_same_chat, consent_needed, find_successor, install_committee, is_link_newer,
-    parse_link, refresh_committee,
+    accept_successor, check_same_chat, consent_needed, describe_signer, find_successor, install_committee,
+    is_link_newer, parse_link, refresh_committee,
 };
 use outvote_operator::common::discovery::{Successor, is_client_only};
 use outvote_operator::common::failure::Failure;
@@ -64,12 +64,14 @@ async fn update_from_link(
     accepts_successor: bool,
 ) -> Result<(), CommandError> {
     let (dir, invitation, hints) = (folder.dir(), parse_link(link)?, Invitation::hints_in(link));
-    if !is_client_only(&dir) {
+    // A link changes nothing in a replica directory, unless its users follow a successor.
+    let is_operator = !is_client_only(&dir);
+    if is_operator && (!dir.has_replica() || check_same_chat(&dir, &invitation).is_ok()) {
         return Ok(());
     }
     let known = [Invitation::replicas_in(link).as_slice(), replicas].concat();
     let routes = GuestRoutes::extend(folder.path(), &known, &hints, relays)?;
-    if routes.is_none() && replicas.is_empty() && !is_link_newer(&dir, link)? {
+    if !is_operator && routes.is_none() && replicas.is_empty() && !is_link_newer(&dir, link)? {
         return Ok(());
     }
     if check_same_chat(&dir, &invitation).is_ok() {
@@ -83,9 +85,15 @@ async fn update_from_link(
         )?;
     }
     note("Contacting the chat's replicas...");
-    let mut refreshed = refresh_committee(&dir, link, replicas).await;
+    let mut refreshed = if is_operator { Ok(()) } else { refresh_committee(&dir, link, replicas).await };
     if let Some(successor) = find_successor(&dir, link, replicas).await? {
         note(&describe(&successor));
+        if is_operator {
+            note(
+                "Only this directory's chat users will follow. Stop its replica, and do not start it again. To run \
+                 a replica of the successor, ask for a token and run `outvote gather TOKEN --successor`.",
+            );
+        }
         if !accepts_successor && confirm("Continue with these machines?") != Some(true) {
             return Err(consent_needed(&successor).into());
         }
@@ -112,13 +120,19 @@ fn describe(successor: &Successor) -> String {
     });
     format!(
         "This link says that the chat has lost most of its machines, and continues on these: {}. The old \
-         machines could not confirm that, and anybody with a backup could claim it. Ask their owners whether \
+         machines could not confirm that together. {}. Ask their owners whether \
          `outvote status` shows the cluster {:.16}.\n\
-         The history goes up to block {}, at {}. Later messages, removals and revocations are missing.{}",
+         The history goes up to block {}, at {}. Later messages, removals and revocations are missing.{}{}",
         names.collect::<Vec<_>>().join(", "),
+        describe_signer(successor),
         successor.cluster().to_hex(),
         successor.last_block,
         minute(successor.time.0),
+        if successor.is_second_attempt {
+            "\nIt replaces the successor that this directory has followed, and has nothing that was written there."
+        } else {
+            ""
+        },
         seen.unwrap_or_default()
     )
 }

@@ -112,10 +112,12 @@ impl Worker {
         tokio::spawn(gather(reader.clone(), context.folder.machine_names(), read, updates.clone()));
         let maintenance_context = Arc::clone(&context);
         tokio::spawn(async move {
-            while maintenance_context.send_queued().await.is_err() {
-                tokio::time::sleep(STATUS_INTERVAL).await;
-            }
-            maintenance_context.maintain_keys_forever().await
+            let resume = async {
+                while maintenance_context.send_queued().await.is_err() {
+                    tokio::time::sleep(STATUS_INTERVAL).await;
+                }
+            };
+            maintenance_context.maintain_keys_during(resume).await
         });
         Self { context, reader, room, marks, updates }
     }

@@ -14,13 +14,13 @@ const FINDER: &str = "net/replica-2";
 const BEN: &str = "net/replica-3";
 
 /// A running command that waits for input or for another device.
-pub(super) struct Waiting {
+pub(crate) struct Waiting {
     child: Option<Child>,
     stderr_path: PathBuf,
 }
 
 impl Waiting {
-    pub(super) fn start(stage: &Stage, home: &str, arguments: &[&str]) -> Self {
+    pub(crate) fn start(stage: &Stage, home: &str, arguments: &[&str]) -> Self {
         let stderr_path = stage.path(home).join("said.txt");
         let mut command = stage.command(&[&["chat"], arguments, &["--home", home]].concat());
         let child =
@@ -29,14 +29,14 @@ impl Waiting {
     }
 
     /// Waits until the command prints `words`, and returns the rest of that line.
-    pub(super) fn wait_for_line(&self, words: &str) -> String {
+    pub(crate) fn wait_for_line(&self, words: &str) -> String {
         until(words, PATIENCE, || {
             let printed = fs::read_to_string(&self.stderr_path).unwrap();
             Some(printed.split_once(words)?.1.split_once('\n')?.0.into())
         })
     }
 
-    pub(super) fn end(mut self, typed: &str) -> Ended {
+    pub(crate) fn end(mut self, typed: &str) -> Ended {
         let mut child = self.child.take().unwrap();
         // The command may have exited without a prompt.
         let _ = writeln!(child.stdin.take().unwrap(), "{typed}");

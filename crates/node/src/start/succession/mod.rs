@@ -16,14 +16,14 @@ use super::stopped::StoppedReplica;
 use super::{layout, text_file};
 use crate::http::{PublicSite, serve_all};
 use crate::process::NodeError;
+use outvote_crypto::sign_body;
 use outvote_ledger::{SnapshotReader, write_snapshot};
 use outvote_session::handovers::{followed_by, handovers_in, with_handovers};
 use outvote_session::{CommitteeFile, MemberEntry};
 use outvote_storage::DataDir;
 use outvote_types::handover::origin_of;
 use outvote_types::{
-    Blob, BoundedVec, CheckpointCertificate, Digest, HandoverRecord, MigrationCertificate, Mode, PublicKey,
-    SnapshotHead,
+    Blob, BoundedVec, CheckpointCertificate, Digest, HandoverRecord, MigrationCertificate, Mode, SnapshotHead,
 };
 use outvote_util::fs::{atomic_file::Replacement, sync_directory};
 use std::fs::{self, File};
@@ -91,11 +91,12 @@ pub fn found(
     let state = history.state()?.ok_or_else(|| cannot_write(&path, io::Error::other("there is no state")))?;
     let (header, old) = (state.header().clone(), history.committee().clone());
     let (sequence, id, state_root) = (header.body.sequence, header.body.id(), state.state_root());
+    let key = home.keys()?.consensus;
     let record = HandoverRecord {
         committee: old.clone(),
         checkpoint: CheckpointCertificate { sequence, id, state_root, votes: BoundedVec::default() },
         origin: origin_of(&earlier).after(&header.body),
-        successor_key: PublicKey::default(),
+        successor_key: key.public_key(),
         approvals: BoundedVec::default(),
         salt,
     };
@@ -103,7 +104,10 @@ pub fn found(
         CommitteeFile::create_in(Mode::Federated, vec![founder], record.digest().0, false, old.parameters)
             .map_err(|error| NodeError::Committee { path: home.committee(), error })?
             .with_http([http]);
-    let handovers = followed_by(MigrationCertificate { record: record.clone(), signature: None }, &earlier);
+    // H39: this shows users who makes the claim. Without approvals, it authorises nothing.
+    let signature =
+        Some(sign_body(&key, &old.domain(), MigrationCertificate::naming(&file.committee)).signature);
+    let handovers = followed_by(MigrationCertificate { record: record.clone(), signature }, &earlier);
     let application = Blob::new(history.application()?.unwrap_or_default().into_bytes()).unwrap_or_default();
     let buckets = BoundedVec::truncated(state.buckets().to_vec());
     let head = SnapshotHead { application, record, header, buckets, earlier };

@@ -5,25 +5,22 @@ import { bytesOf, toHex } from 'outvote-client/encoding';
 import { isDirect, hasRandomName, type RoomInfo } from '../../lib/chat/rooms.ts';
 import { readEncryptionStates, type EncryptionState } from '../../lib/encryption/responses.ts';
 import { guestMark, NO_ID } from '../../lib/encryption/digests.ts';
-import type { KeyPair } from '../../lib/encryption/hpke.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { Hosts } from './hosts.svelte.ts';
 import { DeviceEncryptionKey } from './own-key.svelte.ts';
 import type { EncryptedRoom } from '../../lib/encryption/room.ts';
 import { RoomDecryptor } from '../../lib/encryption/room-decryptor.ts';
 import { MessageEncryptor } from './message-encryptor.ts';
-import { KeySharing } from './key-sharing.ts';
-
-const ROOMS_AT_ONCE = 8;
+import type { KeySharing } from './key-sharing.ts';
 
 export class EncryptedRooms extends RoomDecryptor {
   readonly hosts: Hosts;
   readonly ownKey: DeviceEncryptionKey;
   readonly sealing: MessageEncryptor;
-  readonly sharing: KeySharing;
   /** True once the replicas have reported which rooms are encrypted. */
   isKnown = $state(false);
   readonly #chat: Chat;
+  #sharing: KeySharing | undefined;
 
   constructor(chat: Chat) {
     super(chat);
@@ -31,7 +28,11 @@ export class EncryptedRooms extends RoomDecryptor {
     this.hosts = new Hosts(chat);
     this.ownKey = new DeviceEncryptionKey(chat);
     this.sealing = new MessageEncryptor(chat);
-    this.sharing = new KeySharing(chat);
+  }
+
+  async loadSharing(): Promise<KeySharing> {
+    const { KeySharing } = await import('../../components/lazy.ts');
+    return (this.#sharing ??= new KeySharing(this.#chat));
   }
 
   /** Returns true if plaintext must never be sent to this room, whatever the replicas claim. */
@@ -82,7 +83,13 @@ export class EncryptedRooms extends RoomDecryptor {
   }
 
   protected override onFollowed(rooms: readonly EncryptedRoom[]): void {
-    rooms.forEach((room) => void this.sharing.follow(room));
+    // A failed download is repeated with the next room list.
+    rooms.forEach((room) =>
+      this.loadSharing().then(
+        (sharing) => sharing.follow(room),
+        () => undefined,
+      ),
+    );
     rooms.forEach((room) => this.ownKey.checkRotations(room));
     void this.hosts.learn();
     this.isKnown = true;
@@ -129,32 +136,6 @@ export class EncryptedRooms extends RoomDecryptor {
       this.marks.noteTitle(room, { title, sign: '', hue: null, number: 0, index: -1, rotation: 0 });
     }
     return { previous: guestMark(seal.id, me, name === null ? 0 : await this.devices.newest(me)) };
-  }
-
-  /** Shares all room keys with a newly listed device or recovery code. Throws on failure. */
-  async shareWith(device: string): Promise<void> {
-    await this.#forAll((room) => this.sharing.give(room, { person: this.#chat.me, firstKey: room.firstKey }, [device]));
-  }
-
-  /**
-   * Obtains all room keys that were encrypted for a recovery code. Throws if any room could not be
-   * loaded.
-   */
-  async takeFromCode(code: string, pair: KeyPair): Promise<void> {
-    await this.#forAll((room) => room.takeFrom(code, pair));
-    await this.#chat.rooms.refresh();
-  }
-
-  async #forAll(work: (room: EncryptedRoom) => Promise<unknown>): Promise<void> {
-    const { rooms, isWhole } = await this.follow();
-    // The notebook comes first, because its pins confirm the other rooms.
-    rooms.sort((one, other) => Number(other.name === this.notebook) - Number(one.name === this.notebook));
-    for (let at = 0; at < rooms.length; at += ROOMS_AT_ONCE) {
-      await Promise.all(rooms.slice(at, at + ROOMS_AT_ONCE).map(work));
-    }
-    if (!isWhole) {
-      throw new Error('some rooms could not be loaded. Try again');
-    }
   }
 
   /** Sends a synchronisation message to the user's other devices. Returns true on success. */

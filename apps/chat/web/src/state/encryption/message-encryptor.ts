@@ -198,6 +198,6 @@ export class MessageEncryptor implements Encryptor {
 /** Only a chat that has moved needs this check, so it is loaded on demand. */
 async function checkRemovals(chat: Chat, room: EncryptedRoom, recipients: Recipients): Promise<void> {
   if (clusterBefore(toHex(chat.committee.cluster)) !== null) {
-    await (await import('../../components/lazy.ts')).checkRemovals(chat, room, recipients);
+    await (await import('./removals.ts')).checkRemovals(chat, room, recipients);
   }
 }

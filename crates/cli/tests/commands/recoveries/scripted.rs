@@ -1,0 +1,107 @@
+//! The recoveries that must not depend on the choice of seeds.
+
+use super::machines::{Damage, World};
+use super::model::Kind::{CreatePrivate, Direct, Invite, NewCode, Remove, Rename, Send};
+use super::model::{ADA, BEN, EVE};
+use outvote_chat_client::{ChatClient, Event, Notice};
+use outvote_session::handovers_in;
+use outvote_testkit::PATIENCE;
+use outvote_types::{MigrationCertificate, Signature, encode};
+use std::fs;
+use std::sync::mpsc;
+use tokio::runtime::Runtime;
+
+/// The bot accepts the successor, and replies to the lobby's latest message.
+fn the_bot_replies(world: &mut World) {
+    world.step(Send, ADA, ADA, "lobby");
+    let (dir, last) = (world.stage.path("bot"), world.model.rooms["lobby"].messages.last().unwrap());
+    let work = async {
+        ChatClient::accept_successor(&dir, &world.link).await.unwrap();
+        let bot = ChatClient::open(&dir, "bot").await.unwrap();
+        let mut events = bot.events();
+        while let Event::Message(message) = events.next().await.unwrap().unwrap() {
+            if message.text() == last.text {
+                message.reply("noted").await.unwrap();
+                break;
+            }
+        }
+        assert_eq!(bot.history("lobby", 1).await.unwrap()[0].text(), "noted");
+    };
+    Runtime::new().unwrap().block_on(async { tokio::time::timeout(PATIENCE, work).await }).unwrap();
+}
+
+/// Replaces the signature on the successor's claim.
+fn present_signature(world: &mut World, signature: Option<Signature>) {
+    let hex =
+        |one: &MigrationCertificate| encode(one).iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+    world.restart_with(|text| {
+        let claim = &handovers_in(&text)[0];
+        text.replace(&hex(claim), &hex(&MigrationCertificate { signature, ..claim.clone() }))
+    });
+}
+
+// H39, H40
+#[test]
+fn users_a_bot_and_a_former_operator_follow_two_successors_of_one_backup() {
+    let mut world = World::start(3);
+    world.json("bot", &format!("join {} --as bot", world.link));
+    world.back_up(Damage::None);
+    for (kind, other, room) in [
+        (Direct, ADA, ""),
+        (NewCode, EVE, ""),
+        (CreatePrivate, EVE, "den"),
+        (Invite, BEN, "den"),
+        (Invite, ADA, "hut"),
+        (Remove, ADA, "hut"),
+    ] {
+        world.step(kind, EVE, other, room);
+    }
+    world.step(Send, BEN, BEN, "hut");
+    let (runtime, (sender, notices)) = (Runtime::new().unwrap(), mpsc::channel());
+    let bot = runtime.block_on(ChatClient::open(world.stage.path("bot"), "bot")).unwrap();
+    bot.on_notice(move |notice| drop(sender.send(notice.clone())));
+    let lost = world.continue_from_backup();
+
+    let failed = world.run(EVE, "chat history lobby");
+    assert!(failed.code != 0 && failed.err.contains("accept the successor"), "{failed:?}");
+    while !matches!(notices.recv_timeout(PATIENCE).unwrap(), Notice::NoQuorum { .. }) {}
+    drop((bot, runtime));
+    let refused = world.run(BEN, &format!("join {}", world.link));
+    assert!(
+        refused.code == 2 && refused.err.contains("signed with the key of the old machine"),
+        "{refused:?}"
+    );
+    world.follow_all();
+    world.repeat(&lost);
+    the_bot_replies(&mut world);
+    the_bot_replies(&mut world);
+    world.step(Rename, EVE, EVE, "hut");
+    let files = crate::backups::files_in(&world.stage.path(EVE));
+    let keyring = files.iter().find(|path| path.extension().is_some_and(|end| end == "keyring")).unwrap();
+    fs::write(keyring.with_extension("read"), r#"{"lobby": 50}"#).unwrap();
+
+    world.continue_from_backup();
+    present_signature(&mut world, Some(Signature([7; 64])));
+    assert!(world.follow(BEN).contains("anybody could have made it"));
+    // Earlier releases did not sign their claims.
+    present_signature(&mut world, None);
+    let told = world.follow(EVE);
+    assert!(
+        told.contains("anybody could have made it") && told.contains("It replaces the successor"),
+        "{told}"
+    );
+    the_bot_replies(&mut world);
+    let rooms = world.run(EVE, "chat rooms").out;
+    assert!(rooms.contains("lobby  (2 new"), "{rooms}");
+    // Only Eve's own room may take the name of the one that she has lost.
+    world.chat(ADA, "create den --invite-only");
+    world.chat(ADA, "invite den ben");
+    assert_eq!(world.run(BEN, "chat send den secret").code, 3);
+    world.check_everybody();
+
+    // Ben's replica stayed behind, so he can still start a successor from its data.
+    world.continue_from_survivor(BEN);
+    world.chat(BEN, "send lobby back");
+    let files = crate::backups::files_in(&world.stage.path(world.home(BEN)));
+    assert_eq!(files.iter().filter(|path| path.extension().is_some_and(|end| end == "keyring")).count(), 1);
+}
