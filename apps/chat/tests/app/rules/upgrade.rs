@@ -42,9 +42,8 @@ impl Program {
     }
 
     fn knows_query(&self, query: &[u8]) -> bool {
-        query.first().is_none_or(|number| {
-            *number <= [7, 15, 17, 18, 30, u8::MAX, u8::MAX][usize::from(self.newest) - 1]
-        })
+        let last = [7, 15, 17, 18, 30].get(usize::from(self.newest) - 1).unwrap_or(&u8::MAX);
+        query.first().is_none_or(|number| number <= last)
     }
 }
 
