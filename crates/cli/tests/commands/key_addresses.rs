@@ -159,7 +159,12 @@ fn a_guest_and_an_outdated_backup_find_the_others_after_the_founder_is_lost() {
 
     stage.done(&["join", invitation["link"].as_str().unwrap(), "--as", "eve", "--home", "eve"]);
     assert_refused(&stage, "restore backup --successor --home new", "3 of its 4 replicas are running");
-    terminal("restore backup --yes --home new").until_shown("votes again");
+    let (restoring, peers) = (terminal("restore backup --yes --home new"), stage.path("new/data/peers"));
+    restoring.until_shown("Its replica directory will be");
+    // These addresses stand in for a relay or mDNS, which lead from a key to its machine.
+    until("the restored replica listens", PATIENCE, || peers.exists().then_some(()));
+    fs::copy(stage.path("ada/data/peers"), peers).unwrap();
+    restoring.until_shown("votes again");
 }
 
 #[test]

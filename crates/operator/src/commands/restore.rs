@@ -122,6 +122,7 @@ impl Restore {
         let mut copied = None;
         match backup.filter(|_| !has_files) {
             Some(backup) => {
+                let backup = backup.reload_committee()?;
                 backup.check_can_rejoin()?;
                 let target = home.root().display();
                 self.ask(&format!("{}\nIts replica directory will be {target}.", backup.describe()))?;

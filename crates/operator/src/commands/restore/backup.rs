@@ -77,6 +77,12 @@ impl Backup {
         })
     }
 
+    /// Reads the working copy's committee again, because the roll call may have found a later one.
+    pub(super) fn reload_committee(self) -> Result<Self, Failure> {
+        let Self { file, key, index, .. } = Self::open(self.home.clone())?;
+        Ok(Self { file, key, index, ..self })
+    }
+
     /// Fails if there are no other members, or no keys to show them.
     pub(super) fn check_can_rejoin(&self) -> Result<(), Failure> {
         let root = self.source.root().display();
