@@ -179,7 +179,11 @@ impl<'a> ApprovalCollector<'a> {
             };
             match block {
                 Some(Ok(block)) => self.read(&block).await,
-                Some(Err(_)) => {}
+                // The missed blocks may have had approvals. Peers that know more respond with them.
+                Some(Err(_)) => {
+                    self.notified.clear();
+                    self.schedule.on_approvals(Instant::now());
+                }
                 None => return,
             }
         }
