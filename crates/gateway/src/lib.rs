@@ -16,6 +16,7 @@ pub mod answers;
 pub mod cluster;
 pub mod submission;
 
+mod batch;
 mod callers;
 mod confirm;
 mod files;

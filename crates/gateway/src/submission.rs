@@ -62,11 +62,14 @@ impl Submission {
     }
 }
 
-pub(crate) fn about() -> Route {
+pub(crate) fn outcome_schema() -> Value {
     let outcome = one_of(&["committed", "rejected", "pending"]);
+    object(&[("outcome", outcome), ("receipt", maybe(receipt_schema()))])
+}
+
+pub(crate) fn about() -> Route {
     let about = "Submits a signed request, and returns the receipt of its first operation";
-    Route::new(about, object(&[("outcome", outcome), ("receipt", maybe(receipt_schema()))]))
-        .body(Submission::schema())
+    Route::new(about, outcome_schema()).body(Submission::schema())
 }
 
 /// Only a caller who holds the whole signed request gets its receipt, so a stranger learns nothing.
@@ -74,15 +77,19 @@ pub(crate) async fn submit(
     State(gateway): State<Gateway>,
     Json(submission): Json<Submission>,
 ) -> Result<axum::Json<Value>, ApiError> {
-    let request = submission.decode()?;
+    Ok(axum::Json(outcome_of(&gateway, submission.decode()?).await?))
+}
+
+/// Submits a request, and returns its outcome and its receipt.
+pub(crate) async fn outcome_of(gateway: &Gateway, request: Request) -> Result<Value, ApiError> {
     let (client, finished) = gateway.submit(request.clone()).await?;
     let outcome = match finished.outcome {
         Outcome::Committed(_) => "committed",
         Outcome::Rejected(_) => "rejected",
-        Outcome::Pending => return Ok(axum::Json(json!({"outcome": "pending", "receipt": null}))),
+        Outcome::Pending => return Ok(json!({"outcome": "pending", "receipt": null})),
     };
     let receipt = receipt_of(&client, &request, RECEIPT_TIMEOUT).await;
-    Ok(axum::Json(json!({"outcome": outcome, "receipt": receipt})))
+    Ok(json!({"outcome": outcome, "receipt": receipt}))
 }
 
 /// Fetches the receipt of a request's first operation, unless that fails or times out.

@@ -1,5 +1,6 @@
 //! The routes for any application. `docs/reference/web-api.md` specifies them.
 
+use crate::batch::{self, Batches};
 use crate::callers::{self, Callers};
 use crate::gateway::Gateway;
 use crate::{answers, cluster, confirm, submission, watch};
@@ -14,6 +15,8 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .post("/api/v1/confirm", confirm::about(), confirm::confirm)
         .post("/api/v1/watch", watch::about(), watch::watch)
         .with_state(Callers::new(&gateway))
+        .post("/api/v1/submit-batch", batch::about(), batch::submit)
+        .with_state(Batches::new(&gateway))
         .post("/api/v1/submit", submission::about(), submission::submit)
         .with_state(gateway)
         .get("/api/v1/cluster", cluster::about(), cluster::cluster)

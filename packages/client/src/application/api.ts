@@ -15,6 +15,11 @@ export type ConnectBytesOptions = {
   gateways?: readonly string[];
   /** The user's secret key of 32 random bytes. A browser creates and stores a key by default. */
   secretKey?: Uint8Array;
+  /**
+   * Numbers this device's requests under a key of its own, so that devices with one `secretKey` can
+   * write at the same time. The application must identify users by `Context::author`.
+   */
+  deviceSession?: boolean;
   /** How often a watch checks that its gateway has withheld nothing. The default is 10,000. */
   checkMs?: number;
 };

@@ -7,14 +7,15 @@ import { RejectedError } from '../client/query-client.ts';
 import { type Origin, Replicas, UnreachableError } from '../client/replicas.ts';
 import { CoreClient, type Status } from '../core-client.ts';
 import { bytesOf, concat, toHex } from '../encoding/bytes.ts';
-import { keyFromSecret, type SigningKey } from '../storage/keys.ts';
+import { isPersistent } from '../storage/database.ts';
+import { keyFromSecret } from '../storage/keys.ts';
 import type { Answer } from '../verify/format.ts';
 import type { ByteClient, ByteValues, CallOptions, ConnectBytesOptions, Pending, Settled } from './api.ts';
 import { Barrier } from './barrier.ts';
-import { requestsAtOnce } from './batches.ts';
+import { MAX_SUBMITS } from './batches.ts';
 import { download, upload } from './blobs.ts';
 import { Caller, Purpose } from './caller.ts';
-import { Commands } from './commands.ts';
+import { Commands, type Session } from './commands.ts';
 import { retryPause, type Services } from './services.ts';
 import { OutcomeUnknownError } from './errors.ts';
 import { Membership } from './membership.ts';
@@ -65,7 +66,7 @@ function outputOf(answer: Answer | undefined): Uint8Array {
 
 /** Like `connect`, for an application that encodes its own commands and queries. */
 export async function connectBytes(options: ConnectBytesOptions): Promise<ByteClient> {
-  const { cluster, gateways, secretKey, checkMs = CHECK_MS } = options;
+  const { cluster, gateways, secretKey, deviceSession = false, checkMs = CHECK_MS } = options;
   if (!/^[0-9a-f]{64}$/.test(cluster)) {
     throw new TypeError('cluster must be the 64 hexadecimal digits from the line `cluster` in committee.toml');
   } else if (secretKey !== undefined && !(secretKey instanceof Uint8Array && secretKey.length === 32)) {
@@ -75,14 +76,18 @@ export async function connectBytes(options: ConnectBytesOptions): Promise<ByteCl
   }
   const origins = await originsOf(gateways);
   // One more request leaves room for a query.
-  const replicas = new Replicas(origins, undefined, requestsAtOnce(origins) + 1);
+  const replicas = new Replicas(origins, undefined, MAX_SUBMITS + 1);
   const membership = await Membership.open(replicas, cluster, gateways === undefined);
   const key = secretKey === undefined ? await browserKey(membership) : keyFromSecret(secretKey);
-  // R13: devices that share a key number their requests separately, so these always differ.
-  const session = secretKey === undefined ? key : await sessionKey(`session/${toHex(key.publicKey)}`);
+  const isShared = secretKey !== undefined;
+  // Without a durable outbox, a crash could lose the start of a batch. The key's next client would
+  // fill that gap, and the rest of the batch would then be executed.
+  const own: Session = { key, author: key, isShared, sendsSingly: isShared && !(await isPersistent()) };
+  // R13: the requests of different sessions always differ.
+  const device = deviceSession ? { key: await sessionKey(`session/${toHex(key.publicKey)}`), author: key } : null;
   const core = new CoreClient({ key, trust: membership.trust, onLie: () => void membership.refresh() });
   const streamName = ['outvote.watches', cluster, toHex(key.publicKey), ...(gateways ?? [])].join(' ');
-  return new Connection(core, membership, session, streamName, checkMs).resume();
+  return new Connection(core, membership, own, device, streamName, checkMs).resume();
 }
 
 class Connection implements ByteClient {
@@ -93,7 +98,7 @@ class Connection implements ByteClient {
   readonly #membership: Membership;
   readonly #caller: Caller;
   readonly #commands: Commands;
-  /** The last is `#commands`. Earlier releases stored a shared key's commands under that key. */
+  /** The last is `#commands`. Commands from before the use of `deviceSession` come first. */
   readonly #sessions: Commands[];
   readonly #barrier: Barrier;
   readonly #watches: Watches;
@@ -102,16 +107,23 @@ class Connection implements ByteClient {
 
   #needsPersistence: boolean;
 
-  constructor(core: CoreClient, membership: Membership, session: SigningKey, streamName: string, checkMs: number) {
+  constructor(
+    core: CoreClient,
+    membership: Membership,
+    own: Session,
+    device: Session | null,
+    streamName: string,
+    checkMs: number,
+  ) {
     const { key, replicas, closed } = core;
     [this.publicKey, this.isKeyPersistent] = [toHex(key.publicKey), key.isKeyPersistent];
-    [this.#core, this.#membership, this.#needsPersistence] = [core, membership, session === key];
+    [this.#core, this.#membership, this.#needsPersistence] = [core, membership, !own.isShared];
     core.setOnline(membership.wasReached);
     this.#status = new StatusTracker(core, () => this.#caller.nextNonce(), checkMs);
     this.#caller = new Caller(core, this.#status);
     const services: Services = { core, replicas, membership, caller: this.#caller, status: this.#status, closed };
-    this.#commands = new Commands(services, { key: session, author: key });
-    this.#sessions = session === key ? [this.#commands] : [new Commands(services, { key, author: key }), this.#commands];
+    this.#commands = new Commands(services, device ?? own);
+    this.#sessions = device === null ? [this.#commands] : [new Commands(services, own), this.#commands];
     this.#barrier = new Barrier(services);
     this.#watches = new Watches(services, streamName, checkMs);
   }

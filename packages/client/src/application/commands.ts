@@ -5,6 +5,7 @@ import { coalesced } from '../browser/coalesced.ts';
 import { Listeners } from '../browser/listeners.ts';
 import type { SignedRequest, Signer } from '../client/request.ts';
 import { areEqual, toHex } from '../encoding/bytes.ts';
+import { batching } from '../sending/batching.ts';
 import type { Proven } from '../sending/options.ts';
 import { Outbox } from '../sending/outbox.ts';
 import type { Sender } from '../sending/sender.ts';
@@ -13,7 +14,7 @@ import type { SigningKey } from '../storage/keys.ts';
 import { BATCH, Batches } from './batches.ts';
 import { OutcomeUnknownError } from './errors.ts';
 import { type Result, Results } from './results.ts';
-import { RETRY_MS, type Services } from './services.ts';
+import { RETRY_MS, retryPause, type Services } from './services.ts';
 
 /** The pause before another attempt after the storage has failed. */
 const RECOVERY_MS = 2_000;
@@ -23,8 +24,16 @@ const NONCE_REUSED = 'another client used this key at the same time, so the comm
 
 type Command = { id: number; payload: Uint8Array };
 export type Settlement = Command & { result: Result };
-/** `key` numbers and signs the requests, and the application sees `author`. */
-export type Session = { key: SigningKey; author: Signer; sendsQueries?: boolean };
+
+export type Session = {
+  /** This key numbers and signs the requests. */
+  key: SigningKey;
+  author: Signer;
+  /** Whether other devices may number requests under `key` too. */
+  isShared?: boolean;
+  sendsSingly?: boolean;
+  sendsQueries?: boolean;
+};
 
 type Tracked = Command & {
   /** Returns the command's ID in the outbox, once it is stored. */
@@ -54,9 +63,9 @@ export class Commands {
   /** Resolves when no command is pending for the first time. */
   readonly drained = new Promise<void>((resolve) => (this.#onDrained = resolve));
   #after: Promise<void> | undefined;
-  #started: Promise<void> | undefined;
+  #isStarted = false;
 
-  constructor(services: Services, { key, author, sendsQueries = false }: Session) {
+  constructor(services: Services, { key, author, isShared, sendsSingly, sendsQueries = false }: Session) {
     [this.#services, this.#key] = [services, key];
     const { cluster } = services.membership;
     [this.#outbox, this.#results] = [new Outbox(this.#sessionIn(cluster)), new Results(this.#sessionIn(cluster))];
@@ -72,21 +81,37 @@ export class Commands {
         place: () => ({ lane: cluster, isUrgent: false }),
         owns: (lane) => lane === cluster,
         isRetried: isDisplaced,
-        batchSize: BATCH,
-        // The author's signature makes a request's digest unguessable, as R16 requires.
-        author,
-        sendsQueries,
+        ...batching({
+          batchSize: sendsSingly ? 1 : BATCH,
+          // Another device may have used the stored nonce for an equal command. Its receipt would
+          // then pass for this command's.
+          ...(isShared && { currentNonce: () => this.#currentNonce() }),
+          // The author's signature makes a request's digest unguessable, as R16 requires.
+          author,
+          sendsQueries,
+        }),
       },
       isLost: async (request) => {
         const count = (missed.get(request) ?? 0) + Number(((await nextNonce()) ?? 0) > request.nonce);
         missed.set(request, count);
         return count > RECEIPT_ATTEMPTS;
       },
-      transport: (submission) => batches.transportOf(submission, this.#sender.waiting),
+      transport: (submission) => batches.transportOf(submission, sendsSingly ? 1 : this.#sender.waiting.length),
       record: (outcome, submission) => this.#record(outcome, submission),
       onProgress: () => void this.#collect(),
       onError: (cause) => this.#endCalls(cause),
     });
+  }
+
+  async #currentNonce(): Promise<number> {
+    const { caller, closed } = this.#services;
+    for (let attempt = 0; ; attempt += 1) {
+      const next = await abortable(caller.nextNonce(this.#key), closed);
+      if (next !== null) {
+        return next;
+      }
+      await retryPause(attempt, closed);
+    }
   }
 
   #sessionIn(cluster: string): string {
@@ -120,7 +145,10 @@ export class Commands {
   }
 
   #start(): void {
-    this.#started ??= this.#persevere(() => this.#sender.resume(this.#after)).then(this.#collect);
+    if (!this.#isStarted) {
+      this.#isStarted = true;
+      void this.#persevere(() => this.#sender.resume(this.#after)).then(this.#collect);
+    }
   }
 
   pending(): Command[] {

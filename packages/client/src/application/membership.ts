@@ -45,6 +45,10 @@ async function askAll(replicas: Replicas, anchor: string, timeoutMs: number): Pr
   return (await askForCommittees(replicas, timeoutMs)).filter(({ committee }) => leadsThrough(committee, anchor));
 }
 
+const otherCluster = ({ origins }: Replicas, anchor: string) =>
+  `no gateway serves the cluster ${anchor} (${origins.map(({ url }) => url).join(', ')}). ` +
+  'If it was restored or created again, run `generate typescript --committee FILE` and reload the page';
+
 export class Membership {
   readonly trust: Trust;
   /** The current committee. A membership change updates this object in place. */
@@ -91,7 +95,7 @@ export class Membership {
       throw new UnreachableError(
         replicas.responsive.length === 0
           ? `no gateway responded (${urls}). Check that the replicas run with Program::web_api, and allow this page's origin`
-          : `no gateway serves the cluster ${anchor} (${urls}). Compare that ID with the line \`cluster\` in committee.toml`,
+          : otherCluster(replicas, anchor),
       );
     }
     const trusted = stored[0]?.committee ?? lineageOf(first).find(({ digest }) => toHex(digest) === anchor) ?? first;
@@ -104,6 +108,10 @@ export class Membership {
     }
     await membership.#remember(all);
     membership.visited = saved.map(({ committee }) => toHex(committee.cluster));
+    if (shown.length === 0 && replicas.responsive.length > 0) {
+      // The client starts offline from its stored committee, so no call would report the reason.
+      console.warn(otherCluster(replicas, anchor));
+    }
     membership.wasReached = shown.length > 0;
     return membership;
   }

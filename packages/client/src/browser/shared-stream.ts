@@ -149,7 +149,7 @@ export class SharedStream<T> {
       return;
     }
     this.#silence = setTimeout(() => {
-      if (document.visibilityState === 'visible') {
+      if ((globalThis as { document?: { visibilityState: string } }).document?.visibilityState === 'visible') {
         this.#turn?.abort();
         this.#queue(true);
       } else {

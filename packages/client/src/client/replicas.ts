@@ -189,11 +189,11 @@ export class Replicas {
 
   /** Returns the replicas in the order in which to ask them, with recently failed ones last. */
   order(): Origin[] {
-    return [...this.origins].sort((a, b) => Number(this.isAvoided(a)) - Number(this.isAvoided(b)));
+    return [...this.origins].sort((a, b) => Number(this.#isAvoided(a)) - Number(this.#isAvoided(b)));
   }
 
   /** Returns true if this replica has recently failed or lied. */
-  isAvoided({ id }: Origin): boolean {
+  #isAvoided({ id }: Origin): boolean {
     return performance.now() - (this.#failedMs.get(id) ?? -Infinity) < AVOID_MS;
   }
 

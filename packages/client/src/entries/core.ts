@@ -30,6 +30,7 @@ export {
 } from '../committee/pinned-committee.ts';
 export { continueFrom } from '../committee/remembered-cluster.ts';
 export { type Described, Trust } from '../committee/trust.ts';
+export { batching } from '../sending/batching.ts';
 export type { QueuePolicy, SenderOptions } from '../sending/options.ts';
 export { UnsendableError } from '../sending/queue.ts';
 export { sendOnce } from '../sending/send-once.ts';

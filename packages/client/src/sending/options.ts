@@ -1,8 +1,9 @@
 /** The decisions that a `Sender` leaves to the application. */
 
-import type { SignedRequest, Signer } from '../client/request.ts';
+import type { SignedRequest } from '../client/request.ts';
 import type { Outcome, Transport } from '../client/submit.ts';
 import type { SigningKey } from '../storage/keys.ts';
+import type { Batching } from './batching.ts';
 import type { Submission } from './submission.ts';
 
 export type Proven = Outcome & { kind: 'agreed' | 'rejected' };
@@ -34,7 +35,7 @@ export type SenderOptions<S extends Submission> = {
   onProgress?(): void;
   /** Called if the storage or the queue has failed. The sender tries again by itself. */
   onError?(error: unknown): void;
-  /** Chooses the gateways for one attempt. */
+  /** Replaces the HTTP requests of one attempt, for example to combine them with others. */
   transport?(submission: S): Transport;
 };
 
@@ -58,13 +59,4 @@ export type Preparing = {
    * nonce, and the original counts as rejected with the code `outdated`.
    */
   substitute(prepared: Uint8Array): Promise<Uint8Array | null>;
-};
-
-/** A lane sends up to `batchSize` commands together. */
-export type Batching = {
-  readonly batchSize: number;
-  /** M10: the key that the application sees as the commands' author. */
-  author: Signer;
-  /** R14: whether the payloads are ordered queries. */
-  sendsQueries?: boolean;
 };

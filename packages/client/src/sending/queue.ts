@@ -6,8 +6,8 @@
 import { coalesced } from '../browser/coalesced.ts';
 import type { SignedRequest, Signer } from '../client/request.ts';
 import { NO_RESPONSE, type Outcome } from '../client/submit.ts';
-import type { Batching, Preparing, SenderOptions } from './options.ts';
-import { freeNonce, type NewLetter, type Outbox, type QueuedMessage, type QueuedMessages } from './outbox.ts';
+import type { Preparing, SenderOptions } from './options.ts';
+import type { NewLetter, Outbox, QueuedMessage, QueuedMessages } from './outbox.ts';
 import type { Submission, SubmissionState } from './submission.ts';
 
 const AGAIN_MS = 2_000;
@@ -16,7 +16,7 @@ const AGAIN_MS = 2_000;
 export class UnsendableError extends Error {}
 
 /** The parts of `Sender` that the queue uses. */
-type Post<S> = {
+export type Post<S> = {
   closed: AbortSignal;
   started(): Promise<void>;
   waiting(): readonly S[];
@@ -42,7 +42,7 @@ export class SendQueue<S extends Submission> {
 
   constructor(outbox: Outbox, options: SenderOptions<S>, post: Post<S>) {
     [this.#outbox, this.#options, this.#post] = [outbox, options, post];
-    this.isBatching = 'batchSize' in (options.queue ?? {});
+    this.isBatching = 'signBatch' in (options.queue ?? {});
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
@@ -115,7 +115,7 @@ export class SendQueue<S extends Submission> {
    */
   async submit({ letter }: S, request: SignedRequest, attempt: (request: SignedRequest) => Promise<Outcome>): Promise<Outcome> {
     const { queue } = this.#options;
-    const needsNoCheck = letter === null || (queue !== undefined && 'batchSize' in queue);
+    const needsNoCheck = letter === null || (queue !== undefined && 'signBatch' in queue);
     const substitute = needsNoCheck ? null : await queue?.substitute(request.payload).catch(() => undefined);
     if (!substitute) {
       return substitute === null ? attempt(request) : NO_RESPONSE;
@@ -179,27 +179,7 @@ export class SendQueue<S extends Submission> {
     if (letters[0] === undefined || queue === undefined) {
       return false;
     }
-    return 'batchSize' in queue ? this.#signBatch(letters, now, queue) : this.#prepare(letters[0], queue);
-  }
-
-  /** An author's signature may be random, so the outbox must hold the finished requests. */
-  async #signBatch(
-    letters: QueuedMessage[],
-    now: QueuedMessages,
-    { batchSize, author, sendsQueries }: Batching,
-  ): Promise<boolean> {
-    const reservedAtMs = Date.now();
-    const first = freeNonce(now.next, now.entries, reservedAtMs);
-    if (first === null) {
-      await this.#post.takeUp(0, Infinity);
-      return false;
-    }
-    const signing = letters.slice(0, batchSize).map(async (letter, at) => {
-      const nonce = first + at;
-      return { ...(await this.#post.sign(nonce, letter.payload, author, sendsQueries)), nonce, reservedAtMs, letter };
-    });
-    await this.#outbox.storeSigned(await Promise.all(signing));
-    return true;
+    return 'signBatch' in queue ? queue.signBatch(letters, now, this.#outbox, this.#post) : this.#prepare(letters[0], queue);
   }
 
   async #prepare(letter: QueuedMessage, policy: Preparing): Promise<boolean> {

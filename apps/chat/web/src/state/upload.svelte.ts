@@ -3,19 +3,13 @@
  * it once the user sends it. In an older chat, its chunks are sent while the user is still writing.
  */
 
-import { fromHex, toHex } from 'outvote-client/encoding';
-import { digest } from 'outvote-client/verify';
-import { toDataUrl, isPicture, CHUNK_BYTES, type Ready } from '../lib/media/files.ts';
-import { encryptFile } from '../lib/encryption/file.ts';
-import { random } from '../lib/encryption/hpke.ts';
+import type { Ready } from '../lib/media/files.ts';
 import type { PreparedBlob } from '../lib/media/prepare.ts';
 import type { Recording } from '../lib/media/voice.ts';
 import type { Chat } from './chat.svelte.ts';
 
-const loadPreparation = () =>
-  import('../lib/media/prepare.ts').catch(() => {
-    throw new Error('part of the app could not be loaded. Reload the page');
-  });
+const notLoaded = () => Promise.reject(new Error('part of the app could not be loaded. Reload the page'));
+const loadPreparation = () => import('../lib/media/prepare.ts').catch(notLoaded);
 
 export class Upload {
   readonly name: string;
@@ -89,29 +83,6 @@ export class Upload {
   async #uploadPieces(chat: Chat, room: string, file: File): Promise<Ready | null> {
     const plain = await (await loadPreparation()).prepare(file);
     await this.#askAboutLocation(plain);
-    const key = (await chat.encryption.encryptsFiles(room)) ? random(32) : null;
-    const stored = key === null ? plain.bytes : await encryptFile(key, plain.bytes);
-    const ready: Ready = key === null ? plain : { ...plain, file: toHex(digest(stored)), key: toHex(key) };
-    if (isPicture(ready.media)) {
-      chat.attachments.keep(ready.file, toDataUrl(ready.bytes, ready.media));
-    }
-    this.ready = ready;
-    for (let number = 0; number * CHUNK_BYTES < stored.length && !this.isStopped; number += 1) {
-      const data = stored.slice(number * CHUNK_BYTES, (number + 1) * CHUNK_BYTES);
-      const operation = {
-        kind: 'put-piece',
-        room,
-        file: fromHex(ready.file) ?? new Uint8Array(),
-        size: stored.length,
-        number,
-        data,
-      } as const;
-      const end = await chat.sender.send(operation).end;
-      if (end.kind === 'rejected' || end.kind === 'unsent') {
-        throw new Error(end.kind === 'rejected' ? end.reason : end.reason);
-      }
-      this.sent = Math.min(ready.size, this.sent + data.length);
-    }
-    return this.isStopped ? null : ready;
+    return (await import('../components/lazy.ts').catch(notLoaded)).uploadPieces(chat, room, this, plain);
   }
 }

@@ -32,30 +32,73 @@ function intercept(route: string, handle: (send: () => Promise<Response>) => Pro
   return mock.method(globalThis, 'fetch', fake).mock;
 }
 
-// R13
-test('two devices with one key store equal commands, in turns and at the same moment', async () => {
+test('two devices with one key store equal commands in turns, and different ones at the same time', async () => {
   const secretKey = randomBytes(32);
   const [laptop, phone] = [
     await join('ada', { secretKey }, 'laptop'),
     await join('ada', { secretKey, gateways: [cluster.url(1)] }, 'phone'),
   ];
+  for (const device of [laptop, phone, laptop]) {
+    await write(device, 'ada', ['ok']);
+  }
+  await phone.queryLatest('ada');
+  await write(laptop, 'ada', ['ok']);
+  await Promise.all([laptop, phone].map((device, at) => write(device, 'ada', numbered(`device ${at}`, 3))));
+  expect(textsIn(await phone.query('ada'))).toHaveLength(10);
+
+  // E5: the laptop falls further behind than the replicas remember.
+  await write(phone, 'ada', numbered('phone', 70));
+  await write(laptop, 'ada', numbered('laptop', 3));
+  expect(textsIn(await laptop.query('ada'))).toEqual([...numbered('phone', 70), ...numbered('laptop', 3)].slice(-50));
+});
+
+test('without a durable outbox, each command is sent only after the previous one has settled', async () => {
+  const [client, texts] = [await join('ben'), numbered('note', 5)];
+  const settled: number[] = [];
+  client.onSettled(({ id }) => settled.push(id));
+  const sentAfter = new Set<number>();
+  intercept('/submit', (send) => (sentAfter.add(settled.length), send()));
+  const written = write(client, 'ben', texts);
+  const pending = client.pending();
+  expect(pending.map(({ command }) => command)).toEqual(texts.map((text) => note('ben', text)));
+  await written;
+  expect([...sentAfter]).toEqual([0, 1, 2, 3, 4]);
+  expect(textsIn(await client.query('ben'))).toEqual(texts);
+  expect([settled, client.pending()]).toEqual([pending.map(({ id }) => id), []]);
+});
+
+test('a secret key is also the session key, unless the device has a session of its own', async () => {
+  for (const [name, options] of [
+    ['max', {}],
+    ['ned', { deviceSession: true }],
+  ] as const) {
+    const { mock: fetched } = mock.method(globalThis, 'fetch');
+    const { publicKey } = await join(name, options);
+    const bodies = fetched.calls.map((call) => String(call.arguments[1]?.body));
+    expect(bodies.some((body) => body.startsWith(`{"request":"${publicKey}`))).toBe(name === 'max');
+    fetched.restore();
+  }
+});
+
+// R13
+test('devices with their own sessions store equal commands, in turns and at the same moment', async () => {
+  const secretKey = randomBytes(32);
+  const [laptop, phone] = [
+    await join('kim', { deviceSession: true, secretKey }, 'laptop'),
+    await join('kim', { deviceSession: true, secretKey, gateways: [cluster.url(1)] }, 'phone'),
+  ];
   // Both devices sign before either request arrives.
   const held: (() => void)[] = [];
   const holding = intercept('/submit', (send) => new Promise<void>((release) => held.push(release)).then(send));
-  const written = Promise.all([laptop, phone].map((device) => write(device, 'ada', ['ok'])));
+  const written = Promise.all([laptop, phone].map((device) => write(device, 'kim', ['ok'])));
   await expect.poll(() => held.length).toBeGreaterThan(1);
   holding.restore();
   held.forEach((release) => release());
   await written;
   for (const device of [laptop, phone, laptop]) {
-    await write(device, 'ada', ['ok']);
+    await write(device, 'kim', ['ok']);
   }
-  expect(textsIn(await phone.queryLatest('ada'))).toEqual(Array(5).fill('ok'));
-
-  // E5: these are more requests than the replicas remember.
-  await write(phone, 'ada', numbered('phone', 70));
-  await write(laptop, 'ada', numbered('laptop', 3));
-  expect(textsIn(await laptop.query('ada'))).toEqual([...numbered('phone', 70), ...numbered('laptop', 3)].slice(-50));
+  expect(textsIn(await phone.queryLatest('kim'))).toEqual(Array(5).fill('ok'));
 });
 
 test('the guide’s recipe makes a second browser the same user', async ({ page, browser }) => {
@@ -77,11 +120,10 @@ test('the guide’s recipe makes a second browser the same user', async ({ page,
 });
 
 // E3
-test('a browser’s waiting commands go together, and keep their order if they arrive in reverse and lose a receipt', async ({
-  page,
-}) => {
+test('without a route for batches, commands keep their order if they arrive in reverse and lose a receipt', async ({ page }) => {
   const [tab, texts, held] = [await connectIn(page, cluster), numbered('note', 30), [] as (() => void)[]];
   await tab.execute({ Join: 'bea' });
+  await page.route('**/submit-batch', (route) => route.fulfill({ status: 405 }));
   await page.route('**/submit', async (route) => {
     const isLost = held.length === 1;
     if (held.length < 4) {
@@ -99,35 +141,57 @@ test('a browser’s waiting commands go together, and keep their order if they a
   await page.unrouteAll({ behavior: 'wait' });
 });
 
-test('in Node, waiting commands go together and settle in order', async () => {
-  const [client, texts] = [await join('ben'), numbered('note', 5)];
+test('thirty waiting commands share one HTTP request, and settle in order', async () => {
+  const [client, texts] = [await join('lee', { deviceSession: true }), numbered('note', 30)];
   const settled: number[] = [];
   client.onSettled(({ id }) => settled.push(id));
-  const held: (() => void)[] = [];
-  const holding = intercept('/submit', (send) => new Promise<void>((release) => held.push(release)).then(send));
-  const written = write(client, 'ben', texts);
+  const batches: { results: { outcome?: string }[] }[] = [];
+  intercept('/submit-batch', async (send) => {
+    const response = await send();
+    batches.push(await response.clone().json());
+    return response;
+  });
+  const written = write(client, 'lee', texts);
   const pending = client.pending();
-  expect(pending.map(({ command }) => command)).toEqual(texts.map((text) => note('ben', text)));
-  await expect.poll(() => held.length).toBeGreaterThanOrEqual(5);
-  holding.restore();
-  held.reverse().forEach((release) => release());
+  expect(pending.map(({ command }) => command)).toEqual(texts.map((text) => note('lee', text)));
   await written;
-  expect(textsIn(await client.query('ben'))).toEqual(texts);
+  expect(batches[0]?.results).toEqual(Array(30).fill(expect.objectContaining({ outcome: expect.any(String) })));
+  expect(textsIn(await client.query('lee'))).toEqual(texts);
   expect([settled, client.pending()]).toEqual([pending.map(({ id }) => id), []]);
+});
+
+test('a batch reports a bad signature beside the other results, and swapped receipts do not count', async () => {
+  const [client, real] = [await join('jo', { deviceSession: true }), fetch];
+  const errors: unknown[] = [];
+  const gateway: typeof fetch = async (url, init) => {
+    if (!String(url).endsWith('/submit-batch')) {
+      return real(url, init);
+    }
+    const { requests } = JSON.parse(String(init?.body));
+    requests.push({ request: requests[0].request.slice(0, -128) + '0'.repeat(128) });
+    const { results } = await (await real(url, { ...init, body: JSON.stringify({ requests }) })).json();
+    errors.push(results.pop());
+    return Response.json({ results: results.reverse() });
+  };
+  mock.method(globalThis, 'fetch', gateway);
+  const results = await Promise.allSettled(['jo', 'nobody'].map((to) => client.execute(note(to, 'hello'))));
+  expect(results).toMatchObject([{ status: 'fulfilled' }, { reason: { error: 'NoSuchUser' } }]);
+  expect(errors[0]).toEqual({ error: 'bad-signature' });
 });
 
 test('a command that a crash has lost keeps the rest of its batch from ever being executed', async () => {
   const secretKey = randomBytes(32);
-  const crashing = await join('ida', { secretKey }, 'crashing');
+  const crashing = await join('ida', { deviceSession: true, secretKey }, 'crashing');
   const [real, lost] = [fetch, Buffer.from('lost').toString('hex')];
-  const committed = async () => ((await (await real(`${cluster.url(0)}/status`)).json()) as { replicas: [{ committed: number }] }).replicas[0].committed;
+  const committed = async () =>
+    ((await (await real(`${cluster.url(0)}/status`)).json()) as { replicas: [{ committed: number }] }).replicas[0].committed;
   const gateway: typeof fetch = async (url, init) => (String(init?.body).includes(lost) ? Response.error() : real(url, init));
   mock.method(globalThis, 'fetch', gateway);
   const before = await committed();
   void write(crashing, 'ida', ['lost', 'later']).catch(() => undefined);
   await expect.poll(committed).toBeGreaterThan(before);
   crashing.close();
-  const restarted = await join('ida', { secretKey }, 'restarted');
+  const restarted = await join('ida', { deviceSession: true, secretKey }, 'restarted');
   await write(restarted, 'ida', ['new']);
   expect(textsIn(await restarted.query('ida'))).toEqual(['new']);
 });

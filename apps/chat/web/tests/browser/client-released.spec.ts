@@ -20,13 +20,14 @@ test('the keys and the waiting commands that the released client stored survive 
   const users = [
     { name: 'cy', options: {} },
     { name: 'dee', options: { secretKey: new Uint8Array(32).fill(9) } },
+    { name: 'eve', options: { secretKey: new Uint8Array(32).fill(10), deviceSession: true } },
   ].map((user) => ({ ...user, key: '', commands: [note(user.name, 'old'), { Join: 'ada' }] }));
   for (const [at, user] of users.entries()) {
     const released = await connectIn(page, cluster, user.options);
     user.key = released.key;
     await page.unrouteAll();
     await released.execute({ Join: user.name });
-    await page.route('**/submit', (route) => route.abort());
+    await page.route('**/submit*', (route) => route.abort());
     for (const command of user.commands) {
       await released.start(command);
     }
@@ -35,7 +36,7 @@ test('the keys and the waiting commands that the released client stored survive 
 
   await cluster.installClient();
   for (const { name, options, key, commands } of users) {
-    await page.route('**/submit', (route) => route.abort());
+    await page.route('**/submit*', (route) => route.abort());
     const current = await connectIn(page, cluster, options);
     expect(current.key).toBe(key);
     expect(await current.client.evaluate((client) => client.pending().map(({ command }) => command))).toEqual(commands);

@@ -29,9 +29,9 @@ test('an unreadable key or database is an error, and the key works again afterwa
 });
 
 test('a tab gets the results of its commands when another tab delivers them', async ({ page, context }) => {
-  await page.route('**/submit', (route) => route.abort());
+  await page.route('**/submit*', (route) => route.abort());
   const tab = await connectIn(page, cluster);
-  const sent = page.waitForRequest('**/submit');
+  const sent = page.waitForRequest('**/submit*');
   const joined = tab.execute({ Join: 'ben' });
   await sent;
   const rejected = expect(tab.execute(note('nobody', 'lost'))).rejects.toThrow('NoSuchUser');
@@ -42,8 +42,8 @@ test('a tab gets the results of its commands when another tab delivers them', as
 });
 
 test('a delivery outlasts a storage failure, and its rejection waits for a visit that listens', async ({ page }) => {
-  await page.route('**/submit', (route) => route.abort());
-  await Promise.all([page.waitForRequest('**/submit'), (await connectIn(page, cluster)).start(note('ada', 'early'))]);
+  await page.route('**/submit*', (route) => route.abort());
+  await Promise.all([page.waitForRequest('**/submit*'), (await connectIn(page, cluster)).start(note('ada', 'early'))]);
   const { client } = await connectIn(page, cluster);
   await page.evaluate(() => {
     const { put } = IDBObjectStore.prototype;
@@ -83,7 +83,7 @@ test('commands whose numbers are already used return to the queue in order', asy
 test('a command whose receipt is gone has an unknown outcome, and is not repeated', async ({ page }) => {
   const tab = await connectIn(page, cluster);
   await tab.execute({ Join: 'fay' });
-  await page.route('**/submit', (route) => route.fetch().then(() => route.fulfill({ json: { outcome: 'committed' } })));
+  await page.route('**/submit*', (route) => route.fetch().then(() => route.fulfill({ json: { outcome: 'committed' } })));
   await expect(tab.execute(note('fay', 'once'))).rejects.toThrow('no longer have the result');
   await page.unrouteAll({ behavior: 'wait' });
   await tab.execute(note('fay', 'next'));
@@ -126,9 +126,9 @@ test('a user keeps the key and the unsent commands in a new cluster', async ({ p
   const misled = await browser.newPage();
   const [before, { key }] = [await connectIn(page, cluster), await connectIn(misled, cluster)];
   await before.execute({ Join: 'dee' });
-  await page.route('**/submit', (route) => route.abort());
+  await page.route('**/submit*', (route) => route.abort());
   const [sent, unsent] = [note('dee', 'sent'), note('dee', 'unsent')];
-  await Promise.all([page.waitForRequest('**/submit'), before.start(sent)]);
+  await Promise.all([page.waitForRequest('**/submit*'), before.start(sent)]);
   await before.start(unsent);
   await expect.poll(() => storedIn(page, 'outbox')).toHaveLength(2);
 

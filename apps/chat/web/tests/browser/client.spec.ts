@@ -128,6 +128,10 @@ test('a stranger learns nothing through any route, also with 200 ms of delay eac
 
 test('the routes and the client refuse bad input, and say why', async () => {
   expect(await refusal('submit', { request: '00' })).toMatch(/^400 bad-input/);
+  expect(await refusal('submit-batch', { requests: [{ request: '00' }] })).toMatch(/^400 bad-input/);
+  for (const count of [0, 33]) {
+    expect(await refusal('submit-batch', { requests: Array(count).fill({ request: '00' }) })).toContain('1 to 32 requests');
+  }
   expect(await refusal('answers', { question: 'xy' })).toMatch(/^400 bad-input: question/);
   expect(await refusal('answers', { question: '00'.repeat(65_537) })).toContain('exceeds 64 KiB');
   expect(await refusal('watch', { questions: [] })).toContain('1 to 32 queries');

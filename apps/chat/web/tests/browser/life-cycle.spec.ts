@@ -137,6 +137,7 @@ test('an application keeps its accounts and backed-up messages from its first se
   await serve();
   await server.run(GENERATE);
   const [ada, ben] = [await openDevice(browser), await openDevice(browser)];
+  const confirmed = ada.waitForResponse((response) => response.url().endsWith('/confirm') && response.ok());
   await test.step('run embedded in axum', async () => {
     await submit(ada, 'Join', 'ada');
     await submit(ben, 'Join', 'ben');
@@ -164,4 +165,5 @@ test('an application keeps its accounts and backed-up messages from its first se
     await post(ben, 'ben', 'so am I');
     await post(phone, 'ada', 'and so is my phone');
   });
+  expect((await confirmed).headers()).not.toHaveProperty('content-security-policy');
 });

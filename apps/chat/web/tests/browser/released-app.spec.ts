@@ -6,18 +6,8 @@
 import { mkdir } from 'node:fs/promises';
 import { expect } from '@playwright/test';
 import { run } from '../support/application.ts';
-import {
-  createRoom,
-  expectAnswers,
-  expectUnanswered,
-  openPage,
-  openRoom,
-  post,
-  settleIn,
-  texts,
-  title,
-  write,
-} from '../support/page.ts';
+import { storedIn } from '../support/client-page.ts';
+import { createRoom, expectAnswers, openPage, openRoom, post, settleIn, texts, title, write } from '../support/page.ts';
 import { test } from '../support/real.ts';
 
 test('the keys and the waiting messages that the released web app stored survive the upgrade', async ({ context, demo }) => {
@@ -42,7 +32,8 @@ test('the keys and the waiting messages that the released web app stored survive
   await openRoom(released, 'lobby');
   await expect(title(released)).toHaveText('Lobby');
   await write(released, 'public');
-  await expectUnanswered(released, 3);
+  const stored = async () => ((await storedIn(released, 'outbox')) as { payload: Uint8Array }[]).map(({ payload }) => payload);
+  await expect.poll(async () => Buffer.concat(await stored()).toString()).toMatch(/(?=.*queued)(?=.*public)/s);
   await released.close();
 
   const current = await context.newPage();

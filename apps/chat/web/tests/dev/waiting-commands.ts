@@ -49,11 +49,11 @@ try {
         .then(([{ connect }, types]) => connect({ ...types, gateways: ${JSON.stringify(gateways)} }))`,
     );
     const label = gateways.length === 1 ? 'one gateway' : 'four gateways';
-    await measure(`Chromium, ${label}`, label.replace(" ", ""), (commands) => client.evaluate(time, commands));
+    await measure(`Chromium, ${label}`, label.replace(' ', ''), (commands) => client.evaluate(time, commands));
     await page.close();
   }
-  const client = await cluster.connect({ gateways: urls.slice(0, 1) });
-  await measure('Node, one gateway', 'node', (commands) => time(client, commands));
+  const client = await cluster.connect({ gateways: urls.slice(0, 1), deviceSession: true });
+  await measure('Node with `deviceSession`, one gateway', 'node', (commands) => time(client, commands));
   client.close();
 } finally {
   proxies.forEach((proxy) => proxy.close());

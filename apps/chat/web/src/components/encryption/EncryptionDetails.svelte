@@ -5,6 +5,7 @@
   import { safetyNumber } from '../../lib/encryption/digests.ts';
   import { newestId } from '../../lib/encryption/roster.ts';
   import { getChat } from '../../state/context.ts';
+  import { outsiderServing } from '../../state/encryption/outsiders.ts';
   import { nameEncryptedRoom } from '../../state/encryption/inviting.ts';
 
   const chat = getChat();
@@ -14,7 +15,7 @@
    */
   let { room }: { room: string } = $props();
   let encryptedRoom = $derived(chat.encryption.known(room));
-  let host = $derived(chat.encryption.hosts.outsiderServing(room));
+  let host = $derived(outsiderServing(chat, room));
   /**
    * A replica chooses its own name, so trust only the replica owner that is recorded in the chat.
    */

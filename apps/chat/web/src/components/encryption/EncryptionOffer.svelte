@@ -3,6 +3,7 @@
   import { escapeName } from '../../lib/text/escape.ts';
   import { list } from '../../lib/text/english.ts';
   import { getChat } from '../../state/context.ts';
+  import { outsiders } from '../../state/encryption/outsiders.ts';
   import { Members } from '../../state/members.svelte.ts';
   import { nameEncryptedRoom } from '../../state/encryption/inviting.ts';
 
@@ -11,7 +12,7 @@
   /** Tells the owner of an unencrypted private room which non-members could read it, if any. */
   let { room, children }: { room: string; children: Snippet } = $props();
   const members = untrack(() => new Members(chat, room));
-  let names = $derived(members.isKnown ? chat.encryption.hosts.outsiders(members.all) : []);
+  let names = $derived(members.isKnown ? outsiders(chat, members.all) : []);
   let isBusy = $state(false);
   let errorText = $state('');
 

@@ -95,7 +95,10 @@ export async function shareWith(chat: Chat, key: string): Promise<string> {
     .loadPins()
     .then((pins) => pins.write())
     .catch(() => undefined);
-  return chat.encryption.shareWith(key).then(() => '', errorMessageOf);
+  return chat.encryption
+    .loadSharing()
+    .then((sharing) => sharing.shareWith(key))
+    .then(() => '', errorMessageOf);
 }
 
 /**

@@ -110,7 +110,7 @@ export async function finishSignIn(chat: Chat, next: SigningKey | null): Promise
   }
   const record = readSetting(chat.devices.place('came')) as SignInRecord | null;
   if (record?.by === 'code') {
-    await chat.encryption.takeFromCode(record.code, await pairOf(bytesOf(record.secret)));
+    await (await chat.encryption.loadSharing()).takeFromCode(record.code, await pairOf(bytesOf(record.secret)));
   }
   forgetSignIn(chat.device);
 }

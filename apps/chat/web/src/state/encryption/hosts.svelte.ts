@@ -3,9 +3,8 @@
  * and grants no permissions.
  */
 
-import { field, Reader, toHex } from 'outvote-client/encoding';
+import { Reader, toHex } from 'outvote-client/encoding';
 import type { Named } from '../../lib/chat/rooms.ts';
-import { escapeName } from '../../lib/text/escape.ts';
 import type { Chat } from '../chat.svelte.ts';
 
 const MAX_LENGTH = 1 << 16;
@@ -45,35 +44,7 @@ export class Hosts {
     }
   }
 
-  /**
-   * Returns the name of a replica's owner, or `null` if the owner is the user or one of `people`.
-   */
-  #outsider(machine: number, people: readonly Named[]): string | null {
-    const { description, ownMachine, me } = this.#chat;
-    const members = field(description, 'members');
-    const owner = this.#owners?.get(machine);
-    const name = owner?.name ?? String((Array.isArray(members) && field(members[machine], 'name')) || '');
-    const isOwner = (one: Named) => (owner ? one.key === owner.key : one.name.toLowerCase() === name.toLowerCase());
-    const isInside = (owner ? owner.key === me : machine === ownMachine) || people.some(isOwner);
-    return isInside ? null : escapeName(name) || `the owner of machine ${machine}`;
-  }
-
-  /**
-   * Returns the names of the replica owners who are not among `people`. It is empty in a demo,
-   * where the user runs all replicas.
-   */
-  outsiders(people: readonly Named[]): string[] {
-    const machines = Array.from({ length: this.#owners === null ? 0 : this.#chat.committee.n }, (_, id) => id);
-    return [...new Set(machines.flatMap((machine) => this.#outsider(machine, people) ?? []))];
-  }
-
-  /** The owner of the machine that serves this page, if known and not in this encrypted room. */
-  outsiderServing(room: string): string | null {
-    const { encryption, rooms, cluster } = this.#chat;
-    const entries = encryption.known(room)?.checked.seats.map(({ person, name }) => ({ key: person, name })) ?? [];
-    const direct = rooms.info(room)?.direct;
-    const people = direct ? [direct] : entries;
-    const { serving } = cluster;
-    return this.#owners === null || people.length === 0 || serving === null ? null : this.#outsider(serving, people);
+  get isKnown(): boolean {
+    return this.#owners !== null;
   }
 }

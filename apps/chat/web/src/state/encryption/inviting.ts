@@ -145,7 +145,8 @@ export async function findInvitee(chat: Chat, typed: string): Promise<{ key: str
 
 /** Admits people by their keys. With `hasHistory` even existing members get all room keys. */
 export async function admitMember(chat: Chat, name: string, people: readonly string[], hasHistory: boolean): Promise<string> {
-  const { sealing, sharing, devices, marks } = chat.encryption;
+  const { sealing, devices, marks } = chat.encryption;
+  const sharing = await chat.encryption.loadSharing();
   const room = chat.encryption.room(name);
   for (const person of people) {
     const errorText = await attempt(chat, async () => {

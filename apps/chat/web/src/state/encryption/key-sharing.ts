@@ -5,6 +5,7 @@
 
 import { bytesOf, utf8 } from 'outvote-client/encoding';
 import { digest } from 'outvote-client/verify';
+import type { KeyPair } from '../../lib/encryption/hpke.ts';
 import { type KeyRequest, readKeyRequests, type RosterEntry } from '../../lib/encryption/responses.ts';
 import { MAX_SHARED, share } from '../../lib/encryption/room-keys.ts';
 import type { Chat } from '../chat.svelte.ts';
@@ -15,6 +16,7 @@ import type { EncryptedRoom } from '../../lib/encryption/room.ts';
  * everybody.
  */
 const MAX_REQUESTS = 3;
+const ROOMS_AT_ONCE = 8;
 
 export class KeySharing {
   readonly #chat: Chat;
@@ -53,6 +55,33 @@ export class KeySharing {
       this.#busy.delete(name);
     }
     await this.follow(room);
+  }
+
+  /** Shares all room keys with a newly listed device or recovery code. Throws on failure. */
+  async shareWith(device: string): Promise<void> {
+    await this.#forAll((room) => this.give(room, { person: this.#chat.me, firstKey: room.firstKey }, [device]));
+  }
+
+  /**
+   * Obtains all room keys that were encrypted for a recovery code. Throws if any room could not be
+   * loaded.
+   */
+  async takeFromCode(code: string, pair: KeyPair): Promise<void> {
+    await this.#forAll((room) => room.takeFrom(code, pair));
+    await this.#chat.rooms.refresh();
+  }
+
+  async #forAll(work: (room: EncryptedRoom) => Promise<unknown>): Promise<void> {
+    const { encryption } = this.#chat;
+    const { rooms, isWhole } = await encryption.follow();
+    // The notebook comes first, because its pins confirm the other rooms.
+    rooms.sort((one, other) => Number(other.name === encryption.notebook) - Number(one.name === encryption.notebook));
+    for (let at = 0; at < rooms.length; at += ROOMS_AT_ONCE) {
+      await Promise.all(rooms.slice(at, at + ROOMS_AT_ONCE).map(work));
+    }
+    if (!isWhole) {
+      throw new Error('some rooms could not be loaded. Try again');
+    }
   }
 
   async #open({ name }: EncryptedRoom): Promise<KeyRequest[]> {

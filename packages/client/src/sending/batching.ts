@@ -1,0 +1,42 @@
+/** The part of a queue's policy that sends several commands together. */
+
+import type { Signer } from '../client/request.ts';
+import { freeNonce, type Outbox, type QueuedMessage, type QueuedMessages } from './outbox.ts';
+import type { Post } from './queue.ts';
+
+type BatchingOptions = {
+  batchSize: number;
+  /** Asks the replicas for the next nonce before each batch, if other devices share the key. */
+  currentNonce?(): Promise<number>;
+  /** M10: the key that the application sees as the commands' author. */
+  author: Signer;
+  /** R14: whether the payloads are ordered queries. */
+  sendsQueries?: boolean;
+};
+
+export type Batching = {
+  /** Turns the first letters into requests. Returns false if they have to wait for a nonce. */
+  signBatch(letters: QueuedMessage[], now: QueuedMessages, outbox: Outbox, post: Post<unknown>): Promise<boolean>;
+};
+
+export const batching = ({ batchSize, currentNonce, author, sendsQueries }: BatchingOptions): Batching => ({
+  // An author's signature may be random, so the outbox must hold the finished requests.
+  async signBatch(letters, now, outbox, post) {
+    const next = Math.max(now.next, (await currentNonce?.()) ?? 0);
+    if (next > now.next) {
+      await outbox.advance(next);
+    }
+    const reservedAtMs = Date.now();
+    const first = freeNonce(next, now.entries, reservedAtMs);
+    if (first === null) {
+      await post.takeUp(0, Infinity);
+      return false;
+    }
+    const signing = letters.slice(0, batchSize).map(async (letter, at) => {
+      const nonce = first + at;
+      return { ...(await post.sign(nonce, letter.payload, author, sendsQueries)), nonce, reservedAtMs, letter };
+    });
+    await outbox.storeSigned(await Promise.all(signing));
+    return true;
+  },
+});
