@@ -231,9 +231,11 @@
       </button>
     </div>
   {/if}
-  {#each attached as upload (upload)}
-    {#if lazy.parts !== null}<lazy.parts.AttachedFile {room} {upload} />{/if}
-  {/each}
+  {#if attached.length > 0 && lazy.parts !== null}
+    <div class="attached">
+      {#each attached as upload (upload)}<lazy.parts.AttachedFile {room} {upload} />{/each}
+    </div>
+  {/if}
   {#if isChoosing && lazy.parts !== null}<div class="tray" role="none" onkeydown={leave}>
       <lazy.parts.EmojiPicker onpick={insert} />
     </div>{/if}
