@@ -119,6 +119,7 @@ pub struct Machine {
     /// The tuning with which the replica starts.
     pub tunables: outvote_replica::Tunables,
     flush_blocks: u64,
+    saves_when_idle: bool,
     flush_lasts_blocks: u32,
     pub(crate) gives_up_blocks: bool,
 }
@@ -200,6 +201,7 @@ impl Machine {
             committee: committee.clone(),
             tunables: plan.tunables.clone(),
             flush_blocks: plan.flush_blocks,
+            saves_when_idle: plan.saves_when_idle,
             flush_lasts_blocks: plan.flush_lasts_blocks,
             gives_up_blocks: plan.gives_up_blocks,
         })
@@ -231,6 +233,9 @@ impl Machine {
     /// Starts it from what its disk holds.
     pub fn start(&mut self, now_us: u64) -> Option<Vec<Action>> {
         let mut ledger = self.ledger.take().or_else(|| self.open_ledger(self.backend.clone()))?;
+        if self.saves_when_idle {
+            ledger.save_when_idle();
+        }
         // A snapshot is served only under its certificate, which the log keeps.
         if let Some(certificate) = self.disk.stable() {
             ledger.recall_stable(certificate);

@@ -63,6 +63,8 @@ pub struct Plan {
     pub flush_blocks: u64,
     /// The number of blocks for which a flush stays in progress, and can be lost in a crash.
     pub flush_lasts_blocks: u32,
+    /// Whether idle replicas save their state (E18), which earlier releases do not.
+    pub saves_when_idle: bool,
     /// Whether archives prune all blocks that they need not keep (C2). By default a replica keeps
     /// all.
     pub gives_up_blocks: bool,
@@ -139,6 +141,7 @@ impl Plan {
             parameters: Parameters { checkpoint_interval: 64, ..Parameters::default() },
             flush_blocks: u64::MAX,
             flush_lasts_blocks: 0,
+            saves_when_idle: false,
             gives_up_blocks: true,
             tunables: Tunables { lease_slots: 16, ..Tunables::default() },
             network: Network::calm(),
@@ -227,6 +230,7 @@ impl Plan {
         self.parameters.checkpoint_bytes = *random.pick(&[600, 2_000, 10_000, 64 << 20]);
         self.flush_blocks = *random.pick(&[1, 3, 10, u64::MAX]);
         self.flush_lasts_blocks = *random.pick(&[0, 1, 4]);
+        self.saves_when_idle = random.chance(500_000);
     }
 
     /// A quiet cluster with a checkpoint every so many blocks.

@@ -316,3 +316,22 @@ fn torn_groups_at_power_loss_leave_no_lock_without_its_block() {
         assert_plan_passes(plan);
     }
 }
+
+// E18
+#[test]
+fn replicas_that_have_saved_when_idle_still_serve_their_checkpoint_after_a_restart() {
+    let mut world = with(Plan { saves_when_idle: true, ..Plan::with_checkpoints(1, 4, 4) });
+    crash(&mut world, 3);
+    while world.checkers.height() < 22 {
+        commits(&mut world, 1);
+    }
+    world.run_for(3 * SECOND);
+    for index in 0..3 {
+        assert_eq!(world.machines[index].flushed().map(|flushed| flushed.0), Some(22));
+        crash(&mut world, index);
+    }
+    (0..4).for_each(|index| restart(&mut world, index));
+    assert!(world.run_until(30 * SECOND, |world| world.faults.contains_key("state_transfer")));
+    commits(&mut world, 1);
+    converges(&mut world);
+}
