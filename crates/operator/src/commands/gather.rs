@@ -10,6 +10,7 @@
 //! list. The question about the codes has no default, because the inviter's "no" revokes the token.
 
 mod clocks;
+mod embedded;
 mod finish;
 mod inviter;
 mod joiner;
@@ -87,6 +88,9 @@ impl Gather {
         terminal: Terminal,
     ) -> Result<(), Failure> {
         let (dir, role) = self.prepare(hooks, token)?;
+        if dir.is_embedded()? {
+            return embedded::run_without_address(&dir, hooks);
+        }
         let context = Context { options: &self, hooks, dir, terminal };
         if context.dir.is_replica_running()? {
             return runtime()?.block_on(context.beside_running_replica(&role));

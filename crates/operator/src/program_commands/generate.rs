@@ -62,6 +62,13 @@ impl Generate {
             let id = outvote::load_committee(&newest_committee(path))?.committee.config_digest().to_hex();
             files[0].1 += &["\nexport const cluster = '", &id, "';\n"].concat();
             files[1].1 += "\nexport declare const cluster: string;\n";
+        } else if fs::read_to_string(&file)
+            .is_ok_and(|old| old.starts_with(HEADER) && old.contains("\nexport const cluster"))
+        {
+            note(
+                "warning: the module no longer exports `cluster`, so a page that imports it cannot load. \
+                 To keep it, run this command again with --committee FILE",
+            );
         }
         for (path, _) in &files {
             if fs::read(path).is_ok_and(|old| !old.starts_with(HEADER.trim_end().as_bytes())) {

@@ -1,6 +1,7 @@
 //! The checks and commands that use the shapes of an application's types.
 
 mod changes;
+mod embedded;
 mod encoding;
 mod migration;
 mod read_back;

@@ -32,6 +32,7 @@ async fn the_merged_routes_keep_their_limits_and_leave_the_other_routes_alone() 
             "204 No Content",
         ),
         ("POST /api/v1/submit", "Host: localhost|Content-Length: 3000000", "body-too-large"),
+        ("POST /api/v1/confirm", "Host: localhost|Content-Length: 0", "content-security-policy"),
         ("GET /api/v1/blobs/00/status", "Host: localhost", "400 Bad Request"),
     ] {
         assert_has(&send(port, request, headers, ""), expected);

@@ -1,6 +1,6 @@
 //! The replica directory of `outvote gather`, which records how far the command has come.
 
-use super::{Gather, relays};
+use super::{Gather, embedded, relays};
 use crate::cluster_dir::{
     ListenAddresses, configured_addresses, connect_address, public_keys, salt, with_addresses,
 };
@@ -89,17 +89,25 @@ impl ReplicaDir {
     /// Lets the owner correct a name or an address, such as a port that was in use.
     fn update(&self, options: &Gather) -> Result<(), Failure> {
         let (before, (address, _, name)) = (configured_addresses(self.home.root())?, self.noted());
-        let moved = options.address.as_ref().filter(|new| new.as_str() != address);
+        let (is_embedded, name) = (self.is_embedded()?, options.name.clone().unwrap_or(name));
+        let moved = options.address.as_ref().filter(|new| is_embedded || new.as_str() != address);
         let peer = options.listen.or(moved.map(PublicAddress::listen)).unwrap_or(before.peer);
-        let after = ListenAddresses { peer, http: options.http.unwrap_or(before.http) };
+        let mut after = ListenAddresses { peer, http: options.http.unwrap_or(before.http) };
+        if is_embedded {
+            // Without an address, the replica keeps choosing its own ports.
+            let Some(address) = moved else { return Ok(()) };
+            if after.http.port() == 0 {
+                after.http = Settings::default().network.http;
+            }
+            embedded::set_addresses(self, address.as_str(), &after.http.to_string(), &name)?;
+        }
         if after != before {
             let text = files::read(&self.home.config(), CONFIG_BYTES_MAX)?;
             files::replace_public(&self.home.config(), with_addresses(&text, after).as_bytes())?;
         }
         if moved.is_some() || options.name.is_some() || after != before {
-            let (address, name) =
-                (moved.map_or(&*address, PublicAddress::as_str), options.name.as_ref().unwrap_or(&name));
-            self.home.note_address(address, &after.http.to_string(), name)?;
+            let address = moved.map_or(&*address, PublicAddress::as_str);
+            self.home.note_address(address, &after.http.to_string(), &name)?;
         }
         Ok(())
     }
@@ -159,6 +167,15 @@ impl ReplicaDir {
 
     fn has_committee(&self) -> Result<bool, Failure> {
         files::exists(&self.home.committee())
+    }
+
+    /// Returns true if this is the only replica that its cluster has had, and has no fixed port.
+    pub(super) fn is_embedded(&self) -> Result<bool, Failure> {
+        if configured_addresses(self.home.root())?.peer.port() != 0 || !self.has_committee()? {
+            return Ok(false);
+        }
+        let lineage = self.home.lineage()?;
+        Ok(lineage.epoch() == Epoch(0) && lineage.present().members.iter().eq([&self.own]))
     }
 
     pub(super) fn is_member(&self) -> Result<bool, Failure> {

@@ -50,7 +50,9 @@ pub(super) async fn commit_first_block(dir: &ReplicaDir, handle: &NodeHandle) ->
         return Ok(());
     }
     let (mut file, key) = (handle.committee().clone(), KeyPair::generate().map_err(Failure::failed)?);
-    file.addresses = vec![dir.local_address()?];
+    if !dir.is_embedded()? {
+        file.addresses = vec![dir.local_address()?];
+    }
     let client = Client::builder(file).identity(Arc::new(key)).connect().await?;
     while handle.last_executed().borrow().0 == 0 {
         client.submit(Operation { author: None, query: true, payload: Blob::default() }).await?;
