@@ -45,7 +45,7 @@ pub trait Monitor: Send + Sync {
     /// Called when a command or query has returned.
     fn end_call(&self);
 
-    /// Called when the application stops the replica, for example because it lacks the active rules.
+    /// Called when the application stops the replica, for example for lack of the active rules.
     fn on_stop(&self, _message: &str) {}
 
     /// Called after a block's last command, before any of its results is released. Returns false
