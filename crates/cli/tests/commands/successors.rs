@@ -182,7 +182,6 @@ fn two_survivors_continue_with_the_longer_history_and_a_guest_follows_only_after
     everybody.iter().for_each(|terminal| drop(terminal.until_shown(BYZANTINE)));
     at_ben.until_shown("The old replica is retired");
     for shown in everybody.map(Terminal::shown) {
-        println!("{shown}");
         assert!(!shown.contains("state.redb") && !shown.contains("the successor lacks"), "{shown}");
     }
     assert!(!at_ada.shown().contains("/#"), "Ada still owns her machine, and needs no link");

@@ -50,7 +50,9 @@ impl Jump {
 impl Timeline {
     pub(super) fn advance(&mut self, Reading { boot, uptime_us, wall_us }: Reading, is_confirmed: bool) {
         let elapsed_us = uptime_us.checked_sub(self.uptime_us).filter(|_| boot == self.boot);
-        let may_have_been_off = elapsed_us.is_none() || boot.is_none() || uptime_us < BOOTING_US;
+        let is_gap_unknown = elapsed_us.is_none() || boot.is_none();
+        // A reboot does not excuse a jump that was noticed before it.
+        let may_have_been_off = (is_gap_unknown || uptime_us < BOOTING_US) && self.ignored_jump().is_none();
         let elapsed_us = elapsed_us.unwrap_or(0);
         let expected_us = self.trusted_us.saturating_add(elapsed_us);
         let ahead_us = wall_us.saturating_sub(expected_us);
@@ -58,6 +60,9 @@ impl Timeline {
             || wall_us.abs_diff(expected_us) <= TOLERANCE_US
             || may_have_been_off && (1..=SWITCHED_OFF_MAX_US).contains(&ahead_us);
         let earlier = self.jump.filter(|jump| (jump.ahead_us > 0) == (ahead_us > 0));
+        // A further jump has to last by itself.
+        let growth_max_us = if is_gap_unknown { SWITCHED_OFF_MAX_US } else { TOLERANCE_US };
+        let earlier = earlier.filter(|jump| ahead_us.saturating_sub(jump.ahead_us) <= growth_max_us);
         let lasted_us = earlier.map_or(0, |jump| jump.lasted_us.saturating_add(elapsed_us));
         let jump = Some(Jump { ahead_us, lasted_us })
             .filter(|jump| !is_plausible && !is_confirmed && jump.remaining_us() > 0);
@@ -107,6 +112,8 @@ mod tests {
     fn a_jump_is_trusted_only_if_it_lasts() {
         assert_eq!(trusted([("a", 1, 0), ("a", 1, WEEKS), ("a", 2, 1)]), [0, 0, 1]);
         assert_eq!(trusted([("a", 1, 0), ("a", 1, WEEKS), ("a", 2, WEEKS + 1)]), [0, 0, WEEKS + 1]);
+        assert_eq!(trusted([("a", 1, 0), ("a", 1, WEEKS), ("b", 0, WEEKS)]), [0, 0, 0]);
+        assert_eq!(trusted([("a", 1, 0), ("a", 1, 2), ("a", 2, WEEKS)]), [0, 0, 1]);
         let rebooted =
             [("a", 1, 0), ("b", 0, YEAR), ("b", 23, YEAR + 23), ("c", 0, YEAR + 30), ("c", 1, YEAR + 31)];
         assert_eq!(trusted(rebooted), [0, 0, 23, 23, YEAR + 31]);
