@@ -115,7 +115,7 @@ async fn measure_variant(
 ) -> Result<Variant, BenchError> {
     let mut writer = Writer { client: new_client(cluster).await?.typed(), rows: 0 };
     while writer.rows < rows {
-        writer.add(ROWS_PER_COMMAND).await?;
+        writer.add(ROWS_PER_COMMAND.min(rows - writer.rows)).await?;
     }
     // Let the replicas finish storing those rows.
     writer.latencies_ms(phase / 4).await?;

@@ -37,7 +37,7 @@ fn every_variant_executes_its_commands() {
 
 #[test]
 fn the_watched_scan_runs_with_and_without_query_threads() {
-    let measuring = watched_scan::measure(1000, Duration::ZERO);
+    let measuring = watched_scan::measure(10, Duration::ZERO);
     let variants = tokio::runtime::Runtime::new().unwrap().block_on(measuring).unwrap();
     assert!(variants.len() == 2 && variants.iter().all(|variant| variant.searches > 0), "{variants:?}");
 }

@@ -122,7 +122,7 @@ async fn a_watch_leaves_replicas_that_respond_but_fall_behind() {
     let client = Client::builder(replicas.file.clone()).tunables(tunables).connect_lazy().unwrap();
     let mut watch = client.watch("news");
     watch.next().await.unwrap().unwrap();
-    // One replica's exaggeration excludes no other, and replicas that have caught up are used again.
+    // One replica's exaggeration excludes no other, and those that catch up are used again.
     for (heights, expected) in [([0, 0, 5, u64::MAX], [2, 3]), ([9, 9, 5, 5], [0, 1])] {
         state().heights = heights;
         fast_forward(until_async("the replicas that keep up have the watch", PATIENCE * 100, async || {

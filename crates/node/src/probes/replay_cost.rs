@@ -7,7 +7,7 @@ use outvote_types::{Digest, Sequence};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Applies a block of `commands` with and without the replay check in turn, for at least `duration`.
+/// Applies a block of `commands` with and without the replay check in turn, for `duration`.
 /// Returns the median time that the check adds to a block. That includes appending its record to a
 /// file in `home`, which must be a scratch directory with an empty subdirectory `data`.
 ///

@@ -31,7 +31,7 @@ impl StateStore {
         let started = Instant::now();
         let is_compacted = self.poison.keep(self.reader.guard.run("compact", || {
             loop {
-                match database.compact() {
+                match self.barrier.during(|| database.compact()) {
                     Ok(_) => return Ok(true),
                     Err(CompactionError::Storage(error)) => return Err(error),
                     Err(CompactionError::TransactionInProgress) if started.elapsed() < patience => {

@@ -10,6 +10,7 @@ mod batch;
 mod blocks;
 mod compaction;
 pub(crate) mod error_guard;
+mod header_barrier;
 mod savepoints;
 mod scratch;
 
@@ -26,6 +27,7 @@ use crate::error::{Poison, StorageError};
 pub use batch::Batch;
 use blocks::ChecksummedBlocks;
 use error_guard::{Guard, checked};
+use header_barrier::HeaderBarrier;
 
 /// The maximum size of a key.
 pub const KEY_MAX_BYTES: usize = 4096;
@@ -86,6 +88,7 @@ pub struct Page {
 pub struct StateStore {
     reader: StateReader,
     poison: Poison,
+    barrier: Arc<HeaderBarrier>,
     /// `None` if the database is not a real file.
     path: Option<PathBuf>,
 }
@@ -164,9 +167,9 @@ impl StateStore {
         Ok(Self::new(database, guard))
     }
 
-    fn new(database: Database, guard: Guard) -> Self {
+    fn new((database, barrier): (Database, Arc<HeaderBarrier>), guard: Guard) -> Self {
         let reader = StateReader { database: Arc::new(RwLock::new(database)), guard };
-        Self { reader, poison: Poison::default(), path: None }
+        Self { reader, poison: Poison::default(), barrier, path: None }
     }
 
     /// Atomically and durably commits a batch of changes. The last change to a key wins. After a
@@ -324,11 +327,12 @@ fn create(
     storage: impl StorageBackend,
     options: StateOptions,
     is_checked: bool,
-) -> Result<Database, redb::Error> {
+) -> Result<(Database, Arc<HeaderBarrier>), redb::Error> {
     let blocks = ChecksummedBlocks::open(storage)?;
     let mut builder = Database::builder();
     builder.set_cache_size(options.cache_bytes).set_check_integrity_on_open(is_checked);
-    Ok(builder.create_with_backend(blocks)?)
+    let barrier = Arc::clone(&blocks.barrier);
+    Ok((builder.create_with_backend(blocks)?, barrier))
 }
 
 /// Returns true if the bounds are reversed or enclose no possible key.
