@@ -101,7 +101,7 @@ impl LatestCommittee {
     }
 
     /// H25: a liar can replay a member's outdated announcement. Unless an honest member must be
-    /// among the responders, a known address is replaced only if its member responds at the new one.
+    /// among the responders, a known address is replaced only if the new one leads to its member.
     async fn undo_unconfirmed_moves(&mut self, old: &CommitteeFile, responses: &[Response]) {
         let CommitteeFile { committee, addresses, http } = &mut self.file;
         let is_among = |member: &Member, all: &[Response]| all.iter().any(|(key, _)| *key == member.link_key);
