@@ -52,7 +52,7 @@ pub async fn attendance_with(dir: &ClientDir, also: &[String]) -> Result<Attenda
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Signer {
-    /// A member of the directory's committee, with the name that the directory had stored for it.
+    /// A member of the directory's committee, described by its number and its stored name.
     Member(String),
     /// A machine that belongs only to an earlier committee, and may have been removed since.
     FormerMember,
@@ -75,8 +75,9 @@ impl Signer {
         }
         let known = following::stored(dir)?;
         if let Some(id) = known.file.committee.keys().position(|member| member == key) {
-            let name = known.names.get(id).filter(|name| !name.is_empty()).cloned();
-            return Ok(Self::Member(name.unwrap_or_else(|| format!("replica {id}"))));
+            // Machines choose their own names, so only the number tells them apart.
+            let name = known.names.get(id).filter(|name| !name.is_empty()).map(|name| format!(", {name}"));
+            return Ok(Self::Member(format!("replica {id}{}", name.unwrap_or_default())));
         }
         let has_key = |committee: &Committee| committee.keys().any(|member| member == key);
         let was_member = known.lineage.committees().iter().any(|(_, committee)| has_key(committee))

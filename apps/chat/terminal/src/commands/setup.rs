@@ -129,7 +129,8 @@ fn describe(successor: &Successor) -> String {
         successor.last_block,
         minute(successor.time.0),
         if successor.is_second_attempt {
-            "\nIt replaces the successor that this directory has followed, and has nothing that was written there."
+            "\nIt replaces the successor that this directory has followed, and has nothing that was written there. \
+             Make sure that this link is the newer one."
         } else {
             ""
         },

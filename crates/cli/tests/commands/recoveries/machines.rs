@@ -120,9 +120,11 @@ impl World {
     /// Records the next command, and waits until no replica could give it an outdated response.
     pub(super) fn prepare(&self, line: &str) {
         self.log.borrow_mut().push(line.into());
-        let executed = |port| {
-            serde_json::from_str::<Value>(&get(port, "/status").1).unwrap()["executed"].as_u64().unwrap()
-        };
+        // A query shows the present block, whereas `/status` is refreshed only now and then.
+        let path =
+            format!("/api/v1/ask?question={}", hex::encode(outvote_chat::ChatQuestion::Rules {}.encode()));
+        let executed =
+            |port| serde_json::from_str::<Value>(&get(port, &path).1).unwrap()["sequence"].as_u64().unwrap();
         let is_level =
             || self.machines.len() < 2 || self.ports().map(executed).collect::<BTreeSet<_>>().len() == 1;
         until("the replicas are level", PATIENCE, || is_level().then_some(()));

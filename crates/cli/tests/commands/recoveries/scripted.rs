@@ -32,8 +32,7 @@ fn the_bot_replies(world: &mut World) {
 
 /// Replaces the signature on the successor's claim.
 fn present_signature(world: &mut World, signature: Option<Signature>) {
-    let hex =
-        |one: &MigrationCertificate| encode(one).iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+    let hex = |one: &MigrationCertificate| hex::encode(encode(one));
     world.restart_with(|text| {
         let claim = &handovers_in(&text)[0];
         text.replace(&hex(claim), &hex(&MigrationCertificate { signature, ..claim.clone() }))

@@ -54,7 +54,7 @@ impl ReplicaDir {
     /// Opens the directory of a member that continues in a successor. It keeps its keys, and the
     /// address and name that its old cluster knew.
     pub(super) fn open_survivor(options: &Gather) -> Result<Self, Failure> {
-        let (home, dir) = (NodeDir::new(&options.home), ClientDir::new(&options.home));
+        let (home, dir) = (NodeDir::new(&options.home), ClientDir::of_replica(&options.home));
         let (own, file) = (public_keys(&home.keys()?), dir.committee()?);
         if let Some(id) = file.committee.members.iter().position(|member| *member == own)
             && !home.has_address()
