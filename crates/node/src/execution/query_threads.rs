@@ -109,7 +109,9 @@ impl QueryThreads {
             return;
         }
         let mut state = locked(&self.shared.state);
-        let expired = state.queue.expire(|waiting| now.since(waiting.since) >= WAIT_MAX_US);
+        // The embedding program has no connection, and does not repeat its queries as clients do.
+        let limit_us = |query: &Query| if query.requester.is_some() { WAIT_MAX_US } else { RUN_MAX_US };
+        let expired = state.queue.expire(|waiting| now.since(waiting.since) >= limit_us(&waiting.query));
         state.release_views();
         for Running { view, since, .. } in &state.running {
             if now.since(*since) >= RUN_MAX_US && !view.is_closed() {
