@@ -53,7 +53,10 @@ impl Device {
             sealed::KeyStatus::More => return Err(stale_response()),
         };
         // H40: a key that a removed member has is never used, and `rotate` explains why.
-        let key = key.filter(|_| self.keyring.check_removals(room, &checked, checked.roster()).is_ok());
+        let key = key.filter(|_| {
+            !self.keyring.may_have_exposed_key(room)
+                && self.keyring.check_removals(room, &checked, None).is_ok()
+        });
         Ok(Some(KeyState { seal, checked, key, queried_at, sequence }))
     }
 
@@ -117,7 +120,7 @@ impl Device {
     pub(crate) async fn rotate(&self, session: &ChatSession, room: &str) -> Result<KeyState, Error> {
         self.refresh_device_key(session).await?;
         let (plan, key) = (self.plan(room, &self.checked(room)).await?.0, RoomKey::generate());
-        self.keyring.check_recipients(room, &self.checked(room), plan.roster())?;
+        self.keyring.check_recipients(room, &self.checked(room), &plan)?;
         let (id, operation) = plan.rotate(&self.keys, &key).ok_or_else(unexpected_response)?;
         self.keyring.update(|data| data.room(room).record_submitted(&id))?;
         session.submit(None, &operation).await?;

@@ -133,7 +133,7 @@ impl Device {
         if sequence < ordered {
             return Err(stale_response());
         }
-        self.keyring.check_recipients(room, &checked, plan.roster())?;
+        self.keyring.check_recipients(room, &checked, &plan)?;
         let (own_first, mut reached) = (self.keyring.room(room, |data| data.progress.first_key), 0);
         for entry in &plan.roster().seats {
             for (device, encryption_key) in plan.readers_of(entry.person).collect::<Vec<_>>() {

@@ -4,7 +4,7 @@
 use super::keyring::{Hex, Keyring, KeyringData};
 use crate::error::Error;
 use outvote_chat_core::devices::Chain;
-use outvote_chat_core::sealed::{KeyHistory, Roster};
+use outvote_chat_core::sealed::{KeyHistory, RotationPlan};
 use outvote_chat_core::terminal::escape_name;
 use outvote_types::{Digest, PublicKey};
 use serde::{Deserialize, Serialize};
@@ -20,6 +20,8 @@ pub(crate) struct Removals {
     rooms: BTreeMap<String, Hex>,
     /// The IDs of all rotations of those rooms.
     rotations: BTreeMap<String, Hex>,
+    /// The keys of those rooms' invitation links, in hexadecimal. A move can make them valid again.
+    links: BTreeSet<String>,
 }
 
 type Departures = (Digest, Vec<PublicKey>);
@@ -29,18 +31,27 @@ impl Removals {
         self.revoked.is_empty() && self.rooms.is_empty()
     }
 
-    /// Returns the users whose departure from a room is missing from `checked`.
-    fn undone(&self, room: &str, checked: &KeyHistory) -> Departures {
+    /// Returns the users whose departure from a room is missing from `checked`. `plan` has the
+    /// admissions since the last rotation.
+    fn undone(&self, room: &str, checked: &KeyHistory, plan: Option<&RotationPlan>) -> Departures {
         let known = self.rooms.get(room).and_then(Hex::read::<Departures>);
         let (last, mut gone) =
             known.filter(|(last, _)| checked.number_of(last).is_none()).unwrap_or_default();
         if let Some(old) =
             self.rotations.get(room).filter(|_| !gone.is_empty()).and_then(Hex::read::<BTreeSet<Digest>>)
         {
-            // A user whom a new rotation has left out can only be back through a new invitation.
+            // A user whom a new rotation has left out is back through a new invitation, or through
+            // an old link. An old link is nobody's new decision, so its guest must leave again.
+            let mut old_links = plan.map_or_else(|| checked.link_guests(), RotationPlan::link_guests);
+            old_links.retain(|link, _| self.links.contains(&link.to_hex()));
             let is_new = |number: &u64| checked.key(*number).is_some_and(|key| !old.contains(&key.id));
             gone.retain(|person| {
-                (1..=checked.number()).filter(is_new).all(|number| checked.had_member(number, person))
+                let has_old_link = old_links.values().any(|guests| guests.contains(person));
+                let is_out = |number| {
+                    !checked.had_member(number, person)
+                        && (!has_old_link || checked.had_member(number - 1, person))
+                };
+                !(1..=checked.number()).filter(is_new).any(is_out)
             });
         }
         (last, gone)
@@ -61,7 +72,7 @@ impl KeyringData {
         }
         for (room, record) in &self.rooms {
             let Some(checked) = record.progress.checked.read::<KeyHistory>() else { continue };
-            let (earlier, mut gone) = self.removals.undone(room, &checked);
+            let (earlier, mut gone) = self.removals.undone(room, &checked, None);
             // A departure that is still undone stays so, even if the next cluster loses nothing.
             let last = if gone.is_empty() { checked.id() } else { earlier };
             gone.extend(checked.former_members());
@@ -71,39 +82,49 @@ impl KeyringData {
                 let mut ids: BTreeSet<Digest> = stored.read().unwrap_or_default();
                 ids.extend((1..=checked.number()).filter_map(|number| Some(checked.key(number)?.id)));
                 *stored = Hex::of(&ids);
+                self.removals.links.extend(checked.link_guests().into_keys().map(|link| link.to_hex()));
             }
         }
     }
 }
 
 impl Keyring {
+    /// Returns true if the room's key may come from an earlier cluster, where it could have reached
+    /// a member or a device that was removed afterwards.
+    pub(crate) fn may_have_exposed_key(&self, room: &str) -> bool {
+        self.room(room, |data| data.has_inherited_key)
+            && self.read(|data| data.removals.rooms.contains_key(room) || !data.removals.revoked.is_empty())
+    }
+
     /// Like `check_removals`, for the room's current roster. A user who is not on it is out in this
-    /// cluster too, so a later invitation is a new decision.
+    /// cluster too. Unless an old link is open, that user can return only by a new decision.
     pub(crate) fn check_recipients(
         &self,
         room: &str,
         checked: &KeyHistory,
-        roster: &Roster,
+        plan: &RotationPlan,
     ) -> Result<(), Error> {
-        let (last, mut gone) = self.read(|data| data.removals.undone(room, checked));
-        let count = gone.len();
-        gone.retain(|person| roster.seat(person).is_some());
+        let (last, mut gone) = self.read(|data| data.removals.undone(room, checked, Some(plan)));
+        let (count, roster) = (gone.len(), plan.roster());
+        let has_old_link =
+            self.read(|data| roster.links.iter().any(|link| data.removals.links.contains(&link.to_hex())));
+        gone.retain(|person| has_old_link || roster.seat(person).is_some());
         if gone.len() < count {
             self.cache(|data| data.removals.rooms.insert(room.into(), Hex::of(&(last, &gone))))?;
         }
-        self.check_removals(room, checked, roster)
+        self.check_removals(room, checked, Some(plan))
     }
 
-    /// Fails if `roster` has a member or a device that this device knows to be removed. `checked`
-    /// are the room's rotations in the present cluster.
+    /// Fails if `plan`, or else the last rotation, has a member or a device that this device knows
+    /// to be removed. `checked` are the room's rotations in the present cluster.
     pub(crate) fn check_removals(
         &self,
         room: &str,
         checked: &KeyHistory,
-        roster: &Roster,
+        plan: Option<&RotationPlan>,
     ) -> Result<(), Error> {
-        let (_, gone) = self.read(|data| data.removals.undone(room, checked));
-        for entry in &roster.seats {
+        let (_, gone) = self.read(|data| data.removals.undone(room, checked, plan));
+        for entry in &plan.map_or_else(|| checked.roster(), RotationPlan::roster).seats {
             let name = escape_name(&entry.name);
             let is_revoked =
                 |key: &PublicKey| self.read(|data| data.removals.revoked.contains(&key.to_hex()));

@@ -13,7 +13,7 @@ use crate::injected_bugs;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_crypto::KeyPair;
 use outvote_types::{Blob, Digest, PublicKey, WallTime};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A key rotation that the client has verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -89,6 +89,12 @@ impl KeyHistory {
     #[must_use]
     pub const fn roster(&self) -> &Roster {
         &self.members.roster
+    }
+
+    /// Returns the key of every link that was ever created for the room, with the link's guests.
+    #[must_use]
+    pub fn link_guests(&self) -> BTreeMap<PublicKey, &BTreeSet<PublicKey>> {
+        self.members.link_guests()
     }
 
     /// Returns the users who were on an earlier roster, but are not on the newest one.
@@ -246,6 +252,12 @@ impl RotationPlan {
     #[must_use]
     pub const fn roster(&self) -> &Roster {
         &self.members.roster
+    }
+
+    /// Returns the key of every link that was ever created for the room, with the link's guests.
+    #[must_use]
+    pub fn link_guests(&self) -> BTreeMap<PublicKey, &BTreeSet<PublicKey>> {
+        self.members.link_guests()
     }
 
     /// Returns each device and recovery code that has an encryption key, as its signing key, its

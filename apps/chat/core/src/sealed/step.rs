@@ -162,6 +162,10 @@ impl Members {
         self.created_links.get(link).map(|link| link.maker)
     }
 
+    pub(super) fn link_guests(&self) -> BTreeMap<PublicKey, &BTreeSet<PublicKey>> {
+        self.created_links.iter().map(|(key, link)| (*key, &link.guests)).collect()
+    }
+
     /// Verifies a roster change that follows the room's newest rotation, and returns the resulting
     /// members.
     pub(super) fn after(

@@ -104,3 +104,31 @@ fn users_a_bot_and_a_former_operator_follow_two_successors_of_one_backup() {
     let files = crate::backups::files_in(&world.stage.path(world.home(BEN)));
     assert_eq!(files.iter().filter(|path| path.extension().is_some_and(|end| end == "keyring")).count(), 1);
 }
+
+// H40
+#[test]
+fn a_guest_who_came_and_went_after_the_backup_cannot_use_an_old_key_or_link() {
+    let mut world = World::start(1);
+    world.chat(EVE, "create den --invite-only");
+    let join = format!("join {}", world.chat(EVE, "invite den --people 2")["link"].as_str().unwrap());
+    world.chat(EVE, "send den early");
+    let safety_number = |world: &World| world.run(EVE, "chat safety-number den").out;
+    let of_old_key = safety_number(&world);
+    world.back_up(Damage::None);
+    world.json(BEN, &join);
+    for line in ["send den hello", "remove den ben", "send den alone"] {
+        world.chat(EVE, line);
+    }
+    world.continue_from_backup();
+    world.follow_all();
+
+    assert_eq!(safety_number(&world), of_old_key);
+    world.chat(EVE, "send den secret");
+    assert_ne!(safety_number(&world), of_old_key, "the key that Ben may know is still in use");
+
+    world.json(BEN, &join);
+    let refused = world.run(EVE, "chat send den another");
+    assert!(refused.code != 0 && refused.err.contains("ben is back in this room"), "{refused:?}");
+    world.chat(EVE, "remove den ben");
+    world.chat(EVE, "send den safe");
+}

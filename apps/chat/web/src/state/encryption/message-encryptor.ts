@@ -130,8 +130,8 @@ export class MessageEncryptor implements Encryptor {
     pins?.require(room);
     await room.checkOrigin();
     await this.#chat.encryption.devices.recall(room.checked.seats);
-    await checkRemovals(this.#chat, room, async () => (status?.isOutdated ? await room.next() : room.checked).seats);
-    return status;
+    const isExposed = await checkRemovals(this.#chat, room, () => (status?.isOutdated ? room.next() : room.checked));
+    return status && isExposed ? { ...status, isOutdated: true } : status;
   }
 
   isOutdated(room: EncryptedRoom, { id, isOutdated, untilUs }: EncryptionState): boolean {
@@ -149,9 +149,10 @@ export class MessageEncryptor implements Encryptor {
   async rotate(room: EncryptedRoom): Promise<void> {
     const { device, key: signer, encryption, sender } = this.#chat;
     await encryption.ownKey.publish();
-    const { before, seats: entries, links, readers } = await room.next();
+    const next = await room.next();
+    const { before, seats: entries, links, readers } = next;
     await encryption.devices.checkReaders(entries, readers);
-    await checkRemovals(this.#chat, room, () => entries);
+    await checkRemovals(this.#chat, room, () => next);
     const key = random(32);
     const roster = rosterDigest(entries, links);
     const header = { device, room: room.name, previous: newestId(before), roster, commitment: toHex(commitmentOf(key)) };
@@ -196,8 +197,7 @@ export class MessageEncryptor implements Encryptor {
 }
 
 /** Only a chat that has moved needs this check, so it is loaded on demand. */
-async function checkRemovals(chat: Chat, room: EncryptedRoom, recipients: Recipients): Promise<void> {
-  if (clusterBefore(toHex(chat.committee.cluster)) !== null) {
-    await (await import('./removals.ts')).checkRemovals(chat, room, recipients);
-  }
+async function checkRemovals(chat: Chat, room: EncryptedRoom, recipients: Recipients): Promise<boolean> {
+  const hasMoved = clusterBefore(toHex(chat.committee.cluster)) !== null;
+  return hasMoved && (await import('./removals.ts')).checkRemovals(chat, room, recipients);
 }

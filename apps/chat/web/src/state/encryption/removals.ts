@@ -7,25 +7,29 @@ import { RejectedError } from 'outvote-client/core';
 import { toHex } from 'outvote-client/encoding';
 import { clusterBefore } from '../../lib/committee/handover.ts';
 import { Keyring } from '../../lib/encryption/keyring.ts';
-import type { RosterEntry } from '../../lib/encryption/responses.ts';
 import type { EncryptedRoom } from '../../lib/encryption/room.ts';
-import { listIn } from '../../lib/encryption/roster.ts';
+import { listIn, type Roster } from '../../lib/encryption/roster.ts';
 import { escapeName } from '../../lib/text/escape.ts';
 import type { Chat } from '../chat.svelte.ts';
 
-export type Recipients = () => Promise<readonly RosterEntry[]> | readonly RosterEntry[];
+export type Recipients = () => Promise<Roster> | Roster;
 
-/** Throws if the roster that `recipients` returns has such a member or device. */
-export async function checkRemovals(chat: Chat, room: EncryptedRoom, recipients: Recipients): Promise<void> {
+/**
+ * Throws if the roster that `recipients` returns has such a member or device. Returns true if an
+ * earlier cluster had already replaced the room's current key, which such a member may then know.
+ */
+export async function checkRemovals(chat: Chat, room: EncryptedRoom, recipients: Recipients): Promise<boolean> {
+  let isExposed = false;
   // The room may not have been opened in every cluster. The loop also visits the added entries.
   const clusters = new Set([toHex(chat.committee.cluster)]);
   for (const cluster of clusters) {
     const before = clusterBefore(cluster);
     if (before !== null && !clusters.has(before)) {
       clusters.add(before);
-      await checkAgainst(before, chat, room, recipients);
+      isExposed = (await checkAgainst(before, chat, room, recipients)) || isExposed;
     }
   }
+  return isExposed;
 }
 
 async function checkAgainst(
@@ -33,17 +37,21 @@ async function checkAgainst(
   { device, lists }: Chat,
   { name: room, checked }: EncryptedRoom,
   recipients: Recipients,
-): Promise<void> {
+): Promise<boolean> {
   const old = await new Keyring(cluster, device, room).checked();
   const common = old?.rotations.findIndex(({ id }, at) => id !== checked.rotations[at]?.id) ?? -1;
   if (old === undefined || common === -1) {
-    return;
+    return false;
   }
   const lastUs = old.rotations.at(-1)?.timeUs ?? 0;
-  for (const { person, name, list, keys } of await recipients()) {
+  const { seats, made } = await recipients();
+  for (const { person, name, list, keys } of seats) {
     const known = old.seats.find((entry) => entry.person === person);
-    // Somebody whom a new rotation has left out was invited again on purpose.
-    const hasLeftAgain = checked.rotations.some((_, at) => at >= common && listIn(checked, at + 1, person) === null);
+    // Somebody whom a new rotation has left out is back through a new invitation, or through an old
+    // link. An old link is nobody's new decision, so its guest must leave again.
+    const hasOldLink = [...made].some(([link, { guests }]) => old.made.has(link) && guests.includes(person));
+    const wasIn = (number: number) => listIn(checked, number, person) !== null;
+    const hasLeftAgain = checked.rotations.some((_, at) => at >= common && !wasIn(at + 1) && (!hasOldLink || wasIn(at)));
     if (known === undefined && old.sat.has(person) && !hasLeftAgain) {
       throw undone(`${escapeName(name)} is back in this room. An owner or a moderator must remove them again`);
     }
@@ -54,6 +62,7 @@ async function checkAgainst(
       throw undone(`a revoked device of ${escapeName(name)} is listed again. They must revoke it again`);
     }
   }
+  return checked.rotations.length === common;
 }
 
 const undone = (what: string) =>

@@ -44,6 +44,13 @@ pub(in super::super) fn join(
         let (own, before) = (home.lineage()?.present().cluster_id(), home.handovers()?);
         let before = before.first().map(|latest| latest.record.committee.cluster_id());
         if Some(token.cluster) == if is_meeting { before } else { Some(own) } {
+            if is_meeting {
+                note(&format!(
+                    "This directory already belongs to the successor {:.16}, and stays in it. If this token is \
+                     for another successor, stop this command, and pass an empty directory with --home.",
+                    own.to_hex()
+                ));
+            }
             return Ok(JoinToken { cluster: own, kind: TokenKind::Join, ..token });
         }
     }
