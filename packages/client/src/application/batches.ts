@@ -32,9 +32,13 @@ export class Batches {
   }
 
   /** Returns the transport for one attempt to send one of `count` waiting commands. */
-  transportOf(submission: Submission, count: number): Transport {
+  transportOf(submission: Submission, count: number, isOldest: boolean): Transport {
     const { askedAtMs, payload } = submission;
     const post: Transport['post'] = (origin, ...rest) => {
+      // E3: the later requests may hold every slot while they wait for this one.
+      if (isOldest) {
+        return this.#replicas.post(origin, ...rest);
+      }
       const limiter = this.#limiters.get(origin) ?? new Limiter(MAX_SUBMITS);
       this.#limiters.set(origin, limiter);
       return limiter.run(() =>

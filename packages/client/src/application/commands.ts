@@ -96,7 +96,11 @@ export class Commands {
         missed.set(request, count);
         return count > RECEIPT_ATTEMPTS;
       },
-      transport: (submission) => batches.transportOf(submission, sendsSingly ? 1 : this.#sender.waiting.length),
+      transport: (submission) => {
+        const { waiting } = this.#sender;
+        const isOldest = waiting.find(({ isOpen, request }) => isOpen && request !== null) === submission;
+        return batches.transportOf(submission, sendsSingly ? 1 : waiting.length, isOldest);
+      },
       record: (outcome, submission) => this.#record(outcome, submission),
       onProgress: () => void this.#collect(),
       onError: (cause) => this.#endCalls(cause),

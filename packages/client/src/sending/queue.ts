@@ -211,14 +211,16 @@ export class SendQueue<S extends Submission> {
   async #follow(lane: string): Promise<QueuedMessages> {
     const post = this.#post;
     const now = await this.#outbox.letters();
+    const stored = new Set([...now.waiting, ...now.sent].map(({ id }) => id));
     for (const sending of post.waiting()) {
-      const isGone = sending.letter !== null && [...now.waiting, ...now.sent].every(({ id }) => id !== sending.letter);
+      const isGone = sending.letter !== null && !stored.has(sending.letter);
       if (isGone && sending.request === null) {
         post.finish(sending, { kind: 'elsewhere' });
       }
     }
+    const shown = new Map(post.waiting().map((one) => [one.letter, one]));
     for (const letter of now.waiting.filter((one) => one.room === lane)) {
-      const sending = post.waiting().find((one) => one.letter === letter.id) ?? post.adopt(letter);
+      const sending = shown.get(letter.id) ?? post.adopt(letter);
       if (letter.refusal !== undefined && !sending.isOver) {
         post.finish(sending, { kind: 'unsent', reason: letter.refusal });
         await (this.#options.keepsFailure?.(sending) ? undefined : this.#outbox.failQueuedMessage(letter.id));

@@ -45,7 +45,7 @@ export function faultyGateways(cluster: ApplicationCluster): RequestListener {
       faults.set(user, kind === 'fault' ? { name: String(rest).slice(1), count: 0 } : fault);
       return void outgoing.writeHead(200, { 'cache-control': 'no-store' }).end(String(fault.count));
     }
-    const route = kind === 'bad' ? /^\/api\/v1\/(submit|answers|watch)$/.exec(rest ?? '')?.[1] : undefined;
+    const route = kind === 'bad' ? /^\/api\/v1\/(submit|answers|watch)(?:-batch)?$/.exec(rest ?? '')?.[1] : undefined;
     fault.count += Number(route === 'watch' && fault.name === 'withholds');
     if (route === 'submit' && fault.name === 'drops') {
       fault.count += 1;
