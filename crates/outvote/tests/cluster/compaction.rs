@@ -41,11 +41,20 @@ async fn a_replica_that_has_fetched_the_state_takes_about_as_much_space_as_its_p
     let client = cluster.client().await.unwrap().typed::<Rows>();
     client.execute(0).await.unwrap();
     cluster.stop_replica(LAST).await.unwrap();
-    for group in 1..100 {
+    for group in 1..80 {
+        client.execute(group).await.unwrap();
+    }
+    // Restart the peers, or they could serve blocks from memory instead of the state.
+    for id in (0..2).map(ReplicaId) {
+        until("the first blocks are pruned", || own(&cluster, id).stable_checkpoint >= 72).await;
+        cluster.stop_replica(id).await.unwrap();
+        cluster.start_replica(id).await.unwrap();
+    }
+    for group in 80..100 {
         client.execute(group).await.unwrap();
     }
     for id in (0..2).map(ReplicaId) {
-        until("the first blocks are pruned", || own(&cluster, id).stable_checkpoint >= 96).await;
+        until("there is a new checkpoint", || own(&cluster, id).stable_checkpoint >= 96).await;
     }
     cluster.start_replica(LAST).await.unwrap();
     let all = outvote::Answer::done(Rows::encode_response(&10_000).unwrap());
