@@ -81,10 +81,10 @@ impl<T> FairQueue<T> {
         }
         account.used_us += took_us;
         // Otherwise a stream of new connections would always go before those that wait. The floor
-        // stops at the first of those, so it never runs ahead of them.
-        let first_us = self.order.first().map_or(0, |(used_us, _)| *used_us);
+        // stops at the last of those, so it never runs ahead of them all.
+        let last_us = self.order.last().map_or(0, |(used_us, _)| *used_us);
         self.floor_us =
-            self.floor_us.max(first_us.min(self.floor_us + took_us / (self.order.len() as u64 + 1)));
+            self.floor_us.max(last_us.min(self.floor_us + took_us / (self.order.len() as u64 + 1)));
     }
 
     /// Removes each connection's oldest queries while `is_expired` holds, and returns them. B1:
