@@ -11,7 +11,9 @@ use crate::store::unreadable_file;
 use outvote_blobs::{Manifest, ManifestBuilder};
 use outvote_chat_core::import::{Envelope, LoggedFile, PlannedBlob, PlannedOperation};
 use outvote_chat_core::sealed::FileKey;
-use outvote_chat_core::{Attachment, BlobAttachment, ChatAnswer, ChatOperation, Content, GivenApproval};
+use outvote_chat_core::{
+    Attachment, BlobAttachment, ChatAnswer, ChatOperation, Content, GivenApproval, Nick,
+};
 use outvote_client_dir::files;
 use outvote_types::{Answer, Blob, BlobId, BoundedVec, Digest, Sequence, decode, encode};
 use std::collections::BTreeMap;
@@ -73,7 +75,7 @@ impl BlobSender<'_> {
 
         file.id = id;
         let content = Content::Blob(file);
-        let content = blob.sender.map_or_else(|| content.encode(), |sender| sender.behind(&content));
+        let content = blob.sender.map_or_else(|| content.encode(), |sender| Nick(sender).behind(&content));
         let operation = ChatOperation::PostBlob {
             room: self.room.into(),
             notify: BoundedVec::default(),

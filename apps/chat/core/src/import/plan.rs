@@ -49,7 +49,7 @@ pub struct PlannedBlob {
     /// The time at which the message was first sent.
     pub original_time: WallTime,
     /// The original sender, if another user posts the message.
-    pub sender: Option<Nick>,
+    pub sender: Option<String>,
 }
 
 /// A multi-operation request: operations that are submitted together under one nonce.
@@ -217,7 +217,8 @@ impl ImportPlan {
             let original_time = time.as_wall().filter(|_| self.has_fields);
             let content = match (original_time, sent) {
                 (Some(time), Some(sent)) if self.needs_blob(&sent) => {
-                    let blob = PlannedBlob { file: sent, original_time: time, sender: named.clone() };
+                    let sender = named.as_ref().map(|nick| nick.0.clone());
+                    let blob = PlannedBlob { file: sent, original_time: time, sender };
                     self.blobs.insert(Origin { file, line }, blob);
                     Some(Content::Text { text: text.clone(), reply: None, original_time })
                 }
