@@ -15,9 +15,11 @@
     author: string;
     file: Omit<File, 'kind' | 'text' | 'reply' | 'originalTimeUs'>;
     isStop?: boolean;
+    /** Whether an album decides the picture's size. */
+    isTile?: boolean;
     onopen?: (viewer: 'picture' | 'video') => void;
   };
-  let { room, author, file, isStop = true, onopen }: Props = $props();
+  let { room, author, file, isStop = true, isTile = false, onopen }: Props = $props();
   const [MAX_WIDTH, MAX_HEIGHT] = [248, 240];
   /**
    * The minimum width. A tall screenshot is cropped to its top instead of shrinking to a thin
@@ -46,8 +48,8 @@
   <button
     class="pic"
     tabindex={isStop ? 0 : -1}
-    style:width="{Math.round(width)}px"
-    style:height="{Math.round(Math.min(MAX_HEIGHT, (file.height * width) / file.width))}px"
+    style:width={isTile ? null : `${Math.round(width)}px`}
+    style:height={isTile ? null : `${Math.round(Math.min(MAX_HEIGHT, (file.height * width) / file.width))}px`}
     aria-label="Open the picture: {name}"
     onclick={() => onopen?.('picture')}
   >

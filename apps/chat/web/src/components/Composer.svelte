@@ -3,6 +3,7 @@
   import { utf8 } from 'outvote-client/encoding';
   import { mentionsIn } from '../lib/chat/markup.ts';
   import { AT, partialMention } from '../lib/chat/mentions.ts';
+  import type { Person } from '../lib/chat/rooms.ts';
   import { isTouchDevice, leadTo } from '../lib/browser/fields.ts';
   import { prefersPastedText, formatSize } from '../lib/media/files.ts';
   import { sendDraft, sendFiles } from '../state/actions.ts';
@@ -12,6 +13,7 @@
   import { Upload } from '../state/upload.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
+  import Quoted from './Quoted.svelte';
 
   const chat = getChat();
 
@@ -24,19 +26,27 @@
   let isChoosing = $state(false);
   let chosen = $state(0);
   let caret = $state(0);
+  let sentTexts = $state(0);
 
   let bytes = $derived(utf8(composer.text).length);
   /** The attached files. They are sent with a new message, never with an edit. */
   let attached = $derived(composer.editing === null ? composer.attached : []);
   let files = $derived(attached.filter(({ isStuck }) => !isStuck));
   let isReady = $derived(canSend && (composer.text.trim() !== '' || files.length > 0) && bytes <= MAX_BYTES);
-  let reply = $derived(composer.reply === null ? undefined : room.entries.item(composer.reply));
   /** The partial name between an `@` and the caret, if the user may be typing a mention. */
   let asked = $derived(partialMention(composer.text.slice(0, caret)));
+  let members = $state.raw<readonly Person[]>([]);
+  let info = $derived(chat.rooms.info(room.name));
+  let isPublic = $derived(info?.access !== 'invite-only');
+  /** A mention can notify only somebody who may read the room. */
+  let mentionable = $derived.by(() => {
+    const readers = info?.direct ? [info.direct] : members.filter(({ bannedUntilUs }) => bannedUntilUs === 0);
+    return isPublic ? chat.people.all : readers.map(({ key, name }) => ({ key, name: chat.people.corrected(key, name) }));
+  });
   let names = $derived(
     asked === undefined || chat.version === 1
       ? []
-      : chat.people.all
+      : mentionable
           .filter(
             ({ key, name }) =>
               key !== chat.me && name !== asked && name.toLocaleLowerCase().startsWith(asked.toLocaleLowerCase()),
@@ -45,7 +55,7 @@
   );
 
   // Each mention gets a new finder, so that users who have just registered are suggested too.
-  let isMentioning = $derived(asked !== undefined);
+  let isMentioning = $derived(asked !== undefined && isPublic);
   let findPeople = $derived(isMentioning ? lazy.parts?.peopleFinder(chat) : null);
   $effect(() => {
     void findPeople?.(asked ?? '');
@@ -53,7 +63,6 @@
 
   // Load the room's members, because a mention may be pasted or name a member who never wrote.
   let hasAt = $derived(chat.version > 1 && AT.test(composer.text));
-  let members = $state.raw<readonly { key: string; name: string }[]>([]);
   $effect(() => {
     if (hasAt) {
       chat.source.people(room.name).then(
@@ -105,6 +114,7 @@
     if (files.length > 0) {
       void sendFiles(chat, room, files, composer.text);
     } else {
+      sentTexts += Number(composer.editing === null);
       sendDraft(chat, room, composer.text);
     }
   }
@@ -216,10 +226,11 @@
   {#if composer.reply !== null || composer.editing !== null}
     <div class="tray">
       <div class={['grow quote', { cut: composer.editing === null }]}>
-        {#if composer.editing !== null}<b>Edit your message.</b> Others can still see the original by pressing “edited”.{:else if reply?.kind === 'message'}<b>
-            <bdi>{chat.people.shown(reply.key, reply.author)}</bdi>
-          </b>
-          {reply.isDeleted ? 'A deleted message' : (reply.text || reply.file?.name)?.slice(0, 160)}{:else}An earlier message{/if}
+        {#if composer.reply === null}
+          <b>Edit your message.</b> Others can still see the original by pressing “edited”.
+        {:else}
+          <Quoted {room} index={composer.reply} />
+        {/if}
       </div>
       <button
         type="button"
@@ -231,10 +242,13 @@
       </button>
     </div>
   {/if}
-  {#if attached.length > 0 && lazy.parts !== null}
-    <div class="attached">
-      {#each attached as upload (upload)}<lazy.parts.AttachedFile {room} {upload} />{/each}
-    </div>
+  {#if lazy.parts !== null}
+    <lazy.parts.UploadOrder
+      {room}
+      {sentTexts}
+      isWriting={composer.editing === null && composer.text !== '' && files.length === 0}
+    />
+    {#if attached.length > 0}<lazy.parts.AttachedFiles {room} {attached} />{/if}
   {/if}
   {#if isChoosing && lazy.parts !== null}<div class="tray" role="none" onkeydown={leave}>
       <lazy.parts.EmojiPicker onpick={insert} />

@@ -33,6 +33,7 @@
   import Rename from './Rename.svelte';
   import Report from './Report.svelte';
   import Search from './Search.svelte';
+  import '../styles/lazy.css';
 
   const chat = getChat();
 

@@ -15,7 +15,7 @@
   <p class="lead" role="status">
     {escapeName(invitationFlow.errorText) || (isKnown ? '' : 'Open the link that a friend sent you.')}
   </p>
-  {#if isKnown}<LazyStorageWarning />{/if}
+  {#if isKnown}<LazyStorageWarning />{:else if lazy.parts !== null}<lazy.parts.UsualAddress />{/if}
   {#if lazy.parts !== null}<lazy.parts.PasteInvitation />{/if}
   <div class="ways">
     <button class="btn" onclick={() => (devices.signInMethod = 'device')}>Link this device</button>

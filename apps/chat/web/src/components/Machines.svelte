@@ -47,8 +47,10 @@
 
   let isServerDown = $derived(cluster.shown?.isServerDown === true);
   let title = $derived(
-    isServerDown
-      ? (cluster.shown?.trust.ariaLabel ?? '')
+    cluster.isCutOff
+      ? cluster.shown?.marks.every((mark) => mark === 'away')
+        ? cluster.shown.trust.ariaLabel
+        : 'Connecting'
       : agreeing === committee.n
         ? `${capital(committee.n)} machine${committee.n === 1 ? ' runs' : 's run'} this chat`
         : `${capital(agreeing)} of ${number(committee.n)} machines ${cluster.sides.every((side) => side === 'agrees' || side === 'away') ? 'are online' : 'agree'}`,
@@ -56,7 +58,10 @@
   let about = $derived.by(() => {
     const { n, quorum } = committee;
     if (isServerDown) {
-      return 'It is the only machine that this browser can reach, so the state of the others is unknown. If other websites work, tell its owner. A second machine with HTTPS would keep you connected.';
+      return 'It is the only machine that this browser can reach, so the state of the others is unknown. Check your internet connection. If other websites work, tell its owner. A second machine with HTTPS would keep you connected.';
+    }
+    if (cluster.isCutOff) {
+      return 'This device reaches none of the machines, so their state is unknown.';
     }
     if (agreeing === n || (committee.mode === 'federated' && cluster.sides.includes('lies'))) {
       return describeFaultTolerance(committee);
@@ -126,7 +131,7 @@
 
 {#snippet list()}
   <p class="t13 dim about">{about}</p>
-  <ul class="rows" hidden={isServerDown}>
+  <ul class="rows" hidden={cluster.isCutOff}>
     {#each replicas as replica (replica.id)}
       {@const side = cluster.side(replica)}
       <li data-replica={replica.id} data-side={side}>

@@ -11,6 +11,7 @@
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import Icon from './Icon.svelte';
+  import Thumbnail from './media/Thumbnail.svelte';
 
   const chat = getChat();
 
@@ -41,7 +42,7 @@
 </script>
 
 <Dialog title={isOwn ? 'Your message' : `Message from ${name}`} kind="actions">
-  <p class="quote cut"><b><bdi>{name}</bdi></b> {item.text || item.file?.name || 'Deleted'}</p>
+  <p class="quote cut"><Thumbnail {room} {item} /><b><bdi>{name}</bdi></b> {item.text || item.file?.name || 'Deleted'}</p>
   {#if isNew}
     <div class="faces">
       {#each FAVOURITES as { symbol, word } (symbol)}

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import type { Row } from '../lib/chat/albums.ts';
   import { isPlain } from '../lib/chat/markup.ts';
   import { systemMessageOf } from '../lib/chat/system-messages.ts';
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
@@ -15,15 +16,16 @@
   import Avatar from './Avatar.svelte';
   import Icon from './Icon.svelte';
   import MessageText from './MessageText.svelte';
+  import Quoted from './Quoted.svelte';
   import Reactions from './Reactions.svelte';
 
   const chat = getChat();
 
   type Props = {
     room: Room;
-    item: Item;
+    item: Row;
     /** All rows of the room. */
-    items: readonly Item[];
+    items: readonly Row[];
     /** Whether the "New" divider appears above this row. */
     isFirstNew: boolean;
     /** Whether this row is hovered or has the keyboard focus. */
@@ -67,7 +69,6 @@
 
   const called = (key: string, claimedName: string) => chat.people.shown(key, claimedName);
   const meet = () => (view.dialog = { kind: 'person', room: room.name, key: item.key });
-  const claimedName = (message: MessageItem) => message.text || message.file?.name || '';
   const ariaLabel = () => `${nick === undefined ? '' : `${escapeName(nick)}, via `}${shown}, ${clock(item.timeUs)}:`;
 
   /**
@@ -100,13 +101,8 @@
 {:else}
   {#snippet more(message: MessageItem)}
     {#if message.reply !== null}
-      {@const quoted = room.entries.item(message.reply)}
       <button class="quote cut" tabindex={isActive ? 0 : -1} onclick={() => message.reply !== null && ongo(message.reply)}>
-        {#if quoted?.kind !== 'message'}An earlier message{:else if quoted.isDeleted}A deleted message{:else if blocked.has(quoted.key)}A
-          hidden message{:else}<b>
-            <bdi>{chat.people.shown(quoted.key, quoted.author)}</bdi>
-          </b>
-          {claimedName(quoted).slice(0, 160)}{/if}
+        <Quoted {room} index={message.reply} />
       </button>
     {/if}
     {#if message.isDeleted}
@@ -122,7 +118,9 @@
     {:else if message.isUnknown}
       <p class="gone">This message needs a newer version of the app.</p>
     {:else}
-      {#if message.file !== null}<Attachment
+      {#if item.album !== undefined && lazy.parts !== null}
+        <lazy.parts.Album {room} photos={item.album} isStop={isActive} />
+      {:else if message.file !== null}<Attachment
           {room}
           author={message.key}
           file={message.file}

@@ -1,5 +1,6 @@
 <script lang="ts">
-  import { shownLink } from '../lib/chat/links.ts';
+  import { invitationHere } from '../lib/chat/invitation.ts';
+  import { shownLink, targetOf } from '../lib/chat/links.ts';
   import { blocks } from '../lib/chat/markup.ts';
   import { AT } from '../lib/chat/mentions.ts';
   import { beginning } from '../lib/chat/text.ts';
@@ -42,12 +43,15 @@
   {:else}
     <p class="text" dir="auto">
       <span class="words">
-        {#each block.pieces as piece, place (place)}{#if piece.kind === 'link'}<a
+        {#each block.pieces as piece, place (place)}{#if piece.kind === 'link'}{@const here = invitationHere(
+              piece.text,
+              chat.committee.cluster,
+            )}<a
               class="link"
-              href={piece.text}
+              href={here ?? targetOf(piece.text)}
               {tabindex}
               dir="ltr"
-              target="_blank"
+              target={here === null ? '_blank' : undefined}
               rel="noopener noreferrer nofollow"
             >
               {shownLink(piece.text)}

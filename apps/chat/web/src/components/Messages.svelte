@@ -1,5 +1,6 @@
 <script lang="ts">
   import { tick, untrack } from 'svelte';
+  import type { Row } from '../lib/chat/albums.ts';
   import { notShownYet } from '../lib/chat/local-echo.ts';
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { describeFile } from '../lib/chat/titles.ts';
@@ -36,7 +37,10 @@
   let active = $state<number | null>(null);
   let visibility = $state<DocumentVisibilityState>('visible');
 
-  let items = $derived(room.items);
+  let items = $derived<readonly Row[]>(lazy.parts?.withAlbums(room.items, room.firstNew) ?? room.items);
+  /** The index of a row's last message. Only an album has several. */
+  const endOf = (row: Row | undefined) => (row?.album?.at(-1) ?? row)?.index ?? -1;
+  const holds = (row: Row, index = -1) => row.index <= index && index <= endOf(row);
   const viewport = new Viewport(() => items);
   const visibleRows = new VisibleRows(chat.people);
   let recent = $derived(room.entries.recent);
@@ -114,7 +118,7 @@
     if (visibility === 'visible' && viewport.height > 0 && room.isLoaded) {
       chat.rooms.reading.markRead(
         room.name,
-        (viewport.isAtEnd && !room.hasLater ? room.entries.newest : (viewport.lowest?.index ?? -1)) + 1,
+        (viewport.isAtEnd && !room.hasLater ? room.entries.newest : endOf(viewport.lowest)) + 1,
       );
     }
   }
@@ -151,7 +155,7 @@
         () => false,
         () => true,
       );
-    const row = items[placeOf(items, index)] ?? items.at(-1);
+    const row = items.find((one) => endOf(one) >= index) ?? items.at(-1);
     if (wanted === index) {
       jump = hasFailed ? { index, hasFailed } : null;
       if (!hasFailed && row !== undefined) {
@@ -331,7 +335,8 @@
 
   function pressed(event: PointerEvent) {
     wanted = undefined;
-    gestures.press(event, indexOf(event.target), chat.version > 1);
+    const photo = (event.target as Element).closest<HTMLElement>('[data-photo]')?.dataset['photo'];
+    gestures.press(event, photo === undefined ? indexOf(event.target) : Number(photo), chat.version > 1);
   }
 </script>
 
@@ -362,7 +367,7 @@
   {:else}
     <ol bind:this={list} style:padding-top="{viewport.above}px">
       {#each viewport.shown as item (item.index)}
-        {@const pulled = gestures.pulled?.index === item.index ? gestures.pulled : null}
+        {@const pulled = holds(item, gestures.pulled?.index) ? gestures.pulled : null}
         <li
           data-index={item.index}
           class={{ found: item.index === wanted, pulled }}
@@ -377,21 +382,14 @@
             {items}
             isFirstNew={item.index === firstNew}
             isActive={item.index === active}
-            isLatestOwn={item.index === latestOwn}
+            isLatestOwn={holds(item, latestOwn)}
             ongo={go}
           />
         </li>
       {/each}
       {#if viewport.below > 0}<li aria-hidden="true" style:height="{viewport.below}px"></li>{/if}
       {#each pending as one (one)}<PendingRow {room} {one} />{/each}
-      {#each room.hasLater ? [] : uploads as upload (upload.id)}{#if lazy.parts !== null}<lazy.parts.BlobUploadRow
-            {room}
-            {upload}
-          />{/if}{/each}
-      {#each room.hasLater ? [] : room.composer.leaving as one (one)}{#if lazy.parts !== null}<lazy.parts.UploadRow
-            {room}
-            {one}
-          />{/if}{/each}
+      {#if !room.hasLater && lazy.parts !== null}<lazy.parts.Uploads {room} {uploads} />{/if}
     </ol>
   {/if}
 </div>

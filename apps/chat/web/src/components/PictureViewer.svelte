@@ -238,6 +238,9 @@
       </div>
       <button class="icon" aria-label="Reply" onclick={answer}><Icon name="reply" /></button>
       <button class="icon" aria-label="Save the picture" onclick={() => save(item)}><Icon name="save" /></button>
+      <button class="icon" aria-label="More" onclick={() => (view.dialog = { kind: 'actions', room: room.name, index })}>
+        <Icon name="more" />
+      </button>
     </div>
     <div
       class={['space', { close: zoom.scale > 1 }]}

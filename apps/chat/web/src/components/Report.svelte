@@ -8,6 +8,7 @@
   import BlockChoice from './BlockChoice.svelte';
   import Choice from './Choice.svelte';
   import Dialog from './Dialog.svelte';
+  import Thumbnail from './media/Thumbnail.svelte';
 
   const chat = getChat();
 
@@ -45,7 +46,7 @@
 </script>
 
 <Dialog {title} step={String(isDone)}>
-  <p class="quote cut"><b><bdi>{name}</bdi></b> {item.text || item.file?.name || 'Deleted'}</p>
+  <p class="quote cut"><Thumbnail {room} {item} /><b><bdi>{name}</bdi></b> {item.text || item.file?.name || 'Deleted'}</p>
   {#if recipients.length === 0}
     <p>Nobody {isAuthorInCharge ? `but ${name}` : ''} moderates this room. You can do this instead:</p>
     <ul class="rows">

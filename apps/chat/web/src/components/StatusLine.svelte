@@ -4,13 +4,10 @@
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
   import { lazy } from '../state/lazy.svelte.ts';
-  import { notificationSettings } from '../state/notification-settings.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
-  import LazyDeviceReminder from './devices/LazyDeviceReminder.svelte';
   import Icon from './Icon.svelte';
   import OfflineLabel from './OfflineLabel.svelte';
-  import UpdateOffer from './UpdateOffer.svelte';
 
   const chat = getChat();
 
@@ -73,9 +70,11 @@
     {/if}
   {:else if shown?.isServerDown === true}
     <Icon name="off" small /><span>{shown.trust.ariaLabel}.</span>
-    <span class="desk">What you write will be sent when it is back.</span>
+    <span class="desk">What you write will be sent later.</span>
   {:else if shown?.trust.label === 'Offline'}
     <Icon name="off" small />Offline. What you write will be sent later.
+  {:else if cluster.isConnecting}
+    Connecting …
   {:else if chat.rooms.isBehind || (room.error !== '' && !room.isClosed)}
     <span class="desk">The latest messages cannot be verified right now, so some may be missing.</span>
     <span class="phone">New messages may be missing.</span>
@@ -117,29 +116,7 @@
     </span>
     <span class="phone">Confirmed in {first.tookMs} ms.</span>
     {#if chat.hasStage}<button class="link" onclick={() => view.open('stage', 'agree')}>Watch the replay</button>{/if}
-  {:else if !isDemo && lazy.parts !== null}
-    <lazy.parts.ApprovalPrompt>{@render normalStatus()}</lazy.parts.ApprovalPrompt>
-  {:else}
-    {@render normalStatus()}
+  {:else if lazy.parts !== null}
+    <lazy.parts.Offers {room} />
   {/if}
 </div>
-
-{#snippet normalStatus()}
-  {#if view.hasUpdate && !chat.rooms.hasUnsentFiles}
-    <UpdateOffer />
-  {:else if notificationSettings.isRefused && notificationSettings.permission === 'denied'}
-    <span>Your browser blocks notifications.</span>
-    <button class="link" onclick={() => (view.dialog = { kind: 'notices' })}>What to do</button>
-  {:else if chat.agreed !== null && notificationSettings.isUndecided && !notificationSettings.isRefused}
-    <div class="offer">
-      <span class="desk grow">Get a notification when somebody replies?</span>
-      <span class="phone grow">Get notified of replies?</span>
-      <button class="link wide" onclick={() => notificationSettings.allow()}>Yes</button>
-      <button class="link wide" onclick={() => notificationSettings.decline()}>No</button>
-    </div>
-  {:else if !isDemo && chat.encryption.canEncrypt(room.name) && lazy.parts !== null}
-    <lazy.parts.EncryptionOffer room={room.name}><LazyDeviceReminder /></lazy.parts.EncryptionOffer>
-  {:else}
-    <LazyDeviceReminder />
-  {/if}
-{/snippet}

@@ -6,6 +6,7 @@
   import { baseUrl } from 'outvote-client/browser';
   import { failureMessage } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
+  import { lazy } from '../state/lazy.svelte.ts';
   import { nameFromBefore } from '../state/restart-name.ts';
   import type { OutgoingRequest } from '../state/outgoing-request.ts';
   import Avatar from './Avatar.svelte';
@@ -23,6 +24,7 @@
   let registering = $state.raw<OutgoingRequest | null>(null);
   let sending = $derived(registering ?? chat.invitationFlow.sending);
   let isBusy = $state(false);
+  let isOnline = $state(true);
   let errorText = $state('');
   /** An available name that is similar to the requested name. */
   let free = $state('');
@@ -108,6 +110,8 @@
   }
 </script>
 
+<svelte:window bind:online={isOnline} />
+
 <WelcomeLayout>
   {#if isGuest && isOwnerLink}
     <h1 aria-live="polite">Join as this machine’s owner</h1>
@@ -152,6 +156,7 @@
         : 'A group chat that no single machine can rewrite'}
     </h1>
   {/if}
+  {#if isGuest && lazy.parts !== null}<lazy.parts.UsualAddress />{/if}
   {#if chat.invitationFlow.errorText !== '' || (chat.wasReset && !isGuest)}
     <p class="invited" role="status">
       {escapeName(chat.invitationFlow.errorText) || 'The demo was reset, and the chat is empty. Pick your name again.'}
@@ -194,7 +199,9 @@
     {:else if errorText !== ''}
       {escapeName(errorText)}
     {:else if isBusy && (sending?.state.kind === 'pending' || sending?.state.kind === 'unproven')}
-      Waiting for the other machines. You will join as soon as enough of them are online.
+      {isOnline
+        ? 'Waiting for the other machines. You will join as soon as enough of them are online.'
+        : 'You are offline. You will join when you are back online.'}
     {:else if !isBusy}
       <span class="dim">Pick a name. It cannot be changed later.</span>
     {/if}
@@ -225,7 +232,7 @@
   {#if chat.hasDevices && taken === ''}
     <small class="been">
       {#if isGuest && inviter !== ''}
-        Are you <bdi>{inviter}</bdi>, or already a member? Sign in here with your existing account.
+        Are you <bdi>{inviter}</bdi>, or a member on another device? Sign in here with your existing account.
       {:else}
         Already have an account in this chat?
       {/if}

@@ -4,28 +4,32 @@
  */
 
 export { default as ChangedMachines } from './ChangedMachines.svelte';
-export { default as AttachedFile } from './AttachedFile.svelte';
+export { default as AttachedFiles } from './AttachedFiles.svelte';
+export { default as Album } from './media/Album.svelte';
+export { withAlbums } from '../lib/chat/albums.ts';
+export { default as Thumbnail } from './media/Thumbnail.svelte';
+export { loadQuoted } from '../state/old-quotes.ts';
 export { default as BlobAttachment } from './media/BlobAttachment.svelte';
-export { default as BlobUploadRow } from './media/BlobUploadRow.svelte';
+export { default as Uploads } from './media/Uploads.svelte';
+export { default as UploadOrder } from './media/UploadOrder.svelte';
 export { default as LostFiles } from './media/LostFiles.svelte';
 export { default as VoiceRecorder } from './media/VoiceRecorder.svelte';
 export { default as Details } from './Details.svelte';
 export { default as Dialogs } from './Dialogs.svelte';
 export { default as EmojiPicker } from './EmojiPicker.svelte';
 export { default as SignedInNotice } from './devices/SignedInNotice.svelte';
-export { default as DeviceReminder } from './devices/DeviceReminder.svelte';
+export { default as Offers } from './Offers.svelte';
+export { default as UsualAddress } from './UsualAddress.svelte';
 export { default as PasteInvitation } from './PasteInvitation.svelte';
 export { default as StorageWarning } from './devices/StorageWarning.svelte';
 export { default as SignInScreen } from './devices/SignInScreen.svelte';
 export { default as AcceptRoom } from './encryption/AcceptRoom.svelte';
 export { default as CopiedKeyWarning } from './encryption/CopiedKeyWarning.svelte';
 export { default as SendingBlocked } from './encryption/SendingBlocked.svelte';
-export { default as EncryptionOffer } from './encryption/EncryptionOffer.svelte';
 export { Links } from '../state/links.svelte.ts';
 export { default as Machines } from './Machines.svelte';
 export { default as MessageActions } from './MessageActions.svelte';
 export { default as Restart } from './Restart.svelte';
-export { default as UploadRow } from './UploadRow.svelte';
 export { peopleFinder } from '../state/people-finder.ts';
 export { emojiName } from '../lib/text/emoji.ts';
 export { supplyCode } from '../state/devices/changes.ts';

@@ -66,7 +66,7 @@
     <Arena picture={step} {answers} before={isFlying ? (steps[at - 1]?.ballots ?? []) : undefined} />
     <p class="legend">
       <Ballot card="a" word="vote" />round one <Ballot card="A" word="vote" />round two
-      <span class="grow">1 = from machine 1</span>
+      <span class="grow">#1 = machine 1</span>
     </p>
   {/if}
   <!-- The captions of all steps are stacked, so that the "Next" button does not move. -->

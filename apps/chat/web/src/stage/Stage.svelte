@@ -66,6 +66,7 @@
   );
   let footer = $derived(footerOf(facts));
   let scene = $derived('scene' in showing ? showing.scene : null);
+  let isReplay = $derived(showing.kind === 'film' && scene === null);
   let ariaLabel = $derived(
     showing.kind === 'film'
       ? showing.film.steps[showing.at]
@@ -229,8 +230,15 @@
 </script>
 
 <svelte:window onkeydown={keyed} onfocusin={({ target }) => (focused = isOnStage(target) ? target : null)} />
-<div class="bar">
+<div class="bar stage-bar">
   <h2>Stage</h2>
+  {#if showing.kind !== 'now'}
+    {#if offered !== null}
+      <button class="link" onclick={() => offered && player.replay(offered)}>New replay</button>
+    {/if}
+    {#if isReplay}<button class="link" onclick={() => player.openScene(0)}>Guided tour</button>{/if}
+    <button class="link" onclick={() => player.backToLive()}>Back to live</button>
+  {/if}
   <button class="icon" aria-label="Close the Stage" onclick={onclose}><Icon name="x" /></button>
 </div>
 <p class="sr" role="status">{ariaLabel?.what} {ariaLabel?.reason}</p>
@@ -255,15 +263,16 @@
       onscene={(scene) => player.openScene(scene)}
     />
   {:else}
-    <div class="now-line">
-      <b class="live">Your chat</b>
-      <StatusIcon
-        marks={facts.machines.map((one) => (isLiar(one) ? 'lies' : one.state === 'here' && isConnected ? 'agrees' : 'away'))}
-      />
-      <span class="grow">{isConnected ? shortStatus(facts.machines) : 'No machine responds'}</span>
-      {#if offered !== null}<button class="link" onclick={() => offered && player.replay(offered)}>New replay</button>{/if}
-      <button class="link" onclick={() => player.backToLive()}>Back to live</button>
-    </div>
+    <!-- The tour is not about this chat, so the chat's status would contradict its scenes. -->
+    {#if isReplay}
+      <div class="now-line beside">
+        <b class="live">Your chat now</b>
+        <StatusIcon
+          marks={facts.machines.map((one) => (isLiar(one) ? 'lies' : one.state === 'here' && isConnected ? 'agrees' : 'away'))}
+        />
+        <span class="grow">{isConnected ? shortStatus(facts.machines) : 'Not connected'}</span>
+      </div>
+    {/if}
     {#if showing.kind === 'film'}
       <Playback
         screening={showing}

@@ -11,7 +11,7 @@ import { type Committee, digest, keysOf, lineageOf } from 'outvote-client/verify
 import type { StatusChange } from '../lib/status/status-changes.ts';
 import { replicaName, SERVING_MACHINE } from '../lib/committee/machine-names.ts';
 import type { Statements } from '../lib/status/statements.ts';
-import { type ReplicaStatus, type Status, statusOf } from '../lib/status/status.ts';
+import { isAnyReachable, type ReplicaStatus, type Status, statusOf } from '../lib/status/status.ts';
 import {
   isLying,
   type Mark,
@@ -54,6 +54,8 @@ const MAX_REASONS = 5;
 const MAX_STATUS_CHANGES = 8;
 /** Problems that last less than this are not shown. */
 const TROUBLE_MS = 2_000;
+/** How long a new attempt to connect may take before it counts as a problem. */
+export const CONNECT_MS = 6_000;
 
 export type Shown = { trust: Trust; marks: readonly Mark[]; isOwnSilent: boolean; isServerDown: boolean };
 
@@ -70,8 +72,8 @@ export class Cluster {
   /** Tells the client whether fresh statements arrive. */
   setOnline = (_isOnline: boolean): void => undefined;
   /**
-   * True if the event stream comes from a replica other than the serving one. The serving replica
-   * is then not shown as healthy.
+   * True if the event stream comes from another replica, and the serving replica has failed to
+   * respond since. The serving replica is then not shown as healthy.
    */
   isOwnSilent = $state(false);
   /** The member that the server of this page claims to be. Use `serving` for anything shown. */
@@ -82,8 +84,16 @@ export class Cluster {
   hasFallback = (): boolean => true;
   /** Resolves to a block that current responses must have reached. */
   currentBlock = (): Promise<number> => Promise.resolve(0);
-  /** The status to display. It is debounced, so that brief problems do not make it flicker. */
+  /**
+   * The status to display, or `null` while it is unknown. It is debounced, so that brief problems
+   * do not make it flicker.
+   */
   shown = $state.raw<Shown | null>(null);
+  /** True while a new connection takes long enough to be mentioned, but has not failed yet. */
+  isConnecting = $state(false);
+  /** False while this browser may not read the chat, and so opens no event stream. */
+  #wantsStream = true;
+  #connectTimer: ReturnType<typeof setTimeout> | undefined;
   #next: Shown | null = null;
   #errorTimer: ReturnType<typeof setTimeout> | undefined;
   evidence = $state.raw<ShownEvidence[]>([]);
@@ -109,6 +119,12 @@ export class Cluster {
   /** The timestamp that new messages get, if it is ahead of the replicas' clocks. */
   get datedUs(): number | null {
     return this.status?.dated_us ?? null;
+  }
+
+  /** True if this device reaches no replica, so that the replicas' own states are unknown. */
+  get isCutOff(): boolean {
+    const { shown } = this;
+    return this.isConnecting || shown?.isServerDown === true || shown?.trust === OFFLINE || !isAnyReachable(this.status);
   }
 
   /** The member that serves this page according to its own signature, or `null` if unknown. */
@@ -161,27 +177,44 @@ export class Cluster {
   }
 
   /**
+   * Reports that the web app begins to connect, or that it has no reason to. Either way, a missing
+   * connection says nothing about the replicas yet.
+   */
+  connect(wantsStream: boolean): void {
+    this.#wantsStream = wantsStream;
+    clearTimeout(this.#connectTimer);
+    this.#connectTimer = setTimeout(() => {
+      this.#connectTimer = undefined;
+      this.refresh();
+    }, CONNECT_MS);
+    this.refresh();
+  }
+
+  /**
    * Updates the displayed status. A full recovery is shown at once, but a problem only if it lasts.
    * The initial status is shown immediately.
    */
   refresh(): void {
     const { sides, committee, isLive, isOwnSilent } = this;
-    if (committee === null || (sides.length === 0 && isLive)) {
-      this.#next = null;
+    if (committee === null) {
       return;
     }
+    const here = this.status?.replicas.filter(({ reachable }) => reachable).length ?? 0;
     sides.forEach((side, id) => {
       if (side !== 'away') {
         this.#offlineFromMs.delete(id);
-      } else if (this.#isWatching && !this.#offlineFromMs.has(id)) {
+      } else if (this.#isWatching && here > 0 && !this.#offlineFromMs.has(id)) {
         this.#offlineFromMs.set(id, Date.now());
       }
     });
     // An open stream is not enough to count as online. At least one replica must have a fresh
     // statement.
-    const here = this.status?.replicas.filter(({ reachable }) => reachable).length ?? 0;
     const isOnline = isLive && navigator.onLine && here > 0;
-    this.setOnline(isOnline);
+    const isAwaitingStatus = isLive && sides.length === 0;
+    if (!isAwaitingStatus) {
+      this.setOnline(isOnline);
+    }
+    const isUnknown = !isOnline && navigator.onLine && (isAwaitingStatus || this.#connectTimer !== undefined);
     // If several replicas fall silent together, the user's own connection is the likely cause.
     const isServerDown = !isOnline && navigator.onLine && !this.hasFallback();
     const server = this.serving === null ? SERVING_MACHINE : this.nameOf(this.serving);
@@ -191,19 +224,21 @@ export class Cluster {
       marks: isOnline ? sides.map(markOf) : committee.members.map((): Mark => 'away'),
       isOwnSilent: isOnline && isOwnSilent && here > committee.f,
     };
-    this.#next = next;
+    this.#next = isUnknown || !this.#wantsStream ? null : next;
     const isWell = next.marks.every((mark) => mark === 'agrees');
-    if (isWell || (isOnline && !this.#isWatching) || JSON.stringify(next) === JSON.stringify(this.shown)) {
-      clearTimeout(this.#errorTimer);
-      this.#errorTimer = undefined;
-      this.shown = next;
-      this.#isWatching = true;
+    const isSame = JSON.stringify(this.#next) === JSON.stringify(this.shown) && this.isConnecting === isUnknown;
+    if (!this.#wantsStream || isWell || (isOnline && !this.#isWatching) || isSame) {
+      this.#showNext();
+      this.#isWatching ||= isOnline;
     } else {
-      this.#errorTimer ??= setTimeout(() => {
-        this.#errorTimer = undefined;
-        this.shown = this.#next;
-      }, TROUBLE_MS);
+      this.#errorTimer ??= setTimeout(() => this.#showNext(), TROUBLE_MS);
     }
+  }
+
+  #showNext(): void {
+    clearTimeout(this.#errorTimer);
+    this.#errorTimer = undefined;
+    [this.shown, this.isConnecting] = [this.#next, this.#next === null && this.#wantsStream];
   }
 
   /**

@@ -82,6 +82,8 @@ export class Live {
   #openedMs = 0;
   #returnMs: number = RETURN_MS[0];
   #surveys = 0;
+  /** Counts how often the stream was opened. */
+  #connections = 0;
   /** The freshness mark at the last periodic check, and at the last query for the rules version. */
   readonly #marks = { looked: 0, rules: -1 };
   #isListHinted = false;
@@ -120,8 +122,11 @@ export class Live {
   }
 
   start(): void {
+    const { cluster } = this.#chat;
+    const connect = () => cluster.connect(!this.#isOutside);
     this.#isOutside = this.#chat.isOutside;
     this.#listen();
+    connect();
     setInterval(() => this.#tick(), POLL_MS);
     let rest: ReturnType<typeof setTimeout> | undefined;
     const restIfHidden = () => {
@@ -133,13 +138,13 @@ export class Live {
       restIfHidden();
       if (document.visibilityState === 'visible') {
         this.#setIdle(false);
+        connect();
         // Recalibrate the replicas' clocks, because the local monotonic clock stops during sleep.
         void this.survey();
       }
     });
-    for (const change of ['online', 'offline']) {
-      addEventListener(change, () => this.#chat.cluster.refresh());
-    }
+    addEventListener('online', connect);
+    addEventListener('offline', () => cluster.refresh());
     addEventListener('online', () => this.#chat.sender.retryNow());
   }
 
@@ -188,7 +193,13 @@ export class Live {
     cluster.isLive = news.kind === 'open';
     replicas.mark(origin, cluster.isLive);
     if (cluster.isLive) {
-      [cluster.reporter, cluster.isOwnSilent] = [origin, origin.id !== cluster.me];
+      cluster.reporter = origin;
+      cluster.isOwnSilent &&= origin.id !== cluster.me;
+      this.#connections += 1;
+      if (origin.id !== cluster.me) {
+        // The stream may have moved because of this device's own connection, so ask again.
+        this.#askedMs.delete('survey');
+      }
       this.#carried.clear();
       this.#openedMs = performance.now();
       sender.retryNow();
@@ -256,6 +267,7 @@ export class Live {
     if (this.#isOutside !== this.#chat.isOutside) {
       this.#isOutside = !this.#isOutside;
       this.#listen();
+      cluster.connect(!this.#isOutside);
     }
     this.#checkDevices(mark);
     if (this.#isOutside) {
@@ -267,7 +279,7 @@ export class Live {
       return;
     }
     const isDegraded = this.#carries() < Math.min(committee.quorum, present);
-    const isMissed = present < committee.n || cluster.isOwnSilent;
+    const isMissed = present < committee.n || (cluster.reporter !== null && cluster.reporter.id !== cluster.me);
     const activeMs = isUncertain || isDegraded ? UNCERTAIN_MS : isMissed ? OFFLINE_MS : HEALTHY_MS;
     if (this.#surveys === 0 && this.#isDue('survey', this.#isIdle ? (isDegraded ? IDLE_UNCERTAIN_MS : HEALTHY_MS) : activeMs)) {
       void this.survey();
@@ -347,7 +359,11 @@ export class Live {
   async survey(): Promise<void> {
     this.#surveys += 1;
     this.#askedMs.set('survey', performance.now());
+    const connection = this.#connections;
     await this.#statements.survey((origin, count) => {
+      if (connection === this.#connections) {
+        this.#judgeOwn(origin, count);
+      }
       this.#consider(origin, count);
       // A replica without any valid statements may now belong to another cluster.
       if (count === 0) {
@@ -357,6 +373,19 @@ export class Live {
     });
     this.#surveys -= 1;
     this.#chat.cluster.take(this.#statements.all);
+  }
+
+  /**
+   * While the stream comes from another replica, decides whether the serving replica is silent. It
+   * has just relayed fresh statements from `count` members, if it is `origin`.
+   */
+  #judgeOwn(origin: Origin, count: number): void {
+    const { cluster, committee } = this.#chat;
+    const carries = Math.min(this.#freshCarried(), committee.quorum);
+    if (origin.id === cluster.me && cluster.isLive && cluster.reporter?.id !== origin.id) {
+      cluster.isOwnSilent = count === 0 || count < carries;
+      cluster.refresh();
+    }
   }
 
   /**

@@ -1,5 +1,7 @@
 /** Short display texts for replicas and membership changes. */
 
+import { baseUrl } from 'outvote-client/browser';
+import { originsIn, reachableFrom } from 'outvote-client/core';
 import type { PendingChange } from '../lib/committee/pending-changes.ts';
 import { escapeName } from '../lib/text/escape.ts';
 import { midSentence } from '../lib/committee/machine-names.ts';
@@ -25,6 +27,16 @@ export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: Replica
     case 'clock':
       return `clock ${Math.round(Math.abs(behindUs) / 100_000) / 10} s ${behindUs > 0 ? 'behind' : 'ahead'}`;
   }
+}
+
+/** Returns the other machines that have signed an address at which they serve the web app. */
+export function otherAddresses({ description, replicas, cluster }: Chat): { id: number; url: string; name: string }[] {
+  const here = baseUrl();
+  // Links may lead to plain HTTP, which a web app on HTTPS cannot contact itself.
+  return reachableFrom(here.replace(/^https/, 'http'), originsIn(description))
+    .map(({ id, url }) => replicas.responsive.find((origin) => origin.id === id) ?? { id, url })
+    .filter(({ url }) => url !== here)
+    .map(({ id, url }) => ({ id, url, name: cluster.nameOf(id) }));
 }
 
 /** Returns a short name for a replica, which is its owner's name if that is known. */

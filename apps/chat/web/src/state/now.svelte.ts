@@ -1,7 +1,9 @@
 /**
- * A reactive clock that keeps labels such as "now" and "Today" correct in a tab that stays open for
- * days.
+ * A reactive clock that keeps times, and labels such as "now" and "Today", correct in a tab that
+ * stays open for days or travels to another time zone.
  */
+
+import { followTimeZone } from '../lib/text/times.ts';
 
 const STEP_MS = 20_000;
 
@@ -10,7 +12,12 @@ class Now {
   readonly today = $derived(new Date(this.ms).setHours(0, 0, 0, 0));
 
   constructor() {
-    setInterval(() => (this.ms = Date.now()), STEP_MS);
+    const update = () => {
+      followTimeZone();
+      this.ms = Date.now();
+    };
+    setInterval(update, STEP_MS);
+    document.addEventListener('visibilitychange', update);
   }
 }
 

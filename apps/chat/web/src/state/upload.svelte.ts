@@ -13,6 +13,8 @@ const loadPreparation = () => import('../lib/media/prepare.ts').catch(notLoaded)
 
 export class Upload {
   readonly name: string;
+  /** The media type that the browser assumes, before the file is examined. */
+  readonly type: string;
   /**
    * The text that accompanies the file, followed by the index of the message that it replies to.
    */
@@ -37,7 +39,7 @@ export class Upload {
   readonly done: Promise<Ready | PreparedBlob | null>;
 
   constructor(chat: Chat, room: string, file: File, recording?: Recording) {
-    this.name = file.name;
+    [this.name, this.type] = [file.name, file.type];
     const done = chat.blobs.isSupported ? this.#prepareBlob(chat, file, recording) : this.#uploadPieces(chat, room, file);
     this.done = done.catch((error: unknown) => this.fail(error));
   }

@@ -286,6 +286,16 @@ test('only its sender and its recipient can read a direct message', async ({ pag
   await expect(title(page)).toHaveText('grace');
   await expect(page.locator('main .bar')).toContainText('Only the two of you');
   await expect(page.locator('.empty')).toContainText('Say hello to grace.');
+  await gateways.act(new Uint8Array(32).fill(7), { kind: 'register', name: 'greta' });
+  await gateways.act(new Uint8Array(32).fill(7), { kind: 'post', room: 'lobby', text: 'I am an outsider' });
+  await page.locator('.room-row', { hasText: 'Lobby' }).click();
+  await composer(page).pressSequentially('@gr');
+  await expect(page.getByRole('option')).toHaveText(['grace', 'greta']);
+  await composer(page).clear();
+  await page.goBack();
+  await expect(title(page)).toHaveText('grace');
+  await composer(page).pressSequentially('@gr');
+  await expect(page.getByRole('option')).toHaveText(['grace']);
   await post(page, 'between us');
   await expect(other.locator('.room-row', { hasText: 'ada' }).locator('p')).toHaveText('between us');
   await other.locator('.room-row', { hasText: 'ada' }).click();
@@ -294,12 +304,12 @@ test('only its sender and its recipient can read a direct message', async ({ pag
   await page.locator('.room-row', { hasText: 'Lobby' }).click();
   await lines(page, 'hello').getByRole('button', { name: 'grace' }).click();
   await page.getByRole('dialog', { name: 'grace' }).getByRole('button', { name: 'Write to grace' }).click();
-  await expect(texts(page)).toHaveText('between us');
+  await expect(texts(page)).toHaveText(['between us']);
   // The room list has a button for it.
   await page.locator('.room-row', { hasText: 'Lobby' }).click();
   await page.getByRole('button', { name: 'Direct message' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'grace' }).click();
-  await expect(texts(page)).toHaveText('between us');
+  await expect(texts(page)).toHaveText(['between us']);
 });
 
 // Faults: F-W11
@@ -368,7 +378,7 @@ test('an old quote, a date and the beginning open directly, with later edits and
     gateways.chat.messages.push({ ...message, ...(content && { content: toHex(content) }) });
   }
   await page.goto(`${gateways.url(0)}/#lobby`);
-  await lines(page, 'remember this?').getByRole('button', { name: 'An earlier message' }).click();
+  await lines(page, 'remember this?').getByRole('button', { name: 'eve the aardvark sleeps' }).click();
   const found = page.locator('li.found');
   await expect(found).toContainText('the aardvark sleeps');
   await expect(found.getByRole('button', { name: 'Thumbs up, 1' })).toBeInViewport();

@@ -6,7 +6,7 @@ import { composer, createRoom, lines, openPage, post, register, title, zoneOfNoo
 import { test } from '../support/private.ts';
 
 const ROOM = 'Thursday climbing';
-const PHONE = { viewport: { width: 390, height: 844 }, userAgent: devices['iPhone 15'].userAgent };
+const PHONE = { viewport: { width: 390, height: 664 }, userAgent: devices['iPhone 15'].userAgent };
 const TABLET = { userAgent: devices['iPad Pro 11'].userAgent };
 /** A folder for a picture of each state. */
 const PICTURES = process.env['OUTVOTE_PICTURES'];
@@ -93,15 +93,15 @@ test('a stranger is refused, the owner’s link works once, and a friend joins b
   await press(stranger, 'Open');
   await expect(heading(stranger)).toHaveText('Mira invites you to Lobby');
   const ola = await visit(link, PHONE);
+  // The headless shell always denies notifications, so the web app would not offer them.
+  await ola.evaluate(() => Object.defineProperty(Notification, 'permission', { value: 'default' }));
+  await ola.evaluate(() => dispatchEvent(new Event('focus')));
   const otherTab = await ola.context().newPage();
   await openPage(otherTab, cluster.url(0));
   await expect(heading(ola)).toHaveText('Mira invites you to Lobby');
-  await expect(ola.locator('.hint')).toContainText('Safari signs you out');
-  expect((await ola.locator('.hint').boundingBox())?.height, 'the hint is folded to one line').toBeLessThan(60);
+  await expect(ola.getByText('Safari signs you out')).toBeInViewport({ ratio: 1 });
+  await expect(ola.getByRole('button', { name: 'Join' })).toBeInViewport({ ratio: 1 });
   await look(ola, 'guest-phone');
-  await ola.locator('summary').click();
-  await expect(ola.getByRole('button', { name: 'Copy the invitation' })).toBeVisible();
-  await look(ola, 'guest-hint-phone');
   await ola.getByRole('textbox', { name: 'Your name' }).fill('Mira');
   await ola.keyboard.press('Enter');
   await expect(ola.getByRole('button', { name: 'No, I am Mira2' })).toBeVisible();
@@ -120,6 +120,8 @@ test('a stranger is refused, the owner’s link works once, and a friend joins b
 
   // With no answer to its own questions, a page still gets the stream's proven lines.
   await post(ola, 'I am');
+  await expect(ola.locator('.slot')).toContainText(/Get notified of replies\?.*Get a recovery code/s);
+  await look(ola, 'offers-phone');
   await expect(lines(mira, 'I am')).toBeVisible();
   await mira.route('**/api/v1/answers?*', (route) => route.abort());
   await post(ola, 'by the stream');
@@ -131,6 +133,26 @@ test('a stranger is refused, the owner’s link works once, and a friend joins b
   await title(ola).click();
   await press(ola, 'Invite');
   await expect(ola.getByRole('dialog')).toContainText('can invite new people: ask Mira.');
+
+  // A member opens an invitation that leads to another friend's address.
+  await mira.keyboard.press('Escape');
+  const invitationAt = async (room: string) => {
+    await createRoom(mira, room);
+    return `${cluster.url(2)}/${new URL(await linkOf(mira)).hash}`;
+  };
+  await ola.goto(await invitationAt('Hut'));
+  await press(ola, 'Open at my usual address');
+  await expect(ola.getByRole('list', { name: 'Addresses' }).getByRole('link')).toHaveCount(3);
+  await look(ola, 'usual-address-phone');
+  await ola.getByRole('link', { name: cluster.url(0) }).click();
+  await dialog(ola, 'Join Hut?').getByRole('button', { name: 'Join' }).click();
+  await expect(title(ola)).toHaveText('Hut');
+  // Within the chat, such a link does not leave the member's address at all.
+  const inChat = await invitationAt('Crag');
+  await row(mira, 'Hut').click();
+  await post(mira, inChat);
+  await lines(ola).getByRole('link').click();
+  await expect(dialog(ola, 'Join Crag?')).toBeVisible();
 });
 
 test('a second device is linked with a code, and a lost device is revoked', async ({ cluster, visit }) => {

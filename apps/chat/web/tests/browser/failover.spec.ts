@@ -29,11 +29,11 @@ async function withoutSecondMember(page: Page, cluster: PrivateCluster): Promise
   await expect.poll(() => savedText(page)).toContain('hello');
   cluster.signal(0, 'SIGSTOP');
   await write(page, 'anybody there?');
-  await expect(page.locator('.slot')).toContainText('Ada’s machine is not responding');
+  await expect(page.locator('.slot')).toContainText('No connection to Ada’s machine');
   await expect(waiting(page)).toContainText('Will be sent when the machine is back');
   await look(page, 'down');
   await page.reload({ waitUntil: 'commit' });
-  await expect(page.locator('main .slot')).toContainText('Ada’s machine is not responding. Last updated');
+  await expect(page.locator('main .slot')).toContainText('No connection to Ada’s machine. Last updated');
   await expect(lines(page, 'hello')).toBeVisible();
   await look(page, 'down-reloaded');
   cluster.signal(0, 'SIGCONT');

@@ -9,6 +9,7 @@ import {
   expectNoProblems,
   expectUnanswered,
   lines,
+  openMachines,
   openPage,
   openRoom,
   post,
@@ -69,6 +70,29 @@ test('the web app reports that its replica died, uses another one, and returns l
   await expect(page.locator('.chip')).toHaveAttribute('title', 'All four machines agree');
   await post(page, 'home again');
   await expect(texts(page)).toHaveText(['before', 'after', 'seen elsewhere', 'home again']);
+});
+
+test('a device that was offline blames no machine, even if its stream returns through another one', async ({ page }) => {
+  await openPage(page, gateways.url(0));
+  await register(page, 'ada');
+  const machines = await openMachines(page);
+  const said = await page.evaluateHandle(() => {
+    const said = new Set<string>();
+    const note = () => said.add(document.querySelector('main')?.innerText ?? '');
+    new MutationObserver(note).observe(document.body, { subtree: true, childList: true, characterData: true });
+    return said;
+  });
+  await page.context().setOffline(true);
+  await expect(machines).toHaveAccessibleName('You are offline');
+  await expect(machines.locator('.rows')).toBeHidden();
+  await page.route(`${gateways.url(0)}/api/v1/live*`, (route) => route.abort());
+  await gateways.stop();
+  await gateways.start();
+  await page.context().setOffline(false);
+  await expect(machines).toHaveAccessibleName('Four machines run this chat');
+  await post(page, 'back again');
+  expect(gateways.streams(0)).toBe(0);
+  expect(await said.evaluate((all) => [...all].join())).not.toMatch(/responding|of (4|four)/);
 });
 
 test('the web app starts even if its replica responds slowly', async ({ page }) => {

@@ -78,6 +78,71 @@ async function photo({ site, mira, noor }: World): Promise<void> {
   await noor.keyboard.press('Escape');
 }
 
+async function album({ site, mira, noor, ada }: World): Promise<void> {
+  await ada('create', 'Trip');
+  for (const page of [mira, noor]) {
+    await page.setViewportSize({ width: 390, height: 664 });
+    await openRoom(page, 'Trip');
+    await post(page, 'ready');
+  }
+  const urls = await mira.evaluate(() =>
+    Array.from({ length: 12 }, (_, at) => {
+      const canvas = Object.assign(document.createElement('canvas'), { width: 160, height: 120 });
+      const context = Object.assign(canvas.getContext('2d') as CanvasRenderingContext2D, {
+        fillStyle: `hsl(${30 * at} 50% 55%)`,
+      });
+      context.fillRect(0, 0, 160, 120);
+      context.clearRect(60, 40, 40, 40);
+      return canvas.toDataURL('image/jpeg');
+    }),
+  );
+  const buffers = urls.map((url) => fromCamera(Buffer.from(url.split(',')[1] ?? '', 'base64')));
+  await mira
+    .locator('[type=file]')
+    .setInputFiles(buffers.map((buffer, at) => ({ name: `${at}.jpg`, mimeType: 'image/jpeg', buffer })));
+  await expect(mira.locator('.tray')).toContainText(/12 photos, .* ready to be sent.*location, is left out/s);
+  await look(mira, 'album-attached');
+  await press(mira, '1.jpg');
+  await press(mira, 'Use the original');
+  await expect(mira.locator('.tray').first()).toContainText('1 is sent unchanged');
+  await look(mira, 'album-selected');
+  site.withheld = /^PUT .*\/blobs\//;
+  await composer(mira).fill('our trip');
+  await press(mira, 'Send');
+  await expect(waiting(mira)).toHaveText([/our trip.*12 photos\s+left to upload/s]);
+  await composer(mira).fill('the last one is best');
+  await expect(mira.locator('.tray')).toHaveText('12 photos still uploading. This message would arrive first.');
+  await look(mira, 'album-uploading');
+  await press(mira, 'Send');
+  await expect(mira.locator('.tray')).toContainText('Your later message went ahead.');
+  await expect(lines(noor, 'the last one is best')).toBeVisible();
+  release(site);
+  const photos = (page: Page) => lines(page, 'our trip').getByRole('group', { name: '12 photos' }).locator('img');
+  await expect(photos(noor)).toHaveCount(12);
+  await expect(mira.locator('.tray')).toHaveCount(0);
+  // Each photo is a message of its own, which is how clients without albums show it.
+  expect((await ada('history', 'Trip')).match(/\d+\.jpg/g)).toHaveLength(12);
+
+  const act = async (name: string) => {
+    await press(noor, 'Open the picture: 7.jpg');
+    await noor.getByRole('dialog').getByRole('button', { name: 'More' }).click();
+    await noor.locator('dialog.actions').getByRole('button', { name }).click();
+  };
+  await act('Thumbs up');
+  await expect(mira.locator('.reacted')).toContainText('Photo 8');
+  await look(mira, 'album-sent');
+  await act('Reply');
+  const source = (await photos(noor).nth(7).getAttribute('src')) ?? '';
+  await expect(noor.locator('.composer .quote img')).toHaveAttribute('src', source);
+  await look(noor, 'album-received');
+  await composer(noor).fill('this one');
+  await press(noor, 'Send');
+  await expect(lines(mira, 'this one').locator('.quote img')).toHaveAttribute('src', source);
+  await look(mira, 'album-quoted');
+  await lines(mira, 'this one').locator('.quote').click();
+  await expect(mira.locator('li.found')).toContainText('our trip');
+}
+
 async function voice({ site, mira, noor }: World): Promise<void> {
   await mira.context().grantPermissions([]);
   await press(mira, 'Record a voice message');
@@ -121,6 +186,13 @@ async function voice({ site, mira, noor }: World): Promise<void> {
     await secondsOf(page.locator('audio')).toBeCloseTo(1, 1);
   }
   await look(noor, 'voice-received');
+  // A browser reports a damaged ending only when the playback reaches it.
+  await mira.locator('audio').dispatchEvent('error');
+  await expect(mira.getByRole('alert')).toContainText('cannot play the rest');
+  await look(mira, 'voice-interrupted');
+  await press(mira, 'Play the voice message');
+  await expect(mira.getByRole('alert')).toHaveCount(0);
+  await expect(button(mira, 'Pause the voice message')).toBeVisible();
   const { x = 0, y = 0 } = (await noor.getByRole('slider').boundingBox()) ?? {};
   const devTools = await noor.context().newCDPSession(noor);
   await devTools.send('Input.dispatchTouchEvent', { type: 'touchStart', touchPoints: [{ x: x + 50, y: y + 20 }] });
@@ -384,6 +456,7 @@ test('photos, voice messages, videos and shared items are sent and shown', async
       await test.step('an encrypted video plays and seeks before it is downloaded', () => video(world));
       await test.step('shared items are sent only after the user confirms', () => sharing(world));
       await test.step('a file in preparation can be cancelled, and its loss is reported', () => interruptedPreparation(world));
+      await test.step('twelve photos are one album, and a text that overtakes them says so', () => album(world));
       await test.step('a refused upload says why', () => refusals(world));
       await test.step('signing out deletes shared items, and an unsent recording does not stop it', () => signOut(world));
     });

@@ -133,10 +133,13 @@ test('the picture viewer fills the screen, zooms, moves to the next picture, and
   await expect(page.locator('.tray')).toContainText('second.jpg');
 });
 
-test('many attached pictures leave the Send button on a phone’s screen', async ({ page }) => {
-  await page.setViewportSize({ width: 390, height: 760 });
+test('many attached pictures leave the Send button on a phone’s screen, and each can be removed', async ({ page }) => {
+  await page.setViewportSize({ width: 390, height: 664 });
   const files = Array.from({ length: 12 }, (_, at) => ({ name: `${at}.gif`, mimeType: '', buffer: gif(2) }));
   await page.locator('input[type=file]').setInputFiles(files);
   await expect(page.locator('.tray img')).toHaveCount(12);
   await expect(page.getByRole('button', { name: 'Send', exact: true })).toBeInViewport();
+  await page.getByRole('button', { name: 'Do not send 11.gif' }).click();
+  await composer(page).press('Enter');
+  await expect(lines(page).getByRole('group', { name: '11 photos' })).toBeVisible();
 });

@@ -5,6 +5,7 @@
 
 import { expect, type Locator, type Page } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
+import { look } from '../support/look.ts';
 import { composer, copyBy, lines, post, texts, title } from '../support/page.ts';
 import { test } from '../support/real.ts';
 import { recording, SCENES } from '../support/traces.ts';
@@ -13,7 +14,7 @@ test.use({ reducedMotion: 'no-preference' });
 
 const [DESK, PHONE] = [
   { width: 1440, height: 900 },
-  { width: 390, height: 844 },
+  { width: 390, height: 664 },
 ];
 
 const stage = (page: Page) => page.getByRole('region', { name: 'What the machines tell each other' });
@@ -190,8 +191,13 @@ test('on a phone the tour fits its sheet, and leads through the game to the fina
   const page = await person(3, 'Sam');
   await page.setViewportSize(PHONE);
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
+  await post(page, 'Show me the votes.');
   await openStage(page);
-  await press(page, 'Begin');
+  await expect(page.locator('.controls .btn')).toBeInViewport({ ratio: 1 });
+  await look(page, 'stage-replay');
+  await button(page, 'Guided tour').click();
+  await expect(page.locator('.now-line')).toHaveCount(0);
+  const clipped = (all: Element[]) => all.filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.textContent);
   const onward = page.locator('.controls .btn');
   const expectFit = async () => expect(await stage(page).evaluate((all) => all.scrollHeight - all.clientHeight)).toBe(0);
   for (const { name, film } of SCENES) {
@@ -200,6 +206,7 @@ test('on a phone the tour fits its sheet, and leads through the game to the fina
     for (const step of film?.steps ?? []) {
       await expect(says(page)).toContainText(step.what);
       await expectFit();
+      expect(await page.locator('.arena .ballot').evaluateAll(clipped), step.what).toEqual([]);
       expect((await onward.boundingBox())?.y, step.what).toBe(top);
       if (step.overlap?.isMarked) {
         await expectOverlap(page);

@@ -11,6 +11,7 @@ import type { Range } from '../../src/lib/chat/queries.ts';
 import type { ChatSource } from '../../src/lib/chat/source.ts';
 import type { MessageItem } from '../../src/lib/chat/timeline.ts';
 import type { Chat } from '../../src/state/chat.svelte.ts';
+import { loadQuoted } from '../../src/state/old-quotes.ts';
 import type { RoomServices } from '../../src/state/room-services.ts';
 import { Room } from '../../src/state/room.svelte.ts';
 import type { Rooms } from '../../src/state/rooms.svelte.ts';
@@ -106,6 +107,30 @@ test('a jump decrypts only the messages around its target, and later changes sti
   assert.deepEqual([world.requests, message(1_000)], [1, undefined]);
   room.closeWindow();
   assert.deepEqual([room.items.at(-1)?.index, room.hasLater], [19_999, false]);
+});
+
+test('an old quote loads with its edits but without the messages in between, and follows a deletion', async () => {
+  const { room, source, world, put, hide } = encryptedRoom(20_000);
+  const quoted = (index: number) => room.entries.item(index) as MessageItem | undefined;
+  put(1_700, edit(1_000, 'edited'));
+  hide(2_000);
+  await room.refresh();
+  const shown = room.items.length;
+  [world.requests, world.decrypted] = [0, 0];
+  loadQuoted(source, room, 9_000).cancel();
+  await Promise.all([1_000, 1_000, 2_000].map((index) => loadQuoted(source, room, index).done));
+  assert.deepEqual([quoted(1_000)?.text, quoted(2_000)?.isDeleted, quoted(9_000)], ['edited', true, undefined]);
+  assert.deepEqual([room.items.length, world.requests, world.decrypted], [shown, 6, 2]);
+  hide(1_000);
+  await room.refresh();
+  assert.equal(quoted(1_000)?.isDeleted, true);
+
+  world.isOffline = true;
+  await loadQuoted(source, room, 5_000).done;
+  world.isOffline = false;
+  assert.equal(quoted(5_000), undefined);
+  await loadQuoted(source, room, 5_000).done;
+  assert.equal(quoted(5_000)?.text, 'line 5000');
 });
 
 test('paging from a jump reaches both ends without a gap, even with short pages', async () => {

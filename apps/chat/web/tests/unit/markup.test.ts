@@ -59,6 +59,7 @@ test('a text that is taken for plain is one piece', () => {
     ' a_b *c* <b> ',
     'http: and // do not link',
     'see https://example.org',
+    'see www.example.org',
     'a `b`',
     '@Mira',
     'two\nlines',

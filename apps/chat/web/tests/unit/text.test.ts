@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { shownLink, splitLinks } from '../../src/lib/chat/links.ts';
+import { shownLink, splitLinks, targetOf } from '../../src/lib/chat/links.ts';
 import { beginning, excerpt } from '../../src/lib/chat/text.ts';
 import { EMOJI, emojiIn, emojiName } from '../../src/lib/text/emoji.ts';
-import { dayName, shortTime } from '../../src/lib/text/times.ts';
+import { clock, dayName, followTimeZone, shortTime } from '../../src/lib/text/times.ts';
 import { payloads } from '../support/payloads.ts';
 
 const links = (text: string) => splitLinks(text).filter((_, at) => at % 2 === 1);
@@ -12,6 +12,23 @@ test('addresses become links, without the sentence around them', () => {
   assert.deepEqual(splitLinks('see https://x.org/a_(b).'), ['see ', 'https://x.org/a_(b)', '.']);
   assert.deepEqual(links('(http://x.org/?a=b&c#d), then HTTPS://Y.ORG/!'), ['http://x.org/?a=b&c#d', 'HTTPS://Y.ORG/']);
   assert.deepEqual(links('https://x.org/\u202egro.y'), ['https://x.org/'], 'nothing unseen is part of a link');
+});
+
+test('an address that begins with www. is a link to HTTPS', () => {
+  const found = links('see www.example.org/a?b, (WWW.x.co.uk:8443) _www.münchen.de_ 见www.x.cn。 http://www.x.org');
+  assert.deepEqual(found, ['www.example.org/a?b', 'WWW.x.co.uk:8443', 'www.münchen.de', 'www.x.cn', 'http://www.x.org']);
+  assert.deepEqual(found.map(shownLink), found);
+  assert.deepEqual(['www.x.org/a', 'http://www.x.org'].map(targetOf), ['https://www.x.org/a', 'http://www.x.org']);
+  assert.deepEqual(links('awww.so.cute www. www.txt www.x:alert(1) a@www.x.org www.bank.org@evil.org /var/www.old.d'), []);
+  assert.equal(shownLink('www.\u0430pple.com/a'), 'www.xn--pple-43d.com/a');
+});
+
+test('times follow a change of the time zone', (context) => {
+  const before = process.env['TZ'];
+  context.after(() => (before === undefined ? delete process.env['TZ'] : (process.env['TZ'] = before), followTimeZone()));
+  const noonIn = (zone: string) => ((process.env['TZ'] = zone), followTimeZone(), clock(12 * 3_600e6));
+  assert.match(noonIn('UTC'), /12.00/);
+  assert.match(noonIn('Asia/Kolkata'), /(5|17).30/);
 });
 
 test('a link ends where a reader would end it, in every script and inside marks', () => {

@@ -119,6 +119,8 @@ test('what happened between two reports is told once, in words', () => {
   assert.deepEqual(told(status(0), status(2)), ['The machines chose machine 2 as their new leader, replacing machine 0.']);
   assert.deepEqual(told(status(2), status(0)), [], 'another reporter, which lags');
   assert.deepEqual(told(status(0), status(0, { 1: { reachable: false } })), ['Machine 1 stopped responding.']);
+  const cutOff = status(0, Object.fromEntries([0, 1, 2, 3].map((id) => [id, { reachable: false }])));
+  assert.deepEqual([told(status(0), cutOff), told(cutOff, status(0))], [[], []], 'this device lost its own connection');
   const lying = status(0, { 2: { behaviour: 'equivocate' } });
   assert.deepEqual(told(status(0), lying), ['Machine 2 was told to lie: equivocate.']);
   assert.deepEqual(told(lying, status(0, { 2: { observer: true } })), [

@@ -4,7 +4,7 @@
   import { getChat } from '../../state/context.ts';
   import { view } from '../../state/view.svelte.ts';
 
-  /** A reminder about the user's devices, shown while the status line is otherwise empty. */
+  /** A reminder about the user's devices, shown while the status line reports no problem. */
   const { devices } = getChat();
   let { inactiveDevice } = $derived(devices);
 </script>

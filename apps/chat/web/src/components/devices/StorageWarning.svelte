@@ -3,7 +3,6 @@
   import { isInstalled, storageEvictingBrowser } from '../../lib/browser/home-screen.ts';
   import { list } from '../../lib/text/english.ts';
   import { getChat } from '../../state/context.ts';
-  import Icon from '../Icon.svelte';
   import SafariHint from './SafariHint.svelte';
 
   /**
@@ -37,12 +36,10 @@
     code” and use your recovery code. Without either, you need a new name.
   </p>
 {:else if evictingBrowser !== null}
-  <!-- An owner's link cannot be replaced easily, so its warning is not folded away. -->
-  <details class="hint" open={invitationFlow.isOwnerLink}>
-    <summary>Add to your {evictingBrowser.isDock ? 'Dock' : 'Home Screen'} first<Icon name="next" small /></summary>
+  <div class="hint">
     <p><SafariHint /></p>
     {#if mayBePrivate}<p>{@render privateWindow()}</p>{/if}
-  </details>
+  </div>
 {:else if mayBePrivate}
   <p class="hint">{@render privateWindow()}</p>
 {/if}
@@ -53,15 +50,7 @@
 {/snippet}
 
 <style>
-  details {
-    width: 100%;
-  }
-  summary {
-    justify-content: space-between;
-    margin: calc(-1 * var(--s3)) 0;
-    min-height: 44px;
-  }
-  details p {
-    margin-top: var(--s3);
+  p + p {
+    margin-top: var(--s2);
   }
 </style>

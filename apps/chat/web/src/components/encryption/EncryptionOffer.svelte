@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { untrack, type Snippet } from 'svelte';
+  import { untrack } from 'svelte';
   import { escapeName } from '../../lib/text/escape.ts';
   import { list } from '../../lib/text/english.ts';
   import { getChat } from '../../state/context.ts';
@@ -10,7 +10,7 @@
   const chat = getChat();
 
   /** Tells the owner of an unencrypted private room which non-members could read it, if any. */
-  let { room, children }: { room: string; children: Snippet } = $props();
+  let { room }: { room: string } = $props();
   const members = untrack(() => new Members(chat, room));
   let names = $derived(members.isKnown ? outsiders(chat, members.all) : []);
   let isBusy = $state(false);
@@ -23,9 +23,7 @@
   }
 </script>
 
-{#if names.length === 0}
-  {@render children()}
-{:else}
+{#if names.length > 0}
   {#if errorText === ''}
     <span class="desk">
       {list(names)} could read this room, too: it is stored unencrypted on their {names.length === 1 ? 'machine' : 'machines'}.

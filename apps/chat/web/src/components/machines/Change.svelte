@@ -112,7 +112,7 @@ cp committee.toml chat/config/ && outvote start --home chat`;
       Ask a friend whose computer is always on to take over from {midSentence(cluster.nameOf(leave))}. Send them these steps and
       the file.
     </p>
-    <pre class="t12 steps">{STEPS}</pre>
+    <pre class="t12 commands">{STEPS}</pre>
     <div class="ends">
       <button class="btn" onclick={saveFile}>Save the file</button>
       <button class="btn" onclick={async () => (isCopied = await copy(STEPS))}>

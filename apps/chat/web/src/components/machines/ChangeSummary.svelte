@@ -27,7 +27,7 @@
   let { mode } = $derived(change);
 
   function wordOf(id: number): string {
-    const open = id === cluster.me ? 'your turn' : cluster.sides[id] === 'away' ? 'offline' : 'not yet';
+    const open = id === cluster.me ? 'your turn' : cluster.sides[id] === 'away' && !cluster.isCutOff ? 'offline' : 'not yet';
     return change.approvedBy.includes(id) ? 'yes' : open;
   }
 </script>

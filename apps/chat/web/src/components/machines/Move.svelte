@@ -1,7 +1,6 @@
 <script lang="ts">
-  import { baseUrl } from 'outvote-client/browser';
-  import { originsIn, reachableFrom } from 'outvote-client/core';
   import { getChat } from '../../state/context.ts';
+  import { otherAddresses } from '../../state/machines.ts';
   import { view } from '../../state/view.svelte.ts';
   import Choice from '../Choice.svelte';
   import AddDevice from '../devices/AddDevice.svelte';
@@ -9,17 +8,9 @@
 
   /** Moves the user to another member's web app, by linking that web app as a new device. */
   const chat = getChat();
-  const { cluster, replicas } = chat;
+  const { cluster } = chat;
 
-  let targets = $derived.by(() => {
-    const here = baseUrl();
-    // Links may lead to plain HTTP, which a web app on HTTPS cannot contact itself.
-    const announced = reachableFrom(here.replace(/^https/, 'http'), originsIn(chat.description));
-    return announced
-      .map(({ id, url }) => replicas.responsive.find((origin) => origin.id === id) ?? { id, url })
-      .filter(({ id, url }) => url !== here && cluster.sides[id] === 'agrees')
-      .map(({ id, url }) => ({ url, name: cluster.nameOf(id) }));
-  });
+  let targets = $derived(otherAddresses(chat).filter(({ id }) => cluster.sides[id] === 'agrees'));
   let chosen = $state.raw<{ url: string; name: string } | null>(null);
 </script>
 

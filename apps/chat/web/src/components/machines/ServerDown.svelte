@@ -2,7 +2,7 @@
   import { baseUrl } from 'outvote-client/browser';
   import { field, type Json, toHex } from 'outvote-client/encoding';
   import { committeeIn, NO_REPLICA_ID } from 'outvote-client/verify';
-  import { namesOf, SERVING_MACHINE } from '../../lib/committee/machine-names.ts';
+  import { midSentence, namesOf, SERVING_MACHINE } from '../../lib/committee/machine-names.ts';
   import { confirmed, storedProfiles } from '../../lib/committee/profiles.ts';
 
   /** Shown if no replica responds at startup. `description` is the one from the last visit. */
@@ -21,10 +21,10 @@
 
 <main class="alone">
   {#if isOnline}
-    <h1>{name} is not responding</h1>
+    <h1>No connection to {midSentence(name)}</h1>
     <p>
-      It serves the chat at {location.host}, and this browser cannot reach another machine. If other websites work, tell the
-      machine’s owner.
+      It serves the chat at {location.host}, and this browser cannot reach another machine. Check your internet connection. If
+      other websites work, tell the machine’s owner.
     </p>
   {:else}
     <h1>You are offline</h1>

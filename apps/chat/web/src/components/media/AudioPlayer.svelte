@@ -55,13 +55,15 @@
       </div>
       {#if download.isRunning}
         <Progress label="Loading" done={download.receivedBytes} size={file.size} />
+      {:else if playback.failure === 'interrupted'}
+        <div class="t12" role="alert">This browser cannot play the rest. Play it again, or download it.</div>
       {:else if playback.failure !== null}
         <div class="t12" role="alert">Not loaded. Check your connection and press Play again.</div>
       {:else if total > 0}
         <div class="t12 dim">{isPlaying || seconds > 0 ? position : formatDuration(total * 1_000)}</div>
       {/if}
     </div>
-    {#if !isVoice}
+    {#if !isVoice || playback.failure === 'interrupted'}
       <button
         class="icon"
         {tabindex}

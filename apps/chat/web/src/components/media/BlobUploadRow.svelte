@@ -16,13 +16,6 @@
   let isVoice = $derived(upload.waveform.length > 0);
   let isOffline = $derived(chat.cluster.shown?.trust.label === 'Offline' || chat.cluster.shown?.isServerDown === true);
 
-  // Cache the preview, so that the message can show it without a download.
-  $effect(() => {
-    if (upload.blobId !== null && upload.preview.length > 0) {
-      chat.attachments.keep(upload.blobId, previewUrl(upload.preview));
-    }
-  });
-
   /** Moves the caption back into the composer, so that it is not lost with the file. */
   function cancel() {
     room.composer.putBack(upload.text);

@@ -67,6 +67,7 @@
   {#if item !== undefined && file !== null && playback !== null}
     {@const { failure, download } = playback}
     {@const isUnplayable = failure === 'unplayable' || (failure === null && lacksFrames)}
+    {@const isInterrupted = failure === 'interrupted'}
     {@const save = saving.get(file.file)}
     <div class="bar">
       <button class="icon" aria-label="Back to the room" onclick={() => view.dismiss()}><Icon name="back" /></button>
@@ -83,15 +84,18 @@
       playsinline
       preload="metadata"
       {poster}
-      hidden={failure !== null}
+      hidden={failure !== null && !isInterrupted}
       aria-label={escapeName(file.name) || 'Video'}
       bind:this={video}
       ontimeupdate={checkFrames}
       onresize={checkFrames}
     ></video>
-    <div class={['outcome', { empty: failure !== null }]}>
+    <div class={['outcome', { empty: failure !== null && !isInterrupted }]}>
       {#if isUnplayable}
         <p role="alert">This browser cannot play this video. Download it to play it in another app.</p>
+      {:else if isInterrupted}
+        <p role="alert">This browser cannot play the rest of this video. Save it to play it in another app.</p>
+        <button class="btn" onclick={() => video && playback.play(video)}>Play again</button>
       {:else if failure === 'unavailable'}
         <p role="alert">The video could not be loaded. Check your connection.</p>
         <button class="btn" onclick={play}>Try again</button>

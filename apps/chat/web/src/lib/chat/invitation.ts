@@ -6,7 +6,7 @@
 import * as ed25519 from '@noble/ed25519';
 import { sha512 } from '@noble/hashes/sha2.js';
 import type { Signer } from 'outvote-client/core';
-import { bytesOf as hexBytes, concat, Reader, toHex } from 'outvote-client/encoding';
+import { areEqual, bytesOf as hexBytes, concat, Reader, toHex } from 'outvote-client/encoding';
 import { clean } from '../text/pasted.ts';
 
 ed25519.hashes.sha512 = sha512;
@@ -161,6 +161,15 @@ export function placeIn(text: string): string | null {
     return withReplicas(withTitle(find(text)[0], claimsOf(text).title), [], anchorIn(text));
   }
   return (/^\s*https?:\/\/.*#/i.test(text) && behindSign(text)) || null;
+}
+
+/**
+ * If a link is an invitation to this chat, returns the fragment that opens it at the current
+ * address. At the link's own address, the browser may not have the user's key.
+ */
+export function invitationHere(link: string, cluster: Uint8Array): string | null {
+  const invitation = link.includes('#') ? readInvitation(link) : null;
+  return invitation !== null && areEqual(invitation.cluster, cluster) ? `#${placeIn(link)}` : null;
 }
 
 /**

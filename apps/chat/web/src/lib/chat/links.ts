@@ -9,8 +9,10 @@ import { skeletonOf } from '../text/lookalike-names.ts';
 export const UNSPACED =
   /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}ー]/u;
 
-/** Matches the start of a URL. Only `http` and `https` URLs become links. */
-const START = /(?<![a-z0-9])https?:\/\//gi;
+/** Matches the start of a URL. Only `http` and `https` URLs and `www.` addresses become links. */
+const START = /(?<![a-z0-9])https?:\/\/|(?<![a-z0-9@./-])www\./gi;
+/** Matches an address without a scheme, which must begin with a whole host name. */
+const BARE = /^www(\.[\p{L}\p{M}\p{N}-]+){2,}(:\d+)?([/?#]|$)/iu;
 /**
  * Matches characters that end a URL. These include invisible characters, so that a link's target
  * equals its visible text.
@@ -56,9 +58,13 @@ function lengthOf(rest: string): number {
   return whole;
 }
 
+/** Returns the URL that a link leads to. */
+export const targetOf = (link: string) => (BARE.test(link) ? `https://${link}` : link);
+
 function parsed(link: string): URL | null {
   try {
-    return new URL(link);
+    // Without this check, "www.example:" would pass as a scheme.
+    return /^https?:/i.test(targetOf(link)) ? new URL(targetOf(link)) : null;
   } catch {
     return null;
   }
@@ -102,7 +108,7 @@ function isPlainLabel(label: string): boolean {
  */
 export function shownLink(link: string): string {
   const url = parsed(link);
-  const [, scheme = '', authority = '', rest = ''] = /^(\w+:\/\/)[/\\]*([^/\\?#]*)(.*)$/su.exec(link) ?? [];
+  const [, scheme = '', authority = '', rest = ''] = /^(\w+:\/\/)?[/\\]*([^/\\?#]*)(.*)$/su.exec(link) ?? [];
   if (url === null) {
     return link;
   }

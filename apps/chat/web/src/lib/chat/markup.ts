@@ -55,7 +55,7 @@ export function blocks(text: string, names: ReadonlySet<string>, shown = text.le
 
 /** Returns true if the text is short and certainly has no markup, so parsing can be skipped. */
 export function isPlain(text: string): boolean {
-  return text !== '' && text.length < 500 && !/[`@＠\n]|https?:/i.test(text);
+  return text !== '' && text.length < 500 && !/[`@＠\n]|https?:|www\./i.test(text);
 }
 
 function pieces(text: string, names: ReadonlySet<string>): Piece[] {

@@ -43,5 +43,5 @@ export function namesOf(cluster: Json, isDemo: boolean, own: () => number | null
 
 /** Adapts a replica's display name for use in the middle of a sentence. */
 export function midSentence(name: string): string {
-  return name.replace(/^(Machine|Your machine|A former)/, (word) => word.toLowerCase());
+  return name.replace(/^(Machine|Your machine|The machine|A former)/, (word) => word.toLowerCase());
 }

@@ -1,7 +1,7 @@
 /** Describes the differences between two cluster status reports in sentences for the user. */
 
 import { type NameOf, replicaName, midSentence } from '../committee/machine-names.ts';
-import type { ReplicaStatus, Status } from './status.ts';
+import { isAnyReachable, type ReplicaStatus, type Status } from './status.ts';
 import { isLying } from './trust.ts';
 
 /**
@@ -16,16 +16,17 @@ export function statusChanges(before: Status, now: Status, nameOf: NameOf = repl
   const isNew = now.view > before.view && old !== undefined && next !== undefined && old !== next;
   const text = () =>
     `The machines chose ${midSentence(nameOf(next ?? 0))} as their new leader, replacing ${midSentence(nameOf(old ?? 0))}.`;
+  const wasCutOff = !isAnyReachable(before) || !isAnyReachable(now);
   const changed = now.replicas.flatMap((replica) => {
     const earlier = before.replicas.find(({ id }) => id === replica.id);
-    return earlier === undefined ? [] : changes(earlier, replica, nameOf(replica.id));
+    return earlier === undefined ? [] : changes(earlier, replica, nameOf(replica.id), wasCutOff);
   });
   return [...changed, ...(isNew ? [{ about: 'leader', text: text() }] : [])];
 }
 
-function changes(before: ReplicaStatus, now: ReplicaStatus, name: string): StatusChange[] {
+function changes(before: ReplicaStatus, now: ReplicaStatus, name: string, wasCutOff: boolean): StatusChange[] {
   const found: [boolean, string, string][] = [
-    [before.reachable !== now.reachable, 'link', now.reachable ? 'is back online' : 'stopped responding'],
+    [before.reachable !== now.reachable && !wasCutOff, 'link', now.reachable ? 'is back online' : 'stopped responding'],
     [isLying(now) && before.behaviour !== now.behaviour, 'behaviour', `was told to lie: ${now.behaviour}`],
     [isLying(before) && now.behaviour === 'honest', 'behaviour', 'is honest again'],
     [!before.observer && now.observer, 'vote', 'is permanently excluded from confirming messages'],

@@ -78,3 +78,6 @@ export function statusOf(members: readonly Member[], convicts: readonly number[]
     dated_us: backed(here.map(({ datedUs }) => datedUs)),
   };
 }
+
+/** If no replica is reachable, the likely cause is this device's own connection. */
+export const isAnyReachable = (status: Status | null) => status?.replicas.some(({ reachable }) => reachable) === true;

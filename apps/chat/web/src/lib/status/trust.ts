@@ -2,6 +2,7 @@
 
 import type { ReplicaStatus } from './status.ts';
 import type { Committee } from 'outvote-client/verify';
+import { midSentence } from '../committee/machine-names.ts';
 import { capital, number, ordinal } from '../text/english.ts';
 
 /**
@@ -41,9 +42,12 @@ export type Trust = { label: string; short: string; ariaLabel: string; isEnough:
 
 export const OFFLINE: Trust = { label: 'Offline', short: 'Offline', ariaLabel: 'You are offline', isEnough: false };
 
-/** The status while the only replica that this browser can use, which has this name, is down. */
+/**
+ * The status while the only replica that this browser can use, which has this name, is unreachable.
+ * A phone without reception may still claim to be online, so the text does not blame the replica.
+ */
 export function serverDown(name: string): Trust {
-  return { label: 'Not connected', short: 'Waiting', ariaLabel: `${name} is not responding`, isEnough: false };
+  return { label: 'Not connected', short: 'Waiting', ariaLabel: `No connection to ${midSentence(name)}`, isEnough: false };
 }
 
 export type Sizes = Pick<Committee, 'mode' | 'n' | 'f' | 'quorum'>;

@@ -1,11 +1,29 @@
 /** Formats dates and times for display. */
 
-import { once } from '../browser/once.ts';
+import { cell } from 'outvote-client/browser';
 
-/** Formats are slow to build, so each is built on first use instead of delaying the startup. */
+/**
+ * The formats built so far. They are slow to build, so each is built on first use. A format keeps
+ * its time zone, so a change of zone replaces this map, which also updates every displayed time.
+ */
+const formats = cell(new Map<Intl.DateTimeFormatOptions, Intl.DateTimeFormat>());
+
 function formatter(options: Intl.DateTimeFormatOptions): Pick<Intl.DateTimeFormat, 'format'> {
-  const built = once(() => new Intl.DateTimeFormat(undefined, options));
-  return { format: (date) => built().format(date) };
+  return {
+    format(date) {
+      const built = formats.value.get(options) ?? new Intl.DateTimeFormat(undefined, options);
+      formats.value.set(options, built);
+      return built.format(date);
+    },
+  };
+}
+
+/** Checks whether the device has moved to another time zone. Browsers have no event for that. */
+export function followTimeZone(): void {
+  const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+  if ([...formats.value].some(([options, built]) => !options.timeZone && built.resolvedOptions().timeZone !== timeZone)) {
+    formats.value = new Map();
+  }
 }
 
 const CLOCK = formatter({ hour: 'numeric', minute: '2-digit' });
@@ -35,6 +53,8 @@ export function machineTime(timeUs: number): string {
 
 /** Returns the start of this time's day in the local time zone, in milliseconds. */
 export function dayOf(timeUs: number): number {
+  // The result depends on the time zone.
+  void formats.value;
   return moment(timeUs).setHours(0, 0, 0, 0);
 }
 

@@ -21,6 +21,8 @@ export class AudioTrack {
   readonly #id: string;
   /** Returns true while the track's message is in the open room. */
   readonly #isInOpenRoom: () => boolean;
+  /** The position of the last error, in seconds. */
+  #failedAt = NaN;
   #stopWatching: (() => void) | null = null;
 
   private constructor(chat: Chat, room: string, file: FileReference) {
@@ -35,7 +37,7 @@ export class AudioTrack {
     audio.addEventListener('timeupdate', () => audio.readyState > 0 && !audio.ended && (this.seconds = audio.currentTime));
     audio.addEventListener('play', () => (this.isPlaying = true));
     audio.addEventListener('pause', () => (this.isPlaying = false));
-    audio.addEventListener('error', () => (this.isPlaying = false));
+    audio.addEventListener('error', () => ([this.isPlaying, this.#failedAt] = [false, this.seconds]));
     audio.addEventListener('ended', () => (this.seconds = 0));
   }
 
@@ -55,6 +57,10 @@ export class AudioTrack {
   async toggle(): Promise<void> {
     this.isPlaying = !this.isPlaying;
     if (this.isPlaying) {
+      // Decoding would fail again at the same position.
+      if (this.playback.failure === 'interrupted' && this.seconds === this.#failedAt) {
+        this.seconds = 0;
+      }
       await this.playback.play(this.#audio, this.seconds);
       this.isPlaying = !this.#audio.paused && this.playback.failure === null;
     } else {

@@ -6,14 +6,18 @@ import type { Chat } from '../chat.svelte.ts';
 import { Download } from './download.svelte.ts';
 
 export class Playback {
-  /** `unplayable` means that the file arrives, but this browser cannot decode it. */
-  failure = $state<'unavailable' | 'unplayable' | null>(null);
+  /**
+   * `unplayable` means that the file arrives, but this browser cannot decode it. `interrupted`
+   * means that the browser opened the file and failed later, so a part of it can still be played.
+   */
+  failure = $state<'unavailable' | 'unplayable' | 'interrupted' | null>(null);
   /** Runs only where no service worker streams the file. */
   readonly download: Download;
   readonly #streamUrl: () => Promise<string | null>;
   #url: string | null = null;
   #element: HTMLMediaElement | null = null;
   #isClosed = false;
+  #wasOpened = false;
 
   constructor(chat: Chat, room: string, file: FileReference) {
     this.download = new Download(chat, room, file);
@@ -33,6 +37,7 @@ export class Playback {
         return;
       }
       element.onerror = () => void this.#diagnose(element);
+      element.onloadedmetadata = () => (this.#wasOpened = true);
       element.src = this.#url;
       element.currentTime = seconds;
     }
@@ -70,7 +75,7 @@ export class Playback {
         (await fetch(src, { headers: { range: 'bytes=0-1' } })
           .then(async (response) => response.ok && (await response.blob()).size > 0)
           .catch(() => false)));
-    this.failure = hasArrived ? 'unplayable' : 'unavailable';
+    this.failure = !hasArrived ? 'unavailable' : this.#wasOpened ? 'interrupted' : 'unplayable';
     if (!hasArrived) {
       // Ask for a new URL next time, in case the service worker has changed.
       this.#url = null;
