@@ -14,6 +14,8 @@ mod public_url;
 #[doc(hidden)]
 pub mod push;
 #[cfg(feature = "routes")]
+mod unconfirmed;
+#[cfg(feature = "routes")]
 mod wall_clock;
 
 #[cfg(feature = "routes")]

@@ -6,7 +6,14 @@ import { fullBrowser, headlessShell, launchOptionsFor } from './tests/support/ch
 /** The file from which `cargo xtask check` reads the test results. */
 const results = process.env['OUTVOTE_PAGE_RESULTS'];
 /** The headless shell cannot show notifications or ask for the microphone. */
-const NEED_FULL_BROWSER = ['engines.spec.ts', 'media.spec.ts', 'people.spec.ts', 'push.spec.ts', 'service-worker.spec.ts'];
+const NEED_FULL_BROWSER = [
+  'engines.spec.ts',
+  'media.spec.ts',
+  'night.spec.ts',
+  'people.spec.ts',
+  'push.spec.ts',
+  'service-worker.spec.ts',
+];
 
 const specs = readdirSync('tests/browser').filter((name) => name.endsWith('.spec.ts'));
 const headless = specs.filter((name) => !NEED_FULL_BROWSER.includes(name));

@@ -34,6 +34,9 @@ pub const MAX_STREAM_PAGE: usize = 65_536;
 pub const FOLLOW_WINDOW_BLOCKS: u64 = 64;
 /// Maximum size of [`ToReplica::Seen`] in bytes.
 pub const MAX_SEEN_BYTES: usize = 128;
+/// Maximum size of [`ToReplica::Forwarded`] in bytes, which is enough for a request with one
+/// operation.
+pub const MAX_FORWARDED_BYTES: usize = MAX_OPERATION_BYTES + 1024;
 /// Maximum number of watched queries per connection.
 pub const MAX_WATCHES: usize = 1024;
 /// Maximum size of a watched query in bytes.
@@ -189,6 +192,10 @@ pub enum ToReplica {
         /// The watch's ID.
         id: u64,
     },
+    /// A message from the application's routes on another replica, which the application decodes
+    /// and authenticates. It is not ordered, and there is no response. A replica that predates this
+    /// message closes the connection, and is not otherwise affected.
+    Forwarded(Blob<MAX_FORWARDED_BYTES>),
 }
 
 impl ToReplica {

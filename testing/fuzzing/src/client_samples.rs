@@ -58,6 +58,7 @@ pub fn to_replica() -> Vec<ToReplica> {
             query: blob(b"news"),
         },
         ToReplica::UnwatchQuery { id: 1 },
+        ToReplica::Forwarded(blob(b"request")),
     ]
 }
 

@@ -202,6 +202,7 @@ impl World {
             | ToReplica::GetGossip { .. }
             | ToReplica::Gossip(_)
             | ToReplica::Seen(_)
+            | ToReplica::Forwarded(_)
             | ToReplica::Introduce { .. }
             | ToReplica::WatchQuery { .. }
             | ToReplica::UnwatchQuery { .. }

@@ -21,6 +21,8 @@ use tokio::time::timeout;
 
 /// How long to wait for another replica's attestation.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
+/// The same for a replica that seems offline, if enough others are online to convince a client.
+const OFFLINE_TIMEOUT: Duration = Duration::from_millis(100);
 /// The size limit of an attestation, so that a liar cannot make the response too long (B1).
 const REPORT_BYTES_MAX: usize = 8 << 10;
 /// How many requests may wait for other replicas at once (B1).
@@ -51,9 +53,17 @@ impl Collector {
         with_slot(&self.places, async move {
             let (client, handle) = (gateway.request_client().await?, gateway.handle());
             let (client, name) = (&client, &subject.report_name());
+            let committee = &handle.committee().committee;
+            let online =
+                (0..).map(ReplicaId).take(committee.members.len()).filter(|id| handle.reaches(*id)).count();
+            // An unconfirmed message is shown only after its nonce has been checked.
+            let is_urgent = matches!(subject, Subject::NextNonce(_))
+                && committee.quorum().is_ok_and(|sizes| online >= sizes.weak());
             let members = (0..).map(ReplicaId).zip(handle.committee().committee.members.iter());
             let asked = members.filter(|(id, _)| *id != handle.me()).map(|(id, member)| async move {
-                let report = timeout(RESPONSE_TIMEOUT, client.inspect(id, name)).await.ok()?.ok()?;
+                let patience =
+                    if is_urgent && !handle.reaches(id) { OFFLINE_TIMEOUT } else { RESPONSE_TIMEOUT };
+                let report = timeout(patience, client.inspect(id, name)).await.ok()?.ok()?;
                 let attestation: Attestation = serde_json::from_str(&report).ok()?;
                 let is_own = attestation.key == member.consensus_key.to_hex();
                 (is_own && report.len() <= REPORT_BYTES_MAX).then_some(attestation)

@@ -143,6 +143,9 @@ impl StreamState {
             | (Notification::Lines(events), Some(Reader { is_invited: true, .. })) => {
                 return Some(events);
             }
+            (Notification::Unconfirmed(room), Some(reader)) if reader.rooms.contains(&*room) => {
+                return Some(event("unconfirmed", "1").into());
+            }
             (Notification::Closed(room), Some(reader)) if reader.rooms.contains(&*room) => room,
             (Notification::Membership { room, person, is_in }, Some(reader)) if reader.person == person => {
                 if is_in {

@@ -50,7 +50,7 @@ const ROOMS_AT_ONCE: usize = 32;
 pub(crate) fn about() -> Route {
     let about = "Verifiable server-sent events: `statements` as in /api/v1/statements twice a second, `entries` \
             of public rooms as in /api/v1/answers, and `evidence`. `room` is a hint to query one of your \
-            private rooms for new entries";
+            private rooms for new entries, and `unconfirmed` is a hint to fetch /api/v1/unconfirmed";
     Route::text(about, "text/event-stream")
         .query(
             "question",
@@ -111,7 +111,12 @@ pub(crate) struct Live {
 
 impl Live {
     /// Starts the background tasks, which end when the node stops.
-    pub(crate) fn start(feed: &Feed, gateway: &Gateway, statements: &Statements) -> Self {
+    pub(crate) fn start(
+        feed: &Feed,
+        gateway: &Gateway,
+        statements: &Statements,
+        hints: broadcast::Receiver<Arc<str>>,
+    ) -> Self {
         let (handle, (listeners, _)) = (&feed.handle, broadcast::channel(EVENTS_KEPT));
         let (notifier, waiting) = mpsc::channel(WAITING_MAX);
         let ((latest, shown), joined) = (watch::channel(String::new()), Arc::new(Notify::new()));
@@ -124,16 +129,18 @@ impl Live {
         };
         let others = (
             broadcast_statements(statements.clone(), audience.clone(), latest, Arc::clone(&joined)),
-            broadcast_evidence(handle.reports(), audience),
+            broadcast_evidence(handle.reports(), audience.clone()),
+            broadcast_hints(hints, audience),
         );
         let executed = handle.executed();
         tokio::spawn(async move {
-            // Only the block stream ends when the node stops, so its end also cancels the other two
+            // Only the block stream ends when the node stops, so its end also cancels the other
             // loops.
             tokio::select! {
                 () = rooms.follow(executed) => {}
                 () = others.0 => {}
                 () = others.1 => {}
+                () = others.2 => {}
             }
         });
         tokio::spawn(forward(waiting, listeners.clone()));
@@ -192,6 +199,17 @@ async fn broadcast_evidence(mut reports: watch::Receiver<Report>, audience: Audi
             audience.broadcast_all(events).await;
         }
         tokio::time::sleep(REPORT_EVERY).await;
+    }
+}
+
+async fn broadcast_hints(mut hints: broadcast::Receiver<Arc<str>>, audience: Audience) {
+    loop {
+        match hints.recv().await {
+            Ok(room) => audience.broadcast(Notification::Unconfirmed(room)).await,
+            // The web app also asks regularly while the quorum is missing.
+            Err(broadcast::error::RecvError::Lagged(_)) => {}
+            Err(broadcast::error::RecvError::Closed) => return,
+        }
     }
 }
 

@@ -21,6 +21,7 @@ mod receipts;
 mod requests;
 mod seen;
 mod traitor;
+mod unconfirmed;
 
 mod changes;
 mod events;
@@ -43,6 +44,7 @@ pub use enrol::register_users;
 pub use owner::owner_link;
 
 use crate::push::{Notifier, PushConfig};
+use crate::unconfirmed::Unconfirmed;
 use answers::Answers;
 use authorization::ReadAuthorizer;
 use axum::extract::DefaultBodyLimit;
@@ -77,7 +79,8 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
     let gateway = Gateway::new(handle, timeout);
     let feed = feed::Feed::start(handle);
     let (answers, statements) = (Answers::new(handle, &gateway), Statements::new(handle, &gateway));
-    let live = live::Live::start(&feed, &gateway, &statements);
+    let waiting = Unconfirmed::start(handle, timeout);
+    let live = live::Live::start(&feed, &gateway, &statements, waiting.hints());
     upgrade::start(handle);
     capacity::start(handle);
     let signed = AppRoutes::new()
@@ -88,7 +91,8 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
         .with_state(statements)
         .get("/api/v1/live", live::about(), live::live)
         .with_state(live)
-        .merge(attested::routes(&gateway));
+        .merge(attested::routes(&gateway))
+        .merge(unconfirmed::routes(&waiting));
     let asking = AppRoutes::new()
         .get("/api/v1/ask", ask::about(), ask::ask)
         .post("/api/v1/ask", ask::about_long(), ask::ask_long)

@@ -9,7 +9,7 @@ use outvote_client::Outcome;
 use outvote_gateway::submission::{RECEIPT_TIMEOUT, Submission, receipt_of, receipt_schema};
 use outvote_node::schema::{count, list, maybe, object, one_of, open_object, text};
 use outvote_node::{ApiError, Route};
-use outvote_types::Answer;
+use outvote_types::{Answer, Request};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -40,11 +40,8 @@ pub(crate) fn about_submit() -> Route {
     Route::new(about, json!({"oneOf": [committed, rejected, pending]})).body(Submission::schema())
 }
 
-/// `POST /api/v1/submit`
-pub(crate) async fn submit(
-    State(gateway): State<Gateway>,
-    Json(submission): Json<Submission>,
-) -> Result<axum::Json<Value>, ApiError> {
+/// Decodes a request, and refuses one that would publish an invitation link.
+pub(super) fn decode_checked(submission: &Submission) -> Result<Request, ApiError> {
     let request = submission.decode()?;
     let operations = request.body.operations.iter().filter(|operation| !operation.query);
     let mut read = operations.filter_map(|operation| ChatOperation::decode(&operation.payload).ok());
@@ -52,6 +49,15 @@ pub(crate) async fn submit(
         let hint = "to join, open the whole link instead; names are stored in blocks that everyone can read";
         return Err(ApiError::bad_input("a name in this request contains part of an invitation link", hint));
     }
+    Ok(request)
+}
+
+/// `POST /api/v1/submit`
+pub(crate) async fn submit(
+    State(gateway): State<Gateway>,
+    Json(submission): Json<Submission>,
+) -> Result<axum::Json<Value>, ApiError> {
+    let request = decode_checked(&submission)?;
     let (client, finished) = gateway.submit(request.clone()).await?;
     let (asked, session) = (&request.body.operations, request.body.session);
     let opens_direct = asked.iter().any(|operation| {

@@ -40,4 +40,6 @@ mod terminals;
 #[cfg(feature = "routes")]
 mod traitors;
 mod typed;
+#[cfg(feature = "routes")]
+mod unconfirmed;
 mod views;

@@ -157,11 +157,19 @@ async fn ask(cluster: &Cluster, route: &Served, ada: &mut Person, place: &str) -
             "/api/v1/receipts" => format!("?{place}"),
             // Which rules hold.
             "/api/v1/ask" | "/api/v1/answers" => "?question=08".into(),
+            "/api/v1/unconfirmed" => format!("?question={}", crate::unconfirmed::own_rooms(cluster, ada)),
             _ => String::new(),
         };
         return cluster.get(0, &format!("{path}{query}")).await;
     }
     let body = match route.path.as_str() {
+        "/api/v1/unconfirmed" => {
+            let mut bob = Person::new();
+            bob.does(cluster, 0, ChatOperation::Register { name: "newcomer".into() }).await;
+            let path = format!("/api/v1/identities/{}", bob.public().to_hex());
+            cluster.get_until(0, &path, |identity| identity.status == 200).await;
+            submission(&bob.sign(cluster, &ChatOperation::Join { room: "lobby".into() }))
+        }
         "/api/v1/submit" => {
             submission(&ada.sign(cluster, &ChatOperation::Post { room: "lobby".into(), text: "more".into() }))
         }

@@ -10,6 +10,7 @@ pub mod clocks;
 mod directory;
 mod evidence_exchange;
 mod executed_blocks;
+mod forwarding;
 mod handle;
 mod members;
 mod membership;

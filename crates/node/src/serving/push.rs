@@ -5,12 +5,12 @@
 //! the connection on which it receives one. Losing one causes at worst a redundant notification.
 
 use super::PushConfig;
+use super::forwarding::ForwardingConnection;
 use super::{NodeHandle, ServingState};
 use crate::execution::with_ledger;
 use crate::process::PushStatus;
 use futures_util::future::join_all;
 use outvote_ledger::{ExecutionError, StateReader};
-use outvote_transport::{Limits, connect_client};
 use outvote_types::client::MAX_SEEN_BYTES;
 use outvote_types::{Blob, ReplicaId, ToReplica, encode};
 use std::sync::{Arc, OnceLock};
@@ -25,8 +25,6 @@ const OUTGOING_MAX: usize = 1024;
 const INCOMING_MAX: usize = 256;
 /// The minimum time between two connections to one peer.
 const RECONNECT_PAUSE: Duration = Duration::from_secs(1);
-/// The maximum size of a frame from a peer, which sends only short greetings and leader hints.
-const FRAME_BYTES_MAX: usize = 64 << 10;
 
 /// The channels between the node and the application's push sender.
 #[derive(Debug)]
@@ -137,16 +135,13 @@ async fn run_connection(
     first: Vec<u8>,
     queue: &mut broadcast::Receiver<Blob<MAX_SEEN_BYTES>>,
 ) -> Option<()> {
-    let file = &state.identity().committee;
-    let limits = Limits { bulk_frame_max: FRAME_BYTES_MAX, ..Limits::default() };
-    let key = file.committee.member(peer)?.link_key;
-    let (mut reader, mut writer) = connect_client(file.address(peer)?, key, &limits).await.ok()?;
-    writer.send(&[first]).await.ok()?;
+    let mut connection = ForwardingConnection::open(state, peer).await?;
+    connection.send_frame(first).await?;
     loop {
         tokio::select! {
-            frame = next_frame(queue) => writer.send(&[frame?]).await.ok()?,
+            frame = next_frame(queue) => connection.send_frame(frame?).await?,
             // Reading detects a closed connection before the next acknowledgement is lost on it.
-            frame = reader.next() => drop(frame.ok()??),
+            () = connection.closed() => return None,
         }
     }
 }

@@ -4,6 +4,7 @@ use super::clients::{
     Newcomers, PendingReplies, ProvenKeys, QueryBudget, QuerySenders, QueueLatency, RecentRequests,
     SessionOwners, SubscriberCount,
 };
+use super::forwarding::ForwardedMessages;
 use super::push::PushChannels;
 use super::{Attester, CopyPolicy, Recorder, SharedMembership};
 use crate::execution::Watches;
@@ -24,6 +25,7 @@ pub(crate) struct ServingState {
     pub(crate) changes: SharedMembership,
     pub(crate) past_evidence: PastEvidence,
     pub(crate) push: PushChannels,
+    pub(crate) forwarded: ForwardedMessages,
     pub(crate) retention: Arc<RetentionHold>,
     /// The ID for the next client connection. IDs are never reused, even across epochs.
     pub(crate) next_connection: AtomicU64,
@@ -73,6 +75,7 @@ impl ServingState {
             changes,
             past_evidence: PastEvidence::default(),
             push: PushChannels::default(),
+            forwarded: ForwardedMessages::default(),
             retention: Arc::default(),
             next_connection: AtomicU64::new(1),
             status: Arc::new(SharedStatus::new(identity)),

@@ -37,6 +37,8 @@ const ENTRIES: &[(&str, Handling)] = &[
     ("data/waiting-list", RETIRED),
     ("data/join-token", RETIRED),
     ("data/execution", RETIRED),
+    // The chat's waiting requests are signed for one cluster, and their senders still have them.
+    ("data/unconfirmed", RETIRED),
     // A backup stores the outcomes of its own blocks, and uses them only while it is unpacked.
     ("data/outcomes", RETIRED),
     ("data/backup.json", RETIRED),

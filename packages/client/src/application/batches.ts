@@ -7,6 +7,7 @@ import { Limiter, pause } from '../blobs/waiting.ts';
 import { HEDGE_MS, type Origin, type Replicas, UnreachableError } from '../client/replicas.ts';
 import type { Transport } from '../client/submit.ts';
 import { field, type Json } from '../encoding/json.ts';
+import { deliveryOf } from '../sending/delivery.ts';
 import type { Submission } from '../sending/submission.ts';
 import { listIn } from '../verify/attestation.ts';
 
@@ -33,7 +34,7 @@ export class Batches {
 
   /** Returns the transport for one attempt to send one of `count` waiting commands. */
   transportOf(submission: Submission, count: number, isOldest: boolean): Transport {
-    const { askedAtMs, payload } = submission;
+    const [{ askedAtMs }, { payload }] = [deliveryOf(submission), submission];
     const post: Transport['post'] = (origin, ...rest) => {
       // E3: the later requests may hold every slot while they wait for this one.
       if (isOldest) {
@@ -42,7 +43,7 @@ export class Batches {
       const limiter = this.#limiters.get(origin) ?? new Limiter(MAX_SUBMITS);
       this.#limiters.set(origin, limiter);
       return limiter.run(() =>
-        submission.askedAtMs === askedAtMs
+        deliveryOf(submission).askedAtMs === askedAtMs
           ? this.#replicas.post(origin, ...rest)
           : Promise.reject(new UnreachableError('the attempt ended before a connection was free')),
       );

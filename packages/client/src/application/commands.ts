@@ -6,6 +6,7 @@ import { Listeners } from '../browser/listeners.ts';
 import type { SignedRequest, Signer } from '../client/request.ts';
 import { areEqual, toHex } from '../encoding/bytes.ts';
 import { batching } from '../sending/batching.ts';
+import { deliveryOf } from '../sending/delivery.ts';
 import type { Proven } from '../sending/options.ts';
 import { Outbox } from '../sending/outbox.ts';
 import type { Sender } from '../sending/sender.ts';
@@ -38,6 +39,8 @@ export type Session = {
 type Tracked = Command & {
   /** Returns the command's ID in the outbox, once it is stored. */
   storedId(): number | null;
+  /** True while the command may be leaving the outbox without a result. */
+  isCancelling?: boolean;
   /** The call that waits for the result. A command from an earlier visit has none. */
   call?: { resolve(result: Result): void; reject(error: unknown): void };
 };
@@ -64,9 +67,10 @@ export class Commands {
   readonly drained = new Promise<void>((resolve) => (this.#onDrained = resolve));
   #after: Promise<void> | undefined;
   #isStarted = false;
+  #isNonceChecked: boolean;
 
   constructor(services: Services, { key, author, isShared, sendsSingly, sendsQueries = false }: Session) {
-    [this.#services, this.#key] = [services, key];
+    [this.#services, this.#key, this.#isNonceChecked] = [services, key, key.isNew];
     const { cluster } = services.membership;
     [this.#outbox, this.#results] = [new Outbox(this.#sessionIn(cluster)), new Results(this.#sessionIn(cluster))];
     const [missed, batches] = [new WeakMap<SignedRequest, number>(), new Batches(services.replicas)];
@@ -84,8 +88,9 @@ export class Commands {
         ...batching({
           batchSize: sendsSingly ? 1 : BATCH,
           // Another device may have used the stored nonce for an equal command. Its receipt would
-          // then pass for this command's.
-          ...(isShared && { currentNonce: () => this.#currentNonce() }),
+          // then pass for this command's. If the browser's data is an old copy, the last commands
+          // of a batch could get unused nonces, and be executed before the first ones.
+          currentNonce: async (count) => (isShared || (count > 1 && !this.#isNonceChecked) ? this.#currentNonce() : 0),
           // The author's signature makes a request's digest unguessable, as R16 requires.
           author,
           sendsQueries,
@@ -98,7 +103,7 @@ export class Commands {
       },
       transport: (submission) => {
         const { waiting } = this.#sender;
-        const isOldest = waiting.find(({ isOpen, request }) => isOpen && request !== null) === submission;
+        const isOldest = waiting.find(({ isOpen, signedPayload }) => isOpen && signedPayload !== null) === submission;
         return batches.transportOf(submission, sendsSingly ? 1 : waiting.length, isOldest);
       },
       record: (outcome, submission) => this.#record(outcome, submission),
@@ -112,6 +117,7 @@ export class Commands {
     for (let attempt = 0; ; attempt += 1) {
       const next = await abortable(caller.nextNonce(this.#key), closed);
       if (next !== null) {
+        this.#isNonceChecked = true;
         return next;
       }
       await retryPause(attempt, closed);
@@ -174,10 +180,10 @@ export class Commands {
     }
   }
 
-  /** Returns the command's verified result. `signal` ends the wait, but not a delivery. */
+  /** Returns the command's verified result. `signal` cancels it only while it has no nonce. */
   async execute(payload: Uint8Array, signal: AbortSignal): Promise<Result> {
     const submission = new Submission(payload);
-    const command: Tracked = { id: (lastId += 1), payload, storedId: () => submission.letter };
+    const command: Tracked = { id: (lastId += 1), payload, storedId: () => deliveryOf(submission).letter };
     const result = new Promise<Result>((resolve, reject) => (command.call = { resolve, reject }));
     this.#tracked.add(command);
     // A call that is aborted at once stores nothing.
@@ -193,10 +199,22 @@ export class Commands {
         command.call?.reject(new Error('the browser could not store the command. Check that the device has free space'));
       }
     });
-    return abortable(result, signal).catch((cause: unknown) => {
+    return abortable(result, signal).catch(async (cause: unknown) => {
       const message = 'the wait has ended, but the command may still be executed, so do not execute it again';
-      throw signal.aborted ? new OutcomeUnknownError(message, { cause }) : cause;
+      throw !signal.aborted || (await this.#cancel(command, submission)) ? cause : new OutcomeUnknownError(message, { cause });
     });
+  }
+
+  /** Returns true if the command will never be sent. A closed client leaves it to the next one. */
+  async #cancel(command: Tracked, submission: Submission): Promise<boolean> {
+    command.isCancelling = true;
+    const isCancelled = !this.#services.closed.aborted && (await this.#sender.cancel(submission).catch(() => false));
+    command.isCancelling = false;
+    if (isCancelled) {
+      this.#tracked.delete(command);
+    }
+    void this.#collect();
+    return isCancelled;
   }
 
   /** Returns the payloads in the outbox by their IDs, oldest first. */
@@ -226,7 +244,8 @@ export class Commands {
     }
   }
 
-  #record(outcome: Proven | null, { letter, nonce, request, payload }: Submission): Promise<void> {
+  #record(outcome: Proven | null, submission: Submission): Promise<void> {
+    const [{ nonce, payload }, { letter, request }] = [submission, deliveryOf(submission)];
     const { status, membership } = this.#services;
     let result: Result = null;
     if (outcome !== null && request !== null) {
@@ -249,8 +268,8 @@ export class Commands {
       return id === null ? [] : [{ command, id, isReturned: command.call !== undefined }];
     });
     const stored = await this.#stored();
-    const firstWaiting = known.findIndex(({ id }) => stored.has(id));
-    const done = firstWaiting < 0 ? known : known.slice(0, firstWaiting);
+    const firstWaiting = known.findIndex(({ id, command }) => stored.has(id) || command.isCancelling);
+    const done = (firstWaiting < 0 ? known : known.slice(0, firstWaiting)).filter(({ command }) => this.#tracked.has(command));
     if (done.length > 0 && !this.#services.closed.aborted) {
       const results = await this.#results.take(done);
       done.forEach(({ command, id }, at) => this.#settle(command, id, results[at] ?? null));

@@ -6,8 +6,11 @@ import type { Post } from './queue.ts';
 
 type BatchingOptions = {
   batchSize: number;
-  /** Asks the replicas for the next nonce before each batch, if other devices share the key. */
-  currentNonce?(): Promise<number>;
+  /**
+   * Called before each batch of `count` commands. It should return the replicas' next nonce if the
+   * stored one may be outdated, and otherwise 0.
+   */
+  currentNonce?(count: number): Promise<number>;
   /** M10: the key that the application sees as the commands' author. */
   author: Signer;
   /** R14: whether the payloads are ordered queries. */
@@ -15,14 +18,17 @@ type BatchingOptions = {
 };
 
 export type Batching = {
-  /** Turns the first letters into requests. Returns false if they have to wait for a nonce. */
-  signBatch(letters: QueuedMessage[], now: QueuedMessages, outbox: Outbox, post: Post<unknown>): Promise<boolean>;
+  /**
+   * Turns the first queued commands into requests. Returns false if they have to wait for a nonce.
+   */
+  signBatch(queued: QueuedMessage[], now: QueuedMessages, outbox: Outbox, post: Post<unknown>): Promise<boolean>;
 };
 
 export const batching = ({ batchSize, currentNonce, author, sendsQueries }: BatchingOptions): Batching => ({
   // An author's signature may be random, so the outbox must hold the finished requests.
-  async signBatch(letters, now, outbox, post) {
-    const next = Math.max(now.next, (await currentNonce?.()) ?? 0);
+  async signBatch(queued, now, outbox, post) {
+    const letters = queued.slice(0, batchSize);
+    const next = Math.max(now.next, (await currentNonce?.(letters.length)) ?? 0);
     if (next > now.next) {
       await outbox.advance(next);
     }
@@ -32,7 +38,7 @@ export const batching = ({ batchSize, currentNonce, author, sendsQueries }: Batc
       await post.takeUp(0, Infinity);
       return false;
     }
-    const signing = letters.slice(0, batchSize).map(async (letter, at) => {
+    const signing = letters.map(async (letter, at) => {
       const nonce = first + at;
       return { ...(await post.sign(nonce, letter.payload, author, sendsQueries)), nonce, reservedAtMs, letter };
     });

@@ -4,7 +4,7 @@ import type { SignedRequest } from '../client/request.ts';
 import type { Outcome, Transport } from '../client/submit.ts';
 import type { SigningKey } from '../storage/keys.ts';
 import type { Batching } from './batching.ts';
-import type { Submission } from './submission.ts';
+import type { Submission, SubmissionState } from './submission.ts';
 
 export type Proven = Outcome & { kind: 'agreed' | 'rejected' };
 
@@ -17,11 +17,11 @@ export type SenderOptions<S extends Submission> = {
   restore(payload: Uint8Array): S;
   /** The pauses between attempts. The last one repeats. */
   retryMs: readonly [number, ...number[]];
-  queue?: QueuePolicy | undefined;
+  queue?: QueuePolicy<S> | undefined;
   /** The ID of the cluster that this one continues. Its unexecuted requests are signed again. */
   previousCluster?: string | null;
   /** Returns true if a failure stays in `waiting`, also across visits, until it is dismissed. */
-  keepsFailure?(submission: S): boolean;
+  keepsFailure?(submission: S, state: SubmissionState): boolean;
   /** A committed command stays in `waiting` until the returned promise settles. */
   onAgreed?(outcome: Outcome & { kind: 'agreed' }, submission: S): unknown;
   /**
@@ -37,26 +37,36 @@ export type SenderOptions<S extends Submission> = {
   onError?(error: unknown): void;
   /** Replaces the HTTP requests of one attempt, for example to combine them with others. */
   transport?(submission: S): Transport;
+  /**
+   * Called when an attempt begins, for applications whose gateways can store a request and submit
+   * it later. Returns true once a gateway has done so. The sender still retries the request.
+   */
+  handOver?(request: SignedRequest, attempt: Promise<unknown>, submission: S): Promise<boolean>;
 };
 
 /** Decides which commands wait without a nonce until their turn, and how they become requests. */
-export type QueuePolicy = {
+export type QueuePolicy<S = Submission> = {
   /** Returns a command's lane, or `null` to bypass the queue. Each lane keeps its own order. */
   place(payload: Uint8Array): { lane: string; isUrgent: boolean } | null;
   /** Returns false for a stored lane that this sender must leave alone. */
   owns?(lane: string): boolean;
   /** Returns true if a rejected command returns to its position in the queue. */
-  isRetried(rejection: Outcome & { kind: 'rejected' }, request: SignedRequest): boolean;
+  isRetried(rejection: Outcome & { kind: 'rejected' }, request: SignedRequest, submission: S): boolean;
 } & (Preparing | Batching);
 
 /** A lane sends one command at a time, and computes its bytes at the last moment. */
 export type Preparing = {
   /** Returns the bytes to send. Every error except `UnsendableError` causes a retry. */
-  prepare(payload: Uint8Array): Promise<Uint8Array>;
+  prepare(payload: Uint8Array, lane: string): Promise<Uint8Array>;
   /**
-   * Checks prepared bytes before each attempt, and returns `null` if they may still be sent.
-   * Otherwise it returns a command that the application always rejects. That command uses up the
-   * nonce, and the original counts as rejected with the code `outdated`.
+   * Returns true if `prepared` would return to the queue whenever the `earlier` bytes do. It then
+   * need not wait for their outcome, once they are handed over.
+   */
+  sharesFate?(prepared: Uint8Array, earlier: Uint8Array): boolean;
+  /**
+   * Checks prepared bytes before each attempt until they are handed over, and returns `null` if
+   * they may still be sent. Otherwise it returns a command that the application always rejects.
+   * That command uses up the nonce, and the original counts as rejected with the code `outdated`.
    */
   substitute(prepared: Uint8Array): Promise<Uint8Array | null>;
 };

@@ -41,17 +41,17 @@ export type OutboxEntry = {
   /** The encoded operation. It is stored before signing, unless a second key must also sign it. */
   payload: Uint8Array | null;
   letter?: QueuedMessage | undefined;
+  /** Set once a gateway has stored the request, or once a substitute may have been sent for it. */
+  stage?: 'handed-over' | 'replaced' | undefined;
 };
+
+/** A letter that has a request. `payload` is the request's. */
+export type SentMessage = QueuedMessage & Pick<OutboxEntry, 'nonce' | 'stage'>;
 
 export type NewLetter = { lane: string; payload: Uint8Array; isUrgent: boolean };
 
 /** The queued letters, the letters that have a request, the first unused nonce and all requests. */
-export type QueuedMessages = {
-  waiting: QueuedMessage[];
-  sent: (QueuedMessage & { nonce: number })[];
-  next: number;
-  entries: OutboxEntry[];
-};
+export type QueuedMessages = { waiting: QueuedMessage[]; sent: SentMessage[]; next: number; entries: OutboxEntry[] };
 
 /**
  * Returns the first unreserved nonce from `next` on, or `null` if too many requests are pending.
@@ -67,6 +67,14 @@ export function freeNonce(next: number, entries: readonly OutboxEntry[], nowMs: 
   }
   return null;
 }
+
+/** Returns a lane's letters that may still return to the queue. */
+export const inFlight = ({ sent, next }: QueuedMessages, lane: string): SentMessage[] =>
+  sent.filter(({ room, nonce, stage }) => room === lane && (nonce >= next || stage === 'handed-over'));
+
+/** Returns true if an earlier letter only waits for the replicas, so that `letter` need not. */
+export const mayFollow = (letter: QueuedMessage, { id, nonce, stage }: SentMessage, { next }: QueuedMessages): boolean =>
+  stage === 'handed-over' && nonce >= next && id < letter.id;
 
 export class Outbox {
   readonly #session: string;
@@ -94,7 +102,9 @@ export class Outbox {
       const waiting = (await wait<QueuedMessage[]>(store('outbox').getAll(this.#range(this.#queueKey)))).sort(
         (a, b) => a.id - b.id,
       );
-      const sent = entries.flatMap(({ nonce, letter }) => (letter === undefined ? [] : [{ ...letter, nonce }]));
+      const sent = entries.flatMap(({ nonce, letter, payload, stage }) =>
+        letter && payload ? [{ ...letter, nonce, payload, stage }] : [],
+      );
       return body({ next, waiting, sent, entries }, store('outbox'), store('sessions'), wait);
     });
   }
@@ -126,8 +136,11 @@ export class Outbox {
     );
   }
 
-  /** Abandons a queued letter. It is deleted, or marked as failed if a `refusal` is given. */
-  failQueuedMessage(id: number, refusal?: string): Promise<void> {
+  /**
+   * Abandons a queued letter. It is deleted, or marked as failed if a `refusal` is given. Returns
+   * false if it is no longer in the queue.
+   */
+  failQueuedMessage(id: number, refusal?: string): Promise<boolean> {
     return this.#withQueue(({ waiting }, outbox) => {
       const letter = waiting.find((one) => one.id === id);
       if (refusal === undefined) {
@@ -135,6 +148,7 @@ export class Outbox {
       } else if (letter !== undefined) {
         outbox.put({ ...letter, refusal }, [this.#queueKey, id]);
       }
+      return letter !== undefined;
     });
   }
 
@@ -142,11 +156,17 @@ export class Outbox {
    * Assigns a nonce to a letter's payload, or returns `null` if it is not the letter's turn. Only
    * one tab can succeed. Throws if no nonce is free.
    */
-  claim(letter: QueuedMessage, payload: Uint8Array, nowMs: number): Promise<number | null> {
+  claim(
+    letter: QueuedMessage,
+    payload: Uint8Array,
+    nowMs: number,
+    sharesFate?: (earlier: Uint8Array) => boolean,
+  ): Promise<number | null> {
     return this.#withQueue((now, outbox) => {
       const first = now.waiting.find(({ room, refusal }) => room === letter.room && refusal === undefined);
-      // A letter in flight may return to the queue, so the next one must wait.
-      if (first?.id !== letter.id || now.sent.some(({ room, nonce }) => room === letter.room && nonce >= now.next)) {
+      // A letter in flight may return to the queue, so the next one must wait or return with it.
+      const isFree = inFlight(now, letter.room).every((one) => mayFollow(letter, one, now) && sharesFate?.(one.payload));
+      if (first?.id !== letter.id || !isFree) {
         return null;
       }
       const nonce = freeNonce(now.next, now.entries, nowMs);
@@ -157,6 +177,33 @@ export class Outbox {
       outbox.put(entry, [this.#session, nonce]);
       outbox.delete([this.#queueKey, letter.id]);
       return nonce;
+    });
+  }
+
+  /** Records that a gateway has stored this request, unless it is replaced or its nonce is used. */
+  markHandedOver(nonce: number): Promise<void> {
+    return this.#withQueue(({ next, entries }, outbox) => {
+      const entry = entries.find((one) => one.nonce === nonce);
+      if (entry !== undefined && entry.stage === undefined && nonce >= next) {
+        outbox.put({ ...entry, stage: 'handed-over' } satisfies OutboxEntry, [this.#session, nonce]);
+      }
+    });
+  }
+
+  /**
+   * Records that a substitute is about to be sent for this request. Returns false instead if the
+   * replicas have the request itself: it was handed over, or nothing else can have used its nonce.
+   * `executedBelow` is the next nonce according to the replicas.
+   */
+  markReplaced(nonce: number, executedBelow: number): Promise<boolean> {
+    return this.#withQueue(({ entries }, outbox) => {
+      const entry = entries.find((one) => one.nonce === nonce);
+      if (entry === undefined || entry.stage !== undefined) {
+        return entry?.stage !== 'handed-over';
+      } else if (nonce >= executedBelow) {
+        outbox.put({ ...entry, stage: 'replaced' } satisfies OutboxEntry, [this.#session, nonce]);
+      }
+      return nonce >= executedBelow;
     });
   }
 
@@ -175,10 +222,19 @@ export class Outbox {
 
   /** Marks a nonce as used. If its request `isKept`, the next visit fetches its outcome again. */
   readonly settle = batched<{ nonce: number; isKept: boolean }>((used) =>
-    this.advance(
-      Math.max(...used.map(({ nonce }) => nonce)) + 1,
-      used.flatMap(({ nonce, isKept }) => (isKept ? [] : nonce)),
-    ),
+    transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
+      const known = await wait<number | undefined>(store('sessions').get(this.#session));
+      store('sessions').put(Math.max(known ?? 0, ...used.map(({ nonce }) => nonce + 1)), this.#session);
+      for (const { nonce, isKept } of used) {
+        const key = [this.#session, nonce];
+        const kept = isKept ? await wait<OutboxEntry | undefined>(store('outbox').get(key)) : undefined;
+        if (kept === undefined) {
+          store('outbox').delete(key);
+        } else if (kept.stage === 'handed-over') {
+          store('outbox').put({ ...kept, stage: undefined } satisfies OutboxEntry, key);
+        }
+      }
+    }),
   );
 
   /** Returns the locally stored next nonce, or `null` before the first request. */
@@ -189,11 +245,10 @@ export class Outbox {
     return next ?? null;
   }
 
-  /** Records that all nonces below `next` have been executed, and deletes some requests. */
-  async advance(next: number, dropped: number[] = []): Promise<void> {
-    await transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
+  /** Records that all nonces below `next` have been executed. */
+  async advance(next: number): Promise<void> {
+    await transact(['sessions'], 'readwrite', async (store, wait) => {
       const known = await wait<number | undefined>(store('sessions').get(this.#session));
-      dropped.forEach((nonce) => store('outbox').delete([this.#session, nonce]));
       if (known === undefined || next > known) {
         await wait(store('sessions').put(next, this.#session));
       }
@@ -283,21 +338,6 @@ export class Outbox {
 
   async drop(nonce: number): Promise<void> {
     await transact(['outbox'], 'readwrite', (store, wait) => wait(store('outbox').delete([this.#session, nonce])));
-  }
-
-  /**
-   * Releases an abandoned request's nonce. Returns false instead if any tab has a later request,
-   * because that request would wait forever for the missing nonce.
-   */
-  async giveUp(nonce: number): Promise<boolean> {
-    return transact(['outbox'], 'readwrite', async (store, wait) => {
-      const entries = await wait<OutboxEntry[]>(store('outbox').getAll(this.#range()));
-      const isLast = entries.every((entry) => entry.nonce <= nonce);
-      if (isLast) {
-        await wait(store('outbox').delete([this.#session, nonce]));
-      }
-      return isLast;
-    });
   }
 
   /** Returns the requests that are unconfirmed, or rejected and not yet dismissed, oldest first. */

@@ -1,13 +1,23 @@
 /**
  * Commands that wait without a nonce ("letters"). Each lane has at most one letter or one batch in
  * flight across all tabs, so a letter that must be retried keeps its position in the queue (K8).
+ * Only a letter that was handed over can be followed by another, which would be retried with it.
  */
 
 import { coalesced } from '../browser/coalesced.ts';
 import type { SignedRequest, Signer } from '../client/request.ts';
 import { NO_RESPONSE, type Outcome } from '../client/submit.ts';
+import type { Delivery } from './delivery.ts';
 import type { Preparing, SenderOptions } from './options.ts';
-import type { NewLetter, Outbox, QueuedMessage, QueuedMessages } from './outbox.ts';
+import {
+  inFlight,
+  mayFollow,
+  type NewLetter,
+  type Outbox,
+  type QueuedMessage,
+  type QueuedMessages,
+  type SentMessage,
+} from './outbox.ts';
 import type { Submission, SubmissionState } from './submission.ts';
 
 const AGAIN_MS = 2_000;
@@ -19,10 +29,10 @@ export class UnsendableError extends Error {}
 export type Post<S> = {
   closed: AbortSignal;
   started(): Promise<void>;
-  waiting(): readonly S[];
-  adopt(letter: QueuedMessage): S;
+  waiting(): readonly Delivery<S>[];
+  adopt(letter: QueuedMessage): Delivery<S>;
   takeUp(from: number, below: number): Promise<void>;
-  finish(sending: S, state: SubmissionState): void;
+  finish(sending: Delivery<S>, state: SubmissionState): void;
   sign(nonce: number, payload: Uint8Array, author?: Signer, isQuery?: boolean): Promise<SignedRequest>;
 };
 
@@ -36,7 +46,7 @@ export class SendQueue<S extends Submission> {
   /** The retry timers of lanes whose letters are waiting for the replicas. */
   readonly #stuck = new Map<string, ReturnType<typeof setTimeout>>();
   /** The letters that the next transaction stores. */
-  readonly #unstored: (NewLetter & { sending: S })[] = [];
+  readonly #unstored: (NewLetter & { sending: Delivery<S> })[] = [];
   /** Serializes outbox changes with the updates of what this tab displays. */
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -52,10 +62,11 @@ export class SendQueue<S extends Submission> {
   }
 
   /** Queues the command and returns true, unless the policy lets it bypass the queue. */
-  take(sending: S): boolean {
-    const place = this.#options.queue?.place(sending.payload);
+  take(sending: Delivery<S>): boolean {
+    const place = this.#options.queue?.place(sending.submission.payload);
     if (place) {
-      this.#unstored.push({ ...place, payload: sending.payload, sending });
+      this.#unstored.push({ ...place, payload: sending.submission.payload, sending });
+      sending.taker = 'queue';
       sending.kept = this.#inTurn(() => this.#store());
     }
     return Boolean(place);
@@ -93,19 +104,30 @@ export class SendQueue<S extends Submission> {
     [...this.#stuck.keys()].forEach((lane) => this.#send(lane));
   }
 
-  drop(sending: S): void {
-    void this.#inTurn(async () => (sending.letter === null ? undefined : this.#outbox.failQueuedMessage(sending.letter)));
+  /** Deletes a letter unless it has a request, and then calls `onDropped` and returns true. */
+  drop(sending: Delivery<S>, onDropped?: () => void): Promise<boolean> {
+    return this.#inTurn(async () => {
+      const isDropped = sending.letter !== null && (await this.#outbox.failQueuedMessage(sending.letter));
+      if (isDropped) {
+        onDropped?.();
+      }
+      return isDropped;
+    });
   }
 
   /** Puts a rejected letter back in the queue if the policy retries it. Returns true if so. */
-  async takeBack(sending: S, request: SignedRequest, rejection: Outcome & { kind: 'rejected' }): Promise<boolean> {
-    if (sending.letter === null || sending.isHidden || !this.#options.queue?.isRetried(rejection, request)) {
+  async takeBack(sending: Delivery<S>, request: SignedRequest, rejection: Outcome & { kind: 'rejected' }): Promise<boolean> {
+    if (
+      sending.letter === null ||
+      sending.isHidden.value ||
+      !this.#options.queue?.isRetried(rejection, request, sending.submission)
+    ) {
       return false;
     }
     const lane = await this.#outbox.putBack(Number(request.nonce));
-    [sending.nonce, sending.request] = [null, null];
+    [sending.nonce.value, sending.request, sending.isHandedOver.value] = [null, null, false];
     // The letter may come from another tab, so make sure that `goOn` knows its lane.
-    this.#roundOf(lane ?? this.#options.queue.place(sending.payload)?.lane ?? '');
+    this.#roundOf(lane ?? this.#options.queue.place(sending.submission.payload)?.lane ?? '');
     return true;
   }
 
@@ -113,12 +135,21 @@ export class SendQueue<S extends Submission> {
    * Submits a request, or its substitute if the prepared bytes are outdated. If the substitute's
    * nonce is already used, the replicas already have the letter.
    */
-  async submit({ letter }: S, request: SignedRequest, attempt: (request: SignedRequest) => Promise<Outcome>): Promise<Outcome> {
+  async submit(
+    sending: Delivery<S>,
+    request: SignedRequest,
+    attempt: (request: SignedRequest) => Promise<Outcome>,
+  ): Promise<Outcome> {
     const { queue } = this.#options;
-    const needsNoCheck = letter === null || (queue !== undefined && 'signBatch' in queue);
+    const needsNoCheck = sending.letter === null || sending.isHandedOver.value || (queue !== undefined && 'signBatch' in queue);
     const substitute = needsNoCheck ? null : await queue?.substitute(request.payload).catch(() => undefined);
     if (!substitute) {
       return substitute === null ? attempt(request) : NO_RESPONSE;
+    }
+    // A substitute gets no receipt if the replicas have executed the letter and conceal it.
+    const next = await this.#options.nextNonce();
+    if (next === null || !(await this.#outbox.markReplaced(Number(request.nonce), next))) {
+      return next === null ? NO_RESPONSE : attempt(request);
     }
     const outcome = await attempt(await this.#post.sign(Number(request.nonce), substitute));
     if (outcome.kind !== 'rejected') {
@@ -168,23 +199,38 @@ export class SendQueue<S extends Submission> {
   /** Advances a lane's queue by one step. Returns true if another step can follow immediately. */
   async #step(lane: string): Promise<boolean> {
     const now = await this.#inTurn(() => this.#follow(lane));
-    // E5: a batch waits for all earlier receipts, because replicas remember only 64 requests.
-    const hasFailed = (id: number) => this.#post.waiting().some((one) => one.letter === id && one.isOver);
-    const sent = now.sent.filter((one) => one.room === lane && (this.isBatching ? !hasFailed(one.id) : one.nonce >= now.next));
-    if (sent.length > 0) {
-      // The queue continues when the requests in flight finish.
-      return !(await this.#takeUp(sent));
-    }
     const [letters, { queue }] = [now.waiting.filter((one) => one.room === lane && one.refusal === undefined), this.#options];
-    if (letters[0] === undefined || queue === undefined) {
+    const [letter, sent] = [letters[0], this.isBatching ? this.#beforeBatch(now, lane) : inFlight(now, lane)];
+    if (sent.length > 0 && !(await this.#takeUp(sent))) {
+      return true;
+    } else if (letter === undefined || queue === undefined || !sent.every((one) => mayFollow(letter, one, now))) {
+      // The queue continues when the requests in flight finish.
       return false;
     }
-    return 'signBatch' in queue ? queue.signBatch(letters, now, this.#outbox, this.#post) : this.#prepare(letters[0], queue);
+    return 'signBatch' in queue
+      ? sent.length === 0 && queue.signBatch(letters, now, this.#outbox, this.#post)
+      : this.#prepare(letter, queue, sent);
   }
 
-  async #prepare(letter: QueuedMessage, policy: Preparing): Promise<boolean> {
+  /**
+   * E5: a batch waits for all earlier receipts, because replicas remember only 64 requests. That
+   * includes the requests of earlier releases, which have no letter.
+   */
+  #beforeBatch({ entries }: QueuedMessages, lane: string): SentMessage[] {
+    const hasFailed = (nonce: number) => this.#post.waiting().some((one) => one.nonce.value === nonce && one.submission.isOver);
+    return entries.flatMap(({ nonce, payload, letter = { id: nonce, room: lane } }) =>
+      payload === null || letter.room !== lane || hasFailed(nonce) ? [] : { ...letter, nonce, payload },
+    );
+  }
+
+  async #prepare(letter: QueuedMessage, policy: Preparing, sent: SentMessage[]): Promise<boolean> {
     try {
-      await this.#outbox.claim(letter, await policy.prepare(letter.payload), Date.now());
+      const prepared = await policy.prepare(letter.payload, letter.room);
+      const sharesFate = (earlier: Uint8Array) => policy.sharesFate?.(prepared, earlier) === true;
+      if (!sent.every(({ payload }) => sharesFate(payload))) {
+        return false;
+      }
+      await this.#outbox.claim(letter, prepared, Date.now(), sharesFate);
     } catch (error) {
       if (!(error instanceof UnsendableError)) {
         throw error;
@@ -198,11 +244,11 @@ export class SendQueue<S extends Submission> {
    * Resumes the letters' requests, and returns true if this tab now awaits their outcomes. Another
    * tab may have just completed them.
    */
-  async #takeUp(sent: QueuedMessages['sent']): Promise<boolean> {
+  async #takeUp(sent: SentMessage[]): Promise<boolean> {
     const nonces = sent.map(({ nonce }) => nonce);
     await this.#post.takeUp(Math.min(...nonces), Math.max(...nonces) + 1);
     const waiting = this.#post.waiting();
-    return sent.every(({ id, nonce }) => waiting.some((one) => one.nonce === nonce || (one.letter === id && one.request)));
+    return sent.every(({ id, nonce }) => waiting.some((one) => one.nonce.value === nonce || (one.letter === id && one.request)));
   }
 
   /**
@@ -221,13 +267,15 @@ export class SendQueue<S extends Submission> {
     const shown = new Map(post.waiting().map((one) => [one.letter, one]));
     for (const letter of now.waiting.filter((one) => one.room === lane)) {
       const sending = shown.get(letter.id) ?? post.adopt(letter);
-      if (letter.refusal !== undefined && !sending.isOver) {
+      if (letter.refusal !== undefined && !sending.submission.isOver) {
         post.finish(sending, { kind: 'unsent', reason: letter.refusal });
-        await (this.#options.keepsFailure?.(sending) ? undefined : this.#outbox.failQueuedMessage(letter.id));
+        await (this.#options.keepsFailure?.(sending.submission, sending.state)
+          ? undefined
+          : this.#outbox.failQueuedMessage(letter.id));
       }
     }
     // Track the letters that another tab has sent, so that this tab shows their outcome too.
-    const sent = now.sent.filter(({ id }) => post.waiting().some((one) => one.letter === id && one.nonce === null));
+    const sent = now.sent.filter(({ id }) => post.waiting().some((one) => one.letter === id && one.nonce.value === null));
     return sent.length === 0 || (await this.#takeUp(sent)) ? now : this.#follow(lane);
   }
 }

@@ -10,6 +10,7 @@ import { type Outcome, submit } from '../client/submit.ts';
 import type { CoreClient } from '../core-client.ts';
 import { toHex } from '../encoding/bytes.ts';
 import type { SigningKey } from '../storage/keys.ts';
+import { type Delivery, deliveryOf } from './delivery.ts';
 import type { Proven, SenderOptions } from './options.ts';
 import { Outbox } from './outbox.ts';
 import { SendQueue } from './queue.ts';
@@ -18,10 +19,12 @@ import type { Submission, SubmissionState } from './submission.ts';
 /** The minimum pause between two attempts while the replicas are making progress. */
 const SOON_MS = 2_000;
 
+const CANCELLED = { kind: 'unsent', reason: 'it was cancelled' } as const;
+const LOST = { kind: 'lost', reason: 'no machine has proof that it arrived. Check that before you try again' } as const;
 const TOO_MANY = 'too many of your messages are waiting; send this one again after they are delivered';
 
 export class Sender<S extends Submission> {
-  readonly #waiting = cell<readonly S[]>([]);
+  readonly #waiting = cell<readonly Delivery<S>[]>([]);
   readonly #client: CoreClient;
   readonly #options: SenderOptions<S>;
   readonly #queue: SendQueue<S>;
@@ -38,8 +41,8 @@ export class Sender<S extends Submission> {
   #hasRest = false;
   /** Resolves once the session's next nonce is known. New requests wait for this. */
   #started: Promise<void> = Promise.resolve();
-  /** After a batch has failed, only its first request is retried. The others wait here. */
-  readonly #parked: S[] = [];
+  /** Of a failed batch, or of requests that were handed over, only the first is retried. */
+  readonly #parked: Delivery<S>[] = [];
 
   constructor(client: CoreClient, options: SenderOptions<S>) {
     const { key = client.key, previousCluster } = options;
@@ -50,19 +53,19 @@ export class Sender<S extends Submission> {
     this.#queue = new SendQueue(this.#outbox, options, {
       closed: client.closed,
       started: () => this.#started,
-      waiting: () => this.waiting,
+      waiting: () => this.#waiting.value,
       adopt: ({ id, payload }) => this.#show(options.restore(payload), id),
       takeUp: (from, below) => this.#takeUp(from, below),
       finish: (sending, state) => this.#finish(sending, state),
       sign: (...request) => this.#signed(...request),
     });
     client.onStatus((status) => status === 'online' && this.retryNow());
-    client.closed.addEventListener('abort', () => this.waiting.forEach(({ timer }) => clearTimeout(timer)));
+    client.closed.addEventListener('abort', () => this.#waiting.value.forEach(({ timer }) => clearTimeout(timer)));
   }
 
   /** The commands without an outcome and the kept failures, oldest first. */
   get waiting(): readonly S[] {
-    return this.#waiting.value;
+    return this.#waiting.value.map(({ submission }) => submission);
   }
 
   /**
@@ -107,18 +110,19 @@ export class Sender<S extends Submission> {
    * tracking. They were left by an earlier visit or another tab.
    */
   async #takeUp(from: number, below: number): Promise<void> {
-    const isLeft = (nonce: number) => nonce >= from && nonce < below && !this.waiting.some((sending) => sending.nonce === nonce);
-    for (const { nonce, bytes, digest, payload, letter } of await this.#outbox.waiting()) {
+    const isLeft = (nonce: number) =>
+      nonce >= from && nonce < below && !this.#waiting.value.some((sending) => sending.nonce.value === nonce);
+    for (const { nonce, bytes, digest, payload, letter, stage } of await this.#outbox.waiting()) {
       if (payload === null || !isLeft(nonce)) {
         continue;
       }
       const isSigned = bytes !== null && digest !== null;
       const request = isSigned ? { nonce: BigInt(nonce), digest, payload, bytes } : await this.#signed(nonce, payload);
       // A concurrent call may have resumed this request meanwhile.
-      const known = this.waiting.find((one) => one.letter === letter?.id);
+      const known = this.#waiting.value.find((one) => one.letter === letter?.id);
       if (isLeft(nonce) && (known?.request ?? null) === null) {
         const sending = known ?? this.#show(this.#options.restore(letter?.payload ?? payload), letter?.id);
-        [sending.nonce, sending.request] = [nonce, request];
+        [sending.nonce.value, sending.request, sending.isHandedOver.value] = [nonce, request, stage === 'handed-over'];
         void this.#submitNow(sending);
       }
     }
@@ -128,10 +132,11 @@ export class Sender<S extends Submission> {
    * Adds a request to `waiting`. Another tab's letter is inserted in sending order, ahead of
    * letters that are not stored yet.
    */
-  #show(sending: S, letter: number | null = null): S {
-    const at = this.waiting.findLastIndex((other) => letter === null || (other.letter ?? Infinity) < letter) + 1;
+  #show(submission: S, letter: number | null = null): Delivery<S> {
+    const sending = deliveryOf(submission);
+    const at = this.#waiting.value.findLastIndex((other) => letter === null || (other.letter ?? Infinity) < letter) + 1;
     sending.letter = letter;
-    this.#waiting.value = [...this.waiting.slice(0, at), sending, ...this.waiting.slice(at)];
+    this.#waiting.value = [...this.#waiting.value.slice(0, at), sending, ...this.#waiting.value.slice(at)];
     return sending;
   }
 
@@ -147,10 +152,10 @@ export class Sender<S extends Submission> {
   readonly #findNonce = coalesced(async () => this.#outbox.advance((await this.#options.nextNonce()) ?? 1));
 
   /** Sends a command until its outcome is proven. Outside the queue, `author` also signs it. */
-  send(sending: S, author: Signer | null = null): S {
-    const { payload } = this.#show(sending);
+  send(submission: S, author: Signer | null = null): S {
+    const [sending, { payload }] = [this.#show(submission), submission];
     if (this.#queue.take(sending)) {
-      return sending;
+      return submission;
     }
     const reserved = this.#numbering.then(() =>
       author === null ? this.#reserve(sending, payload) : this.#signWithAuthor(sending, payload, author),
@@ -163,13 +168,13 @@ export class Sender<S extends Submission> {
       (error: unknown) =>
         this.#finish(sending, { kind: 'unsent', reason: error instanceof Error ? error.message : String(error) }),
     );
-    return sending;
+    return submission;
   }
 
   /** Shows a command as failed without sending it. */
-  refuse(sending: S, reason: string): S {
-    this.#finish(this.#show(sending), { kind: 'unsent', reason });
-    return sending;
+  refuse(submission: S, reason: string): S {
+    this.#finish(this.#show(submission), { kind: 'unsent', reason });
+    return submission;
   }
 
   /**
@@ -178,57 +183,76 @@ export class Sender<S extends Submission> {
    */
   retryNow(): void {
     this.#queue.retryNow();
-    this.waiting.forEach((sending) => (sending.attempts = 0));
-    for (const sending of this.waiting.filter(({ isOpen, isAsking, request }) => isOpen && !isAsking && request !== null)) {
+    this.#waiting.value.forEach((sending) => (sending.attempts = 0));
+    for (const sending of this.#waiting.value.filter(
+      ({ isOpen, isAsking, request }) => isOpen && !isAsking && request !== null,
+    )) {
       this.#submitLater(sending, Math.max(0, sending.askedAtMs + Math.min(SOON_MS, this.#options.retryMs[0]) - Date.now()));
     }
   }
 
   /**
-   * Removes a request from the display. A pending request is abandoned and its nonce is released,
-   * unless later requests depend on it.
+   * Ends a command that has no nonce, and so cannot be executed. Returns false if it is too late. A
+   * nonce is never released, because a replica may already have its request.
    */
-  dismiss(sending: S): void {
-    const { nonce, request } = sending;
-    // An unsigned request may have lost its nonce to another request, so leave the nonce alone.
-    if (nonce === null || request === null) {
-      this.#queue.drop(sending);
+  async cancel(submission: S): Promise<boolean> {
+    const sending = deliveryOf(submission);
+    const end = () => {
+      sending.state = CANCELLED;
       this.#forget(sending);
-    } else if (sending.isOpen) {
-      sending.hide();
-      const freed = this.#outbox.giveUp(nonce).catch(() => false);
-      void freed.then((isFree) => (isFree ? this.#forget(sending) : undefined)).then(() => this.#queue.goOn());
+    };
+    if (!sending.isOpen || sending.nonce.value !== null || sending.taker === 'outbox') {
+      return false;
+    } else if (submission.isQueued) {
+      return this.#queue.drop(sending, end);
+    }
+    end();
+    return true;
+  }
+
+  /** Removes a command from the display. If it can no longer be cancelled, it is still sent. */
+  dismiss(submission: S): void {
+    const sending = deliveryOf(submission);
+    const nonce = sending.nonce.value;
+    if (sending.isOpen) {
+      sending.isHidden.value = true;
+      this.cancel(submission).catch((error: unknown) => this.#options.onError?.(error));
     } else {
       this.#forget(sending);
-      void this.#outbox.drop(nonce);
+      // An unsigned request may have lost its nonce to another request, so leave the nonce alone.
+      void (nonce === null || sending.request === null ? this.#queue.drop(sending) : this.#outbox.drop(nonce));
     }
   }
 
-  #forget(sending: S): void {
+  #forget(sending: Delivery<S>): void {
     clearTimeout(sending.timer);
-    this.#waiting.value = this.waiting.filter((other) => other !== sending);
+    this.#waiting.value = this.#waiting.value.filter((other) => other !== sending);
   }
 
   /** Returns true if a finished request stays visible until it is dismissed. */
-  #keepsInOutbox(sending: S, state: SubmissionState): boolean {
-    return !['agreed', 'elsewhere'].includes(state.kind) && this.#options.keepsFailure?.(sending) === true && !sending.isHidden;
+  #keepsInOutbox(sending: Delivery<S>, state: SubmissionState): boolean {
+    return (
+      !['agreed', 'elsewhere'].includes(state.kind) &&
+      this.#options.keepsFailure?.(sending.submission, state) === true &&
+      !sending.isHidden.value
+    );
   }
 
-  #finish(sending: S, state: SubmissionState): void {
+  #finish(sending: Delivery<S>, state: SubmissionState): void {
     sending.state = state;
     if (!this.#keepsInOutbox(sending, state)) {
       this.#forget(sending);
     }
   }
 
-  async #reserve(sending: S, payload: Uint8Array): Promise<number> {
+  async #reserve(sending: Delivery<S>, payload: Uint8Array): Promise<number> {
     await this.#started;
-    this.#checkNotCancelled(sending);
+    this.#endCancelling(sending);
     const nonce = await this.#outbox.reserve(Date.now(), payload);
     if (nonce === null) {
       throw new Error(TOO_MANY);
     }
-    sending.nonce = nonce;
+    sending.nonce.value = nonce;
     return nonce;
   }
 
@@ -236,7 +260,7 @@ export class Sender<S extends Submission> {
    * No other tab can sign for a second key, so the nonce is taken only together with the finished
    * request. A tab that closes while it signs then leaves no gap for later requests to wait behind.
    */
-  async #signWithAuthor(sending: S, payload: Uint8Array, author: Signer): Promise<number> {
+  async #signWithAuthor(sending: Delivery<S>, payload: Uint8Array, author: Signer): Promise<number> {
     await this.#started;
     for (;;) {
       const nonce = await this.#outbox.peekNonce(Date.now());
@@ -244,27 +268,29 @@ export class Sender<S extends Submission> {
         throw new Error(TOO_MANY);
       }
       const request = await this.#signed(nonce, payload, author);
-      this.#checkNotCancelled(sending);
+      this.#endCancelling(sending);
       const { bytes, digest } = request;
       if (await this.#outbox.storeSigned([{ nonce, reservedAtMs: Date.now(), bytes, digest, payload }])) {
-        [sending.nonce, sending.request] = [nonce, request];
+        [sending.nonce.value, sending.request] = [nonce, request];
         return nonce;
       }
     }
   }
 
-  #checkNotCancelled(sending: S): void {
-    if (!this.waiting.includes(sending)) {
-      throw new Error('it was cancelled');
+  /** Throws if the command was cancelled. Otherwise it is too late for that from now on. */
+  #endCancelling(sending: Delivery<S>): void {
+    if (!sending.isOpen) {
+      throw new Error(CANCELLED.reason);
     }
+    sending.taker = 'outbox';
   }
 
-  async #sign(sending: S, nonce: number, payload: Uint8Array): Promise<void> {
+  async #sign(sending: Delivery<S>, nonce: number, payload: Uint8Array): Promise<void> {
     try {
       sending.request = await this.#signed(nonce, payload);
     } catch (error) {
       // The user is told that the request was not sent, so a later visit must not send it.
-      sending.nonce = null;
+      sending.nonce.value = null;
       await this.#outbox.drop(nonce);
       throw error;
     }
@@ -274,7 +300,7 @@ export class Sender<S extends Submission> {
     return signRequest(this.#key, this.#client.committee.clientDomain, BigInt(nonce), payload, author, isQuery);
   }
 
-  async #submitNow(sending: S): Promise<void> {
+  async #submitNow(sending: Delivery<S>): Promise<void> {
     const [{ request }, { closed }, { retryMs, isLost, onError, onProgress }] = [sending, this.#client, this.#options];
     if (request === null || sending.isAsking || !sending.isOpen || closed.aborted) {
       return;
@@ -282,18 +308,18 @@ export class Sender<S extends Submission> {
     clearTimeout(sending.timer);
     sending.isAsking = true;
     const isBehind = () =>
-      this.#queue.isBatching && this.waiting.some((one) => one.isOpen && (one.nonce ?? Infinity) < request.nonce);
+      (this.#queue.isBatching || sending.isHandedOver.value) &&
+      this.#waiting.value.some((one) => one.isOpen && (one.nonce.value ?? Infinity) < request.nonce);
     let isDone = false;
     try {
       const outcome = await this.#queue.submit(sending, request, (one) => this.#attempt(sending, one));
       const isProven = outcome.kind === 'agreed' || outcome.kind === 'rejected';
+      sending.state = isProven ? sending.state : outcome;
       if (isProven || (!isBehind() && (await isLost?.(request)))) {
         // A closed client leaves the request to the next one, which can report its result.
         closed.throwIfAborted();
         await this.#conclude(sending, request, isProven ? outcome : null);
         isDone = true;
-      } else {
-        sending.state = outcome;
       }
     } catch (error) {
       onError?.(error);
@@ -301,45 +327,60 @@ export class Sender<S extends Submission> {
     [sending.isAsking, sending.askedAtMs] = [false, Date.now()];
     if (isDone) {
       // A command that has returned to the queue may already have its next request.
-      [sending, ...this.#parked.splice(0)].forEach((one) => this.waiting.includes(one) && void this.#submitNow(one));
+      [sending, ...this.#parked.splice(0)].forEach((one) => this.#waiting.value.includes(one) && void this.#submitNow(one));
       void this.#takeRest().catch(() => undefined);
       onProgress?.();
       this.#queue.goOn();
     } else if (isBehind()) {
       this.#parked.push(sending);
-    } else if (this.waiting.includes(sending) && !closed.aborted) {
+    } else if (this.#waiting.value.includes(sending) && !closed.aborted) {
       this.#submitLater(sending, retryMs[sending.attempts] ?? retryMs.at(-1));
       sending.attempts += 1;
       void this.#takeUpEarlier(request).catch(() => undefined);
     }
   }
 
-  async #attempt(sending: S, request: SignedRequest): Promise<Outcome> {
+  async #attempt(sending: Delivery<S>, request: SignedRequest): Promise<Outcome> {
     const { replicas, committee, describe, onLie } = this.#client;
-    const transport = this.#options.transport?.(sending) ?? replicas;
-    const { outcome, liars } = await submit(transport, committee, this.#key.publicKey, request, undefined, describe);
+    const transport = this.#options.transport?.(sending.submission) ?? replicas;
+    const attempt = submit(transport, committee, this.#key.publicKey, request, undefined, describe);
+    this.#handOver(sending, request, attempt).catch((error: unknown) => this.#options.onError?.(error));
+    const { outcome, liars } = await attempt;
     liars.forEach(({ replica, reason }) => onLie(replica, `it answered your request with an invalid proof: ${reason}`));
     return outcome;
   }
 
-  #submitLater(sending: S, waitMs: number | undefined): void {
+  async #handOver(sending: Delivery<S>, request: SignedRequest, attempt: Promise<unknown>): Promise<void> {
+    // A substitute is handed over too, because later requests wait for its nonce.
+    if (
+      (await this.#options.handOver?.(request, attempt, sending.submission)) &&
+      sending.request === request &&
+      !sending.isHandedOver.value
+    ) {
+      sending.isHandedOver.value = true;
+      await this.#outbox.markHandedOver(Number(request.nonce));
+      this.#queue.goOn();
+    }
+  }
+
+  #submitLater(sending: Delivery<S>, waitMs: number | undefined): void {
     clearTimeout(sending.timer);
     sending.timer = setTimeout(() => void this.#submitNow(sending), waitMs);
   }
 
   /** Handles a request whose nonce is used. `outcome` is `null` if its receipt is gone for good. */
-  async #conclude(sending: S, request: SignedRequest, outcome: Proven | null): Promise<void> {
+  async #conclude(sending: Delivery<S>, request: SignedRequest, outcome: Proven | null): Promise<void> {
     const { record, onAgreed } = this.#options;
     const isTakenBack = outcome?.kind === 'rejected' && (await this.#queue.takeBack(sending, request, outcome));
-    const state = outcome ?? ({ kind: 'elsewhere' } as const);
+    const state = outcome ?? LOST;
     if (!isTakenBack) {
-      await record?.(outcome, sending);
+      await record?.(outcome, sending.submission);
       const settled = this.#outbox.settle({ nonce: Number(request.nonce), isKept: this.#keepsInOutbox(sending, state) });
       // Without a record, a storage failure only makes the next visit submit the request again.
       await (record ? settled : settled.catch(() => undefined));
     }
     if (outcome?.kind === 'agreed') {
-      await (async () => onAgreed?.(outcome, sending))().catch(() => undefined);
+      await (async () => onAgreed?.(outcome, sending.submission))().catch(() => undefined);
     } else if (outcome === null || outcome.code === 'nonce-reused') {
       await this.#findNonce().catch(() => undefined);
     }

@@ -1,65 +1,68 @@
 /** One command and its progress. */
 
-import { cell } from '../browser/cell.ts';
-import type { SignedRequest } from '../client/request.ts';
 import type { Outcome } from '../client/submit.ts';
+import { Delivery } from './delivery.ts';
 
-/** `elsewhere` means that this tab gets no outcome, usually because another tab has received it. */
-export type SubmissionState = { kind: 'sending' | 'elsewhere' } | { kind: 'unsent'; reason: string } | Outcome;
+/**
+ * `elsewhere` means that this tab gets no outcome, because another tab has received it. `lost`
+ * means that the request's nonce is used, but no receipt shows by which request.
+ */
+export type SubmissionState = { kind: 'sending' | 'elsewhere' } | { kind: 'unsent' | 'lost'; reason: string } | Outcome;
 
-/** An application extends this class with what it displays. Only the sender changes its fields. */
+/** An application extends this class with what it displays. */
 export class Submission {
   /** The command as the application sent it, before `QueuePolicy.prepare`. */
   readonly payload: Uint8Array;
+  readonly #delivery: Delivery<unknown> = new Delivery(this);
   /** Resolves with the final state, such as committed, rejected or never sent. */
-  readonly end: Promise<SubmissionState>;
-  /** Resolves once the command is stored and so survives a reload, or storing it has failed. */
-  kept: Promise<unknown> = Promise.resolve();
-  /** The request's nonce, once one has been assigned. */
-  nonce: number | null = null;
-  request: SignedRequest | null = null;
-  /** The command's ID in the queue, if it goes through the queue. */
-  letter: number | null = null;
-  isAsking = false;
-  askedAtMs = 0;
-  attempts = 0;
-  timer: ReturnType<typeof setTimeout> | undefined;
-  readonly #state = cell<SubmissionState>({ kind: 'sending' });
-  readonly #isHidden = cell(false);
-  #resolve!: (state: SubmissionState) => void;
+  readonly end: Promise<SubmissionState> = this.#delivery.end;
 
   constructor(payload: Uint8Array) {
     this.payload = payload;
-    this.end = new Promise((resolve) => (this.#resolve = resolve));
+  }
+
+  /** Resolves once the command is stored and so survives a reload, or storing it has failed. */
+  get kept(): Promise<unknown> {
+    return this.#delivery.kept;
+  }
+
+  /** The request's nonce, once one has been assigned. Until then, the command can be cancelled. */
+  get nonce(): number | null {
+    return this.#delivery.nonce.value;
+  }
+
+  /** True while the command waits in a lane of the queue. */
+  get isQueued(): boolean {
+    const { taker, letter } = this.#delivery;
+    return this.isOpen && this.nonce === null && (taker === 'queue' || letter !== null);
+  }
+
+  /** The command as it was signed, after `QueuePolicy.prepare`. */
+  get signedPayload(): Uint8Array | null {
+    return this.#delivery.request?.payload ?? null;
   }
 
   get state(): SubmissionState {
-    return this.#state.value;
+    return this.#delivery.state;
   }
 
-  set state(state: SubmissionState) {
-    this.#state.value = state;
-    if (!this.isOpen) {
-      this.#resolve(state);
-    }
-  }
-
-  /** True if it was dismissed. It is still submitted if later requests depend on its nonce. */
+  /** True if it was dismissed when it could no longer be cancelled. */
   get isHidden(): boolean {
-    return this.#isHidden.value;
+    return this.#delivery.isHidden.value;
   }
 
-  hide(): void {
-    this.#isHidden.value = true;
+  /** True once `SenderOptions.handOver` has succeeded for its request. */
+  get isHandedOver(): boolean {
+    return this.#delivery.isHandedOver.value;
   }
 
   /** True while the command has no proven outcome and is still being retried. */
   get isOpen(): boolean {
-    return ['sending', 'pending', 'unproven'].includes(this.state.kind);
+    return this.#delivery.isOpen;
   }
 
-  /** True if the command was rejected or never sent, and so will never be committed. */
+  /** True if the command was rejected, never sent, or lost. */
   get isOver(): boolean {
-    return this.state.kind === 'rejected' || this.state.kind === 'unsent';
+    return ['rejected', 'unsent', 'lost'].includes(this.state.kind);
   }
 }

@@ -6,6 +6,7 @@ export { decodeManifest } from '../../src/blobs/manifest.ts';
 export { QueryClient } from '../../src/client/query-client.ts';
 export { signRequest } from '../../src/client/request.ts';
 export { latestCommitteeOf } from '../../src/committee/current-committee.ts';
+export { deliveryOf } from '../../src/sending/delivery.ts';
 export { Outbox } from '../../src/sending/outbox.ts';
 export { checkAnswer, provenBlock, readAnswer, signedDigest } from '../../src/verify/answer.ts';
 export { attestationBytes } from '../../src/verify/attestation.ts';

@@ -18,6 +18,7 @@ pub mod subscriptions;
 mod summary;
 mod titles;
 mod usage;
+pub mod writers;
 
 pub(crate) use blobs::blob_access;
 pub(crate) use usage::usage;

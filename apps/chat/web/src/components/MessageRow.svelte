@@ -5,7 +5,7 @@
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { escapeName } from '../lib/text/escape.ts';
   import { placeOf } from '../lib/browser/rows.ts';
-  import { clock, dayName, dayOf, machineTime, originalTime } from '../lib/text/times.ts';
+  import { clock, dayName, dayOf, fullTime, machineTime, originalTime } from '../lib/text/times.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { lazy } from '../state/lazy.svelte.ts';
@@ -151,6 +151,7 @@
     {#if isBare(message)}<p class="text" dir="auto"><span class="words">{message.text}</span></p>{:else}{@render more(
         message,
       )}{/if}
+    {#if message.writtenUs !== undefined}<p class="t12 dim">Written {fullTime(message.writtenUs, now.today)}</p>{/if}
   {/snippet}
   {#snippet actions(message: MessageItem)}
     {#if lazy.parts !== null}<lazy.parts.MessageActions {room} item={message} />{/if}

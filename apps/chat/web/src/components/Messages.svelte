@@ -8,7 +8,6 @@
   import { plural } from '../lib/text/english.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
-  import { Gestures } from '../state/gestures.svelte.ts';
   import { lazy } from '../state/lazy.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { VisibleRows } from '../state/visible-rows.ts';
@@ -49,11 +48,19 @@
       .filter(({ key }) => key === chat.me)
       .map(({ index }) => ({ index, content: room.entries.at(index)?.entry.content ?? '' })),
   );
-  let pending = $derived(
+  let outgoing = $derived(
     notShownYet(
       chat.sender.waiting.filter((one) => one.room === room.name && !one.isHidden && !room.hasLater),
       own,
     ),
+  );
+  let pending = $derived(chat.unconfirmed.inbox?.rowsOf(room, outgoing) ?? outgoing);
+  /** Changes whenever the status below a waiting message may change its height. */
+  let pendingLayout = $derived(
+    pending.length + chat.sender.waiting.length > 0 && [
+      chat.cluster.shown,
+      outgoing.map((one) => [one.state, one.isHandedOver, one.isWithdrawn]),
+    ],
   );
   /** The room's uploads, except those whose message has just appeared. */
   let uploads = $derived(
@@ -189,7 +196,7 @@
   }
 
   $effect(() => {
-    void [items, pending, uploads, uploadLayout, room.composer.leaving, width, viewport.height];
+    void [items, pending, pendingLayout, uploads, uploadLayout, room.composer.leaving, width, viewport.height];
     untrack(() => viewport.isAtEnd && !room.hasLater && viewport.follow());
   });
   $effect(() => {
@@ -201,6 +208,7 @@
       viewport.height,
       width,
       pending,
+      pendingLayout,
       uploads,
       uploadLayout,
       room.composer.leaving,
@@ -325,18 +333,18 @@
     }
   }
 
-  const gestures = untrack(() => new Gestures(room));
+  let gestures = $derived(lazy.parts && new lazy.parts.Gestures(untrack(() => room)));
   function moved(event: PointerEvent) {
     if (event.pointerType === 'mouse' && !viewport.isMoving) {
       activatePointed();
     }
-    gestures.move(event);
+    gestures?.move(event);
   }
 
   function pressed(event: PointerEvent) {
     wanted = undefined;
     const photo = (event.target as Element).closest<HTMLElement>('[data-photo]')?.dataset['photo'];
-    gestures.press(event, photo === undefined ? indexOf(event.target) : Number(photo), chat.version > 1);
+    gestures?.press(event, photo === undefined ? indexOf(event.target) : Number(photo), chat.version > 1);
   }
 </script>
 
@@ -359,15 +367,15 @@
   onfocusin={(event) => (active = indexOf(event.target))}
   onpointerdown={pressed}
   onpointermove={moved}
-  onpointerup={() => gestures.lift()}
-  onpointercancel={() => gestures.cancel()}
+  onpointerup={() => gestures?.lift()}
+  onpointercancel={() => gestures?.cancel()}
 >
   {#if items.length === 0 && pending.length === 0 && uploads.length === 0 && room.composer.leaving.length === 0}
     <Empty {room} />
   {:else}
     <ol bind:this={list} style:padding-top="{viewport.above}px">
       {#each viewport.shown as item (item.index)}
-        {@const pulled = holds(item, gestures.pulled?.index) ? gestures.pulled : null}
+        {@const pulled = gestures && holds(item, gestures.pulled?.index) ? gestures.pulled : null}
         <li
           data-index={item.index}
           class={{ found: item.index === wanted, pulled }}
@@ -388,8 +396,16 @@
         </li>
       {/each}
       {#if viewport.below > 0}<li aria-hidden="true" style:height="{viewport.below}px"></li>{/if}
-      {#each pending as one (one)}<PendingRow {room} {one} />{/each}
-      {#if !room.hasLater && lazy.parts !== null}<lazy.parts.Uploads {room} {uploads} />{/if}
+      {#each pending as one (one)}
+        {#if 'payload' in one}<PendingRow {room} {one} />{:else if lazy.parts !== null}<lazy.parts.UnconfirmedRow
+            {room}
+            {one}
+          />{/if}
+      {/each}
+      {#if !room.hasLater && lazy.parts !== null}<lazy.parts.Uploads {room} {uploads} /><lazy.parts.WaitingFor
+          {room}
+          hasRows={pending.length + uploads.length > 0}
+        />{/if}
     </ol>
   {/if}
 </div>

@@ -51,6 +51,10 @@
     if (failed.some((one) => one.room === room.name)) {
       return 'Not sent';
     }
+    const unconfirmed = chat.unconfirmed.inbox?.previewOf(room.name);
+    if (unconfirmed !== undefined) {
+      return unconfirmed;
+    }
     if (room.latest === null) {
       return isEmpty(room) ? 'No messages to show' : room.access === 'public' ? 'Public room' : 'Private room';
     }

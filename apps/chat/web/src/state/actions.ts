@@ -14,6 +14,7 @@ import type { MessageItem } from '../lib/chat/timeline.ts';
 import type { Written } from '../lib/chat/drafts.ts';
 import { isSameEmoji } from '../lib/text/emoji-comparison.ts';
 import { directRoom } from '../lib/encryption/digests.ts';
+import { clusterNowMs } from '../lib/status/cluster-clock.ts';
 import { sentence } from '../lib/text/english.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
@@ -29,7 +30,8 @@ function write(
   notify: readonly string[] = [],
 ): OutgoingRequest {
   const after = room.isLoaded ? room.entries.newest : null;
-  return chat.sender.send({ kind: 'post-content', room: room.name, notify, content: encodeContent(content) }, after);
+  const dated = content.kind === 'text' ? { ...content, writtenUs: Math.round(clusterNowMs()) * 1_000 } : content;
+  return chat.sender.send({ kind: 'post-content', room: room.name, notify, content: encodeContent(dated) }, after);
 }
 
 /** Returns the keys of the users that a text mentions, excluding its author. */
@@ -153,7 +155,7 @@ export function roleIn(chat: Chat, room: RoomInfo | undefined, { key, role }: Pe
 
 /** Returns a sentence that explains why a request failed, or `''` if it did not fail. */
 export function failureMessage(end: OutgoingState): string {
-  return end.kind === 'rejected' ? sentence(end.reason) : end.kind === 'unsent' ? sentence(end.reason) : '';
+  return 'reason' in end ? sentence(end.reason) : '';
 }
 
 /** Submits an operation other than a message. Returns an error message, or `''` on success. */

@@ -18,7 +18,7 @@ import {
   Trust,
 } from 'outvote-client/core';
 import { field, type Json, toHex } from 'outvote-client/encoding';
-import type { Committee } from 'outvote-client/verify';
+import type { Committee, Statement } from 'outvote-client/verify';
 import { provenEntry } from '../lib/chat/entries.ts';
 import type { Operation } from '../lib/chat/operations.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
@@ -39,7 +39,6 @@ import { Cluster } from './cluster.svelte.ts';
 import { CheckedLists } from '../lib/devices/checked-lists.ts';
 import { OwnDevices } from './devices/own.svelte.ts';
 import { CommitteeFollower } from './committee-follower.svelte.ts';
-import { encryptingQueue } from './encrypted-send-queue.ts';
 import { Live } from './live.ts';
 import { namedRoom, openRoom, showRoom } from './navigation.ts';
 import { Notifier } from './notifier.ts';
@@ -51,6 +50,7 @@ import { Rooms } from './rooms.svelte.ts';
 import { EncryptedRooms } from './encryption/encrypted-rooms.svelte.ts';
 import { ChatSender } from './sender.ts';
 import type { OutgoingRequest, OutgoingState } from './outgoing-request.ts';
+import { Unconfirmed } from './unconfirmed/unconfirmed.svelte.ts';
 import { view } from './view.svelte.ts';
 
 /** The maximum number of user names that are searched for lookalikes. */
@@ -89,6 +89,7 @@ export class Chat {
   readonly invitationFlow = new InvitationFlow();
   readonly attachments = new Attachments(this);
   readonly blobs = new Blobs(this);
+  readonly unconfirmed = new Unconfirmed(this);
   readonly notifications = new Notifications(({ room, index }) => room !== '' && this.goTo(room, index));
   readonly notifier = new Notifier(this, this.notifications);
   /** Set once it has been loaded, in a chat that supports push notifications. */
@@ -146,7 +147,7 @@ export class Chat {
     this.encryption = source.opener = new EncryptedRooms(this);
     this.rooms.appearances.encrypted = (room) => this.encryption.marks.of(room)?.title;
     this.sender = new ChatSender(client, cluster, {
-      queue: encryptingQueue(this.encryption.sealing),
+      ...this.unconfirmed.senderOptions(),
       previousCluster: clusterBefore(clusterId),
       onAgreed: (outcome, sending) => this.#agreed(outcome, sending),
     });
@@ -374,13 +375,17 @@ export class Chat {
     }
     const { end, room } = await invitationFlow.redeem(this, invitationFlow.invitation, name);
     if (room === null) {
-      invitationFlow.end(invitationFlow.errorText || (end.kind === 'unsent' ? sentence(end.reason) : ''));
+      invitationFlow.end(invitationFlow.errorText || (end.kind === 'unsent' || end.kind === 'lost' ? sentence(end.reason) : ''));
       this.follow();
     } else {
       await this.rooms.learn(room);
       this.rooms.enter(room);
       this.open(room);
     }
+  }
+
+  get freshStatements(): Statement[] {
+    return this.#statements.fresh();
   }
 
   /** Raises the freshness mark to this block, so that later queries see the user's own write. */

@@ -2,17 +2,23 @@
  * K8: the send queue for everything written to a room that may be encrypted. Each item (a "letter")
  * is stored on this device as plaintext and is encrypted when its turn comes. Each room is one lane
  * of the client's queue. A removed member sees "Not sent", and gets no signed rejection.
+ *
+ * A text for a public room is queued only while the device is offline, so that it can be cancelled.
  */
 
 import type { QueuePolicy } from 'outvote-client/core';
 import { toHex } from 'outvote-client/encoding';
 import { digest } from 'outvote-client/verify';
+import { readEncrypted } from '../lib/encryption/message.ts';
+import type { OutgoingRequest } from './outgoing-request.ts';
 import { decodeWritten, encodeOperation, encodeWritten, type Written } from '../lib/chat/operations.ts';
 
 /** K4: a response about a room's key is fresh for this long after its query was signed. */
 const FRESH_MS = 5_000;
 /** The rejection codes after which a letter is encrypted again and resent. */
 const OVERTAKEN = ['outdated', 'key-outdated', 'text-not-sealed', 'nonce-reused'];
+/** The start of a public room's lane. No room's name has a control character. */
+const PUBLIC = '\n';
 
 /**
  * Returns a function that is true until `FRESH_MS` have passed by either clock. The monotonic clock
@@ -37,22 +43,46 @@ export type Encryptor = {
   isCurrent(written: Written): Promise<boolean>;
 };
 
-export function encryptingQueue(encryptor: Encryptor): QueuePolicy {
+export type Connection = {
+  /** Returns true if a text for this public room must wait on the device. */
+  mustWait(room: string): boolean;
+  isNotebook(room: string): boolean;
+  /** Throws unless a replica responds. */
+  check(): Promise<unknown>;
+  /** U3: resolves once this tab's requests that take somebody's access to the room have ended. */
+  exclusions(room: string): Promise<unknown>;
+};
+
+function roomKeyOf(prepared: Uint8Array): string {
+  return toHex(readEncrypted(decodeWritten(prepared)?.content ?? new Uint8Array())?.id ?? new Uint8Array());
+}
+
+export function encryptingQueue(encryptor: Encryptor, connection?: Connection): QueuePolicy<OutgoingRequest> {
   /** The freshness of each payload that was not submitted yet, by its digest. */
   const freshnessChecks = new Map<string, () => boolean>();
   return {
     place(payload) {
       const written = decodeWritten(payload);
-      return written && encryptor.mayBeEncrypted(written.room)
-        ? { lane: written.room, isUrgent: encryptor.isUrgent(written) }
+      if (written && encryptor.mayBeEncrypted(written.room)) {
+        return { lane: written.room, isUrgent: encryptor.isUrgent(written) };
+      }
+      return written?.content[0] === 0 && connection?.mustWait(written.room)
+        ? { lane: PUBLIC + written.room, isUrgent: false }
         : null;
     },
-    isRetried: ({ code }) => OVERTAKEN.includes(code),
-    async prepare(payload) {
+    isRetried: ({ code }, _, { isWithdrawn }) => OVERTAKEN.includes(code) && !isWithdrawn,
+    // Synchronised drafts would use up the nonces that messages need while the quorum is missing.
+    sharesFate: (prepared, earlier) =>
+      !connection?.isNotebook(decodeWritten(prepared)?.room ?? '') && roomKeyOf(prepared) === roomKeyOf(earlier),
+    async prepare(payload, lane) {
       const written = decodeWritten(payload);
       if (written === null) {
         throw new Error('only a later version of the app can send this message');
+      } else if (lane.startsWith(PUBLIC) && !encryptor.mayBeEncrypted(written.room)) {
+        await connection?.check();
+        return payload;
       }
+      await connection?.exclusions(written.room);
       const { content, isFresh } = await encryptor.seal(written);
       const prepared = encodeWritten({ ...written, content });
       freshnessChecks.set(toHex(digest(prepared)), isFresh);
@@ -64,7 +94,7 @@ export function encryptingQueue(encryptor: Encryptor): QueuePolicy {
       const [written, name] = [decodeWritten(prepared), toHex(digest(prepared))];
       const isFresh = freshnessChecks.get(name)?.();
       freshnessChecks.delete(name);
-      return written === null || isFresh || (await encryptor.isCurrent(written))
+      return written === null || isFresh || !encryptor.mayBeEncrypted(written.room) || (await encryptor.isCurrent(written))
         ? null
         : encodeOperation({ kind: 'hide-message', room: written.room, index: Number.MAX_SAFE_INTEGER });
     },

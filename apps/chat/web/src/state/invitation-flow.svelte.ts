@@ -165,7 +165,7 @@ export class InvitationFlow {
       // The link was not used, so it stays valid for another attempt.
       return { end: { kind: 'unsent', reason: error instanceof Error ? error.message : String(error) }, room: null };
     }
-    const reason = end.kind === 'rejected' ? end.reason : end.kind === 'unsent' ? end.reason : '';
+    const reason = 'reason' in end ? end.reason : '';
     // Keep the invitation if only the name was rejected, so that the user can try another.
     const isAboutName = end.kind === 'rejected' && ['name-taken', 'bad-name'].includes(end.code);
     if (!isAboutName) {

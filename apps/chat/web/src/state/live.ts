@@ -230,6 +230,8 @@ export class Live {
     const json = parsed(data);
     if (kind === 'evidence') {
       await cluster.takeEvidence(json);
+    } else if (kind === 'unconfirmed') {
+      this.#chat.unconfirmed.refresh();
     } else if (kind === 'entries') {
       const page = await source.verifyPushed(json, origin);
       if (page !== null) {
@@ -261,7 +263,7 @@ export class Live {
    * mark.
    */
   #tick(): void {
-    const { cluster, committee, rooms, sender, source } = this.#chat;
+    const { cluster, committee, rooms, sender, source, unconfirmed } = this.#chat;
     const { mark, present, isUncertain, all } = this.#statements;
     cluster.take(all);
     if (this.#isOutside !== this.#chat.isOutside) {
@@ -290,6 +292,10 @@ export class Live {
     if (mark > this.#marks.looked) {
       this.#marks.looked = mark;
       sender.retryNow();
+      void unconfirmed.inbox?.settle();
+    }
+    if (!this.#isIdle && unconfirmed.isPolled && this.#isDue('unconfirmed', OFFLINE_MS)) {
+      unconfirmed.refresh();
     }
     if (rooms.current !== null && rooms.current.block < mark && this.#isDue('room', ROOM_MS)) {
       void rooms.current.refresh();

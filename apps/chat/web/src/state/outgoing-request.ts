@@ -1,9 +1,13 @@
 /** One outgoing request, with the message that it shows while it waits. */
 
+import { cell } from 'outvote-client/browser';
 import { Submission, type SubmissionState } from 'outvote-client/core';
 import { toHex } from 'outvote-client/encoding';
+import { digest } from 'outvote-client/verify';
 import { type Content, decodeContent } from '../lib/chat/content.ts';
 import { decodeWritten } from '../lib/chat/operations.ts';
+import { scoped } from '../lib/storage/scope.ts';
+import { readSetting, saveSetting } from '../lib/storage/settings.ts';
 
 export type OutgoingState = SubmissionState;
 
@@ -25,11 +29,12 @@ export class OutgoingRequest extends Submission {
   readonly content: string;
   readonly decoded: Content;
   /**
-   * The index of the room's newest displayed entry at the time of sending. It is set only for posts
-   * from this visit.
+   * The index of the room's newest displayed entry at the time of sending. For a post from an
+   * earlier visit, it is -1 if the time of writing makes the content unique, and otherwise `null`.
    */
   readonly after: number | null;
   readonly sentAtMs = Date.now();
+  readonly #isWithdrawn = cell(false);
 
   constructor(payload: Uint8Array, after: number | null = null) {
     super(payload);
@@ -37,7 +42,23 @@ export class OutgoingRequest extends Submission {
     this.room = message?.room ?? null;
     this.content = message?.content ?? '';
     this.decoded = decodeContent(this.content);
-    this.after = after;
+    this.after = after ?? ('writtenUs' in this.decoded ? -1 : null);
+  }
+
+  get #withdrawalPlace(): string {
+    return scoped(`outvote.withdrawn.${toHex(digest(this.payload))}`);
+  }
+
+  /** U4: true if the user has asked, in any tab, to delete this message once it is confirmed. */
+  get isWithdrawn(): boolean {
+    return this.#isWithdrawn.value || readSetting(this.#withdrawalPlace) === true;
+  }
+
+  /** Stores that request until the message has an outcome. */
+  withdraw(): void {
+    this.#isWithdrawn.value = true;
+    saveSetting(this.#withdrawalPlace, true);
+    this.end.then(({ kind }) => kind !== 'elsewhere' && localStorage.removeItem(this.#withdrawalPlace)).catch(() => undefined);
   }
 
   get isUnanswered(): boolean {

@@ -21,7 +21,7 @@ export async function uploadPieces(chat: Chat, room: string, upload: Upload, pla
     const data = stored.slice(number * CHUNK_BYTES, (number + 1) * CHUNK_BYTES);
     const operation = { kind: 'put-piece', room, file: bytesOf(ready.file), size: stored.length, number, data } as const;
     const end = await chat.sender.send(operation).end;
-    if (end.kind === 'rejected' || end.kind === 'unsent') {
+    if ('reason' in end) {
       throw new Error(end.reason);
     }
     upload.sent = Math.min(ready.size, upload.sent + data.length);

@@ -2,29 +2,59 @@
 
 import type { CoreClient, Sender, SenderOptions, Signer } from 'outvote-client/core';
 import { toHex } from 'outvote-client/encoding';
+import { provenEntry } from '../lib/chat/entries.ts';
 import { isPart } from '../lib/chat/invitation.ts';
-import { encodeOperation, type Operation } from '../lib/chat/operations.ts';
+import { decodeWritten, encodeOperation, type Operation } from '../lib/chat/operations.ts';
+import { withdrawalIndex } from '../lib/chat/withdrawal.ts';
 import { signedNonce } from '../lib/client/nonces.ts';
 import type { Cluster } from './cluster.svelte.ts';
-import { OutgoingRequest } from './outgoing-request.ts';
+import { OutgoingRequest, type OutgoingState } from './outgoing-request.ts';
 
 /** These pauses are long, because the event stream causes a retry as soon as one can succeed. */
 const RETRY_MS = [3_000, 6_000, 12_000, 30_000, 60_000] as const;
 
-type Options = Pick<SenderOptions<OutgoingRequest>, 'key' | 'queue' | 'previousCluster' | 'onAgreed'>;
+/** U6: how often to ask for the receipt of a request whose nonce is already used. */
+const RECEIPT_ATTEMPTS = 4;
+
+export type SenderSettings = Pick<
+  SenderOptions<OutgoingRequest>,
+  'key' | 'queue' | 'previousCluster' | 'onAgreed' | 'handOver'
+> & {
+  /** Returns the index of a message that the room already shows. */
+  indexOf?(request: OutgoingRequest): number | undefined;
+};
 
 export class ChatSender {
   readonly #sender: Sender<OutgoingRequest>;
+  readonly #options: SenderSettings;
+  /** The withdrawn messages whose deletion is in the outbox. */
+  readonly #deleted = new WeakSet<OutgoingRequest>();
 
-  constructor(client: CoreClient, cluster: Pick<Cluster, 'currentBlock'>, options: Options) {
+  constructor(
+    client: CoreClient,
+    cluster: Pick<Cluster, 'currentBlock'> & Partial<Pick<Cluster, 'shown'>>,
+    options: SenderSettings,
+  ) {
     const session = toHex((options.key ?? client.key).publicKey);
+    const nextNonce = async () => signedNonce(client.replicas, client.committee, session, await cluster.currentBlock());
+    const missed = new WeakMap<object, number>();
+    this.#options = options;
     this.#sender = client.openSender({
       ...options,
       retryMs: RETRY_MS,
-      nextNonce: async () => signedNonce(client.replicas, client.committee, session, await cluster.currentBlock()),
+      nextNonce,
       restore: (payload) => new OutgoingRequest(payload),
       // The failures of other operations are reported by their callers.
-      keepsFailure: ({ room }) => room !== null,
+      keepsFailure: (request, { kind }) =>
+        request.room !== null && (kind === 'lost' ? options.indexOf?.(request) === undefined : !request.isWithdrawn),
+      record: (outcome, request) => this.#deleteIfWithdrawn(outcome, request),
+      isLost: async (request) => {
+        // Without a quorum, one liar can withhold the receipt.
+        const isUsed = cluster.shown?.trust.isEnough === true && ((await nextNonce()) ?? 0) > request.nonce;
+        const count = (missed.get(request) ?? 0) + Number(isUsed);
+        missed.set(request, count);
+        return count >= RECEIPT_ATTEMPTS;
+      },
     });
   }
 
@@ -52,7 +82,44 @@ export class ChatSender {
     this.#sender.retryNow();
   }
 
+  /** Removes a request from the display. A post that has no outcome yet is withdrawn. */
   dismiss(request: OutgoingRequest): void {
+    if (request.isOpen && decodeWritten(request.payload) !== null) {
+      void this.withdraw(request);
+    }
     this.#sender.dismiss(request);
+  }
+
+  /** U4: cancels a post if it is only on this device, and otherwise queues its deletion. */
+  async withdraw(request: OutgoingRequest): Promise<void> {
+    if (await this.#sender.cancel(request).catch(() => false)) {
+      return;
+    }
+    request.withdraw();
+    const { room, signedPayload, isOpen } = request;
+    if (isOpen && room !== null && signedPayload !== null) {
+      this.send({ kind: 'hide-message', room, index: withdrawalIndex(signedPayload) });
+    }
+    // The outcome may have been recorded a moment ago.
+    await this.#deleteIfWithdrawn(await request.end, request);
+  }
+
+  async #deleteIfWithdrawn(end: OutgoingState | null, request: OutgoingRequest): Promise<void> {
+    const room = decodeWritten(request.payload)?.room;
+    if (room === undefined || !request.isWithdrawn || this.#deleted.has(request)) {
+      return;
+    }
+    // Another tab may have stored the withdrawal, which this tab must now clean up.
+    request.withdraw();
+    const index = end?.kind === 'agreed' ? provenEntry(end.verdict)?.index : this.#options.indexOf?.(request);
+    if (index !== undefined) {
+      this.#deleted.add(request);
+      const deletion = this.send({ kind: 'hide-message', room, index });
+      await deletion.kept;
+      // If no nonce is free, the message's own end frees one.
+      if (deletion.nonce === null) {
+        void request.end.then(() => this.send({ kind: 'hide-message', room, index }));
+      }
+    }
   }
 }

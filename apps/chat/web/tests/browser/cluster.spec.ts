@@ -183,13 +183,13 @@ test('a private room is hidden until the user is invited, and a removed user’s
   await openRoom(guest, 'porch');
   await expect(title(guest)).toHaveText('porch');
   await post(guest, 'good evening');
-  await guest.route(/submit/, (route) => route.abort());
+  await guest.route(/submit|unconfirmed/, (route) => route.abort());
   await write(guest, 'one more thing');
   await owner.locator('.by').getByRole('button', { name: 'guest' }).click();
   await owner.getByRole('button', { name: 'Mute guest in this room' }).click();
   await owner.getByRole('button', { name: 'Mute guest', exact: true }).click();
   await expect(guest.locator('.silenced')).toBeVisible();
-  await guest.unroute(/submit/);
+  await guest.unroute(/submit|unconfirmed/);
   const refused = guest.locator('li[data-state=rejected]');
   await expect(refused).toContainText('Not sent: a moderator has muted or banned you in this room.');
   // Nothing that was refused is lost when the page is loaded anew, until it is dismissed.

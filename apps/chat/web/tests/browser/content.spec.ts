@@ -246,7 +246,7 @@ test('a picture is scaled, sent in pieces, and seen by all; a file is saved', as
 test('a caption survives a reload during its file’s upload', async ({ page }) => {
   await post(other, 'which wall?');
   await act(page, 'which wall?', 'Reply');
-  await page.route(/submit/, (route) => route.abort());
+  await page.route(/submit|unconfirmed/, (route) => route.abort());
   await page.locator('input[type=file]').setInputFiles({ name: 'wall.txt', mimeType: 'text/plain', buffer: Buffer.from('high') });
   await composer(page).fill('this one');
   await composer(page).press('Enter');
@@ -254,7 +254,7 @@ test('a caption survives a reload during its file’s upload', async ({ page }) 
   await expect(composer(page)).toHaveValue('');
   await page.reload();
   await expect(composer(page)).toHaveValue('this one');
-  await page.unroute(/submit/);
+  await page.unroute(/submit|unconfirmed/);
   await composer(page).press('Enter');
   await expect(lines(other, 'this one').locator('.quote')).toContainText('which wall?');
   await page.reload();

@@ -280,7 +280,7 @@ test('the recovery code restores the account, also on other machines, and its us
 
   // A recovery that is cut off leaves the code's secret for a day.
   const cut = await visit(cluster.url(3), TABLET);
-  await cut.route(/submit/, (route) => route.abort());
+  await cut.route(/submit|unconfirmed/, (route) => route.abort());
   await press(cut, 'Use a recovery code');
   await recover(cut, code);
   await expect.poll(() => keptSecrets(cut)).toBe(1);

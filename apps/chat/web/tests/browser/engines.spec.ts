@@ -14,6 +14,7 @@ import { createCertificate } from '../support/https.ts';
 import { fromCamera } from '../support/pictures.ts';
 import { freePorts } from '../support/ports.ts';
 import { PrivateCluster } from '../support/private.ts';
+import { inEach, read, write } from '../support/scenes.ts';
 import { foundIn } from '../support/sealed.ts';
 import { encodeFrames, stretchMediaTimeouts, VIDEO, webmOf } from '../support/video.ts';
 import { type Session, until } from '../support/webdriver.ts';
@@ -45,19 +46,6 @@ const test = base.extend<{ world: World }>({
   },
 });
 
-/** Plays a scene in several browsers at once. A failure reports what the page showed. */
-async function inEach(browsers: Session[], scene: (browser: Session) => Promise<unknown>): Promise<void> {
-  const play = (browser: Session) =>
-    scene(browser).catch(async (cause: unknown) => {
-      const shown = await browser.evaluate(() => document.body.innerText).catch(() => 'nothing, because the page is frozen');
-      throw new Error(`${browser.name} failed. It shows:\n${shown}`, { cause });
-    });
-  await Promise.all(browsers.map(play));
-}
-
-/** Waits for a message whose receipt this browser has verified. */
-const read = (browser: Session, text: string) => browser.find('li[data-index] [data-check=checked]', text);
-
 /** Waits until every browser has read the message that each browser ended with its own name. */
 const readAll = (all: Session[], text: string) =>
   inEach(all, async (browser) => {
@@ -65,12 +53,6 @@ const readAll = (all: Session[], text: string) =>
       await read(browser, `${text} ${name}`);
     }
   });
-
-async function write(browser: Session, text: string): Promise<void> {
-  await browser.find('.log li[data-index], .log .empty');
-  await browser.type('.composer textarea', text);
-  await browser.press('Send', '.composer > .send');
-}
 
 async function attach(browser: Session, path: string, caption: string): Promise<void> {
   await browser.type('input[type=file]', path);

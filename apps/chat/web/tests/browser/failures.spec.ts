@@ -340,7 +340,7 @@ test('another tab sends a closed tab’s pending message, which would block its 
 });
 
 // Faults: F-K03
-test('a message cancelled in one tab is still sent if another tab has written since', async ({ context }) => {
+test('a message that may have left the device keeps its nonce when it is deleted', async ({ context }) => {
   const [one, two] = await twoTabs(context);
   const isThere = holdBack('given up');
   // The second tab has no answer yet, and does not know what it waits for.
@@ -352,8 +352,8 @@ test('a message cancelled in one tab is still sent if another tab has written si
   await expect(two.locator('li[data-state=sending]')).toBeVisible();
   // It says so before it has its place behind the first one.
   await expectUnanswered(two, 2);
-  await one.getByRole('button', { name: 'Cancel' }).click();
-  await expect(waiting(one)).toHaveCount(0);
+  await one.getByRole('button', { name: 'Delete' }).click();
+  await expect(waiting(one).first()).toContainText('Will be deleted');
   await one.unroute('**/api/v1/submit');
   await expect.poll(isThere).toBe(true);
 });

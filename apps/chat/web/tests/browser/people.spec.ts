@@ -186,7 +186,7 @@ test('a draft stays in its room through an invitation, a reload and a removal', 
 
   let release: () => void = () => undefined;
   const released = new Promise<void>((resolve) => (release = resolve));
-  await guest.route(/submit/, (route) => released.then(() => route.continue()));
+  await guest.route(/submit|unconfirmed/, (route) => released.then(() => route.continue()));
   await openLink();
   await press(guest, 'Join');
   await press(guest, 'Not now');

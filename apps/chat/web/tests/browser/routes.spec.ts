@@ -35,6 +35,8 @@ const ROUTES = [...QUERIES, 'statements', 'live statements', 'live entries', 're
 const UNSIGNED = ['cluster', 'heard'];
 /** What machines sign about themselves. `hostile.spec.ts` lies on these routes. */
 const ATTESTED = ['profiles', 'nonces'];
+/** These are asked only if a message is slow to be confirmed. `night.spec.ts` has their lies. */
+const UNCONFIRMED = ['unconfirmed', 'users of keys'];
 
 /** Lies of the page's own replica. The others wait with the truth until the page has met each. */
 class Liar {
@@ -186,5 +188,7 @@ test('no lie on any route is ever shown, and the liar alone is named', async ({ 
     });
   }
   // A route that is added to the page gets its lies here.
-  expect([...proxies.routes].filter((route) => ![...ROUTES, 'live', ...UNSIGNED, ...ATTESTED].includes(route))).toEqual([]);
+  expect(
+    [...proxies.routes].filter((route) => ![...ROUTES, 'live', ...UNSIGNED, ...ATTESTED, ...UNCONFIRMED].includes(route)),
+  ).toEqual([]);
 });

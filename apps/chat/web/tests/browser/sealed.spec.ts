@@ -156,7 +156,7 @@ test('messages written offline are sent once and in order, and a removed member 
   // The first is sealed while Eve is in the room, and gets no further.
   const [lost, left] = [[] as string[], [] as string[]];
   let isInTunnel = true;
-  await ben.context().route('**/api/v1/submit', (route) => {
+  await ben.context().route(/submit|unconfirmed$/, (route) => {
     const line = lineIn(route.request());
     (isInTunnel ? lost : left).push(...(line === null ? [] : [line.slice(2, 66)]));
     return isInTunnel ? route.abort() : route.continue();

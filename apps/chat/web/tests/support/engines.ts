@@ -92,6 +92,8 @@ const FIREFOX_PREFERENCES = {
   'browser.newtab.preload': false,
 };
 
+type Engine = 'Chromium' | 'Firefox' | 'WebKit';
+
 export class Engines {
   readonly #home: string;
   readonly #proxyPort: number;
@@ -102,12 +104,12 @@ export class Engines {
     [this.#home, this.#proxyPort] = [home, proxyPort];
   }
 
-  /** Starts the three browsers, whose drivers listen on `port` and the next two ports. */
-  async start(port: number): Promise<Session[]> {
+  /** Starts the named browsers, whose drivers listen on `port` and the next ports. */
+  async start(port: number, names: readonly Engine[] = ['Chromium', 'Firefox', 'WebKit']): Promise<Session[]> {
     await mkdir(join(this.#home, 'firefox'), { recursive: true });
     await this.#speakers();
-    const starting = { Chromium: this.#chromium(port), Firefox: this.#firefox(port + 1), WebKit: this.#webKit(port + 2) };
-    return Promise.all(Object.entries(starting).map(async ([name, transport]) => new Session(name, await transport)));
+    const starters = { Chromium: this.#chromium, Firefox: this.#firefox, WebKit: this.#webKit };
+    return Promise.all(names.map(async (name, at) => new Session(name, await starters[name].call(this, port + at))));
   }
 
   async stop(): Promise<void> {

@@ -31,6 +31,7 @@ const QUERIES: Record<number, string> = {
   18: 'titles',
   20: 'devices',
   21: 'my devices',
+  23: 'users of keys',
   24: 'seals',
   25: 'roster',
   26: 'rotations',

@@ -53,7 +53,7 @@ export async function allReplicas(demo: Demo): Promise<TestCluster> {
 
 /** Returns the operation that a page submits, or `null` for any other HTTP request. */
 export function operationIn(request: Request): Uint8Array | null {
-  if (!request.url().endsWith('/api/v1/submit') || request.method() !== 'POST') {
+  if (!/\/api\/v1\/(submit|unconfirmed)$/.test(request.url()) || request.method() !== 'POST') {
     return null;
   }
   const reader = new Reader(bytesOf((request.postDataJSON() as { request: string }).request));

@@ -44,13 +44,7 @@ function links() {
   const chat = {
     committee: { cluster },
     me: '02'.repeat(32),
-    encryption: {
-      room: plain,
-      isRoomEncrypted: no,
-      mayBeEncrypted: no,
-      mustBeEncrypted: no,
-      sealing: { trying: (work: () => unknown) => work() },
-    },
+    encryption: { room: plain, isRoomEncrypted: no, mayBeEncrypted: no, mustBeEncrypted: no },
     source: { invitations: () => Promise.resolve([]) },
     sender: { send },
     rooms: { refresh: plain },

@@ -19,6 +19,7 @@ import { freshness } from '../../src/state/encrypted-send-queue.ts';
 import { People } from '../../src/lib/chat/people.ts';
 import { findInvitee } from '../../src/state/encryption/inviting.ts';
 import type { EncryptedRoom } from '../../src/lib/encryption/room.ts';
+import { MessageEncryptor } from '../../src/state/encryption/message-encryptor.ts';
 import { EncryptedRooms } from '../../src/state/encryption/encrypted-rooms.svelte.ts';
 
 // Outside of a page nothing follows these values, and the storage is in memory.
@@ -109,7 +110,8 @@ test('K4: a page that was just loaded writes under no key that a struck-off devi
   const known = new Map<string, unknown>();
   const second = { number: 2, at: () => new Set([bob]) };
   const lists = { known: known.get.bind(known), of: (person: string) => Promise.resolve(known.set(person, second).get(person)) };
-  const { sealing } = visit({ lists });
+  const chat = { encryption: visit({ lists }), devices: { addedMs: null }, committee: { cluster: new Uint8Array(32) } };
+  const sealing = new MessageEncryptor(chat as unknown as Chat);
   const told = { id, number: 1, isOutdated: false, untilUs: Infinity } as EncryptionState;
   const checked = { seats: [{ person: bob, list: 1, keys: [bob, phone] }] };
   const room = { checked, number: 1, refresh: () => told, checkOrigin: () => undefined } as unknown as EncryptedRoom;

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test, { mock } from 'node:test';
 import { CoreClient, Replicas, Trust } from 'outvote-client/core';
 import { fromHex, toHex } from 'outvote-client/encoding';
-import { Outbox } from 'outvote-client/test-support/protocol';
+import { deliveryOf, Outbox } from 'outvote-client/test-support/protocol';
 import { digest } from 'outvote-client/verify';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { ChatSender } from '../../src/state/sender.ts';
@@ -209,7 +209,7 @@ test('a tab that closes while a second key signs does not block later requests',
   // If the tab was only slow, it signs again with the next nonce.
   finishSigning?.();
   await until(() => sent(unmoved).length === 2);
-  assert.equal(redeeming.request?.nonce, 3n);
+  assert.equal(redeeming.nonce, 3);
 });
 
 test('what a tab signs while another takes it along is sent once', async () => {
@@ -262,7 +262,7 @@ test('a replica whose next number is no number keeps nobody from writing', async
 
 test('news ends the long pauses of what waits, also if the attempt that it brings fails', async () => {
   const { old } = await browser(29);
-  const sending = old.waiting[0] ?? assert.fail();
+  const sending = deliveryOf(old.waiting[0] ?? assert.fail());
   const attempt = async (afterMs: number) => {
     mock.timers.tick(afterMs);
     assert.ok(sending.isAsking, `after ${afterMs} ms`);

@@ -133,3 +133,15 @@ test('an entry that was disproved leaves no trace', () => {
   timeline.drop(0);
   assert.deepEqual(timeline.items(), []);
 });
+
+// U5
+test('a message shows when it was written only if it was confirmed much later', () => {
+  const writtenUs = entry(0, 'ada', text('')).timeUs;
+  const dated = { ...text('good night'), writtenUs };
+  assert.deepEqual(
+    rows([entry(0, 'ada', dated, 0.01), entry(1, 'ada', dated, 8), entry(2, 'ada', text('undated'), 8)]).map(
+      (row) => row.writtenUs,
+    ),
+    [undefined, writtenUs, undefined],
+  );
+});

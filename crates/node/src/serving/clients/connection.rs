@@ -220,6 +220,10 @@ async fn read(id: ConnectionId, reader: FrameReader, context: &Arc<ConnectionCon
                 wait = pace.charge(Instant::now(), SIGNING_COST);
                 context.state.push.receive(seen).await;
             }
+            ToReplica::Forwarded(message) => {
+                wait = pace.charge(Instant::now(), LOOKUP_COST);
+                context.state.forwarded.receive(message).await;
+            }
             about if Callers::handles(&about) => match callers.handle(about) {
                 Some(cost) => wait = pace.charge(Instant::now(), cost),
                 None => return tokio::time::sleep(BAD_SIGNATURE_PAUSE).await,
@@ -265,6 +269,7 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
         | ToReplica::Ask { .. }
         | ToReplica::Query { .. }
         | ToReplica::Seen(_)
+        | ToReplica::Forwarded(_)
         | ToReplica::Introduce { .. }
         | ToReplica::WatchQuery { .. }
         | ToReplica::UnwatchQuery { .. }

@@ -19,8 +19,10 @@ export type Text = {
   nick?: string;
   /** The secret that decrypts the reported message, if that message is encrypted. */
   secret?: string;
+  /** U5: when the author wrote the text, by the author's own account. */
+  writtenUs?: number;
 };
-export type File = Omit<Text, 'kind' | 'reported' | 'secret'> & {
+export type File = Omit<Text, 'kind' | 'reported' | 'secret' | 'writtenUs'> & {
   kind: 'file';
   /** The SHA-256 digest of the whole file, or its blob ID if `blob` is set. */
   file: string;
@@ -99,6 +101,7 @@ const TEXT_FIELDS = {
   reported: (reader: Reader) => reader.option(place),
   nick,
   secret: (reader: Reader) => reader.option(key) ?? undefined,
+  writtenUs: (reader: Reader) => reader.option(number) ?? undefined,
 };
 const FILE_FIELDS = { key: (reader: Reader) => reader.option(key) ?? undefined, nick };
 
@@ -119,7 +122,7 @@ function read(kind: number, reader: Reader): Content {
         text: text(reader),
         reply: reader.option(number),
         originalTimeUs: reader.option(number),
-        ...lastFields<Pick<Text, 'reported' | 'nick' | 'secret'>>(reader, TEXT_FIELDS),
+        ...lastFields<Pick<Text, 'reported' | 'nick' | 'secret' | 'writtenUs'>>(reader, TEXT_FIELDS),
       };
     case 1:
       return { kind: 'edit', index: number(reader), text: text(reader) };
@@ -188,12 +191,16 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
   switch (content.kind) {
     case 'text': {
       const writer = new Writer().u8(0).string(content.text).option(content.reply, index).option(content.originalTimeUs, index);
-      const { reported, secret } = content;
-      if (reported !== undefined) {
-        writer.option(reported, (to, at) => index(to.string(at.room), at.index));
+      const { reported, writtenUs } = content;
+      const secret = (reported && content.secret) ?? null;
+      if (reported !== undefined || writtenUs !== undefined) {
+        writer.option(reported ?? null, (to, at) => index(to.string(at.room), at.index));
       }
-      // The byte 0 encodes the absent nickname, because a report never has one.
-      return (reported && secret !== undefined ? writer.u8(0).u8(1).fixed(bytesOf(secret), 32) : writer).bytes();
+      if (secret !== null || writtenUs !== undefined) {
+        // The byte 0 encodes the absent nickname, because the web app imports no messages.
+        writer.u8(0).option(secret, (to, hex) => to.fixed(bytesOf(hex), 32));
+      }
+      return (writtenUs === undefined ? writer : writer.option(writtenUs, index)).bytes();
     }
     case 'edit':
       return index(new Writer().u8(1), content.index).string(content.text).bytes();

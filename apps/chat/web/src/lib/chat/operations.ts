@@ -63,7 +63,7 @@ export type Operation =
   | { kind: 'set-role'; room: string; person: Uint8Array; role: Role }
   | { kind: 'restrict'; room: string; person: Uint8Array; what: 'mute' | 'ban'; untilUs: number };
 
-const NUMBERS: Record<Operation['kind'], number> = {
+export const NUMBERS: Record<Operation['kind'], number> = {
   register: 0,
   'create-room': 1,
   join: 2,
@@ -232,7 +232,14 @@ export function decodeWritten(bytes: Uint8Array): Written | null {
   });
 }
 
-function decoded<T>(bytes: Uint8Array, read: (number: number, reader: Reader) => T | null): T | null {
+/** Returns true if the operation removes or bans somebody from the room, or may revoke a device. */
+export function isExclusion(operation: Uint8Array, room: string): boolean {
+  // A restriction ends with its kind and its end time.
+  const isRemoval = operation[0] === NUMBERS.remove || (operation[0] === NUMBERS.restrict && operation.at(-9) === 1);
+  return operation[0] === NUMBERS['set-devices'] || (isRemoval && new Reader(operation.subarray(1)).string(MAX_BYTES) === room);
+}
+
+export function decoded<T>(bytes: Uint8Array, read: (number: number, reader: Reader) => T | null): T | null {
   try {
     const reader = new Reader(bytes);
     const value = read(reader.u8(), reader);

@@ -24,6 +24,7 @@ export type Query =
   | { kind: 'ticket'; key: Uint8Array }
   | { kind: 'devices'; people: readonly { person: string; after: number }[] }
   | { kind: 'my-devices' }
+  | { kind: 'user-of-key'; key: string }
   | { kind: 'offer'; key: Uint8Array }
   | { kind: 'titles' | 'seals'; rooms: readonly string[] }
   | { kind: 'hosts' }
@@ -107,6 +108,8 @@ export function encodeQuery(query: Query): Uint8Array {
         .bytes();
     case 'my-devices':
       return Uint8Array.of(21);
+    case 'user-of-key':
+      return person(new Writer().u8(23).u32(1), key(query.key)).bytes();
     case 'offer':
       return new Writer().u8(22).fixed(query.key, 32).bytes();
     case 'titles':

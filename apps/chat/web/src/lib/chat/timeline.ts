@@ -10,6 +10,8 @@ import type { Entry } from './entries.ts';
 
 /** How long after posting an author may edit a message. */
 const EDIT_US = 24 * 3_600 * 1_000_000;
+/** U5: a message counts as delayed if it was confirmed this long after it was written. */
+const DELAYED_US = 120_000_000;
 const MAX_SYMBOL_BYTES = 64;
 
 export type Reaction = { symbol: string; keys: readonly string[] };
@@ -23,6 +25,8 @@ export type MessageItem = {
   originalTimeUs: number | null;
   /** The original author of an imported message, as claimed by the importing user. */
   nick?: string;
+  /** For a delayed message, when its author claims to have written it. */
+  writtenUs?: number;
   text: string;
   /** The text before all edits. */
   firstText: string;
@@ -176,6 +180,7 @@ export class Timeline {
     );
     const edit = edits.at(-1);
     const text = edit?.content.kind === 'edit' ? edit.content.text : body.text;
+    const writtenUs = (body.kind === 'text' && !isDeleted ? body.writtenUs : undefined) ?? timeUs;
     return {
       kind: 'message',
       index,
@@ -184,6 +189,7 @@ export class Timeline {
       timeUs,
       originalTimeUs: isDeleted ? null : body.originalTimeUs,
       ...(body.nick !== undefined && !isDeleted && { nick: body.nick }),
+      ...(timeUs - writtenUs > DELAYED_US && { writtenUs }),
       text: isDeleted ? '' : text,
       firstText: isDeleted ? '' : body.text,
       isEdited: !isDeleted && edit !== undefined,

@@ -7,18 +7,28 @@ import { attestedIn, type Committee, keysOf } from 'outvote-client/verify';
 /**
  * The nonce that `f + 1` members signed for this session at block `mark` or later, or `null` if
  * there is none yet. Only signers count: one machine can respond at any number of addresses.
+ * `mark` may depend on the signer's key. `onBlock` gets a block that all of these members have
+ * executed.
  */
-export function signedNonce(replicas: Replicas, committee: Committee, session: string, mark: number): Promise<number | null> {
-  const signers = new Map<number, Set<string>>();
+export function signedNonce(
+  replicas: Replicas,
+  committee: Committee,
+  session: string,
+  mark: number | ((signer: string) => number),
+  onBlock?: (block: number) => void,
+): Promise<number | null> {
+  const signers = new Map<number, Map<string, number>>();
   return replicas
     .first(async (origin) => {
       const response = await replicas.getFrom(origin, `/api/v1/nonces/${session}`);
       for (const { key, facts } of await attestedIn(response, 'next-nonce', committee)) {
         const [nonce, sequence] = [count(field(facts, 'next_nonce')), count(field(facts, 'sequence')) ?? -1];
-        if (nonce !== null && sequence >= mark && field(facts, 'session') === session && keysOf(committee).includes(key)) {
-          const agreeing = (signers.get(nonce) ?? new Set()).add(key);
+        const isRecent = sequence >= (typeof mark === 'number' ? mark : mark(key));
+        if (nonce !== null && isRecent && field(facts, 'session') === session && keysOf(committee).includes(key)) {
+          const agreeing = (signers.get(nonce) ?? new Map<string, number>()).set(key, sequence);
           signers.set(nonce, agreeing);
           if (agreeing.size >= committee.weak) {
+            onBlock?.(Math.min(...agreeing.values()));
             return nonce;
           }
         }

@@ -97,14 +97,15 @@ export class Statements {
 
   /** True if a member that is not known to be offline lacks a fresh statement. */
   get isUncertain(): boolean {
-    return this.#fresh().length < this.present;
+    return this.fresh().length < this.present;
   }
 
   isFresh(signedMs: number): boolean {
     return this.#now() - signedMs <= FRESH_MS;
   }
 
-  #fresh(): Statement[] {
+  /** The newest statement of each member that has a fresh one. */
+  fresh(): Statement[] {
     return [...this.#members.values()].filter(({ signedMs }) => this.isFresh(signedMs)).map(({ statement }) => statement);
   }
 
@@ -112,7 +113,7 @@ export class Statements {
    * Returns the freshness mark once it is up to date. An idle tab first requests fresh statements.
    */
   async current(): Promise<number> {
-    if (this.isIdle && !this.#isRenewing && this.#fresh().length < Math.min(this.#committee.quorum, this.present)) {
+    if (this.isIdle && !this.#isRenewing && this.fresh().length < Math.min(this.#committee.quorum, this.present)) {
       this.#isRenewing = true;
       this.ready = new Promise<void>((resolve) => (this.#getReady = resolve)).finally(() => (this.#isRenewing = false));
       void this.survey();
@@ -164,10 +165,10 @@ export class Statements {
       }
     }
     setClusterClock(
-      this.#fresh().map(({ timeUs }) => timeUs),
+      this.fresh().map(({ timeUs }) => timeUs),
       this.#committee.f,
     );
-    const executed = this.#fresh().map((statement) => statement.executed);
+    const executed = this.fresh().map((statement) => statement.executed);
     // Use the block that f + 1 members have reached. One of them is honest, so liars cannot raise
     // the mark to a block that does not exist.
     this.reached(executed.sort((a, b) => b - a)[this.#committee.f] ?? 0);

@@ -53,5 +53,5 @@ async function submit(sender: ChatSender, operation: BlobOperation, signal: Abor
   } else if (end.kind === 'rejected') {
     throw new RejectedError({ code: end.code, message: end.reason });
   }
-  throw end.kind === 'unsent' ? new PermanentError(end.reason) : new Error('another tab has taken over the request');
+  throw 'reason' in end ? new PermanentError(end.reason) : new Error('another tab has taken over the request');
 }

@@ -152,8 +152,8 @@ export class UploadQueue {
           .forEach((post) => sender.dismiss(post));
         const deleted = store.delete(id);
         if (this.#chat.version >= RELEASE_RULES && (blobId !== null || this.#current?.id === id)) {
-          // Waiting lets the outbox give up the dismissed requests first. It must keep those that
-          // a later request follows.
+          // Waiting lets the outbox cancel the dismissed requests first. It must keep those that
+          // have a nonce.
           const earlier = Promise.allSettled([this.#released, deleted]);
           this.#released = earlier.then(() => release(this.#services, upload, bytesOf(this.#chat.me)));
         }

@@ -10,13 +10,11 @@ import { Hosts } from './hosts.svelte.ts';
 import { DeviceEncryptionKey } from './own-key.svelte.ts';
 import type { EncryptedRoom } from '../../lib/encryption/room.ts';
 import { RoomDecryptor } from '../../lib/encryption/room-decryptor.ts';
-import { MessageEncryptor } from './message-encryptor.ts';
 import type { KeySharing } from './key-sharing.ts';
 
 export class EncryptedRooms extends RoomDecryptor {
   readonly hosts: Hosts;
   readonly ownKey: DeviceEncryptionKey;
-  readonly sealing: MessageEncryptor;
   /** True once the replicas have reported which rooms are encrypted. */
   isKnown = $state(false);
   readonly #chat: Chat;
@@ -27,7 +25,6 @@ export class EncryptedRooms extends RoomDecryptor {
     this.#chat = chat;
     this.hosts = new Hosts(chat);
     this.ownKey = new DeviceEncryptionKey(chat);
-    this.sealing = new MessageEncryptor(chat);
   }
 
   async loadSharing(): Promise<KeySharing> {

@@ -15,6 +15,7 @@ import { MAX_TITLE_BYTES, MAX_TITLE_NUMBER } from '../../lib/encryption/title.ts
 import { sentence } from '../../lib/text/english.ts';
 import { submitOperation, failureMessage } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
+import { encryptorOf } from './message-encryptor.ts';
 import type { OutgoingState } from '../outgoing-request.ts';
 import { StaleDataError, type EncryptedRoom } from '../../lib/encryption/room.ts';
 
@@ -22,7 +23,7 @@ const NO_NAME = 'This name is too long or contains invisible characters. Choose 
 const isTitle = (title: string) => utf8(title).length <= MAX_TITLE_BYTES && !/\p{Cc}/u.test(title);
 
 async function attempt(chat: Chat, work: () => Promise<string>): Promise<string> {
-  const errorText = await chat.encryption.sealing
+  const errorText = await encryptorOf(chat)
     .trying(work)
     .catch((error: unknown) => sentence(error instanceof Error ? error.message : String(error)));
   void chat.rooms.refresh();
@@ -34,7 +35,7 @@ async function attempt(chat: Chat, work: () => Promise<string>): Promise<string>
  * nothing about the room.
  */
 export async function createEncryptedRoom(chat: Chat, appearance: Appearance): Promise<{ room: string; errorText: string }> {
-  const { marks, sealing } = chat.encryption;
+  const [{ marks }, sealing] = [chat.encryption, encryptorOf(chat)];
   const room = toHex(random(16));
   if (!isTitle(appearance.title)) {
     return { room, errorText: NO_NAME };
@@ -59,11 +60,11 @@ export function nameEncryptedRoom(chat: Chat, name: string, appearance?: Appeara
     if (appearance !== undefined && !isTitle(appearance.title)) {
       return NO_NAME;
     }
-    await encryption.sealing.refresh(room);
-    await encryption.sealing.rotate(room);
+    await encryptorOf(chat).refresh(room);
+    await encryptorOf(chat).rotate(room);
     const number = Math.min((encryption.marks.of(name)?.title?.number ?? 0) + 1, MAX_TITLE_NUMBER);
     const title = appearance ?? rooms.appearances.of(name) ?? { title: plainTitle(name), sign: '', hue: null };
-    return failureMessage(await encryption.sealing.sendTitle(room, { ...title, number }, appearance !== undefined).end);
+    return failureMessage(await encryptorOf(chat).sendTitle(room, { ...title, number }, appearance !== undefined).end);
   });
 }
 
@@ -74,7 +75,7 @@ export function nameEncryptedRoom(chat: Chat, name: string, appearance?: Appeara
 async function signed(chat: Chat, room: EncryptedRoom, operation: Operation): Promise<OutgoingState> {
   const end = await chat.order(operation);
   if (end.kind === 'rejected' && end.code === 'key-outdated') {
-    await chat.encryption.sealing.rotate(room);
+    await encryptorOf(chat).rotate(room);
   }
   if (end.kind === 'rejected' && ['key-outdated', 'roster-changed', 'text-not-sealed'].includes(end.code)) {
     throw new StaleDataError('somebody else changed the room at the same time. Try again');
@@ -86,10 +87,11 @@ async function signed(chat: Chat, room: EncryptedRoom, operation: Operation): Pr
  * Returns the ID of the newest key rotation, or `null` if the room is not encrypted and does not
  * have to be.
  */
-async function newest({ encryption }: Chat, room: EncryptedRoom): Promise<string | null> {
-  const status = encryption.mayBeEncrypted(room.name) ? await encryption.sealing.refresh(room) : null;
+async function newest(chat: Chat, room: EncryptedRoom): Promise<string | null> {
+  const { encryption } = chat;
+  const status = encryption.mayBeEncrypted(room.name) ? await encryptorOf(chat).refresh(room) : null;
   if (status === null && encryption.mustBeEncrypted(room.name)) {
-    await encryption.sealing.rotate(room);
+    await encryptorOf(chat).rotate(room);
     throw new StaleDataError('the room’s encryption key has just changed. Try again');
   }
   return status?.id ?? null;
@@ -145,7 +147,7 @@ export async function findInvitee(chat: Chat, typed: string): Promise<{ key: str
 
 /** Admits people by their keys. With `hasHistory` even existing members get all room keys. */
 export async function admitMember(chat: Chat, name: string, people: readonly string[], hasHistory: boolean): Promise<string> {
-  const { sealing, devices, marks } = chat.encryption;
+  const [{ devices, marks }, sealing] = [chat.encryption, encryptorOf(chat)];
   const sharing = await chat.encryption.loadSharing();
   const room = chat.encryption.room(name);
   for (const person of people) {

@@ -9,6 +9,7 @@ import type { KeyPair } from '../../lib/encryption/hpke.ts';
 import { type KeyRequest, readKeyRequests, type RosterEntry } from '../../lib/encryption/responses.ts';
 import { MAX_SHARED, share } from '../../lib/encryption/room-keys.ts';
 import type { Chat } from '../chat.svelte.ts';
+import { encryptorOf } from './message-encryptor.ts';
 import type { EncryptedRoom } from '../../lib/encryption/room.ts';
 
 /**
@@ -107,7 +108,7 @@ export class KeySharing {
   }
 
   async #answer(room: EncryptedRoom, open: readonly KeyRequest[]): Promise<void> {
-    const { device, me, rooms, sender, encryption } = this.#chat;
+    const { device, me, rooms, sender } = this.#chat;
     const nameOf = (one: KeyRequest) => `${room.name} ${one.device} ${one.timeUs} ${room.held(one.first, one.last).length}`;
     const isDue = (one: KeyRequest) =>
       one.device !== device && room.held(one.first, one.last).length > 0 && !this.#answered.has(nameOf(one));
@@ -133,7 +134,7 @@ export class KeySharing {
     if (end.kind !== 'agreed') {
       return;
     }
-    await encryption.sealing.refresh(room);
+    await encryptorOf(this.#chat).refresh(room);
     const { seats: entries } = await room.next();
     for (const one of (await this.#open(room)).filter(isDue)) {
       const entry = entries.find(({ person, keys }) => person === one.person && keys.includes(one.device));

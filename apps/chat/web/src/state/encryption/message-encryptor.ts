@@ -1,4 +1,7 @@
-/** Encrypts outgoing messages and rotates room keys. No other module does either. */
+/**
+ * Encrypts outgoing messages and rotates room keys. No other module does either. It is loaded on
+ * demand.
+ */
 
 import { RejectedError, UnsendableError } from 'outvote-client/core';
 import { areEqual, bytesOf, concat, toHex } from 'outvote-client/encoding';
@@ -31,7 +34,16 @@ const TITLE_US = 10_000_000;
 const ASLEEP = new Uint8Array(32);
 const HALTED = 'the machines are lying about who is in this room';
 
-export class MessageEncryptor implements Encryptor {
+const encryptors = new WeakMap<Chat, MessageEncryptor>();
+
+/** Returns the chat's only encryptor. */
+export function encryptorOf(chat: Chat): MessageEncryptor {
+  const encryptor = encryptors.get(chat) ?? new MessageEncryptor(chat);
+  encryptors.set(chat, encryptor);
+  return encryptor;
+}
+
+export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
   readonly #chat: Chat;
   /**
    * The IDs of the room keys that this tab created. They are exempt from the replicas' deadline, in
@@ -43,14 +55,6 @@ export class MessageEncryptor implements Encryptor {
 
   constructor(chat: Chat) {
     this.#chat = chat;
-  }
-
-  mayBeEncrypted(room: string): boolean {
-    return this.#chat.encryption.mayBeEncrypted(room);
-  }
-
-  isUrgent({ content }: Written): boolean {
-    return content[0] === TITLE;
   }
 
   async seal({ room: name, content }: Written): Promise<{ content: Uint8Array; isFresh: () => boolean }> {

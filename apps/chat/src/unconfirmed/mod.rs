@@ -1,0 +1,9 @@
+//! Keeps devices' signed requests while the replicas cannot execute them. The rules U7 to U11 in
+//! `docs/reference/unconfirmed-messages.md` specify this.
+
+mod service;
+mod store;
+mod subject;
+
+pub(crate) use service::Unconfirmed;
+pub(crate) use store::Refusal;

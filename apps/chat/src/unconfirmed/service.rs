@@ -1,0 +1,231 @@
+//! Admits requests to the store, and runs the tasks that forward, submit and delete them.
+
+use super::store::{Record, Refusal, Store};
+use super::subject::Subject;
+use futures_util::FutureExt;
+use futures_util::future::join_all;
+use outvote_chat_core::writers::{account_of, is_member};
+use outvote_client::Outcome;
+use outvote_gateway::gateway::Gateway;
+use outvote_node::{ApiError, ExecutedBlocks, NodeHandle};
+use outvote_types::{Blob, ReplicaId, Request, decode, encode, nested};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{Mutex, broadcast, mpsc, watch};
+use tokio::time::{Instant, sleep, sleep_until};
+
+const DIRECTORY: &str = "data/unconfirmed";
+/// The pause before another connection to a peer, and before another round of submissions.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// How often a peer gets all requests again. It may have refused some while it was catching up.
+const RESEND_EVERY: Duration = Duration::from_secs(60);
+/// How often a forwarded request is tried again while this replica replays its log.
+const UNAVAILABLE_RETRIES: usize = 5;
+/// B3: the pause between two searches for executed requests.
+const PRUNE_PAUSE: Duration = Duration::from_millis(100);
+/// The number of hints that wait for the event streams.
+const HINTS_MAX: usize = 256;
+
+/// One replica's unconfirmed requests.
+pub(crate) struct Unconfirmed {
+    /// A gateway of its own, whose sessions the browsers' requests cannot open or close.
+    gateway: Gateway,
+    store: Arc<Mutex<Store>>,
+    /// The number of stored requests, which is sent again after every change.
+    count: watch::Sender<usize>,
+    /// The rooms that have a new message or withdrawal.
+    hints: broadcast::Sender<Arc<str>>,
+}
+
+impl Unconfirmed {
+    /// Loads the stored requests, and starts the tasks, which end when the node stops.
+    pub(crate) fn start(handle: &NodeHandle, timeout: Option<Duration>) -> Arc<Self> {
+        let store = Store::open(handle.home().join(DIRECTORY), handle.committee().committee.cluster_id());
+        let service = Arc::new(Self {
+            gateway: Gateway::new(handle, timeout),
+            count: watch::Sender::new(store.count()),
+            store: Arc::new(Mutex::new(store)),
+            hints: broadcast::Sender::new(HINTS_MAX),
+        });
+        let (task, blocks, forwarded) = (Arc::clone(&service), handle.executed(), handle.receive_forwarded());
+        tokio::spawn(async move {
+            tokio::select! {
+                () = task.follow_blocks(blocks) => {}
+                () = task.receive_forwarded(forwarded) => {}
+                () = task.forward() => {}
+                () = task.submit() => {}
+            }
+        });
+        service
+    }
+
+    pub(crate) const fn handle(&self) -> &NodeHandle {
+        self.gateway.handle()
+    }
+
+    pub(crate) fn hints(&self) -> broadcast::Receiver<Arc<str>> {
+        self.hints.subscribe()
+    }
+
+    /// U11: returns the encoded withdrawals and messages in these rooms.
+    pub(crate) async fn shown_in(&self, rooms: &BTreeSet<String>) -> Vec<Vec<u8>> {
+        self.store.lock().await.shown_in(rooms).iter().map(|record| encode(&record.request)).collect()
+    }
+
+    /// U7: checks a request, and returns once it is on disk.
+    pub(crate) async fn admit(&self, request: Request) -> Result<(), Refusal> {
+        if request.body.operations.len() != 1 || nested::is_nested(&request) {
+            let hint = "sign each operation as a request of its own, in the flat form";
+            return Err(Refusal::Invalid(ApiError::bad_input("the request must have one operation", hint)));
+        }
+        if self.store.lock().await.has(&request) {
+            return Ok(());
+        }
+        self.gateway.check(&request).await.map_err(Refusal::Invalid)?;
+        let (handle, device) = (self.handle(), request.body.session);
+        // A replica outside the committee would never learn that the request was executed.
+        handle.place().ok_or(Refusal::Unavailable)?;
+        let room = Subject::of(&request).and_then(|subject| subject.audience().map(Arc::<str>::from));
+        let lookup = handle.read_state(move |state| {
+            (account_of(&device, state), room.filter(|room| is_member(&device, room, state)))
+        });
+        let (account, room) = lookup.await.ok_or(Refusal::Unavailable)?;
+        let account = account.ok_or(Refusal::NotADevice)?;
+        let next = handle.next_nonce(device).await.ok_or(Refusal::Unavailable)?;
+        let cluster = handle.committee().committee.cluster_id();
+        let record = Record { cluster, order: 0, account, is_by_member: room.is_some(), request };
+        self.change(move |store| store.add(record, next)).await.ok_or(Refusal::Unavailable)??;
+        // Sending fails only if nobody listens.
+        let _ = room.map(|room| self.hints.send(room));
+        Ok(())
+    }
+
+    /// Changes the store on a thread that may wait for the disk.
+    async fn change<T: Send + 'static>(
+        &self,
+        change: impl FnOnce(&mut Store) -> T + Send + 'static,
+    ) -> Option<T> {
+        let (mut store, count) = (Arc::clone(&self.store).lock_owned().await, self.count.clone());
+        let changing = tokio::task::spawn_blocking(move || {
+            let result = change(&mut store);
+            count.send_replace(store.count());
+            result
+        });
+        changing.await.ok()
+    }
+
+    async fn until_any_is_stored(&self) {
+        // This cannot fail, because the service itself holds the sender.
+        let _ = self.count.subscribe().wait_for(|count| *count > 0).await;
+    }
+
+    async fn follow_blocks(&self, mut blocks: ExecutedBlocks) {
+        while blocks.next().await.is_some() {
+            if *self.count.borrow() > 0 {
+                sleep(PRUNE_PAUSE).await;
+                while blocks.next().now_or_never().flatten().is_some() {}
+                self.prune().await;
+            }
+        }
+    }
+
+    async fn prune(&self) {
+        let sessions = self.store.lock().await.sessions();
+        for session in sessions {
+            if let Some(next) = self.handle().next_nonce(session).await {
+                self.change(move |store| store.remove_below(session, next)).await;
+            }
+        }
+    }
+
+    async fn receive_forwarded(&self, mut forwarded: mpsc::Receiver<Vec<u8>>) {
+        while let Some(bytes) = forwarded.recv().await {
+            let Ok(request) = decode::<Request>(&bytes) else { continue };
+            for _ in 0..UNAVAILABLE_RETRIES {
+                if !matches!(self.admit(request.clone()).await, Err(Refusal::Unavailable)) {
+                    break;
+                }
+                sleep(RETRY_PAUSE).await;
+            }
+        }
+        // Another service already receives this node's forwarded requests.
+        std::future::pending().await
+    }
+
+    fn members(&self) -> impl Iterator<Item = ReplicaId> + use<> {
+        (0..).map(ReplicaId).take(self.handle().committee().committee.members.len())
+    }
+
+    /// U9: forwards the stored requests to each other member of the current committee.
+    async fn forward(&self) {
+        loop {
+            let (epoch, me) = (self.handle().committee().committee.epoch(), self.handle().me());
+            let peers = join_all(self.members().filter(|id| *id != me).map(|peer| self.forward_to(peer)));
+            tokio::select! {
+                () = peers.then(|_| std::future::pending::<()>()) => {}
+                () = self.handle().until_after(epoch) => {}
+            }
+        }
+    }
+
+    async fn forward_to(&self, peer: ReplicaId) {
+        loop {
+            self.until_any_is_stored().await;
+            if self.run_connection(peer).await.is_none() {
+                sleep(RETRY_PAUSE).await;
+            }
+        }
+    }
+
+    /// Sends all stored requests, and then each new one. Returns `None` if the connection fails.
+    async fn run_connection(&self, peer: ReplicaId) -> Option<()> {
+        let mut connection = self.handle().forward_to(peer).await?;
+        let (mut changes, mut order, end) = (self.count.subscribe(), 0, Instant::now() + RESEND_EVERY);
+        loop {
+            let records = self.store.lock().await.since(order);
+            for record in records {
+                connection.send(Blob::new(encode(&record.request))?).await?;
+                order = record.order.saturating_add(1);
+            }
+            tokio::select! {
+                changed = changes.changed() => changed.ok()?,
+                () = connection.closed() => return None,
+                () = sleep_until(end) => return Some(()),
+            }
+        }
+    }
+
+    /// U10: submits the stored requests one at a time, which keeps the order of a conversation.
+    async fn submit(&self) {
+        loop {
+            self.until_any_is_stored().await;
+            self.prune().await;
+            let (records, mut stuck) = (self.store.lock().await.since(0), BTreeSet::new());
+            for record in records {
+                let (session, nonce) = record.name();
+                if stuck.contains(&session) || !self.store.lock().await.has(&record.request) {
+                    continue;
+                }
+                let finished = self.gateway.submit(record.request.clone()).await;
+                if finished.is_ok_and(|(_, finished)| !matches!(finished.outcome, Outcome::Pending)) {
+                    // A replica that has left the committee executes no more blocks.
+                    if self.handle().place().is_none() {
+                        self.change(move |store| store.remove_below(session, nonce.next())).await;
+                    }
+                    continue;
+                }
+                if !self.reaches_quorum() {
+                    break;
+                }
+                stuck.insert(session);
+            }
+            sleep(RETRY_PAUSE).await;
+        }
+    }
+
+    fn reaches_quorum(&self) -> bool {
+        let reached = self.members().filter(|id| self.handle().reaches(*id)).count();
+        self.handle().committee().committee.quorum().is_ok_and(|sizes| reached >= sizes.quorum())
+    }
+}

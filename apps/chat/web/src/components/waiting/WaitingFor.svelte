@@ -1,0 +1,42 @@
+<script lang="ts">
+  import { toHex } from 'outvote-client/encoding';
+  import { decodeContent } from '../../lib/chat/content.ts';
+  import { decoded, decodeWritten, NUMBERS } from '../../lib/chat/operations.ts';
+  import { LIMITS } from '../../lib/chat/responses.ts';
+  import { awaitedMachines } from '../../lib/status/awaited-machines.ts';
+  import { getChat } from '../../state/context.ts';
+  import type { Room } from '../../state/room.svelte.ts';
+
+  const chat = getChat();
+
+  /** Names the machines without which nothing can be confirmed, if something in this room waits. */
+  let { room, hasRows }: { room: Room; hasRows: boolean } = $props();
+  let names = $derived(
+    chat.unconfirmed.isOffline
+      ? ''
+      : awaitedMachines(chat.cluster.shown?.marks ?? [], chat.committee.quorum, chat.cluster.nameOf),
+  );
+
+  /**
+   * Returns true for an edit, a reaction or a deletion in this room, which has no row of its own.
+   */
+  function isChange(operation: Uint8Array): boolean {
+    const written = decodeWritten(operation);
+    if (written !== null) {
+      return written.room === room.name && ['edit', 'reaction'].includes(decodeContent(toHex(written.content)).kind);
+    }
+    const deleted = decoded(operation, (number, reader) =>
+      number === NUMBERS['hide-message'] ? { name: reader.string(LIMITS), index: reader.u64() } : null,
+    );
+    return deleted?.name === room.name && deleted.index <= room.entries.newest;
+  }
+  let hasChanges = $derived(names !== '' && chat.sender.waiting.some(({ isOpen, payload }) => isOpen && isChange(payload)));
+</script>
+
+{#if names !== '' && (hasRows || hasChanges)}
+  <li class="note awaited">
+    <span role="status">
+      Confirmation is waiting for {names}.{hasChanges ? ' Your edits, reactions and deletions will appear then.' : ''}
+    </span>
+  </li>
+{/if}

@@ -1,0 +1,61 @@
+/** Reads the signed requests that replicas show to a room's members before they are executed. */
+
+import { BorshError, fromHex, Reader, toHex } from 'outvote-client/encoding';
+import { digest, isUsableKey, isValid, Kind, signingBytes } from 'outvote-client/verify';
+import { decoded, decodeWritten, NUMBERS } from './operations.ts';
+import { withdrawalIndex } from './withdrawal.ts';
+
+const MAX_BYTES = 68 * 1024;
+const SIGNATURE_BYTES = 64;
+
+export type UnconfirmedRequest = {
+  device: string;
+  nonce: number;
+  room: string;
+  /** The same for a message and its withdrawal. */
+  withdrawalId: string;
+  /** The message's content, which may be encrypted, or `null` for a withdrawal. */
+  content: Uint8Array | null;
+};
+
+/** Returns the fields of a request that has one operation, by the session's own key. */
+function readBody(body: Uint8Array) {
+  try {
+    const reader = new Reader(body);
+    const [session, nonce, count, hasAuthor, isQuery] = [reader.fixed(32), reader.u64(), reader.u32(), reader.u8(), reader.u8()];
+    const payload = reader.blob(MAX_BYTES);
+    reader.end();
+    return count === 1 && hasAuthor === 0 && isQuery === 0 ? { session, nonce: Number(nonce), payload } : null;
+  } catch (error) {
+    if (error instanceof BorshError) {
+      return null;
+    }
+    throw error;
+  }
+}
+
+/**
+ * U12: verifies the signature of a message or a withdrawal. Returns `null` for any other bytes, and
+ * `'forged'` if the signature is invalid.
+ */
+export async function readUnconfirmed(hex: string, clientDomain: Uint8Array): Promise<UnconfirmedRequest | 'forged' | null> {
+  const bytes = fromHex(hex) ?? new Uint8Array();
+  const [body, signature] = [bytes.subarray(0, -SIGNATURE_BYTES), bytes.subarray(-SIGNATURE_BYTES)];
+  const request = readBody(body);
+  if (request === null) {
+    return null;
+  }
+  const { session, nonce, payload } = request;
+  if (!isUsableKey(session) || !(await isValid(session, signingBytes(clientDomain, Kind.Request, digest(body)), signature))) {
+    return 'forged';
+  }
+  const [device, written] = [toHex(session), decodeWritten(payload)];
+  if (written !== null && written.blob === undefined) {
+    return { device, nonce, room: written.room, withdrawalId: `${device}/${withdrawalIndex(payload)}`, content: written.content };
+  }
+  return decoded(payload, (number, reader) =>
+    number === NUMBERS['hide-message']
+      ? { device, nonce, room: reader.string(MAX_BYTES), withdrawalId: `${device}/${reader.u64()}`, content: null }
+      : null,
+  );
+}

@@ -1,0 +1,82 @@
+/** The recipient's checks of unconfirmed messages, and the texts about waiting. */
+
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { Replicas } from 'outvote-client/core';
+import { toHex, Writer } from 'outvote-client/encoding';
+import { makeCluster } from 'outvote-client/test-support/cluster';
+import { signRequest } from 'outvote-client/test-support/protocol';
+import { contentOfText } from '../../src/lib/chat/content.ts';
+import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
+import { readUnconfirmed, type UnconfirmedRequest } from '../../src/lib/chat/unconfirmed-request.ts';
+import { withdrawalIndex } from '../../src/lib/chat/withdrawal.ts';
+import { DeviceChain } from '../../src/lib/devices/lists.ts';
+import { awaitedMachines } from '../../src/lib/status/awaited-machines.ts';
+import type { Chat } from '../../src/state/chat.svelte.ts';
+import { Checks } from '../../src/state/unconfirmed/checks.ts';
+import { keyOf } from '../support/sender.ts';
+import { attest, nonceOf } from '../support/signed.ts';
+
+const cluster = makeCluster('unconfirmed');
+const [{ clientDomain }, ada, eve] = [cluster.committee, keyOf(51), keyOf(52)];
+const ADA = toHex(ada.publicKey);
+const POST: Operation = { kind: 'post-content', room: 'lobby', notify: [], content: contentOfText('hello') };
+
+const signed = async (operation: Operation, key = ada, author: typeof ada | null = null) =>
+  toHex((await signRequest(key, clientDomain, 7n, encodeOperation(operation), author)).bytes);
+const read = async (hex: string) => (await readUnconfirmed(hex, clientDomain)) as UnconfirmedRequest;
+
+test('only the author’s device can write or withdraw an unconfirmed message', async () => {
+  const hex = await signed(POST);
+  assert.equal(await read(hex.replace('68656c6c6f', '68616c6c6f')), 'forged');
+  assert.equal(await readUnconfirmed(hex, makeCluster('other').committee.clientDomain), 'forged');
+  assert.equal(await read(await signed(POST, eve, ada)), null, 'the rules would act for another key');
+  assert.equal(await read('0102'), null);
+  const withdrawal: Operation = { kind: 'hide-message', room: 'lobby', index: withdrawalIndex(encodeOperation(POST)) };
+  assert.equal((await read(await signed(withdrawal))).withdrawalId, (await read(hex)).withdrawalId);
+  assert.notEqual((await read(await signed(withdrawal, eve))).withdrawalId, (await read(hex)).withdrawalId);
+});
+
+/**
+ * Replica 0 is honest and has executed this block. Replica 1 claims block 0, and so decides the
+ * mark.
+ */
+function checksAt(executed: number, { next = 7, member = ADA, devicesOf = ADA } = {}): Checks {
+  const attestations = [0, 1].map((id) => attest(cluster, id, { ...nonceOf(ADA, next), sequence: 10 }));
+  const people = new Writer().u8(137).u32(1).fixed(Buffer.from(member, 'hex'), 32).string('ada').u8(0).u64(0n).u64(0n).u32(0);
+  return new Checks({
+    committee: cluster.committee,
+    replicas: new Replicas([{ id: 1, url: 'http://127.0.0.1:4001' }], async () => Response.json({ attestations })),
+    freshStatements: [executed, 0].map((block, replica) => ({ replica, executed: block })),
+    cluster: { currentBlock: async () => 0 },
+    source: { mark: 0, nowUs: 1, askFresh: async () => people.bytes() },
+    lists: { fresh: async () => new DeviceChain(devicesOf) },
+    encryption: { mayBeEncrypted: () => false },
+    people: { noteName: () => undefined },
+    reached: () => undefined,
+  } as unknown as Chat);
+}
+
+// U12
+test('a message needs an unused nonce, a current device and a member as its author', async () => {
+  const [request, other] = [await read(await signed(POST)), toHex(eve.publicKey)];
+  assert.equal(await checksAt(10).contentOf(request, ADA), toHex(contentOfText('hello')));
+  for (const state of [{ next: 8 }, { member: other }, { devicesOf: other }]) {
+    assert.equal(await checksAt(10, state).contentOf(request, ADA), null, JSON.stringify(state));
+  }
+});
+
+// U12
+test('one liar cannot revive a message with an honest replica’s old attestation', async () => {
+  await assert.rejects(checksAt(11).contentOf(await read(await signed(POST)), ADA), /too few machines/);
+});
+
+test('the missing machines are named, with how many of them are needed', () => {
+  const awaited = (online: number) =>
+    awaitedMachines(
+      [0, 1, 2, 3].map((id) => (id < online ? 'agrees' : 'away')),
+      3,
+      (id) => `Machine ${id}`,
+    );
+  assert.deepEqual([3, 2, 1].map(awaited), ['', 'machine 2 or machine 3', 'two of machine 1, machine 2 and machine 3']);
+});

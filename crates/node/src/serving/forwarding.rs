@@ -1,0 +1,97 @@
+//! Lets the application's routes on different replicas exchange messages outside consensus.
+//!
+//! The messages travel over client connections of their own, because an older replica closes the
+//! connection on which it receives one. The application must authenticate and repeat them.
+
+use super::{NodeHandle, ServingState};
+use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client};
+use outvote_types::client::MAX_FORWARDED_BYTES;
+use outvote_types::{Blob, ReplicaId, ToReplica, encode};
+use std::sync::OnceLock;
+use tokio::sync::mpsc;
+
+/// B1: the number of messages that wait for the application. At this limit, reading from the
+/// connections that send them pauses.
+const INCOMING_MAX: usize = 32;
+/// The maximum size of a frame from a peer, which sends only short greetings and leader hints.
+const FRAME_BYTES_MAX: usize = 64 << 10;
+
+/// The channel to the application, once it has asked for forwarded messages.
+#[derive(Debug, Default)]
+pub(crate) struct ForwardedMessages(OnceLock<mpsc::Sender<Vec<u8>>>);
+
+impl ForwardedMessages {
+    /// Passes a message to the application, or drops it if the application takes none.
+    pub(crate) async fn receive(&self, message: Blob<MAX_FORWARDED_BYTES>) {
+        if let Some(application) = self.0.get() {
+            // Sending fails only if the node is stopping.
+            let _ = application.send(message.into_inner()).await;
+        }
+    }
+}
+
+/// A connection to another member's client port, on which this replica only sends.
+#[doc(hidden)]
+pub struct ForwardingConnection {
+    reader: FrameReader,
+    writer: FrameWriter,
+}
+
+impl std::fmt::Debug for ForwardingConnection {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("ForwardingConnection").finish_non_exhaustive()
+    }
+}
+
+impl ForwardingConnection {
+    pub(super) async fn open(state: &ServingState, peer: ReplicaId) -> Option<Self> {
+        let file = &state.identity().committee;
+        let limits = Limits { bulk_frame_max: FRAME_BYTES_MAX, ..Limits::default() };
+        let key = file.committee.member(peer)?.link_key;
+        let (reader, writer) = connect_client(file.address(peer)?, key, &limits).await.ok()?;
+        Some(Self { reader, writer })
+    }
+
+    pub(super) async fn send_frame(&mut self, frame: Vec<u8>) -> Option<()> {
+        self.writer.send(&[frame]).await.ok()
+    }
+
+    /// Sends a message to the peer's application. Returns `None` if the connection has ended.
+    pub async fn send(&mut self, message: Blob<MAX_FORWARDED_BYTES>) -> Option<()> {
+        self.send_frame(encode(&ToReplica::Forwarded(message))).await
+    }
+
+    /// Waits until the peer has closed the connection. This method is cancel-safe.
+    pub async fn closed(&mut self) {
+        while let Ok(Some(_)) = self.reader.next().await {}
+    }
+}
+
+impl NodeHandle {
+    /// Connects to another member, or returns `None` if it is unreachable.
+    #[doc(hidden)]
+    pub async fn forward_to(&self, peer: ReplicaId) -> Option<ForwardingConnection> {
+        if self.state.status.reaches(peer) {
+            ForwardingConnection::open(&self.state, peer).await
+        } else {
+            None
+        }
+    }
+
+    /// Returns the messages that arrive on the client port for the application. Anybody can send
+    /// them. Only the first call's receiver gets any.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn receive_forwarded(&self) -> mpsc::Receiver<Vec<u8>> {
+        let (sender, receiver) = mpsc::channel(INCOMING_MAX);
+        self.state.forwarded.0.get_or_init(|| sender);
+        receiver
+    }
+
+    /// Returns true if this replica has recently heard from that member, or is that member.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reaches(&self, peer: ReplicaId) -> bool {
+        peer == self.me() || self.state.status.reaches(peer)
+    }
+}
