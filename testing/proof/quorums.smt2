@@ -17,3 +17,11 @@
 (assert (and (>= n 1) (<= (- (* 2 q) n) 0)))
 (check-sat)
 (pop)
+
+; H4: a quorum has more members than the f who lie and the f who may leave.
+(push)
+(define-const f Int (div (- n 1) 3))
+(define-const q Int (div (+ (* 2 n) 2) 3))
+(assert (and (>= n 4) (<= q (* 2 f))))
+(check-sat)
+(pop)

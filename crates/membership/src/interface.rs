@@ -129,6 +129,9 @@ pub(crate) enum Answer {
 pub enum Notice {
     /// This open change was cancelled, because another one took effect first.
     Cancelled(Digest),
+    /// H43: this member has approved this change again, because the member that it removes has
+    /// got new keys.
+    RemovalKept(Digest),
     /// H20: two different final blocks were proven for one epoch. The text names their signers.
     Fork(String),
     /// The node at this address sent gossip with an invalid item.

@@ -26,7 +26,9 @@ mod machine;
 mod obstacles;
 mod open;
 mod readiness;
+mod rejection;
 mod rejoining;
+mod removals;
 mod report;
 mod serving;
 mod signing;
@@ -39,9 +41,10 @@ pub use exchange::{Exchange, ExchangeStep, GOSSIP_TIMEOUT_US};
 pub use interface::{Channel, Completion, ConfirmationQuery, Input, Notice, Output, Request};
 pub use machine::{Duties, LocalNode, Membership, Role, Runtime, Transition};
 pub use readiness::learner_code;
+pub use rejection::ChangeRejection;
 pub use rejoining::{ContestedRequests, replacement_time};
 pub use report::{ChangeReport, ForkReport, LearnerReport};
-pub use signing::{ChangeRejection, Learner, MembershipChangeRequest, Proposal};
+pub use signing::{Learner, MembershipChangeRequest, Proposal};
 pub use state::{Forged, Fork, LedgerStatus, MembershipState};
 
 // Programs written for earlier releases use these names.

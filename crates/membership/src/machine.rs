@@ -248,6 +248,10 @@ impl Membership {
     /// Removes expired data, signs a new machine's address (H25), and returns the node's duties.
     pub fn maintain(&mut self, ledger: LedgerStatus) -> Duties {
         self.state.is_repairing = ledger.is_repairing;
+        if let Some(runtime) = &self.runtime {
+            // H43: this comes first, so that the addresses of the new machines are not pruned.
+            self.state.renew_removals(&*runtime.node.key);
+        }
         self.state.prune();
         let mut duties = Duties { submit: None, keep_blocks_from: None, retires_previous_epoch: false };
         let Self { state, runtime: Some(Runtime { node, lineage, role, .. }), .. } = self else {

@@ -202,6 +202,8 @@ pub(crate) enum ClusterObstacle {
     Forbidden,
     /// The next committee would have no quorum. The list has the members that are not ready.
     NextMembersNotReady(Vec<u16>),
+    /// Fewer than a quorum can check the final state. The list has the members that cannot.
+    VotersNotReady(Vec<u16>),
     /// Nothing is missing.
     Ordering,
 }
@@ -214,6 +216,14 @@ impl ClusterObstacle {
                 "too-few-members",
                 format!("fewer than a quorum of the members answer (no answer from {})", named(silent)),
                 "Start those replicas, and upgrade any that run a program from before membership changes",
+            ),
+            Self::VotersNotReady(unready) => (
+                "too-few-members",
+                format!(
+                    "fewer than a quorum of the members can check the state (offline, behind or unable to vote: {})",
+                    named(unready)
+                ),
+                "Start those replicas and let them catch up. `outvote doctor` shows the state of each",
             ),
             Self::PreviousChange => (
                 "previous-change",

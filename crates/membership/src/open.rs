@@ -165,7 +165,7 @@ impl OpenChanges {
     /// H2: removes the expired changes, and returns true if there were any.
     pub(crate) fn remove_expired(&mut self, now: WallTime) -> bool {
         self.withdrawn.remove_expired(now);
-        self.entries.extract_if(.., |_, entry| entry.change.expires <= now).count() > 0
+        self.entries.extract_if(.., |_, entry| entry.change.deadline() <= now).count() > 0
     }
 
     /// Merges a gossiped change for the lineage's current committee, and sets `has_changed` if
@@ -178,8 +178,9 @@ impl OpenChanges {
     ) -> Result<(), Forged> {
         let (id, committee, change) = (received.change.id(), lineage.present(), &received.change);
         // Ignore changes that have expired or expire too late, so that no entry can be held
-        // indefinitely. The extra day allows for clock differences.
-        if change.expires <= now || change.expires.0 > now.0.saturating_add(OPEN_FOR_US + DAY_US) {
+        // indefinitely. The extra day allows for clock differences. H42: this check also makes a
+        // program ignore versions of changes that it does not know.
+        if change.deadline() <= now || change.deadline().0 > now.0.saturating_add(OPEN_FOR_US + DAY_US) {
             return Ok(());
         }
         let received = &self.withdrawn.complete((verifier, lineage), received)?;
@@ -200,7 +201,8 @@ impl OpenChanges {
             check_change(verifier, committee, &lineage.base(), change).map_err(|_| Forged)?;
             if self.kept_for(member).count() >= MAX_CHANGES_PER_MEMBER {
                 let unwanted = self.kept_for(member).filter(|entry| !entry.is_wanted());
-                let oldest = unwanted.min_by_key(|entry| entry.change.expires).map(|entry| entry.change.id());
+                let oldest =
+                    unwanted.min_by_key(|entry| entry.change.deadline()).map(|entry| entry.change.id());
                 self.entries.retain(|id, _| Some(*id) != oldest);
             }
             let (approvals, withdrawals, consents) = ([(member, signature)].into(), [].into(), [].into());

@@ -159,10 +159,13 @@ impl MembershipState {
                 .is_some_and(|heard| heard.node_status.may_vote && self.has_caught_up(heard)),
         };
         let needed = if quorum.n() == 1 { next.n() } else { next.quorum() };
-        (members.iter().filter(|member| is_ready(member)).count() < needed).then(|| {
+        if members.iter().filter(|member| is_ready(member)).count() < needed {
             let unready = numbers(&|member| members.contains(member) && !is_ready(member));
-            ClusterObstacle::NextMembersNotReady(unready).explain()
-        })
+            return Some(ClusterObstacle::NextMembersNotReady(unready).explain());
+        }
+        // H41: the voters need the current state. Without a quorum of them, every view would fail.
+        let lacks_voters = change.certifies_state() && !self.is_quorum(is_ready);
+        lacks_voters.then(|| ClusterObstacle::VotersNotReady(numbers(&|member| !is_ready(member))).explain())
     }
 
     /// Builds the status report's entries for the open changes. `executed` is this node's last
@@ -196,7 +199,7 @@ impl MembershipState {
                 come: change.come.iter().map(|member| self.newcomer_report(entry, member, me)).collect(),
                 approved_by,
                 needed: quorum.quorum(),
-                expires_us: change.expires.0,
+                expires_us: change.deadline().0,
                 copied_percent: change.come.iter().map(|member| percent(entry, member)).min().unwrap_or(100),
                 waits_for,
                 obstacle,

@@ -4,6 +4,7 @@
 //! could already act as the member, so the request grants no new power.
 
 use crate::open::Entry;
+use crate::removals::KeptRemoval;
 use crate::{ChangeRejection, Learner, LocalNode, MembershipChangeRequest, MembershipState, Notice};
 use outvote_crypto::{CommitteeChain, Scheme};
 use outvote_types::injected_bugs::{self, Bug};
@@ -33,6 +34,15 @@ pub(crate) struct Rejoining {
     contested: ContestedRequests,
     /// H33: why this node's own last request was not possible.
     refusal: Option<ChangeRejection>,
+    /// H43: the removals that this member may have to approve again.
+    pub(crate) kept_removals: Vec<KeptRemoval>,
+}
+
+impl Rejoining {
+    /// Returns this member's ID if this process has approved the change without its operator.
+    pub(crate) fn automatic_approver(&self, change: &Digest) -> Option<ReplicaId> {
+        self.requests.get(change)?.approved_as
+    }
 }
 
 /// An open request to rejoin.
@@ -46,8 +56,8 @@ struct Request {
     /// Since when the old replica has been unreachable.
     offline_since: Option<Instant>,
     is_contested: bool,
-    /// True if this process has approved the request automatically.
-    is_approved: bool,
+    /// This member's ID, if this process has approved the request automatically.
+    approved_as: Option<ReplicaId>,
 }
 
 /// Returns the time at which this member took the place of another one, if it did.
@@ -149,13 +159,13 @@ impl MembershipState {
             let is_gone = offline_since.is_some_and(|since| self.now.since(since) >= OFFLINE_US);
             if request.is_contested || is_liar(old) {
                 // Otherwise, a request could collect its approvals now and use them later.
-                if std::mem::take(&mut request.is_approved) {
+                if request.approved_as.take().is_some() {
                     // This fails only if the approval is already gone.
                     let _ = self.withdraw(key, id);
                 }
             } else if is_allowed && is_gone && self.has_ready_newcomer(&id) && self.approve(key, id).is_ok() {
                 self.notices.push(Notice::RejoiningApproved(old));
-                request.is_approved = true;
+                request.approved_as = Some(me);
                 approved.push(id);
             }
             self.rejoining.requests.insert(id, request);
@@ -181,7 +191,7 @@ impl MembershipState {
         let (&[old], [new]) = (&change.leave[..], &change.come[..]) else { return None };
         // An automatic approval is still watched after the member has withdrawn its request.
         let has_asked = entry.is_approved_by(old)
-            || self.rejoining.requests.get(&change.id()).is_some_and(|known| known.is_approved)
+            || self.rejoining.automatic_approver(&change.id()).is_some()
             || injected_bugs::is_on(Bug::AnybodyRequestsRejoining);
         let member = *present.member(old).filter(|_| has_asked && change.mode == present.mode)?;
         let (new, seen_at) = (new.consensus_key, self.now);
@@ -192,7 +202,7 @@ impl MembershipState {
             seen_at,
             offline_since: None,
             is_contested: false,
-            is_approved: false,
+            approved_as: None,
         })
     }
 

@@ -2,9 +2,10 @@
 //! processed like a statement received from any other node.
 
 use crate::open::{OPEN_FOR_US, withdrawal_bytes};
-use crate::{MembershipState, NodeAddress, SavedAddress};
+use crate::{ChangeRejection, MembershipState, NodeAddress, SavedAddress};
 use outvote_crypto::{Scheme, check_change, sign_body};
-use outvote_types::news::{Address, MAX_CHANGES_PER_MEMBER, MembershipGossip, PendingChange, SignedAddress};
+use outvote_types::injected_bugs::{self, Bug};
+use outvote_types::news::{Address, MembershipGossip, PendingChange, SignedAddress};
 use outvote_types::{
     Blob, BoundedVec, Change, ChangeError, Committee, Digest, Domain, Member, Mode, PublicKey, QuorumError,
     ReplicaId, WallTime,
@@ -45,71 +46,16 @@ pub struct Proposal {
     come: Vec<Learner>,
 }
 
-/// An error in proposing, approving or withdrawing a membership change, or in announcing an
-/// address.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum ChangeRejection {
-    /// The membership rules do not allow the change.
-    #[error(transparent)]
-    Forbidden(#[from] ChangeError),
-    /// This replica is not a member of the current committee.
-    #[error("this replica is not a member of the current committee: run the command on a member's machine")]
-    NoMember,
-    /// An address or name is not valid in a committee file.
-    #[error(
-        "`{0}` is invalid: an address must be host:port, such as dee.example.org:4100, and a name must \
-         be one line of at most 64 bytes"
-    )]
-    BadAddress(String),
-    /// Another machine of the cluster has this address.
-    #[error(
-        "{address} is the address of {owner}, so nothing was announced: check the host and the port. If this replica really took \
-         over that address, start it there and run `outvote committee set-address` again"
-    )]
-    AddressTaken {
-        /// The address that was refused.
-        address: String,
-        /// The machine that has it, such as `replica 1`.
-        owner: String,
-    },
-    /// No open change has this ID.
-    #[error(
-        "change {0} is not open: it has expired or taken effect, or another change took effect first and cancelled it. Propose it again if it is still needed"
-    )]
-    Unknown(Digest),
-    /// The committee has changed since the proposal was drafted.
-    #[error(
-        "the members have changed in the meantime: check the current committee and propose the change again"
-    )]
-    Outdated,
-    /// This member has withdrawn its approval and cannot approve the same change again.
-    #[error(
-        "this member has withdrawn its approval, which cannot be undone: propose the change again if it \
-         is still needed"
-    )]
-    Withdrawn,
-    /// This member has no approval to withdraw.
-    #[error("this member has not approved the change")]
-    NotApproved,
-    /// This member has reached its limit of open changes.
-    #[error("this member already has {MAX_CHANGES_PER_MEMBER} open proposals: withdraw one first")]
-    TooMany,
-    /// This member announced another address too recently.
-    #[error("this member announced an address a moment ago: try again in a few seconds")]
-    TooSoon,
-    /// No member responded or accepted the message.
-    #[error(
-        "no member responded or accepted the message ({0}): check that they run a version that \
-        supports membership changes"
-    )]
-    Unheard(String),
-}
-
 pub(crate) fn replica_id_in(committee: &Committee, key: &PublicKey) -> Result<ReplicaId, ChangeRejection> {
     let found =
         (0..).map(ReplicaId).zip(committee.members.iter()).find(|(_, member)| member.consensus_key == *key);
     found.map(|(id, _)| id).ok_or(ChangeRejection::NoMember)
+}
+
+/// H42: returns true if the leader may lie. An honest leader waits until enough members can get the
+/// state (H6), and in crash-tolerant mode no follower would check its state root.
+fn needs_certified_state(present: &Committee) -> bool {
+    present.mode == Mode::Byzantine
 }
 
 fn unsigned(change: &Change) -> PendingChange {
@@ -216,6 +162,9 @@ impl MembershipState {
             come: BoundedVec::new(come.iter().map(|newcomer| newcomer.member).collect()).ok_or(too_many)?,
         };
         check_change(&*self.verifier, present, &lineage.base(), &change)?;
+        let is_certified =
+            needs_certified_state(present) && !injected_bugs::is_on(Bug::ChangeWithoutCertifiedState);
+        let change = if is_certified { change.certifying_state() } else { change };
         Ok(Proposal { change, committee: present.config_digest(), come })
     }
 
@@ -250,13 +199,29 @@ impl MembershipState {
     /// H2: signs this member's approval of a change.
     ///
     /// # Errors
-    /// Fails if the change is not open, or the key is not a member's or has withdrawn.
+    /// Fails if the change is not open or has an outdated format, or if the key is not a member's
+    /// or has withdrawn.
     pub fn approve(&mut self, key: &dyn Scheme, id: Digest) -> Result<(), ChangeRejection> {
         let (entry, present, me) = self.find(key, id)?;
         if entry.has_withdrawn(me) {
             return Err(ChangeRejection::Withdrawn);
         }
-        self.take_own(&present, vec![approved(key, &present, &entry.change)?], Vec::new());
+        // H42: `f + 1` approvals show that an honest member runs an older release. Otherwise, a
+        // liar may have chosen the weaker version.
+        let is_wanted = present.quorum().is_ok_and(|quorum| entry.approvals().count() >= quorum.weak());
+        let is_weak = needs_certified_state(&present)
+            && !entry.change.certifies_state()
+            && !injected_bugs::is_on(Bug::ChangeWithoutCertifiedState);
+        if is_weak && !is_wanted && !entry.is_approved_by(me) {
+            return Err(ChangeRejection::OlderFormat);
+        }
+        self.sign_approval(key, &entry.change)
+    }
+
+    /// Signs this member's approval of a change, and opens the change if necessary.
+    pub(crate) fn sign_approval(&mut self, key: &dyn Scheme, change: &Change) -> Result<(), ChangeRejection> {
+        let present = self.present();
+        self.take_own(&present, vec![approved(key, &present, change)?], Vec::new());
         Ok(())
     }
 

@@ -306,13 +306,11 @@ impl MembershipState {
         let mut lineage = CommitteeChain::clone(&self.lineage);
         match (lineage.take(verifier, proof.clone()), held) {
             (Ok(_), _) => {
-                let change = SignedChange::of(final_block).map(|control| control.change.id());
-                if change.is_none_or(|change| self.open.get(&change).is_none()) {
+                let last = SignedChange::of(final_block);
+                if last.as_ref().is_none_or(|last| !self.has_change(&last.change.id())) {
                     self.follows_at = self.now.plus(POLL_PERIOD_US);
                 }
-                let others =
-                    self.open.wanted().map(|entry| entry.change.id()).filter(|id| Some(*id) != change);
-                self.notices.extend(others.map(Notice::Cancelled));
+                self.end_open_changes(last.as_ref());
                 self.switch_to(lineage);
                 *has_changed = true;
                 Ok(true)
@@ -343,6 +341,7 @@ impl MembershipState {
         self.notices.push(Notice::Fork(error.to_string()));
         let before = self.lineage.proofs().iter().take_while(|proof| proof.epoch() < Some(*epoch)).cloned();
         if is_open && let Ok(common) = CommitteeChain::of(verifier, self.lineage.first().clone(), before) {
+            self.rejoining.kept_removals.clear();
             self.switch_to(common);
         }
         let report = ForkReport { epoch: epoch.0, signed_both: signers.iter().map(|id| id.0).collect() };

@@ -134,6 +134,9 @@ pub enum Output {
     },
     /// The certificate of this stable checkpoint is durable in the log (C15).
     StableLogged(Sequence),
+    /// Compute the state root that this block would produce, and report `Previewed` through
+    /// [`crate::Input::Ledger`] (H41).
+    Preview(outvote_types::PlannedBlock),
     /// Tell a client that its request was rejected because of overload or because it is malformed.
     /// This is never the leader's fault.
     Refuse {
@@ -176,6 +179,11 @@ pub enum Note {
         time: WallTime,
         /// The local time at which the header arrived.
         received: WallTime,
+    },
+    /// This replica does not vote for a final block, because it computes another state root (H41).
+    OtherFinalState {
+        /// The leader that proposed the block.
+        leader: ReplicaId,
     },
     /// This replica entered a view.
     Entered {

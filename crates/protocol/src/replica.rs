@@ -128,6 +128,7 @@ impl Replica {
             FromLedger::CheckpointTaken { sequence, state_root } => {
                 self.on_checkpoint_taken(sequence, state_root)
             }
+            FromLedger::Previewed { block, state_root } => self.ending.preview.on_result(block, state_root),
             FromLedger::StateInstalled { certificate, header } => {
                 self.on_state_installed(certificate, header)
             }

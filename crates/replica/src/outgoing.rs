@@ -80,6 +80,7 @@ impl Replica {
                 Action::ToLedger(ToLedger::Stable { certificate, retain_from })
             }
             Output::StableLogged(sequence) => Action::ToLedger(ToLedger::StableLogged(sequence)),
+            Output::Preview(block) => Action::ToLedger(ToLedger::Preview(block)),
             Output::Refuse { session, nonce, busy } => Action::Refuse { session, nonce, busy },
             Output::Accuse(evidence) => match self.charge(&evidence) {
                 Some(charge) => Action::Accuse { evidence, charge },

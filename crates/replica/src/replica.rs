@@ -293,6 +293,7 @@ impl Replica {
             FromLedger::Executed { .. }
             | FromLedger::PutOff { .. }
             | FromLedger::Resubmit(_)
+            | FromLedger::Previewed { .. }
             | FromLedger::CheckpointTaken { .. } => {}
             FromLedger::NextTimer(due) => self.ticker = Ticker::new(due, at.now),
             FromLedger::StateInstalled { .. } | FromLedger::StateKept { .. } => self.fetches.clear(),

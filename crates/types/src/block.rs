@@ -121,8 +121,8 @@ pub struct Header {
     pub batches: BoundedVec<BatchRef, MAX_BATCHES_PER_HEADER>,
     /// Merkle root over the payload leaves of all operations of all batches.
     pub payload_root: Digest,
-    /// The digest of the NEWVIEW body that started the view. Set only in the first block of a view,
-    /// for auditing.
+    /// In the first block of a view, the digest of the NEWVIEW body that started the view, for
+    /// auditing. A block with a version 2 membership change holds a state root here instead (H41).
     pub new_view_digest: Option<Digest>,
     /// A membership change, encoded by [`crate::SignedChange`]. A block with a membership change
     /// has no batches.

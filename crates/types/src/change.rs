@@ -23,12 +23,18 @@ use borsh::{BorshDeserialize, BorshSerialize};
 /// exists.
 const CHANGE_OF_MEMBERS: u8 = 1;
 
+/// H42: the bits of `expires` that hold a change's version.
+const VERSION_BITS: u64 = 0xFF << 56;
+/// The value of those bits in version 2. Older programs read it as a date after the year 6500.
+const VERSION_2: u64 = 2 << 56;
+
 /// A membership change: the difference between the current committee and the next one.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Change {
     /// The next committee's fault tolerance mode.
     pub mode: Mode,
-    /// The expiry time. A block with a later timestamp must not carry this change.
+    /// The expiry time, whose top byte may hold the change's version (H42). Read it with
+    /// [`deadline`](Self::deadline).
     pub expires: WallTime,
     /// The replicas that leave, in ascending order.
     pub leave: BoundedVec<ReplicaId, MAX_REPLICAS>,
@@ -101,6 +107,26 @@ impl Change {
     #[must_use]
     pub fn id(&self) -> Digest {
         Digest::of_canonical(self)
+    }
+
+    /// Returns the time after which no block may carry this change.
+    #[must_use]
+    pub const fn deadline(&self) -> WallTime {
+        if self.certifies_state() { WallTime(self.expires.0 & !VERSION_BITS) } else { self.expires }
+    }
+
+    /// H42: returns true if this is a version 2 change. Its block names the state from which the
+    /// next committee starts, and the voters check that state (H41).
+    #[must_use]
+    pub const fn certifies_state(&self) -> bool {
+        self.expires.0 & VERSION_BITS == VERSION_2
+    }
+
+    /// Returns this change in version 2, which has another ID.
+    #[must_use]
+    pub const fn certifying_state(mut self) -> Self {
+        self.expires = WallTime((self.expires.0 & !VERSION_BITS) | VERSION_2);
+        self
     }
 
     /// Returns the message that `replica` signs to approve this change.
@@ -232,7 +258,8 @@ impl SignedChange {
     pub fn in_header(header: &Header, present: Quorum) -> Result<Self, ChangeError> {
         let control = Self::of(header).ok_or(ChangeError::NoChange)?;
         control.check_form(present)?;
-        // H2: judge expiry by the block's timestamp, never by the local clock.
+        // H2: judge expiry by the block's timestamp, never by the local clock. Every release must
+        // reach the same verdict, so only the voters enforce a version 2 change's deadline (H41).
         let is_late = header.time > control.change.expires;
         if is_late || !header.batches.is_empty() { Err(ChangeError::Misplaced) } else { Ok(control) }
     }

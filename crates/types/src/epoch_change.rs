@@ -93,6 +93,16 @@ impl EpochChangeProof {
         self.border().map(|final_block| final_block.epoch)
     }
 
+    /// H41: returns the state root after the final block, if this proof certifies one. The proof
+    /// must have been verified.
+    #[must_use]
+    pub fn certified_state_root(&self) -> Option<Digest> {
+        let final_block = self.border()?;
+        // H42: under version 1, the voters do not check the field, so a liar can fill it freely.
+        let is_checked = SignedChange::of(final_block)?.change.certifies_state();
+        final_block.new_view_digest.filter(|_| is_checked)
+    }
+
     /// Checks everything except signatures, and returns the header of the epoch's final block.
     ///
     /// # Errors

@@ -75,7 +75,7 @@ pub use handover::{HandoverRecord, Handovers, MigrationCertificate, SequenceOffs
 pub use hashed::Hashed;
 pub use id::{Epoch, Instant, Nonce, Rank, ReplicaId, Sequence, View, WallTime};
 pub use message::{Body, Heartbeat, Message, Pace, Prepare, Propose, Status};
-pub use ordered::{FromLedger, OrderedBlock, ToLedger};
+pub use ordered::{FromLedger, OrderedBlock, PlannedBlock, ToLedger};
 pub use quorum::{Quorum, QuorumError};
 pub use reminder::Reminder;
 pub use reply::{Answer, PayloadLeaf, Reply, ResponseStatement, ResultKind, ResultLeaf};

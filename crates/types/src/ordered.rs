@@ -42,6 +42,16 @@ impl OrderedBlock {
     }
 }
 
+/// A block without requests that has not been committed. Its effect on the state is that of the
+/// timers that are due at its time (E14).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PlannedBlock {
+    /// The ID of the block that it extends.
+    pub parent: Digest,
+    /// Its timestamp.
+    pub time: WallTime,
+}
+
 /// A message from consensus to the ledger.
 #[derive(Clone, Debug)]
 pub enum ToLedger {
@@ -59,6 +69,9 @@ pub enum ToLedger {
     /// The certificate of this stable checkpoint is durable in the log, so a restart will know it
     /// (C15).
     StableLogged(Sequence),
+    /// Asks for the state root that this block would produce (H41). The response is
+    /// [`FromLedger::Previewed`], unless the block's parent is not the last executed block.
+    Preview(PlannedBlock),
     /// A peer has requested data that only the archive or the state contains. The response is
     /// [`FromLedger::Served`].
     Serve {
@@ -119,6 +132,13 @@ pub enum FromLedger {
         /// The sequence number of the checkpoint's block.
         sequence: Sequence,
         /// The state root at the checkpoint.
+        state_root: Digest,
+    },
+    /// The response to [`ToLedger::Preview`].
+    Previewed {
+        /// The block that was asked about.
+        block: PlannedBlock,
+        /// The state root that executing it would produce.
         state_root: Digest,
     },
     /// A state that was fetched from peers is installed and durable.

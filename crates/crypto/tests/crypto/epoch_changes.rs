@@ -312,3 +312,17 @@ fn a_membership_change_is_verified_even_from_a_trusted_leader() {
         );
     }
 }
+
+// H41, H42
+#[test]
+fn only_the_proof_of_a_version_2_change_certifies_a_state() {
+    let (first, root) = (first(Mode::Byzantine, 4), Some(Digest([5; 32])));
+    let older = change(Mode::Byzantine, &[3], &[5]);
+    for (change, expected) in [(older.clone().certifying_state(), root), (older, None)] {
+        assert_eq!(change.deadline(), EXPIRES);
+        let header = Header { new_view_digest: root, ..final_block(&first, &control(&first, change)) };
+        let proof = certified(&first, Phase::Commit, &[header]);
+        let lineage = CommitteeChain::of(&Verifier::default(), first.clone(), [proof]).unwrap();
+        assert_eq!(lineage.proofs()[0].certified_state_root(), expected);
+    }
+}

@@ -6,6 +6,7 @@ mod checksum_probe;
 mod committees;
 mod dry_run;
 mod opening;
+mod preview;
 mod reading;
 
 #[doc(hidden)]

@@ -1,6 +1,8 @@
 //! The undo log, which rolls back the writes of a rejected operation.
 
 use crate::state::backend::Value;
+use crate::state::store::Store;
+use outvote_types::Digest;
 use std::hint::black_box;
 use std::sync::Arc;
 
@@ -21,6 +23,9 @@ const FETCHED_TOGETHER: usize = 16;
 pub(crate) struct UndoLog {
     /// The overlay position and previous value for each write, in the order of the writes.
     pub(crate) writes: Vec<(usize, Option<Value>)>,
+    /// During a preview, the writes of the finished operations, which are all rolled back at its
+    /// end.
+    pub(super) previewed: Option<Vec<(usize, Option<Value>)>>,
     /// The overwritten values that have not been prefetched yet.
     overwritten: Vec<Value>,
     /// Prefetched values whose allocations can be reused if nothing else references them.
@@ -36,6 +41,9 @@ impl UndoLog {
     /// Discards the log, which makes the operation's writes final. Later operations reuse the
     /// allocations.
     pub(crate) fn clear(&mut self) {
+        if let Some(previewed) = &mut self.previewed {
+            previewed.append(&mut self.writes);
+        }
         while let Some((_, before)) = self.writes.pop() {
             let Some(before) = before.filter(|before| before.len() <= REUSED_BYTES_MAX) else { continue };
             self.overwritten.push(before);
@@ -67,6 +75,27 @@ impl UndoLog {
             return spare;
         }
         bytes.into()
+    }
+}
+
+impl Store {
+    /// Runs `operations`, and returns the resulting state root. All their writes are then rolled
+    /// back, so they must use the undo log, and must not start or await a flush.
+    pub(crate) fn preview<E>(
+        &mut self,
+        operations: impl FnOnce(&mut Self) -> Result<(), E>,
+    ) -> Result<Digest, E> {
+        let time = self.time;
+        self.undo.previewed = Some(Vec::new());
+        let previewed = operations(self).map(|()| self.root());
+        self.roll_back();
+        self.undo.writes = self.undo.previewed.take().unwrap_or_default();
+        self.roll_back();
+        self.forget_earliest_timer();
+        self.time = time;
+        // The bucket hashes must not keep the preview's values, even if the overlay is dropped.
+        let _ = self.root();
+        previewed
     }
 }
 

@@ -5,7 +5,9 @@ use crate::archive::ArchivedBlock;
 use crate::error::ExecutionError;
 use crate::execution::Monitor;
 use crate::state::WrittenKeys;
-use outvote_types::{Epoch, FromLedger, Nonce, OrderedBlock, PublicKey, Request, Sequence, WallTime};
+use outvote_types::{
+    Epoch, FromLedger, Nonce, OrderedBlock, PlannedBlock, PublicKey, Request, Sequence, WallTime,
+};
 use std::sync::Arc;
 
 /// The report to consensus about an executed block. It is held back until the checkpoint's flush
@@ -81,6 +83,14 @@ impl<T> Ledger<T> {
         }
         // P13: send these last. Until it hears of the deferral, consensus takes them for ordered.
         due.into_iter().for_each(|requests| self.send_to_consensus(FromLedger::Resubmit(requests)));
+        Ok(())
+    }
+
+    /// H41: tells consensus which state root a proposed final block would produce.
+    pub(super) fn preview(&mut self, block: PlannedBlock) -> Result<(), ExecutionError> {
+        if let Some(state_root) = self.executor.preview(block)? {
+            self.send_to_consensus(FromLedger::Previewed { block, state_root });
+        }
         Ok(())
     }
 

@@ -261,6 +261,7 @@ impl<T> Ledger<T> {
                 self.prune_old_blocks();
             }
             ToLedger::StableLogged(sequence) => self.executor.on_stable_logged(sequence),
+            ToLedger::Preview(block) => self.preview(block)?,
             ToLedger::Serve { to, fetch } => self.serve(to, &fetch)?,
             ToLedger::FetchState { certificate, repair } => self.fetch_state(certificate, repair)?,
             ToLedger::StateData { from, data } => self.on_state_data(from, data)?,

@@ -6,7 +6,8 @@ use outvote_ledger::{
     Writes,
 };
 use outvote_types::{
-    BoundedVec, Committee, Epoch, Member, Mode, Parameters, PublicKey, ResultKind, WallTime, encode,
+    BoundedVec, Committee, Epoch, Member, Mode, Parameters, PlannedBlock, PublicKey, ResultKind, WallTime,
+    encode,
 };
 
 /// Adds to [`Words`]: `in MICROSECONDS OPERATION`, `cancel ID`, `log TEXT` and `A; B`. The field is
@@ -87,6 +88,37 @@ fn timers_fire_once_by_time_and_id_before_the_operations_of_their_block() {
         assert_eq!(log(&bench), expected);
         bench.executor.flush().unwrap();
         reopen(&mut bench, "");
+    }
+}
+
+// H41
+#[test]
+fn a_preview_gives_the_root_after_the_due_timers_and_changes_nothing() {
+    let timers = ["in 1 log a", "in 1 refuse k", "in 1 cancel 4", "in 1 log c", "in 1 in 0 log d"];
+    for is_flushed in [false, true] {
+        let (mut bench, mut unpreviewed) = (bench(), bench());
+        run(&mut bench, &timers);
+        run(&mut unpreviewed, &timers);
+        if is_flushed {
+            bench.executor.flush().unwrap();
+        }
+        let block = PlannedBlock { parent: bench.chain.parent, time: bench.chain.time.plus(1_000) };
+        let before = unpreviewed.executor.state_digest();
+        let after = bench.executor.preview(block).unwrap().unwrap();
+        assert_ne!(after, before);
+        assert_eq!(
+            bench.executor.preview(PlannedBlock { time: bench.chain.time, ..block }).unwrap(),
+            Some(before)
+        );
+        assert_eq!((bench.executor.state_digest(), log(&bench)), (before, String::new()));
+
+        for bench in [&mut bench, &mut unpreviewed] {
+            bench.run(Vec::new());
+            bench.executor.flush().unwrap();
+            reopen(bench, "");
+            assert_eq!((bench.executor.state_digest(), log(bench)), (after, "a".into()));
+            assert_eq!(bench.executor.preview(block).unwrap(), None, "another block has been executed");
+        }
     }
 }
 

@@ -1,12 +1,15 @@
-//! C18: members vouch for the state after the previous epoch's final block, so that a member that
-//! the change has overtaken can copy it before the new committee has a stable checkpoint.
+//! C18: lets a member that a change has overtaken copy the state after the previous epoch's final
+//! block, before the new committee has a stable checkpoint. The final block normally certifies that
+//! state (H41). After a version 1 change, `f + 1` members must vouch for it instead.
 
 use super::CopyVerifier;
 use crate::MembershipState;
 use outvote_crypto::{Check, Scheme};
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::news::MembershipStatement;
-use outvote_types::{BoundedVec, CheckpointCertificate, Data, Digest, Domain, ReplicaId, Sequence, Snapshot};
+use outvote_types::{
+    BoundedVec, CheckpointCertificate, Data, Digest, Domain, EpochChangeProof, ReplicaId, Sequence, Snapshot,
+};
 use std::collections::BTreeMap;
 
 impl MembershipState {
@@ -25,6 +28,12 @@ impl MembershipState {
         }
     }
 
+    /// H41: returns true if the proof of the latest change certifies this state.
+    fn is_final_state(&self, claim: &CheckpointCertificate) -> bool {
+        let certified = self.lineage.proofs().last().and_then(EpochChangeProof::certified_state_root);
+        claim.id == self.lineage.base().id && certified == Some(claim.state_root)
+    }
+
     /// Returns the bytes that a member signs to vouch for this state, or `None` if it is not the
     /// state after the previous epoch's proven final block.
     fn final_state_bytes(&self, claim: &CheckpointCertificate) -> Option<[u8; 65]> {
@@ -41,17 +50,20 @@ impl MembershipState {
 pub(super) struct FinalStateClaims(BTreeMap<ReplicaId, (Digest, Digest)>);
 
 impl FinalStateClaims {
-    /// Returns the manifest once enough members vouch for it. Its signature is removed, so that the
-    /// ledger does not take the checkpoint for a stable one.
+    /// Returns the manifest if the final block certifies its state, or once enough members vouch
+    /// for it. Its signature is removed, so that the ledger does not take the checkpoint for a
+    /// stable one.
     pub(super) fn accept(
         &mut self,
         state: &MembershipState,
         verifier: &CopyVerifier,
         mut manifest: Box<Snapshot>,
     ) -> Option<Box<Snapshot>> {
-        let is_vouched = verifier.has_its_header(&manifest) && self.add(state, &manifest.certificate);
+        let claim = &manifest.certificate;
+        let is_proven =
+            verifier.has_its_header(&manifest) && (state.is_final_state(claim) || self.add(state, claim));
         manifest.certificate.votes = BoundedVec::default();
-        is_vouched.then_some(manifest)
+        is_proven.then_some(manifest)
     }
 
     /// Records a member's signed claim. Returns true if `f + 1` members have made the same one.

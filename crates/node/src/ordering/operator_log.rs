@@ -39,6 +39,11 @@ pub(crate) fn log_note(note: &Note) {
             let behind_ms = received.since(*time) / 1000;
             tracing::info!(leader = leader.0, behind_ms, "not voting for a block whose timestamp is too old");
         }
+        Note::OtherFinalState { leader } => tracing::warn!(
+            leader = leader.0,
+            "not voting for the membership change, because the leader's state differs from this replica's. \
+             If this repeats, withdraw your approval so that writes resume, and run `outvote doctor`"
+        ),
         Note::Entered { view, leader } => {
             tracing::info!(view = view.0, leader = leader.0, "entered a new view")
         }

@@ -139,8 +139,8 @@ impl NodeHandle {
     /// Approves an open membership change on behalf of this member.
     ///
     /// # Errors
-    /// Fails if the change is not open, this node is not a member, or it has withdrawn its approval
-    /// of this change.
+    /// Fails if the change is not open or has an older release's format, if this node is not a
+    /// member, or if it has withdrawn its approval of this change.
     pub fn approve_change(&self, change: Digest) -> Result<(), ChangeRejection> {
         let key = self.key()?;
         self.state.changes.update(|machine| machine.state.approve(key, change))

@@ -3,6 +3,7 @@
 
 use super::home::NodeDir;
 use super::membership_files::LoadedMembership;
+use super::settings::Settings;
 use crate::process::NodeError;
 use crate::serving::{PeerConnection, SharedMembership};
 use futures_util::future::join_all;
@@ -14,6 +15,8 @@ use outvote_session::CommitteeFile;
 use outvote_transport::{Limits, connect_unpinned};
 use outvote_types::news::{GossipResponse, PendingChange};
 use outvote_types::{Digest, PublicKey, ReplicaId, Signature, ToClient};
+use std::fs::{File, TryLockError};
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -28,6 +31,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 pub struct Operator {
     membership: SharedMembership,
     key: Ed25519,
+    home: NodeDir,
     /// If set, the only address that is contacted.
     through: Option<String>,
 }
@@ -41,6 +45,7 @@ impl Operator {
         Ok(Self {
             membership: LoadedMembership::load(home)?.membership,
             key: Ed25519::new(home.keys()?.consensus),
+            home: home.clone(),
             through: None,
         })
     }
@@ -96,9 +101,10 @@ impl Operator {
     /// Proposes a change and approves it. Returns the number of members that accepted the proposal.
     ///
     /// # Errors
-    /// Fails if this replica is not a member, or if no member accepted the proposal.
+    /// Fails if this replica is not a member or ignores the proposal, or if no member accepted it.
     pub async fn propose(&self, proposal: &Proposal) -> Result<usize, ChangeRejection> {
         let id = self.membership.update(|machine| machine.state.propose(&self.key, proposal))?;
+        self.check_own_replica(id).await?;
         self.publish_signed(id, |change| &change.approvals).await
     }
 
@@ -106,10 +112,11 @@ impl Operator {
     /// accepted the approval.
     ///
     /// # Errors
-    /// Fails if the change is not pending, this replica is not a member, or no member accepted the
-    /// approval.
+    /// Fails if the change is not pending or has an older release's format, this replica is not a
+    /// member or ignores the change, or no member accepted the approval.
     pub async fn approve(&self, change: Digest) -> Result<usize, ChangeRejection> {
         self.find(change).await?;
+        self.check_own_replica(change).await?;
         self.membership.update(|machine| machine.state.approve(&self.key, change))?;
         self.publish_signed(change, |change| &change.approvals).await
     }
@@ -154,6 +161,27 @@ impl Operator {
         Ok(())
     }
 
+    /// H42: approving a version 2 change promises that this member checks the final block. Fails if
+    /// its replica is running and does not show that it accepts the change, which an older release
+    /// ignores.
+    async fn check_own_replica(&self, id: Digest) -> Result<(), ChangeRejection> {
+        let is_it = |open: &PendingChange| open.change.id() == id && open.change.certifies_state();
+        if !self.membership.known().open_changes().any(|open| is_it(&open)) {
+            return Ok(());
+        }
+        let (file, me) = (self.committee(), self.membership.known().place_of(&self.key)?);
+        let own = file.committee.member(me).ok_or(ChangeRejection::NoMember)?.link_key;
+        let local = self.through.clone().or_else(|| local_address(&self.home));
+        for address in local.iter().chain(file.addresses.get(me.index())) {
+            let response = tokio::time::timeout(EXCHANGE_TIMEOUT, self.exchange(address, Some(own))).await;
+            if let Ok(Ok((news, _))) = response {
+                let accepts = news.epoch > file.committee.epoch() || news.gossip.changes.iter().any(is_it);
+                return if accepts { Ok(()) } else { Err(ChangeRejection::OwnReplicaRefuses) };
+            }
+        }
+        if is_running(&self.home) { Err(ChangeRejection::OwnReplicaRefuses) } else { Ok(()) }
+    }
+
     async fn publish_signed(
         &self,
         id: Digest,
@@ -168,12 +196,18 @@ impl Operator {
         self.gossip_with_all(|news| news.epoch > epoch || news.gossip.changes.iter().any(has_it)).await
     }
 
-    /// Exchanges gossip with the node at an address. Returns its last message and its link key.
-    async fn exchange(&self, address: &str) -> Result<(Box<GossipResponse>, PublicKey), String> {
+    /// Exchanges gossip with the node at an address, unless it lacks the `expected` link key.
+    /// Returns its last message and its link key.
+    async fn exchange(
+        &self,
+        address: &str,
+        expected: Option<PublicKey>,
+    ) -> Result<(Box<GossipResponse>, PublicKey), String> {
         let (mut exchange, mut connection) = (Exchange::default(), PeerConnection::default());
         let mut messages = exchange.begin(&self.membership.known());
         loop {
-            let asking = connection.ask((address, None), &messages, Duration::from_micros(GOSSIP_TIMEOUT_US));
+            let asking =
+                connection.ask((address, expected), &messages, Duration::from_micros(GOSSIP_TIMEOUT_US));
             let (ToClient::News(news), link_key) = asking.await? else {
                 return Err(format!("{address} sent an unexpected response"));
             };
@@ -195,7 +229,7 @@ impl Operator {
     ) -> Result<usize, ChangeRejection> {
         let file = self.committee();
         let publish = async |address: &String| {
-            let response = tokio::time::timeout(EXCHANGE_TIMEOUT, self.exchange(address)).await;
+            let response = tokio::time::timeout(EXCHANGE_TIMEOUT, self.exchange(address, None)).await;
             response.unwrap_or_else(|_| Err(format!("{address} does not answer")))
         };
         let addresses = self.through.as_ref().map_or(&file.addresses[..], std::slice::from_ref);
@@ -216,4 +250,19 @@ impl Operator {
             count => Ok(count),
         }
     }
+}
+
+/// Returns the address at which this machine reaches the directory's replica without a router.
+fn local_address(home: &NodeDir) -> Option<String> {
+    let mut address = Settings::load(&home.config()).ok()?.network.listen;
+    if address.ip().is_unspecified() {
+        address.set_ip(Ipv4Addr::LOCALHOST.into());
+    }
+    Some(address.to_string())
+}
+
+/// Returns true if a process holds the directory's lock.
+fn is_running(home: &NodeDir) -> bool {
+    let lock = File::open(home.root().join("data/LOCK"));
+    lock.is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(TryLockError::WouldBlock)))
 }

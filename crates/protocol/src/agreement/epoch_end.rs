@@ -4,6 +4,7 @@
 //! at the same point in the log. That block is the final block of the epoch.
 
 use crate::agreement::current_view::AllowedChildren;
+use crate::agreement::final_state::Preview;
 use crate::limits::CHANGE_TIMEOUT_US;
 use crate::output::{Output, Recipients};
 use crate::replica::Replica;
@@ -24,12 +25,15 @@ pub(crate) struct EpochEnd {
     wanted: Option<Box<Wanted>>,
     /// The most recent certificate from which an epoch change proof was built.
     proven: Option<Box<Certificate>>,
+    pub(crate) preview: Preview,
 }
 
 #[derive(Debug)]
-struct Wanted {
-    control: Blob<MAX_CONTROL_BYTES>,
+pub(super) struct Wanted {
+    pub(super) control: Blob<MAX_CONTROL_BYTES>,
     expires: WallTime,
+    /// Whether the change's block must name a state root (H41).
+    pub(super) certifies_state: bool,
     /// The time since which some change has been pending without interruption.
     since: Instant,
 }
@@ -37,8 +41,15 @@ struct Wanted {
 impl Replica {
     pub(crate) fn on_change(&mut self, control: Option<&SignedChange>) {
         let since = self.ending.wanted.as_ref().map_or(self.now, |wanted| wanted.since);
+        let is_same =
+            |wanted: &Wanted| control.and_then(SignedChange::to_blob).as_ref() == Some(&wanted.control);
+        if self.is_leader() && !self.ending.wanted.as_deref().is_some_and(is_same) {
+            // W2: a time that was chosen for an earlier change may be too old by now.
+            self.ending.preview.forget();
+        }
         self.ending.wanted = control.and_then(|control| {
-            Some(Box::new(Wanted { control: control.to_blob()?, expires: control.change.expires, since }))
+            let (expires, certifies_state) = (control.change.deadline(), control.change.certifies_state());
+            Some(Box::new(Wanted { control: control.to_blob()?, expires, certifies_state, since }))
         });
     }
 
@@ -51,9 +62,8 @@ impl Replica {
     }
 
     /// H7: returns the pending change for a block with this timestamp, unless it has expired.
-    pub(super) fn change_for(&self, time: WallTime) -> Option<&Blob<MAX_CONTROL_BYTES>> {
-        let wanted = self.ending.wanted.as_ref().filter(|wanted| time <= wanted.expires)?;
-        Some(&wanted.control)
+    pub(super) fn wanted_at(&self, time: WallTime) -> Option<&Wanted> {
+        self.ending.wanted.as_deref().filter(|wanted| time <= wanted.expires)
     }
 
     /// H8: returns which blocks may extend block `id`, which must be stored with all its ancestors.
@@ -72,6 +82,12 @@ impl Replica {
     pub(crate) fn is_closing(&self) -> bool {
         self.chain.final_block.is_some()
             || self.current.voted.is_some_and(|tip| tip.above != AllowedChildren::Anything)
+    }
+
+    /// H41: returns true if the leader should be waiting for execution, to propose a final block
+    /// with a state root. H7 limits that wait.
+    pub(crate) fn is_draining(&self) -> bool {
+        self.wanted_at(self.next_time(self.chain.committed_time)).is_some_and(|wanted| wanted.certifies_state)
     }
 
     /// H7: returns the deadline after which the leader is suspected of delaying a change.

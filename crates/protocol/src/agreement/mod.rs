@@ -13,7 +13,8 @@
 //!
 //! If the leader fails, `view_change` moves to the next leader, and `new_view` checks that this
 //! leader keeps every committed block. `evidence` catches liars, and `epoch_end` ends the epoch at
-//! a membership change. `endorsement` decides when a block's requests need not be verified.
+//! a membership change, whose block `final_state` checks. `endorsement` decides when a block's
+//! requests need not be verified.
 
 mod chain;
 mod current_view;
@@ -24,6 +25,7 @@ mod certificate;
 mod commit;
 mod endorsement;
 mod epoch_end;
+mod final_state;
 mod header;
 mod prepare;
 mod propose;

@@ -5,7 +5,7 @@
 //! honest replica prepares only one block per slot, and any two quorums share an honest replica. At
 //! most one block can therefore collect a quorum of PREPARE votes.
 
-use crate::agreement::current_view::{Mode, Tip};
+use crate::agreement::current_view::{AllowedChildren, Mode, Tip};
 use crate::agreement::slot::Counted;
 use crate::limits::UNCERTIFIED_BYTES_MAX;
 use crate::output::{Draft, Recipients};
@@ -178,12 +178,14 @@ impl Replica {
         while let Some(tip) = self.next_to_prepare().filter(is_selected) {
             let Some(entry) = self.chain.entries.get(&tip.id) else { return };
             let header = Box::new(entry.header.clone());
+            let names_root = header.body.is_change() && self.certified_change_in(&tip.id).is_some();
             // C9: every voter must be able to serve the block. It may not be written yet if it
             // arrived before this view started.
             self.write_block(tip.id);
             // D3: the vote waits for a durable lease in this view, but is not itself written to
             // disk.
             let gate = self.lease_gate(tip.sequence);
+            let gate = gate.max(names_root.then(|| self.final_state_gate()).flatten());
             // N10: this ensures that no other block is ever prepared in this slot.
             self.current.voted = Some(tip);
             let rank = header.body.rank();
@@ -212,8 +214,9 @@ impl Replica {
         let sequence = last.sequence.next();
         // Usually the next header has not arrived yet.
         let (id, _) = self.slots.get(Rank { view: self.current.view, sequence })?.first.as_ref()?;
-        // N7: a header that is too far ahead waits, and the leader is not blamed.
-        if sequence > self.slots_end() {
+        // N7: a header that is too far ahead waits, and the leader is not blamed. A final block
+        // with a state root waits for its parent's execution instead (H41).
+        if sequence > self.slots_end() && self.certified_change_in(id).is_none() {
             return None;
         }
         let entry = self.chain.entries.get(id)?;
@@ -242,7 +245,8 @@ impl Replica {
             self.note_untimely(tip.time, last.time, received);
             return None;
         }
-        Some(tip)
+        // H41: vote for a final block only if it names the state that it produces.
+        (above == AllowedChildren::Anything || self.has_checked_final_state(tip.id)).then_some(tip)
     }
 
     /// Treats a vote for a new slot as a sign that the leader is alive (V1).

@@ -12,7 +12,9 @@ use alloc::vec::Vec;
 use outvote_types::batch_digest;
 use outvote_types::block::{BATCH_FRAME_BYTES, payload_leaves};
 use outvote_types::limits::{MAX_BATCH_BYTES, MAX_REQUESTS_PER_BATCH};
-use outvote_types::{Batch, BatchRef, BoundedVec, Hashed, Header, Instant, Request, Signable, merkle};
+use outvote_types::{
+    Batch, BatchRef, BoundedVec, Digest, Hashed, Header, Instant, Request, Signable, WallTime, merkle,
+};
 
 /// N2: a client that got a reply is expected to send its next request within this many typical
 /// commit times.
@@ -31,8 +33,9 @@ impl Replica {
     pub(crate) fn try_propose(&mut self) {
         while self.may_propose() {
             let Some(tip) = self.current.voted else { return };
-            self.propose_on(tip);
+            self.propose_on(tip, None);
         }
+        self.try_propose_final_block();
     }
 
     /// Returns true if this replica is the leader and is allowed to propose in this view.
@@ -65,13 +68,14 @@ impl Replica {
         if !self.current.proposed {
             return true;
         }
-        // P12: this leader's turn is over, so let the slots in flight finish.
-        if self.is_tenure_over(tip.sequence) {
+        // P12: this leader's turn is over, so let the slots in flight finish. H41: they must also
+        // finish before the state root of a final block can be computed.
+        if self.is_tenure_over(tip.sequence) || self.plans_final_block(&tip) {
             return false;
         }
         // H7: propose a membership change immediately. E10: propose no requests while execution is
         // too far behind.
-        self.change_for(self.next_time(tip.time)).is_some()
+        self.wanted_at(self.next_time(tip.time)).is_some()
             || (!self.is_execution_behind() && self.is_batch_due())
     }
 
@@ -159,17 +163,20 @@ impl Replica {
         tunables.linger_us.saturating_add(busy.min(self.view_timeout_us() / 16))
     }
 
-    fn propose_on(&mut self, tip: Tip) {
+    /// Proposes the child of `tip`. `previewed` is a final block's time and state root (H41).
+    pub(super) fn propose_on(&mut self, tip: Tip, previewed: Option<(WallTime, Digest)>) {
+        let (planned_time, state_root) = previewed.unzip();
         let sequence = tip.sequence.next();
         // W6: this timestamp is the only time that the application ever sees.
-        let time = self.next_time(tip.time);
+        let time = planned_time.unwrap_or_else(|| self.next_time(tip.time));
         // H7, H8: a chain has at most one membership change, with no requests in or after it.
         let is_open = tip.above == AllowedChildren::Anything;
-        let control = self.change_for(time).filter(|_| is_open).cloned();
+        let wanted = self.wanted_at(time).filter(|it| is_open && it.certifies_state == state_root.is_some());
+        let control = wanted.map(|wanted| wanted.control.clone());
         // N7: stop at half the limit at which followers refuse to vote, because they may not know
         // yet that some of these blocks are committed.
         let is_full = self.is_execution_behind() || self.must_be_empty(&tip, UNCERTIFIED_BYTES_MAX / 2);
-        let requests = if is_full || !is_open || control.is_some() {
+        let requests = if is_full || !is_open || self.wanted_at(time).is_some() {
             Vec::new()
         } else {
             let (count, bytes) = (self.batch_count(), self.batch_bytes());
@@ -189,11 +196,11 @@ impl Replica {
             leader: self.config.me,
             batches: references,
             payload_root: merkle::root(&leaves),
-            new_view_digest: opening.filter(|_| first),
+            new_view_digest: state_root.or(opening.filter(|_| first)),
             control,
         };
         // D3: a proposal includes the leader's PREPARE, so it also needs a durable lease.
-        let gate = self.lease_gate(sequence);
+        let gate = self.lease_gate(sequence).max(state_root.and_then(|_| self.final_state_gate()));
         self.current.proposed = true;
         // N3, N10: advance the tip now, so that no other block is ever proposed or prepared in this
         // slot.

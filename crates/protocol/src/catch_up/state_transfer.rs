@@ -121,6 +121,7 @@ impl Replica {
             self.chain.cache.onwards(sequence.next()).map(|(_, (block, _))| Arc::clone(block)).collect();
         self.chain.restart_at(sequence, id, time);
         self.backlog.reset();
+        self.ending.preview.forget();
         for block in again {
             if block.block.header.body.parent != self.chain.committed_id {
                 break;

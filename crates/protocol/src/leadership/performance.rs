@@ -131,6 +131,7 @@ impl Replica {
             && !self.is_execution_behind()
             // H8: otherwise, with slow disks, no view would last long enough to commit a change.
             && !self.is_closing()
+            && !self.is_draining()
             && in_flight < self.config.tunables.in_flight_max
     }
 

@@ -127,7 +127,9 @@ impl Replica {
 
     /// Updates the view timeout when the current view ends.
     pub(crate) fn on_view_ended(&mut self) {
-        self.timers.end_view(self.current.has_committed, &self.config.tunables);
+        // H41: every view commits its first block, but the final block may need a longer timeout.
+        let has_succeeded = self.current.has_committed && !self.is_draining();
+        self.timers.end_view(has_succeeded, &self.config.tunables);
     }
 
     /// Updates the timers after a block of `view` was committed.
@@ -138,7 +140,9 @@ impl Replica {
         if view == self.current.view {
             self.current.first_view_timeout_us = None;
             let is_first = !core::mem::replace(&mut self.current.has_committed, true);
-            self.timers.on_commit_of_view(is_first, gap_us, self.now, &self.config.tunables);
+            if !self.is_draining() {
+                self.timers.on_commit_of_view(is_first, gap_us, self.now, &self.config.tunables);
+            }
         }
     }
 

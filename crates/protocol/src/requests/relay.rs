@@ -198,8 +198,8 @@ impl Replica {
         // no clients may need its SUSPECT.
         let has_begun = self.is_open() || (self.current.has_committed && !self.is_lagging());
         // E10: while execution is behind, the delay is due to load and not to the leader. H8: after
-        // a membership change, the leader must not order requests.
-        if self.is_execution_behind() || !has_begun || self.is_closing() {
+        // a membership change, the leader must not order requests. H41: nor directly before one.
+        if self.is_execution_behind() || !has_begun || self.is_closing() || self.is_draining() {
             return None;
         }
         let window = self.view_timeout_us();

@@ -28,7 +28,7 @@ impl Verify for Credulous {
 }
 
 /// The last member makes way for this one.
-fn replacing(cluster: &Cluster, newcomer: u8) -> SignedChange {
+pub(crate) fn replacing(cluster: &Cluster, newcomer: u8) -> SignedChange {
     let quorum = cluster.committee.quorum().unwrap();
     let member =
         Member { consensus_key: PublicKey([newcomer; 32]), link_key: PublicKey([newcomer + 100; 32]) };
@@ -43,14 +43,14 @@ fn replacing(cluster: &Cluster, newcomer: u8) -> SignedChange {
     SignedChange { change, approvals: BoundedVec::truncated(approvals), consents }
 }
 
-fn show(cluster: &mut Cluster, control: &SignedChange, to: std::ops::Range<usize>) {
+pub(crate) fn show(cluster: &mut Cluster, control: &SignedChange, to: std::ops::Range<usize>) {
     let base = EpochBase::genesis(&cluster.committee);
     let control = check_signed_change(&Credulous, &cluster.committee, &base, control.clone()).unwrap();
     to.for_each(|i| cluster.input(i, Input::Change(Some(control.clone()))));
 }
 
 /// The first proof with which this replica has ended its epoch; one that is well-formed.
-fn proof(cluster: &Cluster, i: usize) -> Option<EpochChangeProof> {
+pub(crate) fn proof(cluster: &Cluster, i: usize) -> Option<EpochChangeProof> {
     let proof = cluster.nodes[i].others.iter().find_map(|output| match output {
         Output::Ended(proof) => Some((**proof).clone()),
         _ => None,
@@ -64,7 +64,7 @@ fn prepared(cluster: &Cluster, i: usize) -> Vec<(u64, u64, outvote_types::Digest
     cluster.prepares(i).into_iter().collect::<std::collections::BTreeSet<_>>().into_iter().collect()
 }
 
-fn settled(is_federated: bool) -> Cluster {
+pub(crate) fn settled(is_federated: bool) -> Cluster {
     let mut cluster = Cluster::new(4);
     if is_federated {
         cluster.trust();

@@ -11,6 +11,7 @@ mod cluster;
 mod disk;
 mod epoch_changes;
 mod fetch_rates;
+mod final_state;
 mod first_windows;
 mod full_pools;
 mod full_windows;

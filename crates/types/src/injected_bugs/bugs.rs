@@ -77,6 +77,7 @@ bugs! {
     OldLogStaysOpen: "H13", "A replica can keep voting with the previous epoch's log";
     NewEpochHealsLostDisk: "H14", "A new log gets a voting state even if the old log lost its own";
     EntersUnreminded: "H16", "A replica that enters an epoch votes at once";
+    FinalRootUnchecked: "H41", "A final block is prepared whichever state root it names";
     // Bugs in holding messages back until state is durable, and in message intake
     // (`crates/replica`).
     GateOffByOne: "D1", "A message is released one write too early";
@@ -129,6 +130,8 @@ bugs! {
     ChangeIgnoresDiscardedBlocks: "H6", "A change is submitted although the next committee needs discarded blocks";
     ChangeForgetsEarlierGaps: "H6", "A member forgets which blocks it lacked when it started";
     LaggardCountsItself: "H6", "A member that is still fetching a state counts itself for the next quorum";
+    ChangeWithoutCertifiedState: "H42", "A change is proposed in version 1, so that its block certifies no state";
+    RemovalEscaped: "H43", "A member that rejoins cancels the approvals of its removal";
     // Bugs in handling the work that peers cause a replica (`crates/node`).
     LongJobsUndivided: "B3", "A frame with thousands of signatures is verified in one job, which delays all others";
     // Bugs in thread synchronisation (`crates/node` and `crates/transport`).

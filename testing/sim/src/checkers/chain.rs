@@ -6,7 +6,7 @@ use super::votes::VoteChecker;
 use crate::client::Accepted;
 use crate::digest_tables::id_of;
 use outvote_ledger::ArchivedBlock;
-use outvote_types::{Certificate, Digest, OrderedBlock, Phase, ReplicaId, Sequence, WallTime};
+use outvote_types::{Certificate, Digest, OrderedBlock, Phase, ReplicaId, Sequence, SignedChange, WallTime};
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::swap;
 
@@ -98,6 +98,10 @@ impl ChainChecker {
         let (sequence, id) = (header.sequence, id_of(header));
         if id != block.id {
             return Err(("agreement", format!("{replica} commits {id:?} under the name {:?}", block.id)));
+        }
+        if SignedChange::of(header).is_some_and(|control| control.change.certifies_state()) {
+            // H41: every honest replica must compute the state root that a final block names.
+            self.state_roots.entry(sequence).or_insert(header.new_view_digest);
         }
         match self.blocks.get(&sequence) {
             Some(known) if *known == id => return Ok(()),

@@ -39,7 +39,7 @@ impl Epochs {
     /// Builds a fully signed change of the current committee, and creates replica directories for
     /// the new members. Neither the replicas nor the checkers learn of it.
     pub fn draft(&mut self, mode: Mode, leave: &[usize], come: usize) -> SignedChange {
-        let (epoch, first) = (self.epoch(), self.homes.len());
+        let first = self.homes.len();
         for number in first..first + come {
             self.homes.push(Home::new(&self.worlds[0].plan, number, &self.lineage));
         }
@@ -49,15 +49,23 @@ impl Epochs {
             leave: BoundedVec::truncated(leave.iter().map(|place| ReplicaId(*place as u16)).collect()),
             come: BoundedVec::truncated(self.homes[first..].iter().map(|home| home.member).collect()),
         };
+        self.sign_change(change)
+    }
+
+    /// Adds a quorum's approvals and all consents to a change of the current committee.
+    #[must_use]
+    pub fn sign_change(&self, change: Change) -> SignedChange {
+        let epoch = self.epoch();
         let World { quorum, committee, .. } = &self.worlds[epoch];
         let approve = |id: ReplicaId| {
             (id, self.sign(self.home_at(epoch, id.index()), epoch, change.approval_of(id)).signature)
         };
-        let consent = |home: &Home| {
-            home.scheme.sign(&change.consent_bytes(&committee.domain(), &home.member.consensus_key))
+        let consent = |member: &Member| {
+            let bytes = change.consent_bytes(&committee.domain(), &member.consensus_key);
+            self.homes[self.home_of(member)].scheme.sign(&bytes)
         };
         let approvals = BoundedVec::truncated(quorum.members().take(quorum.quorum()).map(approve).collect());
-        let consents = BoundedVec::truncated(self.homes[first..].iter().map(consent).collect());
+        let consents = BoundedVec::truncated(change.come.iter().map(consent).collect());
         SignedChange { change, approvals, consents }
     }
 

@@ -8,7 +8,7 @@ use crate::disk::Disk;
 use crate::machine::wall_clock_at;
 use outvote_membership::{ChangeRejection, Learner, MembershipChangeRequest, Proposal};
 use outvote_session::CommitteeFile;
-use outvote_types::{Epoch, Instant, Mode, ReplicaId};
+use outvote_types::{Change, Epoch, Instant, Mode, ReplicaId};
 use std::collections::BTreeSet;
 
 /// Operators act once in this many turns. They repeat their command if their node has lost it.
@@ -67,6 +67,40 @@ impl Epochs {
         self.propose((self.lineage.present().mode, vec![place], 1), None)?;
         if let Some(intent) = self.intents.last_mut() {
             (intent.proposer, intent.approvers) = (homes[0], homes.iter().map(|home| (*home, 0)).collect());
+        }
+        Ok(())
+    }
+
+    /// Returns the change that operators have proposed last.
+    #[must_use]
+    pub fn latest_proposal(&self) -> Option<&Change> {
+        self.intents.last().map(|intent| &intent.proposal.change)
+    }
+
+    /// Lets these members' operators, and no others, approve the latest proposal in the current
+    /// epoch, if their nodes know it. Its new machines are switched on again.
+    pub fn approve_latest_by(&mut self, homes: &[usize]) {
+        let epoch = self.epoch();
+        let Some(intent) = self.intents.last_mut() else { return };
+        (intent.epoch, intent.approvers) = (epoch, homes.iter().map(|home| (*home, 0)).collect());
+        for home in self.homes.iter_mut().filter(|home| intent.proposal.change.come.contains(&home.member)) {
+            home.node.is_off = false;
+        }
+    }
+
+    /// H42: lets these members propose a removal in version 1, as older programs or liars would.
+    /// The operators of all members then try to approve it.
+    ///
+    /// # Errors
+    /// Fails if the rules do not allow the change.
+    pub fn propose_older_removal_by(&mut self, homes: &[usize], place: usize) -> Result<(), ChangeRejection> {
+        for home in homes {
+            self.propose_removal(self.lineage.present().mode, place)?;
+            if let Some(intent) = self.intents.last_mut() {
+                intent.proposal.change.expires = intent.proposal.change.deadline();
+                intent.proposer = *home;
+                intent.approvers.iter_mut().for_each(|(_, at_us)| *at_us = 0);
+            }
         }
         Ok(())
     }
@@ -136,7 +170,7 @@ impl Epochs {
     pub(super) fn has_expired(&self) -> bool {
         let (world, latest) = (&self.worlds[self.epoch()], self.intents.last());
         let mut times = world.correct().filter_map(|place| world.status(place)).map(|it| it.committed_time);
-        latest.is_some_and(|intent| times.any(|time| time > intent.proposal.change.expires))
+        latest.is_some_and(|intent| times.any(|time| time > intent.proposal.change.deadline()))
     }
 
     pub(super) fn run_operators(&mut self) {

@@ -1,6 +1,9 @@
 //! Tests that injected bugs in membership changes are detected. Each has a scenario that passes
 //! without the bug and fails with it. `cargo xtask bugs` runs these tests.
 
+#[allow(dead_code, reason = "only some scenarios are used here")]
+#[path = "final_state.rs"]
+mod final_state;
 #[path = "first_checkpoint.rs"]
 mod first_checkpoint;
 #[path = "former_members.rs"]
@@ -17,8 +20,8 @@ mod scenarios;
 
 use super::SWITCH;
 use first_checkpoint::*;
-use outvote_types::Mode;
 use outvote_types::injected_bugs::{Bug, inject};
+use outvote_types::{Digest, Mode};
 use readiness::{a_lagging_member_judges_itself, the_next_quorum_needs_a_member_behind_a_gap};
 use scenarios::*;
 use std::sync::PoisonError;
@@ -72,6 +75,9 @@ caught! {
     forgetting_a_gossiped_checkpoint_is_caught: ChangeForgetsCheckpoint, another_change_follows_a_gossiped_checkpoint, "not so: the laggard gets a state";
     withholding_the_final_state_is_caught: FinalStateWithheld, a_change_overtakes_a_member_and_the_others_restart, "not so: the laggard gets a state";
     trusting_one_member_for_the_final_state_is_caught: FinalStateFromOneMember, only_one_member_vouches_for_the_final_state, "not so: the laggard refuses";
+    a_change_that_certifies_no_state_is_caught: ChangeWithoutCertifiedState, final_state::a_change_leaves_one_honest_holder, "not so: the laggards get a state";
+    an_unchecked_final_state_root_is_caught: FinalRootUnchecked, || final_state::a_liar_names_a_false_final_state(Some(Digest::ZERO)), "state";
+    escaping_a_removal_by_rejoining_is_caught: RemovalEscaped, rejoining::a_member_rejoins_while_one_operator_wants_it_replaced, "not so: the member is replaced";
     replacing_an_online_member_is_caught: OnlineMemberRejoins, rejoining::a_thief_has_the_key_of_an_online_member, "not so: nobody approves";
     a_replacement_that_its_member_never_requested_is_caught: AnybodyRequestsRejoining, rejoining::a_liar_wants_the_place_of_an_offline_member, "not so: nobody approves";
 }

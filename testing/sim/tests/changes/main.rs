@@ -2,6 +2,7 @@
 //! `OUTVOTE_CHANGE_SEEDS=FIRST..END` for a longer campaign.
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a test stops at the first surprise")]
 
+mod final_state;
 mod first_checkpoint;
 mod former_members;
 mod readiness;
@@ -10,7 +11,7 @@ mod scenarios;
 
 use outvote_sim::campaign::cores;
 use outvote_sim::epochs::{run_seed, search};
-use outvote_types::Mode;
+use outvote_types::{Digest, Mode};
 
 /// The length of the default campaign. A shorter run, such as one failing seed, cannot be expected
 /// to contain every kind of fault.
@@ -135,6 +136,45 @@ fn a_proven_liar_cannot_rejoin_with_new_keys() {
 #[test]
 fn rejoining_does_not_cancel_a_change_that_honest_operators_want() {
     rejoining::a_member_tries_to_escape_its_replacement().unwrap();
+}
+
+// H43, Scenario 86
+#[test]
+fn a_removal_keeps_its_approvals_when_the_member_rejoins() {
+    rejoining::a_member_rejoins_while_one_operator_wants_it_replaced().unwrap();
+}
+
+// H41, C18, Scenario 83
+#[test]
+fn one_honest_holder_serves_the_final_state_to_all_laggards() {
+    final_state::a_change_leaves_one_honest_holder().unwrap();
+}
+
+// H41, Scenario 84
+#[test]
+fn a_final_block_with_a_false_or_missing_state_root_is_not_committed() {
+    for root in [Some(Digest::ZERO), None] {
+        final_state::a_liar_names_a_false_final_state(root).unwrap();
+    }
+}
+
+// H41, E14
+#[test]
+fn the_final_state_root_covers_the_timers_of_the_final_block() {
+    final_state::timers_fire_in_the_final_block().unwrap();
+}
+
+// H41, T1, Scenario 87
+#[test]
+fn a_change_takes_effect_although_each_block_runs_for_longer_than_the_view_timeout() {
+    final_state::blocks_are_slow_to_execute().unwrap();
+}
+
+// H42, Scenario 85
+#[test]
+fn a_version_1_change_is_approved_only_if_an_honest_member_needs_it() {
+    assert_eq!(final_state::members_propose_version_1(&[0]), Ok(false));
+    assert_eq!(final_state::members_propose_version_1(&[0, 1]), Ok(true));
 }
 
 // C18, Scenario 75

@@ -83,3 +83,18 @@ pub(crate) fn a_member_tries_to_escape_its_replacement() -> Verdict {
     epochs.restore(3);
     nobody_approves(&mut epochs)
 }
+
+/// Scenario 86. The first operator approves only before the member rejoins, and the other two only
+/// afterwards.
+pub(crate) fn a_member_rejoins_while_one_operator_wants_it_replaced() -> Verdict {
+    let mut epochs = cluster(Mode::Byzantine, 4, None)?;
+    epochs.kill(3, FOR_GOOD_US);
+    epochs.propose_replacement_by(&[0], 3).map_err(|refusal| refusal.to_string())?;
+    let wanted = epochs.latest_proposal().ok_or("a change is proposed")?.come[0];
+    epochs.restore(3);
+    settle(&mut epochs, 1)?;
+    require(&epochs, epochs.lineage().present().members[3] != wanted, "the member rejoins first")?;
+    epochs.approve_latest_by(&[1, 2]);
+    reach(&mut epochs, "the member is replaced", |it| it.lineage().present().members[3] == wanted)?;
+    settle(&mut epochs, 2)
+}

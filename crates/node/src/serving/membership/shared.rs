@@ -114,6 +114,11 @@ fn log(notice: Notice) {
             "this open change was cancelled because another change took effect first: propose it again \
              if it is still needed"
         ),
+        Notice::RemovalKept(change) => tracing::warn!(
+            change = change.to_hex(),
+            "the replica that this change removes has got new keys, so this replica has renewed your \
+             approval. Run `outvote committee withdraw` if you no longer want the change"
+        ),
         Notice::Fork(description) => tracing::error!("{description}"),
         Notice::InvalidGossip(address) => {
             tracing::debug!(

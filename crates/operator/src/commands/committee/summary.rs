@@ -107,7 +107,7 @@ impl ChangeSummary {
             come,
             before: Size::of(file.committee.mode, before),
             after: Size::of(change.mode, after),
-            expires_us: change.expires.0,
+            expires_us: change.deadline().0,
             approved_by: Vec::new(),
             needed: before.quorum(),
             warnings: Vec::new(),

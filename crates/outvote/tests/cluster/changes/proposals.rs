@@ -220,6 +220,7 @@ async fn a_replaced_key_has_no_authority_and_former_keys_cannot_rewrite_history(
     fleet.until("who has left deletes its key", || !fleet.has_key(3)).await;
     let (present, real) =
         (fleet.cluster.committee().committee.clone(), fleet.handle(0).lineage().proofs()[0].clone());
+    assert!(real.certified_state_root().is_some(), "H41: the final block names its state");
 
     let ada = Operator::of(&home(&fleet, 0)).unwrap();
     let back = Learner {

@@ -49,7 +49,8 @@ function decode<T>(bytes: Uint8Array, read: (reader: Reader) => T): T | null {
 
 const readChange = (reader: Reader) => ({
   mode: (['byzantine', 'federated'] as const)[reader.u8()],
-  expiresUs: Number(reader.u64()),
+  // The top byte holds the change's version.
+  expiresUs: Number(BigInt.asUintN(56, reader.u64())),
   leave: reader.list(MAX_MEMBERS, () => reader.u16()),
   come: reader.list(MAX_MEMBERS, () => ({ key: reader.fixed(32), linkKey: reader.fixed(32) })),
 });
