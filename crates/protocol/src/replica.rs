@@ -10,7 +10,9 @@ use crate::leadership::{Pacing, Performance, Tenure, Timers, ViewChangeState};
 use crate::output::{Draft, Note, Output, Recipients, WriteId};
 use crate::peer::Peer;
 use crate::record::Voting;
-use crate::requests::{BatchSize, BusyRejections, ExecutionBacklog, ExpectedSessions, Pool, Relays};
+use crate::requests::{
+    BatchSize, BusyRejections, ExecutionBacklog, ExpectedSessions, Pool, RecentRequests, Relays,
+};
 use crate::status::Status;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -44,6 +46,7 @@ pub struct Replica {
     pub(crate) backlog: ExecutionBacklog,
     pub(crate) batch_size: BatchSize,
     pub(crate) returning: ExpectedSessions,
+    pub(crate) recent_requests: RecentRequests,
     pub(crate) performance: Performance,
     pub(crate) tenure: Tenure,
     pub(crate) checkpoints: Checkpoints,

@@ -11,7 +11,9 @@ use crate::output::Output;
 use crate::peer::Peer;
 use crate::record::{Justification, Recovered, Voting, VotingState};
 use crate::replica::Replica;
-use crate::requests::{BatchSize, BusyRejections, ExecutionBacklog, ExpectedSessions, Pool, Relays};
+use crate::requests::{
+    BatchSize, BusyRejections, ExecutionBacklog, ExpectedSessions, Pool, RecentRequests, Relays,
+};
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use outvote_types::{Instant, Quorum, Sequence, WallTime};
@@ -94,6 +96,7 @@ impl Replica {
             backlog: ExecutionBacklog::default(),
             batch_size: BatchSize::new(),
             returning: ExpectedSessions::default(),
+            recent_requests: RecentRequests::default(),
             performance: Performance::new(now, quorum.n()),
             tenure: Tenure::default(),
             checkpoints: Checkpoints::default(),

@@ -27,6 +27,12 @@ const GATHER_COMMITS_LIGHT_LOAD: u64 = 1;
 /// N2: the leader stops waiting once this many times `batch_count_max` requests are pending. Voting
 /// is then a small share of the cost, and waiting could leave the processors idle.
 const GATHER_BATCHES: usize = 6;
+/// N2: the leader counts the requests of this many typical commit times to predict whether they
+/// could fill the pipeline.
+const RECENT_COMMITS: u64 = 2;
+/// N2: the shortest period in which it counts them. With fast commits, frequent small blocks would
+/// exhaust the processors long before the pipeline.
+const RECENT_MIN_US: u64 = 250_000;
 
 impl Replica {
     /// Proposes as many blocks as the rules allow.
@@ -134,10 +140,19 @@ impl Replica {
         if has_nothing_to_await || is_late || self.pool.unproposed() >= many {
             return self.now;
         }
-        let is_fixed = self.config.tunables.batch_growth <= 1;
         let commits = if self.returning.is_light_load() { GATHER_COMMITS_LIGHT_LOAD } else { GATHER_COMMITS };
-        let rounds_us = if is_fixed { 0 } else { self.batch_size.least_us().saturating_mul(commits) };
+        let rounds_us =
+            if self.is_waiting_useful() { self.batch_size.least_us().saturating_mul(commits) } else { 0 };
         since.max(committed_at).plus(rounds_us.min(self.view_timeout_us() / 16))
+    }
+
+    /// N2: returns false if batches do not grow, or if requests are so rare that the pipeline has
+    /// room even if each gets its own block.
+    fn is_waiting_useful(&self) -> bool {
+        let (tunables, pending) = (&self.config.tunables, self.pool.unproposed());
+        let period_us = self.timers.commit_time_us.saturating_mul(RECENT_COMMITS).max(RECENT_MIN_US);
+        tunables.batch_growth > 1
+            && !self.recent_requests.are_fewer_than(tunables.in_flight_max, pending, period_us, self.now)
     }
 
     /// N2: returns the number of requests in a full batch. The limit grows under load while commits
@@ -158,7 +173,7 @@ impl Replica {
     /// N2: returns how long a batch waits for more requests while other slots are in flight.
     fn linger_us(&self) -> u64 {
         let tunables = &self.config.tunables;
-        let busy = if tunables.batch_growth > 1 { self.timers.commit_time_us } else { 0 };
+        let busy = if self.is_waiting_useful() { self.timers.commit_time_us } else { 0 };
         // Cap the wait, so that peers do not suspect the leader of being deliberately slow.
         tunables.linger_us.saturating_add(busy.min(self.view_timeout_us() / 16))
     }
@@ -176,13 +191,15 @@ impl Replica {
         // N7: stop at half the limit at which followers refuse to vote, because they may not know
         // yet that some of these blocks are committed.
         let is_full = self.is_execution_behind() || self.must_be_empty(&tip, UNCERTIFIED_BYTES_MAX / 2);
+        let could_wait = self.is_waiting_useful();
         let requests = if is_full || !is_open || self.wanted_at(time).is_some() {
             Vec::new()
         } else {
             let (count, bytes) = (self.batch_count(), self.batch_bytes());
             self.pool.take(count, bytes)
         };
-        self.returning.end(requests.len());
+        self.returning.end(requests.len(), could_wait);
+        self.recent_requests.add(requests.len(), self.now);
         let (batches, references) = self.cut(requests);
         let leaves = payload_leaves(batches.iter().map(|batch| &**batch));
         let first = !self.current.proposed;

@@ -39,10 +39,11 @@ impl ExpectedSessions {
     }
 
     /// Stops expecting any session, because a block with `requests` requests has been proposed.
-    pub(crate) fn end(&mut self, requests: usize) {
+    /// Unless the leader `could_wait`, the block's size says nothing about the use of waiting.
+    pub(crate) fn end(&mut self, requests: usize, could_wait: bool) {
         let has_any_returned = core::mem::take(&mut self.has_any_returned);
         if requests > 0 {
-            self.was_wait_wasted = requests == 1 && !self.sessions.is_empty();
+            self.was_wait_wasted = could_wait && requests == 1 && !self.sessions.is_empty();
         }
         self.missed = core::mem::take(&mut self.sessions);
         if has_any_returned || !LIGHT_LOAD_REQUESTS.contains(&requests) {

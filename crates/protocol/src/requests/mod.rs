@@ -10,6 +10,7 @@ mod batch_size;
 mod busy_rejections;
 mod execution_backlog;
 mod expected_sessions;
+mod recent_requests;
 
 mod nonce_map;
 mod own_requests;
@@ -22,4 +23,5 @@ pub(crate) use busy_rejections::BusyRejections;
 pub(crate) use execution_backlog::{ExecutionBacklog, Work};
 pub(crate) use expected_sessions::ExpectedSessions;
 pub(crate) use pool::Pool;
+pub(crate) use recent_requests::RecentRequests;
 pub(crate) use relay::Relays;

@@ -43,6 +43,7 @@ fn closed_loop(cluster: &mut Cluster, thinks_us: &[u64], ms: u64) {
 #[test]
 fn a_single_client_is_served_without_delay() {
     let mut cluster = Cluster::running(4);
+    cluster.make_busy();
     let before = cluster.committed(0);
     for (nonce, thinks_us) in (1..).zip([0, 300, 2_000, 50_000, 0, 0]) {
         cluster.run_us(thinks_us);
@@ -110,7 +111,9 @@ fn a_client_that_returns_one_block_late_restores_the_full_wait() {
 #[test]
 fn a_departed_client_is_waited_for_only_once() {
     let mut cluster = Cluster::running(4);
-    cluster.request(0, request(8, 1, b"x"));
+    cluster.make_busy();
+    // These two requests end the wait for the eight clients that made the leader busy.
+    cluster.requests(0, vec![request(8, 1, b"x"), request(8, 2, b"x")]);
     cluster.run_us(3 * HOP_US);
     let before = cluster.committed(0);
     cluster.request(0, request(9, 1, b"x"));
@@ -127,6 +130,7 @@ fn a_departed_client_is_waited_for_only_once() {
 #[test]
 fn clients_that_take_turns_do_not_wait_for_each_other() {
     let mut cluster = Cluster::running(4);
+    cluster.make_busy();
     for nonce in 1..=10 {
         for client in [8, 9] {
             let before = cluster.committed(0);
@@ -144,7 +148,8 @@ fn clients_that_take_turns_do_not_wait_for_each_other() {
 #[test]
 fn a_client_that_left_long_ago_is_not_waited_for() {
     let mut cluster = Cluster::running(4);
-    cluster.request(0, request(8, 1, b"x"));
+    cluster.make_busy();
+    cluster.requests(0, vec![request(8, 1, b"x"), request(8, 2, b"x")]);
     cluster.run_ms(20);
     let before = cluster.committed(0);
     cluster.request(0, request(9, 1, b"x"));

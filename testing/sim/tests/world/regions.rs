@@ -237,13 +237,15 @@ fn beyond_the_trips(cluster: (Mode, usize), a_second: u64, batch_growth: usize) 
 
 // N1, N2: a request does not wait for the blocks in flight to commit. It waits only for other
 // requests to share its batch: once while a block is in flight, and once more if that block commits
-// meanwhile. Without batch growth there is no such pause, and a busy leader runs out of slots.
+// meanwhile. There is no such pause while requests are rare, or without batch growth, where a busy
+// leader runs out of slots.
 #[test]
 fn under_load_a_request_waits_for_its_batch_but_not_for_earlier_blocks() {
     let usual = Tunables::default();
     let pause_us = usual.linger_us + usual.timeout_base_us / 16;
     for cluster in CLUSTERS {
-        assert!(beyond_the_trips(cluster, 5, usual.batch_growth).1 <= 2 * pause_us);
+        let (mean_ms, most_us) = beyond_the_trips(cluster, 5, usual.batch_growth);
+        assert!(mean_ms <= 5 && most_us <= 2 * pause_us, "{cluster:?}: {mean_ms} ms, at most {most_us} µs");
     }
     assert!(beyond_the_trips(CLUSTERS[0], 100, usual.batch_growth).1 <= 2 * pause_us);
     assert!(beyond_the_trips(CLUSTERS[0], 5, 1).1 <= usual.linger_us + 2 * SYNC_US);

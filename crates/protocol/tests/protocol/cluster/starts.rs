@@ -26,6 +26,12 @@ impl Cluster {
         cluster
     }
 
+    /// Commits enough requests that the leader waits for its next batches (N2).
+    pub fn make_busy(&mut self) {
+        self.requests(0, (240..248).map(|client| super::request(client, 1, b"x")).collect());
+        self.run_ms(20);
+    }
+
     /// Like [`Cluster::running`], with the settings of [`Cluster::with`].
     pub fn running_with(n: u8, checkpoint_interval: u64, tunables: Tunables) -> Self {
         let mut cluster = Self::started_with(n, checkpoint_interval, tunables);
