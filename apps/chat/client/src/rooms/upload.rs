@@ -91,6 +91,7 @@ impl ChatSession {
         let _ = self.release_cancelled_uploads().await;
         self.uploads()?.remove_cancelled();
         if let Some(record) = upload.upload.record() {
+            self.release_unrecorded(&record).await;
             return upload.finish(self, record, progress).await;
         }
         let Attachment { name, media, width, height, text, reply, original_time, .. } = attachment;
@@ -126,6 +127,7 @@ impl ChatSession {
                 continue;
             };
             let operation = post_operation(&record, Vec::new())?;
+            self.release_unrecorded(&record).await;
             match self.finish_upload(&upload, record, Arc::clone(&progress)).await {
                 Err(error) if error.is_retryable() => return Err(error),
                 sent => {
@@ -158,6 +160,16 @@ impl ChatSession {
     /// keeps a pending request.
     async fn release(&self, cancellation: &ChatOperation) {
         let _ = self.execute_plain(None, cancellation).await;
+    }
+
+    /// An upload may have been interrupted after it requested storage, but before it recorded the
+    /// reservation. Continuing it reserves the storage again, so this frees the first reservation.
+    async fn release_unrecorded(&self, record: &UploadRecord) {
+        if record.step == UploadStep::Saved
+            && let Ok(Some(operation)) = self.cancellation(record).await
+        {
+            self.release(&operation).await;
+        }
     }
 
     fn uploads(&self) -> Result<UploadsDir, Error> {

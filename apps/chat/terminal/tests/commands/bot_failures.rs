@@ -312,17 +312,27 @@ async fn a_cancelled_file_is_posted_only_if_it_is_sent_again(directory: &Path, c
         ChatAnswer::Storage { used, .. } => used,
         other => panic!("expected the storage, got {other:?}"),
     };
-    let (before, mut saved) = (storage().await, None);
-    let mut is_reserved = || {
-        let record = uploads().find_map(|upload| fs::read(upload.join("record")).ok());
-        record.is_some_and(|record| *saved.get_or_insert_with(|| record.clone()) != record)
-    };
-    tokio::select! {
-        biased;
-        () = std::future::poll_fn(|_| if is_reserved() { Poll::Ready(()) } else { Poll::Pending }) => {}
-        _ = send() => panic!("the upload ended before its reservation was seen"),
+    let before = storage().await;
+    for is_sent_again in [false, true] {
+        let mut saved = None;
+        let mut is_reserved = || {
+            let record = uploads().find_map(|upload| fs::read(upload.join("record")).ok());
+            record.is_some_and(|record| *saved.get_or_insert_with(|| record.clone()) != record)
+        };
+        tokio::select! {
+            biased;
+            () = std::future::poll_fn(|_| if is_reserved() { Poll::Ready(()) } else { Poll::Pending }) => {}
+            _ = send() => panic!("the upload ended before its reservation was seen"),
+        }
+        let reserved = storage().await;
+        assert!(reserved > before);
+        if is_sent_again {
+            // Undo the change, as if the upload had been cancelled while it awaited the storage.
+            let cancelled = uploads().map(|upload| upload.join("cancelled")).find(|path| path.exists());
+            fs::write(cancelled.unwrap(), saved.unwrap()).unwrap();
+            send().await.unwrap();
+        }
+        session.release_cancelled_uploads().await.unwrap();
+        assert_eq!(storage().await, if is_sent_again { reserved } else { before });
     }
-    assert!(storage().await > before);
-    session.release_cancelled_uploads().await.unwrap();
-    assert_eq!(storage().await, before);
 }
