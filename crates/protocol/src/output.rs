@@ -229,6 +229,19 @@ pub enum Note {
         /// The missing block's ID, if known.
         id: Option<Digest>,
     },
+    /// This replica has accepted an endorsed block without verifying its client signatures (C20).
+    /// They must be verified later (X6).
+    Unverified {
+        /// The block's sequence number.
+        sequence: Sequence,
+    },
+    /// A block that this replica had accepted as endorsed contains a forged request (X6).
+    Forged {
+        /// The block's sequence number.
+        sequence: Sequence,
+        /// The leader that proposed the block.
+        leader: ReplicaId,
+    },
     /// This replica must never vote with this key again, because its voting state was lost or
     /// rolled back.
     Observer {

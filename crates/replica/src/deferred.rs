@@ -10,9 +10,9 @@ use crate::event::JobId;
 use crate::intake::{Arrival, Intake};
 use crate::replica::{Replica, StepTime};
 use outvote_crypto::{PendingBatches, PendingMessage};
-use outvote_protocol::Input;
+use outvote_protocol::{Input, Note};
 use outvote_types::limits::MAX_MESSAGE_BYTES;
-use outvote_types::{Digest, Instant, ReplicaId};
+use outvote_types::{Digest, Instant, ReplicaId, Sequence};
 
 /// The maximum number of proposals whose batches are deferred, enough for a full pipeline. Further
 /// proposals are verified at once.
@@ -32,6 +32,8 @@ struct DeferredProposal {
     job: Option<JobId>,
     /// The block's ID, while the protocol has been told not to fetch its batches.
     announced: Option<Digest>,
+    /// The block's sequence number, once its batches have been released unverified.
+    endorsed: Option<Sequence>,
 }
 
 /// The proposals whose batches the protocol has not seen yet, in order of arrival.
@@ -77,6 +79,7 @@ impl Intake {
                 due,
                 job: None,
                 announced: None,
+                endorsed: None,
             });
         }
         arrival
@@ -94,6 +97,8 @@ impl Replica {
             };
             let Some(batches) = proposal.batches.take_if(is_ready) else { continue };
             let (from, skipped) = (proposal.leader, batches.unchecked() as u64);
+            let sequence = *proposal.endorsed.insert(batches.block().0.sequence);
+            actions.push(Action::Note(Note::Unverified { sequence }));
             self.counters.signatures_endorsed = self.counters.signatures_endorsed.saturating_add(skipped);
             if let Some(message) = batches.accept_endorsed() {
                 self.feed(at, Input::Message { from, message }, actions);
@@ -150,11 +155,16 @@ impl Replica {
         actions: &mut Vec<Action>,
     ) {
         let finished = self.intake.deferred.0.extract_if(.., |proposal| proposal.job == Some(job)).next();
-        let Some(DeferredProposal { leader: from, batches, announced, .. }) = finished else { return };
+        let Some(DeferredProposal { leader: from, batches, announced, endorsed, .. }) = finished else {
+            return;
+        };
         if let Some(batches) = batches {
             let arrival = self.intake.finish(from, batches.into_message(), verdicts, &mut self.counters);
             // N8, V4: an invalid batch makes the protocol suspect the leader, as without a wait.
             self.on_arrival(at, from, arrival, actions);
+        } else if self.intake.count_invalid(from, verdicts, &mut self.counters) > 0 {
+            // X6: the endorsement has overtaken this job, so it is too late to withhold the vote.
+            actions.extend(endorsed.map(|sequence| Action::Note(Note::Forged { sequence, leader: from })));
         }
         if let Some(id) = announced {
             self.feed(at, Input::BatchesDeferred { id, is_deferred: false }, actions);

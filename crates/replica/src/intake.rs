@@ -304,13 +304,24 @@ impl Intake {
         verdicts: &[bool],
         counters: &mut Counters,
     ) -> Arrival {
+        self.count_invalid(from, verdicts, counters);
+        self.checker.finish(pending, verdicts)
+    }
+
+    /// B3: holds the invalid signatures against their sender, and returns their number.
+    pub(crate) fn count_invalid(
+        &mut self,
+        from: ReplicaId,
+        verdicts: &[bool],
+        counters: &mut Counters,
+    ) -> u64 {
         let bad = verdicts.iter().filter(|holds| !**holds).count() as u64;
         if bad > 0 {
             counters.signatures_bad = counters.signatures_bad.saturating_add(bad);
             let peer = &mut self.peers[from.index()];
             peer.bad = peer.bad.saturating_add(bad);
         }
-        self.checker.finish(pending, verdicts)
+        bad
     }
 
     /// Returns the total size of this peer's queued frames.

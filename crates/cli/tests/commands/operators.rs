@@ -84,6 +84,22 @@ fn is_memory(folder: &str) -> bool {
     told.is_ok_and(|told| String::from_utf8_lossy(&told.stdout).trim() == "tmpfs")
 }
 
+// X6
+#[test]
+fn doctor_names_the_block_and_the_leader_of_a_forged_request() {
+    let stage = Stage::with_testnet(PROGRAM, "net");
+    let _first = Running::start(&stage, "net/replica-0");
+    let record = r#"{"forgeries": [{"block": 7, "epoch": 0, "leader": 2}]}"#;
+    let data = stage.path("net/replica-1/data");
+    fs::create_dir_all(&data).unwrap();
+    fs::write(data.join("audit.json"), record).unwrap();
+    let _second = Running::start(&stage, "net/replica-1");
+    let finding = "FAIL  signatures: replica 1 reports a forged request in block 7, proposed by replica 2";
+    until("doctor reports the forgery", PATIENCE, || {
+        stage.run(&["doctor", "--home", "net/replica-0"]).out.contains(finding).then_some(())
+    });
+}
+
 // Faults: F-O10
 #[test]
 fn a_replica_directory_in_memory_causes_a_warning_in_doctor_and_in_the_log() {

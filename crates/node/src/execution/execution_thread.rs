@@ -164,8 +164,11 @@ impl ExecutionThread {
             }
             match jobs.recv_timeout(self.sleep()) {
                 Ok(ExecutionJob::Stop) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
-                Ok(ExecutionJob::Step(input @ Input::FromOrdering(ToLedger::Ordered(_)))) => {
-                    self.step(input)?;
+                Ok(ExecutionJob::Step(Input::FromOrdering(ToLedger::Ordered(ordered)))) => {
+                    self.policy.missed_upgrade.wait_before(&ordered.block);
+                    self.step(Input::FromOrdering(ToLedger::Ordered(ordered)))?;
+                    let (executed, ledger) = (self.ledger.executor().executed(), &mut self.ledger);
+                    self.policy.missed_upgrade.compare_after(executed, || Some(ledger.state_digest()?.1));
                     self.leading.on_block(self.clock.now());
                     self.answer_scheduled()?;
                     // Answer queries after every block until their time budget is used, even if

@@ -1,8 +1,10 @@
-//! Drives the ledger: the execution thread, its state database, the query threads, and the thread
-//! that serves lagging peers. [`ExecutionOutputs`] defines where the output goes.
+//! Drives the ledger: the execution thread, its state database, the query threads, and the threads
+//! that serve lagging peers and audit the archive. [`ExecutionOutputs`] defines where the output
+//! goes.
 
 mod alarms;
 mod archive_store;
+mod audit_thread;
 mod backend;
 mod committer;
 mod execution_thread;
@@ -21,6 +23,7 @@ mod watches;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use audit_thread::AuditThread;
 pub(crate) use backend::RedbBackend;
 pub(crate) use execution_thread::{EpochContext, ExecutionJob, ExecutionThread, LookupCallback, with_ledger};
 pub(crate) use fetch_queues::{FetchQueues, PeerFetch};

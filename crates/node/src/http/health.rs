@@ -110,9 +110,13 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
                 addresses and relays";
         return Err(ApiError::unavailable(message, remedy));
     }
-    if me.repairing {
+    if me.repairing || health.handle.is_upgrade_suspected() {
         return Err(ApiError::unavailable(
-            "this replica is repairing its state",
+            if me.repairing {
+                "this replica is repairing its state"
+            } else {
+                "this replica is checking its state"
+            },
             "use another replica in the meantime",
         ));
     }

@@ -2,9 +2,12 @@
 //! clients.
 
 use super::reachability::Reachability;
-use crate::process::{Clock, EvidenceReport, Identity, ReplicaReport, ReplyPolicy, Report, SharedStatus};
+use crate::process::status::Forgery;
+use crate::process::{
+    AuditRecord, Clock, EvidenceReport, Identity, ReplicaReport, ReplyPolicy, Report, SharedStatus,
+};
 use crate::serving::QueueLatency;
-use outvote_replica::{Record, Replica, Status};
+use outvote_replica::{Note, Record, Replica, Status};
 use outvote_types::evidence::Charge;
 use outvote_types::{Evidence, ReplicaId, WallTime, encode};
 use std::sync::Arc;
@@ -24,6 +27,7 @@ pub(crate) struct CoreReport {
     pub(crate) identity: Arc<Identity>,
     pub(crate) status: Arc<SharedStatus>,
     pub(crate) policy: Arc<ReplyPolicy>,
+    pub(crate) audit: Arc<AuditRecord>,
     /// The recent queueing delay of client requests on their way to the core.
     pub(crate) latency: Arc<QueueLatency>,
 }
@@ -37,6 +41,21 @@ impl CoreReport {
     /// Records that a second process with this member's keys was detected.
     pub(super) fn record_duplicate(&self, peer: ReplicaId) {
         self.status.change_entry(peer, |entry| entry.twins_met = entry.twins_met.saturating_add(1));
+    }
+
+    /// X6: records the blocks whose client signatures are unverified or forged.
+    pub(super) fn record_for_audit(&self, note: &Note) {
+        match *note {
+            Note::Unverified { sequence } => self.audit.add_unverified(sequence),
+            Note::Forged { sequence, leader } => {
+                self.audit.add_forgery(Forgery::new(
+                    self.identity.committee.committee.epoch(),
+                    sequence,
+                    leader,
+                ));
+            }
+            _ => {}
+        }
     }
 
     /// Updates the report with the replica's own status and its peers' reachability.

@@ -152,7 +152,7 @@ impl OpenLog {
 
 /// Returns the last committed block that a restart can execute from this log alone. A replica's own
 /// status may name a lower one, because it commits only what execution has room for (E10).
-pub(super) fn last_replayed(log: &Recovered) -> Sequence {
+pub(crate) fn last_replayed(log: &Recovered) -> Sequence {
     let (mut blocks, mut committed) = (BTreeSet::new(), BTreeSet::new());
     for record in &log.records {
         match record {

@@ -27,4 +27,4 @@ pub(crate) use ledger_outputs::{LedgerOutputs, send_to_core};
 pub(crate) use links::start_links;
 pub(crate) use log_queue::LogQueue;
 pub(crate) use log_thread::{LogJob, LogThread};
-pub(crate) use logs::{Logs, OpenLog, executed_in};
+pub(crate) use logs::{Logs, OpenLog, executed_in, last_replayed};

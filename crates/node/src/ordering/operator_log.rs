@@ -88,6 +88,8 @@ pub(crate) fn log_note(note: &Note) {
                 "this replica is an observer: it follows the cluster, but never votes with this key"
             )
         }
+        // The audit record logs each forgery once.
+        Note::Unverified { .. } | Note::Forged { .. } => {}
         #[allow(unreachable_patterns, reason = "new notes are for tests and traces")]
         _ => {}
     }

@@ -2,6 +2,7 @@
 //! supervisor and worker threads. This module depends on no other module directory of the crate.
 
 mod activity;
+mod audit_record;
 mod behaviour;
 mod clock;
 mod clock_guard;
@@ -12,6 +13,7 @@ mod disk_watch;
 mod error;
 mod identity;
 mod locked;
+mod missed_upgrade;
 mod outcome_check;
 mod outcomes;
 mod partition;
@@ -28,6 +30,7 @@ mod text_file;
 mod workers;
 
 pub(crate) use activity::Activity;
+pub(crate) use audit_record::AuditRecord;
 pub(crate) use behaviour::{BehaviourCallback, DemoBehaviour, LieCounts};
 pub(crate) use clock::Clock;
 pub use clock_guard::ignored_clock_jump;
@@ -40,6 +43,7 @@ pub(crate) use disk_watch::{DiskWatch, Writer};
 pub use error::NodeError;
 pub(crate) use identity::{Identities, Identity};
 pub(crate) use locked::locked;
+pub(crate) use missed_upgrade::{MissedUpgrade, StartPoint, record_resumption};
 pub use outcome_check::ChangedCommands;
 pub(crate) use outcomes::{OUTCOMES_FILE, Outcomes};
 pub(crate) use outvote_membership::NOT_A_MEMBER;

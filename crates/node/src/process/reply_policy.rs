@@ -1,6 +1,7 @@
 //! Controls what this replica may sign and send to clients. The core thread sets the policy, and
 //! the other threads read it.
 
+use super::MissedUpgrade;
 use outvote_replica::Replica;
 use outvote_types::client::Hint;
 use outvote_types::{Sequence, View};
@@ -19,19 +20,25 @@ pub(crate) struct ReplyPolicy {
     window_us: AtomicU64,
     /// True if clients are told that this replica has a large backlog (P5).
     is_crowded: AtomicBool,
+    pub(crate) missed_upgrade: MissedUpgrade,
 }
 
 impl ReplyPolicy {
-    /// Returns true if this replica's state differs from the quorum's. It then answers no client
-    /// until its state is repaired.
+    /// Returns true if this replica's state differs from the quorum's, or may differ (E21). It then
+    /// answers no client until its state is repaired or confirmed.
     pub(crate) fn is_diverged(&self) -> bool {
-        self.is_diverged.load(Ordering::Acquire)
+        self.is_diverged.load(Ordering::Acquire) || self.is_upgrade_suspected()
+    }
+
+    /// E21: returns true if this replica may have executed missed blocks with the wrong logic.
+    pub(crate) fn is_upgrade_suspected(&self) -> bool {
+        self.missed_upgrade.is_suspected()
     }
 
     /// Returns true if this replica may send clients signed replies for the blocks that it
     /// executes.
     pub(crate) fn may_reply(&self) -> bool {
-        self.may_reply.load(Ordering::Acquire)
+        self.may_reply.load(Ordering::Acquire) && !self.is_upgrade_suspected()
     }
 
     /// Copies the policy from the replica's current state. C4: any change must apply from the
@@ -44,7 +51,7 @@ impl ReplyPolicy {
         }
         // Set `is_diverged` before `may_reply`, so that a thread that sees replies disabled also
         // sees that queries are disabled.
-        if self.is_diverged() != replica.is_diverged() {
+        if self.is_diverged.load(Ordering::Acquire) != replica.is_diverged() {
             self.is_diverged.store(replica.is_diverged(), Ordering::Release);
         }
         self.set_may_reply(replica.may_reply());
@@ -68,7 +75,7 @@ impl ReplyPolicy {
     pub(crate) fn set_may_reply(&self, may: bool) {
         // Write only on a change, to avoid invalidating a cache line that other threads read
         // constantly.
-        if self.may_reply() != may {
+        if self.may_reply.load(Ordering::Acquire) != may {
             self.may_reply.store(may, Ordering::Release);
         }
     }

@@ -1,6 +1,7 @@
 //! Compares this replica's state digests with those that the other members report. The checkpoint
 //! votes reveal a difference only at the next checkpoint, and only if enough other replicas agree
-//! with each other (C4). The comparison affects only reports and early checkpoints (E20).
+//! with each other (C4). The comparison affects only reports, early checkpoints (E20) and a
+//! replica that has missed an upgrade (E21).
 
 use outvote_types::{Digest, Quorum, ReplicaId, Sequence};
 use outvote_util::words::replica_list;
@@ -31,6 +32,11 @@ impl StateComparison {
     pub(crate) fn forget_peers(&mut self) {
         self.peers.clear();
         self.problem = None;
+    }
+
+    /// E21: returns how many members have the same state as this replica, at `block` or later.
+    pub(crate) fn matches_from(&self, block: Sequence) -> usize {
+        self.peers.values().filter(|(at, theirs)| *at >= block && self.own.get(at) == Some(theirs)).count()
     }
 
     /// Records a member's digest, or `None` if it reported none. Returns true if it differs.

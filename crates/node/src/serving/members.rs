@@ -7,6 +7,7 @@ use super::ServingState;
 use super::clocks::{ClockComparison, ClockReading, compare};
 use super::evidence_exchange::{Examined, OfferedProof};
 use crate::execution::ExecutionJob;
+use crate::process::status::Resumption;
 use crate::process::{Clock, Identity, Report};
 use outvote_crypto::Scheme;
 use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client};
@@ -33,6 +34,8 @@ struct PeerStatus {
     #[serde(default)]
     now_us: Option<u64>,
     replicas: Vec<ReportedReplica>,
+    #[serde(default)]
+    resumed: Option<Resumption>,
     #[serde(default)]
     evidence: Vec<OfferedProof>,
     #[serde(default)]
@@ -178,6 +181,24 @@ fn note(report: &mut Report, members: &[Member], clocks: &ClockComparison) -> bo
 /// Returns whether a member may vote, its clock and state digest if it reports them, and the
 /// proofs that it holds.
 async fn asked(identity: &Identity, id: ReplicaId, connection: &mut Option<Connection>) -> Option<Polled> {
+    let (status, clock) = ask_status(identity, id, connection).await?;
+    let own = status.replicas.iter().find(|entry| entry.id == id.0)?;
+    let digest = Digest::from_hex(&own.state_digest).map(|digest| (Sequence(own.state_digest_at), digest));
+    Some((!own.observer, clock, digest, status.evidence.into_iter().chain(status.former_evidence).collect()))
+}
+
+/// E21: returns the state from which a member has resumed, if any, or `None` without a response.
+pub(super) async fn ask_resumption(identity: &Identity, id: ReplicaId) -> Option<Option<Resumption>> {
+    let (status, _) =
+        tokio::time::timeout(RESPONSE_TIMEOUT, ask_status(identity, id, &mut None)).await.ok()??;
+    Some(status.resumed)
+}
+
+async fn ask_status(
+    identity: &Identity,
+    id: ReplicaId,
+    connection: &mut Option<Connection>,
+) -> Option<(PeerStatus, Option<ClockReading>)> {
     let file = &identity.committee;
     if connection.is_none() {
         let limits = Limits { bulk_frame_max: ANSWER_BYTES_MAX, ..Limits::default() };
@@ -194,15 +215,8 @@ async fn asked(identity: &Identity, id: ReplicaId, connection: &mut Option<Conne
         let took = asked_at.elapsed();
         if let ToClient::Report { json, .. } = decode(&frame).ok()? {
             let status: PeerStatus = serde_json::from_slice(&json).ok()?;
-            let own = status.replicas.iter().find(|entry| entry.id == id.0)?;
             let clock = status.now_us.map(|reported_us| ClockReading::new(reported_us, asked_us, took));
-            let may_vote = !own.observer;
-            return Some((
-                may_vote,
-                clock,
-                Digest::from_hex(&own.state_digest).map(|digest| (Sequence(own.state_digest_at), digest)),
-                status.evidence.into_iter().chain(status.former_evidence).collect(),
-            ));
+            return Some((status, clock));
         }
     }
 }

@@ -23,6 +23,7 @@ mod rules_approvals;
 mod services;
 mod state;
 mod statement;
+mod upgrade_check;
 mod without_consensus;
 
 pub(crate) use attestation::Attester;
@@ -52,4 +53,5 @@ pub use rules_approvals::approve_rules;
 pub(crate) use services::Services;
 pub(crate) use state::ServingState;
 use statement::status_statement;
+pub(crate) use upgrade_check::check_for_missed_upgrade;
 pub(crate) use without_consensus::serve_outside;

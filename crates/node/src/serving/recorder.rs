@@ -56,7 +56,8 @@ impl Recorder {
 
     /// Records a `Note` from the consensus core.
     pub(crate) fn note(&self, now: WallTime, me: ReplicaId, note: &Note) {
-        if self.lines.receiver_count() > 0 && !matches!(note, Note::Ignored { .. }) {
+        if self.lines.receiver_count() > 0 && !matches!(note, Note::Ignored { .. } | Note::Unverified { .. })
+        {
             self.write(now, me, me, None, &format!("note {note:?}"));
         }
     }

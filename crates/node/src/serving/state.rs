@@ -8,9 +8,10 @@ use super::forwarding::ForwardedMessages;
 use super::push::PushChannels;
 use super::{Attester, CopyPolicy, Recorder, SharedMembership};
 use crate::execution::Watches;
+use crate::process::status::Resumption;
 use crate::process::{
-    Activity, BlobCounts, CommandMonitor, Identities, Identity, PastEvidence, ReplyPolicy, RetentionHold,
-    SharedStatus, Status,
+    Activity, AuditRecord, BlobCounts, CommandMonitor, Identities, Identity, PastEvidence, ReplyPolicy,
+    RetentionHold, SharedStatus, Status,
 };
 use outvote_ledger::ArchivedBlock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -24,6 +25,7 @@ pub(crate) struct ServingState {
     /// The node's knowledge of membership changes.
     pub(crate) changes: SharedMembership,
     pub(crate) past_evidence: PastEvidence,
+    pub(crate) audit: Arc<AuditRecord>,
     pub(crate) push: PushChannels,
     pub(crate) forwarded: ForwardedMessages,
     pub(crate) retention: Arc<RetentionHold>,
@@ -64,6 +66,8 @@ pub(crate) struct ServingState {
     /// Set when the node starts. The reference is weak, so that the monitor's file is closed when
     /// the node stops.
     pub(crate) monitor: OnceLock<Weak<CommandMonitor>>,
+    /// E21: the latest state from which this replica has resumed. It is set when the node starts.
+    pub(crate) resumed: OnceLock<Option<Resumption>>,
     /// In a demo cluster, records the messages that this replica receives.
     pub(crate) recorder: Option<Arc<Recorder>>,
 }
@@ -74,6 +78,7 @@ impl ServingState {
             identities: Identities::new(Arc::clone(identity)),
             changes,
             past_evidence: PastEvidence::default(),
+            audit: Arc::default(),
             push: PushChannels::default(),
             forwarded: ForwardedMessages::default(),
             retention: Arc::default(),
@@ -97,6 +102,7 @@ impl ServingState {
             queue_latency: Arc::default(),
             attester: OnceLock::new(),
             monitor: OnceLock::new(),
+            resumed: OnceLock::new(),
             recorder: identity.committee.committee.demo.then(Arc::default),
         }
     }
@@ -121,6 +127,8 @@ impl ServingState {
             former_evidence: Some(self.past_evidence.against_former_members(self.identity())),
             engine_rules: Some(self.status.engine_rules()),
             execution: self.monitor.get().and_then(|monitor| monitor.upgrade()?.report()),
+            forgeries: self.audit.forgeries(),
+            resumed: self.resumed.get().cloned().flatten(),
             ..self.http_status()
         }
     }
@@ -132,6 +140,11 @@ impl ServingState {
 }
 
 impl super::NodeHandle {
+    /// E21: returns true while this replica answers no client because it may have missed an upgrade.
+    pub(crate) fn is_upgrade_suspected(&self) -> bool {
+        self.state.policy.is_upgrade_suspected()
+    }
+
     /// Returns the time of the last backup, and whether the daily backup is failing.
     pub(crate) fn backup_status(&self) -> (u64, bool) {
         let ServingState { last_backup_us, is_backup_failing, .. } = &*self.state;

@@ -15,7 +15,7 @@ use outvote_ledger::{Application, Executor, Ledger, Monitor as _};
 use outvote_replica::Record;
 use outvote_session::CommitteeFileError;
 use outvote_storage::{DataDir, StateOptions, StateStore, StorageError};
-use outvote_types::{Committee, Epoch, Sequence};
+use outvote_types::{Committee, Digest, Epoch, Sequence};
 use outvote_wal::{Executed, ReplicaLog, is_blank};
 use std::sync::Arc;
 
@@ -28,6 +28,8 @@ pub(super) struct Disk {
     /// The application's types, which a replica records if it goes on to run.
     pub(super) upgrade: Option<Upgrade>,
     pub(super) monitor: Arc<CommandMonitor>,
+    /// E21: the state from which the ledger continues, if that may hide a change of the program.
+    pub(super) resumed: Option<(Sequence, Digest)>,
     replay: Replay,
 }
 
@@ -144,12 +146,20 @@ impl Disk {
         new_directory::confirm(home.root());
         recall_stable(&mut ledger, &log);
         ledger.set_monitor(monitor.clone());
-        ledger.allow_early_checkpoint();
-        if matches!(replay, Replay::Skipped(_)) {
-            ledger.request_early_checkpoint();
-        }
-        Ok((Self { logs, log, ledger, upgrade, monitor, replay }, released))
+        let resumed = resume(&mut ledger, &replay);
+        Ok((Self { logs, log, ledger, upgrade, monitor, resumed, replay }, released))
     }
+}
+
+/// E20: prepares an early checkpoint. Returns the state's block and digest if another program may
+/// have executed that block.
+fn resume(ledger: &mut Ledger<LookupCallback>, replay: &Replay) -> Option<(Sequence, Digest)> {
+    let (is_between_checkpoints, has_changed) =
+        (ledger.allow_early_checkpoint(), matches!(replay, Replay::Skipped(_)));
+    if has_changed {
+        ledger.request_early_checkpoint();
+    }
+    (is_between_checkpoints || has_changed).then(|| ledger.state_digest()).flatten()
 }
 
 fn recall_stable(ledger: &mut Ledger<LookupCallback>, log: &OpenLog) {

@@ -5,27 +5,29 @@
 use super::config::NodeConfig;
 use super::home::NodeDir;
 use super::running::Shutdown;
-use crate::execution::{EpochContext, ExecutionJob, ExecutionOutputs, FetchQueues, FetchThread, NoReplica};
+use crate::execution::{
+    AuditThread, EpochContext, ExecutionJob, ExecutionOutputs, FetchQueues, FetchThread, NoReplica,
+};
 use crate::ordering::{
     CoreEvent, CoreOutputs, CoreParts, CoreReport, CoreRuntime, CoreSender, CoreThread, EpochEvent, Inbox,
     LedgerOutputs, LogJob, LogQueue, LogThread, inbox, send_to_core, start_links,
 };
-use crate::ordering::{Logs, OpenLog};
-use crate::process::{BlockClock, Clock, ClockGuard, DiskWatch, NodeError, Workers};
+use crate::ordering::{Logs, OpenLog, last_replayed};
+use crate::process::{BlockClock, Clock, ClockGuard, DiskWatch, NodeError, StartPoint, Workers};
 use crate::serving::{
     BlobService, ClientPorts, ConnectionContext, DispatcherJob, DispatcherSender, LookupJob,
-    MembershipService, Replies, Services, ServingState, accept, answerers, forward_seen, poll_members,
-    serve_outside,
+    MembershipService, Replies, Services, ServingState, accept, answerers, check_for_missed_upgrade,
+    forward_seen, poll_members, serve_outside,
 };
 use outvote_crypto::Scheme;
 use outvote_ledger::Archive;
 use outvote_replica::Tunables;
 use outvote_storage::RealDisk;
 use outvote_transport::{ClientConnection, LinkKey, Links, PeerSender};
-use outvote_types::{FromLedger, Member};
+use outvote_types::{FromLedger, Member, Sequence};
 use outvote_wal::ReplicaLog;
-use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
@@ -88,6 +90,8 @@ pub(super) struct EpochRuntime {
     ports: Option<Ports>,
     core: Option<JoinHandle<()>>,
     threads: Vec<JoinHandle<()>>,
+    /// Stops the audit thread when it is dropped.
+    audit: Option<Sender<()>>,
     /// Receives the log back after its thread has stopped cleanly.
     log: Option<oneshot::Receiver<ReplicaLog<RealDisk>>>,
 }
@@ -116,6 +120,7 @@ impl EpochRuntime {
     /// durable is lost, as in a crash. This is safe because no sent message depends on such data.
     pub(super) fn end(&mut self) {
         self.close();
+        self.audit = None;
         if let Some(ports) = &self.ports {
             // Sending fails only if the thread has already exited.
             let _ = ports.core.send(CoreEvent::Stop);
@@ -166,6 +171,8 @@ impl NodeResources {
         epoch: mpsc::UnboundedSender<EpochEvent>,
     ) -> Result<(), NodeError> {
         let Self { state, scheme, shutdown, .. } = self;
+        let executed = log.recovered.executed.0;
+        self.start_audit(epoch_runtime, last_replayed(&log.recovered))?;
         let (ports, receivers) = queues();
         epoch_runtime.ports = Some(ports.clone());
         let runtime = CoreRuntime::new()?;
@@ -208,6 +215,7 @@ impl NodeResources {
             let _locked = directory;
             log_thread.run(&log_jobs).map(|log| drop(give_back.send(log)))
         })?);
+        self.start_upgrade_check(epoch_runtime, executed)?;
         // Start the core last, so that peers hear from this replica only after everything it needs
         // is running.
         core_thread.begin(first);
@@ -217,6 +225,45 @@ impl NodeResources {
         epoch_runtime.add_task(shutdown, forward_seen(Arc::clone(state)));
         epoch_runtime
             .add_task(shutdown, poll_members(Arc::clone(state), Arc::clone(scheme), self.execution.clone()));
+        Ok(())
+    }
+
+    /// X6: starts the thread that verifies the client signatures which the core skips.
+    fn start_audit(&self, epoch_runtime: &mut EpochRuntime, last_logged: Sequence) -> Result<(), NodeError> {
+        let thread = AuditThread {
+            archive: self.archive.clone(),
+            record: Arc::clone(&self.state.audit),
+            identity: Arc::clone(self.state.identity()),
+            scheme: Arc::clone(&self.scheme),
+            activity: Arc::clone(&self.state.activity),
+        };
+        let (stop, stopped) = channel();
+        epoch_runtime.audit = Some(stop);
+        let run = move || thread.run(last_logged, &stopped);
+        epoch_runtime.threads.push(self.shutdown.supervisor().thread("audit", run)?);
+        Ok(())
+    }
+
+    /// E21: in crash-tolerant mode, finds out whether this replica has slept through an upgrade.
+    fn start_upgrade_check(
+        &self,
+        epoch_runtime: &mut EpochRuntime,
+        executed: Sequence,
+    ) -> Result<(), NodeError> {
+        let quorum = self.state.identity().committee.committee.quorum().map_err(NodeError::Size)?;
+        let check = &self.state.policy.missed_upgrade;
+        if quorum.one_answer_suffices() && quorum.n() > 1 {
+            // The state may be older than the last block that an earlier process has executed.
+            let monitor = self.state.monitor.get().and_then(Weak::upgrade);
+            let recorded = monitor.and_then(|monitor| monitor.check().outcomes.earlier.keys().max().copied());
+            let start = StartPoint { block: executed.max(recorded.unwrap_or_default()), time: Clock::wall() };
+            check.expect_reports(start);
+            epoch_runtime
+                .add_task(&self.shutdown, check_for_missed_upgrade(Arc::clone(&self.state), quorum, start));
+        } else {
+            check.on_asked(None);
+            check.clear();
+        }
         Ok(())
     }
 
@@ -301,6 +348,7 @@ impl NodeResources {
             identity: Arc::clone(self.state.identity()),
             status: Arc::clone(&self.state.status),
             policy: Arc::clone(&self.state.policy),
+            audit: Arc::clone(&self.state.audit),
             latency: Arc::clone(&self.state.queue_latency),
         };
         let (recorder, disk) = (self.state.recorder.clone(), Arc::clone(&self.watch));

@@ -32,6 +32,8 @@ const ENTRIES: &[(&str, Handling)] = &[
     ("data/contested-requests", RETIRED),
     ("data/own-replacement", RETIRED),
     ("data/evidence", RETIRED),
+    ("data/audit.json", RETIRED),
+    ("data/resumed.json", RETIRED),
     ("data/fork", RETIRED),
     ("data/before-restore", RETIRED),
     ("data/waiting-list", RETIRED),

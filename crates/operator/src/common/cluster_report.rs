@@ -174,6 +174,7 @@ fn replica_entry(file: &CommitteeFile, response: Option<&StatusResponse>, id: Re
         is_counting_blobs: response.is_counting_blobs(),
         push: status.push.clone().unwrap_or_default(),
         execution: status.execution.clone().unwrap_or_default(),
+        forgeries: status.forgeries.clone(),
         received,
         ..offline
     }

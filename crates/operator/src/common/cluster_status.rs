@@ -2,7 +2,7 @@
 
 use crate::common::evidence_report::VerifiedProof;
 use outvote_node::status::{
-    BlobCounts, ChangeStatus, ExecutionStatus, ForkStatus, PushStatus, ReplicaStatus, Standing,
+    BlobCounts, ChangeStatus, ExecutionStatus, Forgery, ForkStatus, PushStatus, ReplicaStatus, Standing,
 };
 use outvote_node::{CommandName, CommandStage};
 use outvote_types::Mode;
@@ -99,6 +99,7 @@ pub struct MemberStatus {
     pub is_counting_blobs: bool,
     pub push: PushStatus,
     pub execution: ExecutionStatus,
+    pub forgeries: Vec<Forgery>,
     /// The command during which the process ended, according to its directory on this machine.
     pub ended: Option<(CommandStage, CommandName)>,
     /// The time at which this member took the place of another one.

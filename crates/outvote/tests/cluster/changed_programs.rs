@@ -51,6 +51,10 @@ struct Story {
     program: Arc<AtomicU64>,
     members: Vec<ReplicaId>,
     confirmed: u64,
+    /// The earlier totals, with which a lagging replica may answer.
+    totals: Vec<u64>,
+    mode: Mode,
+    founders: usize,
     random: Digest,
 }
 
@@ -65,7 +69,16 @@ impl Story {
             .configure(move |config| config.limits.retain_blocks = seed % 2 * 8);
         let cluster = builder.start(move || Adds(installed.load(Ordering::SeqCst))).await.unwrap();
         let members = (0..replicas).map(ReplicaId).collect();
-        Self { cluster, program, members, confirmed: 0, random: Digest::of(&seed.to_le_bytes()) }
+        Self {
+            cluster,
+            program,
+            members,
+            confirmed: 0,
+            totals: Vec::new(),
+            mode,
+            founders: replicas.into(),
+            random: Digest::of(&seed.to_le_bytes()),
+        }
     }
 
     fn below(&mut self, limit: u8) -> u8 {
@@ -75,6 +88,7 @@ impl Story {
 
     async fn write(&mut self, client: &Client) {
         assert_eq!(count_up(client).await, self.confirmed);
+        self.totals.push(self.confirmed);
         self.confirmed += self.program.load(Ordering::SeqCst);
     }
 
@@ -87,7 +101,14 @@ impl Story {
                     return Some(Err(error.to_string()));
                 }
                 let found = self.cluster.handle(*id).unwrap().query(Vec::new()).await;
-                is_intact &= found.is_some_and(|(_, answer)| count_of(&answer) == self.confirmed);
+                let found = found.map(|(_, answer)| count_of(&answer));
+                // E21: no other replica would outvote a wrong total.
+                let is_known =
+                    found.is_none_or(|total| total == self.confirmed || self.totals.contains(&total));
+                // A new machine serves no clients until its state has been compared (H3).
+                let is_known = is_known || id.index() >= self.founders;
+                assert!(is_known || self.mode == Mode::Byzantine, "replica {id} answers {found:?}");
+                is_intact &= found == Some(self.confirmed);
             }
             is_intact.then_some(Ok(()))
         })
@@ -192,6 +213,26 @@ async fn random_upgrades_keep_the_confirmed_history_or_are_refused_with_a_remedy
         }
         story.cluster.stop().await;
     }
+}
+
+// E21
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_crash_tolerant_replica_that_slept_through_an_upgrade_answers_only_once_it_is_repaired() {
+    let mut story = Story::start(3, Mode::Federated, 0).await;
+    let (awake, sleeper) = ([FIRST, ReplicaId(1)], ReplicaId(2));
+    story.cluster.stop_replica(sleeper).await.unwrap();
+    story.write(&story.cluster.client().await.unwrap()).await;
+    story.until_intact(&awake).await.unwrap();
+    story.cluster.stop_replica(awake[1]).await.unwrap();
+    // The first replica and the sleeper are a quorum, but cannot agree on a checkpoint.
+    story.restart(&[FIRST], 1000).await.unwrap();
+    story.cluster.start_replica(sleeper).await.unwrap();
+    let executed = || story.cluster.report(sleeper).unwrap().replicas[sleeper.index()].executed;
+    until("the sleeper has executed the missed command", || executed() >= 8).await;
+    assert_eq!(story.cluster.handle(sleeper).unwrap().query(Vec::new()).await, None);
+    story.restart(&[awake[1]], 1000).await.unwrap();
+    story.until_intact(&[sleeper]).await.unwrap();
+    story.cluster.stop().await;
 }
 
 // E20

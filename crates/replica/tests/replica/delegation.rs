@@ -3,7 +3,7 @@
 use crate::family::{Family, WALL_US, replica_id};
 use crate::intake::{NOW_US, frame, recovered};
 use outvote_crypto::Check;
-use outvote_replica::{Action, Event, JobId, MAX_DEFERRED_PROPOSALS, Record, Replica};
+use outvote_replica::{Action, Event, JobId, MAX_DEFERRED_PROPOSALS, Note, Record, Replica};
 use outvote_types::{Instant, Message, Phase, Propose, Request, Signature, WallTime, decode};
 
 const SIGNATURES_MIN: usize = 16;
@@ -21,6 +21,7 @@ struct Follower {
     jobs: Vec<(JobId, Vec<Check>)>,
     sent: Vec<Message>,
     logged_blocks: usize,
+    notes: Vec<Note>,
 }
 
 impl Follower {
@@ -31,14 +32,15 @@ impl Follower {
         config.tunables.delegation_signatures_min = Some(SIGNATURES_MIN);
         let (now, wall) = (Instant(NOW_US), WallTime(WALL_US));
         let (replica, first) = Replica::recover(config, recovered(&family), family.scheme(n - 1), now, wall);
-        let (jobs, sent) = (Vec::new(), Vec::new());
+        let (jobs, sent, notes) = (Vec::new(), Vec::new(), Vec::new());
         let mut follower =
-            Self { family, n, replica, now_us: NOW_US, last: None, jobs, sent, logged_blocks: 0 };
+            Self { family, n, replica, now_us: NOW_US, last: None, jobs, sent, logged_blocks: 0, notes };
         follower.perform(first);
         for _ in 1..8 * (n - 1) {
             follower.commit_block(false);
         }
         follower.sent.clear();
+        follower.notes.clear();
         follower.logged_blocks = 0;
         follower
     }
@@ -146,6 +148,7 @@ impl Follower {
                 }
                 Action::Send { frame, .. } => self.sent.push(decode(&frame).unwrap()),
                 Action::Verify { job, checks, .. } => self.jobs.push((job, checks)),
+                Action::Note(note) => self.notes.push(note),
                 _ => {}
             }
         }
@@ -179,6 +182,7 @@ fn an_endorsed_block_is_prepared_without_verifying_it() {
     assert!(follower.is_waiting());
     follower.hear_prepare(1, &propose);
     assert_eq!((follower.prepares(), follower.logged_blocks), (1, 1));
+    assert_eq!(follower.notes, [Note::Unverified { sequence: propose.header.body.sequence }], "X6");
     follower.pass(10 * WAIT_US);
     assert!(follower.jobs.is_empty() && !follower.has_fetched());
 }
@@ -318,6 +322,20 @@ fn a_late_endorsement_overtakes_the_verification() {
     assert_eq!(follower.prepares(), 1);
     follower.finish_jobs();
     assert!(follower.prepares() == 1 && !follower.has_fetched());
+}
+
+// X6: the leader and the verifier both lie.
+// Faults: F-L22
+#[test]
+fn a_forgery_that_is_found_after_its_endorsement_is_reported() {
+    let mut follower = Follower::warmed_up(4);
+    let propose = follower.hear_proposal(follower.requests_with_forgery());
+    follower.pass(WAIT_US);
+    follower.hear_prepare(1, &propose);
+    follower.finish_jobs();
+    let forged = Note::Forged { sequence: propose.header.body.sequence, leader: replica_id(0) };
+    assert!(follower.notes.contains(&forged), "{:?}", follower.notes);
+    assert_eq!(follower.replica.bad_signatures(replica_id(0)), 1);
 }
 
 // C9

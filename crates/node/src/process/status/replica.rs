@@ -1,6 +1,7 @@
 //! The entries of a status that describe single replicas and their proven lies.
 
 use crate::process::{EvidenceReport, ReplicaReport};
+use outvote_types::{Epoch, ReplicaId, Sequence};
 use serde::{Deserialize, Serialize};
 
 /// The status of one replica.
@@ -143,4 +144,36 @@ pub struct FormerEvidence {
     pub accused_key: String,
     /// The canonical bytes of the evidence in hexadecimal.
     pub proof: String,
+}
+
+/// A block with a forged client signature, for which other replicas have voted. That takes more
+/// liars than the cluster tolerates.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Forgery {
+    /// The block's sequence number.
+    pub block: u64,
+    /// The epoch in which the block was proposed.
+    pub epoch: u64,
+    /// The ID that the block's leader had in that epoch.
+    pub leader: u16,
+}
+
+impl Forgery {
+    pub(crate) const fn new(epoch: Epoch, block: Sequence, leader: ReplicaId) -> Self {
+        Self { block: block.0, epoch: epoch.0, leader: leader.0 }
+    }
+}
+
+/// A saved state from which a replica has continued without replaying its blocks, as it does after
+/// a change of the application's logic. Another program may have executed those blocks.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Resumption {
+    /// The state's last executed block.
+    pub block: u64,
+    /// The state's digest in hexadecimal.
+    pub state_digest: String,
 }

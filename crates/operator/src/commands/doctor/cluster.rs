@@ -17,6 +17,7 @@ use crate::votes::{QuorumStatus, Votes};
 use outvote::CommitteeFile;
 use outvote_node::demo_directory;
 use outvote_node::replica_list;
+use outvote_node::status::Forgery;
 use outvote_types::Mode;
 use std::path::Path;
 
@@ -70,6 +71,7 @@ pub(super) fn examine(
         None => findings.extend([quorum(report, home), divergence(report)]),
     }
     findings.extend(report.proven_lies().map(|(liar, proof)| report_liar(liar, proof, report)));
+    findings.extend(replicas.iter().filter_map(|replica| report_forgeries(replica, report)));
     changes(report, findings);
     clocks(report, replicas, findings);
     findings.extend(future_date_warning(report).map(|message| {
@@ -146,6 +148,27 @@ fn report_liar(liar: u16, proof: &VerifiedProof, report: &ClusterStatus) -> Find
             replacement_hint(liar, report)
         ),
     )
+}
+
+/// X6: reports the forged requests that a replica has found.
+fn report_forgeries(replica: &MemberStatus, report: &ClusterStatus) -> Option<Finding> {
+    let Forgery { block, epoch, leader, .. } = *replica.forgeries.first()?;
+    let mut message = format!(
+        "replica {} reports a forged request in block {block}, proposed by replica {leader}",
+        replica.id
+    );
+    if epoch != report.epoch {
+        message += &format!(" of the earlier committee of epoch {epoch}");
+    }
+    if replica.forgeries.len() > 1 {
+        message += ". It reports more in other blocks";
+    }
+    let fix = "this report is not proven, so the reporting replica may itself be lying. If it is yours, or if \
+         you trust its operator, the cluster has more liars than it tolerates, and they can write in any \
+         user's name. In that case, continue without them in a successor cluster (`outvote restore \
+         --successor`), from a backup that is older than that block. To dismiss the report, its operator \
+         stops the replica and deletes data/audit.json";
+    Some(Finding::fail("signatures", message, fix))
 }
 
 /// Checks whether a quorum of replicas can vote, as far as this machine can tell.
