@@ -5,20 +5,41 @@ import { once } from 'node:events';
 import { expect, test } from '@playwright/test';
 import { complaints } from '../support/axe.ts';
 import { Demo } from '../support/demo.ts';
-import { composer, createRoom, lines, openPage, post, settleIn, texts, title, write } from '../support/page.ts';
+import { composer, copyBy, createRoom, lines, openPage, post, settleIn, texts, title, write } from '../support/page.ts';
 
 // H39, H40
-test('the user is asked before following each successor, and keeps the name, the keys and a removal', async ({ page }) => {
+test('the user is asked before following each successor, and keeps the name, the keys and removals', async ({ page }) => {
   test.slow();
   const demo = await Demo.start();
   const press = (name: string | RegExp) => page.getByRole('button', { name, exact: true }).click();
   const [backup, home] = [`${demo.home}.backup`, `${demo.home}.successor`];
-  const removeEve = async () => {
+  const asBen = (link: string, ...more: string[]) => demo.run('join', link, ...more, '--home', `${demo.home}/ben`);
+  const open = async (room: string) => {
+    await page.locator('.room-row', { hasText: room }).click();
+    await expect(title(page)).toHaveText(room);
+  };
+  const shareLink = async () => {
+    await press('Invite');
+    const field = page.getByRole('textbox', { name: 'Link' });
+    await expect(field).toHaveValue(/#/);
+    const link = await field.inputValue();
+    await copyBy(page.getByRole('button', { name: 'Copy link' }));
+    await page.keyboard.press('Escape');
+    return link;
+  };
+  const safetyNumber = async () => {
     await title(page).click();
-    await page.locator('.people').getByRole('button', { name: 'Eve' }).click();
-    await press('Remove Eve from the room');
+    await press('View safety number');
+    const digits = await page.locator('.digits .sr').textContent();
+    await press('Close details');
+    return digits;
+  };
+  const remove = async (name: string) => {
+    await title(page).click();
+    await page.locator('.people').getByRole('button', { name }).click();
+    await press(`Remove ${name} from the room`);
     await page.getByRole('dialog').locator('.btn.main').click();
-    await expect(lines(page, 'removed Eve from the room')).toBeVisible();
+    await expect(lines(page, `removed ${name} from the room`)).toBeVisible();
     await press('Close details');
   };
   let successor: ChildProcess | undefined;
@@ -39,9 +60,19 @@ test('the user is asked before following each successor, and keeps the name, the
     await expect(page.getByRole('dialog')).toContainText('Eve can read and write here now.');
     await page.keyboard.press('Escape');
     await post(page, 'kept');
+    await createRoom(page, 'Den', 'invite-only');
+    const link = await shareLink();
+    await post(page, 'early');
+    const ofOldKey = await safetyNumber();
     await expect.poll(async () => new Set((await demo.replicas()).map(({ committed }) => committed)).size).toBe(1);
     await demo.run('backup', backup, '--home', `${demo.home}/replica-0`);
-    await removeEve();
+    // Ben comes and goes after the backup, so the backup has no trace of him.
+    await asBen(link, '--as', 'Ben');
+    await post(page, 'hello, Ben');
+    await remove('Ben');
+    await post(page, 'alone');
+    await open('Plans');
+    await remove('Eve');
     await post(page, 'lost');
     await demo.end();
 
@@ -70,13 +101,30 @@ test('the user is asked before following each successor, and keeps the name, the
     await restore(`${home}.2`);
     await expect(page.getByRole('main')).toContainText('It replaces the machines that you accepted last time');
     await press('Continue with these machines');
-    await page.locator('.room-row', { hasText: 'Plans' }).click();
+    await open('Plans');
     await expect(texts(page)).toHaveText(['kept']);
     await write(page, 'not for Eve');
     await expect(page.getByText('Eve is back in this room').first()).toBeVisible();
-    await removeEve();
+    await remove('Eve');
     await write(page, 'after');
     await expect(lines(page, 'after').locator('[data-check=checked]')).toBeVisible();
+
+    await open('Den');
+    await expect(texts(page)).toHaveText(['early']);
+    expect(await safetyNumber()).toBe(ofOldKey);
+    await write(page, 'secret');
+    await expect(texts(page)).toHaveText(['early', 'secret']);
+    expect(await safetyNumber(), 'the key that Ben may know is replaced').not.toBe(ofOldKey);
+    await open('Lobby');
+    await asBen(await shareLink(), '--setup-only', '--accept-successor');
+    await open('Den');
+    // The successor accepts the old link again, but the browser gives its guest no key.
+    await asBen(link, '--as', 'Ben');
+    await write(page, 'not for Ben');
+    await expect(page.getByText('Ben is back in this room').first()).toBeVisible();
+    await remove('Ben');
+    await write(page, 'safe');
+    await expect(texts(page)).toHaveText(['early', 'secret', 'safe']);
   } finally {
     await stopSuccessor();
     await demo.stop();
