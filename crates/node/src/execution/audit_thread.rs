@@ -1,8 +1,7 @@
 //! X6: the thread that verifies the client signatures which this replica skipped when it voted
 //! (C20). It reads the blocks from the archive, so a long backlog takes no memory.
 
-use crate::process::status::Forgery;
-use crate::process::{Activity, AuditRecord, Identity, NodeError, lower_priority};
+use crate::process::{Activity, AuditRecord, Forgery, Identity, NodeError, lower_priority};
 use outvote_crypto::{Checker, Scheme};
 use outvote_ledger::{Archive, ExecutionError};
 use outvote_types::{Block, Sequence};

@@ -2,9 +2,8 @@
 //! clients.
 
 use super::reachability::Reachability;
-use crate::process::status::Forgery;
 use crate::process::{
-    AuditRecord, Clock, EvidenceReport, Identity, ReplicaReport, ReplyPolicy, Report, SharedStatus,
+    AuditRecord, Clock, EvidenceReport, Forgery, Identity, ReplicaReport, ReplyPolicy, Report, SharedStatus,
 };
 use crate::serving::QueueLatency;
 use outvote_replica::{Note, Record, Replica, Status};

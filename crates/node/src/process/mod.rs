@@ -54,7 +54,7 @@ pub(crate) use reply_policy::ReplyPolicy;
 pub use report::{EvidenceReport, ReplicaReport, Report};
 pub(crate) use retention_hold::RetentionHold;
 pub(crate) use shared_status::SharedStatus;
-pub(crate) use status::{BlobCounts, PushStatus, ReplicaStatus, Status};
+pub(crate) use status::{BlobCounts, Forgery, PushStatus, ReplicaStatus, Resumption, Status};
 pub(crate) use supervisor::Supervisor;
 pub(crate) use text_file::read_text;
 pub(crate) use workers::Workers;

@@ -8,10 +8,9 @@ use super::forwarding::ForwardedMessages;
 use super::push::PushChannels;
 use super::{Attester, CopyPolicy, Recorder, SharedMembership};
 use crate::execution::Watches;
-use crate::process::status::Resumption;
 use crate::process::{
     Activity, AuditRecord, BlobCounts, CommandMonitor, Identities, Identity, PastEvidence, ReplyPolicy,
-    RetentionHold, SharedStatus, Status,
+    Resumption, RetentionHold, SharedStatus, Status,
 };
 use outvote_ledger::ArchivedBlock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -140,7 +139,7 @@ impl ServingState {
 }
 
 impl super::NodeHandle {
-    /// E21: returns true while this replica answers no client because it may have missed an upgrade.
+    /// E21: returns true while this replica is silent because it may have missed an upgrade.
     pub(crate) fn is_upgrade_suspected(&self) -> bool {
         self.state.policy.is_upgrade_suspected()
     }

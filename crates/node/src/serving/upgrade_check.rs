@@ -1,10 +1,9 @@
-//! E21: asks the peers whether this replica has slept through an upgrade, and if so, waits until its
-//! state is known to be right.
+//! E21: asks the peers whether this replica has slept through an upgrade, and if so, waits until
+//! its state is known to be right.
 
 use super::ServingState;
 use super::members::ask_resumption;
-use crate::process::status::Resumption;
-use crate::process::{Report, StartPoint};
+use crate::process::{Report, Resumption, StartPoint};
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use outvote_types::{Quorum, ReplicaId};

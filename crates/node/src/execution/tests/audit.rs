@@ -3,7 +3,7 @@
 use super::fixtures::TestArchive;
 use crate::execution::AuditThread;
 use crate::probes::first_member;
-use crate::process::status::Forgery;
+use crate::process::Forgery;
 use crate::serving::ServingState;
 use outvote_crypto::{Checker, Ed25519, KeyPair, Scheme, sign_request};
 use outvote_session::CommitteeFile;
