@@ -13,7 +13,7 @@ export type SubmissionState = { kind: 'sending' | 'elsewhere' } | { kind: 'unsen
 export class Submission {
   /** The command as the application sent it, before `QueuePolicy.prepare`. */
   readonly payload: Uint8Array;
-  readonly #delivery: Delivery<unknown> = new Delivery(this);
+  readonly #delivery = new Delivery<unknown>(this);
   /** Resolves with the final state, such as committed, rejected or never sent. */
   readonly end: Promise<SubmissionState> = this.#delivery.end;
 
