@@ -42,7 +42,7 @@ pub use interface::{Channel, Completion, ConfirmationQuery, Input, Notice, Outpu
 pub use machine::{Duties, LocalNode, Membership, Role, Runtime, Transition};
 pub use readiness::learner_code;
 pub use rejection::ChangeRejection;
-pub use rejoining::{ContestedRequests, replacement_time};
+pub use rejoining::{RejoiningRecord, replacement_time};
 pub use report::{ChangeReport, ForkReport, LearnerReport};
 pub use signing::{Learner, MembershipChangeRequest, Proposal};
 pub use state::{Forged, Fork, LedgerStatus, MembershipState};

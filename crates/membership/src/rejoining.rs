@@ -24,7 +24,12 @@ const CONTESTED_MAX: usize = 16;
 
 /// H34: for each member, the new machines that asked for its place while it was running. Both are
 /// named by their consensus keys, because a request gets a new ID whenever it is proposed again.
-pub type ContestedRequests = BTreeMap<PublicKey, BTreeSet<PublicKey>>;
+type ContestedRequests = BTreeMap<PublicKey, BTreeSet<PublicKey>>;
+/// H34: for each member's consensus key, the ID of the request that this node has approved
+/// automatically, and its own ID. It withdraws only those approvals, and never its operator's.
+type AutomaticApprovals = BTreeMap<PublicKey, (Digest, ReplicaId)>;
+/// The knowledge of requests to rejoin that must survive a restart, because no peer can supply it.
+pub type RejoiningRecord = (ContestedRequests, AutomaticApprovals);
 
 /// A node's knowledge of the requests to rejoin.
 #[derive(Default)]
@@ -32,6 +37,7 @@ pub(crate) struct Rejoining {
     /// The open requests, by change ID.
     requests: BTreeMap<Digest, Request>,
     contested: ContestedRequests,
+    approved: AutomaticApprovals,
     /// H33: why this node's own last request was not possible.
     refusal: Option<ChangeRejection>,
     /// H43: the removals that this member may have to approve again.
@@ -39,9 +45,9 @@ pub(crate) struct Rejoining {
 }
 
 impl Rejoining {
-    /// Returns this member's ID if this process has approved the change without its operator.
+    /// Returns this member's ID if it has approved the change without its operator.
     pub(crate) fn automatic_approver(&self, change: &Digest) -> Option<ReplicaId> {
-        self.requests.get(change)?.approved_as
+        self.approved.values().find(|(id, _)| id == change).map(|(_, me)| *me)
     }
 }
 
@@ -56,8 +62,6 @@ struct Request {
     /// Since when the old replica has been unreachable.
     offline_since: Option<Instant>,
     is_contested: bool,
-    /// This member's ID, if this process has approved the request automatically.
-    approved_as: Option<ReplicaId>,
 }
 
 /// Returns the time at which this member took the place of another one, if it did.
@@ -91,14 +95,23 @@ impl MembershipState {
         }
     }
 
-    /// Returns the requests that are never approved automatically. The caller saves them, and puts
-    /// them back after a restart.
-    pub const fn contested_requests(&mut self) -> &mut ContestedRequests {
-        &mut self.rejoining.contested
+    /// Returns the record that the caller saves, and passes to [`Self::load_rejoining_record`]
+    /// after a restart.
+    #[must_use]
+    pub fn rejoining_record(&self) -> RejoiningRecord {
+        let mut contested = self.rejoining.contested.clone();
+        contested.retain(|_, machines| !machines.is_empty());
+        (contested, self.rejoining.approved.clone())
     }
 
-    /// H34: records which requests to rejoin have an old replica that is still running. Call this
-    /// at least once per second, unless you call [`Self::approve_rejoining`].
+    /// Continues from a saved record.
+    pub fn load_rejoining_record(&mut self, record: RejoiningRecord) {
+        (self.rejoining.contested, self.rejoining.approved) = record;
+    }
+
+    /// H34: records which requests to rejoin have an old replica that is still running, and
+    /// withdraws their automatic approvals. Call this at least once per second, unless you call
+    /// [`Self::approve_rejoining`].
     pub fn watch_rejoining(&mut self, key: &dyn Scheme, is_linked: impl Fn(ReplicaId) -> bool) {
         let open: Vec<_> = self
             .open
@@ -107,6 +120,7 @@ impl MembershipState {
             .collect();
         let (present, known) = (self.lineage.present(), std::mem::take(&mut self.rejoining.requests));
         self.rejoining.contested.retain(|old, _| present.keys().any(|key| key == *old));
+        self.rejoining.approved.retain(|old, _| present.keys().any(|key| key == *old));
         for (id, new) in open {
             let mut request = known.get(&id).copied().unwrap_or(new);
             let (old, is_own) = (request.old, request.member.consensus_key == key.public_key());
@@ -127,8 +141,23 @@ impl MembershipState {
                     Notice::RejoiningContested(old)
                 });
             }
+            if request.is_contested {
+                self.withdraw_automatic_approval(key, id, &request.member);
+            }
             self.rejoining.requests.insert(id, request);
         }
+    }
+
+    /// Without this, a request could collect its approvals now and use them later.
+    fn withdraw_automatic_approval(&mut self, key: &dyn Scheme, id: Digest, old: &Member) {
+        // After a crash, this fails until gossip has brought the approval back.
+        if self.is_approved_automatically(&id, old) && self.withdraw(key, id).is_ok() {
+            self.rejoining.approved.remove(&old.consensus_key);
+        }
+    }
+
+    fn is_approved_automatically(&self, id: &Digest, old: &Member) -> bool {
+        self.rejoining.approved.get(&old.consensus_key).is_some_and(|(approved, _)| approved == id)
     }
 
     /// Returns true if the old replica was running after the request had been made.
@@ -151,24 +180,19 @@ impl MembershipState {
         let Ok(me) = self.place_of(key) else { return Vec::new() };
         self.watch_rejoining(key, is_linked);
         let mut approved = Vec::new();
-        for (id, mut request) in self.rejoining.requests.clone() {
+        for (id, request) in self.rejoining.requests.clone() {
             let Request { old, member, offline_since, .. } = request;
             let has_rejoined = replacement_time(&self.lineage, &member)
                 .is_some_and(|time| self.wall.since(time) < REJOIN_INTERVAL_US);
             let is_allowed = !has_rejoined && !self.has_precedence_over(&id, old, me);
             let is_gone = offline_since.is_some_and(|since| self.now.since(since) >= OFFLINE_US);
             if request.is_contested || is_liar(old) {
-                // Otherwise, a request could collect its approvals now and use them later.
-                if request.approved_as.take().is_some() {
-                    // This fails only if the approval is already gone.
-                    let _ = self.withdraw(key, id);
-                }
+                self.withdraw_automatic_approval(key, id, &member);
             } else if is_allowed && is_gone && self.has_ready_newcomer(&id) && self.approve(key, id).is_ok() {
                 self.notices.push(Notice::RejoiningApproved(old));
-                request.approved_as = Some(me);
+                self.rejoining.approved.insert(member.consensus_key, (id, me));
                 approved.push(id);
             }
-            self.rejoining.requests.insert(id, request);
         }
         approved
     }
@@ -191,19 +215,11 @@ impl MembershipState {
         let (&[old], [new]) = (&change.leave[..], &change.come[..]) else { return None };
         // An automatic approval is still watched after the member has withdrawn its request.
         let has_asked = entry.is_approved_by(old)
-            || self.rejoining.automatic_approver(&change.id()).is_some()
+            || present.member(old).is_some_and(|member| self.is_approved_automatically(&change.id(), member))
             || injected_bugs::is_on(Bug::AnybodyRequestsRejoining);
         let member = *present.member(old).filter(|_| has_asked && change.mode == present.mode)?;
         let (new, seen_at) = (new.consensus_key, self.now);
-        Some(Request {
-            old,
-            member,
-            new,
-            seen_at,
-            offline_since: None,
-            is_contested: false,
-            approved_as: None,
-        })
+        Some(Request { old, member, new, seen_at, offline_since: None, is_contested: false })
     }
 
     fn has_ready_newcomer(&self, change: &Digest) -> bool {

@@ -2,7 +2,10 @@
 
 use crate::PROGRAM;
 use outvote::NodeDir;
-use outvote_testkit::{PATIENCE, Running, Stage, all_reach_each_other, chat_goes_on, free_ports, until};
+use outvote_testkit::{
+    PATIENCE, Running, Stage, all_reach_each_other, chat_goes_on, free_ports, until, until_is,
+};
+use serde_json::json;
 use std::fs;
 use std::process::Command;
 
@@ -114,9 +117,8 @@ fn a_copy_of_a_running_replica_is_reported_and_never_approved_automatically() {
     doctor_says("net/replica-0", "only if the owner of replica 2 asks you to");
     let key = NodeDir::new(stage.path("copy")).keys().unwrap().consensus.public_key();
     until("the other members have saved their refusal", PATIENCE, || {
-        let saved = |id| {
-            fs::read(stage.path(&format!("net/replica-{id}/data/contested-requests"))).unwrap_or_default()
-        };
+        let saved =
+            |id| fs::read(stage.path(&format!("net/replica-{id}/data/rejoining"))).unwrap_or_default();
         (0..2).all(|id| saved(id).windows(32).any(|bytes| bytes == key.0)).then_some(())
     });
     first.says(REFUSAL);
@@ -125,4 +127,32 @@ fn a_copy_of_a_running_replica_is_reported_and_never_approved_automatically() {
     let restarted = Running::start(&stage, "net/replica-0");
     restarted.says(REFUSAL);
     doctor_says("net/replica-0", "`outvote restore --successor`");
+}
+
+// H34
+#[test]
+fn a_restarted_member_withdraws_its_automatic_approval_when_the_old_replica_returns() {
+    let (stage, port) = (Stage::with_testnet(PROGRAM, "net"), free_ports());
+    let start = |id: usize| {
+        let home = format!("net/replica-{id}");
+        let mut command = stage.command(&["start", "--with-parent", "--home", &home]);
+        // With one automatic approval, the request stays short of a quorum.
+        command.env("OUTVOTE_RECOVERY__APPROVE_REJOINING", (id == 0).to_string());
+        Running::of(command, &stage, &home)
+    };
+    let [first, _second, _third, real] = [0, 1, 2, 3].map(start);
+    chat_goes_on(&stage, "net", "ada");
+    copy_keys_and_settings(&stage, "net/replica-3", "backup");
+    real.stop();
+    let [address, http] = [100, 0].map(|offset| format!("127.0.0.1:{}", port + offset));
+    let mut command = stage.command(&["restore", "backup", "--home", "copy", "--yes", "--address", &address]);
+    command.env("OUTVOTE_NETWORK__LISTEN", &address).env("OUTVOTE_NETWORK__HTTP", http);
+    let _copy = Running::of(command, &stage, ".");
+    let approvers =
+        || stage.json(&["committee", "show", "--home", "net/replica-1"])["changes"][0]["approved_by"].clone();
+    until_is(&json!([0, 3]), approvers);
+
+    first.stop();
+    let _running = [0, 3].map(start);
+    until_is(&json!([3]), approvers);
 }

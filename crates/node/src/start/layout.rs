@@ -29,7 +29,7 @@ const ENTRIES: &[(&str, Handling)] = &[
     ("data/state.redb", RETIRED),
     ("data/CLUSTER", RETIRED),
     ("data/changes", RETIRED),
-    ("data/contested-requests", RETIRED),
+    ("data/rejoining", RETIRED),
     ("data/own-replacement", RETIRED),
     ("data/evidence", RETIRED),
     ("data/audit.json", RETIRED),
@@ -38,6 +38,7 @@ const ENTRIES: &[(&str, Handling)] = &[
     ("data/before-restore", RETIRED),
     ("data/waiting-list", RETIRED),
     ("data/join-token", RETIRED),
+    ("data/meeting", RETIRED),
     ("data/execution", RETIRED),
     // The chat's waiting requests are signed for one cluster, and their senders still have them.
     ("data/unconfirmed", RETIRED),

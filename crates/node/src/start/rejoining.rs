@@ -8,36 +8,39 @@ use super::recovery_config::RecoveryConfig;
 use super::{renewal, text_file};
 use crate::process::NodeError;
 use outvote_crypto::Ed25519;
-use outvote_membership::{ContestedRequests, LocalNode, Role};
+use outvote_membership::{LocalNode, RejoiningRecord, Role};
 use outvote_types::{ReplicaId, decode, encode};
 use std::sync::Arc;
 
-/// The file with the [`ContestedRequests`]. No peer can supply them again.
-const CONTESTED_FILE: &str = "data/contested-requests";
-const CONTESTED_BYTES_MAX: u64 = 1 << 20;
+/// The file with the [`RejoiningRecord`].
+const RECORD_FILE: &str = "data/rejoining";
+const RECORD_BYTES_MAX: u64 = 1 << 20;
 
 /// A node's part in rejoining.
 pub(super) struct Rejoining {
     /// The consensus keys from before this directory was restored. At most one is a member's.
     previous_keys: Vec<Ed25519>,
     config: RecoveryConfig,
-    /// The contested requests that were last read or written.
-    saved: ContestedRequests,
+    /// The record that was last read or written.
+    saved: RejoiningRecord,
+    /// True if the last write has failed. It is repeated without another warning.
+    is_unsaved: bool,
 }
 
 impl Rejoining {
     pub(super) fn load(home: &NodeDir, config: RecoveryConfig) -> Result<Self, NodeError> {
-        let saved = text_file::read_bytes(&home.root().join(CONTESTED_FILE), CONTESTED_BYTES_MAX);
+        let saved = text_file::read_bytes(&home.root().join(RECORD_FILE), RECORD_BYTES_MAX);
         Ok(Self {
             previous_keys: renewal::previous_keys(home)?.into_iter().map(Ed25519::new).collect(),
             config,
             saved: saved.ok().and_then(|bytes| decode(&bytes).ok()).unwrap_or_default(),
+            is_unsaved: false,
         })
     }
 
-    /// Passes the saved requests to the state machine.
+    /// Passes the saved record to the state machine.
     pub(super) fn start(&self, resources: &NodeResources) {
-        resources.state.changes.update(|machine| machine.state.contested_requests().clone_from(&self.saved));
+        resources.state.changes.update(|machine| machine.state.load_rejoining_record(self.saved.clone()));
     }
 
     pub(super) async fn maintain(&mut self, resources: &Arc<NodeResources>, node: &LocalNode, role: Role) {
@@ -66,16 +69,16 @@ impl Rejoining {
     }
 
     async fn save(&mut self, resources: &Arc<NodeResources>) {
-        let mut contested =
-            resources.state.changes.update(|machine| machine.state.contested_requests().clone());
-        contested.retain(|_, machines| !machines.is_empty());
-        if contested == self.saved {
+        let record = resources.state.changes.update(|machine| machine.state.rejoining_record());
+        if record == self.saved && !self.is_unsaved {
             return;
         }
-        let (path, bytes) = (resources.home.root().join(CONTESTED_FILE), encode(&contested));
-        self.saved = contested;
-        if let Err(error) = blocking(resources, move |_| replace(&path, &bytes)).await {
-            tracing::warn!(%error, "cannot save which requests to rejoin need approval by hand, so a restart forgets them");
+        let (path, bytes) = (resources.home.root().join(RECORD_FILE), encode(&record));
+        self.saved = record;
+        let written = blocking(resources, move |_| replace(&path, &bytes)).await;
+        let has_warned = std::mem::replace(&mut self.is_unsaved, written.is_err());
+        if let (Err(error), false) = (written, has_warned) {
+            tracing::warn!(%error, "cannot save which requests to rejoin were refused or approved automatically, so a restart forgets that");
         }
     }
 }
