@@ -3,6 +3,7 @@
 use crate::PROGRAM;
 use crate::door::get;
 use crate::gather::{Machine, token_on};
+use outvote_node::joining::{JoinToken, TokenKind};
 use outvote_operator::common::time_format::{DAY_US, now_us};
 use outvote_testkit::{
     PATIENCE, Running, Stage, cannot_be_done_here, chat_goes_on, clock_library, ended, free_ports, until,
@@ -162,4 +163,15 @@ fn a_machine_does_not_join_an_inviter_whose_clock_differs() {
     let inviter = Machine::new(&stage, "ada").gather(&[]);
     check_that_gather_compares_the_clocks(&stage, &token_on(&inviter));
     assert!(!stage.path("slow").exists());
+}
+
+#[test]
+fn gather_warns_if_the_inviter_does_not_report_its_time() {
+    let stage = Stage::new(PROGRAM);
+    let inviter = Machine::new(&stage, "ada").gather(&[]);
+    // Like the meeting of an earlier release, a replica does not know a meeting's request for the
+    // time.
+    let token = JoinToken { kind: TokenKind::Meeting, ..JoinToken::parse(&token_on(&inviter)).unwrap() };
+    let done = stage.run(&Machine::new(&stage, "ben").arguments(&[&token.to_text(), "--timeout", "1"]));
+    assert_eq!(done.err.matches("warning: the clocks were not compared").count(), 1, "{done:?}");
 }

@@ -7,7 +7,7 @@ mod timeline;
 
 use super::{Clock, DataLock};
 use outvote_types::{Instant, WallTime};
-use outvote_util::fs::text_file;
+use outvote_util::fs::{atomic_file, text_file};
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
@@ -131,11 +131,8 @@ fn load(data: &Path) -> Option<Timeline> {
     serde_json::from_str(&text_file::read(&data.join(TIMELINE_FILE), FILE_BYTES_MAX).ok()?).ok()
 }
 
-/// The file is not synced, because a replica that loses it only trusts its clock once.
 fn save(data: &Path, timeline: &Timeline) -> std::io::Result<()> {
-    let draft = data.join(TIMELINE_FILE).with_extension("new");
-    fs::write(&draft, serde_json::to_vec(timeline)?)?;
-    fs::rename(draft, data.join(TIMELINE_FILE))
+    atomic_file::replace(&data.join(TIMELINE_FILE), &serde_json::to_vec(timeline)?, 0o644)
 }
 
 fn describe(data: &Path, timeline: &Timeline) -> Option<(String, String)> {

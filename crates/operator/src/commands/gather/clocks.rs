@@ -10,6 +10,7 @@ use outvote_node::joining::{JoinToken, TokenKind};
 use outvote_transport::{Limits, connect_client};
 use outvote_types::{Blob, ToClient, ToReplica, decode, encode};
 use serde_json::{Value, json};
+use std::sync::Once;
 use std::time::{Duration, Instant};
 
 /// W7: even a crash-tolerant cluster doubts a clock that differs by more than this.
@@ -41,11 +42,20 @@ async fn read(token: &JoinToken) -> Option<ClockReading> {
     }
 }
 
-/// Fails if the clocks are far apart, and warns if they differ enough to cost a vote. The founder
-/// of a successor reports no time if it runs an older release.
+/// Fails if the clocks are far apart. Warns if they differ enough to cost a vote, or cannot be
+/// compared. The founder of a successor reports no time if it runs an older release.
 pub(super) async fn compare(token: &JoinToken) -> Result<(), Failure> {
     let Ok(Some(ClockReading { ahead_us, error_us })) = tokio::time::timeout(TIMEOUT, read(token)).await
     else {
+        // A command compares the clocks again whenever it reconnects.
+        static WARNING: Once = Once::new();
+        WARNING.call_once(|| {
+            note(&format!(
+                "warning: the clocks were not compared, because the inviter's machine did not report its time. \
+                 Check that it also shows {}, because a replica with a wrong clock may be unable to vote.",
+                minute(now_us())
+            ));
+        });
         return Ok(());
     };
     let certain_us = ahead_us.unsigned_abs().saturating_sub(error_us);
