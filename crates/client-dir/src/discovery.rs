@@ -61,9 +61,7 @@ impl Discovered {
     /// Makes this the directory's committee, although no membership change leads to it.
     fn switch(&self, dir: &ClientDir) -> Result<(), Error> {
         let next = self.latest.file.committee.cluster_id();
-        if dir.committee()?.committee.cluster_id() != next {
-            moves::record(dir, next, &self.handovers)?;
-        }
+        moves::record(dir, next, &self.handovers)?;
         // Install first, so that a crash cannot leave only an earlier committee in the directory.
         dir.switch_committee(&self.to_toml())?;
         // A saved committee of the abandoned chain could otherwise count as the later one.

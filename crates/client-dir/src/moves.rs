@@ -31,13 +31,23 @@ pub fn last_shared_block(dir: &ClientDir, cluster: &Digest) -> Sequence {
     known.map_or_else(|| dir.origin().sequence, |(_, block)| block)
 }
 
+/// Returns false if the present cluster continues `cluster` through signed snapshots alone.
+pub fn may_have_lost_blocks(dir: &ClientDir, cluster: &Digest) -> bool {
+    let handovers = dir.handovers();
+    let mut signed = handovers.iter().take_while(|one| !one.record.approvals.is_empty());
+    !signed.any(|one| one.record.committee.cluster_id() == *cluster)
+}
+
 fn ancestors(handovers: &[MigrationCertificate]) -> impl Iterator<Item = (Digest, Sequence)> {
     handovers.iter().map(|one| (one.record.committee.cluster_id(), one.record.origin.sequence))
 }
 
 /// Records that the directory is about to leave its cluster for `next`, which has these handovers.
-pub(crate) fn record(dir: &ClientDir, next: Digest, handovers: &[MigrationCertificate]) -> Result<(), Error> {
+pub fn record(dir: &ClientDir, next: Digest, handovers: &[MigrationCertificate]) -> Result<(), Error> {
     let own = (dir.committee()?.committee.cluster_id(), Sequence(u64::MAX));
+    if own.0 == next {
+        return Ok(());
+    }
     let line: Vec<_> = std::iter::once(own).chain(ancestors(&dir.handovers())).collect();
     let fork = ancestors(handovers).find_map(|(cluster, theirs)| {
         line.iter().find(|(known, _)| *known == cluster).map(|(_, ours)| theirs.min(*ours))

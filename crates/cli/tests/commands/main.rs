@@ -56,6 +56,7 @@ mod released_private;
 mod released_tutorial;
 mod restoring;
 mod rolling_upgrade;
+mod second_successors;
 mod service;
 mod snapshots;
 mod strangers;

@@ -79,18 +79,18 @@ fn until_level(stage: &Stage, count: usize) {
     until("Ben has the file", PATIENCE, || (blobs(1) >= blobs(2).max(blobs(3))).then_some(()));
 }
 
-fn open_stopped(stage: &Stage, home: &str) -> StoppedReplica {
+pub(crate) fn open_stopped(stage: &Stage, home: &str) -> StoppedReplica {
     StoppedReplica::open(&NodeDir::new(stage.path(home)), Box::new(outvote_chat::Chat)).unwrap()
 }
 
-/// Leaves a replica as if it had voted for the blocks after `last`, but had not seen them commit.
-fn forget_commits_after(home: &NodeDir, last: Sequence) {
+/// Leaves a replica with only these records of its log, and without its state.
+pub(crate) fn edit_log(home: &NodeDir, is_kept: impl Fn(&Record) -> bool) {
     let (data, key) = (DataDir::open(home.root()).unwrap(), home.keys().unwrap().consensus.public_key());
     let open = || Log::open(data.log_disk().unwrap(), key.0, LogOptions::default()).unwrap().0;
     let genesis =
         Executed { sequence: Sequence(0), id: home.lineage().unwrap().first().genesis_id(), header: None };
     let mut records = ReplicaLog::recover(open(), genesis.clone()).unwrap().1.records;
-    records.retain(|record| !matches!(record, Record::Certificate(it) if it.phase == Phase::Commit && it.sequence > last));
+    records.retain(is_kept);
     fs::remove_dir_all(data.log_path(0)).and_then(|()| fs::remove_file(data.state_path())).unwrap();
     let promise =
         records.iter().find_map(|record| if let Record::Promise(it) = record { Some(it) } else { None });
@@ -105,7 +105,11 @@ fn check_that_a_lock_is_executed_only_on_a_copy(stage: &Stage) {
     let confirmed = open_stopped(stage, BEN).executed().0;
     let (blocks, _) = open_stopped(stage, BEN).page_from(Sequence(1), 256).unwrap();
     let last_write = blocks.iter().rfind(|block| !block.batches.is_empty()).unwrap().header.body.sequence;
-    forget_commits_after(&NodeDir::new(stage.path(BEN)), Sequence(last_write.0 - 1));
+    // Ben has voted for the last write, but has not seen it commit.
+    edit_log(
+        &NodeDir::new(stage.path(BEN)),
+        |record| !matches!(record, Record::Certificate(it) if it.phase == Phase::Commit && it.sequence >= last_write),
+    );
     let copy = open_stopped(stage, BEN).into_locked_copy(&stage.path("copy"), Box::new(outvote_chat::Chat));
     assert!(copy.unwrap().executed().0 >= confirmed);
     assert!(open_stopped(stage, BEN).executed().0 < last_write);

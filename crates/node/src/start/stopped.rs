@@ -15,7 +15,7 @@ use outvote_ledger::{Application, CheckpointState, ExecutionError, Input, KeptBl
 use outvote_replica::{Record, Recovered, Voting, VotingState};
 use outvote_session::handovers::followed_by;
 use outvote_types::{
-    BlobId, Block, BoundedVec, Certificate, Committee, Digest, Epoch, Handovers, OrderedBlock, Phase,
+    BlobId, Block, BoundedVec, Certificate, Committee, Digest, Epoch, Handovers, OrderedBlock, Phase, Rank,
     ReplicaId, Sequence, Signable, Signature, ToLedger,
 };
 use std::collections::BTreeMap;
@@ -32,6 +32,8 @@ pub struct StoppedReplica {
     keys: NodeKeys,
     found: UnexecutedLog,
     lock: Option<lock::Lock>,
+    /// The highest rank of a valid certificate whose blocks are not all here.
+    incomplete_lock: Option<Rank>,
     clock: Clock,
     ledger: Ledger<LookupCallback>,
     pub(super) monitor: Arc<CommandMonitor>,
@@ -69,8 +71,17 @@ impl StoppedReplica {
         let (directory, ledger, recovered) = (disk.logs.data_dir, disk.ledger, disk.log.recovered);
         let found = UnexecutedLog::of(&recovered, identity.committee.committee.epoch());
         let (keyring, verifier) = (Keyring::new(identity.committee.committee.clone()), Verifier::default());
-        let mut replica =
-            Self { identity, keys, found, lock: None, clock, ledger, monitor, folders: vec![directory] };
+        let mut replica = Self {
+            identity,
+            keys,
+            found,
+            lock: None,
+            incomplete_lock: None,
+            clock,
+            ledger,
+            monitor,
+            folders: vec![directory],
+        };
         let commits: Vec<Certificate> = replica.found.commits.values().rev().cloned().collect();
         for commit in commits {
             // Verify the certificate, because the directory may contain forged data. Blocks above a

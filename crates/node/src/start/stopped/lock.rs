@@ -8,7 +8,7 @@ use crate::start::backup::{BackupError, copy_stopped};
 use crate::start::home::NodeDir;
 use outvote_crypto::{Keyring, Verifier, check_certificate};
 use outvote_ledger::Application;
-use outvote_types::{Block, Certificate};
+use outvote_types::{Block, Certificate, Rank, Sequence};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -21,13 +21,31 @@ pub(super) struct Lock {
 impl StoppedReplica {
     /// Makes `certificate` the latest lock if it is valid, ranks highest, and has all its blocks.
     pub(super) fn try_lock(&mut self, certificate: Certificate) {
-        if self.lock.as_ref().is_none_or(|lock| lock.certificate.rank() < certificate.rank())
-            && certificate.sequence > self.executed().0
-            && let Some(blocks) = self.blocks(self.executed().1, certificate.id)
-            && check_certificate(&Verifier::default(), &Keyring::new(self.committee().clone()), &certificate)
+        let rank = certificate.rank();
+        if !self.is_beyond_lock(rank)
+            || !check_certificate(&Verifier::default(), &Keyring::new(self.committee().clone()), &certificate)
         {
-            self.lock = Some(Lock { certificate, blocks });
+            return;
         }
+        match self.blocks(self.executed().1, certificate.id) {
+            Some(blocks) => self.lock = Some(Lock { certificate, blocks }),
+            None => self.incomplete_lock = self.incomplete_lock.max(Some(rank)),
+        }
+    }
+
+    fn is_beyond_lock(&self, rank: Rank) -> bool {
+        rank.sequence > self.executed().0
+            && self.lock.as_ref().is_none_or(|lock| lock.certificate.rank() < rank)
+    }
+
+    /// Returns the block of the latest lock, if that lock cannot be executed because this replica
+    /// lacks that block or an earlier one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn incomplete_lock(&self) -> Option<Sequence> {
+        let rank =
+            self.incomplete_lock.filter(|rank| self.is_beyond_lock(*rank) && !self.has_epoch_ended())?;
+        Some(rank.sequence)
     }
 
     /// Returns the latest lock's certificate and its unexecuted blocks, if those blocks continue

@@ -149,12 +149,14 @@ pub fn finish(home: &NodeDir) -> Result<(), SeedError> {
     let (decision, state) = (work.join(COMMITTEE), work.join(STATE));
     let (text, file) = (committee_text(&decision)?, super::load_committee(&decision)?);
     let handovers = handovers_in(&text);
-    let old = handovers.first().map(|latest| latest.record.committee.cluster_id()).unwrap_or_default();
+    let continued = handovers.first().map(|latest| latest.record.committee.cluster_id()).unwrap_or_default();
     {
         let directory = DataDir::open(home.root()).map_err(NodeError::from)?;
-        let retired = retired_directory(home, &old);
-        create_directory(&retired)?;
         let installed = committee_text(&home.committee())?;
+        // A second attempt retires the first successor, but continues the cluster before it.
+        let old = CommitteeFile::parse(&installed).ok().filter(|_| installed != text);
+        let retired = retired_directory(home, &old.map_or(continued, |old| old.committee.cluster_id()));
+        create_directory(&retired)?;
         if installed != text {
             replace(&retired.join("installed-committee.toml"), installed.as_bytes())?;
         }

@@ -8,7 +8,7 @@ use super::super::roster::display_name;
 use super::super::terminal::Terminal;
 use super::history::History;
 use super::meeting::{Arrival, Meeting};
-use super::{describe_history, finish_switch, seed_failure};
+use super::{describe_history, finish_switch, second_attempt, seed_failure};
 use crate::cluster_dir::random_bytes;
 use crate::common::clock::now_us;
 use crate::common::connection::multi_thread_runtime;
@@ -72,6 +72,9 @@ impl Gather {
         let unheard = multi_thread_runtime()?.block_on(founder.run(hooks))?;
         drop(backup);
         finish_switch(&home)?;
+        if let Some(invitation) = OpenInvitation::load(home.root()) {
+            second_attempt::record_meeting(&home, &invitation.secret)?;
+        }
         if let Some(latest) = home.handovers()?.first() {
             let (origin, text) = (latest.record.origin, describe_history(&latest.record));
             let event = json!({"event": "succeeded", "block": origin.sequence.0, "time_us": origin.time.0, "unheard": unheard});
@@ -108,6 +111,7 @@ impl Founder<'_> {
         }
         let Learner { member, address, http, name } = self.dir.identity()?;
         let (founder, machines) = (MemberEntry { member, address }, self.ready().count().min(MAX_APPLICANTS));
+        self.history.warn_of_incomplete_lock(self.history.last());
         self.history = self.history.up_to_lock(&home, hooks)?;
         let cluster = succession::found(
             &home,

@@ -80,6 +80,19 @@ impl History {
         blocks.iter().map(|block| page(block)).collect()
     }
 
+    /// H36: warns if a successor that ends with block `last` leaves out a lock whose blocks this
+    /// machine lacks.
+    pub(super) fn warn_of_incomplete_lock(&self, last: Sequence) {
+        if let Some(locked) = self.replica.incomplete_lock().filter(|locked| *locked > last) {
+            note(&format!(
+                "warning: the old cluster may have committed blocks up to {}, but this machine has only their \
+                 certificate, so the successor lacks their writes. Another old machine or a later backup may \
+                 still have them.",
+                self.number_of(locked)
+            ));
+        }
+    }
+
     /// H36: continues the history up to the latest lock, in a temporary directory within `home`.
     pub(super) fn up_to_lock(mut self, home: &NodeDir, hooks: &dyn Hooks) -> Result<Self, Failure> {
         if self.replica.locked_blocks().is_some() {
@@ -98,6 +111,7 @@ impl History {
         home: &NodeDir,
         hooks: &dyn Hooks,
     ) -> Result<(), Failure> {
+        self.warn_of_incomplete_lock(record.checkpoint.sequence);
         match self.replica.locked_blocks().map(|(lock, _)| (lock.sequence, lock.id)) {
             Some((_, id)) if id == record.checkpoint.id => self = self.up_to_lock(home, hooks)?,
             // This is no error, because another machine may have had a later lock.

@@ -7,7 +7,7 @@ use super::super::terminal::Terminal;
 use super::super::{Gather, POLL_INTERVAL, clocks};
 use super::history::History;
 use super::meeting::PAGE_TIMEOUT;
-use super::{RollCall, describe_history, finish_switch};
+use super::{RollCall, describe_history, finish_switch, second_attempt};
 use crate::commands::restore::backup::copy_client_files;
 use crate::commands::restore::salvage;
 use crate::common::connection::runtime;
@@ -17,13 +17,15 @@ use crate::common::files;
 use crate::common::output::{confirm, note};
 use crate::hooks::Hooks;
 use outvote::{CommitteeFile, NodeDir};
+use outvote_client_dir::{ClientDir, moves};
+use outvote_crypto::CommitteeChain;
 use outvote_node::backup::Backup;
 use outvote_node::joining::{Confirmation, JoinToken, TokenKind};
 use outvote_node::succession::{self, Offer, Page, Reply};
 use outvote_session::handovers_in;
 use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client};
 use outvote_types::joining::JoinRefusal;
-use outvote_types::{Digest, Sequence, decode, encode};
+use outvote_types::{Digest, PublicKey, Sequence, decode, encode};
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
@@ -40,17 +42,20 @@ pub(in super::super) fn join(
 ) -> Result<JoinToken, Failure> {
     let (home, is_meeting) = (NodeDir::new(&options.home), token.kind == TokenKind::Meeting);
     let is_survivor = files::exists(&home.committee())?;
-    if is_survivor {
-        let (own, before) = (home.lineage()?.present().cluster_id(), home.handovers()?);
-        let before = before.first().map(|latest| latest.record.committee.cluster_id());
-        if Some(token.cluster) == if is_meeting { before } else { Some(own) } {
-            if is_meeting {
-                note(&format!(
-                    "This directory already belongs to the successor {:.16}, and stays in it. If this token is \
-                     for another successor, stop this command, and pass an empty directory with --home.",
-                    own.to_hex()
-                ));
+    // The directory's cluster, and then its ancestors.
+    let mut clusters =
+        if is_survivor { ClientDir::of_replica(home.root()).cluster_ids()? } else { Vec::new() };
+    let names_ancestor = is_meeting && clusters.iter().skip(1).any(|earlier| *earlier == token.cluster);
+    let mut found = None;
+    if let Some(&own) = clusters.first() {
+        let stays = match names_ancestor {
+            true => {
+                !second_attempt::is_other_meeting(&home, &token.secret, &own)
+                    || second_attempt::keeps_quorum(found.insert(roll_call(options, &home, true)?), &own)
             }
+            false => !is_meeting && token.cluster == own,
+        };
+        if stays {
             return Ok(JoinToken { cluster: own, kind: TokenKind::Join, ..token });
         }
     }
@@ -58,7 +63,8 @@ pub(in super::super) fn join(
     let backup = options.from.as_deref().map(open).transpose()?.map(|salvaged| salvaged.backup);
     let old = backup.as_ref().map(Backup::home).or(is_survivor.then(|| home.clone()));
     if let Some(old) = &old {
-        check_old_cluster(options, old, is_survivor, is_meeting.then_some(token.cluster))?;
+        let named = (is_meeting && !names_ancestor).then_some(token.cluster);
+        check_old_cluster(options, old, is_survivor, named, found)?;
     }
     let existing =
         if is_survivor { Some(ReplicaDir::open_survivor(options)?) } else { ReplicaDir::open(options)? };
@@ -66,29 +72,53 @@ pub(in super::super) fn join(
     options.has_accepted_relays = true;
     let dir = existing.map_or_else(|| ReplicaDir::create(options), Ok)?;
     relays::save(&home, &settings)?;
-    let history = old.map(|_| History::open(&home, backup.as_ref(), hooks)).transpose()?;
+    // A second attempt has no use for the first one's blocks, which a newcomer may not even have.
+    let has_no_history =
+        names_ancestor || clusters.len() > 1 && !has_had_key(home.lineage()?.as_ref(), dir.own.consensus_key);
+    let history = old.filter(|_| !has_no_history).map(|_| History::open(&home, backup.as_ref(), hooks));
+    let history = history.transpose()?;
+    if !is_survivor {
+        clusters.extend(history.iter().map(|history| history.replica.committee().cluster_id()));
+    }
     let mut joiner = Joiner { options, terminal, dir, history, deadline: Some(deadline(options)) };
     let (token, committee) = runtime()?.block_on(joiner.find_successor(token))?;
-    joiner.check_successor(&token, &committee, hooks)?;
+    let is_second_attempt = joiner.check_successor(&token, &committee, (&clusters, names_ancestor), hooks)?;
     if let Some(backup) = backup {
         backup.copy_blobs(&home)?;
         copy_client_files(&backup.home(), &home)?;
     } else if is_survivor {
         let retired = succession::retired_directory(&home, &home.lineage()?.present().cluster_id());
+        if is_second_attempt {
+            // The users' files are named after the first attempt, which the new committee file
+            // omits.
+            moves::record(&ClientDir::new(home.root()), token.cluster, &handovers_in(&committee))?;
+        }
         Confirmation::require(home.root())?;
         succession::follow(&home, &committee)?;
         finish_switch(&home)?;
         note(&format!("The old replica is retired. Its data is in {}.", retired.display()));
     }
+    second_attempt::record_meeting(&home, &token.secret)?;
     Ok(token)
 }
 
-/// Checks that the cluster in `old` has no quorum, and asks the owner to give it up.
+/// Asks the members of the cluster in `old`. A survivor counts too, if it is one of them.
+fn roll_call(options: &Gather, old: &NodeDir, is_survivor: bool) -> Result<RollCall, Failure> {
+    let votes = is_survivor && {
+        let own = old.keys()?.consensus.public_key();
+        old.lineage()?.present().keys().any(|key| key == own)
+    };
+    RollCall::take(old, votes, &options.https)
+}
+
+/// Checks that the cluster in `old` has no quorum, and asks the owner to give it up. `found` is the
+/// roll call that was taken because the token is for a second attempt.
 fn check_old_cluster(
     options: &Gather,
     old: &NodeDir,
     is_survivor: bool,
     named: Option<Digest>,
+    found: Option<RollCall>,
 ) -> Result<(), Failure> {
     let (cluster, shown) = (old.lineage()?.present().cluster_id(), options.home.display());
     if is_survivor && (options.from.is_some() || !outvote_node::renewal::may_vote(old)?) {
@@ -104,16 +134,20 @@ fn check_old_cluster(
             "this token continues another cluster than the one in {source}, so nothing was changed"
         )));
     }
-    let found = RollCall::take(old, is_survivor, &options.https)?;
+    let is_second_attempt = found.is_some();
+    let found = found.map_or_else(|| roll_call(options, old, is_survivor), Ok)?;
     if found.has_quorum() {
         return Err(found.refuse_rival());
     }
     note(&found.describe_silence());
-    note(&format!(
-        "This token is for a successor of cluster {:.16}. This machine sends its later \
-         blocks to the inviter, and never runs the old cluster again.",
-        cluster.to_hex()
-    ));
+    note(&match is_second_attempt {
+        true => second_attempt::warning(&cluster),
+        false => format!(
+            "This token is for a successor of cluster {:.16}. This machine sends its later \
+             blocks to the inviter, and never runs the old cluster again.",
+            cluster.to_hex()
+        ),
+    });
     match options.successor.then_some(true).or_else(|| confirm("Are the missing machines gone for good?")) {
         Some(true) => Ok(()),
         Some(false) => Err(Failure::usage("nothing was changed")),
@@ -202,30 +236,52 @@ impl Joiner<'_> {
         }
     }
 
-    /// H36, H38: checks the successor before anything in the directory is given up.
-    fn check_successor(self, token: &JoinToken, committee: &str, hooks: &dyn Hooks) -> Result<(), Failure> {
+    /// H36, H38: checks the successor before anything in the directory is given up. `clusters` are
+    /// the machine's cluster and its ancestors. Returns true if the successor continues an
+    /// ancestor.
+    fn check_successor(
+        self,
+        token: &JoinToken,
+        committee: &str,
+        (clusters, is_warned): (&[Digest], bool),
+        hooks: &dyn Hooks,
+    ) -> Result<bool, Failure> {
         check_committee(token, committee, None)?;
         let (_, lineage) = CommitteeFile::parse_with_lineage(committee).map_err(Failure::failed)?;
-        let own = self.dir.own.consensus_key;
-        if lineage.committees().iter().any(|(_, committee)| committee.keys().any(|key| key == own)) {
+        if has_had_key(&lineage, self.dir.own.consensus_key)
+            || succession::retired_directory(&self.dir.home, &token.cluster).exists()
+        {
             return Err(Failure::rejected(
                 "this machine did not join, because the successor has had its keys before. Pass an empty \
                  directory with --home",
             ));
         }
-        let old = self.history.as_ref().map(|history| history.replica.committee().cluster_id());
         let handovers = handovers_in(committee);
         let latest = handovers.first().map(|latest| &latest.record);
-        let Some(record) = latest.filter(|record| old.is_none_or(|old| old == record.committee.cluster_id()))
+        let Some(record) =
+            latest.filter(|record| clusters.is_empty() || clusters.contains(&record.committee.cluster_id()))
         else {
             return Err(Failure::usage("this token is not for a successor of this machine's cluster"));
         };
-        self.history
-            .into_iter()
-            .try_for_each(|history| history.check_is_in(record, &self.dir.home, hooks))?;
+        let abandoned = clusters.first().filter(|own| **own != record.committee.cluster_id());
+        match (self.history, abandoned) {
+            (Some(history), None) => history.check_is_in(record, &self.dir.home, hooks)?,
+            // Unlike a meeting's token, that of a running successor has not revealed this.
+            (_, Some(own)) if !is_warned => {
+                note(&second_attempt::warning(own));
+                if self.options.expect.is_empty() && confirm("Join the second successor?") == Some(false) {
+                    return Err(Failure::usage("this machine did not join, and keeps its data"));
+                }
+            }
+            _ => {}
+        }
         note(&describe_history(record));
-        Ok(())
+        Ok(abandoned.is_some())
     }
+}
+
+fn has_had_key(lineage: &CommitteeChain, own: PublicKey) -> bool {
+    lineage.committees().iter().any(|(_, committee)| committee.keys().any(|key| key == own))
 }
 
 /// Blocks contain private rooms, so they go only to a machine that was entitled to them.

@@ -9,6 +9,7 @@ mod history;
 mod joiner;
 mod meeting;
 mod roll_call;
+mod second_attempt;
 
 pub(super) use joiner::join;
 pub(in crate::commands) use roll_call::RollCall;
