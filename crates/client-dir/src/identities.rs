@@ -68,10 +68,14 @@ impl Identity {
     /// Renames this identity's data files from an earlier cluster so that they apply to
     /// `cluster`. This preserves pending requests, read positions and room keys across a snapshot.
     pub fn migrate_files(&self, cluster: &Digest, dir: &ClientDir) {
+        let all = [OUTBOX, READ, NOTIFICATION_LEVELS, DEVICES, DRAFTS, KEYRING, UNSENT, UPLOADS, EVENTS];
+        self.migrate_only(&all, cluster, dir);
+    }
+
+    /// Like [`Identity::migrate_files`], for the files with these extensions.
+    pub fn migrate_only(&self, extensions: &[&str], cluster: &Digest, dir: &ClientDir) {
         let earlier = moves::earlier_clusters(dir);
-        for extension in
-            [OUTBOX, READ, NOTIFICATION_LEVELS, DEVICES, DRAFTS, KEYRING, UNSENT, UPLOADS, EVENTS]
-        {
+        for extension in extensions {
             let own = self.data_file(cluster, extension);
             for (before, _) in earlier.iter().filter(|_| !own.exists()) {
                 // Errors are ignored, because the old file usually does not exist.

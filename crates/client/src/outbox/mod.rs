@@ -230,6 +230,28 @@ impl Outbox {
         self.update(|contents| contents.waiting.iter().map(|request| request.operation.clone()).collect())
     }
 
+    /// H40: replaces the waiting operations for which `replace` returns a new one, which must not
+    /// be longer than an operation may be. Call this only before the first delivery to a new
+    /// cluster. Each request keeps its nonce, so it is not executed again if that cluster already
+    /// has it.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read or written.
+    #[doc(hidden)]
+    pub fn replace_waiting(
+        &self,
+        mut replace: impl FnMut(&[u8]) -> Option<Vec<u8>>,
+    ) -> Result<(), OutboxError> {
+        self.update(|contents| {
+            for request in &mut contents.waiting {
+                if let Some(operation) = replace(&request.operation) {
+                    // R13: only a salted request is expected to differ from its form before a move.
+                    (request.id, request.operation) = (request.id | SALTED, operation);
+                }
+            }
+        })
+    }
+
     fn add(&self, author: Vec<u8>, operation: Vec<u8>) -> Result<StoredRequest<'_>, OutboxError> {
         if operation.len() > MAX_OPERATION_BYTES {
             return Err(ClientError::from(SubmitError::TooLarge).into());

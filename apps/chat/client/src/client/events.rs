@@ -17,10 +17,12 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 /// The delay after a retryable error.
 const RETRY_DELAY: Duration = Duration::from_millis(300);
+/// How long one poll tries to send the replies that were queued before a move.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Something that happened in one of the user's rooms.
 #[derive(Debug)]
@@ -276,7 +278,16 @@ async fn rewind_after_move(
     let last = before.map(|before| last_shared_block(&session.dir, &before).0);
     if let Some(last) = last.or(position.origin.filter(|before| *before != origin).and(Some(origin))) {
         let kept = reader.first_index_after(room, |entry| entry.sequence <= last).await?;
-        session.queue()?.forget_replies(room, |index| index >= kept);
+        let (queue, is_lost) = (session.queue()?, |index| index >= kept);
+        // A queued reply to a lost message would later count as the reply to a new one.
+        if queue.has_queued_reply(room, is_lost) {
+            // The other rooms must not wait for it, and the next call tries again.
+            let _ = timeout(REPLY_TIMEOUT, Box::pin(session.send_queued_for(Some(room)))).await;
+            if queue.has_queued_reply(room, is_lost) {
+                return Err(Error::pending("a reply from before the chat's move is not sent yet"));
+            }
+        }
+        queue.forget_replies(room, is_lost);
         position.deferred.retain(|index| *index < kept);
         position.next = position.next.min(kept);
     }

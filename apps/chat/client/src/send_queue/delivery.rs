@@ -162,9 +162,8 @@ impl ChatSession {
         loop {
             let mut left: Vec<Scope> = Vec::new();
             for &number in &numbers {
-                let scope = queue
-                    .peek(number)
-                    .map(|(operation, is_unresolved)| Scope::of(self, &operation, is_unresolved));
+                let scope =
+                    queue.peek(number).map(|queued| Scope::of(self, &queued.operation, queued.is_unresolved));
                 let scope = scope.unwrap_or(Scope::AnyRoom);
                 let waits = next.is_some_and(|next| next.follows(&scope));
                 if !left.iter().any(|earlier| scope.follows(earlier))

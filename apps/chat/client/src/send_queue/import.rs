@@ -9,12 +9,12 @@ use super::pipeline::{Pipeline, RequestResult, cancel_pending};
 use super::retry::RETRY_DELAY;
 use crate::error::{Error, ErrorKind};
 use crate::session::ChatSession;
-use crate::store::{ImportSessionFile, LockedFile};
+use crate::store::{ImportSessionFile, ImportedBlobs, LockedFile};
 use outvote_chat_core::import::{Envelope, ImportPlan, PlannedBlob, PlannedOperation};
 use outvote_client_dir::files;
 use outvote_crypto::KeyPair;
 use outvote_types::{Answer, Digest, Nonce, PublicKey, Sequence};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs::File;
 use std::mem::take;
 use std::path::PathBuf;
@@ -68,6 +68,8 @@ pub struct ImportOutcome {
     pub retries: u64,
     /// The latest block that contains an operation of this import.
     pub last_block: Sequence,
+    /// The result of the latest message that was posted.
+    pub(super) last_posted: Option<Answer>,
 }
 
 impl<'a> Importer<'a> {
@@ -111,6 +113,23 @@ impl<'a> Importer<'a> {
         let Some(key) = self.file.load()? else { return Ok(false) };
         cancel_pending(self.session, key, room).await?;
         self.file.remove().map(|()| true)
+    }
+
+    /// Removes from `plan` the large files that an import from this directory has posted in `room`,
+    /// and that were deleted since. `deleted` has the index and commit time of each deleted
+    /// message, and loses those that were recognised.
+    pub fn skip_deleted_blobs(
+        session: &ChatSession,
+        room: &str,
+        deleted: &mut BTreeSet<(u64, u64)>,
+        plan: &mut ImportPlan,
+    ) {
+        let imported = imported_blobs(session);
+        for (origin, blob) in plan.blobs().clone() {
+            if imported.places(room, &blob).iter().any(|place| deleted.remove(place)) {
+                plan.leave_out_blob(origin);
+            }
+        }
     }
 
     /// Sends the operations of `plan` in order, after the user's queued messages. `room`
@@ -160,6 +179,10 @@ impl<'a> Importer<'a> {
         }
         self.file.remove().map(|()| outcome)
     }
+}
+
+pub(super) fn imported_blobs(session: &ChatSession) -> ImportedBlobs {
+    ImportedBlobs(session.dir.path().join(DIRECTORY).join("blobs"))
 }
 
 /// A part of an import, which must be finished before the next one starts.
@@ -307,7 +330,8 @@ impl ImportOutcome {
 
     pub(super) fn count(&mut self, planned: &PlannedOperation, answer: Answer) {
         match answer {
-            Answer::Done(_) => self.posted += u64::from(planned.origin.is_some()),
+            Answer::Done(_) if planned.origin.is_none() => {}
+            Answer::Done(_) => (self.posted, self.last_posted) = (self.posted + 1, Some(answer)),
             // An interrupted import has registered this nick.
             Answer::Refused { code, .. } if code == "already-registered" => {}
             Answer::Refused { code, .. } => *self.rejected.entry(code).or_default() += 1,

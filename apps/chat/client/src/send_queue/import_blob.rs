@@ -2,7 +2,7 @@
 //!
 //! The requests belong to the import's session, so a later run can cancel them like all others.
 
-use super::import::{ImportMode, ImportOutcome, send_envelopes};
+use super::import::{ImportMode, ImportOutcome, imported_blobs, send_envelopes};
 use super::pipeline::Pipeline;
 use super::retry::RETRY_DELAY;
 use crate::error::Error;
@@ -75,7 +75,8 @@ impl BlobSender<'_> {
 
         file.id = id;
         let content = Content::Blob(file);
-        let content = blob.sender.map_or_else(|| content.encode(), |sender| Nick(sender).behind(&content));
+        let content =
+            blob.sender.clone().map_or_else(|| content.encode(), |sender| Nick(sender).behind(&content));
         let operation = ChatOperation::PostBlob {
             room: self.room.into(),
             notify: BoundedVec::default(),
@@ -92,7 +93,12 @@ impl BlobSender<'_> {
             return self.release(outcome).await;
         }
         self.forget_reservation();
-        Ok(())
+        match outcome.last_posted.as_ref().map(ChatAnswer::parse) {
+            Some(Ok(ChatAnswer::Posted { index, time_us, .. })) => {
+                imported_blobs(self.pipeline.chat).add(self.room, &blob, (index, time_us))
+            }
+            _ => Err(unexpected_response()),
+        }
     }
 
     /// Frees the storage of a blob that this import or an interrupted one did not post.

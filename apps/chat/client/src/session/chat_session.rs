@@ -9,7 +9,7 @@ use outvote_chat_core::devices::Chain;
 use outvote_client::Client;
 use outvote_client_dir::clock::{cluster_now_us, now_us};
 use outvote_client_dir::connection::connect;
-use outvote_client_dir::identities::{DEVICES, Identities, Identity, KEYRING};
+use outvote_client_dir::identities::{DEVICES, Identities, Identity, KEYRING, OUTBOX, UNSENT, UPLOADS};
 use outvote_client_dir::sending::Sender;
 use outvote_client_dir::{ClientDir, files};
 use outvote_crypto::KeyPair;
@@ -198,11 +198,14 @@ impl ChatSession {
     /// `None` if there is no user.
     pub(crate) fn user_file_if_any(&self, extension: &str) -> Result<Option<PathBuf>, Error> {
         let cluster = self.dir.committee()?.committee.cluster_id();
-        let me = self.identity();
-        Ok(me.ok().map(|me| {
-            me.migrate_files(&cluster, &self.dir);
-            me.data_file(&cluster, extension)
-        }))
+        let Ok(me) = self.identity() else { return Ok(None) };
+        match self.prepare_pending(&me, &cluster) {
+            Ok(()) => me.migrate_files(&cluster, &self.dir),
+            Err(error) if [OUTBOX, UNSENT, UPLOADS].contains(&extension) => return Err(error),
+            // A full disk keeps the user from sending, but not from opening their other files.
+            Err(_) => me.migrate_only(&[extension], &cluster, &self.dir),
+        }
+        Ok(Some(me.data_file(&cluster, extension)))
     }
 
     /// Returns true if the chat has rules version 2 or later.

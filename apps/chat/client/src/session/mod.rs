@@ -36,6 +36,7 @@ mod freshness;
 mod frontend;
 mod outage;
 mod outbox;
+mod pending_after_move;
 mod preferences;
 mod queries;
 mod reader;

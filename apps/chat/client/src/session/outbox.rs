@@ -51,20 +51,23 @@ fn is_internal(operation: &[u8]) -> bool {
             | ReserveBlob { .. }
             | DropFile { .. },
         ) => true,
+        Ok(ChatOperation::HideMessage { index: u64::MAX, .. }) => true,
         _ => false,
     }
 }
 
-/// K8: returns a substitute for a stale encrypted message, which consumes its nonce and is always
-/// rejected. Replicas would also reject the message if a member has left since, but a lying replica
-/// could pass it on to that member.
+/// Returns an operation that consumes its nonce, and is always rejected.
+pub(super) fn substitute(room: Option<&str>) -> ChatOperation {
+    ChatOperation::HideMessage { room: room.unwrap_or_default().into(), index: u64::MAX }
+}
+
+/// K8: returns a substitute for a stale encrypted message. Replicas would also reject the message
+/// if a member has left since, but a lying replica could pass it on to that member.
 fn expired_substitute(operation: &[u8]) -> Option<Vec<u8>> {
     match ChatOperation::decode(operation) {
         Ok(
             ChatOperation::PostContent { room, content, .. } | ChatOperation::PostBlob { room, content, .. },
-        ) if EncryptedMessage::is_kind_of(&content) => {
-            Some(ChatOperation::HideMessage { room, index: u64::MAX }.encode())
-        }
+        ) if EncryptedMessage::is_kind_of(&content) => Some(substitute(Some(&room)).encode()),
         _ => None,
     }
 }

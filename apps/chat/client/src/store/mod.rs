@@ -3,6 +3,7 @@
 mod carry_over;
 mod cursor;
 mod import_session;
+mod imported_blobs;
 mod json_file;
 mod keyring;
 mod locked_file;
@@ -19,6 +20,7 @@ mod verified_names;
 
 pub(crate) use cursor::{EventCursor, RoomCursor};
 pub(crate) use import_session::ImportSessionFile;
+pub(crate) use imported_blobs::ImportedBlobs;
 pub(crate) use json_file::write_json;
 pub use keyring::Keyring;
 pub(crate) use keyring::{Hex, KeyringData, OwnSecret, RoomRecord};

@@ -54,7 +54,7 @@ pub(crate) struct QueuedOperation {
 }
 
 /// A record that the operation was passed to the outbox.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Attempt {
     /// If the attempt was committed, its block number is greater than this.
     pub(crate) after: u64,
@@ -113,13 +113,7 @@ impl QueueDir {
         let write = || {
             let mut file = File::options().append(true).create_new(true).mode(0o600).open(&draft)?;
             let _ = file.lock();
-            file.write_all(hex::encode(operation.encode()).as_bytes())?;
-            if is_unresolved {
-                write!(file, "\n{UNRESOLVED}")?;
-            }
-            if let Some(reply) = &reply {
-                write!(file, "\n{REPLY}{reply}")?;
-            }
+            file.write_all(first_lines(operation, is_unresolved, reply).as_bytes())?;
             outvote_util::fs::sync_all(&file)?;
             fs::rename(&draft, &path)?;
             // The caller treats an error as "not queued". Undo the rename while the file is still
@@ -136,12 +130,10 @@ impl QueueDir {
         })
     }
 
-    /// Reads a queued operation without its lock, and whether its room name is unresolved. Returns
-    /// `None` if the file is gone or damaged.
-    pub(crate) fn peek(&self, number: u64) -> Option<(ChatOperation, bool)> {
-        let text = files::read(&self.0.join(number.to_string()), BYTES_MAX).ok()?;
-        let operation = ChatOperation::decode(&hex::decode(text.lines().next()?).ok()?).ok()?;
-        Some((operation, text.lines().any(|line| line == UNRESOLVED)))
+    /// Reads a queued operation without its lock, so the caller must not send it. Returns `None` if
+    /// the file is gone or damaged.
+    pub(crate) fn peek(&self, number: u64) -> Option<QueuedOperation> {
+        QueuedOperation::parse(&files::read(&self.0.join(number.to_string()), BYTES_MAX).ok()?)
     }
 
     /// Returns true if the operation with this number is still queued.
@@ -168,28 +160,55 @@ impl QueueDir {
         }
         let mut text = String::new();
         let read = (&mut file).take(BYTES_MAX).read_to_string(&mut text);
-        let mut lines = text.lines();
-        let operation = read.ok().and_then(|_| ChatOperation::decode(&hex::decode(lines.next()?).ok()?).ok());
-        let operation = operation.ok_or_else(|| {
-            Error::new(ErrorKind::Directory, format!(
-"{} is damaged. It held a message that was not sent yet. Remove it, and send the message again",
+        let queued = read.ok().and_then(|_| QueuedOperation::parse(&text)).ok_or_else(|| {
+            let message = format!(
+                "{} is damaged. It held a message that was not sent yet. Remove it, and send the message again",
                 path.display()
-            ))
+            );
+            Error::new(ErrorKind::Directory, message)
         })?;
-        // Skip a line that a crash truncated: that attempt was never sent.
-        let attempts = lines.filter_map(|line| {
-            let (after, content) = line.split_once(' ')?;
-            Some(Attempt { after: after.parse().ok()?, content: Digest::from_hex(content)? })
-        });
-        let is_unresolved = text.lines().any(|line| line == UNRESOLVED);
-        Ok(Some(QueuedOperation {
-            operation,
-            is_unresolved,
-            attempts: Mutex::new(attempts.collect()),
-            reply: text.lines().find_map(|line| ReplyId::parse(line.strip_prefix(REPLY)?)),
-            number,
-            file: Some((file, path)),
-        }))
+        Ok(Some(QueuedOperation { number, file: Some((file, path)), ..queued }))
+    }
+
+    /// Replaces each operation with the one that `change` returns, or removes it. `change` may also
+    /// edit its attempts. No sender may be using the queue.
+    pub(crate) fn rewrite(
+        &self,
+        mut change: impl FnMut(&ChatOperation, &mut Vec<Attempt>) -> Option<ChatOperation>,
+    ) -> Result<(), Error> {
+        // Another process may be doing the same, and then renames the directory.
+        let Ok(folder) = File::open(&self.0) else { return Ok(()) };
+        let _ = folder.lock();
+        for number in self.numbers() {
+            let (Some(queued), path) = (self.peek(number), self.0.join(number.to_string())) else { continue };
+            let mut attempts = queued.attempts();
+            match change(&queued.operation, &mut attempts) {
+                None => fs::remove_file(&path).map_err(|error| files::cannot("remove", &path, &error))?,
+                Some(operation) if operation == queued.operation && attempts == queued.attempts() => {}
+                Some(operation) => {
+                    let mut text = first_lines(&operation, queued.is_unresolved, queued.reply);
+                    text.extend(attempts.iter().map(Attempt::line));
+                    files::replace(&path, text.as_bytes())?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns the contents of a queue file without its attempts.
+fn first_lines(operation: &ChatOperation, is_unresolved: bool, reply: Option<ReplyId>) -> String {
+    let lines = [
+        Some(hex::encode(operation.encode())),
+        is_unresolved.then(|| UNRESOLVED.into()),
+        reply.map(|reply| format!("{REPLY}{reply}")),
+    ];
+    lines.into_iter().flatten().collect::<Vec<_>>().join("\n")
+}
+
+impl Attempt {
+    fn line(&self) -> String {
+        format!("\n{} {}", self.after, self.content.to_hex())
     }
 }
 
@@ -207,6 +226,24 @@ impl QueuedOperation {
         }
     }
 
+    fn parse(text: &str) -> Option<Self> {
+        let mut lines = text.lines();
+        let operation = ChatOperation::decode(&hex::decode(lines.next()?).ok()?).ok()?;
+        // Skip a line that a crash truncated: that attempt was never sent.
+        let attempts = lines.filter_map(|line| {
+            let (after, content) = line.split_once(' ')?;
+            Some(Attempt { after: after.parse().ok()?, content: Digest::from_hex(content)? })
+        });
+        Some(Self {
+            operation,
+            is_unresolved: text.lines().any(|line| line == UNRESOLVED),
+            attempts: Mutex::new(attempts.collect()),
+            reply: text.lines().find_map(|line| ReplyId::parse(line.strip_prefix(REPLY)?)),
+            number: u64::MAX,
+            file: None,
+        })
+    }
+
     pub(crate) const fn number(&self) -> u64 {
         self.number
     }
@@ -215,7 +252,7 @@ impl QueuedOperation {
     /// whether it was committed.
     pub(crate) fn record_attempt(&self, attempt: Attempt) -> Result<(), Error> {
         if let Some((file, path)) = &self.file {
-            let line = format!("\n{} {}", attempt.after, attempt.content.to_hex());
+            let line = attempt.line();
             let written = (&*file).write_all(line.as_bytes()).and_then(|()| outvote_util::fs::sync_all(file));
             written.map_err(|error| files::cannot("write", path, &error))?;
         }

@@ -47,6 +47,13 @@ impl QueueDir {
         Ok(Some(index))
     }
 
+    /// Returns true if the queue has a reply to one of these messages of `room`.
+    pub(crate) fn has_queued_reply(&self, room: &str, is_wanted: impl Fn(u64) -> bool) -> bool {
+        let room = Digest::of(room.as_bytes());
+        let mut replies = self.numbers().into_iter().filter_map(|number| self.peek(number)?.reply);
+        replies.any(|reply| reply.room == room && is_wanted(reply.index))
+    }
+
     /// Deletes the records of replies to the messages of `room` that will not be delivered again.
     pub(crate) fn forget_replies(&self, room: &str, is_handled: impl Fn(u64) -> bool) {
         let room = Digest::of(room.as_bytes());

@@ -93,6 +93,21 @@ impl UploadsDir {
         self.names().into_iter().filter_map(locked).collect()
     }
 
+    /// H40: turns the replies among the uploads into ordinary messages, including cancelled ones.
+    pub(crate) fn detach_replies(&self) -> Result<(), Error> {
+        for name in self.names() {
+            for path in [RECORD_FILE, CANCELLED_FILE].map(|file| self.0.join(name.to_hex()).join(file)) {
+                let record = files::read_cache(&path).and_then(|bytes| decode::<UploadRecord>(&bytes).ok());
+                if let Some(mut record) = record
+                    && record.file.reply.take().is_some()
+                {
+                    files::replace(&path, &encode(&record))?;
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the names of the uploads, oldest first.
     pub(crate) fn names(&self) -> Vec<Digest> {
         let mut entries: Vec<_> = fs::read_dir(&self.0).into_iter().flatten().flatten().collect();

@@ -182,6 +182,13 @@ impl ImportPlan {
         }
     }
 
+    /// Removes one of the [messages that have a blob](Self::blobs).
+    pub fn leave_out_blob(&mut self, origin: Origin) {
+        if self.blobs.remove(&origin).is_some() {
+            self.posts.retain(|planned| planned.origin != Some(origin));
+        }
+    }
+
     /// Creates the room before posting, as a public room owned by `owner`.
     pub fn open_room(&mut self, owner: &str) {
         self.introduce(owner);

@@ -8,10 +8,11 @@ use outvote_chat::terminal::escape_name;
 use outvote_chat::view::{Item, MessageItem};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, Role};
 use outvote_chat_client::rooms::Pages;
-use outvote_chat_client::session::Reader;
+use outvote_chat_client::send_queue::Importer;
+use outvote_chat_client::session::{ChatSession, Reader};
 use outvote_operator::common::output::note;
 use outvote_types::{PublicKey, Sequence};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -28,9 +29,30 @@ pub(super) struct Found {
     pub(super) posted: Posted,
     /// True if users must be invited before they can post.
     pub(super) is_private_room: bool,
-    /// The block and position of each deleted message of the importer, whose text the replicas
-    /// conceal.
-    pub(super) deleted: Vec<(Sequence, u32)>,
+    pub(super) deleted: Deleted,
+}
+
+/// A room's deleted messages, whose text the replicas conceal.
+#[derive(Default)]
+pub(super) struct Deleted {
+    /// The index and commit time of each.
+    all: BTreeSet<(u64, u64)>,
+    /// The block and position of those that the importer has posted.
+    own: BTreeMap<(u64, u64), (Sequence, u32)>,
+}
+
+impl Deleted {
+    /// Removes the deleted large files from the plan, and returns the block and position of the
+    /// importer's other deleted messages.
+    pub(super) fn skip_blobs(
+        mut self,
+        session: &ChatSession,
+        room: &str,
+        plan: &mut ImportPlan,
+    ) -> Vec<(Sequence, u32)> {
+        Importer::skip_deleted_blobs(session, room, &mut self.all, plan);
+        self.all.iter().filter_map(|message| self.own.get(message).copied()).collect()
+    }
 }
 
 /// Returns the error for a private room in which the nicks' messages would be rejected.
@@ -61,7 +83,7 @@ pub(super) async fn read(
             return Err(private_room_error(room));
         }
     }
-    let (mut posted, mut deleted, mut forgotten) = (Posted::default(), Vec::new(), 0);
+    let (mut posted, mut deleted, mut forgotten) = (Posted::default(), Deleted::default(), 0);
     let mut pages = Pages::latest(reader, room, None, u64::MAX).await?;
     while let Some(page) = pages.next().await? {
         for item in page.items {
@@ -69,8 +91,11 @@ pub(super) async fn read(
             let is_import = imports.get(&message.key).is_some_and(|until_us| message.time_us < *until_us);
             let is_shown = message.is_deleted && importer.is_none();
             let hidden = if is_shown { deleted_text(reader, &message).await } else { None };
-            if message.is_deleted && importer == Some(&message.author) {
-                deleted.extend(reader.block(message.sequence).map(|block| (block, message.position)));
+            if message.is_deleted {
+                let place = (message.index, message.time_us);
+                let block = reader.block(message.sequence).filter(|_| importer == Some(&message.author));
+                deleted.all.insert(place);
+                deleted.own.extend(block.map(|block| (place, (block, message.position))));
             }
             let nick = message.nick.as_ref().unwrap_or(&message.author);
             forgotten += u64::from(message.is_deleted && reader.block(message.sequence).is_none());
@@ -132,7 +157,8 @@ pub(super) async fn skip_deleted(deleted: &[(Sequence, u32)], reader: &Reader, p
         let count = counted(unmatched as u64, "deleted message");
         note(&format!(
             "{count} of yours cannot be compared with the large attachments of this import. An attachment \
-             that was imported before and then deleted will be posted again"
+             that was imported from another directory or by an earlier release, and then deleted, will be \
+             posted again"
         ));
     }
 }
@@ -146,6 +172,10 @@ async fn deleted_text(reader: &Reader, message: &MessageItem) -> Option<String> 
         Ok(ChatOperation::Post { text, .. }) => Some(text),
         Ok(ChatOperation::PostContent { content, .. }) => match Content::read(&content) {
             Some(Content::Text { text, .. }) => Some(text),
+            Some(Content::File(file)) => {
+                let restored = MessageItem { text: file.text.clone(), file: Some(file), ..message.clone() };
+                Some(restored.text_with_file_name())
+            }
             _ => None,
         },
         _ => None,
