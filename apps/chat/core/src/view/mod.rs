@@ -17,6 +17,6 @@ pub use people::{People, skeleton, split_tag};
 pub use plain_text::{UNKNOWN_KIND, VIA};
 pub use room_list::RoomList;
 pub use timeline::{
-    ChangeItem, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline, subject_of,
+    ChangeItem, EDITABLE_US, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline, subject_of,
     targets_another_entry,
 };

@@ -9,7 +9,7 @@ use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How long after posting a message its author can edit it.
-const EDITABLE_US: u64 = 24 * 3600 * 1_000_000;
+pub const EDITABLE_US: u64 = 24 * 3600 * 1_000_000;
 /// The maximum length of a reaction's symbol in bytes. Longer symbols are not shown. Unicode's
 /// longest emoji has 35 bytes.
 pub const MAX_SYMBOL_BYTES: usize = 64;

@@ -7,7 +7,7 @@ use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::terminal::escape_name;
-use outvote_chat::view::MAX_SYMBOL_BYTES;
+use outvote_chat::view::{EDITABLE_US, MAX_SYMBOL_BYTES};
 use outvote_chat::{ChatAnswer, ChatOperation, Content, EntryView, MAX_PAGE};
 use outvote_chat_client::e2ee::Device;
 use outvote_operator::common::output::note;
@@ -173,6 +173,14 @@ impl Edit {
             let author = escape_name(&entry.author).into_owned();
             return Err(CommandError::usage(format!(
                 "message {index} was written by {author}, and only its author can edit it"
+            )));
+        }
+        // G16: they also ignore a late edit.
+        if let Some(entry) = &old
+            && context.cluster_now_us().await > entry.time_us.saturating_add(EDITABLE_US)
+        {
+            return Err(CommandError::usage(format!(
+                "message {index} is more than a day old, so it can no longer be edited. Reply to it, or delete it"
             )));
         }
         let mut edit = context.compose(room, &Content::Edit { index, text }).await?;
