@@ -1,9 +1,12 @@
 //! Starts, backs up, loses and restores the machines.
 
 use super::model::{ADA, BEN, EVE, Kind, Model, Person, Room, Step};
+use super::past::set_clock;
 use crate::PROGRAM;
 use crate::door::get;
-use outvote_testkit::{Ended, PATIENCE, Running, Stage, free_ports, until, wait_for_quorum};
+use outvote_testkit::{
+    Ended, PATIENCE, Running, Stage, all_reach_each_other, free_ports, until, wait_for_quorum,
+};
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,6 +32,8 @@ struct Saved {
 
 pub(super) struct World {
     machines: Vec<Running>,
+    /// The directories of those machines.
+    pub(super) dirs: Vec<String>,
     pub(super) stage: Stage,
     port: u16,
     /// The owner of the machine that is backed up.
@@ -41,6 +46,10 @@ pub(super) struct World {
     /// Everything that was ever removed: pairs of a room and a member, or of a device or a recovery
     /// code and its owner.
     pub(super) removed: BTreeSet<(String, Person)>,
+    /// The rooms that were ever encrypted after their creation.
+    pub(super) encrypted: BTreeSet<String>,
+    /// The rooms that have ever shared their title with another.
+    pub(super) namesakes: BTreeSet<String>,
     /// The texts of the messages whose files were in a backup that had one of them damaged.
     pub(super) doubtful_files: BTreeSet<String>,
     /// A link to the lobby of the present cluster.
@@ -54,18 +63,30 @@ pub(super) fn words(line: &str) -> Vec<&str> {
 }
 
 impl World {
-    /// Starts a chat of three people, in which Eve shares an encrypted room with Ben.
+    /// Starts a chat of three people, in which Eve shares an encrypted room with Ben. Four
+    /// machines run in Byzantine mode, and fewer in crash-tolerant mode.
     pub(super) fn start(count: usize) -> Self {
+        Self::start_at(count, None)
+    }
+
+    /// Like [`World::start`], with the clocks shifted by `offset`.
+    pub(super) fn start_at(count: usize, offset: Option<&'static str>) -> Self {
         let (mut stage, port) = (Stage::new(PROGRAM), free_ports());
         stage.variables = vec![("OUTVOTE_BLOBS__MIN_FREE", "0 KiB"), ("OUTVOTE_PUSH__HOSTS", "[]")];
-        stage.done(&words(&format!("testnet -o net --mode federated -n {count} --starting-port {port}")));
-        let dirs = (0..count).map(|id| format!("net/replica-{id}"));
-        let machines = dirs.clone().map(|dir| Running::start(&stage, &dir)).collect();
+        set_clock(&mut stage, offset);
+        let mode = if count < 4 { "federated" } else { "byzantine" };
+        stage.done(&words(&format!("testnet -o net --mode {mode} -n {count} --starting-port {port}")));
+        let dirs: Vec<_> = (0..count).map(|id| format!("net/replica-{id}")).collect();
+        let machines = dirs.iter().map(|dir| Running::start(&stage, dir)).collect();
         wait_for_quorum(&stage, "net");
-        let homes = [ADA, BEN].into_iter().zip(dirs).collect();
+        let homes = [ADA, BEN].into_iter().zip(dirs.clone()).collect();
+        let (encrypted, namesakes) = Default::default();
         let (saved, model, since_backup, removed, doubtful_files, link, ids, log) = Default::default();
         let mut world = Self {
             machines,
+            dirs,
+            encrypted,
+            namesakes,
             stage,
             port,
             operator: ADA,
@@ -149,7 +170,7 @@ impl World {
         self.json(device, &format!("chat {line}"))
     }
 
-    fn make_link(&mut self) {
+    pub(super) fn make_link(&mut self) {
         self.link = self.chat(self.operator, "invite lobby --people 20")["link"].as_str().unwrap().into();
     }
 
@@ -158,8 +179,7 @@ impl World {
     }
 
     fn intact_files(&self) -> Vec<String> {
-        let messages = self.model.rooms.values().flat_map(|room| &room.messages);
-        let files = messages.filter(|one| one.has_file && !self.doubtful_files.contains(&one.text));
+        let files = self.model.stored_files().filter(|one| !self.doubtful_files.contains(&one.text));
         files.map(|one| one.text.clone()).collect()
     }
 
@@ -201,31 +221,45 @@ impl World {
         machine
     }
 
-    /// The third machine loses its data while the others keep their quorum.
+    /// Restarts all machines with their clocks shifted by `offset`.
+    pub(super) fn restart_at(&mut self, offset: Option<&'static str>) {
+        self.prepare(&format!("(all machines restart at {offset:?})"));
+        self.machines.clear();
+        set_clock(&mut self.stage, offset);
+        for dir in &self.dirs {
+            // W8: a single replica would otherwise ignore the jump.
+            let _ = fs::remove_file(self.stage.path(dir).join("data/clock.json"));
+            self.machines.push(Running::start(&self.stage, dir));
+        }
+        all_reach_each_other(&self.stage, "net");
+    }
+
+    /// The last machine loses its data while the others keep their quorum.
     pub(super) fn replace_disk(&mut self) {
         self.machines.pop();
-        fs::remove_dir_all(self.stage.path("net/replica-2/data")).unwrap();
-        let machine = self.restore("restore --yes --home net/replica-2", "votes again");
+        let dir = self.dirs.last().unwrap();
+        fs::remove_dir_all(self.stage.path(dir).join("data")).unwrap();
+        let machine = self.restore(&format!("restore --yes --home {dir}"), "votes again");
         self.machines.push(machine);
     }
 
     fn found_successor(&mut self, founder: Person, arguments: &str) {
         let line = format!("restore {arguments} --successor --home {}", self.home(founder));
         self.machines = vec![self.restore(&line, "The replica runs until you stop")];
-        self.operator = founder;
+        (self.operator, self.dirs) = (founder, vec![self.home(founder).into()]);
         self.make_link();
     }
 
     pub(super) fn continue_from_survivor(&mut self, founder: Person) {
         let blobs = self.stage.path(self.home(founder)).join("data/blobs");
         let is_blob = |path: &std::path::PathBuf| path.extension().is_some_and(|end| end == "blob");
-        let count =
-            self.model.rooms.values().flat_map(|room| &room.messages).filter(|one| one.has_file).count();
+        let count = self.model.stored_files().count();
         until("the survivor has every file", PATIENCE, || {
             (count == 0 || crate::backups::files_in(&blobs).into_iter().filter(is_blob).count() >= count)
                 .then_some(())
         });
         let code = self.code_of(founder);
+        self.prepare("(the other machines are lost)");
         if self.machines.len() > 1 {
             self.machines.remove(1).stop();
         }
@@ -274,7 +308,7 @@ impl Drop for World {
     #[allow(clippy::print_stderr, reason = "a failed test says what it did")]
     fn drop(&mut self) {
         if std::thread::panicking() {
-            self.log.borrow().iter().for_each(|line| eprintln!("$ outvote {line}"));
+            eprintln!("$ outvote {}", self.log.borrow().join("\n$ outvote "));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Runs the people's commands, and compares what they see with the model.
 
 use super::machines::{World, words};
-use super::model::{Kind, Message, Person, Room, Step};
+use super::model::{File, Kind, Message, Person, Room, Step};
 use crate::chat::devices::Waiting;
 use serde_json::Value;
 use std::fs;
@@ -27,6 +27,9 @@ impl World {
         match step.kind {
             Send | SendFile | Import | Reply | React | Edit | Delete | Report | Direct => self.write(step),
             NewCode | Link | Recover | Revoke => self.manage_devices(step),
+            Vote | Claim | Encrypt | Accept | Recreate | ReleaseFiles | TransferLobby => {
+                self.use_authority(step)
+            }
             Remove | Ban | Leave => {
                 self.take_out(step);
                 self.replace_key(&step.room);
@@ -35,12 +38,18 @@ impl World {
         }
     }
 
-    fn room(&mut self, name: &str) -> &mut Room {
+    /// Returns the name by which commands refer to a room.
+    pub(super) fn typed(&self, name: &str) -> String {
+        let id = self.model.rooms.get(name).and_then(|room| room.id.clone());
+        id.filter(|_| self.namesakes.contains(name)).unwrap_or_else(|| name.into())
+    }
+
+    pub(super) fn room(&mut self, name: &str) -> &mut Room {
         self.model.rooms.get_mut(name).unwrap()
     }
 
     /// Sends a message that is not repeated if it is lost.
-    fn say(&mut self, who: Person, room: &str) {
+    pub(super) fn say(&mut self, who: Person, room: &str) {
         self.write(&Step { kind: Kind::Send, who, other: who, room: room.into(), id: self.new_id() });
     }
 
@@ -49,7 +58,8 @@ impl World {
         self.say(self.model.rooms[room].owner, room);
     }
 
-    fn manage_room(&mut self, &Step { kind, who, other, ref room, id }: &Step) {
+    fn manage_room(&mut self, &Step { kind, who, other, room: ref name, id }: &Step) {
+        let room = self.typed(name);
         let link = || self.chat(who, &format!("invite {room}"))["link"].as_str().unwrap().to_owned();
         match kind {
             Kind::Register => {
@@ -59,26 +69,30 @@ impl World {
             }
             Kind::CreatePublic | Kind::CreatePrivate => {
                 let is_private = kind == Kind::CreatePrivate;
-                self.chat(who, &format!("create {room}{}", if is_private { " --invite-only" } else { "" }));
-                let new = Room { owner: who, is_private, members: [who].into(), ..Room::default() };
-                self.model.rooms.insert(room.clone(), new);
+                let created = self
+                    .chat(who, &format!("create {room}{}", if is_private { " --invite-only" } else { "" }));
+                let (id, members) =
+                    (is_private.then(|| created["room_id"].as_str().unwrap().into()), [who].into());
+                let new =
+                    Room { id, owner: who, is_private, is_encrypted: is_private, members, ..Room::default() };
+                self.model.rooms.insert(room, new);
             }
             Kind::Invite | Kind::JoinByLink => {
-                match (kind, self.model.rooms[room].is_private) {
+                match (kind, self.model.rooms[name].is_private) {
                     (Kind::JoinByLink, _) => self.chat(other, &format!("join {}", link())),
                     (_, true) => {
                         self.chat(who, &format!("invite {room} {other}{}", ["", " --history"][id % 2]))
                     }
                     (_, false) => self.chat(other, &format!("join {room}")),
                 };
-                self.room(room).members.insert(other);
-                self.say(other, room);
+                self.room(name).members.insert(other);
+                self.say(other, name);
             }
             Kind::Withdraw => drop(self.chat(who, &format!("withdraw {}", link()))),
             Kind::Rename => {
                 let sign = ('A'..='Z').cycle().nth(self.new_id()).unwrap();
-                self.chat(who, &format!("rename {room} {room} --sign {sign}"));
-                self.room(room).sign = Some(sign);
+                self.chat(who, &format!("rename {room} {name} --sign {sign}"));
+                self.room(name).sign = Some(sign);
             }
             Kind::Promote => drop(self.chat(who, &format!("role {room} {other} moderator"))),
             Kind::Mute => self.restrict_briefly(who, &format!("mute {room} {other}")),
@@ -92,10 +106,11 @@ impl World {
     }
 
     fn take_out(&mut self, &Step { kind, who, other, ref room, .. }: &Step) {
+        let typed = self.typed(room);
         match kind {
-            Kind::Leave => drop(self.chat(who, &format!("leave {room}"))),
-            Kind::Ban => self.restrict_briefly(who, &format!("ban {room} {other}")),
-            _ => drop(self.chat(who, &format!("remove {room} {other}"))),
+            Kind::Leave => drop(self.chat(who, &format!("leave {typed}"))),
+            Kind::Ban => self.restrict_briefly(who, &format!("ban {typed} {other}")),
+            _ => drop(self.chat(who, &format!("remove {typed} {other}"))),
         }
         let gone = if kind == Kind::Leave { who } else { other };
         self.removed.insert((room.clone(), gone));
@@ -103,14 +118,15 @@ impl World {
         self.room(room).messages.iter_mut().for_each(|one| one.readers.retain(|reader| *reader != gone));
     }
 
-    fn write(&mut self, &Step { kind, who, other, ref room, id }: &Step) {
+    fn write(&mut self, &Step { kind, who, other, room: ref name, id }: &Step) {
+        let room = self.typed(name);
         let text = format!("text{id}");
         if kind == Kind::Direct {
             self.chat(who, &format!("direct {other} {text}"));
             return self.model.direct.push((who, other, text));
         }
-        let at = self.room(room).last_of(if kind == Kind::Report { other } else { who }).unwrap_or(0);
-        let index = self.room(room).messages.get(at).map_or(0, |target| target.index);
+        let at = self.room(name).last_of(if kind == Kind::Report { other } else { who }).unwrap_or(0);
+        let index = self.room(name).messages.get(at).map_or(0, |target| target.index);
         let line = match kind {
             Kind::SendFile => {
                 fs::write(self.stage.path("file"), file_for(&text)).unwrap();
@@ -127,7 +143,10 @@ impl World {
             Kind::Report => format!("report {room} {index} spam"),
             _ => format!("send {room} {text}"),
         };
-        let (sent, room) = (self.chat(who, &line), self.room(room));
+        if kind == Kind::Edit && self.room(name).messages[at].is_old {
+            return self.refuses(who, &line, "more than a day old");
+        }
+        let (sent, room) = (self.chat(who, &line), self.room(name));
         match kind {
             Kind::Edit => room.messages[at].text = text,
             Kind::Delete => drop(room.messages.remove(at)),
@@ -138,7 +157,8 @@ impl World {
                     index,
                     text,
                     readers,
-                    has_file: kind == Kind::SendFile,
+                    is_old: false,
+                    file: if kind == Kind::SendFile { File::Stored } else { File::None },
                 });
             }
             _ => {}
@@ -160,6 +180,7 @@ impl World {
             let phone = account.phone.take().unwrap();
             self.chat(who, &format!("devices remove {phone}"));
             self.removed.insert((phone, who));
+            account.is_phone_old = false;
         } else if kind != Kind::NewCode {
             self.follow(&phone);
             let ended = if kind == Kind::Recover {
@@ -180,7 +201,8 @@ impl World {
         self.model.people.insert(who, account);
     }
 
-    /// Repeats the removals first, as the manual advises, and then the other lost steps.
+    /// Repeats the removals and encryptions first, as the manual advises, and then the other lost
+    /// steps.
     pub(super) fn repeat(&mut self, lost: &[Step]) {
         let mut rooms = Vec::new();
         for (name, who) in self.removed.clone() {
@@ -197,6 +219,13 @@ impl World {
                 rooms.push(name);
             }
         }
+        for room in self.encrypted.clone() {
+            let who = self.model.rooms[&room].owner;
+            let step = Step { kind: Kind::Encrypt, who, other: who, room, id: 0 };
+            if self.model.allows(&step) {
+                self.execute(&step);
+            }
+        }
         rooms.iter().for_each(|room| self.replace_key(room));
         for step in lost {
             if self.model.allows(step) {
@@ -207,7 +236,7 @@ impl World {
 
     /// Returns the texts of the messages that the model tracks.
     fn read(&self, device: &str, room: &str) -> Vec<String> {
-        let history = self.chat(device, &format!("history {room} --limit 200"));
+        let history = self.chat(device, &format!("history {} --limit 200", self.typed(room)));
         let texts = history["messages"].as_array().unwrap().iter().filter_map(|one| one["text"].as_str());
         let tracked = texts.filter(|text| !text.contains("spam")).flat_map(str::split_whitespace);
         tracked.filter(|word| word.starts_with("text")).map(String::from).collect()
@@ -219,13 +248,17 @@ impl World {
             room.messages.iter().partition(|one| one.readers.contains(who));
         seen.retain(|text| optional.iter().all(|one| one.text != *text));
         assert_eq!(seen, due.iter().map(|one| &*one.text).collect::<Vec<_>>(), "{who} in {name}");
-        for one in due.iter().filter(|one| one.has_file && !self.doubtful_files.contains(&one.text)) {
+        let typed = self.typed(name);
+        for one in due.iter().filter(|one| one.file != File::None && !self.doubtful_files.contains(&one.text))
+        {
             let path = format!("fetched{}", self.new_id());
-            self.chat(who, &format!("fetch {name} {} -o {path}", one.index));
-            assert!(fs::read_to_string(self.stage.path(&path)).unwrap() == file_for(&one.text));
+            let done = self.run(who, &format!("chat fetch {typed} {} -o {path}", one.index));
+            let fetched = fs::read_to_string(self.stage.path(&path)).ok();
+            assert!(fetched == (one.file == File::Stored).then(|| file_for(&one.text)), "{done:?}");
         }
-        let entry = listed["rooms"].as_array().unwrap().iter().find(|entry| entry["room"] == name).unwrap();
-        assert_eq!(entry["sealed"], room.is_private, "{who}: {entry}");
+        let is_it = |entry: &&Value| entry["room"] == typed || entry["room_id"] == typed;
+        let entry = listed["rooms"].as_array().unwrap().iter().find(is_it).unwrap();
+        assert_eq!(entry["sealed"], room.is_encrypted, "{who}: {entry}");
         assert_eq!(
             entry["shown"]["sign"].as_str().and_then(|sign| sign.chars().next()),
             room.sign,
@@ -245,7 +278,7 @@ impl World {
             for room in rooms_of(self, who) {
                 self.say(who, &room);
                 if let Some(phone) = &account.phone {
-                    self.chat(phone, &format!("send {room} hello"));
+                    self.chat(phone, &format!("send {} hello", self.typed(&room)));
                     let last = self.model.rooms[&room].messages.last().map(|one| &one.text);
                     assert_eq!(self.read(phone, &room).last(), last, "{phone} in {room}");
                 }

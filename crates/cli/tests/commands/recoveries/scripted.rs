@@ -3,10 +3,15 @@
 use super::machines::{Damage, World};
 use super::model::Kind::{CreatePrivate, Direct, Invite, NewCode, Remove, Rename, Send};
 use super::model::{ADA, BEN, EVE};
+use outvote::{Digest, Outbox};
+use outvote_chat::{ChatOperation, Content};
 use outvote_chat_client::{ChatClient, Event, Notice};
+use outvote_operator::common::home_dir::HomeDir;
+use outvote_operator::common::identities::{Identities, OUTBOX, UNSENT};
 use outvote_session::handovers_in;
 use outvote_testkit::PATIENCE;
-use outvote_types::{MigrationCertificate, Signature, encode};
+use outvote_types::{Blob, BoundedVec, MigrationCertificate, Signature, encode};
+use serde_json::Value;
 use std::fs;
 use std::sync::mpsc;
 use tokio::runtime::Runtime;
@@ -131,4 +136,52 @@ fn a_guest_who_came_and_went_after_the_backup_cannot_use_an_old_key_or_link() {
     assert!(refused.code != 0 && refused.err.contains("ben is back in this room"), "{refused:?}");
     world.chat(EVE, "remove den ben");
     world.chat(EVE, "send den safe");
+}
+
+/// Leaves Eve's files as a command does that gives up on the operation. A `queued` one has passed
+/// through the send queue, long after the backup.
+fn leave_pending(world: &World, operation: &ChatOperation, queued: bool) {
+    let dir = HomeDir { home: world.stage.path(EVE) }.dir();
+    let (eve, cluster) = (Identities::of(&dir).load(None).unwrap(), dir.cluster_ids().unwrap()[0]);
+    Outbox::new(eve.data_file(&cluster, OUTBOX), eve.signer()).store(operation.encode()).unwrap();
+    if let (ChatOperation::PostContent { content, .. }, true) = (operation, queued) {
+        let text = format!("{}\n1000 {}", hex::encode(operation.encode()), Digest::of(content).to_hex());
+        fs::write(eve.data_file(&cluster, UNSENT).join(world.new_id().to_string()), text).unwrap();
+    }
+}
+
+// H40
+#[test]
+fn pending_requests_are_posted_once_and_never_apply_to_the_message_that_took_an_index() {
+    let mut world = World::start(1);
+    world.chat(ADA, "role lobby eve moderator");
+    world.back_up(Damage::None);
+    let index = world.chat(BEN, "send lobby lost")["index"].as_u64().unwrap();
+    let post = |content: Content| {
+        let content = Blob::new(content.encode()).unwrap();
+        ChatOperation::PostContent { room: "lobby".into(), notify: BoundedVec::default(), content }
+    };
+    let reply =
+        |text: &str| post(Content::Text { text: text.into(), reply: Some(index), original_time: None });
+    for (operation, queued) in [
+        (post(Content::Reaction { index, symbol: "+1".into(), is_on: true }), true),
+        (ChatOperation::HideMessage { room: "lobby".into(), index }, false),
+        (post(Content::text("plain")), true),
+        (reply("queued"), true),
+        (reply("unqueued"), false),
+    ] {
+        leave_pending(&world, &operation, queued);
+    }
+    world.continue_from_backup();
+    assert_eq!(world.chat(ADA, "send lobby innocent")["index"], index);
+    world.follow(EVE);
+
+    let sent = world.run(EVE, "chat send lobby last");
+    assert!(sent.code == 0 && sent.err.matches("may have been lost").count() == 2, "{sent:?}");
+    let history = world.chat(ADA, "history lobby --limit 5");
+    let messages = history["messages"].as_array().unwrap();
+    let texts: Vec<_> = messages.iter().map(|one| one["text"].as_str().unwrap()).collect();
+    assert_eq!(texts, ["innocent", "plain", "queued", "unqueued", "last"]);
+    let is_unrelated = |one: &Value| one["reply"].is_null() && one["reactions"][0].is_null();
+    assert!(messages.iter().all(is_unrelated), "{history}");
 }
