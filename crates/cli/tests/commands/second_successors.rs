@@ -8,7 +8,7 @@ use crate::successors::{edit_log, open_stopped};
 use outvote::NodeDir;
 use outvote_replica::Record;
 use outvote_testkit::{Running, Stage, Terminal, all_reach_each_other, chat_goes_on, free_ports};
-use outvote_types::{Phase, Sequence};
+use outvote_types::Phase;
 
 const ADA: &str = "net/replica-0";
 const BEN: &str = "net/replica-1";
@@ -78,6 +78,8 @@ fn a_founder_is_warned_of_a_lock_whose_blocks_it_lacks() {
 
     let restore = ["restore", "--successor", "--expect", &code_of(&stage, ADA), "--home", ADA];
     let founder = Running::of(stage.command(&restore), &stage, ".");
-    founder.says(&["warning: the old cluster may have committed blocks", "only their certificate"]);
-    founder.says(&[&format!("The history is certain up to block {}", Sequence(last.0 - 1))]);
+    founder.says(&[&format!("warning: the old cluster may have committed blocks up to {last},")]);
+    founder.says(&["The replica runs until you stop"]);
+    let handovers = NodeDir::new(stage.path(ADA)).handovers().unwrap();
+    assert!(handovers.first().unwrap().record.origin.sequence < last);
 }
