@@ -1,5 +1,6 @@
 <script lang="ts">
   import type { Snippet } from 'svelte';
+  import { lazy } from '../state/lazy.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
 
@@ -49,6 +50,9 @@
       <h2 id="dialog-title">{title}</h2>
       <button type="button" class="icon" aria-label="Close" onclick={() => dialog?.close()}><Icon name="x" /></button>
     </div>
-    <div class="in">{@render children()}</div>
+    <div class="in">
+      {@render children()}
+      {#if lazy.parts !== null}<lazy.parts.WaitingInDialog />{/if}
+    </div>
   {/if}
 </dialog>

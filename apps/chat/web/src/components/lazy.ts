@@ -31,6 +31,7 @@ export { default as Machines } from './Machines.svelte';
 export { default as MessageActions } from './MessageActions.svelte';
 export { default as Restart } from './Restart.svelte';
 export { default as WaitingStatus } from './waiting/WaitingStatus.svelte';
+export { default as WaitingInDialog } from './waiting/WaitingInDialog.svelte';
 export { default as WaitingFor } from './waiting/WaitingFor.svelte';
 export { default as UnconfirmedRow } from './waiting/UnconfirmedRow.svelte';
 export { HandOver } from '../state/unconfirmed/hand-over.ts';

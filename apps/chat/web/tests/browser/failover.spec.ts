@@ -30,7 +30,7 @@ async function withoutSecondMember(page: Page, cluster: PrivateCluster): Promise
   cluster.signal(0, 'SIGSTOP');
   await write(page, 'anybody there?');
   await expect(page.locator('.slot')).toContainText('No connection to Ada’s machine');
-  await expect(waiting(page)).toContainText('Will be sent when the machine is back');
+  await expect(waiting(page)).toContainText('Will be sent when the connection is back');
   await look(page, 'down');
   await page.reload({ waitUntil: 'commit' });
   await expect(page.locator('main .slot')).toContainText('No connection to Ada’s machine. Last updated');

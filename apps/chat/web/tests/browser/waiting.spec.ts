@@ -72,4 +72,15 @@ test('a waiting message is cancelled, withdrawn or given up, and the app says wh
     await hasEnded.getByRole('button', { name: 'Remove' }).click();
     await post(noor, 'the next one arrives');
   });
+
+  await test.step('a dialog names the machines that its change is waiting for', async () => {
+    [2, 3].forEach((id) => cluster.signal(id, 'SIGSTOP'));
+    await noor.getByRole('button', { name: /Back/ }).first().click();
+    await noor.getByRole('button', { name: 'New room' }).click();
+    await noor.getByLabel('Name', { exact: true }).fill('garden');
+    await noor.getByRole('button', { name: 'Create room' }).click();
+    await expect(noor.getByRole('dialog')).toContainText('This change is waiting for machine 2 or machine 3.');
+    [2, 3].forEach((id) => cluster.signal(id, 'SIGCONT'));
+    await expect(noor.locator('main h1')).toContainText('garden');
+  });
 });
