@@ -9,6 +9,7 @@ use outvote::NodeDir;
 use outvote_replica::Record;
 use outvote_testkit::{Running, Stage, Terminal, all_reach_each_other, chat_goes_on, free_ports};
 use outvote_types::Phase;
+use std::cell::Cell;
 
 const ADA: &str = "net/replica-0";
 const BEN: &str = "net/replica-1";
@@ -69,16 +70,22 @@ fn a_founder_is_warned_of_a_lock_whose_blocks_it_lacks() {
     drop(others);
     assert_eq!(open_stopped(&stage, ADA).incomplete_lock(), None);
     let last = open_stopped(&stage, ADA).executed().0;
+    // While Ada's replica stops, it may still lock a block that it does not execute.
+    let locked = Cell::new(last);
     edit_log(&NodeDir::new(stage.path(ADA)), |record| match record {
         Record::Block(block) => block.header.body.sequence < last,
-        Record::Certificate(it) => it.phase != Phase::Commit || it.sequence < last,
+        Record::Certificate(it) => {
+            locked.set(locked.get().max(it.sequence));
+            it.phase != Phase::Commit || it.sequence < last
+        }
         _ => true,
     });
-    assert_eq!(open_stopped(&stage, ADA).incomplete_lock(), Some(last));
+    let locked = locked.get();
+    assert_eq!(open_stopped(&stage, ADA).incomplete_lock(), Some(locked));
 
     let restore = ["restore", "--successor", "--expect", &code_of(&stage, ADA), "--home", ADA];
     let founder = Running::of(stage.command(&restore), &stage, ".");
-    founder.says(&[&format!("warning: the old cluster may have committed blocks up to {last},")]);
+    founder.says(&[&format!("warning: the old cluster may have committed blocks up to {locked},")]);
     founder.says(&["The replica runs until you stop"]);
     let handovers = NodeDir::new(stage.path(ADA)).handovers().unwrap();
     assert!(handovers.first().unwrap().record.origin.sequence < last);
