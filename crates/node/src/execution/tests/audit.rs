@@ -61,7 +61,9 @@ impl Disk {
             activity: Arc::default(),
         };
         skipped.iter().for_each(|block| state.audit.add_unverified(Sequence(*block)));
-        thread.run(Sequence(last_logged), &channel().1).unwrap();
+        let (stop, stopped) = channel();
+        stop.send(()).unwrap();
+        thread.run(Sequence(last_logged), &stopped).unwrap();
         (state, thread)
     }
 
