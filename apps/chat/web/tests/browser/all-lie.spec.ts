@@ -89,8 +89,12 @@ test('all replicas together cannot write in a member’s name, or pass a strange
     await vera.keyboard.press('Enter');
     await expect(vera.getByRole('dialog')).toContainText('ben can read and write here now.');
     await vera.keyboard.press('Escape');
-    await composer(vera).fill('@ben');
+    // Only a public room looks a mention up among all users.
+    await row(vera, 'Lobby').click();
+    await vera.getByRole('textbox', { name: 'Message Lobby' }).fill('@ben');
     await expect.poll(() => replicas.altered).toBeGreaterThan(0);
+    await row(vera, 'Attic').click();
+    await expect(vera.getByRole('textbox', { name: 'Message Attic' })).toBeVisible();
     await post(vera, 'only for @ben today');
     await expect.poll(() => ben.chat('history', 'Attic')).toContain('only for @ben today');
     expect(replicas.operations.filter((operation) => operation.includes(Buffer.from(spy.key, 'hex')))).toEqual([]);
