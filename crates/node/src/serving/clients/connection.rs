@@ -169,15 +169,8 @@ async fn read(id: ConnectionId, reader: FrameReader, context: &Arc<ConnectionCon
         if wait.is_some() || !reader.has_next() {
             asking.hand_over();
         }
-        let next = async {
-            if let Some(wait) = wait {
-                // No memory is held during the pause, because new data waits in the socket.
-                tokio::time::sleep(wait).await;
-            }
-            reader.next().await
-        };
         let frame = tokio::select! {
-            frame = next => frame,
+            frame = next_after(wait, &mut reader) => frame,
             () = fault.notified() => return tokio::time::sleep(BAD_SIGNATURE_PAUSE).await,
         };
         let (frame, held_since) = match frame {
@@ -242,6 +235,15 @@ async fn read(id: ConnectionId, reader: FrameReader, context: &Arc<ConnectionCon
             }
         }
     }
+}
+
+/// Reads the next message after a pause. No memory is held meanwhile, because new data waits in the
+/// socket.
+async fn next_after(pause: Option<Duration>, reader: &mut ClientReader<'_>) -> Incoming {
+    if let Some(pause) = pause {
+        tokio::time::sleep(pause).await;
+    }
+    reader.next().await
 }
 
 /// Answers a message about membership or blobs before the connection's next message is read.
