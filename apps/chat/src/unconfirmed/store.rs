@@ -161,10 +161,13 @@ impl Store {
         // Each device's requests come in the order of their nonces.
         for ((device, _), (record, subject)) in &self.records {
             match subject {
-                Some(Subject::Message { room, index }) if record.is_by_member && rooms.contains(room) => {
-                    if !excluded.contains(&(device, None)) && !excluded.contains(&(device, Some(room))) {
-                        found.insert((device, room, index), record);
-                    }
+                Some(Subject::Message { room, index })
+                    if record.is_by_member
+                        && rooms.contains(room)
+                        && !excluded.contains(&(device, None))
+                        && !excluded.contains(&(device, Some(room))) =>
+                {
+                    found.insert((device, room, index), record);
                 }
                 Some(Subject::Withdrawal { room, index }) => {
                     found.entry((device, room, index)).and_modify(|message| *message = record);
