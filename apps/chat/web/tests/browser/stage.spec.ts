@@ -31,6 +31,12 @@ async function openStage(page: Page): Promise<void> {
   await expect(stage(page).locator('.ballots').first()).toBeVisible();
 }
 
+async function seeVotesOn(page: Page, text: string): Promise<void> {
+  await lines(page, text).hover();
+  await lines(page, text).getByRole('button', { name: 'Info' }).click();
+  await button(page, 'See it in slow motion').last().click();
+}
+
 /** On a busy computer a leader may be replaced at any time, and the Stage then plays that. */
 async function atNow(page: Page, act: () => Promise<unknown>): Promise<void> {
   await expect(async () => {
@@ -84,12 +90,7 @@ test('a message is replayed in a frame, and a leader’s failure plays although 
   const other = await person(2, 'Jonas');
   await post(page, 'Who has the rope?');
   await post(page, 'And tea?');
-  const seeVotes = async () => {
-    await lines(page, 'Who has the rope?').hover();
-    await lines(page, 'Who has the rope?').getByRole('button', { name: 'Info' }).click();
-    await button(page, 'See it in slow motion').last().click();
-  };
-  await seeVotes();
+  await seeVotesOn(page, 'Who has the rope?');
   await expect(head(page)).toContainText(/^Replay\s*your message at/);
   await expect(page.locator('.subject')).toContainText('Who has the rope?');
   await button(page, /^Step 3/).click();
@@ -98,7 +99,7 @@ test('a message is replayed in a frame, and a leader’s failure plays although 
   await openStage(page);
   await expect(page.locator('.subject')).toContainText('And tea?');
   await page.reload();
-  await seeVotes();
+  await seeVotesOn(page, 'Who has the rope?');
   await expect(notice(page)).toContainText('The votes on this message were not recorded.');
 
   await press(page, 'Stop the leader');
@@ -187,11 +188,17 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
   await expect(other.getByRole('textbox', { name: 'Your name' })).toHaveValue('Nora');
 });
 
-test('on a phone the tour fits its sheet, and leads through the game to the final panels', async ({ person }) => {
+test('on a phone the tour fits its sheet, and leads through the game to the final panels', async ({ person, demo }) => {
   const page = await person(3, 'Sam');
+  // The Stage opens with a replay only if it has recorded all the votes on a message.
+  const streams = [0, 1, 2, 3].map((id) => page.waitForResponse(`${demo.url(id)}/api/v1/heard`));
+  await Promise.all([...streams, page.reload()]);
+  await post(page, 'Show me the votes.');
+  await seeVotesOn(page, 'Show me the votes.');
+  await expect(head(page)).toContainText('Replay');
+  await button(page, 'Close the Stage').click();
   await page.setViewportSize(PHONE);
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
-  await post(page, 'Show me the votes.');
   await openStage(page);
   await expect(page.locator('.controls .btn')).toBeInViewport({ ratio: 1 });
   await look(page, 'stage-replay');
