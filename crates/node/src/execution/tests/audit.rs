@@ -39,8 +39,8 @@ impl Disk {
         let operation = Operation { author: None, query: false, payload: Blob::default() };
         let operations = BoundedVec::truncated(vec![operation]);
         let body = RequestBody { session: key.public_key(), nonce: Nonce(sequence), operations };
-        let signer = KeyPair::from_seed([7 + u8::from(is_forged); 32]);
-        let request = sign_request(&signer, &Domain::clients(&self.committee.committee.cluster_id()), body);
+        let mut request = sign_request(&key, &Domain::clients(&self.committee.committee.cluster_id()), body);
+        request.signature.0[5] ^= u8::from(is_forged);
         let batch =
             Batch { author: LEADER, lane_sequence: 1, requests: BoundedVec::truncated(vec![request]) };
         let mut block = super::state_commits::block(Digest::ZERO, sequence);
