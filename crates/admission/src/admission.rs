@@ -351,6 +351,10 @@ impl Admission {
             self.budgets.expire_reservations(now);
         }
         let mut session = self.sessions.get(&request.session);
+        if session.copier.take_if(|copier| *copier == id).is_some() {
+            // P14: an account without a budget must not keep one turn for each of its keys.
+            self.sessions.set(request.session, session);
+        }
         session.executed = session.executed.max(standing.unwrap_or_default().executed);
         session.account = self.budgets.admit(now, request, standing, session.executed)?;
         if request.nonce > session.seen {

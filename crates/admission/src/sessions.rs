@@ -19,7 +19,7 @@ pub(crate) struct Session {
     /// a liar sees all requests and can replay them.
     pub(crate) owner: Option<ConnectionId>,
     /// The connection whose copy was last dropped (P16). That copy was never verified, so it earns
-    /// only repeats (P8), and only while there is no owner.
+    /// only repeats (P8) and a turn of its own (P14), and only while there is no owner.
     pub(crate) copier: Option<ConnectionId>,
     /// The account that the application has named for the session's latest request.
     pub(crate) account: Option<Digest>,
@@ -31,6 +31,8 @@ impl Session {
     pub(crate) fn party(&self, key: PublicKey, id: ConnectionId) -> Party {
         if self.owner == Some(id) && self.executed > Nonce(0) {
             self.account.map_or(Party::Session(key), Party::Account)
+        } else if self.owner.is_none() && self.copier == Some(id) && self.executed > Nonce(0) {
+            Party::Session(key)
         } else {
             Party::Connection(id)
         }

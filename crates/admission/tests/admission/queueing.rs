@@ -132,6 +132,20 @@ fn only_a_proven_connection_has_its_first_copy_for_a_known_session_held() {
     assert_eq!(admission.owner_of(&key(30)), None, "the copy may have been forged");
 }
 
+// P14, P16
+#[test]
+fn sessions_whose_copies_were_committed_do_not_share_their_connections_turn() {
+    let mut admission = follower();
+    for session in 30..33 {
+        admission.on_executed(NOW, NOW, &[executed((session, 1), 0, Fate::Succeeded)]);
+        admission.on_requests(NOW, 1, (2..50).map(|nonce| raw((session, nonce))).collect(), true);
+        admission.on_committed(NOW, [signed((session, 2))].into_iter());
+    }
+    send(&mut admission, 2, 2..50);
+    admission.on_load(Load { pooled: FULL.pooled - 40, ..FULL });
+    assert_eq!(turns(&mut admission, 0).iter().filter(|name| name.0 == 2).count(), 10);
+}
+
 // P5, P14
 #[test]
 fn the_first_requests_of_many_newcomers_do_not_slow_established_clients_down() {

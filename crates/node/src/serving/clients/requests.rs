@@ -25,8 +25,9 @@ const REPEATS_ANSWERED_AT_ONCE: usize = 8;
 /// The rate limit cost, in signatures, of a lookup or of a request that may need an archive lookup
 /// (P8).
 pub(super) const LOOKUP_COST: usize = 20;
-/// How often a connection that is not being read is sent a `NotYet` message.
-const NOTIFY_INTERVAL: Duration = Duration::from_secs(1);
+/// How often a connection that is not being read is sent a `NotYet` message. If its client has
+/// left, the second such write fails.
+const NOTIFY_INTERVAL: Duration = Duration::from_millis(600);
 /// How long the requests of a client that has stopped sending may still wait for their turn.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(250);
 
@@ -104,14 +105,14 @@ impl Submitter {
     async fn pause(&self, mut pause_us: u64) {
         let (state, mut unnotified) = (&self.context.state, Duration::ZERO);
         while pause_us > 0 {
-            let pause = Duration::from_micros(pause_us);
+            let pause = Duration::from_micros(pause_us).min(NOTIFY_INTERVAL);
+            tokio::time::sleep(pause).await;
             unnotified += pause;
             // While reading is paused, only a write can detect that the client has disconnected.
             if unnotified >= NOTIFY_INTERVAL {
                 unnotified = Duration::ZERO;
                 self.send(ToClient::NotYet(state.policy.hint()));
             }
-            tokio::time::sleep(pause).await;
             pause_us = state.admission.step(|admission, now| admission.pause_us(now, self.id));
         }
     }
