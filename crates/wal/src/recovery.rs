@@ -77,6 +77,12 @@ pub fn blocks_after<D: Disk>(log: &Log<D>, executed: Sequence) -> Result<Vec<Rec
     Ok(blocks)
 }
 
+/// Returns the number and the ID of the block that the replica has locked.
+pub fn lock_of<D: Disk>(log: &Log<D>) -> Option<(Sequence, Digest)> {
+    let VotingStatus::Held(held) = log.promises() else { return None };
+    decode::<VotingState>(&held.payload).ok().map(|state| (state.high_rank.sequence, state.high_id))
+}
+
 /// Returns the chain from the block after `executed` up to the replica's lock. It is empty if the
 /// log lacks the lock or any of those blocks.
 ///
@@ -87,14 +93,14 @@ pub fn locked_blocks<D: Disk>(
     executed: Sequence,
     executed_id: Digest,
 ) -> Result<Vec<Arc<Block>>, StorageError> {
-    let VotingStatus::Held(held) = log.promises() else { return Ok(Vec::new()) };
-    let state = decode::<VotingState>(&held.payload).ok();
-    let Some(lock) = state.filter(|state| state.high_rank.sequence > executed) else { return Ok(Vec::new()) };
+    let Some((_, mut id)) = lock_of(log).filter(|(block, _)| *block > executed) else {
+        return Ok(Vec::new());
+    };
     let logged = blocks_after(log, executed)?.into_iter().filter_map(|record| match record {
         Record::Block(block) => Some((block.header.body.id(), block)),
         _ => None,
     });
-    let (mut logged, mut chain, mut id) = (logged.collect::<BTreeMap<_, _>>(), Vec::new(), lock.high_id);
+    let (mut logged, mut chain) = (logged.collect::<BTreeMap<_, _>>(), Vec::new());
     while id != executed_id {
         let Some(block) = logged.remove(&id) else { return Ok(Vec::new()) };
         id = block.header.body.parent;

@@ -264,8 +264,7 @@ impl Monitor for CommandMonitor {
     }
 
     fn forget_outcomes(&self) {
-        self.check().pending.clear();
-        self.check().write(Outcomes::forget);
+        self.check().forget();
     }
 
     fn end_block(&self, block: Sequence, id: Digest, outcomes: &[CommandOutcome]) -> bool {

@@ -21,7 +21,7 @@ const ELF_BUILD_ID: &[u8] = b"\x03\0\0\0GNU\0";
 /// executed.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct LastRun {
-    /// The program that is running or has crashed, or `None` after a clean stop.
+    /// The program that is running, or has ended without recording all pending blocks.
     pub(crate) program: Option<String>,
     /// False if the embedding program may never call `stop`, so that every upgrade follows a crash.
     pub(crate) stops_cleanly: bool,
@@ -91,14 +91,16 @@ impl LastRun {
 
     pub(crate) fn record_stop(
         home: &Path,
+        allows_upgrade: bool,
         pending: &BTreeMap<Sequence, BlockOutcomes>,
     ) -> Result<(), NodeError> {
-        Self::new(None, true, pending.values()).write(home)
+        Self::new((!allows_upgrade).then(Self::this_program), true, pending.values()).write(home)
     }
 
-    /// Lets the pending blocks get other outcomes than the recorded ones. A crash stays on record.
-    pub(crate) fn forget_outcomes(home: &Path) -> Result<(), NodeError> {
-        Self { pending: Vec::new(), ..Self::read(home) }.write(home)
+    /// Lets the pending blocks get other outcomes than the recorded ones.
+    pub(crate) fn forget_outcomes(home: &Path, allows_upgrade: bool) -> Result<(), NodeError> {
+        let Self { program, stops_cleanly, .. } = Self::read(home);
+        Self { program: program.filter(|_| !allows_upgrade), stops_cleanly, pending: Vec::new() }.write(home)
     }
 
     fn write(&self, home: &Path) -> Result<(), NodeError> {

@@ -1,7 +1,7 @@
 //! E19: compares each executed block with its recorded outcomes, or records them.
 
 use super::NodeError;
-use super::last_run::LAST_RUN_FILE;
+use super::last_run::{LAST_RUN_FILE, LastRun};
 use super::outcomes::{BlockOutcomes, Outcomes};
 use outvote_ledger::LoggedCommand;
 use outvote_ledger::execution::CommandOutcome;
@@ -117,6 +117,16 @@ impl OutcomeCheck {
             }
         }
         may_continue
+    }
+
+    /// Deletes all records, because they were computed from a wrong state.
+    pub(super) fn forget(&mut self) {
+        let had_pending = !std::mem::take(&mut self.pending).is_empty();
+        self.write(|outcomes| {
+            outcomes.forget()?;
+            let home = outcomes.path.ancestors().nth(2).filter(|_| had_pending);
+            home.map_or(Ok(()), |home| LastRun::forget_outcomes(home, false)).map_err(io::Error::other)
+        });
     }
 
     /// A failure is only logged, because the log and the database stop a replica whose disk fails.

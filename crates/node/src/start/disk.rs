@@ -16,7 +16,7 @@ use outvote_replica::Record;
 use outvote_session::CommitteeFileError;
 use outvote_storage::{DataDir, StateOptions, StateStore, StorageError};
 use outvote_types::{Committee, Epoch, Sequence};
-use outvote_wal::{Executed, ReplicaLog, is_blank};
+use outvote_wal::{Executed, ReplicaLog, is_blank, lock_of};
 use std::sync::Arc;
 
 /// A replica's recovered logs and ledger.
@@ -28,6 +28,10 @@ pub(super) struct Disk {
     /// The application's types, which a replica records if it goes on to run.
     pub(super) upgrade: Option<Upgrade>,
     pub(super) monitor: Arc<CommandMonitor>,
+    /// The block that the replica has locked.
+    pub(super) lock: Option<Sequence>,
+    /// E22: true if the blocks up to that one have checksums.
+    pub(super) is_lock_recorded: bool,
     replay: Replay,
 }
 
@@ -52,7 +56,7 @@ pub fn check_replay(home: &NodeDir, application: Box<dyn Application>) -> Result
     let watch = Arc::new(DiskWatch::new(Clock::start()));
     match Disk::open(home, &config, &identity, &keys, application, &watch, Purpose::Check) {
         Err(NodeError::Storage(StorageError::Locked { .. })) => Ok(Replay::Running),
-        opened => Ok(opened?.0.replay),
+        opened => opened.map(|(disk, _)| if disk.is_lock_recorded { disk.replay } else { Replay::Unchecked }),
     }
 }
 
@@ -101,7 +105,8 @@ impl Disk {
             monitor.forget_outcomes();
         }
         let check = ReplayCheck { home, settings: &opening, directory: &directory, watch, log: &log };
-        let replay = prepare_replay(&check, purpose, &mut application, &monitor)?;
+        let (replay, is_lock_recorded) = prepare_replay(&check, purpose, &mut application, &monitor)?;
+        let lock = lock_of(&log).map(|(block, _)| block);
         let store = open_store(&directory, config, purpose, &replay, |what| {
             if !is_alone {
                 return Ok(());
@@ -141,7 +146,7 @@ impl Disk {
         recall_stable(&mut ledger, &log);
         ledger.set_monitor(monitor.clone());
         resume(&mut ledger, &replay);
-        Ok((Self { logs, log, ledger, upgrade, monitor, replay }, released))
+        Ok((Self { logs, log, ledger, upgrade, monitor, lock, is_lock_recorded, replay }, released))
     }
 }
 
@@ -151,15 +156,15 @@ fn prepare_replay(
     purpose: Purpose,
     application: &mut Box<dyn Application>,
     monitor: &CommandMonitor,
-) -> Result<Replay, NodeError> {
+) -> Result<(Replay, bool), NodeError> {
     if purpose == Purpose::Rebuild {
-        return Ok(Replay::Unchecked);
+        return Ok((Replay::Unchecked, false));
     }
-    let replay = check.run(application, monitor)?;
+    let (replay, is_recorded) = check.run(application, monitor)?;
     if purpose == Purpose::Run && matches!(replay, Replay::Skipped(_)) && check.lacks_history()? {
         checkpoint_copy::keep(check.directory);
     }
-    Ok(replay)
+    Ok((replay, is_recorded))
 }
 
 /// E20: prepares an early checkpoint.

@@ -77,11 +77,14 @@ fn run_execution(
         && let Some(ExecutionThread { query_threads, ledger, .. }) = thread.take()
     {
         drop(query_threads);
-        is_complete = pending_blocks::execute(ledger.into_executor(), log, monitor).inspect_err(warn).is_ok();
+        is_complete =
+            pending_blocks::execute(ledger.into_executor(), log, monitor).inspect_err(warn).unwrap_or(false);
     }
     // E22: an application that stops the replica needs another program for the remaining blocks.
-    if is_complete || monitor.check().stop_message.is_some() {
-        LastRun::record_stop(home, &monitor.check().pending).unwrap_or_else(|error| warn(&error));
+    let allows_upgrade = is_complete || monitor.check().stop_message.is_some();
+    if allows_upgrade || matches!(ended, Ok(Some(_))) {
+        LastRun::record_stop(home, allows_upgrade, &monitor.check().pending)
+            .unwrap_or_else(|error| warn(&error));
     }
     ended.map(drop).map_err(|error| monitor.explain(error))
 }

@@ -6,17 +6,24 @@
 use crate::process::{CommandMonitor, LastRun, NodeError};
 use outvote_ledger::Executor;
 use outvote_storage::{Log, RealDisk};
-use outvote_wal::locked_blocks;
+use outvote_types::Sequence;
+use outvote_wal::{lock_of, locked_blocks};
+use std::io::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 
+const WARNING: &str = "this replica cannot check the results of its last blocks, which may have been \
+    confirmed. That is harmless unless the application's logic has changed. Before an upgrade, stop the \
+    replica cleanly, which in your own server means awaiting `stop()`";
+
 /// Executes the pending blocks in memory, so that the monitor collects their outcomes. This
-/// consumes the executor, because the blocks may never be committed.
+/// consumes the executor, because the blocks may never be committed. Returns false if a state
+/// transfer or a gap in the log has prevented it.
 pub(super) fn execute(
     mut executor: Executor,
     log: &Log<RealDisk>,
     monitor: &Arc<CommandMonitor>,
-) -> Result<(), NodeError> {
+) -> Result<bool, NodeError> {
     monitor.check().is_stopping = true;
     monitor.check().pending.retain(|block, _| *block > executor.executed());
     if executor.interrupted_transfer().is_none() {
@@ -24,34 +31,45 @@ pub(super) fn execute(
             executor.dry_run(&block, monitor.clone())?;
         }
     }
-    Ok(())
+    Ok(unknown_lock(log, executor.executed(), monitor).is_none())
 }
 
-/// Fails if another program has crashed with pending requests, whose outcomes are therefore
-/// unknown. `executor` has replayed all blocks with known outcomes.
-pub(super) fn check_after_crash(
+/// Returns the number of the locked block, if it is above the `saved` state and has no checksums.
+fn unknown_lock(log: &Log<RealDisk>, saved: Sequence, monitor: &CommandMonitor) -> Option<Sequence> {
+    let (block, id) = lock_of(log).filter(|(block, _)| *block > saved.max(monitor.last_recorded()))?;
+    (monitor.check().known_id(block) != Some(id)).then_some(block)
+}
+
+/// Returns true if all pending blocks have checksums. Otherwise it fails if the program is known to
+/// have changed, and logs a warning if it may have. Empty blocks count too, because they fire
+/// timers.
+pub(super) fn check_recorded(
     home: &Path,
-    executor: &Executor,
     log: &Log<RealDisk>,
-) -> Result<(), NodeError> {
-    let LastRun { program: Some(program), stops_cleanly, .. } = LastRun::read(home) else { return Ok(()) };
-    if program == LastRun::this_program() {
-        return Ok(());
+    saved: Sequence,
+    monitor: &CommandMonitor,
+) -> Result<bool, NodeError> {
+    let Some(block) = unknown_lock(log, saved, monitor) else { return Ok(true) };
+    let LastRun { program, stops_cleanly, .. } = LastRun::read(home);
+    if stops_cleanly && program.is_some_and(|program| program != LastRun::this_program()) {
+        let message = format!(
+            "this program could change confirmed history. The previous program ended before it executed \
+             block {block}, whose results another replica may have confirmed. Start the previous program, \
+             let it catch up, stop it cleanly, and try again. Delete this file instead if this program \
+             handles all existing commands as before, if a quorum of the other replicas is already \
+             upgraded, or if the block crashes the previous program. If no quorum is left, use the previous \
+             program to recover the cluster"
+        );
+        return Err(NodeError::Config { path: LastRun::path(home), line: 0, message });
     }
-    let blocks = locked_blocks(log, executor.executed(), executor.executed_id())?;
-    let Some(block) = blocks.iter().find(|block| !block.batches.is_empty()) else { return Ok(()) };
-    let problem = format!(
-        "this program could change confirmed history. The previous program ended before it executed block \
-         {}, whose results another replica may have confirmed",
-        block.header.body.sequence
-    );
-    if !stops_cleanly {
-        tracing::warn!("{problem}. Await `stop()` before your program exits, so that upgrades are checked");
-        return Ok(());
+    tracing::warn!(block = block.0, "{WARNING}");
+    Ok(false)
+}
+
+/// Shows the warning of `check_recorded` in a command without a log, such as `snapshot save`.
+pub(super) fn warn_without_log(home: &Path) {
+    if !tracing::dispatcher::has_been_set() {
+        // The terminal may be closed.
+        let _ = writeln!(std::io::stderr(), "warning: {}: {WARNING}", home.display());
     }
-    let message = format!(
-        "{problem}. Start the previous program, stop it cleanly, and try again. If this program handles all \
-         existing commands as before, or if that block crashes the previous one, delete this file instead"
-    );
-    Err(NodeError::Config { path: LastRun::path(home), line: 0, message })
 }

@@ -55,7 +55,7 @@ pub fn rebuild_state(
     let identity = roster.identity(home, &keys.consensus.public_key());
     let (clock, [reader, application]) = (Clock::start(), applications);
     let watch = Arc::new(DiskWatch::new(clock));
-    let (Disk { logs, log, ledger: old, monitor, .. }, _) =
+    let (Disk { logs, log, ledger: old, monitor, lock, .. }, _) =
         Disk::open(home, &config, &identity, &keys, reader, &watch, Purpose::Rebuild)?;
     let stable = latest_stable(&log.recovered.records);
     let confirmed = stable.as_ref().map_or(Sequence(0), |stable| stable.sequence);
@@ -71,14 +71,14 @@ pub fn rebuild_state(
     };
     let archive = old.archive().clone();
     if old.executor().executed() <= confirmed || old.executor().interrupted_transfer().is_some() {
-        let changed = changes_after(old, archive, &log.recovered.records, &monitor)?;
+        let (changed, reached) = changes_after(old, archive, &log.recovered.records, &monitor)?;
         if approve(&changed) {
             // Opening the ledger discards the state and the results after the savepoint.
             if directory.has_state() {
                 let store = StateStore::open(directory.state_path(), StateOptions::default());
                 settings.open(store.map_err(NodeError::from)?, application, directory, &watch, |_| Ok(()))?;
             }
-            forget_outcomes(home, &monitor)?;
+            forget_outcomes(home, &monitor, Some(reached) >= lock)?;
         }
         return Ok(None);
     }
@@ -113,7 +113,7 @@ pub fn rebuild_state(
     }
     new.freeze().map_err(NodeError::from)?;
     // This also closes the new database, whose file is complete only then.
-    let changed = changes_after(new, archive, &log.recovered.records, &monitor)?;
+    let (changed, reached) = changes_after(new, archive, &log.recovered.records, &monitor)?;
     drop(old);
     if !approve(&changed) {
         // If this fails, the next process removes the file.
@@ -121,28 +121,30 @@ pub fn rebuild_state(
         return Ok(None);
     }
     let kept = replace_state(directory)?;
-    forget_outcomes(home, &monitor)?;
+    forget_outcomes(home, &monitor, Some(reached) >= lock)?;
     Ok(Some(kept))
 }
 
-/// Executes the blocks that are left to the next start in memory, and returns all changes so far.
+/// Executes the blocks that are left to the next start in memory. Returns all changes so far, and
+/// the last block.
 fn changes_after(
     ledger: Ledger<LookupCallback>,
     archive: Archive,
     log: &[Record],
     monitor: &Arc<CommandMonitor>,
-) -> Result<ChangedCommands, NodeError> {
+) -> Result<(ChangedCommands, Sequence), NodeError> {
     let (mut executor, blocks) = (ledger.into_executor(), PastBlocks::new(&archive, log, monitor));
     while executor.interrupted_transfer().is_none() && blocks.replay_next(&mut executor)? {}
     // The archive would keep the old database open.
     drop(blocks);
     drop(archive);
-    Ok(monitor.check().changed.clone())
+    Ok((monitor.check().changed.clone(), executor.executed()))
 }
 
-/// E19, E22: lets the next start execute the blocks differently.
-fn forget_outcomes(home: &NodeDir, monitor: &CommandMonitor) -> Result<(), NodeError> {
-    LastRun::forget_outcomes(home.root())?;
+/// E19, E22: lets the next start execute the blocks differently. A crash stays on record unless the
+/// operator has seen all changes.
+fn forget_outcomes(home: &NodeDir, monitor: &CommandMonitor, has_listed_all: bool) -> Result<(), NodeError> {
+    LastRun::forget_outcomes(home.root(), has_listed_all)?;
     let outcomes = &mut monitor.check().outcomes;
     outcomes.forget().map_err(|source| NodeError::Write { path: outcomes.path.clone(), source })
 }

@@ -115,23 +115,26 @@ pub(super) struct ReplayCheck<'a> {
 
 impl ReplayCheck<'_> {
     /// Fails if the program would change the outcome of a block that it has to replay.
-    /// `recorded` has the outcomes, and stays unchanged.
+    /// `recorded` has the outcomes, and stays unchanged. Also returns true if all pending blocks
+    /// have checksums (E22).
     pub(super) fn run(
         &self,
         application: &mut Box<dyn Application>,
         recorded: &CommandMonitor,
-    ) -> Result<Replay, NodeError> {
+    ) -> Result<(Replay, bool), NodeError> {
         let monitor = recorded.copy_for_dry_run(self.home.root())?;
-        if !self.directory.has_state() && monitor.check().outcomes.earlier.is_empty() {
-            return Ok(Replay::Unchecked);
-        }
-        let replay = self.compare(application, &monitor);
+        let is_blank = !self.directory.has_state() && monitor.check().outcomes.earlier.is_empty();
+        let unchecked = || (Replay::Unchecked, Sequence(0));
+        let compared = if is_blank { Ok(unchecked()) } else { self.compare(application, &monitor) };
         monitor.check().refusal().map_or(Ok(()), Err)?;
         // The real start reports or repairs any damage, and its replay is checked too.
-        let replay = replay.inspect_err(|error| tracing::info!(%error, "cannot check the replay in advance"));
-        let Ok((replay, executor)) = replay else { return Ok(Replay::Unchecked) };
-        pending_blocks::check_after_crash(self.home.root(), &executor, self.log)?;
-        Ok(replay)
+        let (replay, saved) = compared.unwrap_or_else(|error| {
+            tracing::info!(%error, "cannot check the replay in advance");
+            unchecked()
+        });
+        let saved = saved.max(self.settings.lineage.base().sequence);
+        let is_recorded = pending_blocks::check_recorded(self.home.root(), self.log, saved, &monitor)?;
+        Ok((replay, is_recorded))
     }
 
     /// Returns true if the state cannot be computed again from the archive's blocks alone.
@@ -144,12 +147,12 @@ impl ReplayCheck<'_> {
         self.settings.open_parts(store, Box::new(Absent), self.directory, self.watch, |_| Ok(()))
     }
 
-    /// Also returns the state that the replay has reached.
+    /// Also returns the block of the saved state.
     fn compare(
         &self,
         application: &mut Box<dyn Application>,
         monitor: &Arc<CommandMonitor>,
-    ) -> Result<(Replay, Executor), NodeError> {
+    ) -> Result<(Replay, Sequence), NodeError> {
         let path = self.directory.state_path();
         let (mut store, mut earlier) = (StateStore::open_scratch(&path)?, None);
         if store.has_savepoint()? {
@@ -158,7 +161,7 @@ impl ReplayCheck<'_> {
         }
         let (mut saved, archive, ()) = self.open(store)?;
         if saved.interrupted_transfer().is_some() {
-            return Ok((Replay::Unchecked, saved));
+            return Ok((Replay::Unchecked, saved.executed()));
         }
         if let Some(outvoted) = saved.outvoted() {
             // C4: the archive may still have the results of a state that has just been repaired.
@@ -183,6 +186,6 @@ impl ReplayCheck<'_> {
         }
         blocks.replay(&mut saved, application, Sequence(u64::MAX))?;
         let is_complete = recorded.is_some_and(|last| last <= saved.executed());
-        Ok((if replay == Replay::Same && !is_complete { Replay::Unchecked } else { replay }, saved))
+        Ok((if replay == Replay::Same && !is_complete { Replay::Unchecked } else { replay }, end))
     }
 }

@@ -67,6 +67,9 @@ impl StoppedReplica {
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let (disk, _) = Disk::open(home, &config, &identity, &keys, application, &watch, Purpose::Run)?;
+        if !disk.is_lock_recorded {
+            super::pending_blocks::warn_without_log(home.root());
+        }
         let monitor = disk.monitor;
         let (directory, ledger, recovered) = (disk.logs.data_dir, disk.ledger, disk.log.recovered);
         let found = UnexecutedLog::of(&recovered, identity.committee.committee.epoch());

@@ -27,9 +27,10 @@ impl CheckUpgrade {
         let upgrade = super::upgrade_of(&home, &*application);
         // A program with the wrong types must not execute any command.
         let may_run = upgrade.as_ref().map_or(home.config().is_file(), |upgrade| upgrade.problems.is_empty());
-        if may_run && home.root().join("data/state.redb").exists() {
-            report_replay(check_replay(&home, application), output)?;
-        }
+        let has_run =
+            ["data/state.redb", "data/last-run.json"].iter().any(|file| home.root().join(file).exists());
+        let replay_warning =
+            if may_run && has_run { report_replay(check_replay(&home, application), output)? } else { None };
         let upgrade = upgrade?;
         for warning in &upgrade.warnings {
             note(&format!("warning: {warning}"));
@@ -43,7 +44,7 @@ impl CheckUpgrade {
         let (problems, warnings) = (&upgrade.problems, &upgrade.warnings);
         if output == Output::Json {
             line(
-                &json!({"compatible": problems.is_empty(), "problems": problems, "warnings": warnings})
+                &json!({"compatible": problems.is_empty(), "problems": problems, "warnings": warnings, "replay_warning": replay_warning})
                     .to_string(),
             )?;
         } else if problems.is_empty() {
@@ -53,21 +54,25 @@ impl CheckUpgrade {
     }
 }
 
-fn report_replay(replay: Result<Replay, NodeError>, output: Output) -> Result<(), Failure> {
-    match replay {
-        Ok(Replay::Same) => note("This program gives the replica's recent commands the same results."),
-        Ok(Replay::Skipped(command)) => note(&format!(
-            "warning: this program would handle {command} differently. The saved state keeps the confirmed \
-             result. Stop all replicas at the same block before you start any of them with this program"
-        )),
-        Ok(Replay::Running) => note(
-            "warning: the replica is running, so its recent commands were not replayed. Stop it, and run \
-             this command again",
+/// Returns the warning that it has printed, if any.
+fn report_replay(replay: Result<Replay, NodeError>, output: Output) -> Result<Option<String>, Failure> {
+    let warning = match replay {
+        Ok(Replay::Same) => {
+            note("This program gives the replica's recent commands the same results.");
+            return Ok(None);
+        }
+        Ok(Replay::Skipped(command)) => format!(
+            "this program would handle {command} differently. The saved state keeps the confirmed result. \
+             Stop all replicas at the same block before you start any of them with this program"
         ),
-        Ok(_) => note(
-            "warning: this replica has no complete record of its recent results. If the application's logic \
-             has changed, first start and stop the replica with the old logic and this version of Outvote",
-        ),
+        Ok(Replay::Running) => {
+            "the replica is running, so its recent commands were not replayed. Stop it, and \
+                                run this command again"
+                .into()
+        }
+        Ok(_) => "this replica has no complete record of its recent results. If the application's logic has \
+                  changed, first start and stop the replica with the old logic and this version of Outvote"
+            .into(),
         Err(error) => {
             if output == Output::Json {
                 line(
@@ -77,6 +82,7 @@ fn report_replay(replay: Result<Replay, NodeError>, output: Output) -> Result<()
             }
             return Err(error.into());
         }
-    }
-    Ok(())
+    };
+    note(&format!("warning: {warning}"));
+    Ok(Some(warning))
 }

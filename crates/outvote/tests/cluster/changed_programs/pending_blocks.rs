@@ -3,8 +3,9 @@
 use super::{Adds, FIRST, PENDING_REFUSAL, Story};
 use crate::support::until;
 use outvote::{Mode, NodeDir, ReplicaId};
-use outvote_node::{ChangedCommands, check_replay, rebuild_state};
+use outvote_node::{ChangedCommands, Replay, check_replay, rebuild_state};
 use std::fs;
+use std::io::{Seek as _, SeekFrom, Write as _};
 use std::path::PathBuf;
 
 const COMMAND: &str = "a command that waits for a quorum";
@@ -101,7 +102,7 @@ async fn another_program_is_refused_after_a_crash_with_a_pending_command() {
     let (mut story, quorum) = quorum_with_pending_block(true).await;
     let (home, file) = (NodeDir::new(story.cluster.home(quorum[0]).unwrap()), story.last_run(quorum[0]));
     story.cluster.kill_replica(quorum[0]).await.unwrap();
-    check_replay(&home, Box::new(Adds(1))).unwrap();
+    assert_eq!(check_replay(&home, Box::new(Adds(1))).unwrap(), Replay::Unchecked);
     story.crash_before_upgrade(quorum[0]).await;
     for record in [fs::read_to_string(&file).unwrap(), "damaged".into()] {
         fs::write(&file, record).unwrap();
@@ -124,4 +125,48 @@ async fn an_embedding_program_that_never_stops_cleanly_can_still_be_upgraded() {
     story.crash_before_upgrade(quorum[0]).await;
     story.restart(&quorum, 1).await.unwrap();
     story.cluster.stop().await;
+}
+
+// E22
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_unreadable_database_does_not_hide_a_crash_with_a_pending_command() {
+    let (mut story, [leader, _]) = quorum_with_pending_block(true).await;
+    story.crash_before_upgrade(leader).await;
+    fs::write(story.cluster.home(leader).unwrap().join("data/state.redb"), "damaged").unwrap();
+    let refusal = story.cluster.start_replica(leader).await.unwrap_err().to_string();
+    assert!(refusal.contains(PENDING_REFUSAL), "{refusal}");
+}
+
+// E22
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_clean_stop_allows_no_upgrade_if_the_log_has_lost_a_pending_block() {
+    let (mut story, [leader, _]) = quorum_with_pending_block(false).await;
+    for entry in fs::read_dir(story.cluster.home(leader).unwrap().join("data/log")).unwrap() {
+        let path = entry.unwrap().path();
+        let bytes = fs::read(&path).unwrap_or_default();
+        if let Some(offset) = bytes.windows(COMMAND.len()).position(|text| text == COMMAND.as_bytes()) {
+            let mut file = fs::File::options().write(true).open(path).unwrap();
+            file.seek(SeekFrom::Start(offset as u64)).unwrap();
+            file.write_all(b"damaged").unwrap();
+        }
+    }
+    story.cluster.stop_replica(leader).await.unwrap();
+    story.crash_before_upgrade(leader).await;
+    let refusal = story.cluster.start_replica(leader).await.unwrap_err().to_string();
+    assert!(refusal.contains(PENDING_REFUSAL), "{refusal}");
+}
+
+// E22
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rebuild_after_a_crash_allows_the_upgrade_only_if_it_could_list_every_change() {
+    let (mut story, [leader, follower]) = quorum_with_pending_block(true).await;
+    story.crash_before_upgrade(leader).await;
+    story.cluster.start_replica(follower).await.unwrap();
+    story.crash_before_upgrade(follower).await;
+    let may_start = [leader, follower].map(|id| {
+        let home = NodeDir::new(story.cluster.home(id).unwrap());
+        rebuild_state(&home, [Box::new(Adds(1)), Box::new(Adds(1))], |_, _| {}, |_| true).unwrap();
+        check_replay(&home, Box::new(Adds(1))).is_ok()
+    });
+    assert_eq!(may_start, [false, true]);
 }
