@@ -82,9 +82,7 @@ fn withstands(policy: Policy, attack: Attack) -> bool {
          leader suspected: {}",
         attacked.signatures_per_hundred, cluster.has_suspected_leader
     );
-    // With twice the benchmark's sessions, requests wait so long that clients broadcast them all.
-    let goal = if attack == Attack::Overload(2_048) { 75 } else { 90 };
-    kept >= goal && !cluster.has_suspected_leader && after.median_us <= 2 * usual.median_us
+    kept >= 90 && !cluster.has_suspected_leader && after.median_us <= 2 * usual.median_us
 }
 
 // P8, P14, P16
