@@ -16,6 +16,8 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum number of operations in flight in the open loop. A rate that needs more is
 /// unsustainable.
 const IN_FLIGHT_MAX: usize = 100_000;
+/// The operations in flight per client in an overload, as in `outvote attack`.
+const OVERLOAD_IN_FLIGHT: usize = 64;
 /// How long a client waits after a failed operation.
 const FAILED_PAUSE: Duration = Duration::from_millis(10);
 
@@ -32,6 +34,8 @@ pub struct Load {
     pub measured: Duration,
     /// Operations per second for an open loop, or `None` for a closed loop.
     pub rate: Option<f64>,
+    /// Whether the load is a deliberate overload, in which any number of operations may fail.
+    pub is_overload: bool,
 }
 
 /// The results of a load.
@@ -106,7 +110,9 @@ where
         None => ((0..load.clients).map(|_| Schedule::Closed(until)).collect(), 1),
         Some(rate) => {
             let schedules = loops::open(load.clients, rate, move |intended| intended >= until);
-            (schedules.map_err(|error| error.to_string())?, IN_FLIGHT_MAX.div_ceil(load.clients))
+            let in_flight =
+                if load.is_overload { OVERLOAD_IN_FLIGHT } else { IN_FLIGHT_MAX.div_ceil(load.clients) };
+            (schedules.map_err(|error| error.to_string())?, in_flight)
         }
     };
     let mut tasks = JoinSet::new();
@@ -127,7 +133,7 @@ where
         recorder.refused("the last operations timed out");
     }
     let (committed_ops, (failed_ops, first_failure)) = (recorder.count(), recorder.refusals());
-    if failed_ops > FAILURES_MAX {
+    if failed_ops > FAILURES_MAX && !load.is_overload {
         let why = first_failure.unwrap_or_default();
         return Err(format!("{failed_ops} operations failed, first: {why}"));
     }

@@ -40,6 +40,9 @@ struct Arguments {
     /// Runs an open loop at this many operations per second.
     #[arg(long)]
     rate: Option<f64>,
+    /// Allows any number of failures, and 64 operations in flight per client.
+    #[arg(long, requires = "rate")]
+    overload: bool,
     /// Measures this many etcd readers instead, while the clients (which may be 0) write.
     #[arg(long, conflicts_with_all = ["rate", "kill"])]
     readers: Option<usize>,
@@ -79,6 +82,7 @@ async fn run(arguments: &Arguments) -> Result<String, String> {
         warm_up: Duration::from_millis(arguments.warm_up_ms),
         measured: Duration::from_millis(arguments.measured_ms),
         rate: arguments.rate,
+        is_overload: arguments.overload,
     };
     if let Some(count) = arguments.readers {
         if arguments.kind != Kind::Etcd {
