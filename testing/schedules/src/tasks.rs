@@ -118,6 +118,13 @@ pub mod mpsc {
 
     impl<T> UnboundedSender<T> {
         /// Same as in tokio.
+        #[must_use]
+        pub fn is_closed(&self) -> bool {
+            yield_point();
+            self.0.is_closed()
+        }
+
+        /// Same as in tokio.
         ///
         /// # Errors
         /// Fails if the receiver was dropped.

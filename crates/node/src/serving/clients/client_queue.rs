@@ -101,6 +101,11 @@ impl ClientQueue {
         own <= CLIENT_BYTES_MAX && self.frames.send(frame).is_ok()
     }
 
+    /// Returns true if the connection has ended.
+    pub(crate) fn is_closed(&self) -> bool {
+        self.frames.is_closed()
+    }
+
     /// Returns true if the client has a backlog of unread messages.
     pub(crate) fn is_behind(&self) -> bool {
         self.own.load(Ordering::Relaxed) >= REPEATED_BYTES_MAX

@@ -41,8 +41,9 @@ impl Connections {
         self.by_id.keys().copied().collect()
     }
 
+    /// Returns true if the client is still connected. A busy thread gets the `Close` job much later.
     pub(super) fn has(&self, id: ConnectionId) -> bool {
-        self.by_id.contains_key(&id)
+        self.by_id.get(&id).is_some_and(|queue| !queue.is_closed())
     }
 
     /// Returns true if the client's queue is so long that its block stream should pause, or if the

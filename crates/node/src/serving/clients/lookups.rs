@@ -269,7 +269,7 @@ impl Lookups {
         let mut by_block: BTreeMap<Sequence, Requesters> = BTreeMap::new();
         for (id, session, nonce) in asked {
             // B3: ignore a client that asks faster than it reads. It will have to ask again.
-            if self.connections.is_behind(id) {
+            if !self.connections.has(id) || self.connections.is_behind(id) {
                 continue;
             }
             // R16: a stranger gets the same response whether or not the request exists.
@@ -284,6 +284,10 @@ impl Lookups {
             self.throttle.rest(&self.state.activity);
         }
         for (sequence, requesters) in by_block {
+            // A batch can take seconds, during which its clients may leave.
+            if !requesters.values().flatten().any(|id| self.connections.has(*id)) {
+                continue;
+            }
             let Some(block) = self.shown_block(sequence)? else { continue };
             self.send_outcomes_in(&block, &requesters)?;
             self.throttle.rest(&self.state.activity);

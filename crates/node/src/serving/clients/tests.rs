@@ -42,3 +42,13 @@ fn a_thousand_new_blocks_cause_one_notification_until_it_is_consumed() {
     new_blocks.heard();
     assert_eq!(told(), 1, "those after it may not have been looked for");
 }
+
+// B3
+#[test]
+fn the_lookup_thread_can_see_at_once_that_a_client_has_left() {
+    let (first, receiver, _dropped) = queue();
+    let second = first.second_handle();
+    assert!(!second.is_closed());
+    drop(receiver);
+    assert!(second.is_closed());
+}
