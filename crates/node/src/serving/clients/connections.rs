@@ -41,7 +41,7 @@ impl Connections {
         self.by_id.keys().copied().collect()
     }
 
-    /// Returns true if the client is still connected. A busy thread gets the `Close` job much later.
+    /// Returns true if the client is still connected. A busy thread gets `Close` much later.
     pub(super) fn has(&self, id: ConnectionId) -> bool {
         self.by_id.get(&id).is_some_and(|queue| !queue.is_closed())
     }
