@@ -1,5 +1,7 @@
 //! The state machine. Its methods appear in the order in which a request meets them.
 
+mod copies;
+
 use crate::budgets::{BLOCK_BYTES, Budgets};
 use crate::connections::{ConnectionId, Connections};
 use crate::facts::{Busy, Candidate, Executed, Fate, Standing};
@@ -7,8 +9,9 @@ use crate::policy::Policy;
 use crate::queue::{FlowKey, Lane, Place, Queue, Waiting};
 use crate::raw_request::RawRequest;
 use crate::sessions::{Session, Sessions};
-use crate::window::{Load, Window};
-use outvote_types::{Digest, Instant, Nonce, PublicKey, Signature};
+use crate::space::is_large;
+use crate::window::{Load, Reserved, Window};
+use outvote_types::{Digest, Instant, Nonce, PublicKey};
 use std::collections::BTreeMap;
 
 /// A newcomer's request has normal priority if it is at most this far beyond the last executed one.
@@ -21,28 +24,24 @@ const PROTECTED_US: u64 = 2_000_000;
 const UNPROTECTED_REPEATS_FACTOR: u64 = 16;
 /// Resending a waiting request is free after this time, and again whenever its wait has doubled.
 const RESEND_US: u64 = 400_000;
-/// The longest hold of a copy, unless there is a backlog.
-const HOLD_MAX_US: u64 = 100_000;
 /// Requests that arrive while more memory than this is in use are not held.
 const HELD_BYTES_MAX: usize = 24 << 20;
 /// This many waiting requests are a backlog.
 const BACKLOG_FROM: usize = 192;
-/// A block with this many requests shows that the leader is working (P10).
-const USEFUL_REQUESTS: u64 = 50;
-/// A larger block shows that for proportionally longer, up to this time.
-const USEFUL_MAX_US: u64 = 400_000;
+/// Large requests are also a backlog once this much memory is in use.
+const BACKLOG_BYTES: usize = 8 << 20;
 /// The number of requests over which the waiting time is averaged.
 const WAITS_AVERAGED: u64 = 256;
 
-/// One connection's requests whose turn has come. The caller must pass their number and their
-/// memory to [`Admission::on_turn_ended`] once they have reached the request pool or were dropped.
+/// One connection's requests whose turn has come. The caller must pass `reserved` to
+/// [`Admission::on_turn_ended`] once they have reached the request pool or were dropped.
 #[derive(Debug, Default)]
 pub struct Turn {
     /// The requests to decode and verify.
     pub requests: Vec<RawRequest>,
-    /// The memory that is reserved for them.
-    pub memory_bytes: usize,
-    /// P16: when the last overdue copy among them arrived, if there is one.
+    /// Their part of the window and of the memory.
+    pub reserved: Reserved,
+    /// P16: when the last request among them arrived that was overdue or waited for space.
     pub held_since: Option<Instant>,
 }
 
@@ -59,7 +58,7 @@ pub struct Admission {
     protected_until: Instant,
     /// P16: until when the committed blocks show that the leader is working.
     leader_works_until: Instant,
-    /// The moving average of the time that requests wait, except for those of newcomers.
+    /// The moving average of the time that requests wait, except for those with low priority.
     wait_us: u64,
 }
 
@@ -116,16 +115,17 @@ impl Admission {
                 } else {
                     repeats += 1;
                 }
-                self.start(id, request, None);
+                self.start_executed(id, request);
                 continue;
             }
             repeats += u64::from(nonce <= session.seen);
-            self.connections.set_has_newcomers(id, session.executed.0 < self.policy.established_from);
+            let has_short_history = session.executed.0 < self.policy.established_from;
+            self.connections.set_has_low_priority(id, has_short_history || is_large(&request));
             let waiting = Waiting {
                 // R14: only a connection that has sent an ordered query gets its response.
                 may_skip: may_skip && !request.has_query && self.connections.bytes <= HELD_BYTES_MAX,
-                is_newcomer,
-                is_far_ahead: nonce.since(session.executed) > LEAD_MAX,
+                is_low_priority: is_newcomer || is_large(&request),
+                is_far_ahead: is_newcomer && nonce.since(session.executed) > LEAD_MAX,
                 arrived: now,
                 resend_after_us: RESEND_US,
                 request,
@@ -134,6 +134,7 @@ impl Admission {
             if let Place::In(lane, _) = place
                 && !self.is_blocked()
                 && self.has_room(now, lane)
+                && !self.must_wait_for_space(&waiting.request)
                 && self.queue.first(&key).is_none()
             {
                 self.give_turn(now, id, lane, waiting);
@@ -174,24 +175,13 @@ impl Admission {
         let may_claim = || session.executed > Nonce(0) && self.connections.has_valid_signature(id);
         let is_own = session.owner.map_or_else(may_claim, |owner| owner == id);
         let is_copy = self.window.load.relay_after_us > 0 && first.may_skip && is_own;
-        let lane = match (first.is_newcomer && first.is_far_ahead, is_copy) {
+        let lane = match (first.is_far_ahead, is_copy) {
             (_, true) if now < self.hold_ends(first.arrived) => return Place::Held(first.arrived),
             (true, _) => Lane::Newcomers,
             (false, true) => Lane::Overdue,
             (false, false) => Lane::Regular,
         };
         Place::In(lane, session.party(key, id))
-    }
-
-    /// P16: a copy exists only in case the leader ignores the request. While the leader is working
-    /// through a backlog, forwarding copies would only add work.
-    fn hold_ends(&self, arrived: Instant) -> Instant {
-        let relay_after_us = self.window.load.relay_after_us;
-        let usual = arrived.plus(relay_after_us.min(HOLD_MAX_US));
-        if relay_after_us == 0 || self.queue.regulars() + self.queue.newcomers() < BACKLOG_FROM {
-            return usual;
-        }
-        self.leader_works_until.min(arrived.plus(self.policy.backlog_hold_us)).max(usual)
     }
 
     fn reschedule(&mut self, now: Instant, key: FlowKey) {
@@ -214,18 +204,19 @@ impl Admission {
         {
             self.reschedule(now, key);
         }
-        while let Some(lane) = self.next_lane(now) {
-            // P16: the leader may have resumed its work since this copy became overdue.
-            if lane == Lane::Overdue
-                && let Some((key, arrived)) = self.queue.peek(lane)
-                && now < self.hold_ends(arrived)
-            {
+        while let Some(lane) = self.next_lane(now)
+            && let Some((key, first)) = self.queue.peek(lane)
+        {
+            if lane == Lane::Overdue && now < self.hold_ends(first.arrived) {
+                // P16: the leader has resumed its work since this copy became overdue.
                 self.reschedule(now, key);
-                continue;
+            } else if lane != Lane::Large && self.must_wait_for_space(&first.request) {
+                self.window.note_turn(lane);
+                self.queue.place(key, Place::In(Lane::Large, self.sessions.get(&key.0).party(key.0, key.1)));
+            } else if let Some((key, waiting)) = self.queue.pop(lane) {
+                self.give_turn(now, key.1, lane, waiting);
+                self.reschedule(now, key);
             }
-            let Some((key, waiting)) = self.queue.pop(lane) else { break };
-            self.give_turn(now, key.1, lane, waiting);
-            self.reschedule(now, key);
         }
         std::mem::take(&mut self.turns)
     }
@@ -248,49 +239,68 @@ impl Admission {
         self.queue.regulars() >= BACKLOG_FROM && self.wait_us > self.window.target_us()
     }
 
-    /// P5: returns true if newcomers have a backlog, which must not slow the other clients down.
+    /// P5: returns true if large requests or those of newcomers have a backlog.
     #[must_use]
-    pub fn is_crowded_for_newcomers(&self) -> bool {
-        self.queue.newcomers() >= BACKLOG_FROM
+    pub fn is_crowded_for_low_priority(&self) -> bool {
+        self.queue.low_priority() >= BACKLOG_FROM
+            || (self.queue.has_flows_in(Lane::Large) && self.connections.bytes >= BACKLOG_BYTES)
     }
 
     /// P5: returns true if this connection's clients should be told to send fewer requests at once.
     #[must_use]
     pub fn is_crowded_for(&self, id: ConnectionId) -> bool {
-        self.is_crowded() || (self.is_crowded_for_newcomers() && self.connections.has_newcomers(id))
+        self.is_crowded() || (self.is_crowded_for_low_priority() && self.connections.has_low_priority(id))
     }
 
     fn has_room(&self, now: Instant, lane: Lane) -> bool {
         self.window.has_room(lane, self.policy.window_min, now < self.protected_until)
     }
 
+    fn must_wait_for_space(&self, request: &RawRequest) -> bool {
+        is_large(request) && (self.queue.has_flows_in(Lane::Large) || !self.window.has_space_for_large())
+    }
+
     fn next_lane(&self, now: Instant) -> Option<Lane> {
-        let ready =
-            Lane::ALL.into_iter().filter(|lane| self.queue.has_flows_in(*lane) && self.has_room(now, *lane));
+        let is_ready = |lane: &Lane| self.queue.has_flows_in(*lane) && self.has_room(now, *lane);
         // Once the protection has ended, the newcomers that still wait get every second turn.
         let is_catching_up = now >= self.protected_until && self.window.was_passed_over(Lane::Newcomers);
-        ready.min_by_key(|lane| {
+        let [large, others @ ..] = Lane::ALL;
+        let next = others.into_iter().filter(is_ready).min_by_key(|lane| {
             !(self.window.is_owed_a_turn(*lane) || (is_catching_up && *lane == Lane::Newcomers))
-        })
+        });
+        // A large request first joins those that wait for space, because it may be due before them.
+        let has_large = |lane| self.queue.peek(lane).is_some_and(|(_, first)| is_large(&first.request));
+        if is_ready(&large) && !next.is_some_and(has_large) { Some(large) } else { next }
     }
 
     fn give_turn(&mut self, now: Instant, id: ConnectionId, lane: Lane, waiting: Waiting) {
         self.window.note_turn(lane);
+        self.window.space.note_turn(&waiting.request);
         self.note_wait(now, &waiting);
-        self.start(id, waiting.request, (lane == Lane::Overdue).then_some(waiting.arrived));
+        let is_late = matches!(lane, Lane::Overdue | Lane::Large);
+        self.start(id, waiting.request, is_late.then_some(waiting.arrived));
     }
 
     fn note_wait(&mut self, now: Instant, waiting: &Waiting) {
-        if !waiting.is_newcomer {
+        if !waiting.is_low_priority {
             self.wait_us =
                 (self.wait_us * (WAITS_AVERAGED - 1) + now.since(waiting.arrived)) / WAITS_AVERAGED;
         }
     }
 
+    /// P8: a request with an executed nonce needs no turn, because it normally causes only a lookup.
+    /// Its contents may be new, so a large one is dropped before it could fill the pool (R4).
+    fn start_executed(&mut self, id: ConnectionId, request: RawRequest) {
+        if is_large(&request) && self.window.space.is_pool_nearly_full(&self.window.load) {
+            self.connections.release(id, request.memory_bytes());
+        } else {
+            self.start(id, request, None);
+        }
+    }
+
     fn start(&mut self, id: ConnectionId, request: RawRequest, held_since: Option<Instant>) {
-        self.window.verifying += 1;
         let turn = self.turns.entry(id).or_default();
-        turn.memory_bytes += request.memory_bytes();
+        self.window.reserve(&request, &mut turn.reserved);
         turn.held_since = turn.held_since.max(held_since);
         turn.requests.push(request);
     }
@@ -371,40 +381,9 @@ impl Admission {
     }
 
     /// Frees the window and the memory that a [`Turn`] has used.
-    pub fn on_turn_ended(&mut self, id: ConnectionId, requests: usize, memory_bytes: usize) {
-        self.window.verifying -= requests;
-        self.connections.release(id, memory_bytes);
-    }
-
-    /// P16: drops the waiting copies of a committed block's requests.
-    pub fn on_committed(
-        &mut self,
-        now: Instant,
-        requests: impl Iterator<Item = (PublicKey, Nonce, Signature)>,
-    ) {
-        let mut count = 0;
-        for (session, nonce, signature) in requests {
-            self.drop_copies(now, session, nonce, &signature);
-            count += 1;
-        }
-        let each_us = self.window.load.relay_after_us;
-        let earned_us = each_us.saturating_mul(count / USEFUL_REQUESTS).min(each_us.max(USEFUL_MAX_US));
-        if earned_us > 0 {
-            self.leader_works_until = self.leader_works_until.max(now.plus(earned_us));
-        }
-    }
-
-    fn drop_copies(&mut self, now: Instant, key: PublicKey, nonce: Nonce, signature: &Signature) {
-        for (flow, index, copy) in self.queue.take_copies(key, nonce, signature) {
-            self.connections.release(flow.1, copy.request.memory_bytes());
-            self.note_wait(now, &copy);
-            let session = self.sessions.get(&key);
-            let (seen, copier) = (session.seen.max(nonce), Some(flow.1));
-            self.sessions.set(key, Session { seen, copier, ..session });
-            if index == 0 {
-                self.reschedule(now, flow);
-            }
-        }
+    pub fn on_turn_ended(&mut self, id: ConnectionId, reserved: Reserved) {
+        self.window.release(reserved);
+        self.connections.release(id, reserved.memory_bytes);
     }
 
     /// Records a block's results, before they are sent to clients. The block was proposed at
@@ -416,7 +395,7 @@ impl Admission {
             let Candidate { session: key, nonce, .. } = executed.request;
             self.budgets.settle(proposed_at, executed, BLOCK_BYTES / count);
             if let Some(signature) = &executed.signature {
-                self.drop_copies(now, key, nonce, signature);
+                self.drop_copies(now, (key, nonce, signature), true);
             }
             // The highest nonce is invalid, and is rejected whatever the session's history.
             if matches!(executed.fate, Fate::Early | Fate::Late | Fate::Tick) || nonce.0 == u64::MAX {

@@ -29,8 +29,8 @@ const PAUSE_MAX_US: u64 = 10_000_000;
 struct Connection {
     bytes: usize,
     has_valid_signature: bool,
-    /// True if the connection's latest new request came from a session with a short history.
-    has_newcomers: bool,
+    /// True if the connection's latest new request was large, or its session's history short.
+    has_low_priority: bool,
     credit: u64,
     has_exceeded_credit: bool,
     paused_until: Instant,
@@ -85,14 +85,14 @@ impl Connections {
         self.open.get(&id).is_some_and(|connection| connection.has_valid_signature)
     }
 
-    pub(crate) fn set_has_newcomers(&mut self, id: ConnectionId, has_newcomers: bool) {
+    pub(crate) fn set_has_low_priority(&mut self, id: ConnectionId, has_low_priority: bool) {
         if let Some(connection) = self.open.get_mut(&id) {
-            connection.has_newcomers = has_newcomers;
+            connection.has_low_priority = has_low_priority;
         }
     }
 
-    pub(crate) fn has_newcomers(&self, id: ConnectionId) -> bool {
-        self.open.get(&id).is_some_and(|connection| connection.has_newcomers)
+    pub(crate) fn has_low_priority(&self, id: ConnectionId) -> bool {
+        self.open.get(&id).is_some_and(|connection| connection.has_low_priority)
     }
 
     /// P8: a slow request causes a broadcast, and an inquiry about its outcome.

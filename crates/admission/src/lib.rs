@@ -5,8 +5,8 @@
 //! 1. [`Admission::on_requests`] takes the request undecoded. A repeated request is charged to its
 //!    connection, which may then have to [pause](Admission::pause_us) (P8).
 //! 2. The request waits until [`Admission::poll`] returns it. Accounts take turns, and only a short
-//!    window of requests is in progress (P14). A follower usually drops its copy at this step,
-//!    because the leader has ordered the request meanwhile (P16).
+//!    window of requests is in progress, measured by number and by size (P14). A follower usually
+//!    drops its copy at this step, because the leader has ordered the request meanwhile (P16).
 //! 3. The caller decodes and verifies the request. [`Admission::on_verified`] then lets it into the
 //!    request pool, or answers "busy" if its account has wasted too much disk space (P17).
 //! 4. [`Admission::on_executed`] charges the account if the request was rejected.
@@ -22,6 +22,7 @@ mod policy;
 mod queue;
 mod raw_request;
 mod sessions;
+mod space;
 mod window;
 
 pub use admission::{Admission, Turn};
@@ -29,4 +30,4 @@ pub use connections::ConnectionId;
 pub use facts::{Busy, Candidate, Executed, Fate, Standing};
 pub use policy::Policy;
 pub use raw_request::RawRequest;
-pub use window::Load;
+pub use window::{Load, Reserved};

@@ -5,11 +5,14 @@
 
 use crate::connections::ConnectionId;
 use crate::raw_request::RawRequest;
-use outvote_types::{Digest, Instant, Nonce, PublicKey, Signature};
+use crate::space::weight;
+use outvote_types::{Digest, Instant, Nonce, PublicKey};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The most requests in one flow, which is four times as many as a client has in flight.
 const FLOW_REQUESTS_MAX: usize = 256;
+/// A newcomer's large request waits this many more rounds if it is far ahead.
+const FAR_AHEAD_ROUNDS: u64 = 64;
 
 pub(crate) type FlowKey = (PublicKey, ConnectionId);
 
@@ -24,6 +27,8 @@ pub(crate) enum Party {
 /// The lanes in which flows take turns, in order of priority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lane {
+    /// Large requests that have had their turn in another lane, and now wait for space.
+    Large,
     Regular,
     /// A follower's copies that the leader has not ordered in time.
     Overdue,
@@ -31,7 +36,7 @@ pub(crate) enum Lane {
 }
 
 impl Lane {
-    pub(crate) const ALL: [Self; 3] = [Self::Regular, Self::Overdue, Self::Newcomers];
+    pub(crate) const ALL: [Self; 4] = [Self::Large, Self::Regular, Self::Overdue, Self::Newcomers];
 }
 
 /// Where a flow waits.
@@ -50,9 +55,17 @@ pub(crate) struct Waiting {
     pub(crate) resend_after_us: u64,
     /// True if the client gets its result even if this replica never verifies the request.
     pub(crate) may_skip: bool,
-    pub(crate) is_newcomer: bool,
-    /// True if the request is more than a few ahead of its session's last executed one.
+    /// True for a large request or a newcomer's. Its wait does not slow other clients down (P5).
+    pub(crate) is_low_priority: bool,
+    /// True if a newcomer's request is more than a few ahead of its last executed one.
     pub(crate) is_far_ahead: bool,
+}
+
+impl Waiting {
+    /// Large requests wait in proportion to their size, so that all parties get equal work done.
+    const fn large_rounds(&self) -> u64 {
+        weight(&self.request) + if self.is_far_ahead { FAR_AHEAD_ROUNDS } else { 0 }
+    }
 }
 
 /// A round or a time of arrival, and a serial number that breaks ties.
@@ -69,13 +82,13 @@ pub(crate) struct Queue {
     flows: BTreeMap<FlowKey, Flow>,
     by_connection: BTreeSet<(ConnectionId, PublicKey)>,
     held: BTreeMap<Rank, FlowKey>,
-    lanes: [BTreeMap<Rank, FlowKey>; 3],
+    lanes: [BTreeMap<Rank, FlowKey>; Lane::ALL.len()],
     /// The round that each lane is serving.
-    rounds: [u64; 3],
+    rounds: [u64; Lane::ALL.len()],
     /// The number of each party's flows in the lanes.
     flows_of: BTreeMap<Party, u64>,
     serial: u64,
-    /// The number of waiting requests of established sessions, and of those of newcomers.
+    /// The number of waiting requests with normal priority, and with low priority.
     counts: [usize; 2],
 }
 
@@ -84,7 +97,7 @@ impl Queue {
         self.counts[0]
     }
 
-    pub(crate) const fn newcomers(&self) -> usize {
+    pub(crate) const fn low_priority(&self) -> usize {
         self.counts[1]
     }
 
@@ -111,7 +124,7 @@ impl Queue {
 
     /// Adds a request. Returns true if it is now its flow's first, so that the flow needs a place.
     pub(crate) fn push(&mut self, key: FlowKey, waiting: Waiting) -> bool {
-        self.counts[usize::from(waiting.is_newcomer)] += 1;
+        self.counts[usize::from(waiting.is_low_priority)] += 1;
         let requests = &mut self.flows.entry(key).or_default().requests;
         if requests.is_empty() {
             self.by_connection.insert((key.1, key.0));
@@ -121,10 +134,10 @@ impl Queue {
         index == 0
     }
 
-    /// Returns the flow whose turn it is, and when its first request arrived.
-    pub(crate) fn peek(&self, lane: Lane) -> Option<(FlowKey, Instant)> {
+    /// Returns the flow whose turn it is, and its first request.
+    pub(crate) fn peek(&self, lane: Lane) -> Option<(FlowKey, &Waiting)> {
         let (_, key) = self.lanes[lane as usize].first_key_value()?;
-        Some((*key, self.first(key)?.arrived))
+        Some((*key, self.first(key)?))
     }
 
     /// Takes the request whose turn it is. Its flow then needs a new place.
@@ -132,24 +145,23 @@ impl Queue {
         let (&(round, _), &key) = self.lanes[lane as usize].first_key_value()?;
         self.rounds[lane as usize] = round;
         let waiting = self.flows.get_mut(&key)?.requests.pop_front()?;
-        self.counts[usize::from(waiting.is_newcomer)] -= 1;
+        self.counts[usize::from(waiting.is_low_priority)] -= 1;
         Some((key, waiting))
     }
 
-    /// Takes the copies of a committed request, each with its former index in its flow. A request
-    /// with the same signature is either that request or a forgery, so dropping it loses nothing.
+    /// Takes a request's copies that are done, each with its former index in its flow.
     pub(crate) fn take_copies(
         &mut self,
         session: PublicKey,
         nonce: Nonce,
-        signature: &Signature,
+        is_done: impl Fn(&Waiting) -> bool,
     ) -> Vec<(FlowKey, usize, Waiting)> {
         let flows = self.flows.range_mut((session, 0)..=(session, ConnectionId::MAX));
         let copies = flows.filter_map(|(key, Flow { requests, .. })| {
             let index = requests.partition_point(|other| other.request.nonce < nonce);
-            requests.get(index).filter(|copy| copy.may_skip && copy.request.has_signature(signature))?;
+            requests.get(index).filter(|copy| is_done(copy))?;
             let copy = requests.remove(index)?;
-            self.counts[usize::from(copy.is_newcomer)] -= 1;
+            self.counts[usize::from(copy.is_low_priority)] -= 1;
             Some((*key, index, copy))
         });
         copies.collect()
@@ -167,7 +179,13 @@ impl Queue {
                 // With `k` flows, each of a party's flows is served every `k` rounds.
                 let flows = self.flows_of.entry(party).or_default();
                 *flows += 1;
-                (&mut self.lanes[lane as usize], self.rounds[lane as usize] + *flows)
+                let rounds = match flow.requests.front().filter(|_| lane == Lane::Large) {
+                    None => *flows,
+                    // Large turns are rare, so a connection's hundredth new session would time out.
+                    Some(first) if matches!(party, Party::Connection(_)) => first.large_rounds(),
+                    Some(first) => *flows * first.large_rounds(),
+                };
+                (&mut self.lanes[lane as usize], self.rounds[lane as usize] + rounds)
             }
         };
         line.insert((position, self.serial), key);
@@ -192,7 +210,7 @@ impl Queue {
         let Flow { requests, place } = self.flows.remove(&key).unwrap_or_default();
         self.by_connection.remove(&(key.1, key.0));
         self.vacate(place);
-        requests.iter().for_each(|waiting| self.counts[usize::from(waiting.is_newcomer)] -= 1);
+        requests.iter().for_each(|waiting| self.counts[usize::from(waiting.is_low_priority)] -= 1);
         requests.iter().map(|waiting| waiting.request.memory_bytes()).sum()
     }
 

@@ -1,6 +1,7 @@
 //! Splits a `Submit` message into its requests, without decoding or hashing their operations.
 
 use outvote_types::client::MAX_REQUESTS_PER_MESSAGE;
+use outvote_types::limits::MAX_OPERATIONS_PER_REQUEST;
 use outvote_types::{Nonce, PublicKey, Signature, nested};
 
 /// The bytes of an operation's author: a key and a signature.
@@ -18,6 +19,8 @@ pub struct RawRequest {
     pub nonce: Nonce,
     /// True if the request contains an ordered query.
     pub has_query: bool,
+    /// The number of operations in the request.
+    pub operations: usize,
     /// The request's encoding, which ends with its signature.
     pub bytes: Vec<u8>,
 }
@@ -44,7 +47,12 @@ impl RawRequest {
         let (nonce, rest) = rest.split_first_chunk()?;
         let (operations, mut rest) = split_length(rest)?;
         let mut has_query = false;
-        for _ in 0..operations & !(nested::MARK as usize) {
+        let operations = operations & !(nested::MARK as usize);
+        // Decoding would reject the request too, but its size would first fill the window.
+        if operations > MAX_OPERATIONS_PER_REQUEST {
+            return None;
+        }
+        for _ in 0..operations {
             let (has_author, tail) = rest.split_first()?;
             let author_bytes = if *has_author == 0 { 0 } else { AUTHOR_BYTES };
             let (is_query, tail) = tail.get(author_bytes..)?.split_first()?;
@@ -57,6 +65,7 @@ impl RawRequest {
             session: PublicKey(*session),
             nonce: Nonce(u64::from_le_bytes(*nonce)),
             has_query,
+            operations,
             bytes,
         })
     }

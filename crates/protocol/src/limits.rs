@@ -44,14 +44,8 @@ pub(crate) const FETCHES_PER_SECOND: u32 = 128;
 /// pool places reserved for each peer (S).
 pub(crate) const RELAY_PLACES: usize = 64;
 /// The number of requests that may always wait for a proposal, and for execution, however low the
-/// recent throughput is (P5, E10).
+/// recent throughput is (P13, E10).
 pub(crate) const WAITING_MIN: usize = 1_024;
-/// The maximum number of operations waiting for a proposal or execution. At a few microseconds
-/// each, this is about a second of work. It limits only multi-operation requests (P5).
-pub(crate) const OPERATIONS_WAITING_MAX: usize = 131_072;
-/// The weight of a new request's operations in the check against `OPERATIONS_WAITING_MAX`. The
-/// largest requests thereby leave a quarter of the capacity to smaller ones.
-pub(crate) const OPERATIONS_WEIGHT: usize = 32;
 /// Proposals pause while more than this many committed bytes are waiting for execution (E10). This
 /// equals `WAITING_MIN` requests of 64 KiB.
 pub(crate) const UNEXECUTED_BYTES_MAX: usize = 64 * 1024 * 1024;
@@ -71,12 +65,6 @@ pub(crate) const RETURNED_MAX: usize = 32_768;
 pub(crate) const SESSIONS_REMEMBERED: usize = 16_384;
 /// The maximum number of committed nonces remembered per session.
 pub(crate) const NONCES_REMEMBERED: usize = 64;
-/// The maximum number of sessions for which a rejected request is remembered.
-pub(crate) const REFUSALS_MAX: usize = 16_384;
-/// How long a rejection is remembered. A client retries within three seconds of "busy" (R4).
-pub(crate) const REFUSAL_LASTS_US: u64 = 3_500_000;
-/// After being rejected for this long, a large request is exempt from `OPERATIONS_WEIGHT` (P5).
-pub(crate) const REFUSAL_COUNTS_US: u64 = 1_000_000;
 /// The maximum length of the queue of requests that may need relaying to the leader.
 pub(crate) const WATCHED_MAX: usize = 65_536;
 /// Up to this committee size, VIEWCHANGE is broadcast instead of being sent only to the leader.

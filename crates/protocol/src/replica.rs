@@ -10,9 +10,7 @@ use crate::leadership::{Pacing, Performance, Tenure, Timers, ViewChangeState};
 use crate::output::{Draft, Note, Output, Recipients, WriteId};
 use crate::peer::Peer;
 use crate::record::Voting;
-use crate::requests::{
-    BatchSize, BusyRejections, ExecutionBacklog, ExpectedSessions, Pool, RecentRequests, Relays,
-};
+use crate::requests::{BatchSize, ExecutionBacklog, ExpectedSessions, Pool, RecentRequests, Relays};
 use crate::status::Status;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -41,7 +39,6 @@ pub struct Replica {
     pub(crate) view_change: ViewChangeState,
     pub(crate) catch_up: CatchUp,
     pub(crate) pool: Pool,
-    pub(crate) refusals: BusyRejections,
     pub(crate) relays: Relays,
     pub(crate) backlog: ExecutionBacklog,
     pub(crate) batch_size: BatchSize,
@@ -235,7 +232,6 @@ impl Replica {
             stable: self.checkpoints.stable_sequence(),
             timeout_us: self.view_timeout_us(),
             pending: self.pending(),
-            crowded: self.is_crowded(),
             view_changes: self.view_change.views_entered,
             diverged: self.checkpoints.diverged,
             engine_rules: self.engine.version(),

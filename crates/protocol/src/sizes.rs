@@ -41,7 +41,7 @@ pub struct Sizes {
     pub own_requests: usize,
     /// The total size of those requests.
     pub own_request_bytes: usize,
-    /// The highest number of own requests in any session that has an unproposed one.
+    /// The highest number of own requests that any session has had pending at once.
     pub own_requests_of_one: usize,
     /// The highest number of unproposed requests relayed by any one peer.
     pub relayed_of_one: usize,
@@ -49,8 +49,6 @@ pub struct Sizes {
     pub watched: usize,
     /// Sessions whose committed nonces are remembered.
     pub sessions_remembered: usize,
-    /// Sessions for which a rejected request is remembered.
-    pub refusals: usize,
 }
 
 impl Replica {
@@ -63,7 +61,6 @@ impl Replica {
             view_changes: self.view_change.received.len(),
             evidence: self.charges.len(),
             relays: self.relays.len(),
-            refusals: self.refusals.len(),
             ..Sizes::default()
         };
         self.chain.measure(&mut sizes);

@@ -11,9 +11,7 @@ use crate::output::Output;
 use crate::peer::Peer;
 use crate::record::{Justification, Recovered, Voting, VotingState};
 use crate::replica::Replica;
-use crate::requests::{
-    BatchSize, BusyRejections, ExecutionBacklog, ExpectedSessions, Pool, RecentRequests, Relays,
-};
+use crate::requests::{BatchSize, ExecutionBacklog, ExpectedSessions, Pool, RecentRequests, Relays};
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use outvote_types::{Instant, Quorum, Sequence, WallTime};
@@ -91,7 +89,6 @@ impl Replica {
             view_change: ViewChangeState::default(),
             catch_up: CatchUp::default(),
             pool: Pool::default(),
-            refusals: BusyRejections::default(),
             relays: Relays::default(),
             backlog: ExecutionBacklog::default(),
             batch_size: BatchSize::new(),

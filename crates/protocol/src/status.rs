@@ -35,8 +35,6 @@ pub struct Status {
     pub timeout_us: u64,
     /// The number of pending requests for which this replica is responsible.
     pub pending: usize,
-    /// Whether so many requests are pending that some will soon be rejected (P5).
-    pub crowded: bool,
     /// The number of views entered since startup.
     pub view_changes: u64,
     /// Whether the state differs from the other replicas' and is being repaired.

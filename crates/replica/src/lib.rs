@@ -44,8 +44,8 @@ pub use intake::{
 };
 pub use outgoing::URGENT_RELAY_BYTES;
 pub use outvote_protocol::{
-    Config, Justification, Note, Recipients, Record, Recovered, StartupFacts, StartupStep, Status, Suspicion,
-    Tunables, Voting, VotingState, WriteId, closing, entry, may_vote,
+    Config, InProgress, Justification, Note, Recipients, Record, Recovered, StartupFacts, StartupStep,
+    Status, Suspicion, Tunables, Voting, VotingState, WriteId, closing, entry, may_vote,
 };
 pub use replica::Replica;
 pub use reply_signer::ReplySigner;

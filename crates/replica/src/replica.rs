@@ -12,7 +12,7 @@ use crate::signer::Signer;
 use crate::state_fetches::{Refusal, StateFetches};
 use crate::ticker::Ticker;
 use outvote_crypto::{Checker, Rejected, Scheme};
-use outvote_protocol::{Config, Draft, Input, Note, Output, Recipients, Recovered, Status};
+use outvote_protocol::{Config, Draft, InProgress, Input, Note, Output, Recipients, Recovered, Status};
 use outvote_types::{
     Data, Domain, Epoch, FromLedger, Instant, Message, Quorum, ReplicaId, Sequence, ToLedger, Verified,
     WallTime,
@@ -230,9 +230,9 @@ impl Replica {
         self.rules.request_hold_us()
     }
 
-    /// P14: returns the numbers of own clients' pooled requests and of unexecuted requests.
+    /// P14: returns the work that waits for consensus or for execution.
     #[must_use]
-    pub const fn requests_in_progress(&self) -> (usize, usize) {
+    pub const fn requests_in_progress(&self) -> InProgress {
         self.rules.requests_in_progress()
     }
 

@@ -289,7 +289,7 @@ impl Pool {
 
     /// Resends a request to `peer` after its "busy" backoff. Earlier requests that `peer` was too
     /// busy for are resent first, because without them this one would only be rejected or held
-    /// (P5).
+    /// (E3).
     pub(crate) fn on_busy_timer(&mut self, request_id: RequestId, peer: ReplicaId) {
         let Some(state) = self.sessions.get_mut(&request_id.session) else { return };
         let mut due = Vec::new();

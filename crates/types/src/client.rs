@@ -337,8 +337,8 @@ pub struct Hint {
     /// The current view timeout in milliseconds, from which the client derives its retry timeout
     /// (R4).
     pub window_ms: u32,
-    /// A backpressure signal: so many requests are queued that the replica will soon reject some,
-    /// and sessions should keep fewer in flight (P5).
+    /// A backpressure signal: requests wait long for their turn at the replica, so sessions should
+    /// keep fewer in flight (P5).
     pub is_crowded: bool,
 }
 

@@ -131,7 +131,7 @@ impl Machine {
     pub fn hint(&self) -> Option<Hint> {
         self.replica.as_ref().map(|replica| {
             let status = replica.status();
-            Hint::new(status.view, status.timeout_us, status.crowded)
+            Hint::new(status.view, status.timeout_us, false)
         })
     }
 

@@ -4,7 +4,7 @@
 //! (P1 to P3) and the timeouts that replace a leader (V2, V3). The costs are estimates, chosen so
 //! that the capacity resembles that of the attack benchmark. Clients cost nothing.
 
-use crate::fixtures::{MS, Name, candidate, executed, name_of, raw, signed};
+use crate::fixtures::{IDLE, MS, Name, candidate, executed, name_of, raw, signed};
 use outvote_admission::{Admission, Executed, Fate, Load, Policy, Standing, Turn};
 use outvote_types::{Instant, Nonce};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -179,7 +179,13 @@ impl Cluster {
         let relay_after_us = if id == self.leader { 0 } else { self.relay_after_us() };
         let replica = &mut self.replicas[id];
         let (pooled, unexecuted) = (replica.pool.len(), replica.unexecuted);
-        replica.admission.on_load(Load { pooled, unexecuted, relay_after_us, commit_us: self.commit_us });
+        replica.admission.on_load(Load {
+            pooled,
+            unexecuted,
+            relay_after_us,
+            commit_us: self.commit_us,
+            ..IDLE
+        });
         for (connection, turn) in replica.admission.poll(self.now) {
             let mut cost_us = 0;
             for name in turn.requests.iter().map(name_of) {
@@ -269,7 +275,7 @@ impl Cluster {
                         self.batch.extend((id == self.leader).then_some(name));
                     }
                 }
-                replica.admission.on_turn_ended(connection, turn.requests.len(), turn.memory_bytes);
+                replica.admission.on_turn_ended(connection, turn.reserved);
             }
             Job::Vote(sequence) => {
                 let Some(block) = self.blocks.get_mut(&sequence) else { return };

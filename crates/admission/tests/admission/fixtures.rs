@@ -1,10 +1,19 @@
 //! Requests that consist only of what admission control looks at.
 
-use outvote_admission::{Candidate, Executed, Fate, RawRequest};
+use outvote_admission::{Candidate, Executed, Fate, Load, RawRequest};
 use outvote_types::{Nonce, PublicKey, Signature};
 
 pub(crate) const MS: u64 = 1_000;
 pub(crate) const SECOND: u64 = 1_000_000;
+pub(crate) const IDLE: Load = Load {
+    pooled: 0,
+    pooled_bytes: 0,
+    unexecuted: 0,
+    operations: 0,
+    pooled_max: 8_192,
+    relay_after_us: 0,
+    commit_us: 0,
+};
 
 /// The number of a session, and a nonce.
 pub(crate) type Name = (usize, u64);
@@ -28,7 +37,7 @@ pub(crate) fn signed((session, nonce): Name) -> (PublicKey, Nonce, Signature) {
 
 pub(crate) fn raw(name: Name) -> RawRequest {
     let (session, nonce, signature) = signed(name);
-    RawRequest { session, nonce, has_query: false, bytes: signature.0.to_vec() }
+    RawRequest { session, nonce, has_query: false, operations: 1, bytes: signature.0.to_vec() }
 }
 
 pub(crate) fn candidate((session, nonce): Name, bytes: usize) -> Candidate {

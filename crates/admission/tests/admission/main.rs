@@ -5,4 +5,5 @@ mod budgets;
 mod clients;
 mod cluster;
 mod fixtures;
+mod large_requests;
 mod queueing;

@@ -8,13 +8,13 @@ use outvote_types::{
     encode, nested,
 };
 
-const NOW: Instant = Instant(SECOND);
+pub(crate) const NOW: Instant = Instant(SECOND);
 const HOLD_US: u64 = 10 * MS;
-const FOLLOWING: Load = Load { pooled: 0, unexecuted: 0, relay_after_us: HOLD_US, commit_us: 0 };
-const FULL: Load = Load { pooled: 1_024, relay_after_us: 0, ..FOLLOWING };
+pub(crate) const FOLLOWING: Load = Load { relay_after_us: HOLD_US, ..IDLE };
+const FULL: Load = Load { pooled: 1_024, ..IDLE };
 
 /// Sessions 0 to 9 have each had this nonce executed, through the connection with their number.
-fn replica(load: Load, nonce: u64, account: impl Fn(usize) -> Account) -> Admission {
+pub(crate) fn replica(load: Load, nonce: u64, account: impl Fn(usize) -> Account) -> Admission {
     let mut admission = Admission::new(Policy::default());
     (0..20).for_each(|id| admission.on_open(id));
     for session in 0..10 {
@@ -33,12 +33,12 @@ fn follower() -> Admission {
     replica(FOLLOWING, 1, |_| Account::Author)
 }
 
-fn send(admission: &mut Admission, session: usize, nonces: impl IntoIterator<Item = u64>) {
+pub(crate) fn send(admission: &mut Admission, session: usize, nonces: impl IntoIterator<Item = u64>) {
     let requests = nonces.into_iter().map(|nonce| raw((session, nonce))).collect();
     admission.on_requests(NOW, session as u64, requests, true);
 }
 
-fn turns(admission: &mut Admission, after_us: u64) -> Vec<Name> {
+pub(crate) fn turns(admission: &mut Admission, after_us: u64) -> Vec<Name> {
     admission.poll(NOW.plus(after_us)).values().flat_map(|turn| &turn.requests).map(name_of).collect()
 }
 
@@ -58,6 +58,7 @@ fn a_message_is_split_exactly_as_it_was_encoded() {
     let message = encode(&ToReplica::Submit(BoundedVec::truncated(requests.to_vec())));
     let expected = [0, 1].map(|index| RawRequest {
         has_query: index == 1,
+        operations: 2,
         bytes: encode(&requests[index]),
         ..raw((1, 300))
     });
@@ -76,7 +77,7 @@ fn a_committed_copy_is_dropped_and_an_ignored_one_is_released_on_time() {
     assert_eq!((turns(&mut admission, HOLD_US - 1), admission.wake_at()), (vec![], Some(NOW.plus(HOLD_US))));
     let turn = admission.poll(NOW.plus(HOLD_US)).remove(&1).unwrap();
     assert_eq!((turn.requests, turn.held_since), (vec![raw((1, 3))], Some(NOW)));
-    admission.on_turn_ended(1, 1, turn.memory_bytes);
+    admission.on_turn_ended(1, turn.reserved);
     assert!(admission.is_idle(1) && admission.wake_at().is_none());
 }
 
@@ -189,22 +190,6 @@ fn repeats_pause_only_connections_that_have_not_earned_them() {
     send(&mut admission, 1, [128; 4]);
     send(&mut admission, 2, [128; 5]);
     assert_eq!([15, 1, 2].map(|id| admission.pause_us(NOW, id)), [10 * SECOND, 0, 10 * SECOND]);
-}
-
-// B1
-#[test]
-fn large_requests_are_bounded_and_leave_room_for_small_ones() {
-    let mut admission = replica(FULL, 1, |_| Account::Author);
-    for session in 0..10 {
-        let large = |nonce| RawRequest { bytes: vec![0; 1 << 20], ..raw((session, nonce)) };
-        admission.on_requests(NOW, session as u64, (2..10).map(large).collect(), true);
-    }
-    send(&mut admission, 11, [1]);
-    assert!(admission.pause_us(NOW, 0) > 0 && admission.pause_us(NOW, 11) == 0);
-    admission.on_close(0);
-    admission.on_load(Load::default());
-    let given = turns(&mut admission, 0);
-    assert_eq!((given.len(), given.last()), (63 - 8 + 1, Some(&(11, 1))));
 }
 
 // B3

@@ -3,7 +3,7 @@
 use outvote_types::limits::MAX_ANSWER_BYTES;
 
 /// The maximum number of commands in a batch. At this size the signature is a negligible part of
-/// the cost, and busy replicas would admit larger requests later (P5).
+/// the cost, and busy replicas admit large requests later (P14).
 const MAX_COMMANDS: usize = 256;
 /// The maximum size of a batch's commands. A session has at most 64 requests in flight, so it holds
 /// at most 16 MiB of commands.

@@ -26,7 +26,7 @@ pub(crate) type LookupCallback = Box<dyn FnOnce(Sequence, LookupResult) + Send>;
 
 /// A job for the execution thread. The queue is unbounded, because the core must never block. Rule
 /// E10 limits the queued blocks instead: with more than `E` unexecuted blocks, no leader proposes
-/// and every replica responds "busy". The protocol delivers at most `E + K` blocks and 96 MiB.
+/// requests. The protocol delivers at most `E + K` blocks and 96 MiB.
 pub(crate) enum ExecutionJob {
     /// An input for the ledger.
     Step(Input<LookupCallback>),

@@ -57,7 +57,7 @@ impl CoreReport {
     /// Updates the report with the replica's own status and its peers' reachability.
     pub(super) fn renew(&self, replica: &Replica, behaviour: &str, reachability: &Reachability) {
         let (status, me) = (replica.status(), self.identity.me);
-        self.policy.set_hint(status.view, status.timeout_us, status.crowded);
+        self.policy.set_hint(status.view, status.timeout_us);
         self.status.set_quiet(replica.is_quiet());
         self.status.set_engine_rules(status.engine_rules);
         self.status.change(|report| {

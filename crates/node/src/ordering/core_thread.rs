@@ -15,7 +15,7 @@ use crate::serving::{DispatcherJob, DispatcherSender, Recorder, SharedAdmission}
 use outvote_admission::Load;
 use outvote_crypto::Scheme;
 use outvote_ledger::Input;
-use outvote_replica::{Action, Config, Event, Note, Recipients, Recovered, Replica, Tunables};
+use outvote_replica::{Action, Config, Event, InProgress, Note, Recipients, Recovered, Replica, Tunables};
 use outvote_transport::PeerSender;
 use outvote_types::{Fetch, Instant, Quorum, ReplicaId, Sequence, ToLedger};
 use std::pin::pin;
@@ -297,9 +297,12 @@ impl CoreThread {
         if !self.sinks.has_urgent {
             self.replica.sign_ahead();
         }
-        let (pooled, unexecuted) = self.replica.requests_in_progress();
+        let InProgress { pooled, pooled_bytes, unexecuted, operations, pooled_max } =
+            self.replica.requests_in_progress();
         let (relay_after_us, commit_us) = (self.replica.request_hold_us(), self.replica.commit_time_us());
-        self.sinks.admission.note_load(Load { pooled, unexecuted, relay_after_us, commit_us });
+        let load =
+            Load { pooled, pooled_bytes, unexecuted, operations, pooled_max, relay_after_us, commit_us };
+        self.sinks.admission.note_load(load);
         round.done.clear();
         // All queued frames are transmitted before the next round starts.
         self.sinks.has_urgent = false;

@@ -18,8 +18,6 @@ pub(crate) struct ReplyPolicy {
     locked: AtomicU64,
     view: AtomicU64,
     window_us: AtomicU64,
-    /// True if clients are told that this replica has a large backlog (P5).
-    is_crowded: AtomicBool,
     pub(crate) missed_upgrade: MissedUpgrade,
 }
 
@@ -72,7 +70,7 @@ impl ReplyPolicy {
     pub(crate) fn rest(&self) {
         self.set_may_reply(false);
         self.is_diverged.store(false, Ordering::Release);
-        self.set_hint(View(0), 0, false);
+        self.set_hint(View(0), 0);
     }
 
     /// Returns an upper bound on the sequence numbers of all final blocks for which this replica
@@ -90,18 +88,16 @@ impl ReplyPolicy {
         }
     }
 
-    /// Sets the hint for clients: the current view, the view timeout, and whether there is a large
-    /// backlog.
-    pub(crate) fn set_hint(&self, view: View, window_us: u64, is_crowded: bool) {
+    /// Sets the hint for clients: the current view and the view timeout.
+    pub(crate) fn set_hint(&self, view: View, window_us: u64) {
         self.view.store(view.0, Ordering::Relaxed);
         self.window_us.store(window_us, Ordering::Relaxed);
-        self.is_crowded.store(is_crowded, Ordering::Relaxed);
     }
 
     /// Returns the hint that is sent to clients. It is only advisory, so the fields need not be
-    /// read atomically together.
+    /// read atomically together. Admission control adds its warning of congestion to results (P5).
     pub(crate) fn hint(&self) -> Hint {
         let (view, window_us) = (self.view.load(Ordering::Relaxed), self.window_us.load(Ordering::Relaxed));
-        Hint::new(View(view), window_us, self.is_crowded.load(Ordering::Relaxed))
+        Hint::new(View(view), window_us, false)
     }
 }

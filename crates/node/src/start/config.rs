@@ -71,8 +71,8 @@ pub struct Limits {
     /// replica pauses reading from the connection. A query counts as up to 4 signatures, and a
     /// lookup as 20.
     pub client_signatures_per_second: u32,
-    /// The maximum number of requests that wait to be ordered. Further requests are refused as
-    /// busy.
+    /// The maximum number of requests that wait to be ordered. Further requests wait for their
+    /// turn.
     pub pool_requests: usize,
     /// The size of the state database's cache, in MiB.
     pub database_cache_mib: usize,

@@ -64,7 +64,7 @@ const KEYS: &[(&str, &str, &str)] = &[
     (
         "limits",
         "pool_requests",
-        "The maximum number of requests waiting to be ordered. Further requests are rejected as busy.",
+        "The maximum number of requests waiting to be ordered. Further requests wait for their turn.",
     ),
     ("limits", "database_cache_mib", "The state database's cache size in MiB. Half of it buffers writes."),
     (

@@ -43,10 +43,13 @@ impl CheckUpgrade {
         }
         let (problems, warnings) = (&upgrade.problems, &upgrade.warnings);
         if output == Output::Json {
-            line(
-                &json!({"compatible": problems.is_empty(), "problems": problems, "warnings": warnings, "replay_warning": replay_warning})
-                    .to_string(),
-            )?;
+            let report = json!({
+                "compatible": problems.is_empty(),
+                "problems": problems,
+                "warnings": warnings,
+                "replay_warning": replay_warning,
+            });
+            line(&report.to_string())?;
         } else if problems.is_empty() {
             line("This program's types can read the replica's data.")?;
         }
@@ -67,7 +70,7 @@ fn report_replay(replay: Result<Replay, NodeError>, output: Output) -> Result<Op
         ),
         Ok(Replay::Running) => {
             "the replica is running, so its recent commands were not replayed. Stop it, and \
-                                run this command again"
+             run this command again"
                 .into()
         }
         Ok(_) => "this replica has no complete record of its recent results. If the application's logic has \

@@ -1,13 +1,11 @@
-//! Backpressure from execution (P5, E10). The number of requests that may wait equals the number
+//! Backpressure from execution (E10). The number of requests that may wait equals the number
 //! recently executed in half the initial view timeout.
 
 use crate::agreement::bytes_of;
-use crate::limits::{
-    OPERATIONS_WAITING_MAX, OPERATIONS_WEIGHT, QUEUED_BYTES_MAX, UNEXECUTED_BYTES_MAX, WAITING_MIN,
-};
+use crate::limits::{QUEUED_BYTES_MAX, UNEXECUTED_BYTES_MAX, WAITING_MIN};
 use crate::replica::Replica;
 use alloc::collections::VecDeque;
-use outvote_types::{Block, Instant, Request, Sequence};
+use outvote_types::{Block, Instant, Sequence};
 
 /// The maximum number of decay steps, after which the throughput estimate is almost zero.
 const DECAY_STEPS_MAX: u64 = 32;
@@ -82,7 +80,7 @@ impl ExecutionBacklog {
 
     /// Returns how many requests may wait in one queue. A leader can be suspected for a delay of
     /// one view timeout (V2, V3, P10), so a queue must hold less work than that.
-    fn allowance(&self) -> usize {
+    pub(super) fn allowance(&self) -> usize {
         self.per_half_window.max(WAITING_MIN)
     }
 
@@ -94,11 +92,6 @@ impl ExecutionBacklog {
     /// E10: returns true if no more blocks may be queued for execution.
     pub(crate) const fn is_full(&self) -> bool {
         self.unexecuted.bytes >= QUEUED_BYTES_MAX
-    }
-
-    /// P5: returns true if the unproposed or the unexecuted requests exceed half the allowance.
-    fn is_half_full(&self, unproposed: usize) -> bool {
-        unproposed.max(self.unexecuted.requests) > self.allowance() / 2
     }
 
     /// Clears the backlog after the state was replaced. The blocks will be queued again.
@@ -116,57 +109,39 @@ impl ExecutionBacklog {
     }
 }
 
+/// P14: the work that admission control counts against its window.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct InProgress {
+    /// The number of requests from this replica's clients that are in the pool.
+    pub pooled: usize,
+    /// The total length of those requests.
+    pub pooled_bytes: usize,
+    /// The number of committed requests that are not executed yet.
+    pub unexecuted: usize,
+    /// The number of operations in the pooled and the unexecuted requests.
+    pub operations: usize,
+    /// The limit on `pooled`.
+    pub pooled_max: usize,
+}
+
 impl Replica {
-    /// P14: returns the numbers of own clients' pooled requests and of unexecuted requests.
+    /// Returns the work that waits for consensus or for execution.
     #[must_use]
-    pub const fn requests_in_progress(&self) -> (usize, usize) {
-        (self.pool.own_requests(), self.backlog.unexecuted.requests)
+    pub const fn requests_in_progress(&self) -> InProgress {
+        let (own, unexecuted) = (self.pool.own(), self.backlog.unexecuted);
+        InProgress {
+            pooled: own.count,
+            pooled_bytes: own.bytes,
+            unexecuted: unexecuted.requests,
+            operations: own.operations.saturating_add(unexecuted.operations),
+            pooled_max: self.config.tunables.pool_requests_max,
+        }
     }
 
     /// Returns the average time from a block's proposal to its commit, or 0 before the first one.
     #[must_use]
     pub const fn commit_time_us(&self) -> u64 {
         self.timers.commit_time_us
-    }
-
-    /// P5: returns how many requests may wait for a proposal at this replica.
-    pub(crate) fn waiting_max(&mut self) -> usize {
-        self.backlog.roll(self.now, self.half_view_timeout_us());
-        self.backlog.allowance()
-    }
-
-    /// P5: returns true if this request would exceed the limit on waiting operations. A request can
-    /// contain a thousand operations, so limiting only requests would admit ten seconds of work.
-    pub(crate) fn has_too_many_operations(&self, request: &Request) -> bool {
-        let own = request.body.operations.len();
-        if own <= 1 {
-            return false;
-        }
-        // Drop the weight for a request that has long been rejected. Otherwise two clients that
-        // take all free capacity could keep other clients' large requests out forever.
-        let is_long_rejected =
-            self.refusals.is_persistent(&request.body.session, request.body.nonce, self.now);
-        let weight = if is_long_rejected { 1 } else { OPERATIONS_WEIGHT };
-        let waiting = self.pool.own_operations().saturating_add(self.backlog.unexecuted.operations);
-        waiting.saturating_add(own.saturating_mul(weight)) > OPERATIONS_WAITING_MAX
-    }
-
-    /// P5: returns true if clients should be told to slow down, before any request is rejected.
-    pub(crate) fn is_crowded(&self) -> bool {
-        self.backlog.is_half_full(self.unproposed_at_leader())
-    }
-
-    /// Estimates how many requests are waiting at the leader. A follower sees only a share of them,
-    /// because clients send each to the leader and to `f` other replicas in rotation (R4).
-    fn unproposed_at_leader(&self) -> usize {
-        let own = self.pool.unproposed_own();
-        let others = self.quorum.n().saturating_sub(1);
-        match self.quorum.f() {
-            // With f = 0, clients send only to the leader, or to all replicas when retrying.
-            0 => own,
-            _ if self.is_leader() => own,
-            f => own.saturating_mul(others) / f,
-        }
     }
 
     /// Adds a committed block to the execution backlog.

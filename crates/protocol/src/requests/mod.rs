@@ -1,13 +1,12 @@
 //! The pool of pending requests: its limits, fair scheduling, and relaying to the leader.
 //! `agreement` turns the requests into batches.
 
-mod admission;
+mod arrivals;
 mod ordered;
 mod pool;
 mod relay;
 
 mod batch_size;
-mod busy_rejections;
 mod execution_backlog;
 mod expected_sessions;
 mod recent_requests;
@@ -19,7 +18,7 @@ mod session;
 mod unproposed;
 
 pub(crate) use batch_size::BatchSize;
-pub(crate) use busy_rejections::BusyRejections;
+pub use execution_backlog::InProgress;
 pub(crate) use execution_backlog::{ExecutionBacklog, Work};
 pub(crate) use expected_sessions::ExpectedSessions;
 pub(crate) use pool::Pool;

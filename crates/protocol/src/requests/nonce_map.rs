@@ -35,11 +35,6 @@ impl<T> NonceMap<T> {
         self.entries.is_empty()
     }
 
-    /// Returns the lowest nonce.
-    pub(crate) fn first(&self) -> Option<Nonce> {
-        self.entries.front().map(|(nonce, _)| *nonce)
-    }
-
     pub(crate) fn get(&self, nonce: Nonce) -> Option<&T> {
         self.entries.get(self.find(nonce).ok()?).map(|(_, value)| value)
     }
@@ -50,7 +45,7 @@ impl<T> NonceMap<T> {
     }
 
     /// Iterates over the entries in nonce order.
-    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (Nonce, &T)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (Nonce, &T)> {
         self.entries.iter().map(|(nonce, value)| (*nonce, value))
     }
 

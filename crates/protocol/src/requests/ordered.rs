@@ -63,7 +63,6 @@ impl Replica {
         for request in block.batches.iter().flat_map(|batch| batch.requests.iter()) {
             let name = (request.body.session, request.body.nonce);
             self.relays.outstanding.remove(&name);
-            self.refusals.end(&name.0, name.1);
             if self.pool.commit(&name, request.digest(), sequence) {
                 work.requests = work.requests.saturating_add(1);
                 work.operations = work.operations.saturating_add(request.body.operations.len());

@@ -63,14 +63,8 @@ impl Pool {
         self.unproposed.len().saturating_sub(self.unproposed.places())
     }
 
-    /// Returns the number of own clients' pending requests, proposed or not.
-    pub(crate) const fn own_requests(&self) -> usize {
-        self.own.count
-    }
-
-    /// Returns the number of operations in own clients' pending requests, proposed or not.
-    pub(crate) const fn own_operations(&self) -> usize {
-        self.own.operations
+    pub(crate) const fn own(&self) -> &OwnRequests {
+        &self.own
     }
 
     /// Returns the number of unproposed requests that peers have relayed.
@@ -108,19 +102,6 @@ impl Pool {
         self.own.count < requests_max && self.own.bytes.saturating_add(bytes) <= bytes_max
     }
 
-    /// P4: evicts the newest unproposed request of the session with the most pending requests,
-    /// provided that it has more than `session` would have.
-    pub(crate) fn evict(&mut self, session: &PublicKey) -> Option<Request> {
-        let (max, key) = self.own.most()?;
-        let mine = self.sessions.get(session).map_or(0, |session| session.own.count);
-        if max <= mine.saturating_add(1) {
-            return None;
-        }
-        let waiting = &self.sessions.get(&key)?.waiting;
-        let (nonce, _) = waiting.iter().rev().find(|(_, w)| w.source == Source::Own && !w.is_proposed)?;
-        self.remove(&(key, nonce))
-    }
-
     /// Returns true if this session has a pending request.
     pub(crate) fn has_waiting(&self, session: &PublicKey) -> bool {
         self.sessions.get(session).is_some_and(|session| !session.waiting.is_empty())
@@ -142,7 +123,7 @@ impl Pool {
         }
         // B1, P3: own clients are limited per session, and relayed requests per peer.
         let is_full = match source {
-            Source::Own => session.is_some_and(|session| session.own.count >= REQUESTS_PER_SESSION),
+            Source::Own => session.is_some_and(|session| session.own >= REQUESTS_PER_SESSION),
             Source::Peer(peer) => self.unproposed.places_of(peer) >= RELAY_PLACES,
             Source::Returned => {
                 let waiting = session.map_or(0, |session| session.waiting.len());
@@ -157,7 +138,7 @@ impl Pool {
         self.total = self.total.saturating_add(1);
         self.unproposed.add(&waiting);
         if source == Source::Own {
-            self.own.add(key, &mut session.own, &waiting);
+            self.own.add(&mut session.own, &waiting);
         }
         session.waiting.insert(nonce, waiting);
         let lowest = session.reschedule(&key, &mut self.turns);
@@ -171,7 +152,7 @@ impl Pool {
         let Some(session) = self.sessions.get_mut(&name.0) else { return };
         let relayed = session.waiting.get_mut(name.1).filter(|waiting| !waiting.is_ours());
         let Some(waiting) = relayed else { return };
-        if session.own.count >= REQUESTS_PER_SESSION {
+        if session.own >= REQUESTS_PER_SESSION {
             return;
         }
         let is_free = !waiting.is_proposed;
@@ -182,7 +163,7 @@ impl Pool {
         if is_free {
             self.unproposed.add(waiting);
         }
-        self.own.add(name.0, &mut session.own, waiting);
+        self.own.add(&mut session.own, waiting);
         let lowest = session.reschedule(&name.0, &mut self.turns);
         self.watch(name.0, lowest, now);
     }
@@ -220,8 +201,7 @@ impl Pool {
             taken.push(waiting.request.clone());
             let since = waiting.since;
             self.turns.served(source, key);
-            let lowest =
-                mark_proposed(session, &(key, nonce), (&mut self.turns, &mut self.unproposed, &mut self.own));
+            let lowest = mark_proposed(session, &(key, nonce), &mut self.turns, &mut self.unproposed);
             self.watch(key, lowest, since);
         }
         taken
@@ -237,7 +217,7 @@ impl Pool {
         let Some(since) = session.waiting.get(name.1).map(|waiting| waiting.since) else {
             return Some(now);
         };
-        let lowest = mark_proposed(session, name, (&mut self.turns, &mut self.unproposed, &mut self.own));
+        let lowest = mark_proposed(session, name, &mut self.turns, &mut self.unproposed);
         self.watch(name.0, lowest, now);
         Some(since)
     }
@@ -247,7 +227,7 @@ impl Pool {
     pub(crate) fn release_all(&mut self, now: Instant, keeps_relays: bool) {
         self.unproposed = Unproposed::default();
         self.lowest.clear();
-        let Self { sessions, turns, unproposed, own, lowest, .. } = self;
+        let Self { sessions, turns, unproposed, lowest, .. } = self;
         sessions.retain(|key, session| {
             session.waiting.retain(|waiting| {
                 let keep = keeps_relays || waiting.is_ours();
@@ -257,25 +237,11 @@ impl Pool {
                 }
                 keep
             });
-            own.release(*key, &mut session.own);
             session.reschedule(key, turns);
             lowest.extend(session.ours.map(|nonce| (now, *key, nonce)));
             !session.is_blank()
         });
         self.total = self.unproposed.len();
-    }
-
-    pub(crate) fn remove(&mut self, name: &RequestKey) -> Option<Request> {
-        let session = self.sessions.get_mut(&name.0)?;
-        let (waiting, lowest) =
-            remove_request(session, name, (&mut self.turns, &mut self.unproposed, &mut self.own))?;
-        self.total = self.total.saturating_sub(1);
-        let is_blank = session.is_blank();
-        self.watch(name.0, lowest, waiting.since);
-        if is_blank {
-            self.sessions.remove(&name.0);
-        }
-        Some(waiting.request)
     }
 
     /// Removes a committed request and remembers it, so that it is not proposed again. Returns true
@@ -290,8 +256,14 @@ impl Pool {
         if session.ordered.len() > NONCES_REMEMBERED {
             session.ordered.pop_first();
         }
-        let tables = (&mut self.turns, &mut self.unproposed, &mut self.own);
-        if let Some((waiting, lowest)) = remove_request(session, name, tables) {
+        if let Some(waiting) = session.waiting.remove(name.1) {
+            if !waiting.is_proposed {
+                self.unproposed.remove(&waiting);
+            }
+            if waiting.source == Source::Own {
+                self.own.remove(&mut session.own, &waiting);
+            }
+            let lowest = session.reschedule(&name.0, &mut self.turns);
             self.total = self.total.saturating_sub(1);
             self.watch(name.0, lowest, waiting.since);
         }
@@ -332,11 +304,6 @@ impl Pool {
         }
     }
 
-    /// Returns true if `nonce` is below all remembered committed nonces of this session.
-    pub(crate) fn is_below_remembered(&self, key: &PublicKey, nonce: Nonce) -> bool {
-        self.sessions.get(key).and_then(|session| session.ordered.first()).is_some_and(|first| nonce < first)
-    }
-
     /// Returns true if the request is its session's lowest unproposed one that no peer relayed.
     pub(crate) fn is_relayable(&self, name: &RequestKey) -> bool {
         self.sessions.get(&name.0).is_some_and(|session| session.ours == Some(name.1))
@@ -351,7 +318,7 @@ impl Pool {
     pub(crate) fn measure(&self, sizes: &mut Sizes) {
         sizes.own_requests = self.own.count;
         sizes.own_request_bytes = self.own.bytes;
-        sizes.own_requests_of_one = self.own.most().map_or(0, |(max, _)| max);
+        sizes.own_requests_of_one = self.own.session_peak;
         sizes.relayed_of_one = self.unproposed.places_of_one();
         sizes.watched = self.lowest.len();
         sizes.sessions_remembered = self.remembered.len();
@@ -369,40 +336,17 @@ impl Pool {
     }
 }
 
-/// The indexes and counters that span all sessions.
-type Tables<'a> = (&'a mut RoundRobin, &'a mut Unproposed, &'a mut OwnRequests);
-
 /// Marks a request as proposed. Returns the session's next nonce to relay, if that has changed.
 fn mark_proposed(
     session: &mut Session,
     name: &RequestKey,
-    (turns, unproposed, own): Tables<'_>,
+    turns: &mut RoundRobin,
+    unproposed: &mut Unproposed,
 ) -> Option<Nonce> {
     let waiting = session.waiting.get_mut(name.1).filter(|waiting| !waiting.is_proposed)?;
     waiting.is_proposed = true;
     unproposed.remove(waiting);
-    if waiting.source == Source::Own {
-        own.take(name.0, &mut session.own);
-    }
     session.reschedule(&name.0, turns)
-}
-
-/// Removes a pending request. Returns it, with the session's next nonce to relay if that has
-/// changed.
-fn remove_request(
-    session: &mut Session,
-    name: &RequestKey,
-    (turns, unproposed, own): Tables<'_>,
-) -> Option<(PendingRequest, Option<Nonce>)> {
-    let waiting = session.waiting.remove(name.1)?;
-    if !waiting.is_proposed {
-        unproposed.remove(&waiting);
-    }
-    if waiting.source == Source::Own {
-        own.remove(name.0, &mut session.own, &waiting);
-    }
-    let lowest = session.reschedule(&name.0, turns);
-    Some((waiting, lowest))
 }
 
 #[cfg(test)]

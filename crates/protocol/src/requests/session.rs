@@ -1,7 +1,6 @@
 //! Per-session state: a client's pending and recently committed requests.
 
 use crate::requests::nonce_map::NonceMap;
-use crate::requests::own_requests::SessionCounts;
 use crate::requests::pool::Source;
 use crate::requests::round_robin::RoundRobin;
 use outvote_types::{Digest, Instant, Nonce, PublicKey, Request, Sequence};
@@ -58,8 +57,8 @@ pub(crate) struct CommittedRequest {
 #[derive(Debug, Default)]
 pub(crate) struct Session {
     pub(crate) waiting: NonceMap<PendingRequest>,
-    /// The counts of the pending requests that came directly from the client.
-    pub(crate) own: SessionCounts,
+    /// The number of pending requests that came directly from the client.
+    pub(crate) own: usize,
     /// The source and nonce of the lowest unproposed request, which determine the session's queue.
     pub(crate) ready: Option<(Source, Nonce)>,
     /// The lowest unproposed nonce that no peer relayed, which is the next to relay (P2).

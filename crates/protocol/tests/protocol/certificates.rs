@@ -190,7 +190,7 @@ fn a_slot_that_stays_open_causes_suspicion() {
     assert!(cluster.all_suspicions().contains(&Suspicion::BlockStuck));
 }
 
-// E10, P5: a slow executor makes the leader pause and clients wait; nobody is blamed.
+// E10: a slow executor makes the leader pause and clients wait; nobody is blamed.
 #[test]
 fn slow_execution_causes_no_suspicion() {
     let tunables =
@@ -199,12 +199,11 @@ fn slow_execution_causes_no_suspicion() {
     cluster.nodes.iter_mut().for_each(|node| node.executes = false);
     cluster.request_every_ms(100, 0, 1..=20);
     assert_eq!(cluster.committed(0), 6, "one executed, five waiting");
-    let busy = cluster.nodes[0].others.iter().filter(|o| matches!(o, Output::Refuse { busy: true, .. }));
-    assert!(busy.count() > 10);
+    assert_eq!(cluster.replica(0).status().pending, 15);
     assert_eq!(cluster.all_suspicions(), Vec::<Suspicion>::new());
 }
 
-// E10, P5: large blocks that wait for execution pause the leader by their number of requests, long
+// E10: large blocks that wait for execution pause the leader by their number of requests, long
 // before there are many blocks.
 // Faults: F-X08
 #[test]
@@ -222,9 +221,7 @@ fn slow_execution_of_large_blocks_also_pauses_the_leader() {
     let committed: u64 =
         cluster.nodes[1].commits.iter().map(|block| block.block.header.body.requests()).sum();
     assert!((1_024..2_000).contains(&committed), "{committed} wait for execution");
-    let busy =
-        cluster.nodes[0].others.iter().filter(|o| matches!(o, Output::Refuse { busy: true, .. })).count();
-    assert_eq!(busy as u64, 4_000 - committed, "nobody is kept waiting");
+    assert_eq!(cluster.replica(0).status().pending as u64, 4_000 - committed, "the others wait");
     cluster.run_ms(3_000);
     assert_eq!(cluster.all_suspicions(), Vec::<Suspicion>::new());
 }

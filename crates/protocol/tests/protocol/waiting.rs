@@ -2,29 +2,8 @@
 //! ordered.
 
 use crate::cluster::{Cluster, request};
-use outvote_protocol::{Note, Output, Tunables};
+use outvote_protocol::{Note, Tunables};
 use outvote_types::{BoundedVec, Message};
-
-// P4: none of the requests of the client with the most in flight can be evicted, so the next
-// client's request is.
-// Faults: F-X08
-#[test]
-fn a_client_with_nothing_to_evict_does_not_keep_others_out_of_the_pool() {
-    let mut cluster =
-        Cluster::started_with(4, 1024, Tunables { pool_requests_max: 10, ..Tunables::default() });
-    cluster.run_ms(10);
-    cluster.loses = Box::new(|_, _, _| true);
-    // With nothing in flight all that come together are proposed at once; later ones wait for more.
-    cluster.requests(0, (1..=6).map(|nonce| request(1, nonce, b"proposed")).collect());
-    cluster.requests(0, (1..=4).map(|nonce| request(2, nonce, b"free")).collect());
-    cluster.request(0, request(3, 1, b"new"));
-    let refused = cluster.nodes[0].others.iter().filter_map(|output| match output {
-        Output::Refuse { session, nonce, .. } => Some((session.0[0], nonce.0)),
-        _ => None,
-    });
-    assert_eq!(refused.collect::<Vec<_>>(), [(2, 4)]);
-    assert_eq!(cluster.replica(0).status().pending, 10);
-}
 
 fn relays_for(message: &Message, client: u8) -> bool {
     let Message::Relay(requests) = message else { return false };

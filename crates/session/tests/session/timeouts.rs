@@ -241,7 +241,7 @@ fn some_in_flight(count: u64) -> (Session, outvote_types::PublicKey) {
     (session, key)
 }
 
-// P5: rejected requests are resent in order, or they would be rejected or held again.
+// R4: rejected requests are resent in order, or they would be rejected or held again.
 #[test]
 fn requests_rejected_as_busy_are_resent_in_order() {
     let (mut session, key) = some_in_flight(4);

@@ -47,7 +47,7 @@ const JOBS_PER_PEER: usize = 8;
 const OPEN_FETCHES: usize = 4;
 
 /// The names of the bounded tables.
-const ROWS: [&str; 27] = [
+const ROWS: [&str; 26] = [
     "slots with votes",
     "uncommitted blocks",
     "identities of committed blocks",
@@ -69,7 +69,6 @@ const ROWS: [&str; 27] = [
     "relays of one peer",
     "requests watched for a relay",
     "sessions remembered",
-    "sessions with a refused request",
     "messages that wait for the disk",
     "frames of one peer",
     "bytes of frames of one peer",
@@ -104,7 +103,6 @@ impl BoundsChecker {
             REQUESTS_PER_SESSION,
             RELAYS,
             WATCHED,
-            SESSIONS,
             SESSIONS,
             WITHHELD,
             FRAMES_PER_PEER,
@@ -150,7 +148,6 @@ const fn held(sizes: &Sizes) -> [usize; ROWS.len()] {
         rules.relayed_of_one,
         rules.watched,
         rules.sessions_remembered,
-        rules.refusals,
         sizes.withheld,
         sizes.frames_of_one,
         sizes.bytes_of_one,

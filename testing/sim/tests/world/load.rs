@@ -16,7 +16,7 @@ fn suspicions(world: &World) -> Vec<(usize, Suspicion)> {
     suspicions.collect()
 }
 
-/// Scenario 38: excess requests are refused immediately, with no other effect. P5, P11
+/// Scenario 38: excess requests are refused immediately, with no other effect. B1, P11
 // Faults: F-X08
 #[test]
 fn overload_and_a_step_in_load_cause_no_leader_change() {
@@ -42,8 +42,7 @@ fn overload_and_a_step_in_load_cause_no_leader_change() {
     assert_eq!(top_view(&world), 0);
 }
 
-/// Scenario 38: ten times more requests are in flight than all pools together can hold. P3, P4, P5,
-/// P11
+/// Scenario 38: ten times more requests are in flight than all pools together can hold. P3, P11
 // Faults: F-X08
 #[test]
 fn ten_times_the_pool_capacity_causes_no_leader_change() {
@@ -233,7 +232,7 @@ fn an_overloaded_leader_is_not_replaced_if_its_backlog_exceeds_a_view_timeout() 
 }
 
 /// Scenario 44: clients colluding with a censor fill every pool, so that the victim's request is
-/// either refused or hidden by the backlog. P3, P4, V2
+/// either refused or hidden by the backlog. P3, V2
 // Faults: F-L05, F-K13
 #[test]
 fn a_censor_is_caught_behind_clients_that_fill_the_pools() {

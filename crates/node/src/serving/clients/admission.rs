@@ -6,7 +6,7 @@
 use super::ConnectionId;
 use super::standing::executed_requests;
 use crate::process::{Clock, locked};
-use outvote_admission::{Admission, Load, Policy, RawRequest};
+use outvote_admission::{Admission, Load, Policy, RawRequest, Reserved};
 use outvote_ledger::ArchivedBlock;
 use outvote_types::{Committee, Instant, OrderedBlock, PublicKey};
 use std::collections::BTreeMap;
@@ -32,8 +32,8 @@ pub(super) struct Admitted {
 /// Ends a turn when it is dropped.
 pub(super) struct TurnGuard(Arc<Mailbox>, EndedTurn);
 
-/// A turn's connection, number of requests and memory.
-type EndedTurn = (ConnectionId, usize, usize);
+/// A turn's connection, and what the turn has reserved.
+type EndedTurn = (ConnectionId, Reserved);
 
 impl Drop for TurnGuard {
     fn drop(&mut self) {
@@ -86,7 +86,7 @@ pub(crate) struct SharedAdmission {
     driver: Mutex<Driver>,
     mailbox: Arc<Mailbox>,
     is_crowded: AtomicBool,
-    is_crowded_for_newcomers: AtomicBool,
+    is_crowded_for_low_priority: AtomicBool,
     /// B3: true while a session has too many subscribers. Its results then go to the connection
     /// that submitted its request first, and a liar's replay could overtake a held copy.
     pub(super) has_crowded_session: AtomicBool,
@@ -100,7 +100,7 @@ impl Default for SharedAdmission {
             driver: Mutex::new(Driver { admission, connections: BTreeMap::new(), wake_at: None }),
             mailbox: Arc::default(),
             is_crowded: AtomicBool::new(false),
-            is_crowded_for_newcomers: AtomicBool::new(false),
+            is_crowded_for_low_priority: AtomicBool::new(false),
             has_crowded_session: AtomicBool::new(false),
         }
     }
@@ -123,8 +123,8 @@ impl SharedAdmission {
         let Notices { load, committed, ended, .. } = std::mem::replace(&mut *notices, emptied);
         drop(notices);
         admission.on_load(load);
-        for (id, requests, memory_bytes) in ended {
-            admission.on_turn_ended(id, requests, memory_bytes);
+        for (id, reserved) in ended {
+            admission.on_turn_ended(id, reserved);
         }
         for (at, ordered) in committed {
             let requests = ordered.block.batches.iter().flat_map(|batch| batch.requests.iter());
@@ -132,7 +132,7 @@ impl SharedAdmission {
         }
         let output = input(admission, now);
         for (id, given) in admission.poll(now) {
-            let turn = TurnGuard(Arc::clone(&self.mailbox), (id, given.requests.len(), given.memory_bytes));
+            let turn = TurnGuard(Arc::clone(&self.mailbox), (id, given.reserved));
             let held_since = given.held_since.map(|since| self.real_time(since));
             if let Some(connection) = connections.get(&id) {
                 // If the connection has just closed, its turn simply ends.
@@ -140,7 +140,7 @@ impl SharedAdmission {
             }
         }
         self.is_crowded.store(admission.is_crowded(), Ordering::Relaxed);
-        self.is_crowded_for_newcomers.store(admission.is_crowded_for_newcomers(), Ordering::Relaxed);
+        self.is_crowded_for_low_priority.store(admission.is_crowded_for_low_priority(), Ordering::Relaxed);
         let has_missed_notices = admission.is_blocked() && {
             let mut notices = locked(&self.mailbox.notices);
             notices.are_awaited = true;
@@ -195,7 +195,7 @@ impl SharedAdmission {
     /// P5: returns true if this connection's clients should be told to slow down.
     pub(super) fn is_crowded_for(&self, id: ConnectionId) -> bool {
         self.is_crowded.load(Ordering::Relaxed)
-            || (self.is_crowded_for_newcomers.load(Ordering::Relaxed)
+            || (self.is_crowded_for_low_priority.load(Ordering::Relaxed)
                 && self.read(|admission, _| admission.is_crowded_for(id)))
     }
 

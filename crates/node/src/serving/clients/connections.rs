@@ -54,7 +54,7 @@ impl Connections {
 
     /// Returns true if the client has a backlog of unread messages or has disconnected.
     pub(super) fn is_behind(&self, id: ConnectionId) -> bool {
-        self.by_id.get(&id).is_none_or(ClientQueue::is_behind)
+        self.by_id.get(&id).is_none_or(|queue| queue.is_closed() || queue.is_behind())
     }
 
     /// Returns true if the client's queue has room for a message of the maximum size.

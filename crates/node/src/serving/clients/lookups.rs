@@ -269,7 +269,7 @@ impl Lookups {
         let mut by_block: BTreeMap<Sequence, Requesters> = BTreeMap::new();
         for (id, session, nonce) in asked {
             // B3: ignore a client that asks faster than it reads. It will have to ask again.
-            if !self.connections.has(id) || self.connections.is_behind(id) {
+            if self.connections.is_behind(id) {
                 continue;
             }
             // R16: a stranger gets the same response whether or not the request exists.

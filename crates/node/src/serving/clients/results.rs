@@ -45,8 +45,7 @@ impl Dispatcher {
             // others sent it a view without the response, they could outvote the real result.
             let (shown, _) = split_private(&block, &private, positions, &self.state.query_senders, id);
             if !shown.is_empty() {
-                let hint =
-                    Hint { is_crowded: hint.is_crowded || self.state.admission.is_crowded_for(id), ..hint };
+                let hint = Hint { is_crowded: self.state.admission.is_crowded_for(id), ..hint };
                 send_results(&block, reply, hint, &shown, |message| self.send(id, message));
             }
         }

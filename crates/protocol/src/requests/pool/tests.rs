@@ -46,6 +46,7 @@ struct Pair {
     /// Nonces near which each session works; they rise.
     nonces: BTreeMap<PublicKey, u64>,
     /// What a peer's relays may hold, what a session may have: how often each answer was seen.
+    session_peak: usize,
     seen: BTreeMap<String, u64>,
 }
 
@@ -58,6 +59,7 @@ impl Pair {
             now: 1,
             is_slow: seed % 2 == 1,
             nonces: BTreeMap::new(),
+            session_peak: 0,
             seen: BTreeMap::new(),
         }
     }
@@ -86,22 +88,15 @@ impl Pair {
         *self.seen.entry(format!("{what:?}")).or_default() += 1;
     }
 
-    /// As for a request of an own client: room is made first (P4).
     fn offer_own(&mut self) {
         let request = self.request();
         let bytes = request.encoded_bytes();
-        let session = request.body.session;
         let has_room = self.list.has_room(bytes, REQUESTS_MAX, BYTES_MAX);
         assert_eq!(self.pool.has_room(bytes, REQUESTS_MAX, BYTES_MAX), has_room, "room");
-        if !has_room {
-            let given = self.pool.evict(&session).map(|given| (given.body.session, given.body.nonce));
-            assert_eq!(given, self.list.evict(&session), "who gives way");
-            self.count(("gives way", given.is_some()));
-            if given.is_none() || !self.pool.has_room(bytes, REQUESTS_MAX, BYTES_MAX) {
-                return;
-            }
+        self.count(("has room", has_room));
+        if has_room {
+            self.offer(request, Source::Own);
         }
-        self.offer(request, Source::Own);
     }
 
     fn offer(&mut self, request: Request, source: Source) {
@@ -169,12 +164,7 @@ impl Pair {
                 let since = self.pool.note_proposed(&name, Instant(self.now));
                 assert_eq!(since, self.list.note_proposed(&name, Instant(self.now)), "since when it waits");
             }
-            85..96 => self.commit(),
-            96..99 => {
-                let name = self.name();
-                let removed = self.pool.remove(&name).is_some();
-                assert_eq!(removed, self.list.remove(&name), "removed");
-            }
+            85..99 => self.commit(),
             _ => {
                 let keeps_relays = self.is_slow || self.dice.below(2) == 0;
                 self.pool.release_all(Instant(self.now), keeps_relays);
@@ -193,8 +183,9 @@ impl Pair {
         assert_eq!(self.pool.unproposed_bytes(), self.list.unproposed_bytes(), "their bytes");
         assert_eq!(self.pool.oldest_unproposed(), self.list.oldest_unproposed(), "the oldest of them");
         assert_eq!((sizes.own_requests, sizes.own_request_bytes), self.list.own(), "own clients' requests");
-        assert_eq!(self.pool.own_operations(), sizes.own_requests, "one operation in each");
-        assert_eq!(sizes.own_requests_of_one, self.list.own_of_one(), "the most of one session");
+        assert_eq!(self.pool.own().operations, sizes.own_requests, "one operation in each");
+        self.session_peak = self.session_peak.max(self.list.own_of_one());
+        assert_eq!(sizes.own_requests_of_one, self.session_peak, "the most of one session");
         assert_eq!(sizes.relayed_of_one, self.list.relayed_of_one(), "the most places of one peer");
         assert_eq!(self.pool.relayed(), self.list.relayed(), "all of their places");
         assert_eq!(
@@ -206,11 +197,6 @@ impl Pair {
         let request = self.request();
         let name = (request.body.session, request.body.nonce);
         assert_eq!(self.pool.knows(&request), self.list.knows(&request), "what is known");
-        assert_eq!(
-            self.pool.is_below_remembered(&name.0, name.1),
-            self.list.is_below_remembered(&name),
-            "long past nonces"
-        );
         let relayable = self.list.relayable(&name);
         assert_eq!(self.pool.relayable(&name).is_some(), relayable, "what may be relayed");
         assert_eq!(self.pool.is_relayable(&name), relayable, "what is said to be");
@@ -224,7 +210,7 @@ impl Pair {
     }
 }
 
-/// P3, P4, P6, P7, B1
+/// P3, P6, P7, B1
 // Faults: F-X18
 #[test]
 fn the_tables_of_the_pool_are_consistent_after_every_operation() {
@@ -247,16 +233,14 @@ fn the_tables_of_the_pool_are_consistent_after_every_operation() {
             *seen.entry(what).or_default() += count;
         }
     }
-    // The run reached the interesting rules: full quotas of peers and sessions, known requests, and
-    // evictions.
+    // The run reached the interesting rules: full quotas of peers and sessions, and known requests.
     for what in [
         "(Own, Added)",
         "(Own, Known)",
         "(Own, Full)",
         "(Peer(ReplicaId(0)), Full)",
         "(Returned, Added)",
-        "(\"gives way\", true)",
-        "(\"gives way\", false)",
+        "(\"has room\", false)",
         "(\"taken\", true)",
     ] {
         assert!(seen.get(what).is_some_and(|count| *count > 10), "{what} was hardly seen: {seen:?}");

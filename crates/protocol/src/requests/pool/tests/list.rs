@@ -64,13 +64,9 @@ impl List {
         (self.owned().count(), self.owned().map(|(_, entry)| entry.bytes).sum())
     }
 
-    /// Sessions that have a free one to give up.
-    fn givers(&self) -> BTreeSet<PublicKey> {
-        self.owned().filter(|(_, entry)| !entry.is_proposed).map(|(name, _)| name.0).collect()
-    }
-
     pub(crate) fn own_of_one(&self) -> usize {
-        self.givers().iter().map(|key| self.own_of(key)).max().unwrap_or_default()
+        let keys: BTreeSet<PublicKey> = self.owned().map(|(name, _)| name.0).collect();
+        keys.iter().map(|key| self.own_of(key)).max().unwrap_or_default()
     }
 
     /// P3: a place is held from the relay to the proposal.
@@ -103,18 +99,6 @@ impl List {
     pub(crate) fn has_room(&self, bytes: usize, requests_max: usize, bytes_max: usize) -> bool {
         let (count, held) = self.own();
         count < requests_max && held + bytes <= bytes_max
-    }
-
-    /// P4: of the sessions that can, and have the most, the last; of its free requests, the newest.
-    pub(crate) fn evict(&mut self, session: &PublicKey) -> Option<RequestKey> {
-        let most = self.own_of_one();
-        if most == 0 || most <= self.own_of(session) + 1 {
-            return None;
-        }
-        let key = self.givers().into_iter().rfind(|key| self.own_of(key) == most)?;
-        let name = *self.owned().filter(|(name, entry)| name.0 == key && !entry.is_proposed).last()?.0;
-        self.remove(&name);
-        Some(name)
     }
 
     /// It waits, or this very one was ordered.
@@ -227,15 +211,10 @@ impl List {
         self.reschedule();
     }
 
-    pub(crate) fn remove(&mut self, name: &RequestKey) -> bool {
-        let was_there = self.waiting.remove(name).is_some();
-        self.reschedule();
-        was_there
-    }
-
     /// Whether no nonce was replaced.
     pub(crate) fn commit(&mut self, name: &RequestKey, digest: Digest) -> bool {
-        self.remove(name);
+        self.waiting.remove(name);
+        self.reschedule();
         if !self.ordered.contains_key(&name.0) {
             self.ordered_since.push_back(name.0);
             if self.ordered_since.len() > SESSIONS_REMEMBERED {
@@ -255,11 +234,6 @@ impl List {
         let taken: Vec<_> = self.waiting.iter().filter(|(_, entry)| entry.is_proposed).collect();
         let place = usize::try_from(number).unwrap().checked_rem(taken.len())?;
         Some((*taken[place].0, taken[place].1.digest))
-    }
-
-    pub(crate) fn is_below_remembered(&self, name: &RequestKey) -> bool {
-        let first = self.ordered.get(&name.0).and_then(BTreeMap::first_key_value);
-        first.is_some_and(|(first, _)| name.1 < *first)
     }
 
     pub(crate) fn relayable(&self, name: &RequestKey) -> bool {

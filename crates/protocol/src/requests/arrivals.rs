@@ -1,12 +1,13 @@
-//! Adds the requests of clients and peers to the pool, within its limits (P3 to P5, P8).
+//! Adds the requests of clients and peers to the pool. `outvote-admission` has already decided
+//! when a client's request may enter, so the only limits here are those on memory (B1, P3).
 
 use crate::output::Output;
 use crate::replica::Replica;
 use crate::requests::pool::Source;
 use crate::requests::session::Admission;
 use alloc::vec::Vec;
-use outvote_types::limits::MAX_REQUEST_BYTES;
-use outvote_types::{Instant, Nonce, PublicKey, ReplicaId, Request, Sequence};
+use outvote_types::limits::{MAX_OPERATIONS_PER_BLOCK, MAX_REQUEST_BYTES};
+use outvote_types::{Instant, ReplicaId, Request, Sequence};
 
 impl Replica {
     /// Handles a request from one of this replica's own clients.
@@ -21,36 +22,20 @@ impl Replica {
         if bytes > MAX_REQUEST_BYTES || request.body.operations.is_empty() || nonce.0 == 0 {
             return self.out.push_back(Output::Refuse { session, nonce, busy: false });
         }
-        let (requests_max, bytes_max) =
-            (self.config.tunables.pool_requests_max, self.config.tunables.pool_bytes_max);
+        let has_room = self.pool_has_room(bytes);
         if self.pool.knows(&request) {
             // P3: the leader need not adopt a relayed request, because it proposes those anyway.
-            if !self.is_leader() && self.pool.has_room(bytes, requests_max, bytes_max) {
+            if !self.is_leader() && has_room {
                 self.pool.adopt(&(session, nonce), self.now);
             }
-            return self.refusals.end(&session, nonce);
+        } else if !has_room || self.pool.offer(request, Source::Own, self.now) == Admission::Full {
+            self.out.push_back(Output::Refuse { session, nonce, busy: true });
         }
-        // E10, P5: reject early under overload, so that the leader is not blamed for the delay.
-        if self.is_execution_behind()
-            || self.has_too_many_operations(&request)
-            || self.refusals.precede(&session, nonce, self.now)
-        {
-            return self.reject_as_busy(session, nonce);
-        }
-        // Evict at most one request here. Requests that a view change returned to the pool were
-        // already accepted, and stay even if they exceed the limit.
-        if self.pool.unproposed_own() >= self.waiting_max() && !self.evict(&session) {
-            return self.reject_as_busy(session, nonce);
-        }
-        while !self.pool.has_room(bytes, requests_max, bytes_max) {
-            if !self.evict(&session) {
-                return self.reject_as_busy(session, nonce);
-            }
-        }
-        if self.pool.offer(request, Source::Own, self.now) == Admission::Full {
-            return self.reject_as_busy(session, nonce);
-        }
-        self.refusals.end(&session, nonce);
+    }
+
+    const fn pool_has_room(&self, bytes: usize) -> bool {
+        let tunables = &self.config.tunables;
+        self.pool.has_room(bytes, tunables.pool_requests_max, tunables.pool_bytes_max)
     }
 
     /// P16: handles a request that arrived at `since`. Its time for relaying counts from then, so
@@ -65,18 +50,18 @@ impl Replica {
     }
 
     /// P13: returns deferred requests to the pool, as if their client had resent them. They were
-    /// verified with the block that first contained them. They displace no other request, and are
-    /// dropped if the pool is full, because the client still resends them (R4).
+    /// verified with the block that first contained them. They bypass the window (P14), so they are
+    /// dropped if much work is waiting. The client still resends them (R4).
     pub(crate) fn on_resubmit(&mut self, requests: Vec<Request>) {
-        let (requests_max, bytes_max) =
-            (self.config.tunables.pool_requests_max, self.config.tunables.pool_bytes_max);
         for request in requests {
             if !self.engine.admits(&request) {
                 continue;
             }
-            if self.pool.unproposed_own() >= self.waiting_max()
-                || self.has_too_many_operations(&request)
-                || !self.pool.has_room(request.encoded_bytes(), requests_max, bytes_max)
+            let has_too_many_operations = request.body.operations.len() > 1
+                && self.requests_in_progress().operations >= 2 * MAX_OPERATIONS_PER_BLOCK;
+            if self.pool.unproposed_own() >= self.backlog.allowance()
+                || has_too_many_operations
+                || !self.pool_has_room(request.encoded_bytes())
                 || self.pool.offer(request, Source::Own, self.now) == Admission::Full
             {
                 return;
@@ -92,27 +77,6 @@ impl Replica {
         if self.pool.lowest.pop_back_if(|(_, key, lowest)| (*key, *lowest) == (session, nonce)).is_some() {
             self.pool.lowest.push_front((Instant(0), session, nonce));
         }
-    }
-
-    /// P5: rejects a request as busy. The session's later requests are rejected too until the
-    /// client retries this one.
-    fn reject_as_busy(&mut self, session: PublicKey, nonce: Nonce) {
-        // A nonce below all remembered ones was committed long ago, so it must not block later
-        // requests.
-        if !self.pool.is_below_remembered(&session, nonce) {
-            self.refusals.add(session, nonce, self.now);
-        }
-        self.out.push_back(Output::Refuse { session, nonce, busy: true });
-    }
-
-    /// P4: makes room by evicting a request of the session with the most pending requests. Returns
-    /// false if no session has more than this one would.
-    fn evict(&mut self, session: &PublicKey) -> bool {
-        let Some(given) = self.pool.evict(session) else { return false };
-        let (session, nonce) = (given.body.session, given.body.nonce);
-        self.relays.outstanding.remove(&(session, nonce));
-        self.reject_as_busy(session, nonce);
-        true
     }
 
     /// Returns true if this replica accepts relayed requests. The next leader does too, because its
