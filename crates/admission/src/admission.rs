@@ -9,7 +9,7 @@ use crate::policy::Policy;
 use crate::queue::{FlowKey, Lane, Place, Queue, Waiting};
 use crate::raw_request::RawRequest;
 use crate::sessions::{Session, Sessions};
-use crate::space::is_large;
+use crate::space::{is_large, may_bypass};
 use crate::window::{Load, Reserved, Window};
 use outvote_types::{Digest, Instant, Nonce, PublicKey};
 use std::collections::BTreeMap;
@@ -30,6 +30,8 @@ const HELD_BYTES_MAX: usize = 24 << 20;
 const BACKLOG_FROM: usize = 192;
 /// Large requests are also a backlog once this much memory is in use.
 const BACKLOG_BYTES: usize = 8 << 20;
+/// The answer to a large request with an executed nonce, while memory is short.
+const REUSED_NONCE_BUSY: Busy = Busy { retry_after_ms: 500 };
 /// The number of requests over which the waiting time is averaged.
 const WAITS_AVERAGED: u64 = 256;
 
@@ -115,11 +117,12 @@ impl Admission {
                 } else {
                     repeats += 1;
                 }
-                self.start_executed(id, request);
+                self.start(id, request);
                 continue;
             }
             repeats += u64::from(nonce <= session.seen);
-            let has_short_history = session.executed.0 < self.policy.established_from;
+            let has_short_history =
+                session.account.is_none() && session.executed.0 < self.policy.established_from;
             self.connections.set_has_low_priority(id, has_short_history || is_large(&request));
             let waiting = Waiting {
                 // R14: only a connection that has sent an ordered query gets its response.
@@ -268,17 +271,19 @@ impl Admission {
         let next = others.into_iter().filter(is_ready).min_by_key(|lane| {
             !(self.window.is_owed_a_turn(*lane) || (is_catching_up && *lane == Lane::Newcomers))
         });
-        // A large request first joins those that wait for space, because it may be due before them.
+        // A large request first joins those that wait for space, because it may be due first.
         let has_large = |lane| self.queue.peek(lane).is_some_and(|(_, first)| is_large(&first.request));
         if is_ready(&large) && !next.is_some_and(has_large) { Some(large) } else { next }
     }
 
     fn give_turn(&mut self, now: Instant, id: ConnectionId, lane: Lane, waiting: Waiting) {
         self.window.note_turn(lane);
-        self.window.space.note_turn(&waiting.request);
+        let size = self.window.space.reserve(&waiting.request);
         self.note_wait(now, &waiting);
         let is_late = matches!(lane, Lane::Overdue | Lane::Large);
-        self.start(id, waiting.request, is_late.then_some(waiting.arrived));
+        let turn = self.start(id, waiting.request);
+        turn.reserved.size += size;
+        turn.held_since = turn.held_since.max(is_late.then_some(waiting.arrived));
     }
 
     fn note_wait(&mut self, now: Instant, waiting: &Waiting) {
@@ -288,21 +293,11 @@ impl Admission {
         }
     }
 
-    /// P8: a request with an executed nonce needs no turn, because it normally causes only a lookup.
-    /// Its contents may be new, so a large one is dropped before it could fill the pool (R4).
-    fn start_executed(&mut self, id: ConnectionId, request: RawRequest) {
-        if is_large(&request) && self.window.space.is_pool_nearly_full(&self.window.load) {
-            self.connections.release(id, request.memory_bytes());
-        } else {
-            self.start(id, request, None);
-        }
-    }
-
-    fn start(&mut self, id: ConnectionId, request: RawRequest, held_since: Option<Instant>) {
+    fn start(&mut self, id: ConnectionId, request: RawRequest) -> &mut Turn {
         let turn = self.turns.entry(id).or_default();
         self.window.reserve(&request, &mut turn.reserved);
-        turn.held_since = turn.held_since.max(held_since);
         turn.requests.push(request);
+        turn
     }
 
     /// Returns true if [`on_verified`](Self::on_verified) should get this request's [`Standing`].
@@ -366,6 +361,12 @@ impl Admission {
             self.sessions.set(request.session, session);
         }
         session.executed = session.executed.max(standing.unwrap_or_default().executed);
+        // P14: a reused nonce bypasses the queue, so its request must not fill the pool.
+        if request.nonce <= session.executed
+            && !may_bypass(request.bytes, self.window.load.pooled_bytes + self.connections.bytes)
+        {
+            return Err(REUSED_NONCE_BUSY);
+        }
         session.account = self.budgets.admit(now, request, standing, session.executed)?;
         if request.nonce > session.seen {
             (session.seen, session.owner) = (request.nonce, Some(id));

@@ -13,6 +13,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 const FLOW_REQUESTS_MAX: usize = 256;
 /// A newcomer's large request waits this many more rounds if it is far ahead.
 const FAR_AHEAD_ROUNDS: u64 = 64;
+/// A connection's new sessions get this many shares of the large turns. Those turns are rare, so
+/// with one share, the hundredth session would time out.
+const LARGE_SHARES: u64 = 32;
 
 pub(crate) type FlowKey = (PublicKey, ConnectionId);
 
@@ -181,8 +184,9 @@ impl Queue {
                 *flows += 1;
                 let rounds = match flow.requests.front().filter(|_| lane == Lane::Large) {
                     None => *flows,
-                    // Large turns are rare, so a connection's hundredth new session would time out.
-                    Some(first) if matches!(party, Party::Connection(_)) => first.large_rounds(),
+                    Some(first) if matches!(party, Party::Connection(_)) => {
+                        flows.div_ceil(LARGE_SHARES) * first.large_rounds()
+                    }
                     Some(first) => *flows * first.large_rounds(),
                 };
                 (&mut self.lanes[lane as usize], self.rounds[lane as usize] + rounds)

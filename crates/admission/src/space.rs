@@ -29,16 +29,13 @@ pub(crate) struct Space {
 }
 
 impl Space {
-    pub(crate) const fn note_turn(&mut self, request: &RawRequest) {
+    /// Counts a request as in progress, and returns its size.
+    pub(crate) const fn reserve(&mut self, request: &RawRequest) -> usize {
         let size = size(request);
         self.owed_to_small = if is_large(request) { size } else { self.owed_to_small.saturating_sub(size) };
         self.started = self.started.saturating_add(size);
-    }
-
-    /// Counts a request as in progress, and returns its size.
-    pub(crate) const fn reserve(&mut self, request: &RawRequest) -> usize {
-        self.verifying += size(request);
-        size(request)
+        self.verifying += size;
+        size
     }
 
     pub(crate) const fn release(&mut self, size: usize) {
@@ -68,13 +65,14 @@ impl Space {
         self.used(load) < if self.owed_to_small == 0 { 2 * LIMIT_MAX } else { limit }
     }
 
-    pub(crate) const fn is_pool_nearly_full(&self, load: &Load) -> bool {
-        self.verifying + load.pooled_bytes >= LIMIT_MAX
-    }
-
     pub(crate) const fn is_pool_full(&self, load: &Load) -> bool {
         self.verifying + load.pooled_bytes > POOL_BYTES - MAX_REQUEST_BYTES
     }
+}
+
+/// Returns true if a request of this length may enter the pool without having waited for space.
+pub(crate) const fn may_bypass(bytes: usize, memory_bytes: usize) -> bool {
+    bytes <= SMALL_SIZE_MAX || memory_bytes < LIMIT_MAX
 }
 
 const fn size(request: &RawRequest) -> usize {

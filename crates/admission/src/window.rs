@@ -49,7 +49,8 @@ pub struct Load {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Reserved {
     requests: usize,
-    size: usize,
+    /// Executed requests do not count here, because they normally cause only a lookup.
+    pub(crate) size: usize,
     pub(crate) memory_bytes: usize,
 }
 
@@ -136,7 +137,6 @@ impl Window {
     pub(crate) fn reserve(&mut self, request: &RawRequest, reserved: &mut Reserved) {
         self.verifying += 1;
         reserved.requests += 1;
-        reserved.size += self.space.reserve(request);
         reserved.memory_bytes += request.memory_bytes();
     }
 

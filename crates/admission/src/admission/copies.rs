@@ -61,7 +61,7 @@ impl Admission {
             if copy.may_skip {
                 self.connections.release(flow.1, copy.request.memory_bytes());
             } else {
-                self.start_executed(flow.1, copy.request);
+                self.start(flow.1, copy.request);
             }
             let session = self.sessions.get(&key);
             let (seen, copier) = (session.seen.max(nonce), Some(flow.1));

@@ -100,13 +100,14 @@ fn the_window_grows_between_distant_replicas_but_not_when_load_slows_the_commits
 
 // P8
 #[test]
-fn large_requests_with_executed_nonces_cannot_fill_the_pool() {
+fn large_requests_with_executed_nonces_fill_neither_the_window_nor_the_pool() {
     let mut admission = replica(IDLE, 100, |_| Account::Author);
-    send_large(&mut admission, 0, 1..30, LONG);
-    send(&mut admission, 1, [101]);
-    let given = finish(&mut admission, 0);
-    assert_eq!((given.len(), given.last()), (12 + 1, Some(&(1, 101))));
-    assert!(admission.is_idle(0));
+    send_large(&mut admission, 0, 1..21, LONG);
+    send_large(&mut admission, 1, 101..105, LONG);
+    let reused = candidate((0, 1), LONG.0);
+    assert!(admission.on_verified(NOW, 0, &reused, None).is_err());
+    assert_eq!(finish(&mut admission, 0).len(), 20 + 4);
+    assert_eq!(admission.on_verified(NOW, 0, &reused, None), Ok(()));
 }
 
 // R16
@@ -121,13 +122,14 @@ fn a_copy_that_has_to_be_verified_stops_waiting_once_it_is_executed() {
 }
 
 #[test]
-fn many_new_sessions_on_one_connection_all_start_within_one_round() {
+fn many_new_sessions_on_one_connection_get_32_turns_in_each_round() {
     let mut admission = leader();
     (0..9).for_each(|session| send_large(&mut admission, session, 2..66, MANY_OPERATIONS));
     let first = |session| RawRequest { bytes: vec![0; 3_072], operations: 1_000, ..raw((session, 1)) };
     admission.on_requests(NOW, 9, (100..200).map(first).collect(), true);
-    let given = (0..5).flat_map(|_| finish(&mut admission, 0));
-    assert_eq!(given.filter(|name| name.0 >= 100).count(), 100);
+    let given = (0..4).flat_map(|_| finish(&mut admission, 0));
+    // After the first window, 96 turns are two rounds of 9 + 32, and part of a third.
+    assert!((64..=78).contains(&given.filter(|name| name.0 >= 100).count()));
 }
 
 #[test]
