@@ -14,8 +14,8 @@ const FLOW_REQUESTS_MAX: usize = 256;
 /// A newcomer's large request waits this many more rounds if it is far ahead.
 const FAR_AHEAD_ROUNDS: u64 = 64;
 /// A connection's new sessions get this many shares of the large turns. Those turns are rare, so
-/// with one share, the hundredth session would time out.
-const LARGE_SHARES: u64 = 32;
+/// with fewer shares, the hundredth session would time out.
+const LARGE_SHARES: u64 = 128;
 
 pub(crate) type FlowKey = (PublicKey, ConnectionId);
 

@@ -60,6 +60,7 @@ impl Space {
         self.verifying + load.pooled_bytes + load.operations * OPERATION_SIZE
     }
 
+    /// Even an exempt request has a limit, because its operations may take long to execute.
     pub(crate) fn admits_large(&self, load: &Load, target_us: u64) -> bool {
         let limit = self.started_in(target_us).clamp(LIMIT_MIN, LIMIT_MAX);
         self.used(load) < if self.owed_to_small == 0 { 2 * LIMIT_MAX } else { limit }

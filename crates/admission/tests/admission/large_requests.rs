@@ -122,14 +122,14 @@ fn a_copy_that_has_to_be_verified_stops_waiting_once_it_is_executed() {
 }
 
 #[test]
-fn many_new_sessions_on_one_connection_get_32_turns_in_each_round() {
+fn many_new_sessions_on_one_connection_get_128_turns_in_each_round() {
     let mut admission = leader();
     (0..9).for_each(|session| send_large(&mut admission, session, 2..66, MANY_OPERATIONS));
     let first = |session| RawRequest { bytes: vec![0; 3_072], operations: 1_000, ..raw((session, 1)) };
-    admission.on_requests(NOW, 9, (100..200).map(first).collect(), true);
-    let given = (0..4).flat_map(|_| finish(&mut admission, 0));
-    // After the first window, 96 turns are two rounds of 9 + 32, and part of a third.
-    assert!((64..=78).contains(&given.filter(|name| name.0 >= 100).count()));
+    admission.on_requests(NOW, 9, (100..600).map(first).collect(), true);
+    // After the first window, 288 turns are two rounds of 9 + 128, and part of a third.
+    let given = (0..10).flat_map(|_| finish(&mut admission, 0));
+    assert!((256..=270).contains(&given.filter(|name| name.0 >= 100).count()));
 }
 
 #[test]
