@@ -9,8 +9,8 @@ use crate::policy::Policy;
 use crate::queue::{FlowKey, Lane, Place, Queue, Waiting};
 use crate::raw_request::RawRequest;
 use crate::sessions::{Session, Sessions};
-use crate::space::{is_large, may_bypass};
-use crate::window::{Load, Reserved, Window};
+use crate::space::is_large;
+use crate::window::{Load, Reserved, Start, Window};
 use outvote_types::{Digest, Instant, Nonce, PublicKey};
 use std::collections::BTreeMap;
 
@@ -30,7 +30,7 @@ const HELD_BYTES_MAX: usize = 24 << 20;
 const BACKLOG_FROM: usize = 192;
 /// Large requests are also a backlog once this much memory is in use.
 const BACKLOG_BYTES: usize = 8 << 20;
-/// The answer to a large request with an executed nonce, while memory is short.
+/// The answer to a request with an executed nonce, while space is short.
 const REUSED_NONCE_BUSY: Busy = Busy { retry_after_ms: 500 };
 /// The number of requests over which the waiting time is averaged.
 const WAITS_AVERAGED: u64 = 256;
@@ -117,7 +117,7 @@ impl Admission {
                 } else {
                     repeats += 1;
                 }
-                self.start(id, request);
+                self.start(id, request, Start::Bypass);
                 continue;
             }
             repeats += u64::from(nonce <= session.seen);
@@ -278,11 +278,9 @@ impl Admission {
 
     fn give_turn(&mut self, now: Instant, id: ConnectionId, lane: Lane, waiting: Waiting) {
         self.window.note_turn(lane);
-        let size = self.window.space.reserve(&waiting.request);
         self.note_wait(now, &waiting);
         let is_late = matches!(lane, Lane::Overdue | Lane::Large);
-        let turn = self.start(id, waiting.request);
-        turn.reserved.size += size;
+        let turn = self.start(id, waiting.request, Start::Turn);
         turn.held_since = turn.held_since.max(is_late.then_some(waiting.arrived));
     }
 
@@ -293,9 +291,9 @@ impl Admission {
         }
     }
 
-    fn start(&mut self, id: ConnectionId, request: RawRequest) -> &mut Turn {
+    fn start(&mut self, id: ConnectionId, request: RawRequest, start: Start) -> &mut Turn {
         let turn = self.turns.entry(id).or_default();
-        self.window.reserve(&request, &mut turn.reserved);
+        self.window.reserve(&request, start, &mut turn.reserved);
         turn.requests.push(request);
         turn
     }
@@ -362,9 +360,7 @@ impl Admission {
         }
         session.executed = session.executed.max(standing.unwrap_or_default().executed);
         // P14: a reused nonce bypasses the queue, so its request must not fill the pool.
-        if request.nonce <= session.executed
-            && !may_bypass(request.bytes, self.window.load.pooled_bytes + self.connections.bytes)
-        {
+        if request.nonce <= session.executed && !self.window.has_space_for_bypassing(request) {
             return Err(REUSED_NONCE_BUSY);
         }
         session.account = self.budgets.admit(now, request, standing, session.executed)?;

@@ -30,4 +30,5 @@ pub use connections::ConnectionId;
 pub use facts::{Busy, Candidate, Executed, Fate, Standing};
 pub use policy::Policy;
 pub use raw_request::RawRequest;
+pub use space::POOL_BYTES;
 pub use window::{Load, Reserved};

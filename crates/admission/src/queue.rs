@@ -88,8 +88,8 @@ pub(crate) struct Queue {
     lanes: [BTreeMap<Rank, FlowKey>; Lane::ALL.len()],
     /// The round that each lane is serving.
     rounds: [u64; Lane::ALL.len()],
-    /// The number of each party's flows in the lanes.
-    flows_of: BTreeMap<Party, u64>,
+    /// The number of each party's flows in the other lanes, and in the lane for large requests.
+    flows_of: [BTreeMap<Party, u64>; 2],
     serial: u64,
     /// The number of waiting requests with normal priority, and with low priority.
     counts: [usize; 2],
@@ -180,7 +180,7 @@ impl Queue {
             Place::Held(arrived) => (&mut self.held, arrived.0),
             Place::In(lane, party) => {
                 // With `k` flows, each of a party's flows is served every `k` rounds.
-                let flows = self.flows_of.entry(party).or_default();
+                let flows = self.flows_of[usize::from(lane == Lane::Large)].entry(party).or_default();
                 *flows += 1;
                 let rounds = match flow.requests.front().filter(|_| lane == Lane::Large) {
                     None => *flows,
@@ -201,8 +201,9 @@ impl Queue {
             Some((Place::Held(_), rank)) => drop(self.held.remove(&rank)),
             Some((Place::In(lane, party), rank)) => {
                 self.lanes[lane as usize].remove(&rank);
-                if let Some(flows @ 2..) = self.flows_of.remove(&party) {
-                    self.flows_of.insert(party, flows - 1);
+                let flows_of = &mut self.flows_of[usize::from(lane == Lane::Large)];
+                if let Some(flows @ 2..) = flows_of.remove(&party) {
+                    flows_of.insert(party, flows - 1);
                 }
             }
             None => {}

@@ -1,25 +1,31 @@
 //! Limits the size of the requests in progress (P14). One request can contain a thousand operations
 //! or a megabyte, so a window that only counted requests could hold many seconds of work.
 
+use crate::facts::Candidate;
 use crate::raw_request::RawRequest;
-use crate::window::Load;
+use crate::window::{Load, Reserved, Start};
 use outvote_types::limits::MAX_REQUEST_BYTES;
 
 /// A request's *size* is its length plus this much for each operation, which has to be executed.
 const OPERATION_SIZE: usize = 128;
 /// A request above this size is *large*. Small ones are limited well enough by their number.
 const SMALL_SIZE_MAX: usize = 16 << 10;
+/// A request up to this size may always reuse a nonce, because P8 limits the number of repeats.
+const FREE_BYPASS_SIZE: usize = 1 << 10;
 /// The lowest limit on the size in progress.
 const LIMIT_MIN: usize = 4 << 20;
 /// The highest limit, which leaves room in the request pool for small requests.
 const LIMIT_MAX: usize = 12 << 20;
-/// B1: the core's `pool_bytes_max`, beyond which the request pool answers "busy".
-const POOL_BYTES: usize = 16 << 20;
+/// B1: the capacity that the request pool needs for the requests that admission control lets in.
+pub const POOL_BYTES: usize = 16 << 20;
 
 #[derive(Debug, Default)]
 pub(crate) struct Space {
     /// The size of the requests that have had their turn, and have not reached the pool yet.
     verifying: usize,
+    /// The same for requests that bypass the queue, because their nonces are already executed. They
+    /// normally cause only a lookup, so they do not delay other requests.
+    bypassing: usize,
     /// The size of the requests that have started in the current period.
     started: usize,
     per_second: u64,
@@ -29,17 +35,23 @@ pub(crate) struct Space {
 }
 
 impl Space {
-    /// Counts a request as in progress, and returns its size.
-    pub(crate) const fn reserve(&mut self, request: &RawRequest) -> usize {
+    /// Counts a request as in progress, until `reserved` is released.
+    pub(crate) const fn reserve(&mut self, request: &RawRequest, start: Start, reserved: &mut Reserved) {
         let size = size(request);
+        if matches!(start, Start::Bypass) {
+            self.bypassing += size;
+            reserved.bypassing_size += size;
+            return;
+        }
         self.owed_to_small = if is_large(request) { size } else { self.owed_to_small.saturating_sub(size) };
         self.started = self.started.saturating_add(size);
         self.verifying += size;
-        size
+        reserved.size += size;
     }
 
-    pub(crate) const fn release(&mut self, size: usize) {
-        self.verifying -= size;
+    pub(crate) const fn release(&mut self, reserved: Reserved) {
+        self.verifying -= reserved.size;
+        self.bypassing -= reserved.bypassing_size;
     }
 
     pub(crate) fn end_period(&mut self, load: &Load, elapsed_us: u64) {
@@ -66,14 +78,15 @@ impl Space {
         self.used(load) < if self.owed_to_small == 0 { 2 * LIMIT_MAX } else { limit }
     }
 
+    /// Returns true if a request that has bypassed the queue may enter the pool.
+    pub(crate) const fn admits_bypassing(&self, load: &Load, request: &Candidate) -> bool {
+        request.bytes + request.operations * OPERATION_SIZE <= FREE_BYPASS_SIZE
+            || self.used(load) + self.bypassing < LIMIT_MAX
+    }
+
     pub(crate) const fn is_pool_full(&self, load: &Load) -> bool {
         self.verifying + load.pooled_bytes > POOL_BYTES - MAX_REQUEST_BYTES
     }
-}
-
-/// Returns true if a request of this length may enter the pool without having waited for space.
-pub(crate) const fn may_bypass(bytes: usize, memory_bytes: usize) -> bool {
-    bytes <= SMALL_SIZE_MAX || memory_bytes < LIMIT_MAX
 }
 
 const fn size(request: &RawRequest) -> usize {

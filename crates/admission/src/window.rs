@@ -3,6 +3,7 @@
 //! Consensus then sees the same load at ten times its capacity as at its capacity. Its blocks stay
 //! quick, so followers can share the verification (C21) and have no reason to suspect the leader.
 
+use crate::facts::Candidate;
 use crate::queue::Lane;
 use crate::raw_request::RawRequest;
 use crate::space::Space;
@@ -49,9 +50,17 @@ pub struct Load {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Reserved {
     requests: usize,
-    /// Executed requests do not count here, because they normally cause only a lookup.
     pub(crate) size: usize,
+    pub(crate) bypassing_size: usize,
     pub(crate) memory_bytes: usize,
+}
+
+/// Why a request starts.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Start {
+    Turn,
+    /// P8: the request needs no turn, because its nonce is already executed.
+    Bypass,
 }
 
 #[derive(Debug, Default)]
@@ -59,7 +68,7 @@ pub(crate) struct Window {
     pub(crate) load: Load,
     /// The number of requests that have had their turn, and have not reached the pool yet.
     verifying: usize,
-    pub(crate) space: Space,
+    space: Space,
     /// The number of turns that higher lanes have had since each lane's last turn.
     passed_over: [usize; Lane::ALL.len()],
     period_began: Instant,
@@ -133,8 +142,13 @@ impl Window {
         self.space.admits_large(&self.load, self.target_us())
     }
 
+    pub(crate) const fn has_space_for_bypassing(&self, request: &Candidate) -> bool {
+        self.space.admits_bypassing(&self.load, request)
+    }
+
     /// Counts a request as in progress, until `reserved` is released.
-    pub(crate) fn reserve(&mut self, request: &RawRequest, reserved: &mut Reserved) {
+    pub(crate) fn reserve(&mut self, request: &RawRequest, start: Start, reserved: &mut Reserved) {
+        self.space.reserve(request, start, reserved);
         self.verifying += 1;
         reserved.requests += 1;
         reserved.memory_bytes += request.memory_bytes();
@@ -142,7 +156,7 @@ impl Window {
 
     pub(crate) const fn release(&mut self, reserved: Reserved) {
         self.verifying -= reserved.requests;
-        self.space.release(reserved.size);
+        self.space.release(reserved);
     }
 
     pub(crate) fn note_turn(&mut self, lane: Lane) {

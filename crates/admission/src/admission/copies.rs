@@ -4,6 +4,7 @@ use super::{Admission, BACKLOG_FROM};
 use crate::queue::Waiting;
 use crate::sessions::Session;
 use crate::space::is_large;
+use crate::window::Start;
 use outvote_types::{Instant, Nonce, PublicKey, Signature};
 
 /// The longest hold of a copy, unless there is a backlog.
@@ -61,7 +62,7 @@ impl Admission {
             if copy.may_skip {
                 self.connections.release(flow.1, copy.request.memory_bytes());
             } else {
-                self.start(flow.1, copy.request);
+                self.start(flow.1, copy.request, Start::Bypass);
             }
             let session = self.sessions.get(&key);
             let (seen, copier) = (session.seen.max(nonce), Some(flow.1));

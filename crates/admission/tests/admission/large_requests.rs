@@ -2,7 +2,7 @@
 
 use crate::fixtures::*;
 use crate::queueing::{FOLLOWING, NOW, replica, send, turns};
-use outvote_admission::{Admission, Fate, Load, RawRequest};
+use outvote_admission::{Admission, Candidate, Fate, Load, RawRequest};
 use outvote_application::Account;
 use std::ops::Range;
 
@@ -110,6 +110,30 @@ fn large_requests_with_executed_nonces_fill_neither_the_window_nor_the_pool() {
     assert_eq!(admission.on_verified(NOW, 0, &reused, None), Ok(()));
 }
 
+// P8
+#[test]
+fn short_requests_with_executed_nonces_cannot_fill_the_pool() {
+    for (bytes, operations) in [(900, 250), (16_000, 1)] {
+        let mut admission = replica(IDLE, 1_000, |_| Account::Author);
+        let reused = Candidate { operations, ..candidate((0, 1), bytes) };
+        send_large(&mut admission, 0, 1..1_000, (bytes, operations));
+        assert!(admission.on_verified(NOW, 0, &reused, None).is_err(), "the others are being verified");
+        finish(&mut admission, 0);
+        admission.on_load(Load { pooled_bytes: 800 * bytes, operations: 800 * operations, ..IDLE });
+        assert!(admission.on_verified(NOW, 0, &reused, None).is_err(), "the others are in the pool");
+        assert_eq!(admission.on_verified(NOW, 1, &candidate((1, 1), 400), None), Ok(()));
+    }
+}
+
+// E5
+#[test]
+fn requests_that_only_wait_take_no_space_from_a_request_with_an_executed_nonce() {
+    let mut admission = leader();
+    send_large(&mut admission, 0, 2..16, LONG);
+    send_large(&mut admission, 1, 1..2, LONG);
+    assert_eq!(admission.on_verified(NOW, 1, &candidate((1, 1), LONG.0), None), Ok(()));
+}
+
 // R16
 #[test]
 fn a_copy_that_has_to_be_verified_stops_waiting_once_it_is_executed() {
@@ -127,9 +151,10 @@ fn many_new_sessions_on_one_connection_get_128_turns_in_each_round() {
     (0..9).for_each(|session| send_large(&mut admission, session, 2..66, MANY_OPERATIONS));
     let first = |session| RawRequest { bytes: vec![0; 3_072], operations: 1_000, ..raw((session, 1)) };
     admission.on_requests(NOW, 9, (100..600).map(first).collect(), true);
-    // After the first window, 288 turns are two rounds of 9 + 128, and part of a third.
-    let given = (0..10).flat_map(|_| finish(&mut admission, 0));
-    assert!((256..=270).contains(&given.filter(|name| name.0 >= 100).count()));
+    assert_eq!(finish(&mut admission, 0).len(), 32);
+    let given: Vec<Name> = (0..13).flat_map(|_| finish(&mut admission, 0)).collect();
+    let new_sessions = |round: &[Name]| round.iter().filter(|name| name.0 >= 100).count();
+    assert_eq!(given.chunks(9 + 128).take(3).map(new_sessions).collect::<Vec<_>>(), [128; 3]);
 }
 
 #[test]

@@ -95,9 +95,9 @@ impl ReplyPolicy {
     }
 
     /// Returns the hint that is sent to clients. It is only advisory, so the fields need not be
-    /// read atomically together. Admission control adds its warning of congestion to results (P5).
-    pub(crate) fn hint(&self) -> Hint {
+    /// read atomically together.
+    pub(crate) fn hint(&self, is_crowded: bool) -> Hint {
         let (view, window_us) = (self.view.load(Ordering::Relaxed), self.window_us.load(Ordering::Relaxed));
-        Hint::new(View(view), window_us, false)
+        Hint::new(View(view), window_us, is_crowded)
     }
 }

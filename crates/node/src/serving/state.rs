@@ -1,7 +1,7 @@
 //! The state shared by all threads and tasks that serve clients.
 
 use super::clients::{
-    PendingReplies, ProvenKeys, QueryBudget, QuerySenders, RecentRequests, STANDING_BYTES_MAX,
+    ConnectionId, PendingReplies, ProvenKeys, QueryBudget, QuerySenders, RecentRequests, STANDING_BYTES_MAX,
     SharedAdmission, SubscriberCount,
 };
 use super::forwarding::ForwardedMessages;
@@ -13,6 +13,7 @@ use crate::process::{
     ReplyPolicy, RetentionHold, SharedStatus, Status,
 };
 use outvote_ledger::ArchivedBlock;
+use outvote_types::client::Hint;
 use outvote_types::{Digest, PublicKey};
 use outvote_util::bounds::Budget;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -129,6 +130,12 @@ impl ServingState {
     /// Returns the account under which this key has recently written, if it has one.
     pub(crate) fn known_account(&self, key: &PublicKey) -> Option<Digest> {
         self.admission.read(|admission, _| admission.known_account(key))
+    }
+
+    /// P5: returns the hint for a connection. A client keeps only the latest hint, so each one must
+    /// repeat a warning of congestion.
+    pub(crate) fn hint_for(&self, id: ConnectionId) -> Hint {
+        self.policy.hint(self.admission.is_crowded_for(id))
     }
 
     /// Returns this node's current identity.

@@ -387,6 +387,7 @@ fn tunables(config: &NodeConfig, is_demo: bool) -> Tunables {
         linger_us: config.batch.linger_us,
         timeout_base_us: config.timeouts.view_ms.saturating_mul(1000),
         pool_requests_max: config.limits.pool_requests,
+        pool_bytes_max: outvote_admission::POOL_BYTES,
         // The demo shows its heartbeats, and people watch it replace an idle leader.
         idle_after_us: (!is_demo).then_some(IDLE_AFTER_US),
         engine_rules_max: outvote_types::EngineRules::LATEST,

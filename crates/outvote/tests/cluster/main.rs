@@ -25,6 +25,7 @@ mod full_disks;
 mod handles;
 mod homes;
 mod http;
+mod large_requests;
 mod liars;
 mod members;
 mod nesting;

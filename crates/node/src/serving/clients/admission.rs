@@ -193,7 +193,7 @@ impl SharedAdmission {
     }
 
     /// P5: returns true if this connection's clients should be told to slow down.
-    pub(super) fn is_crowded_for(&self, id: ConnectionId) -> bool {
+    pub(crate) fn is_crowded_for(&self, id: ConnectionId) -> bool {
         self.is_crowded.load(Ordering::Relaxed)
             || (self.is_crowded_for_low_priority.load(Ordering::Relaxed)
                 && self.read(|admission, _| admission.is_crowded_for(id)))

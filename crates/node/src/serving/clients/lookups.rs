@@ -279,7 +279,7 @@ impl Lookups {
                     by_block.entry(at).or_default().entry((session, nonce)).or_default().insert(id);
                 }
                 // R4: the hint tells the waiting client how long to wait.
-                None => self.send(id, ToClient::NotYet(self.state.policy.hint())),
+                None => self.send(id, ToClient::NotYet(self.state.hint_for(id))),
             }
             self.throttle.rest(&self.state.activity);
         }
@@ -346,7 +346,7 @@ impl Lookups {
         if positions.is_empty() {
             return;
         }
-        send_results(block, reply, self.state.policy.hint(), positions, |message| {
+        send_results(block, reply, self.state.hint_for(id), positions, |message| {
             if self.connections.has_room(id) {
                 self.send(id, message);
             }

@@ -150,7 +150,7 @@ impl Dispatcher {
                 self.connections.open(id, frames);
                 let committee = &self.state.identity().committee.committee;
                 let executed = Sequence(self.state.status.own_executed());
-                let (cluster, hint) = (committee.cluster_id(), self.state.policy.hint());
+                let (cluster, hint) = (committee.cluster_id(), self.state.hint_for(id));
                 self.send(id, ToClient::Welcome { cluster, hint, executed });
             }
             DispatcherJob::Close(id) => self.close(id),
@@ -173,8 +173,9 @@ impl Dispatcher {
             DispatcherJob::Reply(reply) => self.reply(&reply),
             DispatcherJob::Refuse { session, nonce, busy } => self.refuse(session, nonce, busy),
             DispatcherJob::Entered => {
-                let hint = self.state.policy.hint();
-                self.connections.ids().into_iter().for_each(|id| self.send(id, ToClient::NotYet(hint)));
+                for id in self.connections.ids() {
+                    self.send(id, ToClient::NotYet(self.state.hint_for(id)));
+                }
             }
         }
     }

@@ -111,7 +111,7 @@ impl Submitter {
             // While reading is paused, only a write can detect that the client has disconnected.
             if unnotified >= NOTIFY_INTERVAL {
                 unnotified = Duration::ZERO;
-                self.send(ToClient::NotYet(state.policy.hint()));
+                self.send(ToClient::NotYet(state.hint_for(self.id)));
             }
             pause_us = state.admission.step(|admission, now| admission.pause_us(now, self.id));
         }

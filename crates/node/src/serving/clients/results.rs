@@ -31,7 +31,6 @@ impl Dispatcher {
         if wanted.is_empty() {
             return;
         }
-        let hint = self.state.policy.hint();
         // This task must not wait for the disk. A client that misses a result asks for it.
         let Ok(queries) = block.query_positions(|_| Ok(None)) else { return };
         let private = requests_at(&block, &queries);
@@ -45,7 +44,7 @@ impl Dispatcher {
             // others sent it a view without the response, they could outvote the real result.
             let (shown, _) = split_private(&block, &private, positions, &self.state.query_senders, id);
             if !shown.is_empty() {
-                let hint = Hint { is_crowded: self.state.admission.is_crowded_for(id), ..hint };
+                let hint = self.state.hint_for(id);
                 send_results(&block, reply, hint, &shown, |message| self.send(id, message));
             }
         }
