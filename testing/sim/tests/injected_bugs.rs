@@ -120,6 +120,13 @@ fn slowing_down_beside_older_programs_is_caught() {
 }
 
 #[test]
+fn suspecting_a_productive_leader_at_once_is_caught() {
+    is_caught_on(Bug::BusyLeaderSuspected, || {
+        busy_leaders::is_replaced(800_000, 8).then(|| "leader replaced".into())
+    });
+}
+
+#[test]
 fn staying_quiet_while_a_peer_has_a_request_is_caught() {
     is_caught_on(Bug::PeersStayQuiet, quiet::a_request_for_a_frozen_quiet_leader);
 }

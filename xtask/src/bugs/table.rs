@@ -64,6 +64,7 @@ pub const ROWS: &[Row] = &[
     scenario("UnprovenLockKept", "keeping_a_lock_whose_certificate_is_lost_is_caught"),
     scenario("ViewChangeSentOnce", "a_view_change_sent_once_is_caught"),
     scenario("SlowsDownUnasked", "slowing_down_beside_older_programs_is_caught"),
+    scenario("BusyLeaderSuspected", "suspecting_a_productive_leader_at_once_is_caught"),
     scenario("PeersStayQuiet", "staying_quiet_while_a_peer_has_a_request_is_caught"),
     scenario("UnapprovedRulesPrepared", "preparing_a_block_of_unapproved_rules_is_caught"),
     scenario("NestedRequestAdmitted", "admitting_a_nested_request_before_the_switch_is_caught"),

@@ -17,6 +17,8 @@ use outvote_types::{Instant, Rank, Sequence, Vote};
 const SHARED_MAX_US: u64 = 10 * PERFORMANCE_PERIOD_US;
 /// A suspicion of slowness expires after this long without relayed requests, in microseconds.
 const FORGIVEN_US: u64 = 5 * PERFORMANCE_PERIOD_US;
+/// A leader is *productive* if it proposes the requests of this many full blocks per allowance.
+const PRODUCTIVE_BLOCKS: u64 = 2;
 
 /// Speed measurements of the leader and the other replicas.
 #[derive(Debug)]
@@ -24,6 +26,8 @@ pub(crate) struct Performance {
     votes: VoteTimes,
     rounds: Rounds,
     period_at: Instant,
+    /// The number of new requests that the leader has proposed in this period.
+    requests: u64,
     /// The end of the grace period in a new view.
     grace_until: Instant,
     /// When relayed requests were last pending.
@@ -40,6 +44,7 @@ impl Performance {
             votes: VoteTimes::new(n),
             rounds: Rounds::new(now),
             period_at: now,
+            requests: 0,
             grace_until: now.plus(PERFORMANCE_PERIOD_US),
             asked_at: now,
             idle: Vec::new(),
@@ -104,6 +109,7 @@ impl Replica {
     /// `relayed_before` is the number of relayed requests that were outstanding before it.
     pub(crate) fn on_proposed(&mut self, sequence: Sequence, fresh: (usize, usize), relayed_before: usize) {
         let (fresh, bytes) = fresh;
+        self.performance.requests = self.performance.requests.saturating_add(fresh as u64);
         let tunables = &self.config.tunables;
         // P10: a block counts only if it is full or contains relayed requests. N2: a batch is
         // closed when the next request does not fit, so half the byte limit counts as full.
@@ -152,16 +158,19 @@ impl Replica {
         let debt_before = self.proposal_allowance_us();
         let (leader, view) = (self.leader(), self.current.view);
         self.performance.votes.end_period(self.quorum, leader, self.config.me);
-        self.performance.period_at = self.now;
+        let period_us = self.now.since(core::mem::replace(&mut self.performance.period_at, self.now));
         // P11: use the medians of the period just ended. If the leader proposed nothing, there are
         // no samples, so use those of the previous period.
         let debt = self.proposal_allowance_us().or(debt_before);
+        let requests = core::mem::take(&mut self.performance.requests);
+        let required = PRODUCTIVE_BLOCKS.saturating_mul(self.config.tunables.batch_count_max as u64);
+        let is_productive = requests.saturating_mul(debt.unwrap_or(0)) >= required.saturating_mul(period_us);
         self.join_others();
         if self.current.view > view {
             return;
         }
         self.forgive();
-        match self.performance.rounds.evaluate(debt, self.now) {
+        match self.performance.rounds.evaluate(debt, is_productive, self.now) {
             // V10: the leader is on time again.
             SpeedVerdict::InTime if !self.performance.has_joined => self.clear_slow_suspicion(),
             // V5, P10: the leader is too slow.

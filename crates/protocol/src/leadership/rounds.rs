@@ -4,6 +4,7 @@
 use crate::limits::PERFORMANCE_PERIOD_US;
 use alloc::vec::Vec;
 use outvote_types::Instant;
+use outvote_types::injected_bugs::{self, Bug};
 
 /// The minimum number of rounds for a verdict, so that a single delay is tolerated.
 const ROUNDS_MIN: usize = 2;
@@ -45,7 +46,7 @@ impl Lateness {
 /// The verdict on the leader's speed in one period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SpeedVerdict {
-    /// There were too few rounds for a verdict.
+    /// There were too few rounds for a verdict, or a productive leader was late in only one period.
     Nothing,
     /// The leader proposes as fast as its peers vote.
     InTime,
@@ -70,6 +71,8 @@ pub(super) struct Rounds {
     evaluated_at: Instant,
     /// The lateness found by the last verdict.
     before: Lateness,
+    /// Whether the last verdict found that most rounds were late.
+    were_most_late: bool,
 }
 
 impl Rounds {
@@ -81,6 +84,7 @@ impl Rounds {
             open_late: 0,
             evaluated_at: now,
             before: Lateness { rounds: 0, us: 0, of_us: PERFORMANCE_PERIOD_US },
+            were_most_late: false,
         }
     }
 
@@ -103,7 +107,13 @@ impl Rounds {
     }
 
     /// P10: judges a period's rounds against `allowance_us`, the time allowed for each round.
-    pub(super) fn evaluate(&mut self, allowance_us: Option<u64>, now: Instant) -> SpeedVerdict {
+    /// A productive leader may be late in most rounds, but not in two verdicts in a row.
+    pub(super) fn evaluate(
+        &mut self,
+        allowance_us: Option<u64>,
+        is_productive: bool,
+        now: Instant,
+    ) -> SpeedVerdict {
         let late_by =
             |took_us: u64| allowance_us.map(|debt| took_us.saturating_sub(debt)).filter(|us| *us > 0);
         if self.since.is_some_and(|at| late_by(now.since(at)).is_some()) {
@@ -127,11 +137,14 @@ impl Rounds {
             of_us: now.since(core::mem::replace(&mut self.evaluated_at, now)),
         };
         let before = core::mem::replace(&mut self.before, lateness);
+        let are_most_late = missed.saturating_mul(2) > rounds;
+        let were_most_late = core::mem::replace(&mut self.were_most_late, are_most_late);
+        let is_excused = is_productive && !were_most_late && !injected_bugs::is_on(Bug::BusyLeaderSuspected);
         // The leader is slow if most of this second's rounds were late, or if the delays add up to
         // more than half of the last two seconds.
-        if missed.saturating_mul(2) > rounds || lateness.and(before).is_half_the_time() {
+        if (are_most_late && !is_excused) || lateness.and(before).is_half_the_time() {
             SpeedVerdict::Late
-        } else if rounds > 0 {
+        } else if rounds > 0 && !are_most_late {
             SpeedVerdict::InTime
         } else {
             SpeedVerdict::Nothing

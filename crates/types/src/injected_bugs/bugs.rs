@@ -27,6 +27,7 @@ bugs! {
     // Bugs in the consensus rules (`crates/protocol`).
     CommitAfterPrepare: "N14", "A quorum of PREPAREs commits a block";
     SlowsDownUnasked: "T9", "An idle leader stops its heartbeats although a peer has not offered that";
+    BusyLeaderSuspected: "P10", "A productive leader is suspected after one second of late proposals";
     PeersStayQuiet: "T10", "A quiet replica ignores a peer's wish for the normal pace";
     UnapprovedRulesPrepared: "M14", "A block is prepared although an older member cannot decode it";
     NestedRequestAdmitted: "M16", "A nested request enters the pool before the engine rules allow it";

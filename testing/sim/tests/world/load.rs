@@ -184,6 +184,15 @@ fn a_leader_whose_every_other_proposal_is_late_is_replaced() {
     }
 }
 
+// P10
+// Faults: F-L04, F-X08
+#[test]
+fn a_late_leader_is_replaced_only_if_it_stays_late_or_orders_few_requests() {
+    assert!(!busy_leaders::is_replaced(800_000, 8));
+    assert!(busy_leaders::is_replaced(1_800_000, 8), "it stays late");
+    assert!(busy_leaders::is_replaced(800_000, 30), "it orders few requests");
+}
+
 /// P11: all links slow down at once, at various points in the second over which the leader is
 /// measured. Rounds are compared with measurements from the same second. Against the previous
 /// second, all would be late.
