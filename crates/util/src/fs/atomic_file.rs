@@ -183,5 +183,6 @@ impl Draft {
 impl Drop for Draft {
     fn drop(&mut self) {
         self.discard();
+        os::release_temporary(&self.file);
     }
 }

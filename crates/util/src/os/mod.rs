@@ -28,4 +28,4 @@ pub use resources::{
     DiskSpace, disk_space, drop_cached_pages, file_system_type, lower_thread_priority, raise_open_file_limit,
     volume_id,
 };
-pub(crate) use temporary::claim_temporary;
+pub(crate) use temporary::{claim_temporary, release_temporary};

@@ -1,5 +1,6 @@
 //! Creates a temporary file that other processes can tell from the leftover of a crash.
 
+use super::lock::{Operation, apply};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::Path;
@@ -8,7 +9,7 @@ use std::path::Path;
 /// name. Only the holder of the lock may delete or rename the file.
 #[cfg(unix)]
 pub(crate) fn claim_temporary(place: &Path, mode: u32) -> io::Result<Option<File>> {
-    use super::lock::{Operation, apply, open};
+    use super::lock::open;
     use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 
     let is_in_place = |file: &File| {
@@ -19,10 +20,11 @@ pub(crate) fn claim_temporary(place: &Path, mode: u32) -> io::Result<Option<File
     if is_regular_file(place)
         && let Ok(left) = open(place, false)
         && apply(&left, Operation::TryLock).is_ok()
-        && is_in_place(&left)
     {
-        // No process holds the lock, so the file is left over from a crash.
-        fs::remove_file(place)?;
+        // No process holds the lock, so the file is left over from a crash, or was just renamed.
+        let removed = if is_in_place(&left) { fs::remove_file(place) } else { Ok(()) };
+        release_temporary(&left);
+        removed?;
     }
     let file = match File::options().write(true).create_new(true).mode(mode).open(place) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => return Ok(None),
@@ -51,6 +53,14 @@ pub(crate) fn claim_temporary(place: &Path, _mode: u32) -> io::Result<Option<Fil
         Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(None),
         Err(error) if error.kind() == ErrorKind::PermissionDenied && is_taken() => Ok(None),
         created => created.map(Some),
+    }
+}
+
+/// Ends the claim on a temporary file. Closing it would not release its lock while a child process
+/// is between fork and exec, so the finished file would seem to be in use.
+pub(crate) fn release_temporary(file: &File) {
+    if cfg!(unix) {
+        let _ = apply(file, Operation::Unlock);
     }
 }
 

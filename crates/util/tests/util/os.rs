@@ -1,7 +1,7 @@
 //! The calls that differ between systems behave alike on all of them.
 
 use outvote_util::fs::atomic_file::{DRAFT_ENDING, Draft};
-use outvote_util::os::{FileAt as _, is_plain_name, is_reserved_name, with_slashes};
+use outvote_util::os::{FileAt as _, Lock, is_plain_name, is_reserved_name, with_slashes};
 use std::fs;
 use std::io::{ErrorKind, Write as _};
 use std::path::Path;
@@ -14,6 +14,18 @@ fn a_read_at_an_offset_sees_gaps_as_zeros_and_stops_at_the_end() {
     assert_eq!(&bytes, b"\0\0ab\x09");
     assert_eq!(file.read_up_to_at(&mut bytes, 70).unwrap(), 0);
     assert_eq!(file.read_exact_at(&mut bytes, 1).unwrap_err().kind(), ErrorKind::UnexpectedEof);
+}
+
+#[test]
+fn a_finished_file_is_unlocked_even_if_a_child_process_has_inherited_its_draft() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("a");
+    let draft = Draft::begin(&path, 0o600).unwrap();
+    // A duplicate shares the lock in the same way as a forked child's descriptor.
+    let _inherited = draft.file().try_clone().unwrap();
+    draft.keep().unwrap();
+    drop(draft);
+    assert!(Lock::for_path(&path).unwrap().try_lock().is_ok());
 }
 
 #[test]
