@@ -47,9 +47,9 @@ test('the web app names who could read an unencrypted private room, and who coul
   await look('served');
 
   // Mira's machine claims to be that of Jonas, who is in the room.
-  await noor.route(`${cluster.url(0)}/api/v1/cluster`, async (route) =>
-    route.fulfill({ json: { ...((await (await route.fetch()).json()) as object), me: 1 } }),
-  );
+  const clusterUrl = `${cluster.url(0)}/api/v1/cluster`;
+  const genuine = (await (await noor.request.get(clusterUrl)).json()) as object;
+  await noor.route(clusterUrl, (route) => route.fulfill({ json: { ...genuine, me: 1 } }));
   await Promise.all([noor.waitForResponse('**/profiles'), noor.reload()]);
   await title(noor).click();
   await expect(noor.locator('.readers')).toContainText('may be somebody who is not in this room');
