@@ -58,7 +58,7 @@ pub struct Admission {
     budgets: Budgets,
     turns: BTreeMap<ConnectionId, Turn>,
     protected_until: Instant,
-    /// P16: until when the committed blocks show that the leader is working.
+    /// P16: until when the committed blocks show that the leader is working through a backlog.
     leader_works_until: Instant,
     /// The moving average of the time that requests wait, except for those with low priority.
     wait_us: u64,
@@ -399,6 +399,7 @@ impl Admission {
                 continue;
             }
             let mut session = self.sessions.get(&key);
+            let is_first = session.executed == Nonce(0);
             session.executed = session.executed.max(nonce);
             self.sessions.set(key, session);
             // With twice the threshold, clients that start together never hold each other back.
@@ -406,7 +407,12 @@ impl Admission {
                 self.protected_until = now.plus(PROTECTED_US);
             }
             if let Some(id) = session.owner.or(session.copier) {
-                self.connections.earn_credit(id, self.is_newcomer(now, &session));
+                let is_newcomer = self.is_newcomer(now, &session);
+                self.connections.earn_credit(id, is_newcomer);
+                if is_first && !is_newcomer && self.queue.shares_connections_turn(&(key, id)) {
+                    // P14: a session with a history has its own turn.
+                    self.reschedule(now, (key, id));
+                }
             }
         }
         self.budgets.expire_reservations(now);

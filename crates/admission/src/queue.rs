@@ -112,6 +112,11 @@ impl Queue {
         !self.lanes[lane as usize].is_empty()
     }
 
+    pub(crate) fn shares_connections_turn(&self, key: &FlowKey) -> bool {
+        let place = self.flows.get(key).and_then(|flow| flow.place);
+        matches!(place, Some((Place::In(Lane::Regular, Party::Connection(_)), _)))
+    }
+
     pub(crate) fn oldest_held(&self) -> Option<(Instant, FlowKey)> {
         self.held.first_key_value().map(|((arrived, _), key)| (Instant(*arrived), *key))
     }

@@ -25,7 +25,10 @@ const SCORE_MAX: usize = SCORE_TRUSTED + 4 * PENALTY - 1;
 /// The maximum number of votes that are timed at once, per replica in the committee.
 const TIMED_PER_REPLICA: usize = 16;
 /// The longest wait is the initial view timeout divided by this number.
-const WAITS_PER_VIEW_TIMEOUT: u64 = 10;
+const WAITS_PER_VIEW_TIMEOUT: u64 = 4;
+/// A wait may exceed this replica's expected verification time by the initial view timeout divided
+/// by this number.
+const DELAYS_PER_VIEW_TIMEOUT: u64 = 15;
 /// A verifier may take this many times as long as this replica expects to need. On a saturated
 /// machine, the time varies so much that a smaller factor makes honest verifiers seem late.
 const WAIT_FACTOR: u64 = 3;
@@ -43,6 +46,7 @@ pub(crate) struct Delegation {
     signatures_min: usize,
     slack_us: u64,
     wait_max_us: u64,
+    delay_max_us: u64,
     /// The moving average of the time that verifying a proposal takes here, per signature. It
     /// includes the time in the queue, and is 0 before the first measurement.
     signature_ns: u64,
@@ -57,6 +61,7 @@ impl Delegation {
             signatures_min: tunables.delegation_signatures_min.map_or(usize::MAX, |min| min.max(1)),
             slack_us: tunables.delegation_slack_us,
             wait_max_us: tunables.timeout_base_us / WAITS_PER_VIEW_TIMEOUT,
+            delay_max_us: tunables.timeout_base_us / DELAYS_PER_VIEW_TIMEOUT,
             signature_ns: 0,
             scores: vec![SCORE_INITIAL; n],
             awaited: Vec::new(),
@@ -95,16 +100,18 @@ impl Delegation {
         let wait_us = verifying_us.saturating_mul(WAIT_FACTOR).saturating_add(self.slack_us);
         // A wait that ends too soon costs little, because the endorsement can still overtake this
         // replica's own verification.
-        let due = now.plus(wait_us.min(self.wait_max_us));
+        let due = now.plus(wait_us.min(verifying_us.saturating_add(self.delay_max_us)).min(self.wait_max_us));
         // The replica does not wait for a vote that it cannot time, which could be late for free.
         let room = TIMED_PER_REPLICA * self.scores.len() - self.awaited.len();
-        let verifiers = rules.other_verifiers(header).filter(|all| all.len() <= room);
+        // While followers relay requests, they all verify every block, and honest verifiers are
+        // slow. Timing those would keep them distrusted long after the overload.
+        let may_time = |all: &Vec<ReplicaId>| all.len() <= room && rules.may_await_endorsement();
+        let verifiers = rules.other_verifiers(header).filter(may_time);
         for verifier in verifiers.iter().flatten().copied() {
             self.awaited.push(AwaitedVote { verifier, rank, id, due });
         }
         let is_trusted = |verifier: &ReplicaId| self.scores[verifier.index()] >= SCORE_TRUSTED;
-        let may_wait =
-            rules.may_await_endorsement() && verifiers.is_some_and(|all| all.iter().all(is_trusted));
+        let may_wait = verifiers.is_some_and(|all| all.iter().all(is_trusted));
         // A replica that gets the proposal after its endorsement has nothing to wait for.
         (may_wait || rules.is_endorsed(rank, id)).then_some(due)
     }

@@ -190,12 +190,7 @@ impl Pool {
         if pending.is_sent && !pending.is_broadcast {
             self.fastest_us = self.fastest_us.min(now.since(pending.sent_at));
         }
-        state.on_outcome(
-            now,
-            pending.sent_at,
-            self.links.is_congested_since(pending.sent_at),
-            self.fastest_us,
-        );
+        state.on_outcome(now, &pending, self.links.is_congested_since(pending.sent_at), self.fastest_us);
         self.timers.cancel(pending.timer_at, Timer::Request(request_id.session, request_id.nonce.0));
         Some(pending)
     }

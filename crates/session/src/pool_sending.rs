@@ -191,11 +191,16 @@ impl Pool {
     pub(crate) fn on_request_timer(&mut self, now: Instant, request_id: RequestId) {
         let (max, deadline_ms) = (self.tunables.retransmit_max_ms, self.deadline_ms());
         let retry_timeout_ms = self.tunables.retry_timeout_for(self.links.view_timeout_ms());
-        let Some(pending) =
-            self.sessions.get_mut(&request_id.session).and_then(|l| l.pending.get_mut(&request_id.nonce))
-        else {
-            return;
-        };
+        let Some(state) = self.sessions.get_mut(&request_id.session) else { return };
+        let advanced_at = state.advanced_at(request_id.nonce);
+        let Some(pending) = state.pending.get_mut(&request_id.nonce) else { return };
+        // The period is limited, or a lying leader could keep a request from most followers.
+        let excused = pending.sent_at..=after_ms(pending.sent_at, retry_timeout_ms);
+        if let Some(at) = advanced_at.filter(|at| excused.contains(at)) {
+            // P5: the request is probably only waiting for its turn, so copies would just add load.
+            pending.broadcast_at = pending.broadcast_at.max(after_ms(at, retry_timeout_ms / 2));
+            pending.resend_at = pending.resend_at.max(after_ms(at, self.tunables.retransmit_ms));
+        }
         let never = Instant(u64::MAX);
         if now >= pending.deadline {
             // R4: extend the deadline if the view timeout has grown since the request was

@@ -43,6 +43,8 @@ pub(crate) struct SessionState {
     pub(crate) pending: BTreeMap<Nonce, Pending>,
     late: BTreeMap<Nonce, Outcome>,
     window: CongestionWindow,
+    /// P5: the nonce and the time of the latest outcome that arrived during congestion.
+    advanced: Option<(Nonce, Instant)>,
     pub(crate) has_queue_timer: bool,
     pub(crate) unsalted: Unsalted,
     /// In crash-tolerant mode, the replicas from which the pool has subscribed to this session's
@@ -63,6 +65,7 @@ impl SessionState {
             pending: BTreeMap::new(),
             late: BTreeMap::new(),
             window: CongestionWindow::default(),
+            advanced: None,
             has_queue_timer: false,
             unsalted: Unsalted::default(),
             watched_by: ReplicaSet::default(),
@@ -257,15 +260,27 @@ impl SessionState {
         self.window.on_rejection(now, self.sent_count());
     }
 
-    /// Updates the congestion window for the outcome of a request sent at `sent_at`. `is_congested`
-    /// is true if the replicas reported congestion.
-    pub(crate) fn on_outcome(&mut self, now: Instant, sent_at: Instant, is_congested: bool, fastest_us: u64) {
+    /// Updates the congestion window for the outcome of a request. `is_congested` is true if the
+    /// replicas reported congestion.
+    pub(crate) fn on_outcome(
+        &mut self,
+        now: Instant,
+        decided: &Pending,
+        is_congested: bool,
+        fastest_us: u64,
+    ) {
         if is_congested {
+            self.advanced = Some((decided.request.body.nonce, now));
             // Add one for the request that has just finished.
-            self.window.on_congestion(now, sent_at, self.sent_count() + 1, fastest_us);
+            self.window.on_congestion(now, decided.sent_at, self.sent_count() + 1, fastest_us);
         } else {
             self.window.grow(now);
         }
+    }
+
+    /// P5: returns when this request last moved up in the queue of a congested cluster.
+    pub(crate) fn advanced_at(&self, nonce: Nonce) -> Option<Instant> {
+        self.advanced.filter(|(earlier, _)| *earlier < nonce).map(|(_, at)| at)
     }
 
     /// Makes a nonce available again after its request failed without using it.

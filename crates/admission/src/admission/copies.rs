@@ -20,7 +20,7 @@ impl Admission {
     pub(super) fn hold_ends(&self, arrived: Instant) -> Instant {
         let relay_after_us = self.window.load.relay_after_us;
         let usual = arrived.plus(relay_after_us.min(HOLD_MAX_US));
-        if relay_after_us == 0 || self.queue.regulars() + self.queue.low_priority() < BACKLOG_FROM {
+        if relay_after_us == 0 {
             return usual;
         }
         self.leader_works_until.min(arrived.plus(self.policy.backlog_hold_us)).max(usual)
@@ -32,6 +32,8 @@ impl Admission {
         now: Instant,
         requests: impl Iterator<Item = (PublicKey, Nonce, Signature)>,
     ) {
+        // The queue is shortest just after a commit, which does not mean that the backlog is over.
+        let has_backlog = self.queue.regulars() + self.queue.low_priority() >= BACKLOG_FROM;
         let mut count = 0;
         for (session, nonce, signature) in requests {
             self.drop_copies(now, (session, nonce, &signature), false);
@@ -39,7 +41,7 @@ impl Admission {
         }
         let each_us = self.window.load.relay_after_us;
         let earned_us = each_us.saturating_mul(count / USEFUL_REQUESTS).min(each_us.max(USEFUL_MAX_US));
-        if earned_us > 0 {
+        if has_backlog && earned_us > 0 {
             self.leader_works_until = self.leader_works_until.max(now.plus(earned_us));
         }
     }

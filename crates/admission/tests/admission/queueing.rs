@@ -121,6 +121,29 @@ fn a_large_block_extends_the_hold_in_proportion_unless_this_replica_becomes_the_
     }
 }
 
+// P16
+#[test]
+fn a_block_that_ends_a_backlog_still_extends_the_hold_but_the_next_one_does_not() {
+    let mut admission = follower();
+    send(&mut admission, 1, 2..202);
+    admission.on_committed(NOW, (2..102).map(|nonce| signed((1, nonce))));
+    admission.on_committed(NOW.plus(2 * HOLD_US - 1), (102..152).map(|nonce| signed((1, nonce))));
+    assert_eq!(admission.wake_at(), Some(NOW.plus(2 * HOLD_US)));
+}
+
+// P14
+#[test]
+fn a_new_session_gets_its_own_turn_after_its_first_request_unless_established_ones_are_protected() {
+    for (others_nonce, second) in [(1, 199), (128, 101)] {
+        let mut admission = replica(FULL, others_nonce, |_| Account::Author);
+        admission.on_verified(NOW, 1, &candidate((199, 1), 1), Some(Standing::default())).unwrap();
+        admission.on_requests(NOW, 1, (100..200).map(|session| raw((session, 2))).collect(), true);
+        admission.on_executed(NOW, NOW, &[executed((199, 1), 0, Fate::Succeeded)]);
+        admission.on_load(Load { pooled: FULL.pooled - 2, ..FULL });
+        assert_eq!(turns(&mut admission, 0), [(100, 2), (second, 2)]);
+    }
+}
+
 // P9, P16
 #[test]
 fn only_a_proven_connection_has_its_first_copy_for_a_known_session_held() {

@@ -249,8 +249,8 @@ fn a_block_is_verified_once_its_endorsement_is_overdue() {
 
 // C21
 #[test]
-fn the_wait_grows_with_the_block_up_to_50_ms() {
-    for (signatures, wait_us) in [(130, 49_750), (131, 50_000), (401, 50_000)] {
+fn the_wait_exceeds_the_verification_by_at_most_33_ms_and_ends_after_125_ms() {
+    for (signatures, wait_us) in [(129, 49_375), (130, 49_583), (400, 83_333), (800, 125_000)] {
         let mut follower = Follower::warmed_up(4);
         let requests = (1..=signatures).map(|nonce| follower.family.request(1, nonce, b"many"));
         follower.hear_proposal(requests.collect());
@@ -373,6 +373,20 @@ fn a_follower_that_times_the_leader_does_not_wait() {
     assert_eq!(follower.jobs.len(), 1);
     follower.hear_proposal(follower.requests(SIGNATURES_MIN));
     assert_eq!(follower.jobs.len(), 2);
+}
+
+// C21
+#[test]
+fn a_verifier_is_not_penalised_while_the_follower_times_the_leader() {
+    let mut follower = Follower::warmed_up(4);
+    let ignored = follower.family.request(200, 1, b"ignored");
+    let verified = outvote_crypto::Checker::own_request(ignored.clone());
+    follower.step(Event::HeldRequests(vec![(Instant(1), verified)]));
+    assert_eq!(follower.waits_for_replica_1(5, |_| true), [false; 5]);
+    let propose = follower.hear_proposal(vec![ignored]);
+    follower.finish_jobs();
+    follower.hear_votes(&propose);
+    assert_eq!(follower.waits_for_replica_1(1, |_| false), [true]);
 }
 
 // B1

@@ -162,6 +162,45 @@ fn a_rejected_session_recovers_its_initial_limit_despite_congestion() {
     );
 }
 
+// P5, R4
+// Faults: F-X08
+#[test]
+fn only_an_earlier_outcome_during_congestion_postpones_resending_a_request() {
+    for (warnings, finished, broadcast_ms) in [(2, 0, 1_450), (1, 0, 750), (2, 1, 750)] {
+        let mut cluster = Cluster::new(4);
+        let mut session = session(&cluster);
+        for text in ["first", "second"] {
+            let _ = session.submit(at(0), vec![operation(text)]).unwrap();
+        }
+        let requests: Vec<_> = session.drain().into_iter().flat_map(requests_in).collect();
+        let crowded = Hint { view: View(0), window_ms: 500, is_crowded: true };
+        for replica in 2..2 + warnings {
+            session.on_message(at(1), ReplicaId(replica), ToClient::NotYet(crowded));
+        }
+        finish(&mut cluster, &mut session, &requests[finished], 700);
+        assert_eq!(submitted(&tick_to(&mut session, broadcast_ms - 1)), []);
+        assert_eq!(submitted(&tick_to(&mut session, broadcast_ms)).len(), 4);
+    }
+}
+
+// P5, R4
+#[test]
+fn a_leader_that_commits_requests_slowly_cannot_keep_postponing_a_broadcast() {
+    let mut cluster = Cluster::new(4);
+    let mut session = session(&cluster);
+    for _ in 0..4 {
+        let _ = session.submit(at(0), vec![operation("x")]).unwrap();
+    }
+    let requests: Vec<_> = session.drain().into_iter().flat_map(requests_in).collect();
+    let crowded = Hint { view: View(0), window_ms: 500, is_crowded: true };
+    (2..4).for_each(|replica| session.on_message(at(1), ReplicaId(replica), ToClient::NotYet(crowded)));
+    for (request, now) in requests.iter().zip([700, 1_400, 2_100]) {
+        assert_eq!(submitted(&tick_to(&mut session, now)), []);
+        finish(&mut cluster, &mut session, request, now);
+    }
+    assert_eq!(submitted(&tick_to(&mut session, 2_150)).len(), 4);
+}
+
 // P5: a thousand new clients do not send a thousand full windows at once.
 #[test]
 fn a_new_session_starts_with_four_requests_and_gains_two_for_each_completed_one() {
