@@ -277,6 +277,7 @@ impl<'a> Experiment<'a> {
     async fn overload(&mut self, report: &mut RowReport) -> Result<(), BenchError> {
         let (plan, committee) = (self.setting.plan, self.committee.clone());
         report.attack_s = plan.attack.as_secs_f64();
+        let prepared = HonestLoad::prepare_overload(&committee).await?;
         let calm = Arc::new(Recorder::with_samples());
         let mut users = HonestLoad::at_rate(&committee, self.setting.rate, &calm).await?;
         users.run_for(WARM_UP).await?;
@@ -292,7 +293,7 @@ impl<'a> Experiment<'a> {
         report.baseline_cpu = meter.stop(&self.cluster);
         drop(users);
         let views_before = self.cluster.view(&[]).await?;
-        let mut users = HonestLoad::overload(&committee, self.setting.saturation, &recorder).await?;
+        let mut users = HonestLoad::overload(prepared, self.setting.saturation, &recorder)?;
         // Warm up these new clients, as those of the baseline were.
         users.run_for(WARM_UP).await?;
         let begun = Instant::now();

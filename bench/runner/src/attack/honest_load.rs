@@ -41,27 +41,31 @@ impl HonestLoad {
         rate: f64,
         recorder: &Arc<Recorder>,
     ) -> Result<Self, BenchError> {
-        Self::open(committee, USERS, rate, recorder).await
+        Self::open(signed_up(committee, USERS).await?, rate, recorder)
+    }
+
+    /// Connects the clients for [`Self::overload`], and signs the requests that fill their windows.
+    /// That takes seconds on the cores that the replicas share, so it must precede the measurement.
+    /// The clients then sign one request for each result, as those of the baseline do.
+    pub(crate) async fn prepare_overload(committee: &CommitteeFile) -> Result<Vec<Worker>, BenchError> {
+        let mut workers = signed_up(committee, MANY_USERS).await?;
+        workers.iter_mut().for_each(|worker| worker.sign_ahead(NONCE_WINDOW as usize));
+        Ok(workers)
     }
 
     /// Starts an open loop at ten times the maximum throughput.
-    pub(crate) async fn overload(
-        committee: &CommitteeFile,
+    pub(crate) fn overload(
+        workers: Vec<Worker>,
         saturation: f64,
         recorder: &Arc<Recorder>,
     ) -> Result<Self, BenchError> {
-        Self::open(committee, MANY_USERS, saturation * 10.0, recorder).await
+        Self::open(workers, saturation * 10.0, recorder)
     }
 
-    async fn open(
-        committee: &CommitteeFile,
-        users: usize,
-        rate: f64,
-        recorder: &Arc<Recorder>,
-    ) -> Result<Self, BenchError> {
-        let (workers, is_over) = (signed_up(committee, users).await?, Arc::<AtomicBool>::default());
+    fn open(workers: Vec<Worker>, rate: f64, recorder: &Arc<Recorder>) -> Result<Self, BenchError> {
+        let is_over = Arc::<AtomicBool>::default();
         let stop = Arc::clone(&is_over);
-        let schedules = open(users, rate, move |_| stop.load(Ordering::Relaxed))?;
+        let schedules = open(workers.len(), rate, move |_| stop.load(Ordering::Relaxed))?;
         Ok(Self::begin(workers, schedules, NONCE_WINDOW as usize, recorder, is_over))
     }
 

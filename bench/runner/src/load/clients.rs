@@ -8,7 +8,8 @@ use crate::options::Options;
 use outvote_client::{Client, ClientConfig, ClientError, CommitteeFile, Outcome, SessionKey, Submission};
 use outvote_crypto::{KeyPair, Keyring, sign_request};
 use outvote_kv::KvAnswer;
-use outvote_types::{BoundedVec, Domain, Nonce, RequestBody};
+use outvote_types::{BoundedVec, Domain, Nonce, Request, RequestBody};
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
@@ -78,6 +79,7 @@ pub(crate) struct Worker {
     made: u64,
     operations: usize,
     payloads: Payloads,
+    signed_ahead: VecDeque<Request>,
 }
 
 /// Creates the workers. If `whole` is set, it first waits until every replica is reachable.
@@ -107,6 +109,7 @@ pub(crate) async fn workers(
                 made: 0,
                 operations: options.signatures.operations(),
                 payloads: payloads.clone(),
+                signed_ahead: VecDeque::new(),
             });
         }
     }
@@ -114,13 +117,7 @@ pub(crate) async fn workers(
 }
 
 impl Worker {
-    /// Signs the next request on the current thread, and returns a future that awaits and records
-    /// its outcome.
-    fn request(
-        &mut self,
-        intended: Instant,
-        recorder: Arc<Recorder>,
-    ) -> impl Future<Output = Result<(), BenchError>> + Send + use<> {
+    fn sign_next(&mut self) -> Request {
         let first = self.made;
         self.made += self.operations as u64;
         let number = self.number as u64;
@@ -129,6 +126,24 @@ impl Worker {
         let request =
             sign_request(&*self.key, &self.domain, RequestBody { session, nonce: self.nonce, operations });
         self.nonce = self.nonce.next();
+        request
+    }
+
+    /// Signs the next `count` requests now, instead of when they start.
+    pub(crate) fn sign_ahead(&mut self, count: usize) {
+        for _ in 0..count {
+            let request = self.sign_next();
+            self.signed_ahead.push_back(request);
+        }
+    }
+
+    /// Starts the next request, and returns a future that awaits and records its outcome.
+    fn request(
+        &mut self,
+        intended: Instant,
+        recorder: Arc<Recorder>,
+    ) -> impl Future<Output = Result<(), BenchError>> + Send + use<> {
+        let request = self.signed_ahead.pop_front().unwrap_or_else(|| self.sign_next());
         let (client, number) = (self.client.clone(), self.number);
         let submission = client.start_signed(request);
         async move {
