@@ -22,6 +22,7 @@ import {
   write,
 } from '../support/page.ts';
 import { test } from '../support/real.ts';
+import { workPerSecond } from '../support/work.ts';
 
 const checked = (page: Page) => page.locator('[data-check=checked]');
 const marker = (page: Page, replica: number | undefined) => page.locator(`.pop.machines [data-replica="${replica}"]`);
@@ -217,25 +218,22 @@ test('older messages load when the user scrolls up', async ({ person }) => {
   await expect(lines(page, 'line 0')).toBeVisible();
 });
 
-test('an idle page uses next to no processor time', async ({ person }) => {
+test('an idle page draws nothing, and runs little code', async ({ person, browser }) => {
   const page = await person(0, 'idler');
   await page.emulateMedia({ reducedMotion: 'no-preference' });
-  const session = await page.context().newCDPSession(page);
-  await session.send('Performance.enable', { timeDomain: 'threadTicks' });
-  const busySeconds = async () => {
-    const { metrics } = await session.send('Performance.getMetrics');
-    return metrics.find((metric) => metric.name === 'TaskDuration')?.value ?? Number.NaN;
-  };
   await post(page, 'silence, please');
   // Where replicas had something to tell meanwhile, as of another leader on a busy machine, the
   // page was not idle.
-  await expect
-    .poll(async () => {
-      const before = await busySeconds();
-      await page.waitForTimeout(4_000);
-      return (await busySeconds()) - before;
-    })
-    .toBeLessThan(0.1);
+  await expect(async () => {
+    const { renderings, callbacks, calls } = await workPerSecond(browser, page);
+    expect(renderings).toBe(0);
+    expect(await page.evaluate(() => document.getAnimations().length)).toBe(0);
+    // The page checks its state four times a second, and verifies the replicas' status statements.
+    // That takes about two thirds of these limits.
+    expect(Math.min(callbacks, calls)).toBeGreaterThan(0);
+    expect(callbacks).toBeLessThan(75);
+    expect(calls).toBeLessThan(50_000);
+  }).toPass({ timeout: 60_000 });
 });
 
 test('a replica told to lie is outvoted, the evidence opens, and the chat goes on', async ({ person, demo }) => {
