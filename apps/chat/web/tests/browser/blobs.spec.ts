@@ -114,11 +114,25 @@ async function expectRange(page: Page, first: number, last: number): Promise<voi
   expect(response).toEqual([206, `bytes ${first}-${last}/${SONG.length}`, [...SONG.subarray(first, last + 1)]]);
 }
 
+/** Runs in the page. Makes the worker's reply arrive before the worker has claimed the tab. */
+function replyBeforeClaim(): void {
+  const post = ServiceWorker.prototype.postMessage;
+  ServiceWorker.prototype.postMessage = function (message, ports) {
+    if (message === 'claim') {
+      (ports as MessagePort[])[0]?.postMessage(true);
+      setTimeout(() => post.call(this, message), 500);
+    } else {
+      post.call(this, message, ports as StructuredSerializeOptions);
+    }
+  };
+}
+
 async function streamAfterHardReload(page: Page): Promise<void> {
   const devTools = await page.context().newCDPSession(page);
   await Promise.all([page.waitForEvent('load'), devTools.send('Page.reload', { ignoreCache: true })]);
   expect(await page.evaluate(() => navigator.serviceWorker.controller)).toBeNull();
   await page.evaluate(stretchMediaTimeouts);
+  await page.evaluate(replyBeforeClaim);
   await page.getByRole('button', { name: 'Play song.wav' }).click();
   const audio = page.locator('audio');
   const position = () => audio.evaluate(({ currentTime }: HTMLAudioElement) => currentTime);

@@ -180,12 +180,8 @@ export class Engines {
     const settings = join(this.#home, '.config/gtk-3.0');
     await mkdir(settings, { recursive: true });
     await writeFile(join(settings, 'settings.ini'), '[Settings]\ngtk-enable-animations=false\ngtk-cursor-blink=false\n');
-    this.#spawn('WebKitWebDriver', [`--port=${port}`], {
-      DISPLAY: `:${Number(display)}`,
-      NO_AT_BRIDGE: '1',
-      WEBKIT_DISABLE_DMABUF_RENDERER: '1',
-      WEBKIT_DISABLE_COMPOSITING_MODE: '1',
-    });
+    // Compositing must stay on. Without it, WebKit can deadlock when it pauses a video to buffer.
+    this.#spawn('WebKitWebDriver', [`--port=${port}`], { DISPLAY: `:${Number(display)}`, NO_AT_BRIDGE: '1' });
     const args = ['--automation', `--proxy=${this.#proxy}`, '--geometry=1100x800', '--enable-mock-capture-devices=true'];
     return overHttp(port, { ...CAPABILITIES, 'webkitgtk:browserOptions': { binary: miniBrowser(), args } });
   }

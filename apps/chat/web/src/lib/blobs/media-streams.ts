@@ -19,7 +19,14 @@ async function claimTab(): Promise<boolean> {
   const { active } = known?.scope === scope && known.active !== null ? known : await registerWorker();
   return new Promise((resolve) => {
     const { port1, port2 } = new MessageChannel();
-    port1.onmessage = () => resolve(true);
+    port1.onmessage = () => {
+      // The reply can overtake the change of controller, and until then requests bypass the worker.
+      if (serviceWorker.controller === active) {
+        resolve(true);
+      } else {
+        serviceWorker.addEventListener('controllerchange', () => resolve(true), { once: true });
+      }
+    };
     active?.postMessage(CLAIM, [port2]);
     setTimeout(resolve, CLAIM_MS, false);
   });

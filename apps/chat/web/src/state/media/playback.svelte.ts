@@ -2,6 +2,7 @@
 
 import type { FileReference } from '../../lib/chat/content.ts';
 import { hasAudioFocus, takeAudioFocus } from '../../lib/media/audio-focus.ts';
+import { resumeStalls } from '../../lib/media/stalls.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { Download } from './download.svelte.ts';
 
@@ -18,6 +19,7 @@ export class Playback {
   #element: HTMLMediaElement | null = null;
   #isClosed = false;
   #wasOpened = false;
+  #stopWatching: (() => void) | null = null;
 
   constructor(chat: Chat, room: string, file: FileReference) {
     this.download = new Download(chat, room, file);
@@ -28,7 +30,7 @@ export class Playback {
   async play(element: HTMLMediaElement, seconds = 0): Promise<void> {
     takeAudioFocus(this);
     // The element's own controls and the keyboard's media keys can also start it.
-    [this.#element, element.onplay] = [element, () => takeAudioFocus(this)];
+    [this.#element, element.onplay] = [element, () => this.#onPlay(element)];
     // A file that has ended is loaded again, because Chromium cannot seek in Firefox's recordings.
     if (this.#url === null || this.failure !== null || element.ended) {
       this.failure = null;
@@ -53,8 +55,15 @@ export class Playback {
 
   close(): void {
     this.#isClosed = true;
+    this.#stopWatching?.();
     this.download.cancel();
     URL.revokeObjectURL(this.#url ?? '');
+  }
+
+  #onPlay(element: HTMLMediaElement): void {
+    takeAudioFocus(this);
+    this.#stopWatching?.();
+    this.#stopWatching = resumeStalls(element, navigator.userAgent);
   }
 
   async #load(): Promise<string | null> {

@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-CkBy1_V9.js";
