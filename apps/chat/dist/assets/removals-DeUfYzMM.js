@@ -1,1 +1,0 @@
-export{checkRemovals}from"./lazy-CkBy1_V9.js";
