@@ -20,6 +20,8 @@ mod log_misdirected;
 mod lying_disks;
 mod promises;
 mod rewrite;
+#[cfg(target_os = "linux")]
+mod rewrite_faults;
 mod state;
 mod state_file;
 
