@@ -32,5 +32,5 @@ pub use host::{clock_library, raise_open_file_limit};
 pub use ports::{LINKS_ABOVE, free_ports, reserve_ports};
 #[cfg(feature = "program")]
 pub use program::*;
-pub use skipped::cannot_be_done_here;
+pub use skipped::{can_trace, cannot_be_done_here};
 pub use wait::{holds_within, holds_within_async, until, until_async};

@@ -3,7 +3,7 @@
 
 use crate::PROGRAM;
 use outvote_testkit::{
-    PATIENCE, Running, Stage, all_reach_each_other, cannot_be_done_here, chat_goes_on, ended, until,
+    PATIENCE, Running, Stage, all_reach_each_other, can_trace, chat_goes_on, ended, until,
 };
 use std::process::Command;
 
@@ -13,13 +13,6 @@ const FIRST_FAILURE: usize = 15;
 const FIRST_FULL_WRITE: usize = 40;
 /// So many messages surely take more flushes than that.
 const MESSAGES_MAX: usize = 200;
-
-pub(crate) fn can_trace() -> bool {
-    Command::new("strace")
-        .args(["-qq", "-o", "/dev/null", "true"])
-        .status()
-        .is_ok_and(|status| status.success())
-}
 
 /// A replica whose system calls fail as `inject` says. They are logged to `calls.txt` in its
 /// directory.
@@ -85,9 +78,8 @@ fn fails_and_comes_back(inject: &str, words: &[&str]) {
 // has discarded.
 #[test]
 fn a_replica_whose_fsync_fails_exits_with_a_fix_and_restarts_without_data_loss() {
-    if !can_trace() {
-        let test = "a_replica_whose_fsync_fails_exits_with_a_fix_and_restarts_without_data_loss";
-        return cannot_be_done_here(test, "strace, and the right to trace a process");
+    if !can_trace("a_replica_whose_fsync_fails_exits_with_a_fix_and_restarts_without_data_loss") {
+        return;
     }
     let inject = format!("fsync,fdatasync:error=EIO:when={FIRST_FAILURE}+");
     fails_and_comes_back(&inject, &["replica-3/data", "Input/output error", "check the disk", "start again"]);
@@ -97,9 +89,8 @@ fn a_replica_whose_fsync_fails_exits_with_a_fix_and_restarts_without_data_loss()
 // D20: a partial write counts as a failed write.
 #[test]
 fn a_replica_whose_disk_fills_up_exits_with_a_fix_and_restarts_once_there_is_space() {
-    if !can_trace() {
-        let test = "a_replica_whose_disk_fills_up_exits_with_a_fix_and_restarts_once_there_is_space";
-        return cannot_be_done_here(test, "strace, and the right to trace a process");
+    if !can_trace("a_replica_whose_disk_fills_up_exits_with_a_fix_and_restarts_once_there_is_space") {
+        return;
     }
     let inject = format!("pwrite64:error=ENOSPC:when={FIRST_FULL_WRITE}+");
     fails_and_comes_back(&inject, &["replica-3/data", "the disk is full", "free some space", "start again"]);
@@ -108,9 +99,8 @@ fn a_replica_whose_disk_fills_up_exits_with_a_fix_and_restarts_once_there_is_spa
 // Faults: F-S03
 #[test]
 fn interrupted_writes_and_syncs_are_retried() {
-    if !can_trace() {
-        let test = "interrupted_writes_and_syncs_are_retried";
-        return cannot_be_done_here(test, "strace, and the right to trace a process");
+    if !can_trace("interrupted_writes_and_syncs_are_retried") {
+        return;
     }
     let stage = Stage::new(PROGRAM);
     let _others = three_others(&stage);
@@ -126,9 +116,8 @@ fn interrupted_writes_and_syncs_are_retried() {
 // D28: the operator wants to know why the replica on that disk does nothing.
 #[test]
 fn doctor_reports_a_hanging_disk_without_hanging_itself() {
-    if !can_trace() {
-        let test = "doctor_reports_a_hanging_disk_without_hanging_itself";
-        return cannot_be_done_here(test, "strace, and the right to trace a process");
+    if !can_trace("doctor_reports_a_hanging_disk_without_hanging_itself") {
+        return;
     }
     let stage = Stage::with_testnet(PROGRAM, "net");
     let mut traced = Command::new("strace");

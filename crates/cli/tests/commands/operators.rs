@@ -2,10 +2,10 @@
 //! and an early Ctrl-C.
 
 use crate::PROGRAM;
-use crate::disk_faults::{can_trace, start_traced};
+use crate::disk_faults::start_traced;
 use outvote_testkit::{
-    Demo, PATIENCE, Running, Stage, all_reach_each_other, cannot_be_done_here, chat_goes_on, copy_all,
-    signal, symlink, time_of, until,
+    Demo, PATIENCE, Running, Stage, all_reach_each_other, can_trace, cannot_be_done_here, chat_goes_on,
+    copy_all, signal, symlink, time_of, until,
 };
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -138,9 +138,8 @@ fn a_replica_directory_in_memory_causes_a_warning_in_doctor_and_in_the_log() {
 // Faults: F-O09
 #[test]
 fn doctor_names_two_replicas_that_a_firewall_blocks_in_one_direction() {
-    if !can_trace() {
-        let test = "doctor_names_two_replicas_that_a_firewall_blocks_in_one_direction";
-        return cannot_be_done_here(test, "strace, and the right to trace a process");
+    if !can_trace("doctor_names_two_replicas_that_a_firewall_blocks_in_one_direction") {
+        return;
     }
     let stage = Stage::with_testnet(PROGRAM, "net");
     let _others: Vec<Running> =
@@ -177,9 +176,8 @@ fn babble(address: SocketAddr) {
 // Faults: F-X07, F-X14
 #[test]
 fn a_replica_reports_its_open_file_limit_once() {
-    if !can_trace() {
-        let test = "a_replica_reports_its_open_file_limit_once";
-        return cannot_be_done_here(test, "strace, and the right to trace a process");
+    if !can_trace("a_replica_reports_its_open_file_limit_once") {
+        return;
     }
     let stage = Stage::new(PROGRAM);
     let port = stage.testnet("net");

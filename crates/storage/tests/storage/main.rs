@@ -8,6 +8,7 @@ mod harness;
 // Depending on the test kit would make these tests build Tokio.
 #[allow(unreachable_pub, reason = "the test kit exports it")]
 #[path = "../../../../testing/kit/src/skipped.rs"]
+#[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only Linux has strace"))]
 mod skipped;
 
 mod crash_points;

@@ -1,7 +1,7 @@
 //! Tests that a rewrite survives a crash or a full disk at any point, and syncs its changes in a
 //! safe order (C24). A rewrite needs real files, so it runs in a child process under strace.
 
-use crate::skipped::cannot_be_done_here;
+use crate::skipped::can_trace;
 use outvote_storage::{Change, StateOptions, StateStore, StorageError};
 use std::collections::BTreeMap;
 use std::ops::Bound::Unbounded;
@@ -82,15 +82,6 @@ impl Run {
         assert!((self.confirmed..=self.confirmed + 1).contains(&version.into()), "{fault}: has {version}");
         assert!(rows.into_iter().eq((0..ROWS).map(|key| (vec![key], vec![version; 100]))), "{fault}");
     }
-}
-
-fn can_trace(test: &str) -> bool {
-    let status = Command::new("strace").args(["-qq", "-o", "/dev/null", "true"]).status();
-    let can = status.is_ok_and(|status| status.success());
-    if !can {
-        cannot_be_done_here(test, "strace, and the right to trace a process");
-    }
-    can
 }
 
 /// Runs the child once for each of its traced calls, and injects `effect` into that call.

@@ -2,12 +2,9 @@
 
 use super::{fails, files_in, generation, json, manual_command, set_daily, words};
 use crate::PROGRAM;
-use crate::disk_faults::can_trace;
 use crate::door::get;
 use crate::own_machines::texts;
-use outvote_testkit::{
-    PATIENCE, Running, Stage, cannot_be_done_here, chat_goes_on, free_ports, set_mode, until,
-};
+use outvote_testkit::{PATIENCE, Running, Stage, can_trace, chat_goes_on, free_ports, set_mode, until};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -81,11 +78,8 @@ fn an_unmounted_disk_is_noticed(stage: &Stage) {
 
 /// Like FAT, strace ignores changes of permissions without an error. The replica must be stopped.
 fn a_readable_directory_needs_consent(stage: &Stage) {
-    if !can_trace() {
-        return cannot_be_done_here(
-            "a_readable_directory_needs_consent",
-            "strace, and the right to trace a process",
-        );
+    if !can_trace("a_readable_directory_needs_consent") {
+        return;
     }
     fs::create_dir(stage.path("stick")).unwrap();
     set_mode(&stage.path("stick"), 0o755);
