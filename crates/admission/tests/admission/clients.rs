@@ -8,7 +8,7 @@ use std::ops::Range;
 
 const SESSIONS_PER_CONNECTION: usize = 64;
 const BROADCAST_AFTER_US: u64 = 750 * MS;
-/// Warnings of congestion never shrink the window of a 0.1.4 client below this.
+/// Warnings of congestion never shrink the window of a client of release 6005dc19 below this.
 const WINDOW_MIN: usize = 4;
 const REQUESTS_PER_ATTACKER: u64 = 16;
 

@@ -34,7 +34,7 @@ impl LogConfig {
         let corrected = |directive: &str| {
             let (module, level) = directive.split_at(directive.rfind('=').map_or(0, |sign| sign + 1));
             format!("{module}{}", if level.eq_ignore_ascii_case("warning") { "warn" } else { level })
-                // A filter that was written for release 0.1.4 must select the same modules.
+                // A filter that was written for release 6005dc19 must select the same modules.
                 .replace("outvote_node_core", "outvote_node")
                 .replace("serving::gateway", "serving::clients")
         };
