@@ -41,7 +41,7 @@ fn cells(row: &RowReport) -> Vec<String> {
         format!("`{}`", row.name),
         percent(row.kept),
         row.p99_text(),
-        row.recovery_s.map_or_else(|| "never".to_owned(), |value| format!("{value:.1} s")),
+        row.recovery_s.map_or_else(|| "not reached".to_owned(), |value| format!("{value:.1} s")),
         format!("{:.0} MiB", row.rss_mib),
         rules(row.defence).to_owned(),
     ]

@@ -214,6 +214,7 @@ fn the_page_has_a_row_for_each_attack_and_all_its_charts_exist() {
     let columns = |line: &str| line.replace("\\|", "").matches('|').count();
     assert!(table.iter().all(|line| columns(line) == columns(table[0])), "{page}");
     assert!(page.contains("| 97.0 % |") && page.contains("`mute`: the host lacks nft \\| tc\n"), "{page}");
+    assert!(page.contains("| not reached |"), "{page}");
     assert!(report.rows[0].remarks.iter().any(|remark| remark == "keeps 97.0 % of 99.0 %"));
     assert!(!page.contains("goal") && !page.contains("of 99.0 %"), "goals stay out of the manual: {page}");
     let shown: Vec<&str> = page.split("](").skip(1).filter_map(|rest| rest.split(')').next()).collect();
