@@ -1,5 +1,6 @@
 //! Writes a run's results and plots into the performance documentation. Each section describes its
-//! own method, so that the page never describes a method that was not run.
+//! own run, so that the page never describes a method that was not run. A section that shares its
+//! run with the table of systems refers to that table instead.
 
 use crate::campaign::OVERLOADED;
 use crate::concurrency::ThroughputPair;
@@ -55,6 +56,9 @@ const SETTINGS_INTRODUCTION: &str = "Each round measures the systems in a new ra
 const GAPS_INTRODUCTION: &str =
     "These measurements failed or are incomplete. Only the first failure of each system is listed:";
 
+/// Replaces the description of a run that the table of systems already describes.
+const SAME_RUN: &str = "Measured in the same run as [the table of systems](#comparison-with-other-systems).";
+
 /// Returns the markers around a table's section.
 #[must_use]
 pub const fn markers(table: Table) -> (&'static str, &'static str) {
@@ -86,38 +90,59 @@ pub fn section(report: &PeersReport, table: Table) -> String {
         }
         _ => [figures].into_iter().chain(images).collect(),
     };
-    blocks.push(paragraph(&(method(report, table) + &best_settings(report, &loads))));
+    blocks.push(paragraph(&method(report)));
+    let details = format!("{} {}", cpu_limits(report, table), best_settings(report, &loads));
+    blocks.push(paragraph(details.trim()));
     if table == Table::Systems {
         blocks.extend([paragraph(SETTINGS_INTRODUCTION), settings(report, &loads)]);
     }
     blocks.push(gaps(report, &loads));
-    blocks.retain(|block| !block.is_empty());
+    blocks.retain(|block| !block.trim().is_empty());
     blocks.join("\n")
 }
 
-/// Names the command, the machine and the rounds.
-fn method(report: &PeersReport, table: Table) -> String {
+/// Names the command, the machine, the rounds and the versions, which all tables of a run share.
+fn method(report: &PeersReport) -> String {
     let rounds = match report.rounds {
         1 => "one round".to_owned(),
         rounds => format!("medians of {rounds} rounds"),
     };
-    let shares: Vec<String> = report.shares.iter().map(|percent| format!("{percent} %")).collect();
-    let limits = match table {
-        Table::Latency | Table::Ladder => String::new(),
-        _ if shares.is_empty() => " Equal CPU limits were not measured.".to_owned(),
-        Table::Goals => format!(" Equal CPU limits give each replica {} of a core.", shares.join(" or ")),
-        // These tables name the limit themselves.
-        Table::Systems | Table::Reads => String::new(),
-    };
     format!(
-        "Measured by `{}`{} on {}: {rounds} of {:.0} s, with {}-byte operations.{limits}{}",
+        "Measured by `{}`{} on {}: {rounds} of {:.0} s, with {}-byte operations.{}{}",
         report.command,
         if report.in_parts { ", in several parts," } else { "" },
         report.host,
         report.seconds,
         report.payload_bytes,
         if report.quick { " A quick run: its figures are rough." } else { "" },
+        versions(report),
     )
+}
+
+/// Returns a sentence with the version of each system that the run measured.
+fn versions(report: &PeersReport) -> String {
+    let loads = report.plan.loads(&report.plan.tables, &report.samples);
+    let mut systems: Vec<String> = Vec::new();
+    for (_, row, _) in measured_systems(report, &loads) {
+        let system = format!("{} {}", row.system, row.version);
+        // Outvote and CometBFT are measured in several variants, but each has only one version.
+        if !systems.contains(&system) {
+            systems.push(system);
+        }
+    }
+    if systems.is_empty() { String::new() } else { format!(" Versions: {}.", systems.join(", ")) }
+}
+
+/// Returns a sentence about the equal CPU limits, if the table needs one.
+fn cpu_limits(report: &PeersReport, table: Table) -> String {
+    let shares: Vec<String> = report.shares.iter().map(|percent| format!("{percent} %")).collect();
+    match table {
+        Table::Latency | Table::Ladder => String::new(),
+        _ if shares.is_empty() => "Equal CPU limits were not measured.".to_owned(),
+        Table::Goals => format!("Equal CPU limits give each replica {} of a core.", shares.join(" or ")),
+        // These tables name the limit themselves.
+        Table::Systems | Table::Reads => String::new(),
+    }
 }
 
 /// Returns each system that was measured, with its row and the best setting for each of its loads.
@@ -133,26 +158,21 @@ fn measured_systems<'a>(
     })
 }
 
-/// Returns a sentence with each system's version, and the settings that were the best for at least
-/// one load.
+/// Returns a sentence with the settings that were the best for at least one load.
 fn best_settings(report: &PeersReport, loads: &[Load]) -> String {
     let mut systems: Vec<String> = Vec::new();
     for (system, row, winners) in measured_systems(report, loads) {
         let choices = system.settings().iter().filter(|_| system.settings().len() > 1);
         let best = choices.filter(|setting| winners.contains(&setting.name));
         let names: Vec<String> = best.map(|setting| format!("`{}`", setting.name)).collect();
-        let names = if names.is_empty() { String::new() } else { format!(" ({})", names.join(", ")) };
-        let version = format!("{} {}", row.system, row.version);
-        // Outvote and CometBFT are measured in several variants, but each has only one version.
-        match systems.iter_mut().find(|entry| entry.starts_with(&version)) {
-            Some(entry) => *entry += &names,
-            None => systems.push(version + &names),
+        if !names.is_empty() {
+            systems.push(format!("`{}` ({})", row.name, names.join(", ")));
         }
     }
     if systems.is_empty() {
         String::new()
     } else {
-        format!(" Versions, with the configurations that won at least one test: {}.", systems.join(", "))
+        format!("Configurations that won at least one test: {}.", systems.join(", "))
     }
 }
 
@@ -267,6 +287,27 @@ fn read_groups(report: &PeersReport) -> Vec<(String, Vec<ThroughputPair>)> {
     read_groups.into_iter().map(|((writers, readers), pairs)| (name(writers, readers), pairs)).collect()
 }
 
+/// Returns the paragraph that describes the run of the page's table of systems.
+fn run_of_systems(page: &str) -> Option<&str> {
+    let (_, rest) = page.split_once(BEGIN)?;
+    let (systems, _) = rest.split_once(END)?;
+    systems.split("\n\n").find(|paragraph| paragraph.starts_with("Measured by"))
+}
+
+/// Makes the tables below the table of systems refer to its run instead of repeating the paragraph.
+fn with_references(page: &str) -> String {
+    match (run_of_systems(page), page.split_once(END)) {
+        (Some(run), Some((above, below))) => format!("{above}{END}{}", below.replace(run, SAME_RUN)),
+        _ => page.to_owned(),
+    }
+}
+
+/// Undoes `with_references`, so that the other tables keep their description when only the table of
+/// systems is measured again.
+fn without_references(page: &str) -> String {
+    run_of_systems(page).map_or_else(|| page.to_owned(), |run| page.replace(SAME_RUN, run))
+}
+
 /// Writes the sections into `reference/benchmarks.md`, and their charts beside it.
 ///
 /// # Errors
@@ -277,12 +318,12 @@ pub fn write(report: &PeersReport, docs: &Path) -> Result<(), PeerError> {
         move |source| PeerError::File { path, source }
     };
     let (path, folder) = (docs.join("reference/benchmarks.md"), docs.join("reference/benchmarks"));
-    let mut page = std::fs::read_to_string(&path).map_err(failed(&path))?;
+    let mut page = without_references(&std::fs::read_to_string(&path).map_err(failed(&path))?);
     for table in &report.plan.tables {
         page = replace_section(&page, markers(*table), &section(report, *table), &path)?;
     }
     std::fs::create_dir_all(&folder).map_err(failed(&folder))?;
-    std::fs::write(&path, page).map_err(failed(&path))?;
+    std::fs::write(&path, with_references(&page)).map_err(failed(&path))?;
     for (file, _, drawing) in report.plan.tables.iter().flat_map(|table| drawings(report, *table)) {
         let path = folder.join(format!("{file}.svg"));
         std::fs::write(&path, drawing).map_err(failed(&path))?;

@@ -157,7 +157,7 @@ fn a_system_with_several_variants_has_its_version_listed_once() {
     row.name = "cometbft";
     report.rows.push(row);
     let text = words_of(&report, Table::Systems);
-    assert!(text.contains("CometBFT 1.2.3 (`direct`)"), "{text}");
+    assert!(text.contains("`cometbft-tuned` (`direct`)"), "{text}");
     assert_eq!(["CometBFT 1.2.3", "Outvote 1.2.3"].map(|version| text.matches(version).count()), [1, 1]);
 }
 
@@ -167,11 +167,33 @@ fn a_section_names_its_rounds_and_the_settings_that_won() {
     for words in [
         "| etcd (3) | 1,000: 2.00 / 20; 6,000: 2.00 / 20;",
         "Measured by `cargo xtask bench peers` on 2 cores: medians of 3 rounds of 10 s",
-        "etcd 1.2.3 (`tuned`)",
+        "etcd 1.2.3",
+        "`etcd-3` (`tuned`)",
     ] {
         assert!(text.contains(words), "{words} in {text}");
     }
     assert_eq!(text.matches("Outvote 1.2.3").count(), 1, "{text}");
+}
+
+#[test]
+fn tables_refer_to_the_run_of_the_table_of_systems_until_that_is_measured_again() {
+    let docs = tempfile::tempdir().unwrap();
+    create_page(docs.path());
+    let page_after = |report: &PeersReport| {
+        write(report, docs.path()).unwrap();
+        std::fs::read_to_string(docs.path().join("reference/benchmarks.md")).unwrap()
+    };
+    let mut report = report();
+    let page = page_after(&report);
+    // Three tables come after the table of systems on this page.
+    assert_eq!(page.matches("Measured in the same run").count(), 3, "{page}");
+    assert_eq!(page_after(&report), page);
+
+    report.plan.tables = vec![Table::Systems];
+    report.host = "other-machine".to_owned();
+    let page = page_after(&report);
+    assert_eq!(page.matches("Measured by").count(), 5, "{page}");
+    assert_eq!(page.matches("other-machine").count(), 1, "{page}");
 }
 
 #[test]
