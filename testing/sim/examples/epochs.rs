@@ -1,5 +1,4 @@
-//! Model-checks every membership change setup: `cargo run --release -p outvote-sim --example
-//! epochs`.
+//! Model-checks every membership change setup: `cargo run --release --example epochs`.
 #![allow(clippy::print_stdout, reason = "the output is what it is for")]
 
 use outvote_sim::model::epochs::{SETUPS, search};

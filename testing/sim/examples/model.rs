@@ -1,5 +1,5 @@
 //! Model-checks the protocol at the largest sizes:
-//! `cargo run --release -p outvote-sim --example model`.
+//! `cargo run --release --example model`.
 #![allow(clippy::print_stdout, reason = "the output is what it is for")]
 
 use outvote_sim::model::{Configuration, Mutant, SearchLimits, search, walk};

@@ -38,7 +38,7 @@
 //!
 //! # What was searched
 //!
-//! `cargo run --release -p outvote-sim --example model` (n = 4, f = 1, every leader equivocating,
+//! `cargo run --release --example model` (n = 4, f = 1, every leader equivocating,
 //! restarts and fast-forward on, canonical states, one core):
 //!
 //! | configuration | states | depth | result |

@@ -1,5 +1,5 @@
 //! `outvote chat`, run as people run it. These tests need the `outvote` binary, so they are a part
-//! of the test program of `crates/cli`: `cargo test -p outvote-cli --test commands chat::`.
+//! of the test program of `crates/cli`: `cargo test --test commands chat::`.
 
 mod access;
 mod all_lie;

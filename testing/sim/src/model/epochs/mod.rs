@@ -22,7 +22,7 @@
 //! for epochs. The parent module explains why this ordering misses no fork. States are identified
 //! by a 64-bit hash, so a search of 30 million states has a 1 in 40,000 chance of missing one.
 //!
-//! `cargo run --release -p outvote-sim --example epochs` searches every setup. The small ones and
+//! `cargo run --release --example epochs` searches every setup. The small ones and
 //! all mutants run in the tests.
 
 mod blocks;
