@@ -8,6 +8,7 @@ mod crates;
 mod dependencies;
 mod fault_catalogue;
 mod forbidden_packages;
+mod front_page;
 mod imports;
 mod install_commands;
 mod layers;

@@ -1,4 +1,4 @@
-//! Runs the commands in the README, the deployment guide and the manual setup on five hosts.
+//! Runs the commands in the deployment guide and the manual setup on five hosts.
 //!
 //! In those documents, a comment such as `<!-- test: every member -->` before each code block says
 //! who runs it. The test only does what the text asks the reader to do by hand: it substitutes the
@@ -149,6 +149,7 @@ impl Walkthrough {
         for name in MEMBERS {
             self.until_shown(name, "The cluster is byzantine");
         }
+        self.until_connected();
     }
 
     /// Starts all replicas, and waits until they reach each other.
@@ -156,6 +157,11 @@ impl Walkthrough {
         for name in MEMBERS {
             self.network.host(name).start(&code.replace("ada", name));
         }
+        self.until_connected();
+    }
+
+    /// Waits until all replicas reach each other.
+    fn until_connected(&mut self) {
         let status = format!("outvote status --home {} --output json 2>/dev/null || true", self.home);
         let ada = self.network.host("ada");
         until("all replicas reach each other", PATIENCE, || {
@@ -196,14 +202,13 @@ fn five_hosts(test: &str, programs: &[&str]) -> Option<Network> {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
-fn the_readme_leads_from_four_machines_to_a_guests_first_message() {
-    let test = "the_readme_leads_from_four_machines_to_a_guests_first_message";
+fn the_deployment_guide_leads_from_four_machines_to_a_guests_first_message() {
+    let test = "the_deployment_guide_leads_from_four_machines_to_a_guests_first_message";
     if !outvote_operator::overlay::IS_AVAILABLE {
         return cannot_be_done_here(test, "a build with the feature `overlay`");
     }
     let Some(network) = five_hosts(test, &["script"]) else { return };
-    let section = README.split("\n## ").find(|section| section.starts_with("On four machines")).unwrap();
-    let walk = Walkthrough::of(section, network, "~/.local/share/outvote");
+    let walk = Walkthrough::of(DEPLOYMENT_GUIDE, network, "~/.local/share/outvote");
     assert_eq!(walk.not_run, [""; 0]);
 }
 
