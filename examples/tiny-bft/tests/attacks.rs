@@ -1,0 +1,121 @@
+//! One attack for each chapter of the guide. Each test passes, until you make the chapter's edit.
+
+use tiny_bft::liar::Lie;
+use tiny_bft::message::{Message, Phase};
+use tiny_bft::simulator::{ADA, BEN, CY, DEE, Simulator};
+
+/// A stalled run can have thousands of events, and the first ones explain it.
+const STORY_LINES: usize = 30;
+
+/// Finishes the run, and fails with its story if a guarantee was broken.
+#[track_caller]
+fn assert_survives(mut simulator: Simulator) {
+    if let Err(failure) = simulator.finish_within(5000) {
+        let mut story = simulator.story();
+        if story.len() > STORY_LINES {
+            story.truncate(STORY_LINES);
+            story.push("...".to_string());
+        }
+        panic!("{}\n{failure}", story.join("\n"));
+    }
+}
+
+fn is_vote(message: &Message, phase: Phase) -> bool {
+    matches!(message, Message::Vote(vote) if vote.body.phase == phase)
+}
+
+#[test]
+fn a_liar_cannot_vote_for_others() {
+    let mut simulator = Simulator::of_four(&[(ADA, Lie::ForgeVotes)]);
+    simulator.post(BEN, "Dinner at 7");
+    assert_survives(simulator);
+}
+
+#[test]
+fn a_liar_cannot_vote_three_times() {
+    let mut simulator = Simulator::of_four(&[(ADA, Lie::RepeatVotes)]);
+    simulator.post(BEN, "Dinner at 7");
+    assert_survives(simulator);
+}
+
+#[test]
+fn a_two_faced_leader_is_outvoted() {
+    let liars = [(ADA, Lie::TwoFaced)];
+    let mut simulator = Simulator::of_four(&liars);
+    simulator.post(BEN, "Dinner at 7");
+    assert_survives(simulator);
+}
+
+#[test]
+fn an_applied_block_survives_a_change_of_leader() {
+    let mut simulator = Simulator::of_four(&[]);
+    // Ada's request reaches only her own replica, and only Dee receives the PREPARE votes.
+    simulator.drop_if(|_, to, message| {
+        matches!(message, Message::Request(_)) || (is_vote(message, Phase::Prepare) && to != DEE)
+    });
+    simulator.post(ADA, "Dinner at 7");
+    simulator.run_for(50);
+    // Dee loses her connection. Ada loses hers too, but only until the others have given up on her.
+    simulator.drop_if(|from, to, _| from == DEE || to == DEE || from == ADA || to == ADA);
+    simulator.post(BEN, "Dinner is cancelled");
+    simulator.run_for(500);
+    simulator.drop_if(|from, to, _| from == DEE || to == DEE);
+    simulator.run_for(500);
+    simulator.heal();
+    assert_survives(simulator);
+}
+
+#[test]
+fn a_new_leader_cannot_replace_a_committed_block() {
+    let mut simulator = Simulator::of_four(&[(BEN, Lie::Overwrite)]);
+    // Only Dee receives the COMMIT votes, and then she loses her connection.
+    simulator.drop_if(|_, to, message| is_vote(message, Phase::Commit) && to != DEE);
+    simulator.post(CY, "Dinner at 7");
+    simulator.run_for(500);
+    simulator.drop_if(|from, to, _| from == DEE || to == DEE);
+    simulator.run_for(2000);
+    simulator.heal();
+    assert_survives(simulator);
+}
+
+#[test]
+fn a_silent_leader_is_replaced() {
+    let mut simulator = Simulator::of_four(&[(ADA, Lie::Silent)]);
+    simulator.post(BEN, "Dinner at 7");
+    assert_survives(simulator);
+}
+
+#[test]
+fn a_leader_cannot_ignore_one_user() {
+    let mut simulator = Simulator::of_four(&[(ADA, Lie::Censor)]);
+    simulator.post(DEE, "Can I come?");
+    simulator.post(BEN, "Dinner at 7");
+    assert_survives(simulator);
+}
+
+#[test]
+fn one_liar_cannot_depose_a_leader() {
+    let mut simulator = Simulator::of_four(&[(DEE, Lie::Complain)]);
+    simulator.run_for(100);
+    simulator.post(BEN, "Dinner at 7");
+    assert_survives(simulator);
+}
+
+#[test]
+fn a_leader_cannot_post_a_message_twice() {
+    let mut simulator = Simulator::of_four(&[(ADA, Lie::Replay)]);
+    simulator.post(BEN, "I owe Ada 10 euros");
+    simulator.post(CY, "Noted");
+    assert_survives(simulator);
+}
+
+#[test]
+fn a_client_is_not_fooled_by_one_reply() {
+    let mut simulator = Simulator::of_four(&[(ADA, Lie::FalseReply)]);
+    // At first, only the liar is reachable.
+    simulator.drop_if(|from, to, _| from != ADA && to != ADA);
+    simulator.post(BEN, "Dinner at 7");
+    simulator.run_for(50);
+    simulator.heal();
+    assert_survives(simulator);
+}

@@ -1,0 +1,277 @@
+//! Hands made-up messages to a single replica. These tests hold every key, so they can build the
+//! exact message that a rule exists to refuse.
+
+use tiny_bft::cluster::{Id, View};
+use tiny_bft::crypto::{Signable, Signed, encode, hash};
+use tiny_bft::message::{
+    Block, Certificate, Heartbeat, Message, Phase, Proposal, Report, Request, Vote,
+};
+use tiny_bft::replica::{Config, Replica};
+use tiny_bft::simulator::{ADA, BEN, CY, DEE, test_cluster};
+use tiny_bft::verify::{MAX_BATCH_SIZE, MAX_MESSAGE_BYTES, MAX_TEXT_BYTES, verify};
+
+fn sign<T: Signable>(signer: Id, body: T) -> Signed<T> {
+    let (_, identities) = test_cluster(4);
+    identities[signer].sign(body)
+}
+
+fn block(view: View, text: &str) -> Block {
+    let request = Request {
+        number: 1,
+        text: text.to_string(),
+    };
+    Block {
+        position: 1,
+        view,
+        requests: vec![sign(ADA, request)],
+    }
+}
+
+fn certificate(phase: Phase, view: View, block: &Block, signers: &[Id]) -> Certificate {
+    let vote = Vote {
+        phase,
+        position: block.position,
+        view,
+        block: hash(block),
+    };
+    let signatures = signers
+        .iter()
+        .map(|&id| (id, sign(id, vote).signature))
+        .collect();
+    Certificate { vote, signatures }
+}
+
+fn prepared(view: View, block: &Block) -> Option<Certificate> {
+    Some(certificate(Phase::Prepare, view, block, &[ADA, BEN, CY]))
+}
+
+fn report(signer: Id, view: View, prepared: Option<Certificate>) -> Signed<Report> {
+    let report = Report {
+        position: 1,
+        view,
+        prepared,
+    };
+    sign(signer, report)
+}
+
+fn empty_reports(view: View, signers: &[Id]) -> Vec<Signed<Report>> {
+    signers.iter().map(|&id| report(id, view, None)).collect()
+}
+
+fn proposal(signer: Id, view: View, block: &Block, reports: Vec<Signed<Report>>) -> Message {
+    let proposal = Proposal {
+        position: block.position,
+        view,
+        block: hash(block),
+        reports,
+    };
+    Message::Propose(sign(signer, proposal), block.clone())
+}
+
+fn is_valid(message: Message) -> bool {
+    let (cluster, _) = test_cluster(4);
+    verify(message, &cluster).is_some()
+}
+
+/// Returns Dee's replica after two others have taken it to a view.
+fn dee_in_view(view: View) -> Replica {
+    let (cluster, identities) = test_cluster(4);
+    let mut replica = Replica::new(identities[DEE].clone(), cluster, Config::default());
+    for report in empty_reports(view, &[ADA, BEN]) {
+        deliver(&mut replica, Message::ViewChange(report, None));
+    }
+    replica
+}
+
+/// Delivers a message if it is valid, and returns true if the replica then casts a vote.
+fn deliver(replica: &mut Replica, message: Message) -> bool {
+    let (cluster, _) = test_cluster(4);
+    let Some(message) = verify(message, &cluster) else {
+        return false;
+    };
+    let outbox = replica.receive(&message, 0);
+    outbox
+        .iter()
+        .any(|it| matches!(it.message, Message::Vote(_)))
+}
+
+/// Returns true if Dee votes for this proposal from Cy, who leads view 2.
+fn is_accepted_in_view_2(block: &Block, reports: Vec<Signed<Report>>) -> bool {
+    deliver(&mut dee_in_view(2), proposal(CY, 2, block, reports))
+}
+
+#[test]
+fn only_the_leader_may_propose() {
+    assert!(is_valid(proposal(ADA, 0, &block(0, "Hello"), Vec::new())));
+    assert!(!is_valid(proposal(BEN, 0, &block(0, "Hello"), Vec::new())));
+}
+
+#[test]
+fn a_leader_cannot_change_a_request() {
+    let mut block = block(0, "Dinner at 7");
+    block.requests[0].body.text = "Dinner at 8".to_string();
+    assert!(!is_valid(proposal(ADA, 0, &block, Vec::new())));
+}
+
+#[test]
+fn a_new_leader_needs_reports_for_its_view_from_three_replicas() {
+    let block = block(2, "Hello");
+    assert!(is_accepted_in_view_2(
+        &block,
+        empty_reports(2, &[ADA, BEN, CY])
+    ));
+    assert!(!is_accepted_in_view_2(&block, Vec::new()));
+    assert!(!is_accepted_in_view_2(&block, empty_reports(2, &[ADA, CY])));
+    assert!(!is_accepted_in_view_2(
+        &block,
+        empty_reports(2, &[ADA, CY, CY])
+    ));
+    assert!(!is_accepted_in_view_2(
+        &block,
+        empty_reports(1, &[ADA, BEN, CY])
+    ));
+}
+
+#[test]
+fn a_new_leader_must_repeat_the_block_of_the_latest_certificate() {
+    let older = block(0, "Older");
+    let latest = block(1, "Latest");
+    let reports = vec![
+        report(ADA, 2, prepared(0, &older)),
+        report(BEN, 2, prepared(1, &latest)),
+        report(CY, 2, prepared(0, &older)),
+    ];
+    assert!(is_accepted_in_view_2(&latest, reports.clone()));
+    assert!(!is_accepted_in_view_2(&older, reports.clone()));
+    assert!(!is_accepted_in_view_2(&block(2, "New"), reports));
+}
+
+#[test]
+fn a_new_leader_cannot_remove_a_certificate_from_a_report() {
+    let mut reports = empty_reports(2, &[ADA, CY]);
+    reports.push(report(BEN, 2, prepared(0, &block(0, "Older"))));
+    reports[2].body.prepared = None;
+    assert!(!is_accepted_in_view_2(&block(2, "New"), reports));
+}
+
+#[test]
+fn a_report_needs_a_real_certificate_and_its_block() {
+    let other = block(0, "Other");
+    let block = block(0, "Hello");
+    let with =
+        |certificate| Message::ViewChange(report(ADA, 1, Some(certificate)), Some(block.clone()));
+    assert!(is_valid(with(certificate(
+        Phase::Prepare,
+        0,
+        &block,
+        &[ADA, BEN, CY]
+    ))));
+    assert!(!is_valid(with(certificate(
+        Phase::Prepare,
+        0,
+        &block,
+        &[ADA, BEN]
+    ))));
+    assert!(!is_valid(with(certificate(
+        Phase::Prepare,
+        0,
+        &block,
+        &[ADA, ADA, ADA]
+    ))));
+    assert!(!is_valid(with(certificate(
+        Phase::Prepare,
+        0,
+        &other,
+        &[ADA, BEN, CY]
+    ))));
+
+    let mut backdated = certificate(Phase::Prepare, 7, &block, &[ADA, BEN, CY]);
+    backdated.vote.view = 0;
+    assert!(!is_valid(with(backdated)));
+}
+
+#[test]
+fn a_leader_cannot_choose_its_successor() {
+    assert!(deliver(
+        &mut dee_in_view(0),
+        proposal(ADA, 0, &block(0, "Hello"), Vec::new())
+    ));
+    assert!(!deliver(
+        &mut dee_in_view(0),
+        proposal(ADA, 0, &block(4, "Hello"), Vec::new())
+    ));
+    assert!(!is_accepted_in_view_2(
+        &block(6, "Hello"),
+        empty_reports(2, &[ADA, BEN, CY])
+    ));
+}
+
+#[test]
+fn a_replica_does_not_vote_in_a_view_that_it_has_left() {
+    let mut replica = dee_in_view(1);
+    let block = block(0, "Hello");
+    assert!(!deliver(&mut replica, proposal(ADA, 0, &block, Vec::new())));
+    for vote in certificate(Phase::Prepare, 0, &block, &[ADA, BEN, CY]).votes() {
+        assert!(!deliver(&mut replica, Message::Vote(vote)));
+    }
+}
+
+#[test]
+fn a_missed_block_needs_commit_votes_from_a_quorum() {
+    let block = block(0, "Hello");
+    let applied = |phase, signers: &[Id]| {
+        let mut replica = dee_in_view(0);
+        let certificate = certificate(phase, 0, &block, signers);
+        deliver(&mut replica, Message::CatchUp(certificate, block.clone()));
+        replica.history().len()
+    };
+    assert_eq!(applied(Phase::Commit, &[ADA, BEN, CY]), 1);
+    assert_eq!(applied(Phase::Commit, &[ADA, BEN]), 0);
+    assert_eq!(applied(Phase::Prepare, &[ADA, BEN, CY]), 0);
+}
+
+#[test]
+fn extreme_numbers_cause_no_panic() {
+    let mut replica = dee_in_view(u64::MAX);
+    deliver(
+        &mut replica,
+        Message::ViewChange(report(CY, u64::MAX, None), None),
+    );
+    for position in [0, u64::MAX] {
+        let view = u64::MAX;
+        deliver(
+            &mut replica,
+            Message::Heartbeat(sign(ADA, Heartbeat { position, view })),
+        );
+    }
+    replica.tick(u64::MAX);
+}
+
+#[test]
+fn a_change_to_any_byte_makes_a_message_invalid() {
+    let block = block(0, "Hello");
+    let bytes = encode(&Message::ViewChange(
+        report(ADA, 1, prepared(0, &block)),
+        Some(block),
+    ));
+    for index in 0..bytes.len() {
+        let mut damaged = bytes.clone();
+        damaged[index] ^= 0xff;
+        assert!(
+            !borsh::from_slice(&damaged).is_ok_and(is_valid),
+            "byte {index} is not protected"
+        );
+    }
+}
+
+#[test]
+fn the_largest_valid_message_fits_the_limit() {
+    let mut block = block(0, &"x".repeat(MAX_TEXT_BYTES));
+    block.requests = vec![block.requests[0].clone(); MAX_BATCH_SIZE];
+    let certificate = certificate(Phase::Prepare, 0, &block, &[ADA; 40]);
+    let reports = vec![report(ADA, 1, Some(certificate)); 40];
+    assert!(encode(&proposal(BEN, 1, &block, reports)).len() < MAX_MESSAGE_BYTES);
+
+    block.requests.push(block.requests[0].clone());
+    assert!(!is_valid(proposal(ADA, 0, &block, Vec::new())));
+}
