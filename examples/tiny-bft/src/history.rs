@@ -17,7 +17,7 @@ impl History {
     /// Appends a request, unless its author has already used its number. The result must depend
     /// only on the requests so far, and never on a clock or a random number.
     pub fn apply(&mut self, request: &Signed<Request>) {
-        if self.reply_to(request).is_some() {
+        if self.contains(request) {
             return;
         }
         self.requests.push(request.clone());
@@ -26,6 +26,11 @@ impl History {
             place: self.requests.len(),
         };
         self.replies.insert(request_id(request), reply);
+    }
+
+    /// Returns true if a request with this author and number has been applied.
+    pub fn contains(&self, request: &Signed<Request>) -> bool {
+        self.replies.contains_key(&request_id(request))
     }
 
     /// Returns the reply, if a request with this author and number has been applied.

@@ -88,7 +88,7 @@ impl Liar {
                     request: hash(request),
                     place: replica.history().len() + 1,
                 });
-                return address(request.signer, vec![Message::Reply(reply)]);
+                return send_to(request.signer, vec![Message::Reply(reply)]);
             }
             (Lie::VoteForAll, Message::Propose(proposal, _)) => {
                 for phase in [Phase::Prepare, Phase::Commit] {
@@ -110,12 +110,11 @@ impl Liar {
     }
 
     fn tamper(&mut self, replica: &Replica, honest: Vec<Outgoing>) -> Vec<Outgoing> {
-        let has_proposed = honest
-            .iter()
-            .any(|it| matches!(it.message, Message::Propose(..)));
+        let is_proposal = |it: &Outgoing| matches!(it.message, Message::Propose(..));
+        let has_proposed = honest.iter().any(is_proposal);
         let mut outbox = Vec::new();
         for Outgoing { to, message } in honest {
-            outbox.extend(address(to, self.replace(replica, to, message)));
+            outbox.extend(send_to(to, self.replace(replica, to, message)));
         }
         if self.lie == Lie::HalfBroadcast && has_proposed {
             self.lie = Lie::Silent;
@@ -172,10 +171,8 @@ impl Liar {
             block: hash(&block),
             ..honest.clone()
         };
-        let mut messages = vec![Message::Propose(
-            self.identity.sign(proposal.clone()),
-            block,
-        )];
+        let signed = self.identity.sign(proposal.clone());
+        let mut messages = vec![Message::Propose(signed, block)];
         for phase in [Phase::Prepare, Phase::Commit] {
             let vote = self.vote(phase, &proposal);
             let signers = match self.lie {
@@ -227,7 +224,7 @@ impl Liar {
     }
 }
 
-fn address(to: Id, messages: Vec<Message>) -> Vec<Outgoing> {
+fn send_to(to: Id, messages: Vec<Message>) -> Vec<Outgoing> {
     let address = |message| Outgoing { to, message };
     messages.into_iter().map(address).collect()
 }

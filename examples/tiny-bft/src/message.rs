@@ -47,7 +47,9 @@ pub struct Proposal {
 }
 
 /// The two rounds of voting.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
+)]
 pub enum Phase {
     /// "The leader proposed this block to me, and I will vote for no other in this view."
     Prepare,
@@ -56,7 +58,9 @@ pub enum Phase {
 }
 
 /// A vote for a block. It counts only for its own phase, position and view.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize,
+)]
 pub struct Vote {
     /// The round of voting.
     pub phase: Phase,
@@ -163,7 +167,7 @@ pub enum Message {
 }
 
 /// A message and the member to deliver it to.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outgoing {
     /// The recipient.
     pub to: Id,

@@ -46,7 +46,7 @@ struct Pending {
     arrived: Millis,
 }
 
-/// An honest replica. It decides one position at a time.
+/// An honest replica. It decides one position at a time, which is called the current position.
 pub struct Replica {
     identity: Identity,
     cluster: Cluster,
@@ -171,7 +171,7 @@ impl Replica {
 
     fn file_request(&mut self, request: &Signed<Request>) {
         let is_same = |old: &Pending| request_id(&old.request) == request_id(request);
-        if self.history.reply_to(request).is_some() {
+        if self.history.contains(request) {
             // The client is still asking, so the first reply may have been lost.
             self.reply(request);
         } else if !self.pending.iter().any(is_same) {
@@ -221,8 +221,8 @@ impl Replica {
         if heartbeat.signer == self.leader() && heartbeat.body == self.heartbeat() {
             self.last_heard = self.now;
         }
-        let is_missed = |(_, block): &&(_, Block)| block.position >= heartbeat.body.position;
-        for (certificate, block) in self.log.iter().filter(is_missed).take(CATCH_UP_BLOCKS) {
+        let already_applied = heartbeat.body.position.saturating_sub(1) as usize;
+        for (certificate, block) in self.log.iter().skip(already_applied).take(CATCH_UP_BLOCKS) {
             self.outbox.push(Outgoing {
                 to: heartbeat.signer,
                 message: Message::CatchUp(certificate.clone(), block.clone()),

@@ -20,10 +20,6 @@ fn assert_survives(mut simulator: Simulator) {
     }
 }
 
-fn is_vote(message: &Message, phase: Phase) -> bool {
-    matches!(message, Message::Vote(vote) if vote.body.phase == phase)
-}
-
 #[test]
 fn a_liar_cannot_vote_for_others() {
     let mut simulator = Simulator::of_four(&[(ADA, Lie::ForgeVotes)]);
@@ -50,8 +46,10 @@ fn a_two_faced_leader_is_outvoted() {
 fn an_applied_block_survives_a_change_of_leader() {
     let mut simulator = Simulator::of_four(&[]);
     // Ada's request reaches only her own replica, and only Dee receives the PREPARE votes.
-    simulator.drop_if(|_, to, message| {
-        matches!(message, Message::Request(_)) || (is_vote(message, Phase::Prepare) && to != DEE)
+    simulator.drop_if(|_, to, message| match message {
+        Message::Request(_) => true,
+        Message::Vote(vote) => vote.body.phase == Phase::Prepare && to != DEE,
+        _ => false,
     });
     simulator.post(ADA, "Dinner at 7");
     simulator.run_for(50);
@@ -68,11 +66,12 @@ fn an_applied_block_survives_a_change_of_leader() {
 #[test]
 fn a_new_leader_cannot_replace_a_committed_block() {
     let mut simulator = Simulator::of_four(&[(BEN, Lie::Overwrite)]);
-    // Only Dee receives the COMMIT votes, and then she loses her connection.
-    simulator.drop_if(|_, to, message| is_vote(message, Phase::Commit) && to != DEE);
+    // In view 0, only Dee receives the COMMIT votes, and she cannot pass the block on.
+    simulator.drop_if(|from, to, message| match message {
+        Message::Vote(vote) => vote.body.view == 0 && vote.body.phase == Phase::Commit && to != DEE,
+        _ => from == DEE,
+    });
     simulator.post(CY, "Dinner at 7");
-    simulator.run_for(500);
-    simulator.drop_if(|from, to, _| from == DEE || to == DEE);
     simulator.run_for(2000);
     simulator.heal();
     assert_survives(simulator);

@@ -3,12 +3,15 @@
 
 use tiny_bft::cluster::{Id, View};
 use tiny_bft::crypto::{Signable, Signed, encode, hash};
+use tiny_bft::message::Phase::{Commit, Prepare};
 use tiny_bft::message::{
     Block, Certificate, Heartbeat, Message, Phase, Proposal, Report, Request, Vote,
 };
 use tiny_bft::replica::{Config, Replica};
 use tiny_bft::simulator::{ADA, BEN, CY, DEE, test_cluster};
 use tiny_bft::verify::{MAX_BATCH_SIZE, MAX_MESSAGE_BYTES, MAX_TEXT_BYTES, verify};
+
+const QUORUM: &[Id] = &[ADA, BEN, CY];
 
 fn sign<T: Signable>(signer: Id, body: T) -> Signed<T> {
     let (_, identities) = test_cluster(4);
@@ -42,7 +45,7 @@ fn certificate(phase: Phase, view: View, block: &Block, signers: &[Id]) -> Certi
 }
 
 fn prepared(view: View, block: &Block) -> Option<Certificate> {
-    Some(certificate(Phase::Prepare, view, block, &[ADA, BEN, CY]))
+    Some(certificate(Prepare, view, block, QUORUM))
 }
 
 fn report(signer: Id, view: View, prepared: Option<Certificate>) -> Signed<Report> {
@@ -116,20 +119,12 @@ fn a_leader_cannot_change_a_request() {
 #[test]
 fn a_new_leader_needs_reports_for_its_view_from_three_replicas() {
     let block = block(2, "Hello");
-    assert!(is_accepted_in_view_2(
-        &block,
-        empty_reports(2, &[ADA, BEN, CY])
-    ));
-    assert!(!is_accepted_in_view_2(&block, Vec::new()));
-    assert!(!is_accepted_in_view_2(&block, empty_reports(2, &[ADA, CY])));
-    assert!(!is_accepted_in_view_2(
-        &block,
-        empty_reports(2, &[ADA, CY, CY])
-    ));
-    assert!(!is_accepted_in_view_2(
-        &block,
-        empty_reports(1, &[ADA, BEN, CY])
-    ));
+    let accepts = |view, signers| is_accepted_in_view_2(&block, empty_reports(view, signers));
+    assert!(accepts(2, QUORUM));
+    assert!(!accepts(2, &[]));
+    assert!(!accepts(2, &[ADA, CY]));
+    assert!(!accepts(2, &[ADA, CY, CY]));
+    assert!(!accepts(1, QUORUM));
 }
 
 #[test]
@@ -156,54 +151,30 @@ fn a_new_leader_cannot_remove_a_certificate_from_a_report() {
 
 #[test]
 fn a_report_needs_a_real_certificate_and_its_block() {
+    let hello = block(0, "Hello");
     let other = block(0, "Other");
-    let block = block(0, "Hello");
-    let with =
-        |certificate| Message::ViewChange(report(ADA, 1, Some(certificate)), Some(block.clone()));
-    assert!(is_valid(with(certificate(
-        Phase::Prepare,
-        0,
-        &block,
-        &[ADA, BEN, CY]
-    ))));
-    assert!(!is_valid(with(certificate(
-        Phase::Prepare,
-        0,
-        &block,
-        &[ADA, BEN]
-    ))));
-    assert!(!is_valid(with(certificate(
-        Phase::Prepare,
-        0,
-        &block,
-        &[ADA, ADA, ADA]
-    ))));
-    assert!(!is_valid(with(certificate(
-        Phase::Prepare,
-        0,
-        &other,
-        &[ADA, BEN, CY]
-    ))));
+    let accepts = |certificate| {
+        let report = report(ADA, 1, Some(certificate));
+        is_valid(Message::ViewChange(report, Some(hello.clone())))
+    };
+    assert!(accepts(certificate(Prepare, 0, &hello, QUORUM)));
+    assert!(!accepts(certificate(Prepare, 0, &hello, &[ADA, BEN])));
+    assert!(!accepts(certificate(Prepare, 0, &hello, &[ADA; 3])));
+    assert!(!accepts(certificate(Prepare, 0, &other, QUORUM)));
 
-    let mut backdated = certificate(Phase::Prepare, 7, &block, &[ADA, BEN, CY]);
+    let mut backdated = certificate(Prepare, 7, &hello, QUORUM);
     backdated.vote.view = 0;
-    assert!(!is_valid(with(backdated)));
+    assert!(!accepts(backdated));
 }
 
 #[test]
 fn a_leader_cannot_choose_its_successor() {
-    assert!(deliver(
-        &mut dee_in_view(0),
-        proposal(ADA, 0, &block(0, "Hello"), Vec::new())
-    ));
-    assert!(!deliver(
-        &mut dee_in_view(0),
-        proposal(ADA, 0, &block(4, "Hello"), Vec::new())
-    ));
-    assert!(!is_accepted_in_view_2(
-        &block(6, "Hello"),
-        empty_reports(2, &[ADA, BEN, CY])
-    ));
+    let honest = proposal(ADA, 0, &block(0, "Hello"), Vec::new());
+    assert!(deliver(&mut dee_in_view(0), honest));
+    let names_view_4 = proposal(ADA, 0, &block(4, "Hello"), Vec::new());
+    assert!(!deliver(&mut dee_in_view(0), names_view_4));
+    let reports = empty_reports(2, QUORUM);
+    assert!(!is_accepted_in_view_2(&block(6, "Hello"), reports));
 }
 
 #[test]
@@ -211,7 +182,7 @@ fn a_replica_does_not_vote_in_a_view_that_it_has_left() {
     let mut replica = dee_in_view(1);
     let block = block(0, "Hello");
     assert!(!deliver(&mut replica, proposal(ADA, 0, &block, Vec::new())));
-    for vote in certificate(Phase::Prepare, 0, &block, &[ADA, BEN, CY]).votes() {
+    for vote in certificate(Prepare, 0, &block, QUORUM).votes() {
         assert!(!deliver(&mut replica, Message::Vote(vote)));
     }
 }
@@ -225,24 +196,41 @@ fn a_missed_block_needs_commit_votes_from_a_quorum() {
         deliver(&mut replica, Message::CatchUp(certificate, block.clone()));
         replica.history().len()
     };
-    assert_eq!(applied(Phase::Commit, &[ADA, BEN, CY]), 1);
-    assert_eq!(applied(Phase::Commit, &[ADA, BEN]), 0);
-    assert_eq!(applied(Phase::Prepare, &[ADA, BEN, CY]), 0);
+    assert_eq!(applied(Commit, QUORUM), 1);
+    assert_eq!(applied(Commit, &[ADA, BEN]), 0);
+    assert_eq!(applied(Prepare, QUORUM), 0);
+}
+
+#[test]
+fn the_next_position_starts_in_the_view_of_the_block_and_not_of_its_votes() {
+    let block = block(1, "Hello");
+    for view in [1, 2] {
+        let mut replica = dee_in_view(0);
+        let certificate = certificate(Commit, view, &block, QUORUM);
+        deliver(&mut replica, Message::CatchUp(certificate, block.clone()));
+        assert_eq!(replica.active_leader(), Some(BEN));
+    }
+}
+
+#[test]
+fn reports_and_certificates_count_only_at_their_own_position() {
+    let mut second = block(2, "Hello");
+    second.position = 2;
+    let reports = empty_reports(2, QUORUM);
+    assert!(!is_valid(proposal(CY, 2, &second, reports)));
+    let report = report(ADA, 3, prepared(2, &second));
+    assert!(!is_valid(Message::ViewChange(report, Some(second))));
 }
 
 #[test]
 fn extreme_numbers_cause_no_panic() {
-    let mut replica = dee_in_view(u64::MAX);
-    deliver(
-        &mut replica,
-        Message::ViewChange(report(CY, u64::MAX, None), None),
-    );
+    let view = u64::MAX;
+    let mut replica = dee_in_view(view);
+    let third_report = report(CY, view, None);
+    deliver(&mut replica, Message::ViewChange(third_report, None));
     for position in [0, u64::MAX] {
-        let view = u64::MAX;
-        deliver(
-            &mut replica,
-            Message::Heartbeat(sign(ADA, Heartbeat { position, view })),
-        );
+        let heartbeat = sign(ADA, Heartbeat { position, view });
+        deliver(&mut replica, Message::Heartbeat(heartbeat));
     }
     replica.tick(u64::MAX);
 }
@@ -250,10 +238,8 @@ fn extreme_numbers_cause_no_panic() {
 #[test]
 fn a_change_to_any_byte_makes_a_message_invalid() {
     let block = block(0, "Hello");
-    let bytes = encode(&Message::ViewChange(
-        report(ADA, 1, prepared(0, &block)),
-        Some(block),
-    ));
+    let report = report(ADA, 1, prepared(0, &block));
+    let bytes = encode(&Message::ViewChange(report, Some(block)));
     for index in 0..bytes.len() {
         let mut damaged = bytes.clone();
         damaged[index] ^= 0xff;
@@ -268,7 +254,7 @@ fn a_change_to_any_byte_makes_a_message_invalid() {
 fn the_largest_valid_message_fits_the_limit() {
     let mut block = block(0, &"x".repeat(MAX_TEXT_BYTES));
     block.requests = vec![block.requests[0].clone(); MAX_BATCH_SIZE];
-    let certificate = certificate(Phase::Prepare, 0, &block, &[ADA; 40]);
+    let certificate = certificate(Prepare, 0, &block, &[ADA; 40]);
     let reports = vec![report(ADA, 1, Some(certificate)); 40];
     assert!(encode(&proposal(BEN, 1, &block, reports)).len() < MAX_MESSAGE_BYTES);
 

@@ -183,9 +183,10 @@ fn the_others_agree_when_the_leader_is_two_faced() {
     let folder = Folder::new();
     let liar = format!("{LONG_TIMEOUT} --lie two-faced");
     let mut terminals = folder.start([&liar, LONG_TIMEOUT, LONG_TIMEOUT, LONG_TIMEOUT]);
-    // Cy is the one who is told that dinner is cancelled.
     terminals[2].type_line("Dinner at 7");
     terminals[2].type_line("Bring a salad");
+    terminals[0].wait_for("(proposed to Ben: Dinner at 7)");
+    terminals[0].wait_for("(proposed to Cy: Dinner is cancelled)");
     let history = terminals[1].history_until("Cy: Bring a salad");
     assert!(history.iter().any(|line| line.ends_with("Cy: Dinner at 7")));
     assert_eq!(terminals[2].history_until("Cy: Bring a salad"), history);

@@ -2,17 +2,17 @@
 
 use super::Replica;
 use super::view_change::latest_certificate;
-use crate::crypto::{Hash, hash};
+use crate::cluster::Id;
+use crate::crypto::{Hash, Signature, hash};
 use crate::message::{Block, Certificate, Message, Phase, Proposal, Vote};
 use crate::verify::MAX_BATCH_SIZE;
+use std::collections::BTreeMap;
 
 impl Replica {
     /// The leader proposes one block for the current position in its view.
     pub(super) fn propose(&mut self) {
-        let has_proposed = self
-            .sent
-            .iter()
-            .any(|it| matches!(it, Message::Propose(..)));
+        let is_proposal = |message: &Message| matches!(message, Message::Propose(..));
+        let has_proposed = self.sent.iter().any(is_proposal);
         if self.leader() != self.identity.id || has_proposed {
             return;
         }
@@ -119,24 +119,24 @@ impl Replica {
         self.proposals.retain(|it| it.position >= position);
         self.votes.retain(|it| it.body.position >= position);
         self.reports.retain(|it| it.body.position >= position);
-        self.pending
-            .retain(|it| self.history.reply_to(&it.request).is_none());
+        let history = &self.history;
+        self.pending.retain(|it| !history.contains(&it.request));
     }
 
     /// Returns a certificate for each vote that a quorum has cast at the current position. A
     /// certificate is left out until its block has arrived, because a replica must be able to apply
     /// the block or to pass it on.
     fn certificates(&self, phase: Phase) -> Vec<Certificate> {
-        let mut certificates: Vec<Certificate> = Vec::new();
-        for vote in self.votes.iter().map(|signed| signed.body) {
-            let is_wanted = vote.phase == phase && vote.position == self.position();
-            if !is_wanted || certificates.iter().any(|it| it.vote == vote) {
-                continue;
+        let mut tally: BTreeMap<Vote, Vec<(Id, Signature)>> = BTreeMap::new();
+        for vote in &self.votes {
+            if vote.body.phase == phase && vote.body.position == self.position() {
+                let signatures = tally.entry(vote.body).or_default();
+                signatures.push((vote.signer, vote.signature));
             }
-            let matching = self.votes.iter().filter(|other| other.body == vote);
-            let has_quorum = matching.clone().count() >= self.cluster.quorum();
-            if has_quorum && self.blocks.contains_key(&vote.block) {
-                let signatures = matching.map(|it| (it.signer, it.signature)).collect();
+        }
+        let mut certificates = Vec::new();
+        for (vote, signatures) in tally {
+            if signatures.len() >= self.cluster.quorum() && self.blocks.contains_key(&vote.block) {
                 certificates.push(Certificate { vote, signatures });
             }
         }

@@ -16,7 +16,7 @@ impl Replica {
     /// A replica gives up on a leader that is silent or that leaves a request waiting.
     pub(super) fn check_timer(&mut self) {
         // The timer starts only when a quorum has reached the view. Otherwise a replica that is cut
-        // off would run through the views alone, and the others would take ages to reach it.
+        // off would run through the views alone, and be far ahead when the others need it.
         if self.view_since.is_none() && self.count_replicas_at(self.view) >= self.cluster.quorum() {
             self.view_since = Some(self.now);
         }

@@ -25,7 +25,7 @@ impl Simulator {
                     let author = name(*author);
                     let member = name(member.id);
                     return Err(format!(
-                        "{author} posted '{text}', but {member} never applied it."
+                        "{author} posted '{text}', but {member}'s replica never applied it."
                     ));
                 }
             }
@@ -46,7 +46,7 @@ impl Simulator {
             let applied = count_applied(member, request.signer, text);
             if applied > posted && !self.liars.contains(&request.signer) {
                 return Err(format!(
-                    "{} posted '{text}' {}, but {} applied it {}.",
+                    "{} posted '{text}' {}, but {}'s replica applied it {}.",
                     name(request.signer),
                     times(posted),
                     name(member.id),

@@ -48,11 +48,11 @@ pub fn run(seed: u64, record_story: bool) -> Run {
         simulator.add_twin(id);
     }
     for period in 1..=6 {
-        disturb_network(&mut simulator, &mut rng);
-        simulator.post(
-            rng.usize(..simulator.members.len()),
-            &format!("Note {period}"),
-        );
+        if period == 1 || rng.bool() {
+            disturb_network(&mut simulator, &mut rng);
+        }
+        let author = rng.usize(..simulator.members.len());
+        simulator.post(author, &format!("Note {period}"));
         simulator.run_for(rng.u64(50..900));
     }
     simulator.heal();
@@ -65,29 +65,45 @@ pub fn run(seed: u64, record_story: bool) -> Run {
     Run { story, verdict }
 }
 
-/// Chooses new delays, losses and partitions.
+/// Chooses new delays and losses, and usually one of two ways to divide the members.
 fn disturb_network(simulator: &mut Simulator, rng: &mut fastrand::Rng) {
-    simulator.loss_percent = [0, 0, 10, 30][rng.usize(..4)];
-    simulator.delay_up_to([10, 30, 30, 300][rng.usize(..4)]);
+    simulator.heal();
+    simulator.loss_percent = [0, 0, 0, 10, 30][rng.usize(..5)];
+    simulator.delay_up_to([10, 10, 30, 30, 300][rng.usize(..5)]);
+    match rng.u32(0..5) {
+        0 => {}
+        1 => partition(simulator, rng),
+        _ => starve_rounds(simulator, rng),
+    }
+}
 
-    // Each member is on one of two sides. A twin is never on the same side as its original.
+/// Splits the members into two sides. A twin is never on the same side as its original.
+fn partition(simulator: &mut Simulator, rng: &mut fastrand::Rng) {
     let mut sides: Vec<bool> = Vec::new();
     for member in &simulator.members {
         match sides.get(member.id) {
             Some(&original) => sides.push(!original),
-            None => sides.push(rng.u32(0..3) == 0),
+            None => sides.push(rng.bool()),
         }
     }
+    simulator.drop_if(move |from, to, _| sides[from] != sides[to]);
+}
 
-    // A view change is hardest when only a few replicas have seen a round of votes succeed.
-    let phase = [Phase::Prepare, Phase::Commit][rng.usize(..2)];
-    match rng.u32(0..4) {
-        0 => simulator.drop_if(|_, _, _| false),
-        1 => simulator.drop_if(move |from, to, _| sides[from] != sides[to]),
-        _ => simulator.drop_if(move |_, to, message| match message {
-            Message::Vote(vote) => vote.body.phase == phase && !sides[to],
-            Message::CatchUp(..) => true,
-            _ => false,
-        }),
+/// Lets only one member see a round of votes succeed, which is the hardest case for a view change.
+/// The round and the member differ from view to view, and some views are left alone.
+fn starve_rounds(simulator: &mut Simulator, rng: &mut fastrand::Rng) {
+    let mut plans = Vec::new();
+    for _ in 0..4 {
+        let phase = [Some(Phase::Prepare), Some(Phase::Commit), None][rng.usize(..3)];
+        let lucky = rng.usize(..simulator.members.len());
+        plans.push((phase, lucky));
     }
+    simulator.drop_if(move |_, to, message| match message {
+        Message::Vote(vote) => {
+            let (phase, lucky) = plans[vote.body.view as usize % plans.len()];
+            phase == Some(vote.body.phase) && to != lucky
+        }
+        Message::CatchUp(..) => true,
+        _ => false,
+    });
 }

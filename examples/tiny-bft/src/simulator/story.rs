@@ -39,10 +39,14 @@ impl Story {
 
     /// Records the messages that a member has sent.
     pub(super) fn note_sent(&mut self, time: Millis, from: Id, outbox: &[Outgoing]) {
-        for Outgoing { to, message } in outbox {
-            let Some(action) = self.describe(from, message) else {
+        for copies in outbox.chunk_by(|a, b| a == b) {
+            let Outgoing { to, message } = &copies[0];
+            let Some(mut action) = self.describe(from, message) else {
                 continue;
             };
+            if copies.len() > 1 && matches!(message, Message::Vote(_)) {
+                action += &format!(" {} times", copies.len());
+            }
             let event = self.note(time, from, action);
             if matches!(message, Message::Propose(..) | Message::CatchUp(..)) && *to != from {
                 event.recipients.insert(*to);
@@ -56,19 +60,16 @@ impl Story {
                 format!("posted '{}'", request.body.text)
             }
             Message::Propose(proposal, block) => {
-                self.texts.insert(proposal.body.block, quote(block));
+                let texts = quote(block);
+                self.texts.insert(proposal.body.block, texts.clone());
                 let view = in_view(proposal.body.view);
-                format!(
-                    "proposed {} as block {}{view}",
-                    quote(block),
-                    block.position
-                )
+                format!("proposed {texts} as block {}{view}", block.position)
             }
             Message::Vote(vote) => {
                 let verb = if vote.signer == from {
                     "sent"
                 } else {
-                    "forged"
+                    "forged everybody's"
                 };
                 let phase = match vote.body.phase {
                     Phase::Prepare => "PREPARE",

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 use tiny_bft::cluster::{Id, name};
 use tiny_bft::liar::{LIES, Lie};
 use tiny_bft::member::Member;
-use tiny_bft::message::{Millis, RESEND_INTERVAL};
+use tiny_bft::message::{Message, Millis, Outgoing, RESEND_INTERVAL};
 use tiny_bft::replica::Config;
 use tiny_bft::verify::MAX_BATCH_SIZE;
 
@@ -42,7 +42,11 @@ pub fn run(member_name: &str, options: &[&str]) -> Result<(), String> {
         let message = inbox.recv_timeout(TICK);
         let now = start.elapsed().as_millis() as Millis;
         if let Ok(message) = message {
-            peers.send(member.receive(&message, now));
+            let outbox = member.receive(&message, now);
+            if lie.is_some() {
+                show_proposals(&outbox)?;
+            }
+            peers.send(outbox);
         }
         peers.send(member.tick(now));
         // Posting one line at a time keeps the lines in the order in which they were typed.
@@ -88,6 +92,19 @@ impl Screen {
         }
         Ok(())
     }
+}
+
+/// Shows on a liar's terminal what it tells each member.
+fn show_proposals(outbox: &[Outgoing]) -> Result<(), String> {
+    for outgoing in outbox {
+        if let Message::Propose(_, block) = &outgoing.message {
+            let recipient = name(outgoing.to);
+            for request in &block.requests {
+                print(&format!("(proposed to {recipient}: {})", request.body.text))?;
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Nothing is saved to disk, so the clock supplies a number that no earlier run has used.

@@ -1,7 +1,7 @@
 //! Carries messages over TCP. Each message is sent as a four-byte length and that many bytes.
 //!
-//! The protocol repeats whatever matters, so this file may drop a message whenever delivering it
-//! would be a nuisance. Every connection has its own thread, so a slow peer delays nobody else.
+//! The protocol resends every message that matters, so this file simply drops a message that it
+//! cannot deliver. Every connection has its own thread, so a slow peer delays nobody else.
 
 use std::io::{self, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
