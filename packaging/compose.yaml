@@ -8,7 +8,7 @@
 name: outvote
 
 x-container: &container
-  image: localhost/outvote:0.1.4
+  image: localhost/outvote:0.1.5
   pull_policy: never
   read_only: true
   cap_drop: [ALL]

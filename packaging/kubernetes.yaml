@@ -78,7 +78,7 @@ spec:
             - {name: data, mountPath: /data}
       containers:
         - name: outvote
-          image: localhost/outvote:0.1.4
+          image: localhost/outvote:0.1.5
           env:
             - {name: OUTVOTE_NETWORK__HTTP, value: "0.0.0.0:4000"}
           ports:

@@ -31,6 +31,7 @@ jobs:
         if: runner.os == 'Linux'
         run: sudo apt-get update && sudo apt-get install --yes faketime strace
       - run: cargo test --release --locked --no-fail-fast
+      - run: cargo xtask check --only slow
 
   lint:
     runs-on: ubuntu-24.04
@@ -41,8 +42,8 @@ jobs:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - run: cargo fmt --all --check
-      - run: cargo clippy --workspace --all-targets --locked -- -D warnings
-      - run: cargo doc --no-deps --locked
+      - run: cargo clippy --workspace --all-targets --locked -- -D warnings --force-warn clippy::too_many_lines
+      - run: cargo doc --workspace --no-deps --lib --locked
         env:
           RUSTDOCFLAGS: -D warnings
 

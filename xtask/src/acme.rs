@@ -2,6 +2,7 @@
 //! Encrypt. They are not part of CI, because building Pebble needs Go and takes over a minute.
 
 use crate::command_tests;
+use crate::tiers;
 use crate::tree::Tree;
 use std::io;
 use std::process::Command;
@@ -22,6 +23,6 @@ pub(crate) fn run(tree: &Tree) -> io::Result<bool> {
             return Err(io::Error::other("cannot build Pebble; see the messages above"));
         }
     }
-    let mut tests = command_tests::command(tree, "commands", &["--ignored", "https::acme"]);
+    let mut tests = command_tests::command(tree, &tiers::ACME);
     Ok(tests.env("OUTVOTE_PEBBLE", &directory).status()?.success())
 }

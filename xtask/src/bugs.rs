@@ -24,7 +24,7 @@ use table::{Detector, ROWS, Row};
 pub enum Selection<'a> {
     /// Every bug.
     All,
-    /// The bugs that are detected within seconds. CI runs these.
+    /// The bugs that are detected within seconds.
     Quick,
     /// The bug with this name.
     One(&'a str),

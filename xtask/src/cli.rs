@@ -3,7 +3,8 @@
 use crate::acme;
 use crate::api;
 use crate::bugs::{self, Selection};
-use crate::command_tests::{files, rooms};
+use crate::changes::Changes;
+use crate::command_tests::{ROOM_SEEDS, files, rooms};
 use crate::crates;
 use crate::fuzz;
 use crate::history;
@@ -24,11 +25,17 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::Instant;
 
-const HELP: &str = "cargo xtask check              run the CI checks that follow `cargo test --release`
+const HELP: &str = "cargo xtask check              run the checks of CI
+cargo xtask check --quick [COMMIT]
+                               before a commit: run the early checks, Clippy, the README's tests, and the other
+                               tests of what changed since COMMIT (default: the upstream branch, or else HEAD)
+cargo xtask check --all        before a release: also run the injected bugs and the longest tests; needs root
+cargo xtask check --early      run only the checks that take seconds
 cargo xtask check --only STEP  run only this step, or several that are separated by commas
-cargo xtask check --skip STEP  run all steps except these
+cargo xtask check --skip STEP  run the checks of CI except these
 cargo xtask check --beside FILE
-                               share the machine with `cargo test` until FILE is removed
+                               run what CI needs besides --early and `cargo test`, and share the machine with
+                               `cargo test` until FILE is removed
 cargo xtask check --list       list the steps
 cargo xtask api --list [DIR]   print the public API of this checkout, or of the rustdoc JSON files in DIR
 cargo xtask api --check DIR    compare the rustdoc JSON files in DIR with the released API
@@ -39,7 +46,7 @@ cargo xtask package            build archives, Debian packages and container ima
 cargo xtask platforms [PART]   type-check for other systems (windows, macos, android, ios), and run the Windows
                                build under Wine (scenarios, tests); Wine needs root
 cargo xtask bugs               enable each injected bug in turn, and show which test detects it
-cargo xtask bugs --quick       try only the bugs that CI tries
+cargo xtask bugs --quick       try only the bugs that are detected within seconds
 cargo xtask bugs --only BUG    try one bug
 cargo xtask proof [BUG]        show, step by step, how each bug in testing/proof/epoch.model breaks safety
 cargo xtask torture            run real replicas under every fault that this host can inject:
@@ -58,7 +65,7 @@ cargo xtask schedules          test random thread interleavings: [--count N] [--
 cargo xtask rooms [SEEDS]      test encrypted rooms against lying replicas, and again with each rule disabled
 cargo xtask nat [TEST]         run replicas behind simulated home routers; needs root
 cargo xtask acme               test certificate orders against Pebble, which is built with Go
-cargo xtask files              test files of 100 MiB, and time push notifications
+cargo xtask files              test files of 100 MiB and whole chat logs, and time push notifications
 cargo xtask upgrade            build the last two releases, and upgrade a cluster of each under load
 cargo xtask workspace-hack     update crates/workspace-hack after a change of dependencies
 cargo xtask fuzz               run every fuzz target: [--executions N | --minutes M] [--only TARGET]";
@@ -68,10 +75,13 @@ cargo xtask fuzz               run every fuzz target: [--executions N | --minute
 pub fn main_with(arguments: &[String]) -> ExitCode {
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let outcome = match words.as_slice() {
-        ["check"] => check(Steps::All, None),
+        ["check"] => check(Steps::Ci, None),
+        ["check", "--quick", commit @ ..] if commit.len() < 2 => check_changes(commit.first().copied()),
+        ["check", "--all"] => check(Steps::All, None),
+        ["check", "--early"] => check(Steps::Early, None),
         ["check", "--only", names] => check(Steps::Only(names), None),
         ["check", "--skip", names] => check(Steps::Except(names), None),
-        ["check", "--beside", marker] => check(Steps::All, Some(marker.as_ref())),
+        ["check", "--beside", marker] => check(Steps::Remaining, Some(marker.as_ref())),
         ["api", "--list", directory @ ..] if directory.len() < 2 => {
             api::print(&Tree::own(), directory.first().copied(), &mut io::stdout().lock()).map(|()| true)
         }
@@ -97,7 +107,7 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["bench", "instructions", "--record"] => instructions::record(&Tree::own()),
         ["torture", arguments @ ..] => torture(&Tree::own(), arguments),
         ["schedules", rest @ ..] => schedules::run(&Tree::own(), rest, &mut io::stdout().lock()),
-        ["rooms"] => rooms(&Tree::own(), "1000"),
+        ["rooms"] => rooms(&Tree::own(), ROOM_SEEDS),
         ["rooms", seeds] if seeds.parse::<u64>().is_ok() => rooms(&Tree::own(), seeds),
         ["nat"] => nat::run(&Tree::own(), ""),
         ["nat", prefix] => nat::run(&Tree::own(), prefix),
@@ -127,6 +137,18 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
 
 fn check(selection: Steps<'_>, marker: Option<&Path>) -> io::Result<bool> {
     run(&Tree::own(), selection, marker, &mut io::stdout().lock())
+}
+
+fn check_changes(commit: Option<&str>) -> io::Result<bool> {
+    let changes = Changes::since(&Tree::own(), commit).map_err(io::Error::other)?;
+    let mut out = io::stdout().lock();
+    let names: Vec<&str> = changes.packages.iter().map(String::as_str).collect();
+    writeln!(
+        out,
+        "Changed packages: {}",
+        if names.is_empty() { "none".to_owned() } else { names.join(", ") }
+    )?;
+    run(&Tree::own().with_changes(changes), Steps::Quick, None, &mut out)
 }
 
 fn help(out: &mut impl Write) -> io::Result<()> {

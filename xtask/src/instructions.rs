@@ -5,7 +5,7 @@
 
 use crate::bugs::INJECTED_BUG_FEATURES;
 use crate::process::run;
-use crate::programs::{self, Program};
+use crate::programs::{self, Program, Tests};
 use crate::tree::Tree;
 use std::collections::BTreeMap;
 use std::fs;
@@ -30,7 +30,7 @@ type Counts = BTreeMap<String, u64>;
 pub(crate) fn loads_in(built: Vec<Program>) -> Result<Program, String> {
     let program = built.into_iter().find(|program| program.name() == "sim tests/injected_bugs.rs");
     let program = program.ok_or("Cargo did not build the simulator's test program `injected_bugs`")?;
-    Ok(Program { filters: LOADS, ..program })
+    Ok(Program { tests: Tests::Matching(LOADS), ..program })
 }
 
 /// Counts the instructions, and saves them for later comparisons.
@@ -66,7 +66,8 @@ fn count(tree: &Tree) -> io::Result<Counts> {
     let (path, profile) = (program.path.to_string_lossy(), tree.target().join("cachegrind.out"));
     let output = format!("--cachegrind-out-file={}", profile.display());
     let of_load = |load: &&str| {
-        let arguments = ["--tool=cachegrind", "--cache-sim=no", &output, &path, "--exact", load];
+        let arguments =
+            ["--tool=cachegrind", "--cache-sim=no", &output, &path, "--include-ignored", "--exact", load];
         let finished = run(&program.folder, "valgrind", &arguments).map_err(io::Error::other)?;
         let failed = || io::Error::other(format!("{load} did not pass under valgrind\n{}", finished.tail()));
         if !finished.stdout.contains("ok. 1 passed") {

@@ -1,4 +1,4 @@
-//! Outvote's internal development commands. CI runs `cargo test --release`, and then
+//! Outvote's internal development commands. CI runs `cargo test --release`, and
 //! `cargo xtask check` for all other checks.
 //!
 //! Each check step is one file in `steps/`. A step examines the working tree and returns a
@@ -7,6 +7,7 @@
 mod acme;
 pub mod api;
 pub mod bugs;
+mod changes;
 mod cli;
 mod command_tests;
 mod crate_graph;
@@ -23,6 +24,7 @@ mod metadata;
 mod nat;
 mod nightly;
 pub mod package;
+mod packages;
 mod platforms;
 mod priority;
 mod process;
@@ -36,12 +38,14 @@ mod scenario_list;
 mod schedules;
 mod steps;
 mod system_package;
+mod tiers;
 mod tools;
 mod tree;
 mod upgrade;
 mod web_tests;
 mod workspace_hack;
 
+pub use changes::Changes;
 pub use cli::main_with;
 pub use crate_graph::{Package, violations};
 pub use dependencies::{Dependency, Rules, any_version, foreign_sources, read_dependencies};
@@ -52,12 +56,13 @@ pub use imports::{forbidden_imports, paths_in};
 pub use layers::{Directory, LayeredCrate, Row};
 pub use libtest::{Counts, Ignored, counts, failures, ignored, skipped};
 pub use nightly::requires_coverage;
-pub use programs::{Program, programs_in, sort_longest_first};
+pub use programs::{Program, Tests, programs_in, sort_longest_first};
 pub use report::Report;
 pub use rule_citations::{Citations, RuleSet, cited_in, coverage, read_rules, unknown};
 pub use runner::{Steps, prerequisites, run};
 pub use rust_source::{Split, only_tests, split, without_tests};
 pub use scenario_list::{Scenarios, read_scenarios, scenario_coverage, scenarios_in};
-pub use steps::{purity, tests, tidy};
+pub use steps::{purity, tests, tidy, versions};
+pub use tiers::{Tier, suite_commands, tier_of};
 pub use tree::Tree;
 pub use web_tests::{WebTests, browser_results, spec_results};

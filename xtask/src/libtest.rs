@@ -48,7 +48,7 @@ pub fn ignored(output: &str) -> Vec<Ignored> {
         .filter_map(|line| line.strip_prefix("test "))
         .filter_map(|line| line.split_once(" ... ignored"))
         .map(|(name, reason)| Ignored {
-            name: name.to_owned(),
+            name: name.trim_end_matches(" - should panic").to_owned(),
             reason: reason.trim_start_matches(',').trim().to_owned(),
         })
         .collect()

@@ -2,9 +2,11 @@
 
 use crate::crate_graph::Package;
 use crate::process::{cargo, output};
+use crate::programs::Program;
 use crate::tree::Tree;
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 const UNKNOWN_SHAPE: &str = "cargo metadata has an unknown shape";
 
@@ -15,30 +17,44 @@ pub(crate) fn packages(tree: &Tree) -> Result<Vec<Package>, String> {
     read(&value).ok_or_else(|| UNKNOWN_SHAPE.to_owned())
 }
 
-/// Returns the names of the packages that plain `cargo test` selects.
-pub(crate) fn default_members(tree: &Tree) -> Result<Vec<String>, String> {
-    let value = metadata(tree, &["--no-deps"])?;
-    let selected = value["workspace_default_members"].as_array().ok_or(UNKNOWN_SHAPE)?;
-    let packages = value["packages"].as_array().ok_or(UNKNOWN_SHAPE)?.iter();
-    let packages = packages.filter(|package| selected.contains(&package["id"]));
-    Ok(packages.filter_map(|package| package["name"].as_str().map(str::to_owned)).collect())
+/// A package of the workspace.
+pub(crate) struct Member {
+    pub(crate) name: String,
+    /// The package's directory, relative to the root.
+    pub(crate) directory: String,
+    /// Whether plain `cargo test` selects the package.
+    pub(crate) is_default: bool,
+    /// The names of its integration test programs.
+    pub(crate) test_programs: Vec<String>,
+    manifest: PathBuf,
 }
 
-/// Returns the names of the test programs that no default member has. Cargo selects test programs
-/// by name, and builds a package's binaries with them.
-pub(crate) fn tool_tests(tree: &Tree) -> Result<Vec<String>, String> {
+impl Member {
+    /// Returns true if the test program belongs to this package.
+    pub(crate) fn owns(&self, program: &Program) -> bool {
+        self.manifest.parent() == Some(&program.folder)
+    }
+}
+
+/// Returns the packages of the workspace.
+pub(crate) fn members(tree: &Tree) -> Result<Vec<Member>, String> {
     let value = metadata(tree, &["--no-deps"])?;
+    let root = value["workspace_root"].as_str().ok_or(UNKNOWN_SHAPE)?;
     let defaults = value["workspace_default_members"].as_array().ok_or(UNKNOWN_SHAPE)?;
-    let packages = value["packages"].as_array().ok_or(UNKNOWN_SHAPE)?;
-    let names = |is_default: bool| -> BTreeSet<&str> {
-        let selected = packages.iter().filter(|package| defaults.contains(&package["id"]) == is_default);
-        let targets = selected.filter_map(|package| package["targets"].as_array()).flatten();
-        let tests = targets.filter(|target| target["kind"][0] == "test");
-        // Cargo refuses to build a named test whose features are off.
-        let tests = tests.filter(|target| is_default || target.get("required-features").is_none());
-        tests.filter_map(|target| target["name"].as_str()).collect()
+    let read = |package: &Value| {
+        let manifest = PathBuf::from(package["manifest_path"].as_str()?);
+        let directory = manifest.parent()?.strip_prefix(root).ok()?.to_str()?.replace('\\', "/");
+        let tests = package["targets"].as_array()?.iter().filter(|target| target["kind"][0] == "test");
+        Some(Member {
+            name: package["name"].as_str()?.to_owned(),
+            directory,
+            is_default: defaults.contains(&package["id"]),
+            test_programs: tests.filter_map(|target| target["name"].as_str().map(str::to_owned)).collect(),
+            manifest,
+        })
     };
-    Ok(names(false).difference(&names(true)).map(|name| (*name).to_owned()).collect())
+    let packages = value["packages"].as_array().ok_or(UNKNOWN_SHAPE)?;
+    packages.iter().map(|package| read(package).ok_or_else(|| UNKNOWN_SHAPE.to_owned())).collect()
 }
 
 /// Runs `cargo metadata` with these further options.

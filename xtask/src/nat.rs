@@ -1,9 +1,9 @@
 //! `cargo xtask nat`: runs real replicas behind every simulated kind of home network. CI runs only
 //! two of these networks, because all of them take several minutes.
 
-use crate::command_tests;
 use crate::process::{cargo, succeeds};
 use crate::system_package::SystemPackage;
+use crate::tiers::NAT;
 use crate::tree::Tree;
 use std::io;
 
@@ -23,8 +23,10 @@ pub(crate) fn run(tree: &Tree, prefix: &str) -> io::Result<bool> {
     for package in PACKAGES {
         package.find_or_install(tree).map_err(io::Error::other)?;
     }
-    let mut relay =
-        cargo(tree, &["build", "--workspace", "--release", "--test", "networks", "--example", "relay"]);
-    let arguments = ["--include-ignored", "--nocapture", "--test-threads", "1", &format!("nat::{prefix}")];
-    Ok(succeeds(&mut relay)? && succeeds(&mut command_tests::command(tree, "networks", &arguments))?)
+    let build = ["--workspace", "--release", "--test", NAT.programs[0]];
+    let mut relay = cargo(tree, &["build", "--example", "relay"]);
+    let mut tests = cargo(tree, &["test"]);
+    tests.args(build).args(["--", "--include-ignored", "--nocapture", "--test-threads", "1"]);
+    tests.arg(format!("{}{prefix}", NAT.filters[0]));
+    Ok(succeeds(relay.args(build))? && succeeds(&mut tests)?)
 }

@@ -8,6 +8,7 @@ mod wine_tests;
 
 pub(crate) use wine_tests::MINGW;
 
+use crate::packages;
 use crate::priority::use_idle_time;
 use crate::report::Report;
 use crate::runner::print;
@@ -17,20 +18,23 @@ use std::time::Instant;
 
 /// The target that rustup installs on Windows. The runs under Wine cover the GNU target.
 const WINDOWS: &str = "x86_64-pc-windows-msvc";
-/// The library, the program, and everything that `cargo test` compiles.
-const EVERYTHING: &str = "--all-targets";
-const SDK: &str = "--package=outvote-sdk";
+const SDK: &[&str] = &["--package=outvote-sdk"];
 
 type Part = (&'static str, fn(&Tree) -> Report);
 
 const PARTS: [Part; 6] = [
-    ("windows", |tree| type_check::run(tree, WINDOWS, EVERYTHING)),
-    ("macos", |tree| type_check::run(tree, "aarch64-apple-darwin", EVERYTHING)),
+    ("windows", |tree| type_check::run(tree, WINDOWS, &product())),
+    ("macos", |tree| type_check::run(tree, "aarch64-apple-darwin", &product())),
     ("android", |tree| type_check::run(tree, "aarch64-linux-android", SDK)),
     ("ios", |tree| type_check::run(tree, "aarch64-apple-ios", SDK)),
     ("scenarios", |tree| wine_tests::scenarios(tree).unwrap_or_else(Report::one_failed)),
     ("tests", |tree| wine_tests::libraries(tree).unwrap_or_else(Report::one_failed)),
 ];
+
+/// Returns the arguments that select the library, the program and their tests.
+fn product() -> Vec<String> {
+    [packages::product(), vec!["--all-targets".to_owned()]].concat()
+}
 
 /// Runs the named parts, or all of them if there are no names. Returns true if none failed.
 pub(crate) fn run(tree: &Tree, names: &[&str], out: &mut impl Write) -> io::Result<bool> {
@@ -50,9 +54,9 @@ pub(crate) fn run(tree: &Tree, names: &[&str], out: &mut impl Write) -> io::Resu
     Ok(is_good)
 }
 
-/// The step of the CI checks, which leaves out the tests to save time. Its profile has a directory
-/// of its own, so it blocks no other build.
+/// The step of `cargo xtask check --all`. Its profile has a directory of its own, so it blocks no
+/// other build.
 pub(crate) fn check(tree: &Tree) -> Report {
     use_idle_time();
-    type_check::run(tree, WINDOWS, "--bins")
+    type_check::run(tree, WINDOWS, &product())
 }

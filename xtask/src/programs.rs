@@ -1,10 +1,14 @@
 //! Builds all test programs with one Cargo command and then runs them directly, so that programs
 //! that mostly wait can share the CPU with others.
 
-use crate::process::{Finished, capture, cargo, command};
+use crate::libtest::{self, Ignored};
+use crate::process::{Finished, capture, cargo, command, output};
+use crate::tiers::SLOW_REASON;
 use crate::tree::Tree;
 use serde_json::Value;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::{Mutex, PoisonError, mpsc};
 use std::thread;
 use std::time::Instant;
@@ -25,8 +29,26 @@ pub struct Program {
     pub source: String,
     /// The executable.
     pub path: PathBuf,
-    /// If not empty, only the tests whose names contain one of these texts run, ignored or not.
-    pub filters: &'static [&'static str],
+    /// The tests to run.
+    pub tests: Tests,
+}
+
+/// Selects the tests of one program.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tests {
+    /// The tests that are not ignored, and those that are ignored as slow.
+    QuickAndSlow,
+    /// Only the tests that are ignored as slow.
+    Slow,
+    /// The tests whose names contain one of these texts, ignored or not.
+    Matching(&'static [&'static str]),
+}
+
+/// How many test programs run at once, and how many tests each of them runs at once.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Concurrency {
+    pub(crate) programs: usize,
+    pub(crate) threads: usize,
 }
 
 impl Program {
@@ -36,19 +58,85 @@ impl Program {
         let folder = self.folder.file_name().unwrap_or_default().to_string_lossy();
         format!("{folder} {}", self.source)
     }
+
+    /// Returns the name that `cargo test --test` takes, such as `bench`.
+    #[must_use]
+    pub fn target(&self) -> &str {
+        let path = self.source.trim_end_matches(".rs").trim_end_matches("/main");
+        path.rsplit('/').next().unwrap_or(path)
+    }
+
+    fn command(&self, arguments: &[&str]) -> Command {
+        let mut command = command(&self.folder, &self.path, arguments);
+        // Cargo would set this variable too.
+        command.env("CARGO_MANIFEST_DIR", &self.folder);
+        command
+    }
+
+    /// Returns the arguments that select the program's tests, and the ignored tests that they omit.
+    ///
+    /// # Errors
+    /// Fails if the program cannot list its tests.
+    pub fn selection(&self) -> Result<(Vec<String>, Vec<Ignored>), String> {
+        let option = match self.tests {
+            Tests::QuickAndSlow => "--include-ignored",
+            Tests::Slow => "--ignored",
+            Tests::Matching(filters) => {
+                let arguments = filters.iter().chain(&["--include-ignored"]);
+                return Ok((arguments.map(|argument| (*argument).to_owned()).collect(), Vec::new()));
+            }
+        };
+        let mut left_out = self.ignored()?;
+        left_out.retain(|test| test.reason != SLOW_REASON);
+        let mut arguments = vec![option.to_owned(), "--exact".to_owned()];
+        arguments.extend(left_out.iter().map(|test| format!("--skip={}", test.name)));
+        Ok((arguments, left_out))
+    }
+
+    /// Lists the ignored tests. libtest prints a test's reason only when it is asked to run it.
+    fn ignored(&self) -> Result<Vec<Ignored>, String> {
+        let problem = "cannot list the ignored tests";
+        let listed = output(&mut self.command(&["--list", "--ignored", "--format=terse"]), problem)?;
+        let names: Vec<&str> = listed.lines().filter_map(|line| line.strip_suffix(": test")).collect();
+        if names.is_empty() {
+            return Ok(Vec::new());
+        }
+        let ignored = libtest::ignored(&output(self.command(&["--exact"]).args(&names), problem)?);
+        if ignored.len() == names.len() { Ok(ignored) } else { Err(format!("{problem} with their reasons")) }
+    }
+
+    fn run(self, threads: usize) -> ProgramRun {
+        let start = Instant::now();
+        let (output, left_out) = match self.selection() {
+            Ok((arguments, left_out)) => {
+                let mut tests = self.command(&[]);
+                tests.args(arguments).env("RUST_TEST_THREADS", threads.to_string());
+                (capture(&mut tests), left_out)
+            }
+            Err(reason) => (Err(reason), Vec::new()),
+        };
+        ProgramRun { program: self, output, left_out, seconds: start.elapsed().as_secs_f64() }
+    }
 }
 
 /// The output and duration of one test program.
 pub(crate) struct ProgramRun {
     pub(crate) program: Program,
     pub(crate) output: Result<Finished, String>,
+    /// The ignored tests that did not run.
+    pub(crate) left_out: Vec<Ignored>,
     pub(crate) seconds: f64,
+}
+
+/// Returns the number of processor cores.
+pub(crate) fn cores() -> usize {
+    thread::available_parallelism().map_or(1, usize::from)
 }
 
 /// Builds the test programs that these arguments of `cargo test` select, with the binaries that
 /// they start.
-pub(crate) fn build(tree: &Tree, selection: &[&str]) -> Result<Vec<Program>, String> {
-    let mut build = cargo(tree, &["test", "--workspace", "--release", "--no-run"]);
+pub(crate) fn build(tree: &Tree, selection: &[impl AsRef<OsStr>]) -> Result<Vec<Program>, String> {
+    let mut build = cargo(tree, &["test", "--release", "--no-run"]);
     let finished = capture(build.args(["--message-format", "json-render-diagnostics"]).args(selection))?;
     if !finished.success {
         return Err(format!("the tests cannot be built\n{}", finished.stderr));
@@ -66,7 +154,7 @@ pub fn programs_in(messages: &str) -> Vec<Program> {
         let folder = Path::new(message.get("manifest_path")?.as_str()?).parent()?;
         let source = Path::new(message.get("target")?.get("src_path")?.as_str()?);
         let source = source.strip_prefix(folder).unwrap_or(source).to_string_lossy().into_owned();
-        Some(Program { folder: folder.into(), source, path: path.into(), filters: &[] })
+        Some(Program { folder: folder.into(), source, path: path.into(), tests: Tests::QuickAndSlow })
     };
     messages.lines().filter_map(read).collect()
 }
@@ -77,31 +165,24 @@ pub fn sort_longest_first(programs: &mut [Program]) {
     programs.sort_by_key(|program| rank(program).unwrap_or(LONGEST.len()));
 }
 
-/// Runs the programs, at most `concurrency` at a time, and passes each result to the callback.
+/// Runs the programs, and passes each result to the callback.
 pub(crate) fn run_programs(
     mut programs: Vec<Program>,
-    concurrency: usize,
+    concurrency: Concurrency,
     on_finished: impl FnMut(ProgramRun),
 ) {
-    // These programs share the machine or measure time, so they get only one thread per core.
-    let threads = thread::available_parallelism().map_or(1, usize::from);
     sort_longest_first(&mut programs);
     let waiting = Mutex::new(programs.into_iter());
     let next = || waiting.lock().unwrap_or_else(PoisonError::into_inner).next();
     let (done, all) = mpsc::channel();
     thread::scope(|scope| {
-        for _ in 0..concurrency {
-            let (done, next) = (done.clone(), &next);
+        for _ in 0..concurrency.programs {
+            let done = done.clone();
+            let next = &next;
             scope.spawn(move || {
                 while let Some(program) = next() {
-                    let start = Instant::now();
-                    let mut tests = command(&program.folder, &program.path, program.filters);
-                    tests.args((!program.filters.is_empty()).then_some("--include-ignored"));
-                    tests.env("RUST_TEST_THREADS", threads.to_string());
-                    // Cargo would set this variable too.
-                    let output = capture(tests.env("CARGO_MANIFEST_DIR", &program.folder));
                     // The receiver outlives all workers.
-                    let _ = done.send(ProgramRun { program, output, seconds: start.elapsed().as_secs_f64() });
+                    let _ = done.send(program.run(concurrency.threads));
                 }
             });
         }

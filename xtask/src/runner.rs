@@ -2,7 +2,7 @@
 
 use crate::priority::can_use_idle_time;
 use crate::report::Report;
-use crate::steps::{self, Step};
+use crate::steps::{self, Stage, Step};
 use crate::tree::Tree;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -14,10 +14,15 @@ use std::time::{Duration, Instant};
 
 /// How often to check whether `cargo test` has finished.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// How often to name the steps that are still running.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Prints the name and description of each step.
 pub(crate) fn list(out: &mut impl Write) -> io::Result<()> {
-    steps::ALL.iter().try_for_each(|step| writeln!(out, "{:<10} {}", step.name, step.about))
+    steps::ALL.iter().try_for_each(|step| {
+        let note = if step.stage == Stage::Release { " (only with --all)" } else { "" };
+        writeln!(out, "{:<10} {}{note}", step.name, step.about)
+    })
 }
 
 /// Returns the name of each step with the names of its direct and indirect prerequisites, on a
@@ -38,31 +43,53 @@ pub fn prerequisites(can_use_idle_time: bool) -> BTreeMap<&'static str, Vec<&'st
 /// The steps to run. Names are separated by commas.
 #[derive(Clone, Copy, Debug)]
 pub enum Steps<'a> {
+    /// The steps that take seconds.
+    Early,
+    /// The steps that a contributor runs before a commit, which depend on the tree's changes.
+    Quick,
+    /// The steps that every change must pass.
+    Ci,
+    /// The steps of CI, except the early ones and the README's tests.
+    Remaining,
     /// Every step.
     All,
     /// Only the named steps.
     Only(&'a str),
-    /// Every step except the named ones.
+    /// The steps of CI, except the named ones.
     Except(&'a str),
 }
 
 impl<'a> Steps<'a> {
-    /// Returns the selected steps, or the first name that no step has.
-    fn select(self) -> Result<Vec<&'static Step>, &'a str> {
-        let names: Vec<&str> = match self {
-            Self::All => Vec::new(),
+    /// Returns the names of the selected steps.
+    ///
+    /// # Errors
+    /// Returns the first name that no step has.
+    pub fn names(self, tree: &Tree) -> Result<Vec<&'static str>, &'a str> {
+        let named: Vec<&str> = match self {
             Self::Only(names) | Self::Except(names) => names.split(',').collect(),
+            _ => Vec::new(),
         };
-        if let Some(unknown) = names.iter().find(|name| steps::ALL.iter().all(|step| step.name != **name)) {
+        if let Some(unknown) = named.iter().find(|name| steps::ALL.iter().all(|step| step.name != **name)) {
             return Err(unknown);
         }
-        let is_wanted = |step: &&Step| names.contains(&step.name) == matches!(self, Self::Only(_));
-        Ok(steps::ALL.iter().filter(is_wanted).collect())
+        let is_affected =
+            |step: &Step| tree.changes().is_some_and(|changes| changes.steps.contains(step.name));
+        let is_wanted = |step: &&Step| match self {
+            Self::Early => step.stage == Stage::Early,
+            Self::Quick => {
+                step.stage == Stage::Early || steps::QUICK.contains(&step.name) || is_affected(step)
+            }
+            Self::Ci | Self::Except(_) => step.stage != Stage::Release && !named.contains(&step.name),
+            Self::Remaining => step.stage == Stage::Ci && step.name != steps::README,
+            Self::All => true,
+            Self::Only(_) => named.contains(&step.name),
+        };
+        Ok(steps::ALL.iter().filter(is_wanted).map(|step| step.name).collect())
     }
 }
 
 /// Runs the selected steps. Prints a line as each step finishes, and then the totals. Returns true
-/// if nothing failed.
+/// if nothing failed. If an early step fails, only the steps that were selected by name still run.
 ///
 /// While the file `marker` exists, `cargo test` is assumed to be running. Until then, nothing is
 /// printed, and only the steps that do not disturb those tests start.
@@ -75,27 +102,36 @@ pub fn run(
     marker: Option<&Path>,
     out: &mut impl Write,
 ) -> io::Result<bool> {
-    let steps = match selection.select() {
-        Ok(steps) => steps,
+    let names = match selection.names(tree) {
+        Ok(names) => names,
         Err(unknown) => {
             writeln!(out, "There is no step {unknown:?}. These steps exist:")?;
             return list(out).map(|()| false);
         }
     };
-    let (mut checks, mut tests, mut failed) = (None::<Report>, None::<Report>, Vec::new());
-    run_concurrently(
-        steps,
-        || marker.is_some_and(Path::exists),
-        |step| (step.run)(tree),
-        |name, report, seconds| {
-            let totals = if steps::TESTS.contains(&name) { &mut tests } else { &mut checks };
-            totals.get_or_insert_default().add(report.clone());
-            if !report.is_good() {
-                failed.push((name.to_owned(), report.clone(), seconds));
-            }
-            print(out, name, &report, seconds)
-        },
-    )?;
+    let selected = steps::ALL.iter().filter(|step| names.contains(&step.name));
+    let (early, later): (Vec<_>, Vec<_>) = selected.partition(|step| step.stage == Stage::Early);
+    let mut checks = None::<Report>;
+    let mut tests = None::<Report>;
+    let mut failed = Vec::new();
+    for steps in [early, later] {
+        if !failed.is_empty() && !matches!(selection, Steps::Only(_)) {
+            break;
+        }
+        run_concurrently(
+            steps,
+            || marker.is_some_and(Path::exists),
+            |step| (step.run)(tree),
+            |name, report, seconds| {
+                let totals = if steps::TESTS.contains(&name) { &mut tests } else { &mut checks };
+                totals.get_or_insert_default().add(report.clone());
+                if !report.is_good() {
+                    failed.push((name.to_owned(), report.clone(), seconds));
+                }
+                print(out, name, &report, seconds)
+            },
+        )?;
+    }
     if marker.is_some() {
         // A CI service may show only the end of the output.
         failed.iter().try_for_each(|(name, report, seconds)| print(out, name, report, *seconds))?;
@@ -120,7 +156,11 @@ fn run_concurrently(
     run: impl Fn(&Step) -> Report + Sync,
     mut on_finished: impl FnMut(&str, Report, f64) -> io::Result<()>,
 ) -> io::Result<()> {
+    if waiting.is_empty() {
+        return Ok(());
+    }
     let (done, all) = mpsc::channel();
+    let mut last_progress = Instant::now();
     let mut running: Vec<&str> = Vec::new();
     let can_use_idle_time = can_use_idle_time();
     let prerequisites = prerequisites(can_use_idle_time);
@@ -153,6 +193,10 @@ fn run_concurrently(
                 if running.is_empty() {
                     return Ok(());
                 }
+            }
+            if !is_beside_tests && last_progress.elapsed() > PROGRESS_INTERVAL {
+                last_progress = Instant::now();
+                writeln!(io::stderr(), "Still running: {}", running.join(", "))?;
             }
             if let Ok((name, report, seconds)) = all.recv_timeout(POLL_INTERVAL) {
                 running.retain(|other| *other != name);

@@ -1,5 +1,6 @@
 //! Locates the working tree and lists the files that belong to it.
 
+use crate::changes::Changes;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -13,13 +14,30 @@ const TARGET_DIRECTORIES: &[&str] = &["src", "tests", "examples", "benches"];
 #[derive(Clone, Debug)]
 pub struct Tree {
     root: PathBuf,
+    /// If set, the steps run only the tests of the changed packages.
+    changes: Option<Changes>,
 }
 
 impl Tree {
     /// A tree at `root`.
     #[must_use]
     pub fn at(root: impl Into<PathBuf>) -> Self {
-        Self { root: root.into() }
+        Self { root: root.into(), changes: None }
+    }
+
+    /// The same tree, in which only the changed packages are tested.
+    #[must_use]
+    pub fn with_changes(self, changes: Changes) -> Self {
+        Self { changes: Some(changes), ..self }
+    }
+
+    pub(crate) fn changes(&self) -> Option<&Changes> {
+        self.changes.as_ref()
+    }
+
+    /// Returns true if the steps should run this package's tests.
+    pub(crate) fn is_tested(&self, package: &str) -> bool {
+        self.changes().is_none_or(|changes| changes.packages.contains(package))
     }
 
     /// The checkout in which Cargo runs this program, or else the one in which it was built.

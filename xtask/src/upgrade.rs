@@ -30,6 +30,6 @@ fn upgrade_from(tree: &Tree, release: &str) -> io::Result<bool> {
     {
         return Err(io::Error::other(format!("cannot build {release}; see the messages above")));
     }
-    let mut tests = command_tests::command(tree, "commands", &["--ignored", "rolling_upgrade::"]);
+    let mut tests = command_tests::command(tree, &crate::tiers::UPGRADE);
     succeeds(tests.env("OUTVOTE_RELEASED_PROGRAM", directory.join("target/release/outvote")))
 }

@@ -38,7 +38,13 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 
 fn guestbook(directory: &Path, arguments: &str) -> Command {
     let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", "a_custom_application_is_set_up_and_started", "--nocapture", "--quiet"]);
+    command.args([
+        "--include-ignored",
+        "--exact",
+        "a_custom_application_is_set_up_and_started",
+        "--nocapture",
+        "--quiet",
+    ]);
     command.env(ARGUMENTS, arguments).env_remove("OUTVOTE_HOME").current_dir(directory);
     command
 }
@@ -82,6 +88,7 @@ fn http_get(port: u16, path: &str) -> std::io::Result<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_custom_application_is_set_up_and_started() {
     if let Ok(arguments) = std::env::var(ARGUMENTS) {
         act_as_example(&arguments);

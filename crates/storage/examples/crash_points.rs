@@ -3,10 +3,11 @@
 //! and with which words a later run goes on from there.
 //!
 //! ```text
-//! cargo run --release -p outvote-storage --example crash_points -- --minutes 60
-//! cargo run --release -p outvote-storage --example crash_points -- --minutes 60 --from state 123 4
-//! cargo run --release -p outvote-storage --example crash_points -- again log 123 4
-//! cargo run --release -p outvote-storage --example crash_points -- flips
+//! cargo build --release --workspace --example crash_points
+//! target/release/examples/crash_points --minutes 60
+//! target/release/examples/crash_points --minutes 60 --from state 123 4
+//! target/release/examples/crash_points again log 123 4
+//! target/release/examples/crash_points flips
 //! ```
 #![allow(clippy::unwrap_used, reason = "a test program stops at the first surprise")]
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "it talks to whoever runs it")]

@@ -282,8 +282,8 @@ fn tell(name: &str, stories: u64, fate: Fate) -> (u64, u64) {
     for number in told_alone().map_or(0..stories, |alone| alone..alone + 1) {
         let told = std::panic::catch_unwind(|| Story::begin(number, fate).run());
         let (found, is_lost) = told.unwrap_or_else(|_| {
-            let command = "cargo test --release -p outvote-storage --test promise_stories";
-            panic!("story {number}: OUTVOTE_STORY={number} {command} {name} -- --nocapture")
+            let command = "cargo test --release --workspace --test promise_stories";
+            panic!("story {number}: OUTVOTE_STORY={number} {command} {name} -- --include-ignored --nocapture")
         });
         gaps += found;
         losses += u64::from(is_lost);
@@ -298,6 +298,7 @@ fn stories() -> u64 {
 
 // Faults: F-S04, F-S06
 #[test]
+#[ignore = "slow"]
 fn power_failures_lose_neither_the_vote_nor_the_voting_state() {
     let (gaps, losses) = tell("power_failures_cost", stories(), Fate { loses_writes: false, rots: 0 });
     assert!(gaps > 0 && losses == 0);
@@ -312,6 +313,7 @@ fn a_disk_that_loses_writes_is_never_trusted_with_an_older_voting_state_than_was
 
 // Faults: F-S06, F-S07
 #[test]
+#[ignore = "slow"]
 fn a_corrupt_sector_combined_with_power_failures_never_rolls_back_the_voting_state() {
     let (gaps, losses) = tell("rotten", stories(), Fate { loses_writes: false, rots: 1 });
     assert!(gaps > 0 && losses == 0);

@@ -63,6 +63,7 @@ mod tests {
 
     // A machine may have two addresses, and its firewall may allow only one.
     #[tokio::test]
+    #[ignore = "slow"]
     async fn a_silent_address_leaves_time_to_try_the_hosts_next_address() {
         let (silent, waiting) = silent().await;
         let answers = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -148,6 +148,7 @@ mod tests {
     // data is in flight.
     // Faults: F-K12, F-X01
     #[tokio::test]
+    #[ignore = "slow"]
     async fn a_client_that_is_receiving_data_is_not_idle() {
         let hasty = Limits { stall_timeout: Duration::from_millis(10), ..Limits::default() };
         let (mut told, uses) = (Unfinished::outgoing(&AllUnfinished::default(), &hasty), AtomicUsize::new(0));

@@ -66,6 +66,7 @@ impl Stage {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn a_redial_spares_a_large_frame_that_is_arriving_slowly() {
     let (mut stage, frame) = (Stage::new().await, vec![7; 2_000_000]);
     stage.control().set_both(Conditions { bytes_per_second: Some(200_000), ..Conditions::default() });
@@ -125,6 +126,7 @@ async fn a_flipped_bit_ends_the_connection_and_never_reaches_a_frame() {
 
 // Faults: F-N12
 #[tokio::test]
+#[ignore = "slow"]
 async fn a_storm_of_resets_causes_no_reconnect_storm_and_no_leaks() {
     let mut stage = Stage::new().await;
     let open_files = || std::fs::read_dir("/proc/self/fd").map_or(0, Iterator::count);

@@ -73,6 +73,7 @@ async fn storm(address: &str, connections: usize, before: (usize, usize)) {
 // Faults: F-X19
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs a host with Linux")]
+#[cfg_attr(target_os = "linux", ignore = "slow")]
 fn closed_connections_leak_no_file_task_or_memory() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let asked = std::env::var(CONNECTIONS_VARIABLE).ok().map(|text| text.parse::<usize>().unwrap());
@@ -102,6 +103,7 @@ fn closed_connections_leak_no_file_task_or_memory() {
 // Faults: F-K12
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs a host with Linux")]
+#[cfg_attr(target_os = "linux", ignore = "slow")]
 fn idle_clients_keep_no_buffers_from_earlier_traffic() {
     const CLIENTS: usize = 300;
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);

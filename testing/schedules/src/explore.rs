@@ -48,7 +48,7 @@ pub fn explore<M: Fn() + Send + Sync + 'static>(model: M) {
     if let Some(why) = failed {
         print_line(&format!(
             "{program}: {test}: failed under schedule {tried} of {count}, seed {seed}. The schedule stands above; it is played again by\n\
-             {REPLAY_VARIABLE}=\"SCHEDULE\" cargo test --release -p outvote-schedules --test {program} {test} -- --exact"
+             {REPLAY_VARIABLE}=\"SCHEDULE\" cargo test --release --workspace --test {program} {test} -- --exact"
         ));
         resume_unwind(why);
     }

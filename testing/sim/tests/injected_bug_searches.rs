@@ -1,6 +1,6 @@
-//! Tests that the short Twins and message mutation scenarios detect injected bugs. `cargo test -p
-//! outvote-sim --features injected-bugs --test injected_bug_searches -- --nocapture` prints how
-//! many scenarios each bug took.
+//! Tests that the short Twins and message mutation scenarios detect injected bugs. `cargo test
+//! --release --features outvote-sim/injected-bugs --test injected_bug_searches -- --nocapture`
+//! prints how many scenarios each bug took.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 #![allow(clippy::print_stdout, reason = "the counts are what is wanted")]
 

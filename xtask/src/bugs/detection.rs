@@ -9,8 +9,8 @@ use std::io;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// A test that runs for longer than this is killed, and the bug counts as undetected. In CI it may
-/// get almost no CPU time until the browser tests end.
+/// A test that runs for longer than this is killed, and the bug counts as undetected. It may get
+/// almost no CPU time until the browser tests end.
 const TIMEOUT: Duration = Duration::from_secs(3_600);
 /// How often to check whether the test has exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -98,7 +98,7 @@ fn run_test(
     let file = File::create(log)?;
     let mut command = Command::new(&program.path);
     // `--show-output` also prints the output of a test that passes.
-    command.args([test, "--exact", "--show-output"]).current_dir(&program.folder);
+    command.args([test, "--exact", "--include-ignored", "--show-output"]).current_dir(&program.folder);
     for (name, value) in variables {
         match value {
             Some(value) if !value.is_empty() => command.env(name, value),

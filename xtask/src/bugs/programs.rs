@@ -12,8 +12,8 @@ pub(crate) const INJECTED_BUG_FEATURES: &str = "outvote-sim/injected-bugs,outvot
 
 /// The arguments that build the injected bugs. Their tests are short, so a lower optimisation level
 /// saves more time than it costs.
-const INJECTED_BUG_BUILD: [&str; 3] =
-    ["--features", INJECTED_BUG_FEATURES, "--config=profile.release.opt-level='s'"];
+const INJECTED_BUG_BUILD: [&str; 4] =
+    ["--workspace", "--features", INJECTED_BUG_FEATURES, "--config=profile.release.opt-level='s'"];
 
 /// The simulator's test programs that enable a bug themselves, and have no row in the table.
 pub(crate) const SELF_INJECTING_PROGRAMS: [&str; 2] = ["shrink", "injected_bug_searches"];

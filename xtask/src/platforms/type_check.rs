@@ -4,11 +4,12 @@ use super::standard_library::cargo_for;
 use crate::process::{is_ci, output};
 use crate::report::Report;
 use crate::tree::Tree;
+use std::ffi::OsStr;
 
-/// Runs `cargo check` for `triple`. `selection` is the option that selects the code.
-pub(super) fn run(tree: &Tree, triple: &str, selection: &str) -> Report {
+/// Runs `cargo check` for `triple`. `selection` has the options that select the code.
+pub(super) fn run(tree: &Tree, triple: &str, selection: &[impl AsRef<OsStr>]) -> Report {
     Report::of(cargo_for(tree, triple, "check").and_then(|mut check| {
-        check.args(["--keep-going", "--message-format=short", selection]);
+        check.args(["--keep-going", "--message-format=short"]).args(selection);
         check.envs(
             ["CC", "CC_MASM_ASM", "AR"]
                 .map(|tool| (format!("{tool}_{triple}"), tree.path("xtask/scripts/empty-cc"))),

@@ -8,6 +8,7 @@ use crate::programs::programs_in;
 use crate::report::Report;
 use crate::steps::tests::judge;
 use crate::system_package::SystemPackage;
+use crate::tiers::SLOW_REASON;
 use crate::tree::Tree;
 use std::io::{self, Write as _};
 use std::path::PathBuf;
@@ -70,10 +71,24 @@ pub(super) fn libraries(tree: &Tree) -> Result<Report, String> {
     let (mut out, mut errors, mut crashes) = (String::new(), String::new(), Vec::new());
     for program in programs_in(&build(tree, "test", &format!("--no-run {MORE_TESTS}"))?) {
         let _ = writeln!(io::stderr(), "Running {} under Wine", program.name());
-        let mut tests = wine.session(&program.folder, "wine");
-        tests.arg(&program.path).args(GAPS.iter().flat_map(|(test, _)| ["--skip", test]));
-        // One thread of Wine's server handles every socket call, so concurrent clusters time out.
-        let finished = capture(tests.arg("--test-threads=1"))?;
+        let run = |arguments: &[&str]| {
+            let mut tests = wine.session(&program.folder, "wine");
+            tests.arg(&program.path).args(GAPS.iter().flat_map(|(test, _)| ["--skip", test]));
+            // One thread of Wine's server handles all sockets, so concurrent clusters time out.
+            capture(tests.arg("--test-threads=1").args(arguments))
+        };
+        // The first run names the slow tests, and the second one runs them.
+        let mut finished = run(&[])?;
+        let ignored = libtest::ignored(&finished.stdout);
+        let slow = ignored.iter().filter(|test| test.reason == SLOW_REASON);
+        let slow: Vec<&str> = slow.map(|test| test.name.as_str()).collect();
+        if !slow.is_empty() {
+            let second = run(&[&["--ignored", "--exact"], &slow[..]].concat())?;
+            finished.stdout = finished.stdout.replace(&format!("... ignored, {SLOW_REASON}"), "runs later");
+            finished.success &= second.success;
+            finished.stdout += &second.stdout;
+            finished.stderr += &second.stderr;
+        }
         if !finished.success && libtest::counts(&finished.stdout).failed == 0 {
             crashes.push(format!("{} exited with an error\n{}", program.name(), finished.tail()));
         }

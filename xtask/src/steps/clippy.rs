@@ -2,7 +2,7 @@
 //! `demo` feature. It also runs `cargo doc`, whose JSON output the API check reads.
 
 use crate::priority::use_idle_time;
-use crate::process::{low_priority_cargo, output};
+use crate::process::{capture, low_priority_cargo, output};
 use crate::report::Report;
 use crate::tree::Tree;
 use std::fs;
@@ -11,16 +11,29 @@ use std::sync::OnceLock;
 
 /// The release profile reuses the macros and C libraries that were built for the tests.
 const WORKSPACE: &[&str] = &["--quiet", "--workspace", "--release"];
+/// Every warning is an error, except that a reviewer decides whether a long function is too long.
+const LINT_LEVELS: &[&str] = &["--", "-D", "warnings", "--force-warn", "clippy::too_many_lines"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     use_idle_time();
-    let linted = lint(tree, "--all-targets").and_then(|_| lint(tree, "--no-default-features"));
-    Report::of(linted.and_then(|_| document(tree)))
+    let check = || {
+        let warnings = lint(tree, "--all-targets")?;
+        lint(tree, "--no-default-features")?;
+        document(tree)?;
+        Ok::<_, String>(Report { warnings, ..Report::one_passed() })
+    };
+    check().unwrap_or_else(Report::one_failed)
 }
 
-fn lint(tree: &Tree, selection: &str) -> Result<String, String> {
-    let arguments = [&["clippy"], WORKSPACE, &[selection, "--", "-D", "warnings"]].concat();
-    output(&mut low_priority_cargo(tree, &arguments), &format!("`cargo {}` failed", arguments.join(" ")))
+/// Runs Clippy, and returns its warnings.
+fn lint(tree: &Tree, selection: &str) -> Result<Vec<String>, String> {
+    let arguments =
+        [&["clippy", "--keep-going", "--message-format=short"], WORKSPACE, &[selection], LINT_LEVELS]
+            .concat();
+    let finished = capture(&mut low_priority_cargo(tree, &arguments))?;
+    let warnings =
+        finished.stderr.lines().filter(|line| line.contains(": warning: ")).map(str::to_owned).collect();
+    finished.stdout_or(&format!("`cargo {}` failed", arguments.join(" "))).map(|_| warnings)
 }
 
 /// Checks the documentation, and returns a directory with rustdoc's JSON for every library. This

@@ -1,11 +1,12 @@
-//! Checks that the injected bugs that take only seconds to detect are detected, and that the
-//! simulator reduces such a failure to a short reproduction. The same build has the counters of
-//! work, so this step also checks the limits on the cost of an operation.
+//! Checks that every injected bug is detected, and that the simulator reduces such a failure to a
+//! short reproduction. The same build has the counters of work, so this step also checks the limits
+//! on the cost of an operation.
 
 use super::tests::run_programs;
 use crate::bugs::{self, SELF_INJECTING_PROGRAMS, Selection};
 use crate::instructions;
 use crate::priority::use_idle_time;
+use crate::programs::{self, Concurrency};
 use crate::report::Report;
 use crate::tree::Tree;
 
@@ -30,13 +31,14 @@ pub(crate) fn run(tree: &Tree) -> Report {
             names.join(", ")
         ));
     }
-    let mut report = run_programs(tree, "injected_bugs", self_injecting, 1);
+    let concurrency = Concurrency { programs: 1, threads: programs::cores() };
+    let mut report = run_programs(tree, "injected_bugs", self_injecting, concurrency);
     match instructions::loads_in(built) {
-        Ok(program) => report.add(run_programs(tree, "operation_costs", vec![program], 1)),
+        Ok(program) => report.add(run_programs(tree, "operation_costs", vec![program], concurrency)),
         Err(reason) => report.failures.push(reason),
     }
     // Only `cargo xtask bugs` prints the table. This step reports just the undetected bugs.
-    match bugs::run(tree, Selection::Quick, &mut std::io::sink()) {
+    match bugs::run(tree, Selection::All, &mut std::io::sink()) {
         Ok(caught) => report.add(caught),
         Err(error) => report.failures.push(format!("cannot run the injected bugs: {error}")),
     }

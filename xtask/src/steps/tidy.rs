@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 
 /// Generated files and released data, which are never edited manually.
 const BUILT: &[&str] = &["Cargo.lock", "package-lock.json", "apps/chat/dist/", "testing/released/"];
+/// This crate must build when it is copied elsewhere, so it inherits nothing from the workspace.
+const STANDALONE: &str = "examples/tiny-bft/";
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let (mut report, mut known_anchors) = (Report::default(), BTreeMap::new());
@@ -26,7 +28,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
             if !path.contains("/tests/") {
                 problems.extend(documents::dates(&text));
             }
-        } else if path.ends_with("Cargo.toml") && path.contains('/') {
+        } else if path.ends_with("Cargo.toml") && path.contains('/') && !path.starts_with(STANDALONE) {
             problems.extend(sources::manifest(&text));
         }
         report.check(problems.into_iter().map(|problem| format!("{path}:{problem}")).collect());

@@ -154,7 +154,7 @@ pub(crate) fn tests(tree: &Tree) -> Report {
         outcome => outcome.err(),
     };
     // The JavaScript client's tests also start the tutorial's program and an example.
-    let built = super::tests::build(tree);
+    let built = super::tool_tests::build(tree);
     if !built.is_good() {
         return built;
     }

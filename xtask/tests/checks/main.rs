@@ -4,6 +4,7 @@
 
 mod api;
 mod bugs;
+mod changes;
 mod crates;
 mod dependencies;
 mod fault_catalogue;
@@ -21,6 +22,8 @@ mod runner;
 mod rust_source;
 mod scenario_list;
 mod tidy;
+mod tiers;
 mod tree;
 mod tutorial;
+mod versions;
 mod web_tests;

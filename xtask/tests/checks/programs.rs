@@ -1,6 +1,6 @@
 //! Tests finding the test programs, and their order and that of the CI steps.
 
-use xtask::{Program, prerequisites, programs_in, sort_longest_first};
+use xtask::{Program, Tests, prerequisites, programs_in, sort_longest_first};
 
 const MESSAGES: &str = r#"{"reason":"compiler-artifact","manifest_path":"/x/crates/cli/Cargo.toml","target":{"src_path":"/x/crates/cli/src/main.rs"},"profile":{"test":false},"executable":"/x/outvote"}
 {"reason":"compiler-artifact","manifest_path":"/x/crates/cli/Cargo.toml","target":{"src_path":"/x/crates/cli/tests/bench.rs"},"profile":{"test":true},"executable":"/x/bench-1"}
@@ -23,7 +23,7 @@ fn the_longest_programs_start_first() {
         folder: format!("{}/../{folder}", env!("CARGO_MANIFEST_DIR")).into(),
         source: format!("tests/{name}/main.rs"),
         path: name.into(),
-        filters: &[],
+        tests: Tests::QuickAndSlow,
     });
     let mut programs = [commands.clone(), types.clone(), networks.clone()];
     assert!(programs.iter().all(|program| program.folder.join(&program.source).is_file()), "{programs:?}");

@@ -93,6 +93,28 @@ fn an_unknown_step_fails_and_the_steps_are_named() {
 }
 
 #[test]
+fn a_failed_early_check_stops_the_run() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let tree = Tree::at(folder.path());
+    let early = Steps::Early.names(&tree).unwrap();
+    for selection in [Steps::Quick, Steps::Ci, Steps::All] {
+        let mut out = Vec::new();
+        assert!(!run(&tree, selection, None, &mut out).expect("written to memory"));
+        let text = String::from_utf8(out).expect("text");
+        for step in Steps::All.names(&tree).unwrap() {
+            let has_run = text.lines().any(|line| line.starts_with(&format!("{step} ")));
+            assert_eq!(has_run, early.contains(&step), "{step} in\n{text}");
+        }
+    }
+}
+
+#[test]
+fn the_parts_of_the_ci_script_add_up_to_all_checks_of_ci() {
+    let names = |selection: Steps<'_>| selection.names(&Tree::own()).unwrap();
+    assert_eq!([names(Steps::Early), vec!["readme"], names(Steps::Remaining)].concat(), names(Steps::Ci));
+}
+
+#[test]
 fn skipping_steps_runs_exactly_the_others() {
     let folder = tempfile::tempdir().expect("a folder");
     let others: Vec<&str> = prerequisites(true).into_keys().filter(|name| *name != "rules").collect();

@@ -21,22 +21,39 @@ fn a_clean_source_passes() {
 }
 
 #[test]
-fn an_ignored_test_must_name_the_host_that_it_needs() {
+fn an_ignored_test_must_belong_to_a_tier() {
     let ignored = |attribute: &str| format!("#[test]\n{attribute}\nfn a_full_disk_is_reported() {{}}\n");
     let count = |attribute| problems("crates/x/tests/a.rs", &ignored(attribute)).len();
-    assert_eq!(count("#[ignore = \"needs a host with a full disk\"]"), 0);
-    assert_eq!([count("#[ignore]"), count("#[ignore = \"flaky\"]")], [1, 1]);
+    for valid in [
+        "#[ignore = \"slow\"]",
+        "#[ignore = \"run `cargo xtask nat`\"]",
+        "#[cfg_attr(windows, ignore = \"needs a host with Unix\")]",
+        "#[cfg_attr(\n    not(windows),\n    ignore = \"slow\"\n)]",
+        "#[cfg_attr(windows, should_panic)]",
+    ] {
+        assert_eq!(count(valid), 0, "{valid}");
+    }
+    for invalid in [
+        "#[ignore]",
+        "#[ignore = \"flaky\"]",
+        "#[ignore = \"slow and flaky\"]",
+        "#[ignore = \"needs a host with time to spare\"]",
+        "#[ignore = \"run `cargo xtask later`\"]",
+        "#[cfg_attr(unix, ignore)]",
+        "#[cfg_attr(unix, ignore = \"flaky\")]",
+    ] {
+        assert_eq!(count(invalid), 1, "{invalid}");
+    }
 }
 
 #[test]
-fn a_file_over_the_limit_is_refused_and_a_long_one_is_warned_about() {
-    assert_eq!(problems("crates/x/src/a.rs", &"use a;\n".repeat(601)).len(), 1);
-    let mut warnings = Vec::new();
-    assert_eq!(
-        sources::rust("crates/x/src/a.rs", &"use a;\n".repeat(600), &mut warnings),
-        Vec::<String>::new()
-    );
-    assert_eq!(warnings.len(), 1);
+fn a_long_file_causes_only_a_warning() {
+    for (lines, expected_warnings) in [(400, 0), (401, 1), (2_000, 1)] {
+        let mut warnings = Vec::new();
+        let errors = sources::rust("crates/x/src/a.rs", &"use a;\n".repeat(lines), &mut warnings);
+        assert_eq!(errors, Vec::<String>::new());
+        assert_eq!(warnings.len(), expected_warnings, "{lines} lines");
+    }
 }
 
 #[test]

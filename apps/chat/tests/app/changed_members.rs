@@ -8,6 +8,7 @@ use outvote_types::ReplicaId;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn browsers_keep_writing_across_an_epoch_change_and_the_new_replica_serves_them() {
     let mut cluster = Cluster::of(outvote::Cluster::of(4).initial_rules(1).without(ReplicaId(3))).await;
     let mut ada = Person::new();

@@ -21,6 +21,7 @@ fn last(room: &str) -> ChatQuestion {
 
 // Faults: F-W10, F-W12
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_receipt_reveals_a_private_room_only_to_its_readers() {
     let cluster = Cluster::start().await;
     let (mut ada, mut bob) = (Person::new(), Person::new());
@@ -79,6 +80,7 @@ async fn a_receipt_reveals_a_private_room_only_to_its_readers() {
 
 // G56
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn other_users_never_see_a_push_subscription() {
     let cluster = Cluster::start().await;
     let mut ada = Person::new();

@@ -28,6 +28,7 @@ async fn until_metric(cluster: &Cluster, id: usize, line: &str) {
 
 // D29, G74
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn without_a_quorum_of_disks_only_reads_and_deletions_work_until_there_is_space() {
     let cluster = Cluster::start_without_timeouts().await;
     let (mut ada, mut ben) = (registered(&cluster, "ada").await, registered(&cluster, "ben").await);
@@ -62,6 +63,7 @@ async fn until_committed(cluster: &Cluster, request: &serde_json::Value) -> serd
 
 // D29
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_leader_with_a_full_disk_pauses_and_later_catches_up_and_votes() {
     let mut cluster = Cluster::start_without_timeouts().await;
     let mut ada = registered(&cluster, "ada").await;

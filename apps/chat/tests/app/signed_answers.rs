@@ -119,6 +119,7 @@ async fn a_cached_response_that_is_still_current_is_served_without_other_replica
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_query_times_out_if_its_block_or_a_second_signature_never_arrives() {
     let mut cluster = Cluster::start().await;
     let query = entries("lobby", None, 50).encode();
@@ -282,6 +283,7 @@ async fn one_replica_relays_the_signed_nonces_and_profiles_of_all_members() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn an_idle_stream_skips_statements_until_there_is_news() {
     let cluster = Cluster::start_without_timeouts().await;
     let (mut ada, _) = hall(&cluster).await;

@@ -85,6 +85,7 @@ async fn one_of_two_concurrent_requests_for_a_liar_is_rejected_with_a_reason() {
 /// A reset deletes all messages. A query that an owner signed to read the room must not trigger
 /// one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn only_a_lobby_owner_can_reset_the_demo() {
     let (mut ada, mut bob) = (Person::new(), Person::new());
     // The newer rules have a Lobby already, and an open one.

@@ -1,7 +1,8 @@
 //! Tests how messages are displayed, using the cases in `vectors/` that the web app's tests also
 //! read. The result must not depend on the order in which data arrives.
 //!
-//! `OUTVOTE_WRITE_VECTORS=1 cargo test -p outvote-chat --test app vectors` regenerates the cases.
+//! To regenerate the cases, run
+//! `OUTVOTE_WRITE_VECTORS=1 cargo test --workspace --test app vectors -- --include-ignored`.
 //! Review the diff before committing it.
 
 use crate::common::hex;

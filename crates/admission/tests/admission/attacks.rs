@@ -88,6 +88,7 @@ fn withstands(policy: Policy, attack: Attack) -> bool {
 // P8, P14, P16
 // Faults: F-X08, F-K04, F-K11, F-X20
 #[test]
+#[ignore = "slow"]
 fn honest_clients_keep_their_throughput_under_all_four_attacks() {
     let attacks = [
         Attack::Overload(1_024),

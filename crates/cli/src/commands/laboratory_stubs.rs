@@ -63,7 +63,7 @@ pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Measurements
     if !sibling_executable.is_file() {
         return Err(format!(
             "the benchmark tools are not built. To build them and measure, run `cargo run --release -p \
-             {PROGRAM} -- advise` in a clone of the Outvote repository"
+             {PROGRAM} --features workspace-hack -- advise` in a clone of the Outvote repository"
         ));
     }
     let trust = if quorum.f() == 0 { "friends" } else { "nobody" };
@@ -123,6 +123,8 @@ fn program(sibling_executable: PathBuf) -> Result<Command, Failure> {
     })?;
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.arg("run").arg("--manifest-path").arg(&manifest);
+    // This feature lets Cargo reuse the engine that it built for this program.
+    command.args(["--features", "workspace-hack"]);
     if !cfg!(debug_assertions) {
         command.arg("--release");
     }

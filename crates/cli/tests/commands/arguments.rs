@@ -76,6 +76,7 @@ impl Dice {
 
 // Faults: F-M15
 #[test]
+#[ignore = "slow"]
 fn any_arguments_give_a_result_or_an_error_message_and_a_known_exit_code() {
     try_arguments(|command| !is_tool(command));
 }

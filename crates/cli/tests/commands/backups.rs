@@ -182,6 +182,7 @@ fn only_new_blobs_are_copied_and_deleted_ones_leave(stage: &Stage, save: &str) -
 
 // H33
 #[test]
+#[ignore = "slow"]
 fn the_manuals_commands_back_up_a_busy_replica_and_restore_its_dead_disk() {
     let mut stage = Stage::new(PROGRAM);
     stage.variables = vec![("OUTVOTE_BLOBS__MIN_FREE", "0 KiB")];
@@ -268,6 +269,7 @@ fn unsuitable_directories_are_refused(stage: &Stage, home: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backup_has_every_block_of_a_young_stopped_or_moved_cluster_and_survives_interruptions() {
     let (stage, home) = (Stage::new(PROGRAM), "one/replica-0");
     let put = |net: &str, key: &str| stage.done(&["kv", "put", key, "value", "--home", net]);

@@ -55,6 +55,7 @@ fn misspelt(whole: &str) -> Vec<Vec<u8>> {
 // Faults: F-M14
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_corrupt_import_is_reported_with_a_fix_and_overwrites_nothing() {
     let demo = Demo::start(PROGRAM, &[]);
     let folder = demo.stage.path("demo/client/import");

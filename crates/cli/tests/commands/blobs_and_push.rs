@@ -101,6 +101,7 @@ fn save_from_damaged_replicas(stage: &Stage, size: usize) {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn operators_see_missing_blobs_and_push_failures_and_a_file_survives_a_snapshot() {
     let mut demo = start_demo();
     let file: Vec<u8> = (0..300_000_u32).flat_map(u32::to_le_bytes).collect();

@@ -35,6 +35,7 @@ fn says(stage: &Stage, command: &str, all: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_clock_that_is_a_minute_slow_is_reported_and_counted_as_a_lost_vote() {
     let Some(library) = clock_library() else {
         return cannot_be_done_here("a_clock_that_is_a_minute_slow_is_named", "libfaketime");
@@ -74,6 +75,7 @@ fn a_clock_that_is_a_minute_slow_is_reported_and_counted_as_a_lost_vote() {
 
 // W3
 #[test]
+#[ignore = "slow"]
 fn timestamps_in_the_future_are_explained() {
     let Some(library) = clock_library() else {
         return cannot_be_done_here("timestamps_in_the_future_are_explained", "libfaketime");
@@ -96,6 +98,7 @@ fn timestamps_in_the_future_are_explained() {
 
 // W8
 #[test]
+#[ignore = "slow"]
 fn a_single_replica_ignores_a_jump_of_its_clock_until_the_owner_confirms_it() {
     const HOME: &str = "net/replica-0";
     let Some(library) = clock_library() else {
@@ -168,6 +171,7 @@ fn a_machine_does_not_join_an_inviter_whose_clock_differs() {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn gather_warns_if_the_inviter_does_not_report_its_time() {
     let stage = Stage::new(PROGRAM);
     let inviter = Machine::new(&stage, "ada").gather(&[]);

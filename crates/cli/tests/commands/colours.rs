@@ -34,6 +34,7 @@ fn terminal_output_is_coloured_unless_colour_is_disabled() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn output_that_is_not_a_terminal_is_not_coloured() {
     let stage = Stage::with_testnet(PROGRAM, "net");
     for arguments in [

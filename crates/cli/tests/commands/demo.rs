@@ -98,6 +98,7 @@ fn a_second_one_leaves_it_alone(demo: &Demo) {
 
 // Faults: F-O09
 #[test]
+#[ignore = "slow"]
 fn a_demo_whose_port_is_taken_reports_it_and_suggests_another() {
     let stage = Stage::new(PROGRAM);
     let port = stage.testnet("net");
@@ -236,6 +237,7 @@ fn a_demonstration_with_a_strangers_file_goes_on(demo: &Demo) {
 /// therefore lets an owner of the Lobby reset it.
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_demo_can_be_reset_in_place() {
     let mut demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);

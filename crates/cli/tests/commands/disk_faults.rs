@@ -77,6 +77,7 @@ fn fails_and_comes_back(inject: &str, words: &[&str]) {
 // D20: a flush is never retried, because a second one may report success for data that the system
 // has discarded.
 #[test]
+#[ignore = "slow"]
 fn a_replica_whose_fsync_fails_exits_with_a_fix_and_restarts_without_data_loss() {
     if !can_trace("a_replica_whose_fsync_fails_exits_with_a_fix_and_restarts_without_data_loss") {
         return;
@@ -88,6 +89,7 @@ fn a_replica_whose_fsync_fails_exits_with_a_fix_and_restarts_without_data_loss()
 // Faults: F-S02
 // D20: a partial write counts as a failed write.
 #[test]
+#[ignore = "slow"]
 fn a_replica_whose_disk_fills_up_exits_with_a_fix_and_restarts_once_there_is_space() {
     if !can_trace("a_replica_whose_disk_fills_up_exits_with_a_fix_and_restarts_once_there_is_space") {
         return;
@@ -98,6 +100,7 @@ fn a_replica_whose_disk_fills_up_exits_with_a_fix_and_restarts_once_there_is_spa
 
 // Faults: F-S03
 #[test]
+#[ignore = "slow"]
 fn interrupted_writes_and_syncs_are_retried() {
     if !can_trace("interrupted_writes_and_syncs_are_retried") {
         return;
@@ -115,6 +118,7 @@ fn interrupted_writes_and_syncs_are_retried() {
 
 // D28: the operator wants to know why the replica on that disk does nothing.
 #[test]
+#[ignore = "slow"]
 fn doctor_reports_a_hanging_disk_without_hanging_itself() {
     if !can_trace("doctor_reports_a_hanging_disk_without_hanging_itself") {
         return;

@@ -64,6 +64,7 @@ pub(crate) fn until_link_is_open(link: &str, ports: impl IntoIterator<Item = u16
 
 // G31, G32
 #[test]
+#[ignore = "slow"]
 fn an_owner_joins_through_the_printed_link_and_a_friend_through_the_owners_link() {
     let stage = Stage::new(PROGRAM);
     let (mut running, port) = start(&stage, &[]);
@@ -145,6 +146,7 @@ fn imports_under_her_own_name(stage: &Stage) {
 
 // G2, G31
 #[test]
+#[ignore = "slow"]
 fn a_released_chat_becomes_invitation_only_without_locking_out_existing_users() {
     let (stage, release) = (with_snapshot(), second_release());
     let (running, port) = start(&stage, &["--from", "chat.snapshot"]);

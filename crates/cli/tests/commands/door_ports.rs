@@ -224,6 +224,7 @@ async fn of_client_ports(committee: CommitteeFile, asked: &[ChatQuestion]) -> Ve
 
 // G33, G34, G35
 #[test]
+#[ignore = "slow"]
 fn a_stranger_learns_no_name_room_or_message_on_any_port() {
     let stage = Stage::new(PROGRAM);
     let (_running, port) = start(&stage, &[]);

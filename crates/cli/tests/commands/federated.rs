@@ -9,6 +9,7 @@ const BELIEVED: &str = "a replica that lies is believed";
 
 // Faults: F-T08
 #[test]
+#[ignore = "slow"]
 fn three_replicas_continue_when_one_fails() {
     let demo = Demo::start(PROGRAM, &["--mode", "federated", "--replicas", "3"]);
     let trust = format!("3 replicas trust each other, 2 votes decide, 1 may be offline; {BELIEVED}");
@@ -33,6 +34,7 @@ fn three_replicas_continue_when_one_fails() {
 // identifies the leader.
 // Faults: F-T06
 #[test]
+#[ignore = "slow"]
 fn one_lying_leader_splits_three_replicas() {
     // With the longest view timeout, a pause of this machine does not replace the liar early.
     let stage = Stage { variables: vec![("OUTVOTE_TIMEOUTS__VIEW_MS", "10000")], ..Stage::new(PROGRAM) };
@@ -76,6 +78,7 @@ fn lobby_at(port: u16) -> String {
 
 // Faults: F-T08
 #[test]
+#[ignore = "slow"]
 fn a_single_replica_runs_a_chat_with_receipts() {
     let demo = Demo::start(PROGRAM, &["--mode", "federated", "--replicas", "1"]);
     demo.done(&["chat", "register", "ada"]);

@@ -180,6 +180,7 @@ fn a_replica_starts_from_a_read_only_configuration_and_keeps_its_application() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn doctor_checks_a_replica_as_its_owner_even_when_run_by_root() {
     use std::os::unix::fs::chown;
     let test = "doctor_checks_a_replica_as_its_owner_even_when_run_by_root";

@@ -25,6 +25,7 @@ fn until_forgotten(stage: &Stage, home: &str) {
 // C22, C23, C24
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with locks that allow reading an open database")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn an_idle_chat_erases_a_deleted_message_with_its_edit_and_its_file_while_a_member_is_away() {
     let stage = Stage::new(PROGRAM);
     let port = free_ports().to_string();

@@ -133,6 +133,7 @@ fn check_that_a_key_address_asks_for_an_upgrade(inviter: &Machine<'_>) {
 // H26, H27, H28, H29
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn four_commands_give_a_byzantine_cluster_that_outlives_its_founder() {
     let stage = Stage::new(PROGRAM);
     let [ada, ben, cy, dee, eve] = ["ada", "ben", "cy", "dee", "eve"].map(|name| Machine::new(&stage, name));
@@ -194,6 +195,7 @@ fn four_commands_give_a_byzantine_cluster_that_outlives_its_founder() {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn the_defaults_start_three_crash_tolerant_replicas_and_a_fourth_makes_them_byzantine() {
     let stage = Stage::new(PROGRAM);
     let [ada, ben, cy, dee] = ["ada", "ben", "cy", "dee"].map(|name| Machine::new(&stage, name));
@@ -237,6 +239,7 @@ fn the_defaults_start_three_crash_tolerant_replicas_and_a_fourth_makes_them_byza
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn an_inviter_that_was_offline_while_its_change_took_effect_issues_no_new_token() {
     let stage = Stage::new(PROGRAM);
     let [ada, ben, cy, dee] = ["ada", "ben", "cy", "dee"].map(|name| Machine::new(&stage, name));

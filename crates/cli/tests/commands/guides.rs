@@ -220,6 +220,7 @@ fn the_deployment_guide_gathers_with_the_commands_of_the_readme() {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn the_manual_setup_and_the_deployment_guide_lead_to_a_guests_first_message() {
     let test = "the_manual_setup_and_the_deployment_guide_lead_to_a_guests_first_message";
     let Some(network) = five_hosts(test, &["sudo", "useradd"]) else { return };

@@ -86,6 +86,7 @@ fn a_newer_data_directory_requires_a_newer_program() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replica_with_another_clusters_committee_reports_that_it_is_not_a_member() {
     let stage = Stage::new(PROGRAM);
     stage.testnet("one");
@@ -176,6 +177,7 @@ fn an_inaccessible_replica_directory_is_not_reported_as_empty() {
 
 /// Each command generates keys, and only one committee can list them.
 #[test]
+#[ignore = "slow"]
 fn only_one_concurrent_testnet_command_succeeds_and_its_replicas_belong_together() {
     let (stage, port) = (Stage::new(PROGRAM), free_ports().to_string());
     let arguments = ["testnet", "-o", "net", "--starting-port", &port];
@@ -201,6 +203,7 @@ fn a_directory_is_created_despite_leftovers_of_earlier_attempts() {
 // Faults: F-O04
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn doctor_reports_problems_as_text_and_as_json() {
     let stage = Stage::with_testnet(PROGRAM, "net");
     set_mode(&stage.path("net/replica-2/keys/link.key"), 0o640);

@@ -76,6 +76,7 @@ fn fault(stage: &Stage, command: &str, words: &str) -> Option<String> {
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs a host with Linux")]
+#[cfg_attr(target_os = "linux", ignore = "slow")]
 fn every_oversized_input_is_refused_within_a_memory_cap() {
     let demo = Demo::start(PROGRAM, &["--mode", "federated", "--replicas", "1"]);
     let stage = &demo.stage;

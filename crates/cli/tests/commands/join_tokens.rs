@@ -181,6 +181,7 @@ impl Stranger {
 // H27, H28
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_token_alone_reads_nothing_and_gives_no_vote() {
     let stage = Stage::new(PROGRAM);
     let ada = Machine::new(&stage, "ada");

@@ -31,6 +31,7 @@ fn invite(stage: &Stage, home: &str, room: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_link_is_enough_to_join_after_it_is_reformatted_or_the_members_change() {
     let stage = Stage::new(PROGRAM);
     let (mut running, port) = start(&stage, &[]);
@@ -235,6 +236,7 @@ fn web_app_with(committee_file: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_link_leads_to_the_successor_of_its_cluster_only_if_the_handover_is_signed() {
     let stage = with_snapshot();
     let (running, _) = start(&stage, &["--from", "chat.snapshot"]);

@@ -21,6 +21,7 @@ fn stands(demo: &Demo, key: &str, value: &Value) {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn values_are_stored_compared_and_removed_and_a_mismatch_ends_with_3() {
     let mut demo = Demo::start(PROGRAM, &["--app", "kv"]);
     let nothing = demo.run(&["kv", "get", "colour"]);

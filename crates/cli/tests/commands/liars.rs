@@ -61,6 +61,7 @@ async fn answer(client: ClientConnection, says: Vec<u8>) {
 
 // X2
 #[test]
+#[ignore = "slow"]
 fn a_malformed_report_crashes_no_command_and_an_invalid_proof_convicts_nobody() {
     let stage = Stage::with_testnet(PROGRAM, "net");
     let accusation =
@@ -85,6 +86,7 @@ fn a_malformed_report_crashes_no_command_and_an_invalid_proof_convicts_nobody() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replicas_report_cannot_inject_output_lines_about_other_replicas() {
     let stage = Stage::with_testnet(PROGRAM, "net");
     let own = json!({"reachable": true, "behaviour": "mute\nFORGED", "address": "here\nFORGED"});
@@ -99,6 +101,7 @@ fn a_replicas_report_cannot_inject_output_lines_about_other_replicas() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn status_shows_state_repairs_duplicate_processes_and_a_missing_quorum() {
     let stage = Stage::with_testnet(PROGRAM, "net");
     let replicas = json!([{"reachable": true, "repairing": true}, {"twins_met": 1}, {}, {}]);
@@ -111,6 +114,7 @@ fn status_shows_state_repairs_duplicate_processes_and_a_missing_quorum() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_time_reported_by_a_replica_crashes_doctor() {
     let stage = Stage::with_testnet(PROGRAM, "net");
     let replicas = json!([{"reachable": true, "clock_ahead_us": i64::MIN}, {}, {}, {}]);
@@ -124,6 +128,7 @@ fn no_time_reported_by_a_replica_crashes_doctor() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replicas_unreachable_only_from_this_machine_are_not_reported_as_a_lost_quorum() {
     let stage = Stage::new(PROGRAM);
     let port = stage.testnet("net");

@@ -65,6 +65,7 @@ fn write(stage: &Stage, going_on: &Receiver<()>) -> Vec<String> {
 // Faults: F-O05
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_dead_replica_is_replaced_while_users_write() {
     let mut demo = Demo::start_in(unpacked(&second_release(), "demo"), &[]);
     wait_for_newest_rules(&demo);
@@ -246,6 +247,7 @@ fn save_first_snapshot(stage: &Stage, port: u16) {
 
 // H6
 #[test]
+#[ignore = "slow"]
 fn a_change_waits_for_a_member_that_lacks_the_first_state() {
     let (stage, port) = (&Stage::new(PROGRAM), free_ports());
     save_first_snapshot(stage, port);
@@ -297,6 +299,7 @@ fn cluster_from_snapshot_with_newcomer(stage: &Stage) -> [Running; 2] {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_advice_during_a_replacement_is_correct_and_can_be_followed() {
     let stage = &Stage::new(PROGRAM);
     let [old, new] = cluster_from_snapshot_with_newcomer(stage);
@@ -365,6 +368,7 @@ fn the_advice_during_a_replacement_is_correct_and_can_be_followed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_that_lacks_the_previous_epoch_is_reported_as_syncing_instead_of_offline() {
     let (stage, port) = (&Stage::new(PROGRAM), free_ports());
     says(stage, &format!("testnet -o net --mode federated -n 1 --starting-port {port}"), 0, &[]);

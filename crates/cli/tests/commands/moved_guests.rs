@@ -23,6 +23,7 @@ fn invite(stage: &Stage, home: &str) -> String {
 
 // H32
 #[test]
+#[ignore = "slow"]
 fn a_new_link_or_a_fetch_leads_a_guest_to_the_successor_only_with_proof() {
     let stage = Stage::new(PROGRAM);
     let cluster_in = |home: &str| {

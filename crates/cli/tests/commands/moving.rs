@@ -69,6 +69,7 @@ fn save<'a>(signed: &[&'a str]) -> Vec<&'a str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn three_operators_sign_a_snapshot_separately_and_the_chat_continues_with_its_users() {
     let stage = Stage::new(PROGRAM);
     stopped_chat(&stage);
@@ -107,6 +108,7 @@ fn three_operators_sign_a_snapshot_separately_and_the_chat_continues_with_its_us
 }
 
 #[test]
+#[ignore = "slow"]
 fn invalid_snapshot_signatures_are_reported_and_a_quorum_of_valid_ones_suffices() {
     let stage = Stage::new(PROGRAM);
     stopped_chat(&stage);
@@ -144,6 +146,7 @@ fn invalid_snapshot_signatures_are_reported_and_a_quorum_of_valid_ones_suffices(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_snapshot_saved_by_a_script_warns_once_and_does_not_prevent_a_start() {
     let stage = Stage::new(PROGRAM);
     stopped_chat(&stage);

@@ -106,6 +106,7 @@ fn doctor_names_the_block_and_the_leader_of_a_forged_request() {
 // Faults: F-O10
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_replica_directory_in_memory_causes_a_warning_in_doctor_and_in_the_log() {
     const MEMORY: &str = "/dev/shm";
     if !is_memory(MEMORY) {
@@ -212,6 +213,7 @@ fn talk(stage: &Stage, count: usize) {
 // Faults: F-O14
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn replicas_keep_running_with_verbose_logs_or_an_unread_log() {
     let stage = Stage::new(PROGRAM);
     let port = stage.testnet("net");
@@ -263,6 +265,7 @@ fn talk_is_everywhere(stage: &Stage) {
 // Faults: F-O18
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn ctrl_c_during_sending_causes_no_duplicate_and_no_gap() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);

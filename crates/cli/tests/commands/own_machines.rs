@@ -113,6 +113,7 @@ fn a_member_advertises_its_public_address_and_listens_on_a_local_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn four_separately_created_replicas_form_a_chat_cluster_with_receipts() {
     let stage = Stage::new(PROGRAM);
     let parts = public_parts(&stage, free_ports());
@@ -148,6 +149,7 @@ fn four_separately_created_replicas_form_a_chat_cluster_with_receipts() {
 
 // G1, G6
 #[test]
+#[ignore = "slow"]
 fn a_chat_has_the_newest_rules_although_one_of_four_replicas_is_offline_from_the_start() {
     let stage = Stage::new(PROGRAM);
     agree_on_a_committee(&stage, &public_parts(&stage, free_ports()));
@@ -218,6 +220,7 @@ fn a_committee_file_mismatch_is_reported_as_such_instead_of_as_a_firewall() {
 
 /// Ada dials Ben, and Ben dials Cy. Both must notice the change.
 #[test]
+#[ignore = "slow"]
 fn each_disconnect_and_reconnect_of_a_member_is_logged_by_every_replica() {
     let stage = Stage::new(PROGRAM);
     agree_on_a_committee(&stage, &public_parts(&stage, free_ports()));
@@ -244,6 +247,7 @@ fn each_disconnect_and_reconnect_of_a_member_is_logged_by_every_replica() {
 
 /// Follows the steps of the manual, and checks what `doctor` says halfway through.
 #[test]
+#[ignore = "slow"]
 fn a_changed_port_is_not_just_blamed_on_a_firewall() {
     let (stage, port) = (Stage::new(PROGRAM), free_ports());
     agree_on_a_committee(&stage, &public_parts(&stage, port));
@@ -303,6 +307,7 @@ fn two_observers_among_four_replicas_are_reported_as_a_lost_quorum() {
 
 /// Otherwise, the author of the committee file could make all replicas obey commands from anyone.
 #[test]
+#[ignore = "slow"]
 fn members_are_warned_if_their_cluster_is_a_demo_that_others_can_reach() {
     let stage = Stage::new(PROGRAM);
     let port = stage.testnet("net");

@@ -35,6 +35,7 @@ async fn place_of(client: &Client, kind: ResultKind) -> (u64, u32) {
 
 // R6, E3
 #[test]
+#[ignore = "slow"]
 fn the_receipt_of_a_held_message_does_not_claim_that_it_was_posted() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);

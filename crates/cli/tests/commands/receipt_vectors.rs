@@ -65,6 +65,7 @@ fn vectors(stage: &Stage) -> Vec<Value> {
 
 // Faults: F-M05, F-M06, F-M12, F-R09, F-R12
 #[test]
+#[ignore = "slow"]
 fn the_program_gives_each_vector_its_verdict_and_says_what_is_unproven() {
     let stage = Stage::new(PROGRAM);
     for (at, vector) in vectors(&stage).iter().enumerate() {
@@ -84,6 +85,7 @@ fn the_program_gives_each_vector_its_verdict_and_says_what_is_unproven() {
 
 // Faults: F-M05, F-M06, F-M12, F-R09, F-R12
 #[test]
+#[ignore = "slow"]
 fn the_documented_verifier_gives_each_vector_its_verdict() {
     if !can_run_python("the_documented_verifier_gives_each_vector_its_verdict") {
         return;

@@ -91,6 +91,7 @@ fn the_documented_verifier_accepts_its_examples_and_says_what_they_prove() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_digit_can_be_changed_unnoticed() {
     let Some(verifiers) = Verifiers::new("no_digit_can_be_changed_unnoticed") else { return };
     for name in EXAMPLES {
@@ -123,6 +124,7 @@ fn changed(change: impl FnOnce(&mut Value)) -> String {
 
 // Faults: F-M05, F-M09
 #[test]
+#[ignore = "slow"]
 fn extra_missing_duplicate_and_mistyped_fields_are_rejected() {
     let Some(verifiers) = Verifiers::new("extra_missing_duplicate_and_mistyped_fields_are_rejected") else {
         return;
@@ -178,6 +180,7 @@ fn extra_missing_duplicate_and_mistyped_fields_are_rejected() {
 
 // Faults: F-M05, F-M19
 #[test]
+#[ignore = "slow"]
 fn every_value_has_one_valid_encoding() {
     let Some(verifiers) = Verifiers::new("every_value_has_one_valid_encoding") else { return };
     let values = [
@@ -224,6 +227,7 @@ fn list<'a>(receipt: &'a mut Value, place: &str) -> &'a mut Vec<Value> {
 
 // Faults: F-R12
 #[test]
+#[ignore = "slow"]
 fn extra_or_missing_signatures_path_steps_and_headers_are_rejected() {
     let Some(verifiers) = Verifiers::new("extra_or_missing_signatures_path_steps_and_headers_are_rejected")
     else {

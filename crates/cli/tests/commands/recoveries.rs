@@ -73,6 +73,7 @@ fn run(seed: u64) {
 // H39, H40
 #[test]
 #[allow(clippy::print_stderr, reason = "a long campaign shows its progress")]
+#[ignore = "slow"]
 fn everybody_can_chat_after_random_losses_and_recoveries() {
     if clock_library().is_none() {
         cannot_be_done_here("the_recovery_of_an_old_chat", "libfaketime");

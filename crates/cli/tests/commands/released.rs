@@ -137,6 +137,7 @@ pub(crate) fn wait_for_newest_rules(demo: &Demo) {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_released_demo_opens_intact_and_its_users_can_continue() {
     for release in releases() {
         let mut demo = Demo::start_in(unpacked(&release, "demo"), &[]);
@@ -151,6 +152,7 @@ fn a_released_demo_opens_intact_and_its_users_can_continue() {
 
 // G2
 #[test]
+#[ignore = "slow"]
 fn a_released_federated_cluster_opens_intact_and_upgrades_to_the_newest_rules() {
     for release in releases_with("expected/federated-lobby.json") {
         let demo = Demo::start_in(unpacked(&release, "federated"), &[]);
@@ -161,6 +163,7 @@ fn a_released_federated_cluster_opens_intact_and_upgrades_to_the_newest_rules() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_cluster_continues_from_a_released_snapshot() {
     for release in releases_with("chat.snapshot") {
         let demo = Demo::start_in(with_snapshot_of(&release), &["--from", "chat.snapshot"]);
@@ -182,6 +185,7 @@ fn a_new_cluster_continues_from_a_released_snapshot() {
 
 /// The link expires, so every process sees the date on which the release wrote its messages.
 #[test]
+#[ignore = "slow"]
 fn a_released_link_admits_a_user_to_an_encrypted_room() {
     let Some(library) = clock_library() else {
         return cannot_be_done_here("a_released_link_admits_a_user_to_an_encrypted_room", "libfaketime");
@@ -264,6 +268,7 @@ fn the_fifth_release_changed_only_comments_in_the_programs_of_the_fourth() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn released_commands_and_flags_still_exist() {
     assert_commands_exist(|command| !is_tool(command));
 }

@@ -84,6 +84,7 @@ async fn replace_one(folder: &Path) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_released_cluster_replaces_a_member() {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
     let stored = releases()

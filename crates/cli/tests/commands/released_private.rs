@@ -24,6 +24,7 @@ fn reads_the_room(host: &mut Host, release: &Path, home: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_released_encrypted_room_opens_with_its_keys_and_with_the_recovery_code() {
     let test = "a_released_encrypted_room_opens_with_its_keys_and_with_the_recovery_code";
     for release in releases_with("private.tgz") {
@@ -95,6 +96,7 @@ fn a_released_backup_verifies_and_unpacks_to_its_last_block() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_released_backup_restores_a_replica_with_the_encrypted_room_and_its_files() {
     let test = "a_released_backup_restores_a_replica_with_the_encrypted_room_and_its_files";
     for release in releases_with("backup.tgz") {

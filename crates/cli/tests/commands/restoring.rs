@@ -26,6 +26,7 @@ fn refuses(stage: &Stage, arguments: &[&str], reason: &str) {
 
 // H33, H34
 #[test]
+#[ignore = "slow"]
 fn members_that_lost_their_disk_or_their_data_vote_again_without_the_other_operators() {
     let stage = Stage::with_testnet(PROGRAM, "net");
     let [first, second, third, last] =
@@ -80,6 +81,7 @@ fn members_that_lost_their_disk_or_their_data_vote_again_without_the_other_opera
 
 // H34
 #[test]
+#[ignore = "slow"]
 fn a_copy_of_a_running_replica_is_reported_and_never_approved_automatically() {
     const REAL: &str = "net/replica-2";
     const REFUSAL: &[&str] = &["replica 2 was still running", "never approve"];
@@ -131,6 +133,7 @@ fn a_copy_of_a_running_replica_is_reported_and_never_approved_automatically() {
 
 // H34
 #[test]
+#[ignore = "slow"]
 fn a_restarted_member_withdraws_its_automatic_approval_when_the_old_replica_returns() {
     let (stage, port) = (Stage::with_testnet(PROGRAM, "net"), free_ports());
     let start = |id: usize| {

@@ -110,7 +110,7 @@ fn has_switched(operator: &Stage) -> bool {
 }
 
 #[test]
-#[ignore = "needs a host with a released program: run `cargo xtask upgrade`"]
+#[ignore = "run `cargo xtask upgrade`"]
 fn a_released_cluster_is_upgraded_under_load_and_loses_nothing() {
     let program = std::env::var_os("OUTVOTE_RELEASED_PROGRAM").expect("`cargo xtask upgrade` sets it");
     let released = || Stage { program: program.clone().into(), ..Stage::new(PROGRAM) };

@@ -21,6 +21,7 @@ fn code_of(stage: &Stage, home: &str) -> String {
 // H35, H38
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_member_of_a_lost_successor_follows_a_second_attempt() {
     let (stage, port) = (Stage::new(PROGRAM), free_ports().to_string());
     done(&stage, &["testnet", "-o", "net", "--mode", "federated", "-n", "3", "--starting-port", &port]);

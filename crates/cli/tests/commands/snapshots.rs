@@ -87,6 +87,7 @@ fn a_message_has_one_number_and_no_advice_that_fails(demo: &Demo, messages: &Val
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn the_chat_moves_from_four_to_three_to_one_and_back() {
     let mut demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
@@ -139,6 +140,7 @@ fn the_chat_moves_from_four_to_three_to_one_and_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failed_snapshot_save_or_restore_gives_the_reason_and_leaves_no_files() {
     let stage = Stage::with_testnet(PROGRAM, "net");
     let homes: Vec<String> = (0..4).map(|id| format!("net/replica-{id}")).collect();
@@ -219,6 +221,7 @@ fn a_failed_snapshot_save_or_restore_gives_the_reason_and_leaves_no_files() {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_replica_without_the_initial_state_starts_only_on_request_and_can_be_restored() {
     let mut demo = Demo::start(PROGRAM, &["--mode", "federated", "--replicas", "1"]);
     demo.done(&["chat", "register", "ada"]);

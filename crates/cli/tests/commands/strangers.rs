@@ -61,18 +61,21 @@ fn a_stranger_in_the_place_of(id: usize) {
 
 // Faults: F-N17, F-X15
 #[test]
+#[ignore = "slow"]
 fn another_clusters_replica_that_dials_members_is_rejected_by_key_and_does_no_harm() {
     a_stranger_in_the_place_of(0);
 }
 
 // Faults: F-N17
 #[test]
+#[ignore = "slow"]
 fn another_clusters_replica_at_a_members_address_is_rejected_by_key_and_does_no_harm() {
     a_stranger_in_the_place_of(3);
 }
 
 // Faults: F-O01
 #[test]
+#[ignore = "slow"]
 fn a_committee_mismatch_names_the_differing_field_and_the_right_file_fixes_it() {
     let stage = Stage::with_testnet(PROGRAM, "net");
     let good = fs::read_to_string(stage.path("net/committee.toml")).unwrap();
@@ -110,6 +113,7 @@ fn a_committee_mismatch_names_the_differing_field_and_the_right_file_fixes_it() 
 
 // Faults: F-O01
 #[test]
+#[ignore = "slow"]
 fn the_dialling_member_also_reports_which_field_differs() {
     let stage = Stage::with_testnet(PROGRAM, "net");
     let good = fs::read_to_string(stage.path("net/committee.toml")).unwrap();

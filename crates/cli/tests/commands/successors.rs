@@ -140,6 +140,7 @@ fn check_that_forged_blocks_change_nothing(stage: &Stage) {
 // Faults: F-O12
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn two_survivors_continue_with_the_longer_history_and_a_guest_follows_only_after_agreeing() {
     let stage = Stage::new(PROGRAM);
     let terminal = |arguments: &[&str]| Terminal::start(&stage, Some((100, 400)), arguments);
@@ -218,6 +219,7 @@ async fn until_message(events: &mut Events, text: &str) {
 // H35, H36, H39, H40
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_chat_returns_from_backups_and_clients_keep_what_they_knew() {
     let (stage, runtime) = (Stage::new(PROGRAM), tokio::runtime::Runtime::new().unwrap());
     let replicas = start_chat(&stage);

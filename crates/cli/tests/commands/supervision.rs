@@ -16,6 +16,7 @@ fn demo(stage: &Stage) -> Running {
 
 // Faults: F-P01
 #[test]
+#[ignore = "slow"]
 fn a_replica_that_dies_during_a_rebuild_restarts_with_the_new_program_and_others_keep_running() {
     let (stage, real) = (Stage::new(PROGRAM), Path::new(PROGRAM));
     stage.testnet("net");

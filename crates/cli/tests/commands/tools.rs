@@ -14,20 +14,20 @@ pub(crate) fn is_tool(command: &str) -> bool {
 
 // Faults: F-M15
 #[test]
-#[ignore = "needs a host with the testing tools: run `cargo xtask check`"]
+#[ignore = "run `cargo xtask check`"]
 fn any_arguments_give_a_tool_a_known_exit_code() {
     try_arguments(is_tool);
 }
 
 #[test]
-#[ignore = "needs a host with the testing tools: run `cargo xtask check`"]
+#[ignore = "run `cargo xtask check`"]
 fn released_tools_and_their_flags_still_exist() {
     assert_commands_exist(is_tool);
 }
 
 // Faults: F-M15
 #[test]
-#[ignore = "needs a host with the testing tools: run `cargo xtask check`"]
+#[ignore = "run `cargo xtask check`"]
 fn a_tool_rejects_invalid_numbers_before_anything_is_created() {
     let stage = Stage::new(PROGRAM);
     for arguments in [
@@ -41,7 +41,7 @@ fn a_tool_rejects_invalid_numbers_before_anything_is_created() {
 }
 
 #[test]
-#[ignore = "needs a host with the testing tools: run `cargo xtask check`"]
+#[ignore = "run `cargo xtask check`"]
 fn measuring_on_a_memory_file_system_causes_a_warning() {
     let (stage, memory) = (Stage::new(PROGRAM), "/dev/shm");
     let kind = Command::new("stat").args(["-f", "-c", "%T", memory]).output();

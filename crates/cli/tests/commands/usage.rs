@@ -48,6 +48,7 @@ fn a_directory_without_a_cluster_is_reported_with_a_fix() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_against_a_stopped_demo_suggests_starting_it() {
     let stage = Stage::with_testnet(PROGRAM, "net");
     let done = stage.run(&["chat", "rooms", "--home", "net"]);

@@ -74,6 +74,7 @@ async fn a_lying_replica_changes_neither_responses_nor_nonces() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn waiting_for_a_session_that_too_few_replicas_know_times_out() {
     let replicas = start(&[0, 1], None);
     let builder = Client::builder(replicas.file.clone()).connect_timeout(Duration::from_secs(2));
@@ -233,6 +234,7 @@ async fn one_replica_can_be_asked_for_its_own_report() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn too_few_reachable_replicas_are_reported_with_their_errors() {
     let replicas = start(&[0, 1, 2], None);
     let builder = Client::builder(replicas.file.clone()).identity(Arc::new(key(1)));
@@ -242,6 +244,7 @@ async fn too_few_reachable_replicas_are_reported_with_their_errors() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn a_silent_cluster_makes_all_waiting_requests_pending() {
     let mut replicas = start(&[], None);
     let client = Client::builder(replicas.file.clone())

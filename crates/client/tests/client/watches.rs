@@ -43,6 +43,7 @@ async fn false_hints_yield_nothing_and_move_the_watch_to_honest_replicas() {
 
 // R17
 #[tokio::test]
+#[ignore = "slow"]
 async fn a_watch_asks_by_itself_if_the_replicas_are_full_or_too_old() {
     for support in [WatchSupport::Refuses, WatchSupport::TooOld] {
         let (replicas, mut watches) = watching(support, 1).await;

@@ -254,6 +254,7 @@ mod tests {
 
     // E21
     #[test]
+    #[ignore = "slow"]
     fn a_replica_whose_peers_are_late_falls_silent_before_it_executes_a_new_block() {
         let home = tempfile::tempdir().unwrap();
         let check = started(home.path(), 10);

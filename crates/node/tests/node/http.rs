@@ -228,6 +228,7 @@ async fn upload_slowly(side: &HttpSide, path: &str, bytes_per_second: usize) -> 
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn only_a_blob_upload_may_exceed_the_body_timeout_at_64_kbit_per_second() {
     let (side, chunk) = (side(Silent::default()), format!("/api/v1/blobs/{}/0", "0".repeat(88)));
     let statuses = tokio::join!(

@@ -1,7 +1,7 @@
 //! The message board of `docs/life-cycle.md`: one program with the operator commands and with its
 //! own axum server. Run it in the directory of this file, where it finds `web`:
 //!
-//! `cargo run --release -p outvote-operator --example board -- dev`
+//! `cargo run --release --example board -- dev`
 //!
 //! The environment variable `BOARD_RELEASE` (1, 2 or 3) stands for installing another release.
 

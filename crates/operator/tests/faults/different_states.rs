@@ -26,6 +26,7 @@ fn pass_checkpoint(net: &Net) -> u64 {
 
 // Faults: F-P08
 #[test]
+#[ignore = "slow"]
 fn different_states_are_diagnosed_and_rebuilt_with_the_corrected_program() {
     let test = "different_states::different_states_are_diagnosed_and_rebuilt_with_the_corrected_program";
     let mut net = Net::create::<false>(test, 4, &format!("--checkpoint-interval {CHECKPOINT_INTERVAL}"));
@@ -119,6 +120,7 @@ fn only_a_rebuild_changes_confirmed_results() {
 
 // C22
 #[test]
+#[ignore = "slow"]
 fn replicas_that_have_forgotten_their_history_rebuild_from_the_stable_checkpoint() {
     let test =
         "different_states::replicas_that_have_forgotten_their_history_rebuild_from_the_stable_checkpoint";

@@ -144,7 +144,9 @@ impl Net {
 
     fn command(&self, arguments: &str, stamp: &str) -> Command {
         let mut command = Command::new(std::env::current_exe().unwrap());
-        command.args(["--exact", &self.test, "--nocapture", "--quiet"]).current_dir(self.directory.path());
+        command
+            .args(["--include-ignored", "--exact", &self.test, "--nocapture", "--quiet"])
+            .current_dir(self.directory.path());
         command.env(ARGUMENTS, arguments).env(STAMP, stamp).env_remove("OUTVOTE_HOME").stdin(Stdio::null());
         command
     }

@@ -15,6 +15,7 @@ fn suggested_id(doctor: &str) -> String {
 
 // Faults: F-L19
 #[test]
+#[ignore = "slow"]
 fn a_command_that_hangs_is_named_and_the_operators_reject_it() {
     let test = "unfinished_commands::a_command_that_hangs_is_named_and_the_operators_reject_it";
     let mut net = Net::create::<false>(test, 4, "");
@@ -69,6 +70,7 @@ fn a_command_that_hangs_is_named_and_the_operators_reject_it() {
 
 /// Uses two clusters at once, so that their stalls overlap.
 #[test]
+#[ignore = "slow"]
 fn a_stalled_query_is_reported_and_a_private_author_is_shown_only_to_the_operator() {
     let test =
         "unfinished_commands::a_stalled_query_is_reported_and_a_private_author_is_shown_only_to_the_operator";
@@ -105,6 +107,7 @@ fn a_stalled_query_is_reported_and_a_private_author_is_shown_only_to_the_operato
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_next_start_names_a_command_that_ended_the_process() {
     let test = "unfinished_commands::the_next_start_names_a_command_that_ended_the_process";
     let mut net = Net::create::<false>(test, 1, "--mode federated");

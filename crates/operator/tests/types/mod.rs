@@ -47,7 +47,13 @@ impl<K: Key + 'static, V: Codec + 'static, C: Codec + 'static> StateMachine for 
 /// standard error. The first argument selects the application.
 fn run(directory: &Path, arguments: &str, code: i32) -> (String, String) {
     let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", "types::the_commands_explain_wrong_arguments", "--nocapture", "--quiet"]);
+    command.args([
+        "--include-ignored",
+        "--exact",
+        "types::the_commands_explain_wrong_arguments",
+        "--nocapture",
+        "--quiet",
+    ]);
     command.env(ARGUMENTS, arguments).env_remove("OUTVOTE_HOME").current_dir(directory);
     let output = command.stdin(Stdio::null()).output().unwrap();
     assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
@@ -63,7 +69,7 @@ fn has_run_alone(test: &str) -> bool {
         return false;
     }
     let mut command = Command::new(std::env::current_exe().unwrap());
-    let output = command.args(["--exact", test]).env(ALONE, "1").output().unwrap();
+    let output = command.args(["--include-ignored", "--exact", test]).env(ALONE, "1").output().unwrap();
     let report = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success() && report.contains("1 passed"), "{report}");
     true

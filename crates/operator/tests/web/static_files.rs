@@ -17,7 +17,10 @@ const POLICY: &str = "STATIC_FILES_POLICY";
 fn replica(directory: &Path, policy: &str) -> Command {
     let mut command = Command::new(std::env::current_exe().unwrap());
     let test = "web::static_files::a_page_gets_its_policy_deep_links_compression_and_validators";
-    command.args(["--exact", test, "--nocapture"]).env(POLICY, policy).current_dir(directory);
+    command
+        .args(["--include-ignored", "--exact", test, "--nocapture"])
+        .env(POLICY, policy)
+        .current_dir(directory);
     command
 }
 

@@ -216,6 +216,7 @@ async fn commands_are_batched_in_order_and_do_not_affect_each_other() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn commands_wait_during_an_outage_and_resume_without_executing_twice() {
     let mut cluster = Cluster::start(4, || Echo).await.unwrap();
     let tunables = ClientConfig { deadline_ms: 1, in_flight: 2, ..ClientConfig::default() };

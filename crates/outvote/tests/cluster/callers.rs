@@ -165,6 +165,7 @@ async fn a_stranger_learns_nothing_on_a_fast_link() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_stranger_learns_nothing_with_200_ms_of_delay_each_way() {
     a_stranger_learns_nothing(Duration::from_millis(200)).await;
 }
@@ -213,6 +214,7 @@ async fn relay_a_request(cluster: &Cluster, user: &KeyPair, to: PublicKey) {
 
 // R15, R16
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_gateway_relays_requests_and_queries_that_nobody_else_can_use() {
     let cluster = Cluster::start(4, || Messenger.into_application()).await.unwrap();
     let (user, thief, friend) = (key(), key(), key().public_key());

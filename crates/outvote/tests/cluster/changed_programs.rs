@@ -209,6 +209,7 @@ impl Story {
 
 // E18, E19, E20, E21, E22. `UPGRADE_SEEDS=50` tries more seeds.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn random_upgrades_keep_the_confirmed_history_or_are_refused_with_a_remedy() {
     for seed in 0..std::env::var("UPGRADE_SEEDS").map_or(3_u64, |seeds| seeds.parse().unwrap()) {
         println!("seed {seed}");

@@ -33,6 +33,7 @@ impl StateMachine for Rows {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_replica_that_has_fetched_the_state_takes_about_as_much_space_as_its_peers() {
     let builder = Cluster::of(3).mode(Mode::Federated).checkpoint_interval(8);
     let builder = builder.configure(|config| config.limits.retain_blocks = 4);

@@ -49,6 +49,7 @@ async fn an_equivocating_leader_is_outvoted_and_identified() {
 
 // Faults: F-R01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn the_cluster_works_if_f_replicas_never_start_including_the_first_leader() {
     for absent in [ReplicaId(0), ReplicaId(3)] {
         let mut cluster = Cluster::of(4).without(absent).start(Counter::default).await.expect("started");

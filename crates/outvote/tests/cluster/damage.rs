@@ -172,6 +172,7 @@ fn query(table: &str, key: &[u8]) -> ToReplica {
 // state is kept.
 // Faults: F-S08, F-M10
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_damaged_archive_is_reported_and_fetched_again_once_removed() {
     let mut cluster = Cluster::of(4).checkpoint_interval(16).start(Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");

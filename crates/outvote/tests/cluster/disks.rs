@@ -71,6 +71,7 @@ async fn signs_result(cluster: &Cluster, id: ReplicaId, patience: Duration) -> b
 // Faults: F-S12
 // D16, D17: a replica that has only its key never votes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_replica_whose_disk_was_wiped_follows_and_serves_but_never_votes() {
     let mut cluster = Cluster::of(4).checkpoint_interval(8).start(Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");

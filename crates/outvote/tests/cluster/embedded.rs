@@ -36,7 +36,12 @@ async fn up(client: &Client) -> u64 {
 /// test below, which detects that it is the child.
 fn start(what: &str, folder: &Path) -> Child {
     Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "embedded::the_example_keeps_its_notes_from_run_to_run", "--nocapture"])
+        .args([
+            "--include-ignored",
+            "--exact",
+            "embedded::the_example_keeps_its_notes_from_run_to_run",
+            "--nocapture",
+        ])
         .env("EMBEDDED", what)
         .current_dir(folder)
         .stdout(Stdio::piped())
@@ -63,6 +68,7 @@ fn the_example_keeps_its_notes_from_run_to_run() {
 
 // Faults: F-P02, F-T08
 #[test]
+#[ignore = "slow"]
 fn acknowledged_operations_survive_a_kill_at_any_moment() {
     let folder = tempfile::tempdir().unwrap();
     let mut last_count = 0;

@@ -18,6 +18,7 @@ fn short_deadline() -> ClientConfig {
 // Q1: any minority may be offline, even before the first client connects.
 // Faults: F-T08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn from_one_to_seven_replicas_a_majority_decides() {
     for n in 1..=7 {
         let away = (n - 1) / 2;
@@ -37,6 +38,7 @@ async fn from_one_to_seven_replicas_a_majority_decides() {
 
 // Faults: F-T01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_returning_follower_does_not_disturb_the_cluster() {
     // A pause of this machine must not cause a view change.
     let builder = of(3).configure(|config| config.timeouts.view_ms = 10_000);
@@ -63,6 +65,7 @@ async fn a_returning_follower_does_not_disturb_the_cluster() {
 // returns.
 // Faults: F-T08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_cluster_of_two_stops_without_one_replica_and_resumes_with_it() {
     let mut cluster = of(2).start(Counter::default).await.expect("started");
     let keys = Arc::new(KeyPair::generate().expect("random"));
@@ -80,6 +83,7 @@ async fn a_cluster_of_two_stops_without_one_replica_and_resumes_with_it() {
 // D17: a replica that has lost its voting state follows the others, but does not count towards a
 // majority.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_wiped_disk_costs_its_replica_the_vote() {
     let mut cluster = of(3).start(Counter::default).await.expect("started");
     let keys = Arc::new(KeyPair::generate().expect("random"));
@@ -104,6 +108,7 @@ async fn a_wiped_disk_costs_its_replica_the_vote() {
 // B4: a single replica can lie only to clients, and does not crash when it has no peers to lie to.
 // Faults: F-T06
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_single_replica_starts_and_stops_every_lie() {
     let mut cluster = of(1).start(Counter::default).await.expect("started");
     for behaviour in Behaviour::ALL {

@@ -44,6 +44,7 @@ fn disk_bytes(path: &Path) -> u64 {
 
 // C24
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn ten_times_the_history_takes_no_more_space_once_it_is_forgotten() {
     let builder = Cluster::of(3).mode(Mode::Federated).checkpoint_interval(16);
     let mut cluster = builder.start(|| Overwriting.into_application()).await.unwrap();

@@ -181,6 +181,7 @@ async fn a_disk_without_free_inodes_stops_the_replica_with_a_clear_error() {
 // acknowledged operation.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 async fn full_disks_on_all_replicas_lose_no_acknowledged_operation() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let all: Vec<ReplicaId> = (0..4).map(ReplicaId).collect();

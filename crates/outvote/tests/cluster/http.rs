@@ -253,6 +253,7 @@ async fn ask_again(stream: &mut TcpStream) {
 // B3: a client cannot hold a connection by sending nothing, or one byte at a time.
 // Faults: F-K10
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_slow_or_silent_client_is_disconnected_within_seconds() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let http = cluster.http(FIRST).unwrap();
@@ -318,6 +319,7 @@ async fn readiness_and_metrics_are_accurate() {
 
 // T3: the replica's connections stay open but carry nothing, as if its machine hung.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_silent_replica_is_unreachable_although_its_connections_are_open() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let reached = || {
@@ -335,6 +337,7 @@ async fn a_silent_replica_is_unreachable_although_its_connections_are_open() {
 // All replicas are reachable, but nothing commits, because two liars are more than four replicas
 // tolerate.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_replica_where_work_waits_and_nothing_commits_is_not_ready() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");

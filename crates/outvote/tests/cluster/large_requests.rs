@@ -45,6 +45,7 @@ fn result(is_crowded: bool) -> impl Fn(&ToClient) -> bool {
 
 // P5, P14
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn large_requests_wait_for_space_and_lookups_repeat_the_warning_of_congestion() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let (reader, writer) = connect_to(&cluster, ReplicaId(0)).await;

@@ -36,6 +36,7 @@ async fn lie(lie: Lie) {
 
 // Faults: F-R01, F-L03
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn silence_and_slowness_are_outvoted() {
     lie(Lie::Mute).await;
     lie(Lie::Slow).await;
@@ -43,6 +44,7 @@ async fn silence_and_slowness_are_outvoted() {
 
 // Faults: F-L01, F-R08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn forks_and_forgeries_are_outvoted() {
     lie(Lie::Equivocate).await;
     lie(Lie::Forge).await;
@@ -50,6 +52,7 @@ async fn forks_and_forgeries_are_outvoted() {
 
 // Faults: F-L09, F-L05
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn halved_batches_and_censorship_are_outvoted() {
     lie(Lie::HalfBatch).await;
     lie(Lie::Censor).await;

@@ -6,6 +6,7 @@ use std::time::Instant;
 
 // D18: a key that has signed conflicting messages no longer votes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn every_replica_reports_which_members_may_vote() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");

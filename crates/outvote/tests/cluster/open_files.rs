@@ -14,7 +14,7 @@ async fn a_cluster_starts_under_a_low_soft_limit() {
         cluster.client().await.unwrap().submit_bytes("up").await.unwrap();
         return cluster.stop().await;
     }
-    let script = r#"ulimit -Sn 32 && LIMITED=1 exec "$0" open_files::"#;
+    let script = r#"ulimit -Sn 32 && LIMITED=1 exec "$0" --include-ignored open_files::"#;
     let output =
         Command::new("sh").args(["-c", script]).arg(std::env::current_exe().unwrap()).output().unwrap();
     assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"), "{output:?}");

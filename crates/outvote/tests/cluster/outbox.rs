@@ -132,6 +132,7 @@ async fn two_outboxes_with_one_key_lose_no_request_and_an_older_file_repeats_non
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn tasks_get_their_own_outcomes_and_none_waits_for_one_that_gave_up() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = Cluster::start(4, || Journal).await.unwrap();
@@ -158,6 +159,7 @@ async fn tasks_get_their_own_outcomes_and_none_waits_for_one_that_gave_up() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn an_expired_request_is_not_sent_after_reconnecting_and_an_executed_one_keeps_its_outcome() {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(4, || Journal).await.unwrap();

@@ -33,6 +33,7 @@ async fn a_rejection_has_its_code_and_changes_nothing() {
 
 // Faults: F-P06
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn without_a_quorum_a_request_is_pending_and_is_executed_once_when_the_quorum_is_back() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = impatient(&cluster).await;
@@ -94,6 +95,7 @@ impl Application for NonDeterministic {
 // R3: the request was executed but never gets an outcome, so the client reports the reason instead.
 // Faults: F-P08
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_nondeterministic_application_is_reported_as_the_cause() {
     let made = AtomicU8::new(0);
     let cluster = Cluster::start(4, move || NonDeterministic(made.fetch_add(1, Ordering::SeqCst))).await;

@@ -36,6 +36,7 @@ fn operation(payload: &[u8]) -> Vec<Operation> {
 /// is executed once. Other clients' requests are executed once each, and no replica is harmed.
 // Faults: F-L19, F-P07
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_request_that_panics_the_application_is_rejected_and_others_continue() {
     let mut cluster = Cluster::start(4, Fragile::default).await.expect("started");
     let (poisoner, client) =

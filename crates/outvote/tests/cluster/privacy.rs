@@ -149,6 +149,7 @@ async fn queries_stay_private_on_a_fast_link() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn queries_stay_private_with_200_ms_of_delay_each_way() {
     queries_stay_private(Duration::from_millis(200)).await;
 }

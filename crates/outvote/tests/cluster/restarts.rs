@@ -48,6 +48,7 @@ async fn submit(connection: &mut (FrameReader, FrameWriter), request: &Request) 
 // P8: after a restart, the pool has forgotten the executed requests, but the archive has not.
 // Faults: F-K04
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_request_from_before_a_restart_is_answered_and_is_neither_relayed_nor_held_against_the_leader() {
     let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
     let key = KeyPair::generate().expect("random");
@@ -140,6 +141,7 @@ async fn a_replica_that_is_stopped_amid_a_flood_of_requests_can_be_started_at_on
 // database has advanced since.
 // Faults: F-X05
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn the_last_checkpoint_is_served_after_all_replicas_that_have_it_restart() {
     // Stay far from the next checkpoint, because each view change after a pause of the disk or the
     // machine adds a block.

@@ -14,6 +14,7 @@ fn bytes_in(folder: &Path) -> u64 {
 
 // Faults: F-X06
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn the_log_and_the_archive_stay_bounded_and_a_restart_works() {
     let builder = Cluster::of(4).checkpoint_interval(4).configure(|config| {
         config.limits.retain_blocks = 12;

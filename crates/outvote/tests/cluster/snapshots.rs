@@ -45,6 +45,7 @@ async fn client_of(counter: &Embedded, keys: Arc<KeyPair>) -> Client {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn a_users_application_continues_from_a_snapshot() {
     let folder = tempfile::tempdir().unwrap();
     let [old, new, file] = ["old", "new", "counter.snapshot"].map(|name| folder.path().join(name));

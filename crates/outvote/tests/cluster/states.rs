@@ -107,6 +107,7 @@ pub(crate) async fn assert_a_wrong_replica_answers_no_query<A: Application>(wrap
 // C1: the size limit triggers checkpoints long before the interval ends, at the same blocks after a
 // restart, and the log may drop the blocks that they cover.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn the_size_limit_triggers_checkpoints_that_a_restart_does_not_move() {
     let builder = Cluster::of(4).checkpoint_interval(1_000_000).checkpoint_bytes(20_000);
     let mut cluster = builder.start(Counter::default).await.expect("started");
@@ -167,6 +168,7 @@ async fn blocks_that_are_archived_ahead_of_the_state_are_executed_again() {
 // no block from before the gap.
 // Faults: F-X05, F-P13
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_replica_that_was_offline_for_long_fetches_the_state_even_if_interrupted() {
     let builder = Cluster::of(4).checkpoint_interval(4).configure(|config| config.limits.retain_blocks = 4);
     let mut cluster = builder.start(Counter::default).await.expect("started");
@@ -217,6 +219,7 @@ async fn a_replica_that_was_offline_for_long_fetches_the_state_even_if_interrupt
 // By default, blocks are kept forever, including those from before a gap.
 // Faults: F-X05
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn blocks_from_before_a_state_transfer_survive_the_next_restart() {
     let configured = AtomicUsize::new(0);
     let builder = Cluster::of(4).checkpoint_interval(4).configure(move |config| {

@@ -25,6 +25,7 @@ fn nobody_is_accused(cluster: &Cluster) {
 // P12: under load, each leader proposes its share of blocks without disturbing clients. An idle
 // leader is not rotated.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn leaders_rotate_after_a_number_of_blocks_but_not_when_idle() {
     let cluster = rotating(10, Duration::ZERO).await;
     let client = cluster.client().await.expect("connected");
@@ -43,6 +44,7 @@ async fn leaders_rotate_after_a_number_of_blocks_but_not_when_idle() {
 
 // P12: rotation by time, counted from the leader's first work.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn leaders_rotate_after_a_time_but_not_when_idle() {
     let cluster = rotating(0, Duration::from_millis(500)).await;
     let client = cluster.client().await.expect("connected");

@@ -83,6 +83,7 @@ fn no_signature_is_valid_for_the_scheduler() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn a_timer_fires_on_an_idle_cluster_with_a_replica_cut_off() {
     const DELAY: Duration = Duration::from_millis(30);
     let mut cluster = Cluster::start(4, || Clock("ada").into_application()).await.unwrap();

@@ -52,6 +52,7 @@ async fn malformed_bytes_close_only_their_connection() {
 // P9
 // Faults: F-K01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_bad_signature_is_reported_and_closes_only_its_own_connection() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let client = cluster.client().await.expect("connected");
@@ -80,6 +81,7 @@ async fn a_bad_signature_is_reported_and_closes_only_its_own_connection() {
 // P9
 // Faults: F-K01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_connections_valid_signatures_limit_how_many_invalid_ones_are_checked() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let (mut reader, mut writer) = connect(&cluster).await;
@@ -153,6 +155,7 @@ async fn ten_operations(client: &Client) -> Duration {
 // second with a burst of 24.
 // Faults: F-K17
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_flood_of_valid_requests_is_rate_limited_while_other_clients_continue() {
     let builder = Cluster::of(4).configure(|config| config.limits.client_signatures_per_second = 2000);
     let cluster = builder.start(Counter::default).await.expect("started");
@@ -209,6 +212,7 @@ async fn a_flood_of_messages_without_requests_is_rate_limited() {
 // Faults: F-X01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[cfg_attr(target_os = "macos", ignore = "needs a host with several loopback addresses")]
+#[cfg_attr(not(target_os = "macos"), ignore = "slow")]
 async fn idle_clients_that_fill_all_slots_are_evicted_for_a_client_from_another_address() {
     let builder = Cluster::of(4).configure(|config| config.limits.client_connections = 3);
     let cluster = builder.start(Counter::default).await.expect("started");

@@ -105,6 +105,7 @@ fn a_held_operations_receipt_shows_the_block_that_released_it() {
 // R5, R6: every digest, path and signature of a receipt is checked.
 // Faults: F-M05
 #[test]
+#[ignore = "slow"]
 fn changing_any_hexadecimal_digit_invalidates_a_receipt() {
     for (cluster, receipt) in [example(), released_example()] {
         let text = receipt.to_json();
@@ -135,6 +136,7 @@ fn is_in_hexadecimal_run(text: &str, place: usize) -> bool {
 
 // Faults: F-M19
 #[test]
+#[ignore = "slow"]
 fn no_changed_character_gives_another_verdict() {
     let (cluster, receipt) = released_example();
     let text = receipt.to_json();

@@ -1,6 +1,5 @@
 //! Checks that every crash point of every short workload leaves a valid log and state, and that
-//! nothing is written after a failed write. `cargo run --release -p outvote-storage --example
-//! crash_points` tries longer workloads.
+//! nothing is written after a failed write. The example `crash_points` tries longer workloads.
 
 use crate::harness::judged::Judged;
 use crate::harness::log::{LogSubject, Step as LogStep};
@@ -43,6 +42,7 @@ fn the_log_recovers_from_every_crash_point_of_every_workload() {
 
 // Faults: F-S05, F-S06, F-S19
 #[test]
+#[ignore = "slow"]
 fn the_state_recovers_from_the_crash_points_of_its_workloads() {
     for (count, points) in
         [(crash::<StateSubject<false>>(&LARGE_STATE), 1_000), (crash::<StateSubject<true>>(&STATE), 300)]
@@ -71,6 +71,7 @@ fn crash_states_shared_by_two_workloads_are_checked_once_and_count_for_both() {
 
 // Faults: F-S01, F-S02
 #[test]
+#[ignore = "slow"]
 fn the_log_retries_no_failed_operation() {
     let count = fail_all::<LogSubject>(3, 1);
     println!("{count:?}");
@@ -79,6 +80,7 @@ fn the_log_retries_no_failed_operation() {
 
 // Faults: F-S01, F-S02
 #[test]
+#[ignore = "slow"]
 fn the_state_retries_no_failed_operation() {
     let count = fail_all::<StateSubject<false>>(2, 5);
     println!("{count:?}");

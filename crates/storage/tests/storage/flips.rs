@@ -17,6 +17,7 @@ fn right(done: Result<Flips, Failure>) -> Flips {
 
 // Faults: F-S07, F-S11, F-S20
 #[test]
+#[ignore = "slow"]
 fn every_flipped_byte_in_a_segment_is_detected() {
     let sample = log_sample();
     let files = sample.0.list().unwrap();
@@ -32,6 +33,7 @@ fn every_flipped_byte_in_a_segment_is_detected() {
 
 // Faults: F-S08, F-S11, F-S20
 #[test]
+#[ignore = "slow"]
 fn no_flipped_byte_in_a_database_yields_wrong_data() {
     quieten_the_database();
     let sample = state_sample();
@@ -44,6 +46,7 @@ fn no_flipped_byte_in_a_database_yields_wrong_data() {
 /// A large database is not read as a whole when it is opened.
 // Faults: F-S08, F-S11, F-S20
 #[test]
+#[ignore = "slow"]
 fn no_flipped_byte_in_a_large_database_yields_wrong_data() {
     quieten_the_database();
     let sample = state_sample();

@@ -91,6 +91,7 @@ fn a_reopened_log_has_the_same_contents() {
 
 // Faults: F-S07, F-S20, F-M10
 #[test]
+#[ignore = "slow"]
 fn every_flipped_byte_in_a_sealed_log_is_detected() {
     let (disk, payloads) = sample();
     for file in segments(&disk) {

@@ -58,7 +58,12 @@ impl Run {
         let mut strace = Command::new("strace");
         strace.args(["-f", "-qq", "-y", "-s", "0", "-e", "signal=none", "-e", TRACED, "-o"]).arg(&log);
         strace.args(inject.map(|inject| format!("--inject={inject}")));
-        strace.arg(env::current_exe().unwrap()).args(["--exact", CHILD_TEST, "--nocapture"]);
+        strace.arg(env::current_exe().unwrap()).args([
+            "--include-ignored",
+            "--exact",
+            CHILD_TEST,
+            "--nocapture",
+        ]);
         let output = strace.env(DATABASE_VARIABLE, &path).output().unwrap();
         let errors = String::from_utf8_lossy(&output.stderr);
         assert!(!errors.contains("panicked"), "{inject:?}: {errors}");
@@ -100,6 +105,7 @@ fn inject_everywhere(effect: &str, check: impl Fn(&Run, &str)) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rewrite_loses_no_commit_if_the_process_is_killed_at_any_write() {
     if let Some(path) = env::var_os(DATABASE_VARIABLE) {
         return drop(run_child(path.as_ref()));
@@ -110,6 +116,7 @@ fn a_rewrite_loses_no_commit_if_the_process_is_killed_at_any_write() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_full_disk_at_any_write_loses_no_commit_and_a_failed_copy_stops_none() {
     if can_trace("a_full_disk_at_any_write_loses_no_commit_and_a_failed_copy_stops_none") {
         inject_everywhere("error=ENOSPC", |run, fault| {

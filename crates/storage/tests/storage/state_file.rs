@@ -78,6 +78,7 @@ fn suspect(path: &Path) -> PathBuf {
 
 // Faults: F-S08
 #[test]
+#[ignore = "slow"]
 fn a_corrupt_block_is_detected_when_it_is_read() {
     let folder = tempfile::tempdir().unwrap();
     let path = filled(folder.path());
@@ -102,6 +103,7 @@ fn a_corrupt_block_is_detected_when_it_is_read() {
 
 // Faults: F-S09
 #[test]
+#[ignore = "slow"]
 fn a_misplaced_block_is_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let path = filled(folder.path());

@@ -269,6 +269,7 @@ async fn begun(address: &str) -> TlsStream<TcpStream> {
 // Faults: F-K10
 #[tokio::test]
 #[cfg_attr(target_os = "macos", ignore = "needs a host with several loopback addresses")]
+#[cfg_attr(not(target_os = "macos"), ignore = "slow")]
 async fn a_client_with_an_unfinished_frame_is_evicted_when_too_much_is_unfinished() {
     // Where the machine stands still for as long as a frame may take, the second one has been at it
     // for too long as well.

@@ -30,6 +30,7 @@ async fn say_both_ways(member: &mut Member, address: &str, limits: &Limits) -> R
 // attempt.
 // Faults: F-N13
 #[tokio::test]
+#[ignore = "slow"]
 async fn a_long_message_may_be_slow_in_either_direction_as_long_as_it_makes_progress() {
     let limits = Limits { stall_timeout: Duration::from_secs(1), ..limits() };
     let (mut member, address) = alone(limits.clone());
@@ -45,6 +46,7 @@ async fn a_long_message_may_be_slow_in_either_direction_as_long_as_it_makes_prog
 // To TCP, a peer that does not read looks dead.
 // Faults: F-N13
 #[tokio::test]
+#[ignore = "slow"]
 async fn a_client_may_pause_for_longer_than_the_dead_connection_timeout() {
     let limits = Limits { user_timeout: Duration::from_millis(300), ..limits() };
     let (mut member, address) = alone(limits.clone());

@@ -19,6 +19,7 @@ const DEFAULT_SEEDS: u64 = 20;
 
 // H2, H3, H6, H18
 #[test]
+#[ignore = "slow"]
 fn changes_under_all_faults_break_no_rule_and_complete() {
     let seeds = std::env::var("OUTVOTE_CHANGE_SEEDS").unwrap_or_else(|_| format!("0..{DEFAULT_SEEDS}"));
     let (first, end) = seeds
@@ -197,6 +198,7 @@ fn an_overtaken_member_does_not_take_the_final_state_on_one_members_word() {
 
 // C20, C21
 #[test]
+#[ignore = "slow"]
 fn delegation_continues_after_a_membership_change() {
     let summary = search(400..408, 1, 1);
     assert_eq!(summary.failures, []);

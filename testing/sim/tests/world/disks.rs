@@ -235,6 +235,7 @@ fn a_committed_block_that_is_lost_everywhere_halts_the_cluster_and_is_reported()
 
 // Faults: F-S24, F-S25
 #[test]
+#[ignore = "slow"]
 fn damage_beyond_the_fault_bound_is_repaired_or_reported_and_nothing_diverges() {
     let options = Options { seeds: 200, mode: Mode::BeyondBound, replicas: Some(4), ..Options::default() };
     let report = campaign(&options, |_, _| ());

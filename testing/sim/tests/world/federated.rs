@@ -78,6 +78,7 @@ fn a_laggard_fetches_a_state_and_has_no_gap() {
 
 // Faults: F-T10
 #[test]
+#[ignore = "slow"]
 fn a_short_campaign_with_one_to_seven_replicas_finds_nothing() {
     for seed in 0..84 {
         let run = Run::of(seed, Mode::WithinBound, Some(Trust::Federated), None);

@@ -65,6 +65,7 @@ fn young_blocks_stay_even_on_a_replica_whose_clock_is_far_ahead() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_seeds_that_forget_pass() {
     let outcomes = FORGETTING_SEEDS.take(12).map(|seed| assert_plan_passes(Plan::of(seed, 4)));
     assert!(outcomes.filter(|outcome| outcome.faults.contains_key("history_forgotten")).count() >= 6);

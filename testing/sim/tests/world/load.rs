@@ -45,6 +45,7 @@ fn overload_and_a_step_in_load_cause_no_leader_change() {
 /// Scenario 38: ten times more requests are in flight than all pools together can hold. P3, P11
 // Faults: F-X08
 #[test]
+#[ignore = "slow"]
 fn ten_times_the_pool_capacity_causes_no_leader_change() {
     let mut plan = Plan::quiet(38, 4);
     (plan.window, plan.think_us) = (1, 10_000);
@@ -167,6 +168,7 @@ fn a_liar_that_votes_instantly_causes_no_leader_change() {
 /// P10
 // Faults: F-L16
 #[test]
+#[ignore = "slow"]
 fn a_leader_whose_every_other_proposal_is_late_is_replaced() {
     for clients in [4, 40] {
         let mut plan = Plan::quiet(16, 4);
@@ -220,6 +222,7 @@ fn links_that_all_slow_down_at_once_cause_no_leader_change() {
 /// Scenario 38: a leader that cannot order all relayed requests within one window serves the relays
 /// in turn, and is not treated as a censor. V2
 #[test]
+#[ignore = "slow"]
 fn an_overloaded_leader_is_not_replaced_if_its_backlog_exceeds_a_view_timeout() {
     for batch in [4, 5, 20] {
         let mut plan = Plan::quiet(38, 4);
@@ -244,6 +247,7 @@ fn an_overloaded_leader_is_not_replaced_if_its_backlog_exceeds_a_view_timeout() 
 /// either refused or hidden by the backlog. P3, V2
 // Faults: F-L05, F-K13
 #[test]
+#[ignore = "slow"]
 fn a_censor_is_caught_behind_clients_that_fill_the_pools() {
     let mut plan = Plan::quiet(44, 4);
     plan.liars = vec![(id(0), Behaviour::Honest)];

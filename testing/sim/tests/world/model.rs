@@ -72,6 +72,7 @@ fn forks(mutant: Mutant) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ranking_by_sequence_first_forks() {
     forks(Mutant::RankBySequence);
 }

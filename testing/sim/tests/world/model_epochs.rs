@@ -28,6 +28,7 @@ fn single_and_consecutive_changes_in_both_modes_never_fork_lose_blocks_or_stall(
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_broken_rule_of_a_change_is_found() {
     use Failure::{DecidedInVain, ForgedFinalBlock, Fork, Lost, Stuck, TwoFinalBlocks};
     const BOTH: &[&str] = &["small byzantine", "small federated"];

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 // Faults: F-R03, F-R05, F-R06, F-R12, F-R13, F-R26, F-L01, F-L02, F-L07, F-L11
 #[test]
+#[ignore = "slow"]
 fn mutated_messages_neither_fork_nor_stop_four_or_seven_replicas() {
     let options = Options { replicas: None, first_seed: 0, count: Some(2_500), time: None, jobs: cores() };
     let report = campaign(&options, |_| ()).unwrap();

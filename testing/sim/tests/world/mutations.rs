@@ -109,6 +109,7 @@ impl Liar for Fuzzer {
 /// replaced by an older message, or withheld from some replicas. Q4, N16
 // Faults: F-R05
 #[test]
+#[ignore = "slow"]
 fn messages_that_are_off_by_one_neither_fork_nor_stop_anything() {
     for kind in [Kind::Prepare, Kind::Commit, Kind::ViewChange, Kind::NewView] {
         let mut least = usize::MAX;

@@ -58,6 +58,7 @@ const PAST_FEDERATED_FAILURES: [(u64, usize); 10] = [
 const PAST_MIXED_FAILURES: [u64; 1] = [69_853];
 
 #[test]
+#[ignore = "slow"]
 fn seeds_that_once_failed_still_pass() {
     let of = |trust| move |(seed, replicas)| Run::of(seed, Mode::default(), Some(trust), Some(replicas));
     let in_trust = PAST_FEDERATED_FAILURES.into_iter().map(of(Trust::Federated));

@@ -240,6 +240,7 @@ fn beyond_the_trips(cluster: (Mode, usize), a_second: u64, batch_growth: usize) 
 // meanwhile. There is no such pause while requests are rare, or without batch growth, where a busy
 // leader runs out of slots.
 #[test]
+#[ignore = "slow"]
 fn under_load_a_request_waits_for_its_batch_but_not_for_earlier_blocks() {
     let usual = Tunables::default();
     let pause_us = usual.linger_us + usual.timeout_base_us / 16;

@@ -242,6 +242,7 @@ fn in_some_seeds_the_workload_lasts_as_long_as_the_faults() {
 
 // Faults: F-R21
 #[test]
+#[ignore = "slow"]
 fn larger_clusters_pass_their_seeds() {
     for (seed, replicas) in [(21, 10), (85, 13)] {
         let outcome = outvote_sim::run(seed, replicas, false);

@@ -88,6 +88,7 @@ fn equivalent_scenarios_have_the_same_outcome() {
 
 // Faults: F-R03, F-R04, F-L01, F-L02
 #[test]
+#[ignore = "slow"]
 fn twins_never_fork_four_replicas_in_any_two_rounds_of_two_sets() {
     let report = run(ScenarioSelection::Complete { alphabet: FOUR, rounds: 2 }, 0, None);
     assert_eq!(Some(report.scenarios), report.total);
@@ -105,6 +106,7 @@ fn twins_never_fork_four_replicas_in_some_longer_enumerated_scenarios() {
 
 // Faults: F-R03, F-R04, F-R24, F-L01, F-L02, F-L11, F-O02
 #[test]
+#[ignore = "slow"]
 fn twins_never_fork_four_or_seven_replicas_in_sampled_scenarios() {
     let report = run(ScenarioSelection::Sampled { replicas: None, rounds: None }, 0, Some(400));
     assert!(report.with_accusations > 0, "{report:?}");
@@ -177,6 +179,7 @@ fn partitions_that_differ_only_by_swapping_twins_are_listed_once() {
 
 // Faults: F-R04
 #[test]
+#[ignore = "slow"]
 fn timed_twins_never_fork_in_two_rounds_of_two_sets() {
     let all = timed::scenarios(4, 2, 2);
     assert_eq!(all.len(), 4 * 12 * 12);
@@ -185,6 +188,7 @@ fn timed_twins_never_fork_in_two_rounds_of_two_sets() {
 
 // Faults: F-R04
 #[test]
+#[ignore = "slow"]
 fn timed_twins_never_fork_in_sampled_longer_scenarios() {
     let all = timed::scenarios(4, 3, 3);
     let sample: Vec<_> = all.into_iter().step_by(211).collect();

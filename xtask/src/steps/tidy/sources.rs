@@ -2,12 +2,10 @@
 //! `LINE: description`.
 
 use crate::rust_source::{line_at, located, offsets, split, without_tests, word_offsets};
-use crate::steps::tests::HOST_REASON;
+use crate::tiers;
 
-/// A longer file causes a warning.
+/// A longer file causes a warning, which a reviewer weighs.
 const LONG_FILE_LINES: usize = 400;
-/// A longer file is an error.
-const MAX_FILE_LINES: usize = 600;
 /// The maximum width of a line that contains only a comment.
 const MAX_COMMENT_COLUMNS: usize = 100;
 
@@ -24,13 +22,11 @@ const MACHINE_FOLDERS: &[&str] = &["work", "home", "root", "Users"];
 pub fn rust(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
     let parts = split(text);
     let is_test = path.contains("/tests/") || path.contains("/benches/");
-    let mut found = length(path, text, if is_test { usize::MAX } else { MAX_FILE_LINES }, warnings);
+    warnings.extend(length(path, text));
+    let mut found = Vec::new();
     found.extend([&parts.code, &parts.comments].into_iter().flat_map(|part| leftovers(part)));
     found.extend(wide_comments(text));
-    let has_reason = |at: &usize| text[*at..].starts_with(&format!("#[ignore = \"{HOST_REASON}"));
-    let starts_line = |at: &usize| text[..*at].trim_end_matches(' ').ends_with('\n');
-    let ignored = offsets(text, "#[ignore").into_iter().filter(|at| starts_line(at) && !has_reason(at));
-    found.extend(located(text, ignored, &format!("skip a test only with the reason `{HOST_REASON} ...`")));
+    found.extend(ignored_tests(text));
     found.extend(test_names(&parts.code));
     let is_outside_tests =
         |at: &usize| line_at(&parts.code, *at) <= without_tests(path, text).lines().count();
@@ -53,7 +49,8 @@ pub fn rust(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
 /// Returns the errors in a source file of the web app.
 #[must_use]
 pub fn page(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
-    [length(path, text, MAX_FILE_LINES, warnings), leftovers(text)].concat()
+    warnings.extend(length(path, text));
+    leftovers(text)
 }
 
 /// Checks that a crate inherits the workspace's lints, which forbid unsafe code among other things,
@@ -86,16 +83,27 @@ pub fn machine_paths(text: &str) -> Vec<String> {
     found
 }
 
-/// Returns an error if the file has more than `max` lines, and warns if it is merely long.
-fn length(path: &str, text: &str, max: usize, warnings: &mut Vec<String>) -> Vec<String> {
+/// Returns a warning if the file is long.
+fn length(path: &str, text: &str) -> Option<String> {
     let count = offsets(text, "\n").len();
-    if count > max {
-        return vec![format!("{count}: more than {max} lines; split the file by topic")];
+    (count > LONG_FILE_LINES).then(|| format!("{path} has {count} lines; consider splitting it"))
+}
+
+/// Reports each attribute that ignores a test without putting it into a tier.
+fn ignored_tests(text: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    for (start, is_conditional) in [("#[ignore", false), ("#[cfg_attr(", true)] {
+        let starts_line = |at: &usize| text[..*at].trim_end_matches(' ').ends_with('\n');
+        let has_no_tier = |at: &usize| {
+            let attribute = text[*at..].split(']').next().unwrap_or_default();
+            attribute.split_once("ignore").is_some_and(|(_, rest)| {
+                !tiers::is_valid_reason(rest.split('"').nth(1).unwrap_or_default(), is_conditional)
+            })
+        };
+        let attributes = offsets(text, start).into_iter().filter(starts_line).filter(has_no_tier);
+        found.extend(located(text, attributes, &format!("no tier runs this test; {}", tiers::advice())));
     }
-    if count > LONG_FILE_LINES {
-        warnings.push(format!("{path} has {count} lines; consider splitting it"));
-    }
-    Vec::new()
+    found
 }
 
 /// Reports comments that are too wide. Table rows and text diagrams are exempt.

@@ -22,6 +22,7 @@ fn reads(demo: &Demo, name: &str, text: &str) -> String {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn commands_grant_and_revoke_access_to_an_encrypted_room() {
     let demo = Demo::start(PROGRAM, &[]);
     for name in ["ada", "ben", "cy"] {

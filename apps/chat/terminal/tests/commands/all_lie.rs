@@ -88,6 +88,7 @@ fn entries_in(answer: &mut ChatAnswer) -> Vec<&mut EntryView> {
 
 // K4, K10
 #[test]
+#[ignore = "slow"]
 fn all_replicas_together_cannot_read_a_room() {
     let demo = Demo::start(PROGRAM, &[]);
     let replicas = LyingReplicas::in_front_of(&demo);
@@ -121,6 +122,7 @@ fn all_replicas_together_cannot_read_a_room() {
 
 // K1, K2, K13
 #[test]
+#[ignore = "slow"]
 fn all_replicas_together_cannot_add_a_reader() {
     let demo = Demo::start(PROGRAM, &[]);
     let replicas = LyingReplicas::in_front_of(&demo);
@@ -218,6 +220,7 @@ fn a_move_to_a_new_cluster_cannot_replace_a_room(demo: &Demo, replicas: &LyingRe
 
 // K10, K13
 #[test]
+#[ignore = "slow"]
 fn all_replicas_together_cannot_impersonate_a_member() {
     let demo = Demo::start(PROGRAM, &[]);
     let replicas = LyingReplicas::in_front_of(&demo);
@@ -302,6 +305,7 @@ fn a_roster_cannot_rename_a_known_person(replicas: &LyingReplicas<'_>) {
 
 // K5, K6, K9
 #[test]
+#[ignore = "slow"]
 fn only_members_make_room_keys_and_encrypt_them_for_each_device() {
     let demo = Demo::start(PROGRAM, &[]);
     let replicas = LyingReplicas::in_front_of(&demo);

@@ -43,7 +43,7 @@ impl Game {
     fn start_bot(&self) -> KillOnDrop {
         let log = File::options().create(true).append(true).open(self.stage.path("bot.log")).unwrap();
         let mut command = Command::new(std::env::current_exe().unwrap());
-        command.args(["--exact", TEST, "--nocapture"]).env("INVITATION", &self.link);
+        command.args(["--include-ignored", "--exact", TEST, "--nocapture"]).env("INVITATION", &self.link);
         if self.is_released_next.replace(!self.is_released_next.get()) {
             command.env("RELEASED_BOT", "1");
         }
@@ -118,6 +118,7 @@ impl Game {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_bot_answers_each_message_once_across_crashes_rotations_and_a_new_replica() {
     if std::env::var_os("INVITATION").is_some() {
         let main = if std::env::var_os("RELEASED_BOT").is_some() { released::main } else { example::main };

@@ -21,6 +21,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 #[test]
+#[ignore = "slow"]
 fn a_bot_survives_a_failing_room_and_a_storage_error_and_learns_of_its_revocation() {
     let demo = Demo::start(PROGRAM, &[]);
     let replicas = LyingReplicas::in_front_of(&demo);

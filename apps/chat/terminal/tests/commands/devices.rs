@@ -99,6 +99,7 @@ impl Friends {
 
 // G36, G41, G42, K2
 #[test]
+#[ignore = "slow"]
 fn a_user_links_a_second_device_and_recovers_with_a_recovery_code() {
     let friends = Friends(Stage::new(PROGRAM));
     friends.0.testnet("net");

@@ -109,6 +109,7 @@ impl<'a> Scene<'a> {
 // G42, K2
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn all_replicas_together_cannot_forge_a_link_or_a_recovery() {
     let demo = Demo::start(PROGRAM, &[]);
     let scene = Scene::new(&demo);

@@ -8,6 +8,7 @@ use std::fs;
 const SECRET: &str = "the-secret-plan";
 
 #[test]
+#[ignore = "slow"]
 fn the_client_keeps_nothing_of_a_deleted_message() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);

@@ -95,6 +95,7 @@ fn send(demo: &Demo, room: &str, bytes: &[u8]) -> String {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn files_are_resumed_downloaded_by_members_only_and_deleted_from_every_disk() {
     let mut demo = hut("min_free = \"1000000 TiB\"");
     let bytes = contents(1_200_000);
@@ -181,6 +182,7 @@ fn an_import_names_the_files_that_it_cannot_restore(demo: &Demo, digest: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_chat_below_rules_version_6_sends_small_files_through_the_log() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ben"]);
@@ -211,7 +213,7 @@ fn a_chat_below_rules_version_6_sends_small_files_through_the_log() {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask files`"]
+#[ignore = "run `cargo xtask files`"]
 fn large_files_of_100_mib_arrive_intact() {
     let (demo, bytes) = (hut("min_free = 0"), contents(100 << 20));
     let index = send(&demo, "hut", &bytes);

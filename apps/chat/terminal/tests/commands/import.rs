@@ -254,28 +254,39 @@ fn import_and_judge(files: &[PathBuf], more: &[&str]) {
 // Faults: F-P01, F-L01
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn an_excerpt_is_imported_once_and_in_order_while_a_replica_lies_and_two_leaders_die() {
+    let folder = copies_of_the_excerpt();
+    // Small requests create many small blocks, which gives more chances to lose or reorder
+    // messages.
+    import_and_judge(&logs_in(folder.path()), &["--envelope", "10", "--in-flight", "16"]);
+}
+
+/// Imports the logs in the folder that `OUTVOTE_CHAT_LOGS` names, or else copies of the excerpt.
+#[test]
+#[ignore = "run `cargo xtask files`"]
+fn a_whole_set_of_logs_is_imported() {
+    let copies = copies_of_the_excerpt();
+    let folder = std::env::var_os("OUTVOTE_CHAT_LOGS").map_or(copies.path().into(), PathBuf::from);
+    import_and_judge(&logs_in(&folder), &[]);
+}
+
+fn copies_of_the_excerpt() -> tempfile::TempDir {
     let fixture = "../../apps/chat/terminal/tests/fixtures/ubuntu-2015-02-04.log";
     let fixture = fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join(fixture)).unwrap();
     let folder = tempfile::tempdir().unwrap();
-    let copies = (0..COPIES).map(|copy| {
+    for copy in 0..COPIES {
         // The same text on another day is a different message.
         let path = folder.path().join(format!("2015-{:02}-{:02}.log", copy / 28 + 1, copy % 28 + 1));
-        fs::write(&path, &fixture).unwrap();
-        path
-    });
-    // Small requests create many small blocks, which gives more chances to lose or reorder
-    // messages.
-    import_and_judge(&copies.collect::<Vec<_>>(), &["--envelope", "10", "--in-flight", "16"]);
+        fs::write(path, &fixture).unwrap();
+    }
+    folder
 }
 
-#[test]
-#[ignore = "needs a host with a whole set of logs, whose folder OUTVOTE_CHAT_LOGS names"]
-fn a_whole_set_of_logs_is_imported() {
-    let folder = std::env::var_os("OUTVOTE_CHAT_LOGS").expect("OUTVOTE_CHAT_LOGS names a folder of *.log");
-    let entries = fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().path().canonicalize().unwrap());
+fn logs_in(folder: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path().canonicalize().unwrap());
     let mut files: Vec<PathBuf> =
         entries.filter(|path| path.extension().is_some_and(|extension| extension == "log")).collect();
     files.sort();
-    import_and_judge(&files, &[]);
+    files
 }

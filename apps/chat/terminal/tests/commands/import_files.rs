@@ -43,6 +43,7 @@ fn restart_with_min_free(demo: &mut Demo, min_free: &str) {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn large_and_empty_files_are_imported_once_and_in_order() {
     let mut demo = Demo::start(PROGRAM, &["--mode", "federated", "--replicas", "1"]);
     demo.done(&["chat", "register", "ada"]);

@@ -41,6 +41,7 @@ fn assert_fails(done: &Ended, words: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_nick_gets_its_own_user_name_and_the_importer_keeps_their_name() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
@@ -81,6 +82,7 @@ fn each_nick_gets_its_own_user_name_and_the_importer_keeps_their_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_is_imported_once_in_any_file_format_and_transcripts_can_be_imported() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
@@ -112,6 +114,7 @@ fn a_log_is_imported_once_in_any_file_format_and_transcripts_can_be_imported() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn importing_a_file_that_is_not_a_log_changes_nothing() {
     let demo = Demo::start(PROGRAM, &[]);
     write(&demo, "list.txt", "# Roses\n- red\n- white\n");
@@ -150,6 +153,7 @@ fn a_user_who_imports_before_registering_keeps_their_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn importing_a_transcript_attributes_no_message_to_the_wrong_user() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);

@@ -38,6 +38,7 @@ fn conversation(demo: &Demo, room: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn private_conversations_are_imported_whole_and_stay_private() {
     let demo = Demo::start(PROGRAM, &[]);
     write(&demo, "chat.txt", WHATSAPP);

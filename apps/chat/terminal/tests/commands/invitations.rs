@@ -14,6 +14,7 @@ fn invite(demo: &Demo, more: &[&str]) -> String {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_link_admits_a_limited_number_of_people_until_it_is_revoked() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.register(&["ben", "eve", "ada"]);

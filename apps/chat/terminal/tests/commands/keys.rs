@@ -33,6 +33,7 @@ fn a_command_without_a_directory_suggests_the_existing_one_and_creates_no_key_el
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs a host with Linux")]
+#[cfg_attr(target_os = "linux", ignore = "slow")]
 fn keys_work_without_case_sensitive_names_or_locks_on_read_only_files() {
     let demo = Demo::start(PROGRAM, &[]);
     let first = demo.json(&["chat", "register", "Ada"]);

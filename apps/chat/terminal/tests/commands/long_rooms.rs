@@ -8,6 +8,7 @@ use std::fs;
 const COUNT: usize = 2300;
 
 #[test]
+#[ignore = "slow"]
 fn edits_and_reactions_reach_their_messages_across_pages() {
     let demo = Demo::start(PROGRAM, &["--mode", "federated", "--replicas", "1"]);
     demo.done(&["chat", "register", "ada"]);

@@ -17,6 +17,7 @@ fn last_mentioned(replicas: &LyingReplicas<'_>) -> Vec<PublicKey> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_words_after_a_mention_in_an_encrypted_room_never_reach_the_replicas() {
     let demo = Demo::start(PROGRAM, &[]);
     let replicas = LyingReplicas::in_front_of(&demo);

@@ -70,6 +70,7 @@ impl Scene<'_> {
 
 // K4, K11, K14
 #[test]
+#[ignore = "slow"]
 fn all_replicas_together_cannot_deceive_a_new_device_and_a_copied_device_is_reported() {
     let demo = Demo::start(PROGRAM, &[]);
     let replicas = LyingReplicas::in_front_of(&demo);

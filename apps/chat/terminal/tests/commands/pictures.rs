@@ -31,6 +31,7 @@ fn sent(demo: &Demo, option: &str, name: &str, bytes: &[u8]) -> (Value, Vec<u8>)
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_photo_loses_its_location_and_keeps_its_orientation() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);

@@ -24,6 +24,7 @@ fn room(demo: &Demo, name: &str, reader: &str) -> Option<Value> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rooms_can_be_listed_joined_left_and_paged_backwards() {
     let demo = Demo::start(PROGRAM, &[]);
     let none = demo.done(&["chat", "rooms"]);
@@ -147,6 +148,7 @@ fn a_private_room_is_visible_only_to_members(demo: &Demo) {
 
 // G11
 #[test]
+#[ignore = "slow"]
 fn a_room_is_renamed_part_by_part_and_listed_with_its_title() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.register(&["ben", "ada"]);

@@ -167,6 +167,7 @@ fn opens(path: &Path, stored: &[u8]) -> bool {
 
 // K3, K7, K10, K12
 #[test]
+#[ignore = "slow"]
 fn every_feature_works_in_an_encrypted_room_and_no_replica_stores_plaintext() {
     let friends = Friends::new(&["ada", "ben", "cy"]);
     friends.sends("ada", "lobby", "for-everybody");
@@ -365,6 +366,7 @@ fn a_duplicate_title_diverts_no_message(friends: &Friends) {
 
 // K8, K9
 #[test]
+#[ignore = "slow"]
 fn an_encrypted_message_is_posted_once_if_its_command_is_killed_and_lost_keys_are_shared_again() {
     let friends = Friends::new(&["ada", "ben"]);
     friends.done("ada", &["direct", "ben", "0"]);
@@ -439,6 +441,7 @@ fn a_deleted_message_is_not_mistaken_for_a_rejected_one(friends: &Friends) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_room_from_an_earlier_release_keeps_working_after_its_owner_encrypts_it() {
     let friends = Friends(Demo::start_in(unpacked(&second_release(), "demo"), &[]));
     let history = |name| texts_in(&friends.done(name, &["history", "circle", "--output", "json"]));
@@ -462,6 +465,7 @@ fn a_room_from_an_earlier_release_keeps_working_after_its_owner_encrypts_it() {
 
 // K11
 #[test]
+#[ignore = "slow"]
 fn a_recovery_code_restores_a_year_old_message() {
     let Some(library) = clock_library() else {
         return cannot_be_done_here("a_recovery_code_restores_a_year_old_message", "libfaketime");

@@ -42,6 +42,7 @@ fn pids(demo: &Demo, ids: [usize; 2]) -> [u32; 2] {
 // Faults: F-P06, F-O18
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn messages_sent_during_an_outage_arrive_in_order_even_if_their_commands_were_killed() {
     let mut demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
@@ -81,6 +82,7 @@ fn messages_sent_during_an_outage_arrive_in_order_even_if_their_commands_were_ki
 
 // Faults: F-O18
 #[test]
+#[ignore = "slow"]
 fn a_command_that_is_killed_at_any_moment_posts_nothing_twice() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);
@@ -107,6 +109,7 @@ fn a_command_that_is_killed_at_any_moment_posts_nothing_twice() {
 
 /// Two machines share one key. No message is lost or replaced by the other machine's.
 #[test]
+#[ignore = "slow"]
 fn concurrent_messages_from_two_copies_of_a_directory_are_all_posted() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.done(&["chat", "register", "ada"]);

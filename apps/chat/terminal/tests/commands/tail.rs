@@ -72,6 +72,7 @@ fn send(demo: &Demo, text: &str) {
 // Faults: F-P01, F-P02
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn tail_shows_each_message_once_and_in_order_across_a_leader_crash_and_a_full_restart() {
     let mut demo = demo_with_a_lobby();
     send(&demo, "before the first");
@@ -113,6 +114,7 @@ fn tail_shows_each_message_once_and_in_order_across_a_leader_crash_and_a_full_re
 // Faults: F-M07
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn tail_escapes_its_output_and_exits_when_the_pipe_closes_or_access_is_lost() {
     let demo = demo_with_a_lobby();
     // The command shows the messages whether they are sent before or after its first poll.
@@ -183,6 +185,7 @@ fn tail_escapes_its_output_and_exits_when_the_pipe_closes_or_access_is_lost() {
 // Faults: F-O18
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn an_import_that_waits_for_a_quorum_stops_on_ctrl_c_and_resumes_when_run_again() {
     const MESSAGES: u64 = 3_000;
     let demo = Demo::start(PROGRAM, &[]);
@@ -217,6 +220,7 @@ fn an_import_that_waits_for_a_quorum_stops_on_ctrl_c_and_resumes_when_run_again(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_tail_that_starts_with_many_pages_misses_no_message_sent_meanwhile() {
     const MESSAGES: u64 = 12_000;
     let demo = Demo::start(PROGRAM, &[]);

@@ -25,6 +25,7 @@ fn messages(demo: &Demo, room: &str, reader: &str) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_and_pictures_are_uploaded_and_downloaded_intact() {
     let demo = demo_of(&["ben", "ada"]);
     let long: Vec<u8> = (0..200_000u32).flat_map(u32::to_le_bytes).collect();
@@ -191,6 +192,7 @@ fn references_to_missing_messages_are_refused(demo: &Demo, deleted: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_room_is_exported_and_imported_into_a_private_one() {
     let demo = demo_of(&["ben", "ada"]);
     demo.done(&["chat", "send", "lobby", "one", "--as", "ben"]);
@@ -241,6 +243,7 @@ fn a_room_is_exported_and_imported_into_a_private_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_member_is_mentioned_in_any_case_without_spaces_and_by_an_edit() {
     let demo = demo_of(&["Olga", "\u{7530}\u{4e2d}", "ada"]);
     demo.done(&["chat", "create", "hut", "--invite-only"]);

@@ -17,6 +17,7 @@ fn piped(demo: &Demo, arguments: &[&str], input: &[u8]) -> Ended {
 }
 
 #[test]
+#[ignore = "slow"]
 fn texts_that_look_like_options_come_from_a_pipe_or_span_lines_are_sent_unchanged() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.register(&["ben", "ada"]);
@@ -73,6 +74,7 @@ fn run_with_text(demo: &Demo, words: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_are_equal_in_all_unicode_normal_forms() {
     let demo = Demo::start(PROGRAM, &[]);
     let (composed, apart) = ("Jos\u{e9}", "Jose\u{301}");

@@ -33,6 +33,7 @@ fn view_led(screen: &str) -> Option<u64> {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn the_full_screen_view_shows_and_sends_messages_and_restores_the_terminal() {
     let demo = demo_with_a_lobby();
     ben_sends(&demo, "lobby", "was here before");
@@ -110,6 +111,7 @@ fn the_last_word(demo: &Demo, terminal: &mut Terminal) {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_signal_restores_the_terminal_and_other_commands_can_use_the_name_meanwhile() {
     let demo = demo_with_a_lobby();
     let mut terminal = tui(&demo, Some((30, 120)), &["--as", "ada", "--room", "lobby"]);
@@ -296,6 +298,7 @@ fn the_lobby_is_there_from_the_beginning(demo: &mut Demo) {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_rejected_message_shows_the_reason_and_a_zero_size_terminal_can_be_resized() {
     let mut demo = Demo::start(PROGRAM, &[]);
     demo.register(&["ben", "ada"]);
@@ -326,6 +329,7 @@ fn a_rejected_message_shows_the_reason_and_a_zero_size_terminal_can_be_resized()
 /// By default, tmux never reports whether its pane has the focus.
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn the_bell_rings_in_tmux_for_each_message_of_a_small_room() {
     let demo = demo_with_a_lobby();
     demo.done(&["chat", "join", "kitchen", "--as", "ada"]);
@@ -360,6 +364,7 @@ fn the_bell_rings_in_tmux_for_each_message_of_a_small_room() {
 
 #[test]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 fn a_draft_from_an_encrypted_room_never_goes_to_another_room() {
     let demo = demo_with_a_lobby();
     demo.done(&["chat", "create", "attic", "--invite-only", "--as", "ben"]);

@@ -83,6 +83,7 @@ impl Scene {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn replicas_notify_the_right_devices_despite_a_liar() {
     let mut scene = Scene::start(configure).await;
     levels_and_ranks_decide_who_is_notified(&mut scene).await;
@@ -264,7 +265,7 @@ async fn forwarding_resumes_after_a_peer_closes_the_connection(scene: &mut Scene
 
 /// Measures the delays. `schedule.rs` checks them with a simulated clock.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs a host with time to spare: run `cargo xtask files`"]
+#[ignore = "run `cargo xtask files`"]
 #[allow(clippy::print_stdout, reason = "the figures are the result")]
 async fn push_timing_with_the_default_delays() {
     let mut scene = Scene::start(|replica, config| drop(config.test_origin.take_if(|_| replica == 2))).await;

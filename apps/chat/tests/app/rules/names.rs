@@ -10,6 +10,7 @@ const DECOMPOSED: &str = "jose\u{301}";
 /// Replicas depend on this table permanently. If you upgrade the crate, keep the old release for
 /// these rules.
 #[test]
+#[ignore = "slow"]
 fn the_unicode_normalisation_table_never_changes() {
     let mut all = String::new();
     for character in '\u{0}'..='\u{10ffff}' {

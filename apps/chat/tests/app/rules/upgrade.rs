@@ -146,6 +146,7 @@ proptest! {
 
     // Faults: F-P17, F-M16
     #[test]
+    #[ignore = "slow"]
     fn old_and_new_programs_behave_identically_until_the_rules_upgrade(
         operations in prop::collection::vec((1..5u8, operation()), 1..60),
         queries in prop::collection::vec(prop::collection::vec(0..20u8, 1..12), 0..10),
@@ -252,6 +253,7 @@ fn approvals_cannot_be_forged_counted_twice_or_replayed_from_another_cluster() {
 /// One operation may write 16 MiB, and names that are longer in their composed form can exceed
 /// that.
 #[test]
+#[ignore = "slow"]
 fn a_large_number_of_names_cannot_block_a_rules_upgrade() {
     let mut town = Town::before();
     for number in 0..72_000u32 {

@@ -109,6 +109,7 @@ fn a_dry_run_changes_nothing(stage: &Stage) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backup_repairs_its_files_notices_a_missing_disk_and_survives_a_trial_run() {
     let (stage, replica, port) = backed_up_chat();
     damage(&blobs(&stage, "backup")[0]);
@@ -138,6 +139,7 @@ fn a_backup_repairs_its_files_notices_a_missing_disk_and_survives_a_trial_run() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backup_needs_only_its_history_to_be_restored() {
     let (stage, replica, _) = backed_up_chat();
     let (written, root) = (texts(&stage, "lobby", HOME), generation(&stage));

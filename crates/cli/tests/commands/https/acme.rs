@@ -50,7 +50,7 @@ fn the_owner_accepts_the_terms_once_and_an_unreachable_authority_is_explained() 
 }
 
 #[test]
-#[ignore = "needs a host with Pebble: run `cargo xtask acme`"]
+#[ignore = "run `cargo xtask acme`"]
 fn pebble_issues_for_a_name_and_twenty_restarts_order_nothing() {
     let site = Site::new(1);
     let pebble = Pebble::start(&site, "127.0.0.1", &[("default", 90 * DAY)]);
@@ -82,7 +82,7 @@ fn pebble_issues_for_a_name_and_twenty_restarts_order_nothing() {
 }
 
 #[test]
-#[ignore = "needs a host with Pebble: run `cargo xtask acme`"]
+#[ignore = "run `cargo xtask acme`"]
 fn pebble_issues_a_short_lived_certificate_for_an_ip_address() {
     let site = Site::new(1);
     // Pebble picks a random profile for an order that names none.
@@ -97,7 +97,7 @@ fn pebble_issues_a_short_lived_certificate_for_an_ip_address() {
 }
 
 #[test]
-#[ignore = "needs a host with Pebble: run `cargo xtask acme`"]
+#[ignore = "run `cargo xtask acme`"]
 fn pebble_renews_a_certificate_without_closing_a_connection() {
     let site = Site::new(1);
     let pebble = Pebble::start(&site, "127.0.0.1", &[("default", 15)]);
@@ -113,7 +113,7 @@ fn pebble_renews_a_certificate_without_closing_a_connection() {
 }
 
 #[test]
-#[ignore = "needs a host with Pebble: run `cargo xtask acme`"]
+#[ignore = "run `cargo xtask acme`"]
 fn pebble_cannot_validate_a_name_that_points_elsewhere_and_restarts_keep_the_pause() {
     let problem = "did not reach this replica at chat.test";
     for (address, detail) in [("127.0.0.2", "Failed to connect to 127.0.0.2"), ("", "Could not resolve")] {

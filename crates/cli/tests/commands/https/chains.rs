@@ -69,6 +69,7 @@ fn until_doctor_says(site: &Site, root: &Authority, parts: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_missing_intermediate_certificate_fails_the_doctor() {
     let (site, root) = (Site::new(1), Authority::new());
     let (intermediate, file) = (root.intermediate(), site.stage.path("own.crt"));

@@ -20,6 +20,7 @@ fn announced(port: u16) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_certificate_from_files_is_served_announced_reloaded_and_remembered() {
     let (site, authority) = (Site::new(3), Authority::new());
     let (stem, root) = (site.stage.path("chat"), authority.root());
@@ -66,6 +67,7 @@ fn a_certificate_from_files_is_served_announced_reloaded_and_remembered() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn doctor_checks_the_certificate_and_an_expired_one_does_not_stop_the_replica() {
     let (site, authority) = (Site::new(1), Authority::new());
     let (stem, host) = (site.stage.path("own"), format!("127.0.0.1:{}", site.https));

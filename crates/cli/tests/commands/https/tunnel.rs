@@ -18,6 +18,7 @@ fn recipe(command: &str) -> &'static str {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_recipe_for_a_tunnel_serves_the_web_app_and_doctor_checks_the_whole_path() {
     let (site, authority) = (Site::new(1), Authority::new());
     let runtime = tokio::runtime::Runtime::new().unwrap();

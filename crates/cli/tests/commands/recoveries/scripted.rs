@@ -46,6 +46,7 @@ fn present_signature(world: &mut World, signature: Option<Signature>) {
 
 // H39, H40
 #[test]
+#[ignore = "slow"]
 fn users_a_bot_and_a_former_operator_follow_two_successors_of_one_backup() {
     let mut world = World::start(3);
     world.json("bot", &format!("join {} --as bot", world.link));
@@ -112,6 +113,7 @@ fn users_a_bot_and_a_former_operator_follow_two_successors_of_one_backup() {
 
 // H40
 #[test]
+#[ignore = "slow"]
 fn a_guest_who_came_and_went_after_the_backup_cannot_use_an_old_key_or_link() {
     let mut world = World::start(1);
     world.chat(EVE, "create den --invite-only");
@@ -140,6 +142,7 @@ fn a_guest_who_came_and_went_after_the_backup_cannot_use_an_old_key_or_link() {
 
 // H39
 #[test]
+#[ignore = "slow"]
 fn accepting_a_successor_with_a_link_from_before_it_fails_and_asks_for_a_new_link() {
     let mut world = World::start(1);
     world.back_up(Damage::None);
@@ -160,6 +163,7 @@ fn accepting_a_successor_with_a_link_from_before_it_fails_and_asks_for_a_new_lin
 
 // H40
 #[test]
+#[ignore = "slow"]
 fn a_renaming_survives_although_a_returning_member_has_repeated_the_old_title() {
     let mut world = World::start(1);
     for kind in [Remove, Rename, JoinByLink] {
@@ -187,6 +191,7 @@ fn leave_pending(world: &World, operation: &ChatOperation, queued: bool) {
 
 // H40
 #[test]
+#[ignore = "slow"]
 fn pending_requests_are_posted_once_and_never_apply_to_the_message_that_took_an_index() {
     let mut world = World::start(1);
     world.chat(ADA, "role lobby eve moderator");

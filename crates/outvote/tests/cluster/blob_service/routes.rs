@@ -101,6 +101,7 @@ async fn a_chunk_can_be_uploaded_in_pieces() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn unauthorised_and_invalid_requests_are_refused() {
     let fixture = Fixture::start(|_| "min_free = 0").await;
     let bytes = content(1000, 2);

@@ -16,6 +16,7 @@ fn corrupt(path: &Path, offset: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn deleted_corrupted_and_missed_blobs_are_repaired() {
     let mut fixture = Fixture::start(|replica| match replica {
         1 => "min_free = 0\nrepair_interval_ms = 100\nverify_interval_ms = 300",
@@ -111,6 +112,7 @@ async fn replace(fixture: &mut Fixture, members: &[u16], index: u16) -> u16 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn blobs_survive_the_replacement_of_all_replicas_in_turn() {
     let mut fixture = Fixture::start(|_| "min_free = 0").await;
     let (bytes, rare_bytes) = (content(SIZE, 7), content(1000, 8));

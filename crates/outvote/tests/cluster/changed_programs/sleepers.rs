@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 
 // E21
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_crash_tolerant_replica_that_slept_through_an_upgrade_answers_only_once_it_is_repaired() {
     let mut story = Story::start(3, Mode::Federated, 0).await;
     let (awake, sleeper) = ([FIRST, ReplicaId(1)], ReplicaId(2));
@@ -27,6 +28,7 @@ async fn a_crash_tolerant_replica_that_slept_through_an_upgrade_answers_only_onc
 
 // E21
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_crash_tolerant_replica_that_is_upgraded_first_is_silent_until_its_peers_follow() {
     let mut story = Story::start(3, Mode::Federated, 0).await;
     let (awake, sleeper) = ([FIRST, ReplicaId(1)], ReplicaId(2));
@@ -45,6 +47,7 @@ async fn a_crash_tolerant_replica_that_is_upgraded_first_is_silent_until_its_pee
 
 // E20
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn replicas_that_have_not_noticed_their_upgrade_make_a_checkpoint_for_a_peer_that_needs_one() {
     let mut story = Story::start(3, Mode::Federated, 0).await;
     let (awake, sleeper) = ([FIRST, ReplicaId(1)], ReplicaId(2));

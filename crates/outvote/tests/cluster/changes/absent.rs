@@ -8,6 +8,7 @@ use outvote::{Cluster, Learner, Mode, Node, NodeDir, ReplicaId};
 // H19, H20, H25: the replica knows none of the current members, so they contact it.
 // Faults: F-T05
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_member_that_was_offline_while_all_others_were_replaced_catches_up_and_votes() {
     let mut fleet = Fleet::of(4, Mode::Byzantine).await;
     fleet.write(3).await;
@@ -30,6 +31,7 @@ async fn a_member_that_was_offline_while_all_others_were_replaced_catches_up_and
 // H14, H16
 // Faults: F-S12, F-S14, F-O06
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_wiped_disk_and_an_old_copy_regain_no_vote_in_a_new_epoch_and_are_replaced() {
     let mut fleet = Fleet::start(5, Cluster::of(5).mode(Mode::Federated)).await;
     fleet.write(3).await;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 // H22, H23, H24
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn a_client_with_the_first_committee_file_continues_after_all_members_are_replaced() {
     let mut fleet = Fleet::of(1, Mode::Federated).await;
     let first = fleet.cluster.committee().clone();

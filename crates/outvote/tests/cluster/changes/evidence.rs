@@ -15,6 +15,7 @@ fn accused(fleet: &Fleet, machine: u16) -> Vec<u16> {
 
 // X4, H15
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn evidence_follows_a_liar_to_its_new_number_until_it_leaves() {
     let mut fleet = Fleet::of(5, Mode::Byzantine).await;
     // Only a leader is caught equivocating, and a leader that stops hands over to the next replica.
@@ -80,6 +81,7 @@ fn store_large_proof(fleet: &Fleet, committee: &Committee, liar: u16, control_by
 
 // X4, B1
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn ever_shorter_proofs_do_not_make_a_report_exceed_its_size_limit() {
     let mut fleet = Fleet::of(5, Mode::Byzantine).await;
     let first = fleet.cluster.committee().committee.clone();

@@ -24,6 +24,7 @@ async fn until_obstacle(fleet: &Fleet, machines: &[u16], code: &str) {
 // H3, H6, H21, H25
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
+#[cfg_attr(not(windows), ignore = "slow")]
 async fn a_new_machine_with_a_wrong_address_replaces_nobody_until_it_is_corrected() {
     let mut fleet = Fleet::of(4, Mode::Byzantine).await;
     fleet.write(3).await;
@@ -69,6 +70,7 @@ async fn a_new_machine_with_a_wrong_address_replaces_nobody_until_it_is_correcte
 
 // H3, H6
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_new_machine_that_consented_and_then_stopped_replaces_nobody() {
     let mut fleet = Fleet::of(3, Mode::Federated).await;
     fleet.write(3).await;

@@ -82,6 +82,7 @@ fn replacing(place: u16, newcomer: &Learner) -> MembershipChangeRequest {
 // H1, H2, H3, H4, H6, H18
 // Faults: F-O07
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_change_reports_that_it_waits_for_a_quorum_and_its_learner() {
     let mut fleet = Fleet::of(4, Mode::Byzantine).await;
     fleet.write(3).await;
@@ -206,6 +207,7 @@ fn gossip_with(proofs: &[&EpochChangeProof]) -> MembershipGossip {
 // H1, H2, H10, H18, H19, H20
 // Faults: F-R23
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_replaced_key_has_no_authority_and_former_keys_cannot_rewrite_history() {
     let mut fleet = Fleet::of(4, Mode::Byzantine).await;
     fleet.write(3).await;

@@ -6,6 +6,7 @@ use outvote::{Cluster, ClusterError, Mode, NodeError, ReplicaId};
 // H3, H6, H13, H17, H18, H19
 // Faults: F-O05
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn a_dead_member_is_replaced_under_load() {
     let mut fleet = Fleet::of(4, Mode::Byzantine).await;
     fleet.kill(3).await;
@@ -36,6 +37,7 @@ async fn a_dead_member_is_replaced_under_load() {
 // H1, H4, H13, H21
 // Faults: F-O15
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn all_four_are_replaced_and_the_cluster_grows_to_seven_and_shrinks_to_four() {
     let mut fleet = Fleet::start(4, Cluster::of(4).checkpoint_interval(32)).await;
     fleet.begin_writing(2);
@@ -71,6 +73,7 @@ async fn all_four_are_replaced_and_the_cluster_grows_to_seven_and_shrinks_to_fou
 
 // H4, H6, H15
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
 async fn one_federated_replica_becomes_three_and_then_four_that_outvote_a_liar() {
     let mut fleet = Fleet::of(1, Mode::Federated).await;
     fleet.write(10).await;

@@ -55,6 +55,7 @@ async fn mistakes_of_the_caller_and_refusals_by_a_quorum_are_permanent() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn one_full_disk_is_tolerated_and_two_cause_a_temporary_error() {
     let (mut cluster, client) = start().await;
     let bytes = content(100, 3);
@@ -75,6 +76,7 @@ async fn fill_disk(cluster: &mut Cluster, replica: ReplicaId) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn an_upload_without_a_quorum_fails_temporarily_and_finishes_when_replicas_return() {
     let (mut cluster, client) = start().await;
     let bytes = content(100, 4);

@@ -82,6 +82,7 @@ async fn a_posted_blob_survives_a_withheld_approval_and_a_lost_disk() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn an_upload_finishes_elsewhere_if_a_replica_discards_it_or_fakes_progress() {
     let (cluster, client) = start().await;
     for (lie, seed) in [("blob-discard", 3), ("blob-fake-progress", 4)] {
@@ -94,6 +95,7 @@ async fn an_upload_finishes_elsewhere_if_a_replica_discards_it_or_fakes_progress
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn clients_and_peers_leave_a_replica_that_serves_wrong_or_slow_chunks() {
     let (cluster, client) = start().await;
     for (lie, seed) in [("blob-wrong-chunks", 5), ("blob-slow-chunks", 6)] {

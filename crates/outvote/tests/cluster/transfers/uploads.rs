@@ -111,6 +111,7 @@ async fn a_new_address_does_not_restart_an_upload() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow"]
 async fn a_repeated_upload_gets_the_approvals_of_a_new_committee() {
     let (mut cluster, client) = start().await;
     let bytes = content(SIZE, 4);

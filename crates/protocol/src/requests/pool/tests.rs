@@ -213,6 +213,7 @@ impl Pair {
 /// P3, P6, P7, B1
 // Faults: F-X18
 #[test]
+#[ignore = "slow"]
 fn the_tables_of_the_pool_are_consistent_after_every_operation() {
     let asked = std::env::var(OPERATIONS_VARIABLE).ok().map(|text| text.parse::<u64>().unwrap());
     let operations = asked.unwrap_or(OPERATIONS) / SEEDS;

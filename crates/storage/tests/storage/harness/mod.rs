@@ -214,7 +214,8 @@ fn crash<S: Subject>(
 }
 
 /// What plays a workload again, followed by its subject, number and round.
-const AGAIN: &str = "cargo run --release -p outvote-storage --example crash_points -- again";
+const AGAIN: &str =
+    "cargo build --release --workspace --example crash_points && target/release/examples/crash_points again";
 
 /// Opens what is left, checks it, and continues with it, even if the recovery itself is interrupted
 /// at each of its operations.

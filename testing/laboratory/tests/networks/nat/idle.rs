@@ -10,7 +10,7 @@ const SETTLE_SECONDS: u64 = 90;
 const MEASURED_SECONDS: u64 = 300;
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat idle`"]
+#[ignore = "run `cargo xtask nat`"]
 fn daily_traffic_of_idle_machines_with_two_relays() {
     let Some(mut homes) = four_homes(Nat::Home) else { return };
     let relays = [homes.add_relay("first"), homes.add_relay("second")];

@@ -83,7 +83,7 @@ fn check_losing_one_of_two_relays(fault: &str) {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn a_second_relay_takes_over_from_one_that_drops_packets() {
     check_losing_one_of_two_relays(DROP_EVERYTHING);
 }
@@ -94,7 +94,7 @@ fn a_second_relay_takes_over_from_one_that_dies() {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn a_relay_that_tampers_with_packets_falsifies_nothing() {
     let Some(mut friends) = relayed_by_the_first_of_two("--lie percentage") else { return };
     friends.internet.run("first", "echo 20 > percentage");
@@ -112,7 +112,7 @@ fn a_relay_that_tampers_with_packets_falsifies_nothing() {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn two_replicas_share_a_router_and_one_has_many_unused_interfaces() {
     let Some(mut internet) = internet(&[]) else { return };
     ["ada", "cy", "dee"].iter().for_each(|name| internet.add_home(name, INTERNET, Nat::Home));
@@ -128,7 +128,7 @@ fn two_replicas_share_a_router_and_one_has_many_unused_interfaces() {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn symmetric_nat_and_blocked_udp_are_relayed() {
     let Some(mut internet) = internet(&[]) else { return };
     for (name, nat) in NAMES.into_iter().zip([Nat::Symmetric, Nat::Symmetric, Nat::Home, Nat::Home]) {
@@ -145,7 +145,7 @@ fn symmetric_nat_and_blocked_udp_are_relayed() {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn a_distant_relay_keeps_the_leader_even_during_a_state_transfer() {
     let Some(mut internet) = internet(&["vde_switch", "wirefilter"]) else { return };
     NAMES.iter().for_each(|name| internet.add_home(name, INTERNET, Nat::Symmetric));
@@ -171,7 +171,7 @@ fn a_distant_relay_keeps_the_leader_even_during_a_state_transfer() {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn ipv6_only_reaches_ipv4_only_and_a_small_mtu_works() {
     let Some(mut internet) = internet(&[]) else { return };
     ["ada", "cy", "dee"].iter().for_each(|name| internet.add_home(name, INTERNET, Nat::Home));
@@ -186,7 +186,7 @@ fn ipv6_only_reaches_ipv4_only_and_a_small_mtu_works() {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn a_replica_comes_back_after_its_public_address_changes_or_its_mappings_expire() {
     let Some(internet) = four_homes(Nat::Home) else { return };
     let mut friends = gather_with_one_relay(internet);
@@ -207,7 +207,7 @@ fn a_replica_comes_back_after_its_public_address_changes_or_its_mappings_expire(
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn a_laptop_sleeps_and_wakes_elsewhere_and_later_boots_without_dns() {
     let Some(mut internet) = four_homes(Nat::Home) else { return };
     internet.add_router("cafe", INTERNET, Nat::Home);
@@ -234,7 +234,7 @@ fn a_laptop_sleeps_and_wakes_elsewhere_and_later_boots_without_dns() {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn a_guest_behind_nat_gets_a_receipt_and_a_copied_replica_exits() {
     let Some(mut internet) = four_homes(Nat::Home) else { return };
     internet.add_home("eve", INTERNET, Nat::Symmetric);
@@ -261,7 +261,7 @@ fn a_guest_behind_nat_gets_a_receipt_and_a_copied_replica_exits() {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn direct_connections_outlive_the_only_relay() {
     let Some(internet) = four_homes(Nat::Home) else { return };
     let mut friends = gather_with_one_relay(internet);
@@ -283,7 +283,7 @@ fn direct_connections_outlive_the_only_relay() {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn replicas_on_one_lan_find_each_other_again_without_a_relay() {
     let Some(mut internet) = internet(&[]) else { return };
     internet.add_router("house", INTERNET, Nat::Home);
@@ -296,7 +296,7 @@ fn replicas_on_one_lan_find_each_other_again_without_a_relay() {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn replicas_on_one_lan_need_neither_a_relay_nor_multicast() {
     let Some(mut internet) = internet(&[]) else { return };
     internet.add_router("house", INTERNET, Nat::Home);
@@ -330,7 +330,7 @@ fn add_https_server(internet: &mut Internet) -> (String, String) {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn a_member_with_https_is_the_relay() {
     let Some(mut internet) = internet(&["openssl"]) else { return };
     let (server, trust) = add_https_server(&mut internet);
@@ -345,7 +345,7 @@ fn a_member_with_https_is_the_relay() {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn the_only_member_behind_nat_needs_no_relay_once_it_has_joined() {
     let Some(mut internet) = internet(&["openssl"]) else { return };
     let (https, trust) = add_https_server(&mut internet);
@@ -385,7 +385,7 @@ fn start_port_mapping(internet: &mut Internet, router: &str) {
 }
 
 #[test]
-#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+#[ignore = "run `cargo xtask nat`"]
 fn port_mapping_opens_a_symmetric_nat_unless_a_second_one_is_in_the_way() {
     let Some(mut internet) = internet(&["miniupnpd"]) else { return };
     internet.add_router("provider", INTERNET, Nat::Carrier);

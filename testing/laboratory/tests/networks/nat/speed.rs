@@ -7,7 +7,7 @@ use super::roles::Role;
 use super::{ALL_PAIRS, four_homes, internet};
 
 #[test]
-#[ignore = "needs a host to itself: run `cargo xtask nat speed`"]
+#[ignore = "run `cargo xtask nat`"]
 fn latency_and_throughput_over_tcp_direct_and_relayed_paths() {
     let Some(mut servers) = internet(&[]) else { return };
     NAMES.iter().for_each(|name| servers.add_server(name));

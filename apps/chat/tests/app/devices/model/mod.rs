@@ -6,9 +6,9 @@
 //! makes all replicas show clients lists that honest replicas refused. The expected outcome is
 //! computed from Ada's actions, independently of the rules under test.
 //!
-//! For a longer search, run `OUTVOTE_LIVES=1000 cargo test --release -p outvote-chat --test app
-//! devices::model`. With `--features injected-bugs`, the test also disables each rule in turn, and
-//! fails unless the search detects the missing rule.
+//! For a longer search, run `OUTVOTE_LIVES=1000 cargo test --release --workspace --test app
+//! devices::model -- --include-ignored`. With `--features outvote-chat/injected-bugs`, the test
+//! also disables each rule in turn, and fails unless the search detects the missing rule.
 
 mod thief;
 
@@ -280,6 +280,7 @@ fn live(seed: u64) -> Kept {
 
 // G36 to G41, G44, G45, K2, K6
 #[test]
+#[ignore = "slow"]
 fn no_thief_or_liar_can_violate_a_device_list_guarantee() {
     let lives = std::env::var("OUTVOTE_LIVES").map_or(LIVES, |lives| lives.parse().unwrap());
     for seed in 0..lives {

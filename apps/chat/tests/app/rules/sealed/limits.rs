@@ -60,6 +60,7 @@ fn a_user_can_be_in_at_most_256_encrypted_rooms() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_users_can_start_only_half_of_a_users_direct_rooms() {
     let (mut town, [ada, ben, _]) = den();
     for number in 0..=1_000 {

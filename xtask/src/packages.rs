@@ -1,0 +1,49 @@
+//! Selects groups of the workspace's packages for Cargo, so that the engine is built only once.
+//!
+//! Cargo combines the features of the selected packages. A selection that includes the default
+//! members gives the engine the features of `cargo run`, whereas `--package` alone does not.
+
+use crate::metadata::{self, Member};
+use crate::tree::Tree;
+
+/// The development tools and NAT traversal. Selecting them adds NAT traversal to the `outvote`
+/// program. All other packages are called the product.
+const TOOLS: &[&str] = &[
+    "my-chat",
+    "outvote-bench",
+    "outvote-fuzzing",
+    "outvote-laboratory",
+    "outvote-overlay",
+    "outvote-peers",
+    "outvote-schedules",
+    "outvote-testkit",
+    "outvote-torture",
+    "xtask",
+];
+
+/// Returns true if the package is one of the tools.
+pub(crate) fn is_tool(package: &str) -> bool {
+    TOOLS.contains(&package)
+}
+
+/// Returns the arguments that select the product.
+pub(crate) fn product() -> Vec<String> {
+    workspace_without(TOOLS.iter().copied())
+}
+
+/// Returns the arguments that select the default members and the packages that `is_wanted` accepts.
+pub(crate) fn defaults_and(tree: &Tree, is_wanted: impl Fn(&Member) -> bool) -> Result<Vec<String>, String> {
+    matching(tree, |member| member.is_default || is_wanted(member))
+}
+
+/// Returns the arguments that select exactly the packages that `is_wanted` accepts.
+pub(crate) fn matching(tree: &Tree, is_wanted: impl Fn(&Member) -> bool) -> Result<Vec<String>, String> {
+    let members = metadata::members(tree)?;
+    let unwanted = members.iter().filter(|member| !is_wanted(member));
+    Ok(workspace_without(unwanted.map(|member| member.name.as_str())))
+}
+
+fn workspace_without<'a>(names: impl Iterator<Item = &'a str>) -> Vec<String> {
+    let exclusions = names.map(|name| format!("--exclude={name}"));
+    ["--workspace".to_owned()].into_iter().chain(exclusions).collect()
+}

@@ -1,0 +1,57 @@
+//! Checks that a version number names only one release, and that the workspace's crates require
+//! exactly each other's version.
+
+use crate::report::Report;
+use crate::tree::Tree;
+use std::collections::BTreeSet;
+
+/// Each directory below this one is named after the commit of a release.
+const RELEASED: &str = "testing/released/";
+
+pub(crate) fn run(tree: &Tree) -> Report {
+    let files = tree.files();
+    let released = files.iter().filter_map(|file| Some(file.strip_prefix(RELEASED)?.split_once('/')?.0));
+    let releases: BTreeSet<&str> = released.collect();
+    let manifest = tree.read("Cargo.toml").unwrap_or_default();
+    let changelog = tree.read("CHANGELOG.md").unwrap_or_default();
+    let mut report = Report::default();
+    report.check(problems(&manifest, &changelog, &releases));
+    report
+}
+
+/// Compares the workspace's manifest with the changelog's headings and the commits of the releases.
+#[must_use]
+pub fn problems(manifest: &str, changelog: &str, releases: &BTreeSet<&str>) -> Vec<String> {
+    let manifest = manifest.parse::<toml::Table>().unwrap_or_default();
+    let setting = |section: &str| manifest.get("workspace")?.get(section);
+    let Some(current) = setting("package").and_then(|package| package.get("version")?.as_str()) else {
+        return vec!["Cargo.toml has no `workspace.package.version`".to_owned()];
+    };
+    let mut found = Vec::new();
+    for commit in releases {
+        match version_of(changelog, commit) {
+            None => found.push(format!("CHANGELOG.md lacks the heading `## VERSION (release {commit})`")),
+            Some(version) if numbers(version) >= numbers(current) => found.push(format!(
+                "the release {commit} has version {version}, so raise the version in Cargo.toml above it"
+            )),
+            Some(_) => {}
+        }
+    }
+    let exact = format!("={current}");
+    for (name, dependency) in setting("dependencies").and_then(toml::Value::as_table).into_iter().flatten() {
+        let requirement = dependency.get("version").and_then(toml::Value::as_str);
+        if dependency.get("path").is_some() && requirement.is_some_and(|requirement| requirement != exact) {
+            found.push(format!("Cargo.toml must require version \"{exact}\" of {name}"));
+        }
+    }
+    found
+}
+
+fn version_of<'a>(changelog: &'a str, commit: &str) -> Option<&'a str> {
+    let ending = format!(" (release {commit})");
+    changelog.lines().find_map(|line| line.strip_prefix("## ")?.strip_suffix(&ending))
+}
+
+fn numbers(version: &str) -> Vec<u64> {
+    version.split('.').map(|number| number.parse().unwrap_or_default()).collect()
+}
