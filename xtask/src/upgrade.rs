@@ -6,8 +6,8 @@ use crate::process::{cargo, command, succeeds};
 use crate::tree::Tree;
 use std::io;
 
-/// The last release, and the last one whose upgrade changes the engine's rules.
-const RELEASES: [&str; 2] = ["6005dc19", "86cc97e4"];
+/// The last two releases, and the last one whose upgrade changes the engine's rules.
+const RELEASES: [&str; 3] = ["79c5a023", "6005dc19", "86cc97e4"];
 
 /// Returns true if the upgrade from each release passes.
 pub(crate) fn run(tree: &Tree) -> io::Result<bool> {

@@ -13,6 +13,10 @@ mod guestbook;
 #[allow(dead_code, clippy::all, reason = "a released program stays as it was")]
 #[path = "../../../testing/released/86cc97e4/programs/guestbook.rs"]
 mod released;
+#[rustfmt::skip]
+#[allow(dead_code, clippy::all, reason = "a released program stays as it was")]
+#[path = "../../../testing/released/79c5a023/programs/guestbook.rs"]
+mod released_79c5a023;
 mod released_programs;
 mod types;
 mod web;
@@ -30,8 +34,10 @@ use std::time::Duration;
 
 /// If this variable is set, the test process acts as the example with these arguments.
 const ARGUMENTS: &str = "GUESTBOOK_ARGUMENTS";
-/// In a directory that has this file, the test process acts as the released version of the example.
+/// In a directory that has this file, the test process acts as the example of release 86cc97e4.
 const RELEASED: &str = "released";
+/// In a directory that has this file, the test process acts as the example of release 79c5a023.
+const RELEASED_79C5A023: &str = "released-79c5a023";
 /// In a directory that has this file, the test process runs `Owned` with the file's contents.
 const OWNER: &str = "owner";
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -54,6 +60,8 @@ fn act_as_example(arguments: &str) -> ! {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let code = if Path::new(RELEASED).exists() {
         runtime.block_on(released::run(released::Arguments::parse_from(arguments)))
+    } else if Path::new(RELEASED_79C5A023).exists() {
+        runtime.block_on(released_79c5a023::run(released_79c5a023::Arguments::parse_from(arguments)))
     } else if let Ok(owner) = std::fs::read(OWNER)
         && let Arguments::Operator(command) = Arguments::parse_from(arguments.clone())
     {
@@ -140,6 +148,7 @@ fn a_custom_application_runs_gather_from_a_script() {
     let directories = [(); 3].map(|()| tempfile::tempdir().unwrap());
     let directories = directories.each_ref().map(tempfile::TempDir::path);
     std::fs::write(directories[1].join(RELEASED), "").unwrap();
+    std::fs::write(directories[2].join(RELEASED_79C5A023), "").unwrap();
     let codes = directories.map(|directory| {
         let [port, http] = replica_ports();
         let prepare = format!("gather --print-code --address 127.0.0.1:{port} --http 127.0.0.1:{http}");

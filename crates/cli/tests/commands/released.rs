@@ -44,6 +44,11 @@ pub(crate) fn fifth_release() -> PathBuf {
     Path::new(RELEASED).join("6005dc19")
 }
 
+/// The first release with unconfirmed messages, and the first that erases old history.
+pub(crate) fn sixth_release() -> PathBuf {
+    Path::new(RELEASED).join("79c5a023")
+}
+
 /// The folders of the releases that have this file.
 pub(crate) fn releases_with(file: &str) -> Vec<PathBuf> {
     let found: Vec<PathBuf> = releases().into_iter().filter(|release| release.join(file).exists()).collect();
@@ -183,6 +188,18 @@ fn a_new_cluster_continues_from_a_released_snapshot() {
     }
 }
 
+/// Makes every process of the stage see the time one hour after `written_us`. `library` is the path
+/// of libfaketime.
+pub(crate) fn set_clock_back(stage: &mut Stage, library: &Path, written_us: i64) {
+    let now_s = i64::try_from(UNIX_EPOCH.elapsed().unwrap().as_secs()).unwrap();
+    let offset_s = written_us / 1_000_000 + 3600 - now_s;
+    stage.variables = vec![
+        ("LD_PRELOAD", &*library.display().to_string().leak()),
+        ("FAKETIME", &*format!("{offset_s:+}").leak()),
+        ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
+    ];
+}
+
 /// The link expires, so every process sees the date on which the release wrote its messages.
 #[test]
 #[ignore = "slow"]
@@ -190,20 +207,16 @@ fn a_released_link_admits_a_user_to_an_encrypted_room() {
     let Some(library) = clock_library() else {
         return cannot_be_done_here("a_released_link_admits_a_user_to_an_encrypted_room", "libfaketime");
     };
-    let release = fifth_release();
-    let written_us = read(release.join("expected/circle.json"))["messages"][0]["time_us"].as_i64().unwrap();
-    let now_s = i64::try_from(UNIX_EPOCH.elapsed().unwrap().as_secs()).unwrap();
-    let offset_s = written_us / 1_000_000 + 3600 - now_s;
-    let mut stage = unpacked(&release, "demo");
-    stage.variables = vec![
-        ("LD_PRELOAD", &*library.display().to_string().leak()),
-        ("FAKETIME", &*format!("{offset_s:+}").leak()),
-        ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
-    ];
-    let (demo, link) = (Demo::start_in(stage, &[]), read(release.join("link.json")));
-    let joined = demo.json(&["chat", "join", link["link"].as_str().unwrap(), "--as", "newcomer"]);
-    assert_eq!(joined["kind"], "ticket-redeemed", "{joined}");
-    demo.done(&["chat", "send", "circle", "thank you", "--as", "newcomer"]);
+    for release in [fifth_release(), sixth_release()] {
+        let circle = read(release.join("expected/circle.json"));
+        let mut stage = unpacked(&release, "demo");
+        set_clock_back(&mut stage, &library, circle["messages"][0]["time_us"].as_i64().unwrap());
+        let demo = Demo::start_in(stage, &[]);
+        let link = read(release.join("link.json"));
+        let joined = demo.json(&["chat", "join", link["link"].as_str().unwrap(), "--as", "newcomer"]);
+        assert_eq!(joined["kind"], "ticket-redeemed", "{joined}");
+        demo.done(&["chat", "send", "circle", "thank you", "--as", "newcomer"]);
+    }
 }
 
 /// Each route with its method, and each of its parameters.
@@ -265,6 +278,17 @@ fn the_fifth_release_changed_only_comments_in_the_programs_of_the_fourth() {
         let later = fifth_release().join("programs").join(program.file_name());
         assert_eq!(code(&later), code(&program.path()), "{later:?}");
     }
+}
+
+/// The other programs are therefore tested once, and each of these two has a test of its own.
+#[test]
+fn the_sixth_release_changed_only_two_programs_of_the_fifth() {
+    let programs = fs::read_dir(sixth_release().join("programs")).unwrap();
+    let names = programs.map(|program| program.unwrap().file_name().into_string().unwrap());
+    let text = |release: PathBuf, name: &str| fs::read(release.join("programs").join(name)).ok();
+    let changed: BTreeSet<String> =
+        names.filter(|name| text(sixth_release(), name) != text(fifth_release(), name)).collect();
+    assert_eq!(Vec::from_iter(changed), ["guestbook.rs", "machines.rs"]);
 }
 
 #[test]

@@ -38,7 +38,7 @@ impl Application for Watched {
 /// Each released cluster with its last block and state root, as a released
 /// `outvote snapshot save` prints them. The root covers the chat's rows and each session's last
 /// response.
-const STATES: [(&str, &str, u64, &str); 9] = [
+const STATES: [(&str, &str, u64, &str); 11] = [
     ("c9325465", "demo", 17, "edf0b652674f5dc9a60df0eed0cdea8d82509f87d05b9c721c2b46b12924052e"),
     ("23a3914d", "demo", 36, "03c3a92aa7e4bfd835ff7d15529c90edd686f03a6b43b1699977ee244f99d2c5"),
     ("23a3914d", "federated", 8, "c15746ac4e0372a0eb3487479bb6f73fdbd6902e7829d19dbba03ec3937839ed"),
@@ -48,6 +48,8 @@ const STATES: [(&str, &str, u64, &str); 9] = [
     ("86cc97e4", "federated", 4, "f89610b69844b78b48bcb0f86567dedb8f93654d5e10ab48cd3491dc6f167791"),
     ("6005dc19", "demo", 35, "97e7fce922f4e9e3483030190d2aaa9160b54f57089b22482e20a93e8a236e37"),
     ("6005dc19", "federated", 4, "10edf6f03c85d0244029b2f6945a7240a2a5d4d78b810bd6732939de922cbbef"),
+    ("79c5a023", "demo", 35, "597e79630ce27cadc1a5aa7877719e37c3edd1f8851a46574a449c5c85f2e65f"),
+    ("79c5a023", "federated", 4, "31da0d75192d9d0bd1cda5b29346eb928f6b4f53b2b838f4e210923035e43ef4"),
 ];
 
 /// Without its state a replica executes its whole log: the last block, the root, and the

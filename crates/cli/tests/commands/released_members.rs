@@ -1,7 +1,7 @@
 //! Tests that a cluster with the data of an earlier release starts, and can then change its
 //! membership.
 
-use crate::released::{fifth_release, releases, second_release, unpacked};
+use crate::released::{fifth_release, releases, second_release, sixth_release, unpacked};
 use outvote::{
     Application, CommitteeFile, Learner, Listeners, Member, MembershipChangeRequest, Node, NodeDir,
     ReplicaId, RunningNode,
@@ -90,7 +90,7 @@ fn a_released_cluster_replaces_a_member() {
     let stored = releases()
         .into_iter()
         .map(|release| (release, "demo"))
-        .chain([second_release(), fifth_release()].map(|release| (release, "federated")));
+        .chain([second_release(), fifth_release(), sixth_release()].map(|release| (release, "federated")));
     for (release, name) in stored {
         let stage = unpacked(&release, name);
         runtime.block_on(replace_one(&stage.path("demo")));
