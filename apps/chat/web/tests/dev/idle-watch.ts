@@ -7,7 +7,7 @@ import { mkdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chromium } from '@playwright/test';
 import type * as Package from 'outvote-client';
-import { ApplicationCluster, RELEASED, run } from '../support/application.ts';
+import { ApplicationCluster, releasedFolder, run } from '../support/application.ts';
 import { fullBrowser, launchOptionsFor } from '../support/chromium.ts';
 import { note } from '../support/client-page.ts';
 import { distantGateway } from '../support/distant-gateway.ts';
@@ -55,7 +55,11 @@ async function measure(name: string, folder: string): Promise<void> {
 
 try {
   await mkdir(cluster.path('web/released'));
-  await run('tar', ['-xzf', `${RELEASED}/typed.tgz`, '--strip-components=2', 'typed/web'], cluster.path('web/released'));
+  await run(
+    'tar',
+    ['-xzf', `${releasedFolder('6005dc19')}/typed.tgz`, '--strip-components=2', 'typed/web'],
+    cluster.path('web/released'),
+  );
   await Promise.all([measure('released', '/released'), measure('current', '')]);
 } finally {
   await Promise.all([browser.close(), cluster.stop()]);

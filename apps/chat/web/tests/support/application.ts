@@ -14,7 +14,8 @@ import { until } from './webdriver.ts';
 
 export const CLIENT = resolve('../../../packages/client');
 export const MODULES = resolve('../../../node_modules');
-export const RELEASED = resolve('../../../testing/released/6005dc19');
+/** Returns the folder with a release's data. */
+export const releasedFolder = (commit: string) => resolve('../../../testing/released', commit);
 /** The options of `testnet` for a single replica. */
 export const ALONE = ['--mode', 'federated', '--replicas', '1'];
 /** The first port of the released replica directories. */
@@ -43,9 +44,9 @@ export class ApplicationCluster {
   }
 
   /** Opens the released replica directories and their page, and changes only their ports. */
-  static openReleased(program: string): Promise<ApplicationCluster> {
+  static openReleased(commit: string, program: string): Promise<ApplicationCluster> {
     return ApplicationCluster.#launch(program, async (cluster) => {
-      await run('tar', ['-xzf', join(RELEASED, 'typed.tgz'), '--strip-components=1'], cluster.folder);
+      await run('tar', ['-xzf', join(releasedFolder(commit), 'typed.tgz'), '--strip-components=1'], cluster.folder);
       const homes = [0, 1, 2, 3].map((id) => `net/replica-${id}`);
       const settings = homes.flatMap((home) => [`${home}/config/config.toml`, `${home}/config/committee.toml`]);
       const moved = (port: string) => String(Number(port) - RELEASED_PORT + cluster.#port);
