@@ -2,7 +2,7 @@
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -39,6 +39,30 @@ export class PrivateCluster {
     return cluster;
   }
 
+  /**
+   * Starts the four replica directories that a release has stored in the folder `first` of this
+   * archive. They listen on free ports, but the committee keeps the stored HTTP addresses, because
+   * a browser's storage belongs to an address.
+   */
+  static async openReleased(archive: string, storedPort: number): Promise<PrivateCluster> {
+    const cluster = new PrivateCluster(await mkdtemp(join(tmpdir(), 'outvote-page-')), await freePorts(), 4);
+    const moved = (port: string) => String(Number(port) - storedPort + cluster.#port);
+    const movePorts = async (path: string, ports: RegExp) =>
+      writeFile(path, (await readFile(path, 'utf8')).replace(ports, moved));
+    try {
+      await promisify(execFile)('tar', ['-xf', archive], { cwd: cluster.folder });
+      for (const id of cluster.#ids) {
+        await movePorts(join(cluster.home(id), 'config/config.toml'), /(?<=127\.0\.0\.1:)\d+/g);
+        await movePorts(join(cluster.home(id), 'config/committee.toml'), /(?<=address = "127\.0\.0\.1:)\d+/g);
+      }
+      await cluster.#startAll('first');
+    } catch (error) {
+      await cluster.stop();
+      throw error;
+    }
+    return cluster;
+  }
+
   url(id: number): string {
     return `http://127.0.0.1:${this.#port + id}`;
   }
@@ -51,6 +75,10 @@ export class PrivateCluster {
   async #begin(name: string, ...more: string[]): Promise<void> {
     const home = join(this.folder, name);
     await this.run('testnet', '-o', home, '--starting-port', String(this.#port), ...more);
+    await this.#startAll(name);
+  }
+
+  async #startAll(name: string): Promise<void> {
     this.links = await Promise.all(this.#ids.map((id) => this.startReplica(this.home(id, name))));
     const isReady = (id: number) =>
       fetch(`${this.url(id)}/readyz`).then(
