@@ -234,12 +234,16 @@ fn replicas_keep_running_with_verbose_logs_or_an_unread_log() {
         command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     all_reach_each_other(&stage, "net");
     chat_goes_on(&stage, "net", "ada");
-    for id in [0, 3] {
-        babble((Ipv4Addr::LOCALHOST, port + id).into());
-    }
-    talk(&stage, 10);
     let written = || fs::metadata(stage.path("net/replica-0/log.txt")).map_or(0, |log| log.len());
-    until("more was logged than a pipe holds", PATIENCE, || (written() > 4 * PIPE_BYTES).then_some(()));
+    // An idle replica logs almost nothing, so the traffic continues until the log is long enough.
+    // The unread replica gets the same traffic as the one whose log is measured.
+    until("more was logged than a pipe holds", PATIENCE, || {
+        for id in [0, 3] {
+            babble((Ipv4Addr::LOCALHOST, port + id).into());
+        }
+        (written() > 4 * PIPE_BYTES).then_some(())
+    });
+    talk(&stage, 10);
     assert!(loud[0].said().contains("DEBUG"), "more than usual is logged");
     talk_is_everywhere(&stage);
     assert_eq!(unread.try_wait().unwrap(), None);
