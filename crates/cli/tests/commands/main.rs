@@ -49,6 +49,7 @@ mod moving;
 mod operators;
 mod own_machines;
 mod receipt_places;
+mod receipt_search;
 mod receipt_vectors;
 mod receipts;
 mod recoveries;

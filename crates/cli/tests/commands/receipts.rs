@@ -2,6 +2,7 @@
 //! the same receipts.
 
 use crate::PROGRAM;
+use crate::receipt_search::Search;
 use outvote_testkit::{Ended, Stage, cannot_be_done_here, ended};
 use serde_json::{Value, json};
 use std::fs;
@@ -30,13 +31,13 @@ pub(crate) fn can_run_python(test: &str) -> bool {
 }
 
 /// Both verifiers, and the committee.
-struct Verifiers {
-    stage: Stage,
+pub(crate) struct Verifiers {
+    pub(crate) stage: Stage,
 }
 
 impl Verifiers {
     /// `None` where there is no Python that can run the verifier.
-    fn new(test: &str) -> Option<Self> {
+    pub(crate) fn new(test: &str) -> Option<Self> {
         if !can_run_python(test) {
             return None;
         }
@@ -46,27 +47,18 @@ impl Verifiers {
         Some(Self { stage })
     }
 
-    fn python(&self) -> Ended {
+    pub(crate) fn python(&self) -> Ended {
         let arguments = ["verify.py", "receipt.json", "committee.toml"];
         let folder = self.stage.folder.path();
         ended(Command::new("python3").args(arguments).current_dir(folder).output().unwrap())
     }
 
-    fn program(&self) -> Ended {
+    pub(crate) fn program(&self) -> Ended {
         self.stage.run(&["receipt", "verify", "receipt.json", "--committee", "committee.toml"])
     }
 
-    fn write(&self, receipt: impl AsRef<[u8]>) {
+    pub(crate) fn write(&self, receipt: impl AsRef<[u8]>) {
         fs::write(self.stage.path("receipt.json"), receipt).unwrap();
-    }
-
-    /// Each of the two says no, in its own words.
-    fn refuse(&self, what: &str, receipt: impl AsRef<[u8]>) {
-        self.write(receipt);
-        let (python, program) = (self.python(), self.program());
-        assert!(python.code == 1 && python.out.is_empty(), "{what}, in Python: {python:?}");
-        assert!(python.err.starts_with("invalid: "), "{what}, in Python: {python:?}");
-        assert!(program.code == 1 && program.out.is_empty(), "{what}, in the program: {program:?}");
     }
 }
 
@@ -93,7 +85,7 @@ fn the_documented_verifier_accepts_its_examples_and_says_what_they_prove() {
 #[test]
 #[ignore = "slow"]
 fn no_digit_can_be_changed_unnoticed() {
-    let Some(verifiers) = Verifiers::new("no_digit_can_be_changed_unnoticed") else { return };
+    let Some(mut search) = Search::new("no_digit_can_be_changed_unnoticed") else { return };
     for name in EXAMPLES {
         let text = document(name);
         let digits =
@@ -106,7 +98,7 @@ fn no_digit_can_be_changed_unnoticed() {
                 // Not always the first digit, so that every byte has its turn somewhere.
                 let place = at + (7 * count) % part.len();
                 changed[place] = if changed[place] == b'0' { b'1' } else { b'0' };
-                verifiers.refuse(&format!("{name}, the digit at {place}"), changed);
+                search.refuse(&format!("{name}, the digit at {place}"), changed);
                 count += 1;
             }
             at += part.len() + 1;
@@ -126,12 +118,12 @@ fn changed(change: impl FnOnce(&mut Value)) -> String {
 #[test]
 #[ignore = "slow"]
 fn extra_missing_duplicate_and_mistyped_fields_are_rejected() {
-    let Some(verifiers) = Verifiers::new("extra_missing_duplicate_and_mistyped_fields_are_rejected") else {
+    let Some(mut search) = Search::new("extra_missing_duplicate_and_mistyped_fields_are_rejected") else {
         return;
     };
-    verifiers.write(changed(|_| {}));
+    search.verifiers.write(changed(|_| {}));
     assert_eq!(
-        (verifiers.python().code, verifiers.program().code),
+        (search.verifiers.python().code, search.verifiers.program().code),
         (0, 0),
         "order and white space do not matter"
     );
@@ -150,12 +142,12 @@ fn extra_missing_duplicate_and_mistyped_fields_are_rejected() {
     ];
     for place in objects {
         let more = changed(|receipt| receipt.pointer_mut(place).unwrap()["more"] = 1.into());
-        verifiers.refuse(&format!("a field more in {place:?}"), more);
+        search.refuse(&format!("a field more in {place:?}"), more);
         let list = changed(|receipt| {
             let object = receipt.pointer_mut(place).unwrap();
             *object = object.as_object().unwrap().values().cloned().collect();
         });
-        verifiers.refuse(&format!("a list for {place:?}"), list);
+        search.refuse(&format!("a list for {place:?}"), list);
     }
     for (place, field) in [
         ("", "released"),
@@ -168,13 +160,13 @@ fn extra_missing_duplicate_and_mistyped_fields_are_rejected() {
         let less = changed(|receipt| {
             receipt.pointer_mut(place).unwrap().as_object_mut().unwrap().remove(field).unwrap();
         });
-        verifiers.refuse(&format!("no {field} in {place:?}"), less);
+        search.refuse(&format!("no {field} in {place:?}"), less);
     }
     let text = changed(|_| {});
     for field in ["\"query\":false", "\"nonce\":7", "\"control\":null"] {
         let twice = text.replacen(field, &format!("{field},{field}"), 1);
         assert_ne!(twice, text);
-        verifiers.refuse(&format!("{field} twice"), twice);
+        search.refuse(&format!("{field} twice"), twice);
     }
 }
 
@@ -182,7 +174,7 @@ fn extra_missing_duplicate_and_mistyped_fields_are_rejected() {
 #[test]
 #[ignore = "slow"]
 fn every_value_has_one_valid_encoding() {
-    let Some(verifiers) = Verifiers::new("every_value_has_one_valid_encoding") else { return };
+    let Some(mut search) = Search::new("every_value_has_one_valid_encoding") else { return };
     let values = [
         ("/operation/query", json!(0)),
         ("/operation/nonce", json!("7")),
@@ -200,7 +192,7 @@ fn every_value_has_one_valid_encoding() {
     ];
     for (place, value) in values {
         let what = format!("{place} is {value}");
-        verifiers.refuse(&what, changed(|receipt| *receipt.pointer_mut(place).unwrap() = value));
+        search.refuse(&what, changed(|receipt| *receipt.pointer_mut(place).unwrap() = value));
     }
     let text = changed(|_| {});
     let (digits, answer) = (r#""payload":"66"#, r#""answer":{"done":"#);
@@ -214,10 +206,10 @@ fn every_value_has_one_valid_encoding() {
     ] {
         let other = text.replacen(from, to, 1);
         assert_ne!(other, text, "{what}");
-        verifiers.refuse(what, other);
+        search.refuse(what, other);
     }
-    verifiers.refuse("something after the end", format!("{text}{text}"));
-    verifiers.refuse("longer than any receipt", format!("{text}{}", " ".repeat(16 << 20)));
+    search.refuse("something after the end", format!("{text}{text}"));
+    search.refuse("longer than any receipt", format!("{text}{}", " ".repeat(16 << 20)));
 }
 
 /// A field of the receipt that is a list.
@@ -229,60 +221,60 @@ fn list<'a>(receipt: &'a mut Value, place: &str) -> &'a mut Vec<Value> {
 #[test]
 #[ignore = "slow"]
 fn extra_or_missing_signatures_path_steps_and_headers_are_rejected() {
-    let Some(verifiers) = Verifiers::new("extra_or_missing_signatures_path_steps_and_headers_are_rejected")
+    let Some(mut search) = Search::new("extra_or_missing_signatures_path_steps_and_headers_are_rejected")
     else {
         return;
     };
     for place in ["/replies", "/ordered/commits"] {
-        verifiers.refuse("one signature less", changed(|receipt| drop(list(receipt, place).pop())));
-        verifiers.refuse(
+        search.refuse("one signature less", changed(|receipt| drop(list(receipt, place).pop())));
+        search.refuse(
             "one twice",
             changed(|receipt| {
                 let all = list(receipt, place);
                 all[1] = all[0].clone();
             }),
         );
-        verifiers.refuse(
+        search.refuse(
             "one more",
             changed(|receipt| {
                 let all = list(receipt, place);
                 all.push(all[0].clone());
             }),
         );
-        verifiers.refuse("another order", changed(|receipt| list(receipt, place).reverse()));
-        verifiers.refuse(
+        search.refuse("another order", changed(|receipt| list(receipt, place).reverse()));
+        search.refuse(
             "another signer",
             changed(|receipt| {
                 let last = list(receipt, place).last_mut().unwrap();
                 last["replica"] = if last["replica"] == 3 { 2 } else { 3 }.into();
             }),
         );
-        verifiers.refuse(
+        search.refuse(
             "a stranger",
             changed(|receipt| list(receipt, place).last_mut().unwrap()["replica"] = 4.into()),
         );
     }
-    verifiers.refuse("a step less", changed(|receipt| drop(list(receipt, "/payload_path").pop())));
-    verifiers.refuse(
+    search.refuse("a step less", changed(|receipt| drop(list(receipt, "/payload_path").pop())));
+    search.refuse(
         "the other side",
         changed(|receipt| {
             let step = &mut list(receipt, "/payload_path")[0];
             *step = json!({"left": step["right"]});
         }),
     );
-    verifiers.refuse(
+    search.refuse(
         "more steps than any path has",
         changed(|receipt| {
             let step = list(receipt, "/payload_path")[0].clone();
             list(receipt, "/payload_path").resize(33, step);
         }),
     );
-    verifiers
+    search
         .refuse("a gap in the headers", changed(|receipt| drop(list(receipt, "/ordered/headers").remove(1))));
-    verifiers.refuse("no certified header", changed(|receipt| drop(list(receipt, "/ordered/headers").pop())));
-    verifiers
+    search.refuse("no certified header", changed(|receipt| drop(list(receipt, "/ordered/headers").pop())));
+    search
         .refuse("another epoch", changed(|receipt| list(receipt, "/ordered/headers")[0]["epoch"] = 1.into()));
-    verifiers.refuse(
+    search.refuse(
         "released before it was ordered",
         changed(|receipt| receipt["released"] = receipt["ordered"].clone()),
     );
