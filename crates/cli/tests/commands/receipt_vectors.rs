@@ -1,8 +1,9 @@
-//! Checks that the program and `docs/verify_receipt.py` agree on every vector in
-//! `docs/receipt-vectors.json`.
+//! Checks the program and `docs/verify_receipt.py` with the vectors in `docs/receipt-vectors.json`.
 
 use crate::PROGRAM;
+use crate::receipt_search::as_the_program_reads;
 use crate::receipts::{can_run_python, document, documents_verifier};
+use outvote::Receipt;
 use outvote_testkit::{Stage, ended};
 use serde_json::Value;
 use std::fs;
@@ -10,6 +11,23 @@ use std::process::Command;
 
 /// What mail does to a file. The program undoes it first, and the format knows nothing of it.
 const MAILED: [&str; 2] = ["a byte order mark", "a line break among digits"];
+
+/// The vectors that the program itself verifies: one for each kind of verdict and of committee
+/// file, and those with the largest committee and the largest answer.
+const REPORTED: [&str; 12] = [
+    "applied",
+    "held",
+    "refused",
+    "an ordered question",
+    "an answer of 1 MiB",
+    "128 members",
+    "3 members who trust each other",
+    "of the second committee, read with the first file",
+    "of the first committee, read with the last file",
+    "a COMMIT less",
+    "a field twice",
+    "a member's key of order 1",
+];
 
 /// Runs the Python verifier on each pair of files, and prints its conclusion or `refused`.
 const EACH: &str = r#"
@@ -63,21 +81,37 @@ fn vectors(stage: &Stage) -> Vec<Value> {
     all
 }
 
-// Faults: F-M05, F-M06, F-M12, F-R09, F-R12
+/// The program therefore gives the library's verdicts, and `every_vector_has_its_verdict` in
+/// `crates/session` checks those.
 #[test]
-#[ignore = "slow"]
-fn the_program_gives_each_vector_its_verdict_and_says_what_is_unproven() {
+fn the_program_reads_each_vector_as_the_library_does() {
     let stage = Stage::new(PROGRAM);
     for (at, vector) in vectors(&stage).iter().enumerate() {
         let about = vector["about"].as_str().unwrap();
-        let (receipt, committee) = (format!("{at}.json"), format!("{at}.toml"));
+        let file = stage.path(&format!("{at}.json"));
+        let by_program = as_the_program_reads(&file).and_then(|text| Receipt::from_json(&text).ok());
+        let by_library = Receipt::from_json(&fs::read_to_string(file).unwrap()).ok();
+        assert!(by_program == by_library || MAILED.contains(&about), "{about}");
+    }
+}
+
+// Faults: F-M05, F-M06, F-M12, F-R09, F-R12
+#[test]
+fn the_program_reports_each_kind_of_verdict_and_says_what_is_unproven() {
+    let stage = Stage::new(PROGRAM);
+    let vectors = vectors(&stage);
+    for about in REPORTED {
+        let at = vectors.iter().position(|vector| vector["about"] == about).expect(about);
+        let vector = &vectors[at];
+        let receipt = format!("{at}.json");
+        let committee = format!("{at}.toml");
         let done = stage.run(&["receipt", "verify", &receipt, "--committee", &committee, "--output", "json"]);
         let said: Value = serde_json::from_str(&done.out).unwrap_or_default();
         if vector["holds"] == true {
             assert_eq!((done.code, &said["valid"]), (0, &true.into()), "{about}: {done:?}");
             assert_eq!(said["conclusion"], vector["conclusion"], "{about}");
             assert_eq!(said["explanation"], vector["explanation"], "{about}");
-        } else if !MAILED.contains(&about) {
+        } else {
             assert!(matches!(done.code, 1 | 2) && said["valid"] != true, "{about}: {done:?}");
         }
     }
