@@ -26,4 +26,7 @@ mod tui;
 
 mod cli;
 
+// They are public for their tests.
+pub use commands::{FileWarning, OutgoingFile, Source};
+
 pub use cli::{Chat, check_link_matches, set_up_dir};

@@ -12,6 +12,7 @@ mod local_invitation;
 mod members;
 mod messages;
 mod notify;
+mod outgoing_file;
 mod owners;
 mod picture;
 mod register;
@@ -27,5 +28,6 @@ mod text;
 mod video;
 
 pub(crate) use dispatch::Command;
+pub use outgoing_file::{FileWarning, OutgoingFile, Source};
 pub(crate) use rooms::JoinRoom;
 pub(crate) use setup::{prepare_join, set_up_from_link};

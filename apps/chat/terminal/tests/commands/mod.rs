@@ -21,6 +21,7 @@ mod mentions;
 mod new_devices;
 #[path = "../parsers/mod.rs"]
 mod parsers;
+mod picture_formats;
 mod pictures;
 mod rooms;
 mod sealed;
