@@ -2,14 +2,16 @@
 
 use super::{SIZE, blob_directory, has_copy, start, starting_at};
 use crate::blob_app::{Access, Command, Files, content, reserve, upload};
-use crate::support::{PATIENCE, until};
+use crate::support::until;
 use outvote::blobs::{BlobCertificate, BlobId};
 use outvote::prelude::*;
-use outvote_testkit::until_async;
 use std::time::Duration;
 
 const LIAR: u16 = 1;
 const HONEST: [u16; 3] = [0, 2, 3];
+/// A slow liar needs 70 s for a chunk. An honest replica can need 4 s, because a busy processor
+/// lowers its rate limit to as little as 64 KiB/s.
+const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
 
 fn lies_told(cluster: &Cluster, lie: &str) -> u64 {
     cluster.handle(ReplicaId(LIAR)).unwrap().lies_told(lie)
@@ -30,9 +32,16 @@ async fn post_despite(
     (id, certificate)
 }
 
-async fn download_from_liar(client: &TypedClient<Files>, id: BlobId, chunk_timeout: Duration) -> Vec<u8> {
-    let options = starting_at(LIAR).chunk_timeout(chunk_timeout);
-    client.download_blob(id, || Access::Download).options(options).read_to_end().await.unwrap()
+async fn download_from_liar(client: &TypedClient<Files>, id: BlobId) -> Vec<u8> {
+    client.download_blob(id, || Access::Download).options(starting_at(LIAR)).read_to_end().await.unwrap()
+}
+
+/// Downloads a whole blob, and asks the liar for the first chunk. A client leaves a replica that is
+/// slow to send the manifest, so this fetches the manifest before it chooses the liar.
+async fn download_asking_liar_first(client: &TypedClient<Files>, id: BlobId) -> Vec<u8> {
+    let mut download = client.download_blob(id, || Access::Download);
+    download.size().await.unwrap();
+    download.options(starting_at(LIAR).chunk_timeout(CHUNK_TIMEOUT)).read_to_end().await.unwrap()
 }
 
 fn signers(certificate: &BlobCertificate) -> Vec<u16> {
@@ -60,7 +69,7 @@ async fn a_posted_blob_survives_a_false_approval_and_a_lost_disk() {
     );
 
     lose_disk(&mut cluster, 2).await;
-    assert!(download_from_liar(&client, id, Duration::from_secs(60)).await == bytes);
+    assert!(download_from_liar(&client, id).await == bytes);
     cluster.start_replica(ReplicaId(3)).await.unwrap();
     until("the copies are restored", || {
         HONEST.iter().all(|replica| has_copy(&cluster, *replica, id, &bytes))
@@ -77,7 +86,7 @@ async fn a_posted_blob_survives_a_withheld_approval_and_a_lost_disk() {
     assert_eq!(signers(&certificate), HONEST);
     cluster.stop_replica(ReplicaId(LIAR)).await.unwrap();
     lose_disk(&mut cluster, 2).await;
-    assert!(download_from_liar(&client, id, Duration::from_secs(60)).await == bytes);
+    assert!(download_from_liar(&client, id).await == bytes);
     cluster.stop().await;
 }
 
@@ -104,13 +113,8 @@ async fn clients_and_peers_leave_a_replica_that_serves_wrong_or_slow_chunks() {
         let (id, _) = post_despite(lie, LIAR, (&cluster, &client), &bytes).await;
         until(lie, || HONEST.iter().all(|replica| has_copy(&cluster, *replica, id, &bytes))).await;
         let told_to_peers = lies_told(&cluster, lie);
-        // On a busy machine, the client can leave the liar before it has asked for a chunk. Every
-        // download must be right, and one of them must meet the lie.
-        until_async("the liar has lied to the client", 4 * PATIENCE, async || {
-            assert!(download_from_liar(&client, id, Duration::from_secs(2)).await == bytes, "{lie}");
-            (lies_told(&cluster, lie) > told_to_peers).then_some(())
-        })
-        .await;
+        assert!(download_asking_liar_first(&client, id).await == bytes, "{lie}");
+        until("the liar has lied to the client", || lies_told(&cluster, lie) > told_to_peers).await;
     }
     cluster.stop().await;
 }
