@@ -9,7 +9,7 @@ use outvote_crypto::KeyPair;
 use outvote_ledger::{Application as _, BlobAccess, KeptBlob, Members};
 use outvote_types::{Blob, BlobId, BoundedVec, Committee, Digest, Epoch, ReplicaId, Sequence, WallTime};
 
-pub(super) fn reserve(town: &mut Town, who: &KeyPair, room: &str, size: u64) -> Result<BlobId, String> {
+pub(crate) fn reserve(town: &mut Town, who: &KeyPair, room: &str, size: u64) -> Result<BlobId, String> {
     let digest = Digest::of(b"manifest");
     match town.act(who, &ChatOperation::ReserveBlob { room: room.into(), digest, size })? {
         ChatAnswer::BlobReserved { sequence, position, .. } => {
@@ -38,7 +38,7 @@ pub(super) fn post_operation(
 }
 
 /// Posts a blob with valid approvals, and returns the message's index.
-pub(super) fn post(town: &mut Town, who: &KeyPair, room: &str, id: BlobId) -> Result<u64, String> {
+pub(crate) fn post(town: &mut Town, who: &KeyPair, room: &str, id: BlobId) -> Result<u64, String> {
     let operation = post_operation(room, file(id).encode(), id, approvals(town, id, &[0, 1, 3]));
     match town.act(who, &operation)? {
         ChatAnswer::Posted { index, .. } => Ok(index),

@@ -7,7 +7,7 @@ use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, MAX_FILE_BYTES, PIEC
 use outvote_crypto::KeyPair;
 use outvote_types::{Answer, Blob, Digest, WallTime, decode};
 
-pub(super) fn put(
+pub(crate) fn put(
     town: &mut Town,
     who: &KeyPair,
     room: &str,

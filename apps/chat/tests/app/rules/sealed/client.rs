@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 
 /// Why a device did not get on.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Trouble {
+pub(crate) enum Trouble {
     Refused(String),
     Stopped(VerificationError),
 }
@@ -33,7 +33,7 @@ impl From<VerificationError> for Trouble {
     }
 }
 
-pub(super) type Done<T = ()> = Result<T, Trouble>;
+pub(crate) type Done<T = ()> = Result<T, Trouble>;
 
 pub(super) fn refusal<T: std::fmt::Debug>(done: Done<T>) -> String {
     match done {
@@ -65,7 +65,7 @@ fn sign_for(
     SignedOperation { cluster, session, nonce, index: 0, author: author.public_key(), payload, signature }
 }
 
-pub(super) fn submit(town: &mut Town, signed: &SignedOperation) -> Done<ChatAnswer> {
+pub(crate) fn submit(town: &mut Town, signed: &SignedOperation) -> Done<ChatAnswer> {
     let author = Some(Box::new(Author { key: signed.author, signature: signed.signature }));
     let operation = Operation { author, query: false, payload: signed.payload.clone() };
     Ok(code(&town.sandbox.apply_signed(signed.session, signed.nonce, &operation))?)
@@ -92,7 +92,7 @@ pub(super) fn den() -> (Town, [Device; 3]) {
 
 /// One device, in one room.
 #[derive(Clone)]
-pub(super) struct Device {
+pub(crate) struct Device {
     pub(super) seed: [u8; 32],
     pub(super) key: PublicKey,
     pub(super) person: PublicKey,
@@ -108,7 +108,7 @@ pub(super) struct Device {
 
 impl Device {
     /// That of a person's first key. It is asleep.
-    pub(super) fn first(keys: &KeyPair, room: &str) -> Self {
+    pub(crate) fn first(keys: &KeyPair, room: &str) -> Self {
         let (seed, key, checked) = (*keys.seed(), keys.public_key(), KeyHistory::new(room));
         let (cluster, chains, room_keys) = (committee().cluster_id(), Chains::new(), BTreeMap::new());
         Self {
@@ -150,7 +150,7 @@ impl Device {
     }
 
     /// Sets its next encryption key.
-    pub(super) fn wake(&mut self, town: &mut Town) -> Done {
+    pub(crate) fn wake(&mut self, town: &mut Town) -> Done {
         self.fetch(town, &[self.person])?;
         let version = self.chains[&self.person].key(&self.key).unwrap().version + 1;
         let secret = self.next_secret();
@@ -266,7 +266,7 @@ impl Device {
         Ok(self.plan(town)?.rotate(&self.keys(), &self.room_key(town)).unwrap().1)
     }
 
-    pub(super) fn rotate(&mut self, town: &mut Town) -> Done {
+    pub(crate) fn rotate(&mut self, town: &mut Town) -> Done {
         let (key, rotation) = (self.room_key(town), self.rotation(town)?);
         self.act(town, &rotation)?;
         self.catch_up(town)?;
@@ -289,7 +289,7 @@ impl Device {
         Some(ChatOperation::PostContent { room, notify, content: Blob::new(sealed)? })
     }
 
-    pub(super) fn write(&mut self, town: &mut Town, text: &str) -> Done {
+    pub(crate) fn write(&mut self, town: &mut Town, text: &str) -> Done {
         if !self.is_ready(town)? {
             self.rotate(town)?;
         }
@@ -328,13 +328,13 @@ impl Device {
         Ok(self.sign(&ChatOperation::Admit { room, previous, person, list, first_key }))
     }
 
-    pub(super) fn admit(&mut self, town: &mut Town, guest: &Self, first_key: u64) -> Done {
+    pub(crate) fn admit(&mut self, town: &mut Town, guest: &Self, first_key: u64) -> Done {
         let admission = self.admission(town, guest.person, first_key)?;
         submit(town, &admission).map(drop)
     }
 
     /// Makes a link that works for a month.
-    pub(super) fn link(
+    pub(crate) fn link(
         &mut self,
         town: &Town,
         link: &KeyPair,
@@ -369,7 +369,7 @@ impl Device {
         submit(town, &self.redemption(link, &id, list)).map(drop)
     }
 
-    pub(super) fn request(&self, town: &mut Town, first: u64, last: u64) -> Done {
+    pub(crate) fn request(&self, town: &mut Town, first: u64, last: u64) -> Done {
         self.act(town, &ChatOperation::RequestKeys { room: self.room.clone(), first, last }).map(drop)
     }
 
@@ -381,7 +381,7 @@ impl Device {
     }
 
     /// K7: shares what it may with a key of the checked roster, and tells which numbers.
-    pub(super) fn share_with(&mut self, town: &mut Town, device: PublicKey) -> Done<Vec<u64>> {
+    pub(crate) fn share_with(&mut self, town: &mut Town, device: PublicKey) -> Done<Vec<u64>> {
         let plan = self.plan(town)?;
         let Some((_, first, reader)) = plan.readers().find(|reader| reader.0 == device) else {
             return Ok(Vec::new());

@@ -1,7 +1,7 @@
 //! Tests end-to-end encrypted ("sealed") rooms: the replicas' rules and the clients' checks
 //! (`docs/reference/encryption.md`).
 
-mod client;
+pub(crate) mod client;
 mod forgeries;
 
 mod admissions;

@@ -1,9 +1,15 @@
-//! Checks that no query reveals a private room's contents to anybody but its members.
+//! Checks that no query reveals a private room's contents to anybody but its members. This file
+//! has the random steps, and the tests of rules version 1, which trusts a query's claimed reader.
 
-use crate::common::Town;
+mod history;
+mod newest_rules;
+mod queries;
+
+use crate::common::{ADA, Town};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_types::{Answer, PublicKey, Sequence};
 use proptest::prelude::*;
+use queries::{Page, Target, edge, every_kind};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Names that begin each other, and one that sorts between: ranges must not run from one room into
@@ -27,6 +33,15 @@ enum Step {
     Post(u8, usize),
 }
 
+impl Step {
+    fn room(&self) -> usize {
+        match *self {
+            Self::Invite(_, room, _) | Self::Remove(_, room, _) => room,
+            Self::Leave(_, room) | Self::Join(_, room) | Self::Post(_, room) => room,
+        }
+    }
+}
+
 fn step() -> impl Strategy<Value = Step> {
     let (who, room) = (|| 0..PEOPLE, || 0..ROOMS.len());
     prop_oneof![
@@ -36,11 +51,6 @@ fn step() -> impl Strategy<Value = Step> {
         1 => (who(), room()).prop_map(|(by, room)| Step::Join(by, room)),
         4 => (who(), room()).prop_map(|(by, room)| Step::Post(by, room)),
     ]
-}
-
-/// A number at an edge or anywhere.
-fn edge() -> impl Strategy<Value = u64> {
-    prop_oneof![Just(0), Just(1), Just(u64::MAX), Just(u64::MAX - 1), 0..20u64, any::<u64>()]
 }
 
 fn query() -> impl Strategy<Value = ChatQuestion> {
@@ -63,6 +73,7 @@ fn query() -> impl Strategy<Value = ChatQuestion> {
         1 => room().prop_map(|room| ChatQuestion::Room { room }),
         1 => room().prop_map(|room| ChatQuestion::Head { room }),
         1 => (room(), edge()).prop_map(|(room, at)| ChatQuestion::IndexAt { room, sequence: Sequence(at) }),
+        1 => (0..PEOPLE + 1).prop_map(|who| ChatQuestion::Identity { key: key(who) }),
         1 => any::<String>().prop_map(|name| ChatQuestion::IdentityByName { name }),
     ]
 }
@@ -181,5 +192,16 @@ proptest! {
                 prop_assert!(town.history(name, Some(key(who))).is_ok());
             }
         }
+    }
+}
+
+/// The search above therefore needs only the first eight kinds of query.
+#[test]
+fn the_first_rules_reject_every_later_kind_of_query() {
+    let town = Town::new();
+    let target = Target { room: "attic".into(), creator: ADA, ..Target::default() };
+    for query in every_kind(&target, &Page::default(), None) {
+        let is_rejected = town.ask(&query) == Err("bad-operation".into());
+        assert_eq!(is_rejected, queries::kind(&query) >= 8, "{query:?}");
     }
 }
