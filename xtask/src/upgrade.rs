@@ -3,6 +3,7 @@
 
 use crate::command_tests;
 use crate::process::{cargo, command, succeeds};
+use crate::tiers;
 use crate::tree::Tree;
 use std::io;
 
@@ -30,6 +31,6 @@ fn upgrade_from(tree: &Tree, release: &str) -> io::Result<bool> {
     {
         return Err(io::Error::other(format!("cannot build {release}; see the messages above")));
     }
-    let mut tests = command_tests::command(tree, &crate::tiers::UPGRADE);
+    let mut tests = command_tests::command(tree, &tiers::UPGRADE);
     succeeds(tests.env("OUTVOTE_RELEASED_PROGRAM", directory.join("target/release/outvote")))
 }
