@@ -5,6 +5,7 @@
 
 import { Marked } from 'marked';
 import type { Plugin } from 'vite';
+import { DOCUMENTS_PATH, readDocuments } from './src/lib/stage/documents.ts';
 
 /** The pages of `docs/` that are served, as `manual/NAME.html`. */
 export const PAGES = ['tutorial', 'your-application', 'deploy', 'performance', 'trust'];
@@ -57,14 +58,26 @@ export function renderPage(markdown: string): string {
 `;
 }
 
-/** Adds the pages to the build. `read` returns the contents of a file in the repository. */
+/**
+ * Returns every built file that depends on a document, by its path. The paths have no content hash,
+ * because a new hash would rename each chunk that refers to the file, and then their importers.
+ * `read` returns the contents of a file in the repository.
+ */
+export function manualFiles(read: (path: string) => string): Record<string, string> {
+  return {
+    'manual/style.css': STYLE,
+    [DOCUMENTS_PATH]: JSON.stringify(readDocuments(read)),
+    ...Object.fromEntries(PAGES.map((page) => [`manual/${page}.html`, renderPage(read(`docs/${page}.md`))])),
+  };
+}
+
+/** Adds those files to the build. */
 export function manual(read: (path: string) => string): Plugin {
   return {
     name: 'manual',
     generateBundle() {
-      this.emitFile({ type: 'asset', fileName: 'manual/style.css', source: STYLE });
-      for (const page of PAGES) {
-        this.emitFile({ type: 'asset', fileName: `manual/${page}.html`, source: renderPage(read(`docs/${page}.md`)) });
+      for (const [fileName, source] of Object.entries(manualFiles(read))) {
+        this.emitFile({ type: 'asset', fileName, source });
       }
     },
   };

@@ -5,7 +5,6 @@ import { defineConfig } from 'vite';
 import { manual } from './manual.ts';
 import { precompress } from './precompress.ts';
 import { serviceWorker } from './service-worker.ts';
-import { readDocuments } from './src/lib/stage/documents.ts';
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
@@ -15,7 +14,6 @@ export default defineConfig({
   base: './',
   resolve: { alias: { 'outvote-client': fileURLToPath(new URL('../../../packages/client/src/entries', import.meta.url)) } },
   plugins: [svelte(), manual(read), precompress(), serviceWorker()],
-  define: { STAGE_DOCUMENTS: JSON.stringify(readDocuments(read)) },
   build: {
     outDir: '../dist',
     emptyOutDir: true,

@@ -1,16 +1,11 @@
-<script lang="ts" module>
-  import type { Documents } from '../lib/stage/documents.ts';
-
-  /** Filled in by `vite.config.ts`. */
-  declare const STAGE_DOCUMENTS: Documents;
-</script>
-
 <script lang="ts">
   import Icon from '../components/Icon.svelte';
   import { copy } from '../lib/browser/copy.ts';
-  import type { Bar } from '../lib/stage/documents.ts';
+  import { type Bar, type Documents, DOCUMENTS_PATH } from '../lib/stage/documents.ts';
 
-  const { program, excerpt, writes, latency } = STAGE_DOCUMENTS;
+  const documents = fetch(DOCUMENTS_PATH).then((response) =>
+    response.ok ? (response.json() as Promise<Documents>) : Promise.reject(new Error(response.statusText)),
+  );
   const NEEDS = [
     ['A machine might lie or be hacked', 'Yes: run four machines'],
     ['Friends run the machines, and you trust them all', 'Run three in crash-tolerant mode'],
@@ -43,27 +38,35 @@
   <div>
     <p>
       You write one function that applies a command and one that answers a query, and Outvote handles the voting. To try this
-      example, run <code>cargo run -p outvote --example notes</code> in Outvote’s source directory.
+      example, run <code>cargo run --release --example notes</code> in Outvote’s source directory.
     </p>
-    <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-    <pre tabindex="0" role="group" aria-label="Code">{copied === false ? program : excerpt}</pre>
-    <p>
-      <button class="btn small main" onclick={async () => (copied = await copy(program))}>
-        <Icon name="copy" small />{copied === null
-          ? 'Copy the whole program'
-          : copied
-            ? 'Copied'
-            : 'Select the code above and copy it'}
-      </button>
-      {@render onward('Read the tutorial', 'tutorial')}
-    </p>
+    {#await documents then { program, excerpt }}
+      <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+      <pre tabindex="0" role="group" aria-label="Code">{copied === false ? program : excerpt}</pre>
+      <p>
+        <button class="btn small main" onclick={async () => (copied = await copy(program))}>
+          <Icon name="copy" small />{copied === null
+            ? 'Copy the whole program'
+            : copied
+              ? 'Copied'
+              : 'Select the code above and copy it'}
+        </button>
+        {@render onward('Read the tutorial', 'tutorial')}
+      </p>
+    {:catch}
+      <p>The example could not be loaded. Check that the demo is still running.</p>
+    {/await}
   </div>
 </details>
 <details class="door" name="door">
   {@render sign('See what it costs', 'Compared with etcd, a popular key-value store')}
   <div>
-    {@render bars('Writes per second under full load', writes)}
-    {@render bars('Time for one write, with all replicas on one computer', latency)}
+    {#await documents then { writes, latency }}
+      {@render bars('Writes per second under full load', writes)}
+      {@render bars('Time for one write, with all replicas on one computer', latency)}
+    {:catch}
+      <p>The figures could not be loaded. Check that the demo is still running.</p>
+    {/await}
     <p>Which system is faster depends on the load.</p>
     <p>{@render onward('How this was measured', 'performance')}</p>
   </div>

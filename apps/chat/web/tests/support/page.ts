@@ -11,7 +11,8 @@ const DIST = '../dist';
 
 /** Answers in place of the program, which may hold an older page. */
 export async function serveCheckout(page: Page, host = '127.0.0.1'): Promise<void> {
-  const isPage = ({ hostname, pathname }: URL) => hostname === host && (pathname === '/' || pathname.startsWith('/assets/'));
+  const isPage = ({ hostname, pathname }: URL) =>
+    hostname === host && (pathname === '/' || /^\/(assets|manual)\//.test(pathname));
   await page.context().route(isPage, (route) => {
     const { pathname } = new URL(route.request().url());
     return route.fulfill({ path: DIST + (pathname === '/' ? '/index.html' : pathname) });

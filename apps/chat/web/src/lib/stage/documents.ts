@@ -1,7 +1,10 @@
 /**
  * Reads the figures and sample code for the tour's closing panels from the repository, so that they
- * are not duplicated. `vite.config.ts` calls this at build time, and only the result is bundled.
+ * are not duplicated. `manual.ts` calls this at build time, and the Stage fetches the result.
  */
+
+/** The built file with the `Documents`. */
+export const DOCUMENTS_PATH = 'manual/next-steps.json';
 
 /**
  * A system's benchmark figure as written in the manual, and its bar's length as a percentage of the
