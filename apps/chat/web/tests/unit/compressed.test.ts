@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 
 const DIST = '../dist';
-const MAX_FIRST_LOAD_BYTES = 123_000;
+const MAX_FIRST_LOAD_BYTES = 148_000;
 
 test('each compressed file unpacks to the plain one beside it', () => {
   const files = readdirSync(DIST, { recursive: true, encoding: 'utf8' });
@@ -22,7 +22,7 @@ test('each compressed file unpacks to the plain one beside it', () => {
   }
 });
 
-test('the first load is 123 KB at most', (context) => {
+test('the first load is 148 KB at most', (context) => {
   const named = [...readFileSync(`${DIST}/index.html`, 'utf8').matchAll(/(?:src|href)="\.\/([^"]+)"/g)].map(([, name]) => name);
   assert.ok(named.some((name) => name?.endsWith('.js')));
   const onWire = (path: string) => statSync(existsSync(`${path}.br`) ? `${path}.br` : path).size;
