@@ -9,9 +9,10 @@ use crate::snapshot_source::SnapshotSource;
 use outvote::InitialState;
 use outvote::{CommitteeFile, Member, NodeConfig, NodeDir, NodeError, NodeKeys};
 use outvote_client::MemberEntry;
-use outvote_node::DemoReset;
+use outvote_client_dir::ClientDir;
 use outvote_node::atomic_file::DRAFT_ENDING;
 use outvote_node::new_directory::{self, NewDirectory};
+use outvote_node::{DemoReset, renewal};
 use outvote_session::committee_file::machine_names;
 use outvote_session::epoch_changes::with_lineage;
 use outvote_session::handovers::{handovers_in, with_handovers};
@@ -25,8 +26,10 @@ use std::time::{Duration, Instant};
 
 /// The offset from a replica's HTTP port to its peer port.
 pub(crate) const PEER_PORT_OFFSET: u16 = 100;
-/// The default machine names of a demo, used unless its committee file has names.
-const DEMO_NAMES: [&str; 4] = ["Mira", "Tove", "Jonas", "Sam"];
+/// The machine names that earlier releases gave to a demo's replicas. The web app shows numbers.
+const FORMER_DEMO_NAMES: [&str; 4] = ["Mira", "Tove", "Jonas", "Sam"];
+/// The file in which a replica keeps signed addresses and pending membership changes.
+const GOSSIP_FILE: &str = "data/changes";
 /// The file that records the path of the latest snapshot.
 const SAVED_FILE: &str = "saved-in";
 /// The maximum number of replicas in a cluster directory. With more, HTTP and peer ports would
@@ -121,14 +124,18 @@ impl ClusterDir {
     }
 
     /// Returns the directories of this committee's members, with their replica IDs. After a
-    /// membership change, an ID can differ from the number in the directory's name.
+    /// membership change, an ID can differ from the number in the directory's name. A directory
+    /// that is replacing its keys (H33) belongs to the member with its previous key.
     pub fn member_dirs(&self, file: &CommitteeFile) -> Vec<(usize, PathBuf)> {
         if file.committee.epoch.0 == 0 {
             return self.numbered_replica_dirs();
         }
         let placed = |home: PathBuf| {
-            let key = NodeDir::new(&home).keys().ok()?.consensus.public_key();
-            Some((file.committee.members.iter().position(|member| member.consensus_key == key)?, home))
+            let dir = NodeDir::new(&home);
+            let present = dir.keys().ok().map(|keys| keys.consensus.public_key());
+            let previous = renewal::previous_key(&dir).ok().flatten().map(|key| key.public_key());
+            let is_own = |member: &Member| [present, previous].contains(&Some(member.consensus_key));
+            Some((file.committee.members.iter().position(is_own)?, home))
         };
         let mut homes: Vec<_> = self.homes().into_iter().filter_map(placed).collect();
         homes.sort();
@@ -304,12 +311,23 @@ impl ClusterDir {
     /// Writes these addresses into the replicas' configurations and the committee files. Addresses
     /// are not part of the committee's identity, so they can change freely.
     pub fn move_to(&self, listen_addrs: &[ListenAddresses]) -> Result<(), Failure> {
-        let path = self.committee_path();
+        let mut path = self.committee_path();
+        let is_moved = |(home, wanted): (&PathBuf, &ListenAddresses)| {
+            configured_addresses(home).is_ok_and(|configured| configured != *wanted)
+        };
+        if outvote::load_committee(&path)?.committee.demo
+            && self.homes().iter().zip(listen_addrs).any(is_moved)
+        {
+            // The first committee lacks the replicas that have joined since.
+            path = ClientDir::new(&self.root).committee_path()?;
+            self.forget_announced_addresses(listen_addrs)?;
+        }
         let mut file = outvote::load_committee(&path)?;
         let (text, lineage, members) = (committee_text(&path)?, lineage_at(&path)?, self.member_dirs(&file));
         let (mut names, handovers) = (machine_names(&text), handovers_in(&text));
-        if names.iter().all(String::is_empty) {
-            names = DEMO_NAMES.map(String::from).into();
+        if file.committee.demo {
+            let invented = names.iter_mut().zip(FORMER_DEMO_NAMES).filter(|(name, former)| name == former);
+            invented.for_each(|(name, _)| name.clear());
         }
         for (home, listen_addr) in self.homes().into_iter().zip(listen_addrs) {
             if configured_addresses(&home)? != *listen_addr {
@@ -326,6 +344,26 @@ impl ClusterDir {
             }
         }
         self.install(&with_lineage(&with_handovers(&file.to_toml_with_names(&names), &handovers), &lineage))
+    }
+
+    /// H25: a replica that joined later has signed its address, which overrides the committee file.
+    /// The stopped replicas therefore forget their membership gossip, and it signs the new address.
+    fn forget_announced_addresses(&self, listen_addrs: &[ListenAddresses]) -> Result<(), Failure> {
+        for (home, listen_addr) in self.homes().into_iter().zip(listen_addrs) {
+            let gossip = home.join(GOSSIP_FILE);
+            if files::exists(&gossip)? {
+                fs::remove_file(&gossip).map_err(|error| files::cannot("remove", &gossip, &error))?;
+            }
+            let home = NodeDir::new(home);
+            if let Some((_, _, name)) = home.saved_address() {
+                home.note_address(
+                    &connect_address(listen_addr.peer),
+                    &connect_address(listen_addr.http),
+                    &name,
+                )?;
+            }
+        }
+        Ok(())
     }
 }
 

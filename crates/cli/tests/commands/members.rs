@@ -197,7 +197,7 @@ fn replace(stage: &Stage) -> Running {
 }
 
 fn others_find_the_way(stage: &Stage) {
-    comes_to_say(stage, "status --home summer", &[0], &["eve", "Mira"]);
+    comes_to_say(stage, "status --home summer", &[0], &["eve"]);
     assert!(stage.path("summer/client/committee.toml").is_file());
     // Disks and clocks of a busy machine may be findings.
     let words = ["replica 2 in a committee of 4", "4 of 4 replicas"];
