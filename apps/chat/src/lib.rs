@@ -7,6 +7,9 @@
 #[cfg(feature = "routes")]
 mod applied_operations;
 #[cfg(feature = "routes")]
+#[doc(hidden)]
+pub mod demo_replacement;
+#[cfg(feature = "routes")]
 mod http;
 #[cfg(feature = "routes")]
 mod public_url;

@@ -6,6 +6,7 @@ use crate::membership::is_offline;
 use crate::overlay::key_in_address;
 use outvote::{CommitteeFile, NodeDir};
 use outvote_crypto::shell::shell_word;
+use outvote_types::Mode;
 use std::path::{Path, PathBuf};
 
 /// Returns true if a process runs in this replica directory, or `None` if this user cannot tell.
@@ -61,6 +62,15 @@ impl StoppedReplicas {
 /// Returns true if this replica has no public address, so that others find it through a relay.
 pub(crate) fn needs_relay(replica: &MemberStatus) -> bool {
     key_in_address(&replica.address).is_some()
+}
+
+/// Says how to replace a replica that can never vote again. A demo does that by itself.
+pub(crate) fn voteless_hint(id: u16, report: &ClusterStatus) -> String {
+    if report.demo && report.mode == Mode::Byzantine {
+        format!("replace it with `outvote traitor {id} honest` while `outvote demo` runs")
+    } else {
+        replacement_hint(id, report)
+    }
 }
 
 /// Says how to replace the replica with this ID. Only operators who exchanged identity files are

@@ -1,7 +1,7 @@
 //! Describes a status report's membership information in plain words: offline replicas, the effect
 //! of another failure, and pending membership changes.
 
-use crate::advice::{StoppedReplicas, replacement_hint};
+use crate::advice::{StoppedReplicas, replacement_hint, voteless_hint};
 use crate::common::cluster_status::{ClusterStatus, MemberStatus};
 use crate::common::following::FETCH_ADVICE;
 use crate::common::time_format::{DAY_US, day, format_duration, now_us};
@@ -201,7 +201,8 @@ pub(crate) fn warnings(report: &ClusterStatus, stopped: &StoppedReplicas) -> Vec
             _ => continue,
         };
         let fix = if can_change {
-            format!(". {when}, {}", replacement_hint(replica.id, report))
+            let hint = if replica.observer { voteless_hint } else { replacement_hint };
+            format!(". {when}, {}", hint(replica.id, report))
         } else {
             String::new()
         };

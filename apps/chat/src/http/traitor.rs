@@ -3,14 +3,17 @@
 use super::error::from_client;
 use super::extract::Json;
 use super::gateway::Gateway;
+use crate::demo_replacement;
 use axum::extract::State;
 use axum::http::StatusCode;
 use futures_util::future::join_all;
 use outvote_client::{Client, ClientError};
-use outvote_node::schema::{behaviour, object, up_to};
+use outvote_node::schema::{behaviour, flag, object, up_to};
 use outvote_node::status::ReplicaStatus;
-use outvote_node::{ApiError, LiarRefusal, NodeHandle, Route, liar_refusal, lock_liar_changes};
-use outvote_types::ReplicaId;
+use outvote_node::{
+    ApiError, LiarRefusal, NodeHandle, Route, demo_directory, liar_refusal, lock_liar_changes,
+};
+use outvote_types::{PublicKey, ReplicaId};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -33,7 +36,11 @@ pub(crate) struct BehaviourRequest {
 pub(crate) fn about(handle: &NodeHandle) -> Route {
     let last = handle.committee().committee.members.len().saturating_sub(1) as u64;
     let request = object(&[("replica", up_to(last)), ("behaviour", behaviour())]);
-    Route::new("Makes a replica of a demo cluster lie, or stop lying", request.clone()).body(request)
+    let mut answer = object(&[("replica", up_to(last)), ("behaviour", behaviour()), ("replacing", flag())]);
+    answer["required"] = request["required"].clone();
+    let about = "Makes a replica of a demo cluster lie, or stop lying. If a replica that is made `honest` \
+            has lost its vote, `outvote demo` replaces it, and `replacing` is true";
+    Route::new(about, answer).body(request)
 }
 
 /// `POST /api/v1/traitor`
@@ -52,11 +59,11 @@ pub(crate) async fn traitor(
         ));
     }
     let replica = ReplicaId(request.replica);
-    if committee.member(replica).is_none() {
+    let Some(member) = committee.member(replica) else {
         let message =
             format!("there is no replica {replica}; the last one is {}", committee.members.len() - 1);
         return Err(ApiError::bad_input(message, "replicas are numbered from 0"));
-    }
+    };
     if request.behaviour.len() > MAX_BEHAVIOUR_BYTES {
         return Err(ApiError::bad_input("the behaviour's name is too long", HELP));
     }
@@ -66,8 +73,12 @@ pub(crate) async fn traitor(
     if request.behaviour != HONEST {
         turn = lock_liar_changes(gateway.home()).await.map_err(liar_limit_error)?;
         let replicas = own_entries(&gateway, &client).await;
-        let caught: Vec<u16> = gateway.report().evidence.iter().map(|proof| proof.accused).collect();
-        if let Some(refusal) = liar_refusal(committee, &replicas, &caught, replica, gateway.home()) {
+        let caught = caught(&gateway);
+        if let Some(mut refusal) = liar_refusal(committee, &replicas, &caught, replica, gateway.home()) {
+            let lost = replicas.iter().find(|other| other.id != replica.0 && is_voteless(other, &caught));
+            if let Some(lost) = lost.filter(|_| can_replace(&gateway)) {
+                refusal.remedy = format!("make replica {} honest first, which replaces it", lost.id);
+            }
             return Err(liar_limit_error(refusal));
         }
     }
@@ -78,7 +89,37 @@ pub(crate) async fn traitor(
         other => from_client(&other),
     })?;
     drop(turn);
-    Ok(axum::Json(json!({"replica": request.replica, "behaviour": request.behaviour})))
+    let mut answer = json!({"replica": request.replica, "behaviour": request.behaviour});
+    if request.behaviour == HONEST
+        && can_replace(&gateway)
+        && is_voteless(&own_entry(&client, replica.0).await, &caught(&gateway))
+    {
+        request_replacement(&gateway, &member.consensus_key)?;
+        answer["replacing"] = true.into();
+    }
+    Ok(axum::Json(answer))
+}
+
+/// Returns the replicas against which this replica has evidence.
+fn caught(gateway: &Gateway) -> Vec<u16> {
+    gateway.report().evidence.iter().map(|proof| proof.accused).collect()
+}
+
+fn is_voteless(replica: &ReplicaStatus, caught: &[u16]) -> bool {
+    replica.observer || caught.contains(&replica.id)
+}
+
+fn can_replace(gateway: &Gateway) -> bool {
+    demo_replacement::is_available(&gateway.committee().committee, &demo_directory(gateway.home()))
+}
+
+fn request_replacement(gateway: &Gateway, key: &PublicKey) -> Result<(), ApiError> {
+    let directory = demo_directory(gateway.home());
+    demo_replacement::request(&directory, key).map_err(|error| {
+        let message = format!("cannot write to {}: {error}", directory.display());
+        let hint = "make the demo's directory writable, and try again";
+        ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "cannot-write", message, hint)
+    })
 }
 
 fn liar_limit_error(refusal: LiarRefusal) -> ApiError {
@@ -98,19 +139,22 @@ fn check_name(name: &str) -> Result<(), ApiError> {
     Err(ApiError::bad_input(message, HELP))
 }
 
-/// Asks each replica about itself. A replica without a usable response counts as unreachable.
+/// Asks each replica about itself.
 async fn own_entries(gateway: &Gateway, client: &Client) -> Vec<ReplicaStatus> {
+    let ids = (0..).take(gateway.committee().committee.members.len());
+    join_all(ids.map(|id| own_entry(client, id))).await
+}
+
+/// Asks a replica about itself. A replica without a usable response counts as unreachable.
+async fn own_entry(client: &Client, id: u16) -> ReplicaStatus {
     #[derive(Deserialize)]
     struct Entries {
         replicas: Vec<ReplicaStatus>,
     }
-    let ask = |id: u16| async move {
-        let response = client.inspect(ReplicaId(id), "status").await.unwrap_or_default();
-        let entries = serde_json::from_slice::<Entries>(response.as_bytes()).ok();
-        let mut own = entries.and_then(|all| all.replicas.into_iter().nth(id.into())).unwrap_or_default();
-        // Overwrite the reported ID, so that a liar cannot pose as another replica.
-        own.id = id;
-        own
-    };
-    join_all((0..).take(gateway.committee().committee.members.len()).map(ask)).await
+    let response = client.inspect(ReplicaId(id), "status").await.unwrap_or_default();
+    let entries = serde_json::from_slice::<Entries>(response.as_bytes()).ok();
+    let mut own = entries.and_then(|all| all.replicas.into_iter().nth(id.into())).unwrap_or_default();
+    // Overwrite the reported ID, so that a liar cannot pose as another replica.
+    own.id = id;
+    own
 }

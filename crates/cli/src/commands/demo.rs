@@ -8,6 +8,7 @@ use crate::http_probe::{get, livez};
 use crate::output::{Output, note};
 use clap::Args;
 use greeting::greet;
+use outvote_chat::demo_replacement;
 use outvote_crypto::shell::shell_word;
 use outvote_node::new_directory::NewDirectory;
 use outvote_operator::cluster_dir::{ClusterDir, ClusterSettings, FIRST_PORT, check_ports};
@@ -15,12 +16,14 @@ use outvote_operator::mode_option::ModeOption;
 use outvote_operator::process::StopSignal;
 use outvote_operator::snapshot_source::SnapshotSource;
 use outvote_types::Mode;
+use replacement::Replacements;
 use replica_process::{ReplicaProcess, stop};
 use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
 mod greeting;
+mod replacement;
 mod replica_process;
 
 /// How often to check for replica processes that have exited.
@@ -82,6 +85,7 @@ impl Demo {
                 listen_addr.http.port().checked_sub(u16::try_from(*id).ok()?)
             });
             let app = homes.first().map(|(_, home)| App::claim(home, self.app)).transpose()?;
+            demo_replacement::retain(self.home_dir.path(), &[]);
             if let Err(reason) = home_dir.abandon() {
                 note(&format!("{reason}. The demo continues with its existing data"));
                 continue;
@@ -214,6 +218,7 @@ impl Demo {
         let is_complete = http_addresses.len() == file.http.len();
         let mut ready = pin!(self.is_ready(http_addresses, is_complete));
         let mut watch = tokio::time::interval(WATCH_INTERVAL);
+        let mut replacements = Replacements::default();
         let should_reset = loop {
             tokio::select! {
                 () = signal.recv() => break false,
@@ -228,12 +233,14 @@ impl Demo {
                     if home_dir.take_reset_request() {
                         break true;
                     }
+                    replacements.advance(&self.home_dir, &mut replicas).await;
                     for replica in &mut replicas {
                         replica.restart_if_exited(program)?;
                     }
                 }
             }
         };
+        drop(replacements);
         note("stopping all replicas (press Ctrl-C again to kill them)");
         let impatience = async { if should_reset { signal.recv().await } else { signal.interrupt().await } };
         tokio::select! {

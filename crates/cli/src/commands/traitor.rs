@@ -8,10 +8,15 @@ use crate::output::{Output, note};
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use outvote::{Client, ConnectionState, ReplicaId};
-use outvote_node::{Behaviour, LiarRefusal, liar_refusal, lock_liar_changes};
-use outvote_types::Mode;
+use outvote_chat::demo_replacement;
+use outvote_node::status::ReplicaStatus;
+use outvote_node::{Behaviour, LiarRefusal, demo_directory, liar_refusal, lock_liar_changes};
+use outvote_operator::common::cluster_status::ClusterStatus;
+use outvote_types::{Committee, Mode};
 use serde_json::json;
 use std::time::Duration;
+
+mod replacement;
 
 /// How long a replica may take to accept the connection before it counts as offline.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -20,8 +25,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Makes a running replica of a demo lie, or stop lying.
 ///
 /// This works only in clusters created by `outvote demo` or `outvote testnet --demo`.
+///
+/// A replica that was caught lying can never vote again. If you make it honest, or its vote is
+/// needed for the next lie, `outvote demo` replaces it with a replica that has new keys. All
+/// messages are kept.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote traitor 2 equivocate\n         outvote traitor 2 honest")]
+#[command(after_help = "Example: outvote traitor 3 equivocate\n         outvote traitor 3 honest")]
 pub(crate) struct Traitor {
     #[command(flatten)]
     home_dir: HomeDir,
@@ -64,31 +73,12 @@ impl Traitor {
                  cluster permanently"
             ));
         }
-        runtime()?.block_on(async {
-            let client = connect(&self.home_dir, None).await?;
-            let _ = tokio::time::timeout(CONNECT_TIMEOUT, until_all_are_dialled(&client)).await;
-            let refused = |LiarRefusal { reason, remedy }| Failure::failed(format!("{reason}: {remedy}"));
-            let mut turn = None;
-            if self.behaviour != Behaviour::Honest {
-                turn = lock_liar_changes(self.home_dir.path()).await.map_err(refused)?;
-                let report = cluster_report::gather_with(&client).await?;
-                let caught: Vec<u16> = report.proven_lies().map(|(id, _)| id).collect();
-                let replicas: Vec<_> = report.replicas.into_iter().map(|replica| replica.own).collect();
-                if let Some(refusal) = liar_refusal(
-                    &client.committee().committee,
-                    &replicas,
-                    &caught,
-                    liar,
-                    self.home_dir.path(),
-                ) {
-                    return Err(refused(refusal));
-                }
+        let replaced = runtime()?.block_on(self.apply(&file.committee))?;
+        output.print(&json!({"id": self.id, "behaviour": name, "replaced": replaced}), |_| match self.behaviour {
+            Behaviour::Honest if !replaced.is_empty() => {
+                format!("Replica {liar} is now honest. It has new keys, and votes again.")
             }
-            client.behave(liar, name).await?;
-            drop(turn);
-            Ok(())
-        })?;
-        output.print(&json!({"id": self.id, "behaviour": name}), |_| match self.behaviour {
+            Behaviour::Honest if self.can_replace(&file.committee) => format!("Replica {liar} is now honest."),
             Behaviour::Honest => format!(
                 "Replica {liar} is now honest. If it has signed conflicting messages, it can never \
                  vote again and only follows the log."
@@ -99,10 +89,71 @@ impl Traitor {
                  Run `outvote traitor {liar} honest` to stop it, but a forked log stays forked."
             ),
             _ => format!(
-                "Replica {liar} is now lying ({name}). Watch `outvote status` and `outvote evidence \
-                 list`. Run `outvote traitor {liar} honest` to stop it."
+                "Replica {liar} is now lying ({name}). Send a message, and watch the others outvote it in \
+                 the web app or with `outvote status`. Run `outvote traitor {liar} honest` to stop it."
             ),
         })
+    }
+
+    /// Sets the behaviour, and returns the replicas that were replaced for it.
+    async fn apply(&self, committee: &Committee) -> Result<Vec<u16>, Failure> {
+        let mut client = self.connect().await?;
+        let is_honest = self.behaviour == Behaviour::Honest;
+        if is_honest {
+            // This comes first, because a mute replica does not report whether it can vote.
+            client.behave(ReplicaId(self.id), self.behaviour.name()).await?;
+        }
+        let mut replaced = Vec::new();
+        if self.can_replace(committee) {
+            replaced = self.to_replace(&client, &cluster_report::gather_with(&client).await?);
+        }
+        for id in &replaced {
+            replacement::replace(&self.home_dir, *id).await?;
+            client = self.connect().await?;
+        }
+        if !is_honest {
+            self.start_lying(&client).await?;
+        }
+        Ok(replaced)
+    }
+
+    async fn connect(&self) -> Result<Client, Failure> {
+        let client = connect(&self.home_dir, None).await?;
+        let _ = tokio::time::timeout(CONNECT_TIMEOUT, until_all_are_dialled(&client)).await;
+        Ok(client)
+    }
+
+    fn can_replace(&self, committee: &Committee) -> bool {
+        demo_replacement::is_available(committee, &demo_directory(self.home_dir.path()))
+    }
+
+    /// Returns the replicas without a vote that are in the way: the chosen replica, and the others
+    /// if the cluster could not tolerate the new liar besides them.
+    fn to_replace(&self, client: &Client, report: &ClusterStatus) -> Vec<u16> {
+        let needs_all = self.behaviour != Behaviour::Honest && self.refusal(client, report).is_some();
+        replacement::voteless(report).into_iter().filter(|id| needs_all || *id == self.id).collect()
+    }
+
+    fn refusal(&self, client: &Client, report: &ClusterStatus) -> Option<LiarRefusal> {
+        let caught: Vec<u16> = report.proven_lies().map(|(id, _)| id).collect();
+        let replicas: Vec<ReplicaStatus> =
+            report.replicas.iter().map(|replica| replica.own.clone()).collect();
+        liar_refusal(
+            &client.committee().committee,
+            &replicas,
+            &caught,
+            ReplicaId(self.id),
+            self.home_dir.path(),
+        )
+    }
+
+    async fn start_lying(&self, client: &Client) -> Result<(), Failure> {
+        let refused = |LiarRefusal { reason, remedy }| Failure::failed(format!("{reason}: {remedy}"));
+        let _turn = lock_liar_changes(self.home_dir.path()).await.map_err(refused)?;
+        if let Some(refusal) = self.refusal(client, &cluster_report::gather_with(client).await?) {
+            return Err(refused(refusal));
+        }
+        Ok(client.behave(ReplicaId(self.id), self.behaviour.name()).await?)
     }
 }
 

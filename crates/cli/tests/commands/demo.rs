@@ -133,7 +133,7 @@ fn a_liar_is_convicted_and_follows_from_then_on(demo: &mut Demo) {
     });
     demo.proof_holds_against(&accused);
 
-    demo.done(&["traitor", &liar, "honest"]);
+    make_honest_with_the_same_keys(demo, &accused);
     let entry = |all: Vec<Value>| all.into_iter().find(|one| one["id"] == accused);
     let observer = || {
         let own = demo.replicas().and_then(entry)?;
@@ -143,14 +143,13 @@ fn a_liar_is_convicted_and_follows_from_then_on(demo: &mut Demo) {
     // On a busy machine it may answer one of these commands later than that waits.
     let is_shown = || demo.done(&["status"]).out.contains("observer").then_some(());
     until("people see it, too", PATIENCE, is_shown);
-    let advice = format!("Because it has lied, replace it with `outvote gather --invite --replace {liar}`");
+    let advice = format!("Because it has lied, replace it with `outvote traitor {liar} honest`");
     let is_advised = || demo.done(&["status"]).out.contains(&advice).then_some(());
     until("the status advises replacing the liar", PATIENCE, is_advised);
-    let words = "'s machine): the replica follows the log, but can never vote with this key again";
+    let words = ": the replica follows the log, but can never vote with this key again";
     let doctor = || {
-        Some(demo.run(&["doctor"])).filter(|doctor| {
-            doctor.out.lines().any(|line| line.contains(&format!("replica {liar} (")) && line.contains(words))
-        })
+        Some(demo.run(&["doctor"]))
+            .filter(|doctor| doctor.out.lines().any(|line| line.contains(&format!("replica {liar}{words}"))))
     };
     assert_eq!(until("the doctor names it", PATIENCE, doctor).code, 1);
     it_follows(demo, &accused);
@@ -160,6 +159,19 @@ fn a_liar_is_convicted_and_follows_from_then_on(demo: &mut Demo) {
     until("it is an observer after its restart", PATIENCE, || observer().filter(is_new));
     it_follows(demo, &accused);
     its_vote_is_missed(demo, &accused);
+}
+
+/// Uses the library, because `outvote traitor` would have the demo replace the replica.
+fn make_honest_with_the_same_keys(demo: &Demo, liar: &Value) {
+    let liar = outvote::ReplicaId(u16::try_from(liar.as_u64().unwrap()).unwrap());
+    let file = outvote::load_committee(&demo.stage.path("demo/committee.toml")).unwrap();
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let client = runtime.block_on(outvote::Client::builder(file).connect()).unwrap();
+    until("the client has reached the liar", PATIENCE, || {
+        let connections = runtime.block_on(client.connections()).unwrap();
+        connections.iter().any(|state| state.replica == liar && state.up).then_some(())
+    });
+    runtime.block_on(client.behave(liar, "honest")).unwrap();
 }
 
 /// What is said stands at the observer, too.

@@ -46,6 +46,7 @@ mod liars;
 mod members;
 mod moved_guests;
 mod moving;
+mod next_lie;
 mod operators;
 mod own_machines;
 mod receipt_places;

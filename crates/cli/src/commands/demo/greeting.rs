@@ -75,7 +75,7 @@ fn directory_hint(home_dir: &HomeDir) -> String {
 fn traitor_hint(mode: Mode, quorum: Quorum) -> String {
     let (liar, what) = match mode {
         _ if quorum.n() == 1 => return String::new(),
-        Mode::Byzantine => (2, "the others outvote it"),
+        Mode::Byzantine => (3, "the others outvote it"),
         // Replica 0 is the first leader, and federated replicas believe their leader's lies.
         Mode::Federated => (0, "in crash-tolerant mode, the others cannot outvote it"),
     };

@@ -47,6 +47,12 @@ impl ReplicaProcess {
         self.child.as_ref().and_then(Child::id)
     }
 
+    /// Records that the replica was stopped on purpose, so that it restarts at once and silently.
+    pub(super) fn expect_exit(&mut self) {
+        self.child = None;
+        self.pause = Duration::ZERO;
+    }
+
     /// Restarts the replica if it has exited. A failed start is retried later, because the cause
     /// may be temporary, such as a rebuild of the executable.
     pub(super) fn restart_if_exited(&mut self, program: &Path) -> Result<(), Failure> {

@@ -3,7 +3,7 @@
 
 use super::Finding;
 use super::connections::{check_connections, report_unreachable};
-use crate::advice::{StoppedReplicas, replacement_hint};
+use crate::advice::{StoppedReplicas, voteless_hint};
 use crate::commands::{evidence, status};
 use crate::common::address::public_demo_warning;
 use crate::common::cluster_status::{ClusterStatus, MemberStatus};
@@ -146,7 +146,7 @@ fn report_liar(liar: u16, proof: &VerifiedProof, report: &ClusterStatus) -> Find
         format!(
             "find out who controls this replica. `outvote evidence show` prints the proof. \
              {meanwhile}. To remove it, {}",
-            replacement_hint(liar, report)
+            voteless_hint(liar, report)
         ),
     )
 }
@@ -253,7 +253,7 @@ fn check_replica(replica: &MemberStatus, top: u64, report: &ClusterStatus) -> Fi
             format!(
                 "if it was started with old or wrong data, restore its latest data. If that is lost, its \
                  owner stops it and runs `outvote restore`. Otherwise {}",
-                replacement_hint(replica.id, report)
+                voteless_hint(replica.id, report)
             ),
         );
     }
