@@ -42,6 +42,12 @@ test('the groups in “Why two rounds?” share the liar and one honest machine'
   assert.deepEqual([liars, other], [[one], 2]);
 });
 
+test('with two machines offline, a message is shown as unconfirmed before it is committed', () => {
+  const [, delivered, committed] = stepsOf('Two are offline');
+  assert.deepEqual([delivered?.silent.length, committed?.silent.length], [2, 1]);
+  assert.match(`${delivered?.what} ${committed?.what}`, /Unconfirmed.*is committed/);
+});
+
 test('no scene takes more than 40 seconds, and no sentence has more than 20 words', () => {
   for (const { title, steps } of films) {
     assert.ok(steps.reduce((sum, step) => sum + readingMs(step), 0) <= 40_000, title);

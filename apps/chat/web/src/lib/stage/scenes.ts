@@ -205,13 +205,19 @@ function twoAreSilent(): Step[] {
   return [
     {
       ...{ leader: 1, liars: [], silent: [0, 3], ballots: ['', '-aa-', '-aa-', ''], fly: votes('2>1a 1>2a') },
-      what: 'Two machines are offline, so new messages wait.',
+      what: 'Two machines are offline, so your message cannot be committed.',
       reason: 'Only two votes are left, and a quorum needs three.',
+    },
+    {
+      ...{ leader: 1, liars: [], silent: [0, 3], ballots: ['', '', '', ''] },
+      notes: { 1: 'Keeps your message until a quorum is back.', 2: 'Shows your message to your friends:\n“Unconfirmed”' },
+      what: 'Your friends still get it, marked “Unconfirmed”.',
+      reason: 'Your signature proves that you wrote it. Its place in the history is not decided yet.',
     },
     {
       ...{ leader: 1, liars: [], silent: [0], ballots: ['', '-AAA', '-AAA', '-AAA'], fly: votes('3>1A 3>2A 1>3A 2>3A') },
       what: 'Machine 3 returns, and your message is committed.',
-      reason: 'Offline machines can delay a decision, but they cannot cause a wrong one.',
+      reason: 'The mark disappears. Offline machines can delay a decision, but they cannot cause a wrong one.',
     },
   ];
 }
