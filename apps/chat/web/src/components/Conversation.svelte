@@ -83,7 +83,7 @@
         {#if isEncrypted}<Icon name="lock" />End-to-end encrypted{:else}{about}{/if}
       </p>
     </div>
-    {#if view.panel !== 'details' && !room.isClosed && !info?.direct}<button
+    {#if view.panel === null && !room.isClosed && !info?.direct}<button
         class="btn small desk"
         onclick={() => (view.dialog = { kind: 'invite', room: room.name })}
       >

@@ -8,6 +8,7 @@
   import { capital, number } from '../lib/text/english.ts';
   import { changesOf } from '../state/changes.svelte.ts';
   import { getChat } from '../state/context.ts';
+  import { demo } from '../state/demo.svelte.ts';
   import { stateOfMachine, titleOfChange, describeFaultOrigin } from '../state/machines.ts';
   import { setReplicaBehaviour } from '../state/behaviours.ts';
   import { view } from '../state/view.svelte.ts';
@@ -140,7 +141,7 @@
           {cluster.nameOf(replica.id)}<small class="t12 dim">{describeFaultOrigin(chat, replica)}</small>
         </span>
         <span class={['t13', side === 'lies' ? 'bad' : 'dim']}>{stateOfMachine(chat, replica, side)}</span>
-        {#if lost.includes(replica)}{:else if committee.demo && isLying(replica)}
+        {#if lost.includes(replica) || demo.replacing === replica.id}{:else if committee.demo && isLying(replica)}
           <button
             class="link t13"
             aria-label="Fix it: {midSentence(cluster.nameOf(replica.id))}"
@@ -191,6 +192,11 @@
   <p class="t13" role="status">{answer === '' ? '' : `${escapeName(answer)}.`}</p>
   {#each lost as { id } (id)}<p class="t13 about">
       {cluster.nameOf(id)} signed two conflicting versions of the chat’s history, so it is permanently excluded from confirming messages.
+      {#if chat.hasStage && demo.replacing === null}
+        <button class="link t13" onclick={() => makeHonest(id)}>
+          Replace {midSentence(cluster.nameOf(id))} and keep all messages
+        </button>
+      {/if}
     </p>{/each}
   {#if answer !== '' || lost.length > 0}<StartOver />{/if}
   {#if cluster.status?.clocks_agree === false}<p class="t13 about">

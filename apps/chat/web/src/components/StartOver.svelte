@@ -41,7 +41,7 @@
     </button>
   {:else if isLost}
     <span class="t13">
-      An excluded machine can only confirm messages again after the demo is reset. <bdi>
+      Starting over deletes all messages. <bdi>
         {escapeName(chat.people.nameOf(owner ?? '') || 'The owner of the Lobby')}
       </bdi> can do that.
     </span>

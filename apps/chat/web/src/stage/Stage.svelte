@@ -3,14 +3,23 @@
   import Icon from '../components/Icon.svelte';
   import StatusIcon from '../components/StatusIcon.svelte';
   import Restart from '../components/Restart.svelte';
-  import StartOver from '../components/StartOver.svelte';
   import { escapeName } from '../lib/text/escape.ts';
   import type { Film } from '../lib/stage/film.ts';
   import { ONE_LIAR, outcomeOf } from '../lib/stage/game.ts';
   import { replay } from '../lib/stage/narrator.ts';
   import { Player } from '../lib/stage/player.ts';
-  import { type Action, footerOf, shortStatus, isLiar, type Notice, noticeOf, SAMPLE_MESSAGE } from '../lib/stage/live-view.ts';
+  import {
+    type Action,
+    currentLie,
+    footerOf,
+    shortStatus,
+    isLiar,
+    type Notice,
+    noticeOf,
+    SAMPLE_MESSAGE,
+  } from '../lib/stage/live-view.ts';
   import { titleOf } from '../lib/stage/scenes.ts';
+  import { isAboutVotes } from '../lib/stage/story-log.ts';
   import type { Story } from '../lib/stage/story.ts';
   import { clock } from '../lib/text/times.ts';
   import { sendText } from '../state/actions.ts';
@@ -118,6 +127,11 @@
           reason: 'The web app records votes only while it is open. Press “Begin” to see an example.',
           actions: [],
         };
+      } else if (wanted === 'votes' && facts.machines.some(isLiar)) {
+        // The latest votes may be from before the lie, or lack the liar. Until the lie is recorded,
+        // the live view announces it.
+        player.backToLive();
+        query = () => currentLie(facts);
       } else if (wanted === 'votes') {
         showLatestVotes();
       } else if (wanted !== null) {
@@ -136,7 +150,7 @@
   /** Replays the votes on the room's latest recorded message, or else plays the first scene. */
   function showLatestVotes() {
     const story = [...recorder.news, ...recorder.plain]
-      .filter(({ kind, place }) => kind !== 'dies' && kind !== 'made' && messageAt(chat, place) !== null)
+      .filter((one) => isAboutVotes(one) && messageAt(chat, one.place) !== null)
       .sort((a, b) => b.place - a.place)[0];
     if (story === undefined) {
       player.openScene(0);
@@ -167,6 +181,7 @@
     } else if (action.kind === 'show') {
       player.replay(action.film);
     } else if (action.kind === 'tell') {
+      player.backToLive();
       void applyBehaviour(action.id, action.behaviour);
     } else if (action.kind === 'why-three') {
       player.openScene(SCENES.length - 1);
@@ -287,15 +302,12 @@
     {#if scene !== null}<Scenes current={scene} onopen={(scene) => player.openScene(scene)} />{/if}
   {/if}
 </div>
-{#if showing.kind === 'now' && isConnected}
-  <div class="try">
+<!-- Only a desktop has room for the next lie below the replay of the last one. -->
+{#if isConnected && (showing.kind === 'now' || (isReplay && facts.machines.some(isLiar)))}
+  <div class={['try', { wide: isReplay }]}>
     <span class="t13 dim">{footer.text}</span>
     {#each footer.actions as action (action.label)}
-      {#if action.kind === 'start-over'}
-        <StartOver />
-      {:else}
-        <button class="btn small" onclick={() => act(action)}>{action.label}</button>
-      {/if}
+      <button class="btn small" onclick={() => act(action)}>{action.label}</button>
     {/each}
   </div>
 {/if}

@@ -5,13 +5,11 @@ import type { ReplicaStatus } from '../lib/status/status.ts';
 import { clock } from '../lib/text/times.ts';
 import { isLying } from '../lib/status/trust.ts';
 import type { Chat } from '../state/chat.svelte.ts';
+import { demo } from '../state/demo.svelte.ts';
 import { sequenceOf } from './messages.ts';
 import { recorder } from './recorder.svelte.ts';
 
-/**
- * Returns a replica's state. A replica counts as a liar only after it has been seen lying, not when
- * it is instructed to lie.
- */
+/** Returns a replica's state. Every replica that the status chip counts as a liar is one here. */
 function stateOf({ cluster }: Chat, replica: ReplicaStatus): Machine['state'] {
   const { id } = replica;
   const side = cluster.side(replica);
@@ -19,7 +17,10 @@ function stateOf({ cluster }: Chat, replica: ReplicaStatus): Machine['state'] {
   if (cluster.evidence.some(({ check }) => check?.kind === 'proven' && check.accused === id)) {
     return 'proven';
   }
-  return side === 'away' || side === 'voteless' ? side : replica.behaviour === 'corrupt-answers' && hasMadeUp ? 'lies' : 'here';
+  if (side === 'lies') {
+    return replica.behaviour === 'corrupt-answers' && hasMadeUp ? 'lies' : 'told';
+  }
+  return side === 'away' || side === 'voteless' ? side : 'here';
 }
 
 export function factsOf(chat: Chat): Omit<ClusterFacts, 'back' | 'sent'> {
@@ -43,6 +44,7 @@ export function factsOf(chat: Chat): Omit<ClusterFacts, 'back' | 'sent'> {
     machines: machines.sort((a, b) => a.id - b.id),
     messageCount: room === null || room.hasEarlier ? null : messages.length,
     news: recorder.news,
+    replacing: demo.replacing,
     own: last && recorder.plain.find((story) => story.place === place(last.index)),
   };
 }

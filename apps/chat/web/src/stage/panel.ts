@@ -1,5 +1,5 @@
 /**
- * Loads the Stage on demand. It appears as the third column, or as a sheet on phones. The global
+ * Loads the Stage on demand. It takes the main area, or appears as a sheet on phones. The global
  * styles in `styles/` also apply inside it: `.bar` with an `h2`, `.scroll`, `.pop` and `.menu`.
  */
 

@@ -6,6 +6,7 @@
 import { SharedStream } from 'outvote-client/browser';
 import { toHex } from 'outvote-client/encoding';
 import { scoped } from '../lib/storage/scope.ts';
+import { readTrace } from '../lib/stage/record.ts';
 import { StoryLog } from '../lib/stage/story-log.ts';
 import { type Story, summary } from '../lib/stage/story.ts';
 import type { Chat } from '../state/chat.svelte.ts';
@@ -16,31 +17,63 @@ const EVENTS = ['heard', 'start-over'];
 
 class Recorder {
   /**
-   * Replays, newest first. `news` holds lies and view changes, and `plain` holds blocks that
-   * committed normally.
+   * Replays, newest first. `news` holds lies and view changes, and `plain` holds the other
+   * blocks.
    */
   news = $state.raw<readonly Story[]>([]);
   plain = $state.raw<readonly Story[]>([]);
   /** Called for each new entry in `news`. The Stage sets this callback while it is open. */
   onnews: ((story: Story) => void) | null = null;
 
-  begin({ committee, replicas, hasStage }: Chat): void {
+  begin(chat: Chat): void {
+    const { committee, replicas, hasStage } = chat;
     const cluster = toHex(committee.cluster);
-    const key = `outvote.stage.${cluster}`;
-    const storyLog = new StoryLog(
+    // Each committee has its own stories, because a liar's number may belong to an honest replica
+    // after a membership change.
+    const keyOf = (epoch: bigint) => `outvote.stage.${cluster}${epoch > 0n ? `.${epoch}` : ''}`;
+    const liars = () => knownLiars(chat);
+    let { epoch } = committee;
+    let key = keyOf(epoch);
+    let storyLog = new StoryLog(
       committee.n,
       stored(() => localStorage.getItem(key)),
     );
     this.news = storyLog.news;
+    let reconnect = (): void => undefined;
+    const onLines = (lines: string) => {
+      if (epoch !== committee.epoch) {
+        stored(() => localStorage.removeItem(key));
+        epoch = committee.epoch;
+        key = keyOf(epoch);
+        storyLog = storyLog.afterMembershipChange(committee.n);
+        // The browser would wait for seconds before it reconnects to a replaced replica.
+        reconnect();
+      }
+      if (demo.replacing !== null && readTrace(lines).some(({ to }) => to === demo.replacing)) {
+        demo.recordedEpoch = epoch;
+      }
+      this.#onEvent(storyLog, key, lines, liars);
+    };
     const stream = new SharedStream<[event: string, data: string]>({
       name: scoped(`outvote.demo.${cluster}`),
       source: (emit) => {
-        const sources = replicas.origins.map(({ url }) => new EventSource(`${url}/api/v1/heard`));
         const onEvent = ({ type, data }: MessageEvent) => emit([type, String(data)]);
-        sources.forEach((source) => EVENTS.forEach((event) => source.addEventListener(event, onEvent)));
-        return () => sources.forEach((source) => source.close());
+        const sources = new Map<string, EventSource>();
+        reconnect = () => {
+          for (const { url } of replicas.origins.filter(({ url }) => sources.get(url)?.readyState !== EventSource.OPEN)) {
+            sources.get(url)?.close();
+            const source = new EventSource(`${url}/api/v1/heard`);
+            EVENTS.forEach((event) => source.addEventListener(event, onEvent));
+            sources.set(url, source);
+          }
+        };
+        reconnect();
+        return () => {
+          reconnect = () => undefined;
+          sources.forEach((source) => source.close());
+        };
       },
-      onEvent: ([event, data]) => (event === 'heard' ? hasStage && this.#onEvent(storyLog, key, data) : onRestart(data)),
+      onEvent: ([event, data]) => (event === 'heard' ? hasStage && onLines(data) : onRestart(data)),
     });
     // Keep the event streams open only while the tab is visible.
     const onVisibility = () => (document.visibilityState === 'visible' ? stream.start() : stream.stop());
@@ -48,9 +81,9 @@ class Recorder {
     onVisibility();
   }
 
-  #onEvent(storyLog: StoryLog, key: string, lines: string): void {
+  #onEvent(storyLog: StoryLog, key: string, lines: string, liars: () => readonly number[]): void {
     const known = this.news;
-    storyLog.take(lines);
+    storyLog.take(lines, liars);
     [this.news, this.plain] = [storyLog.news, storyLog.plain];
     if (this.news === known) {
       return;
@@ -64,6 +97,12 @@ class Recorder {
       }
     }
   }
+}
+
+/** Returns the replicas that were told to lie or were caught lying. */
+function knownLiars({ cluster }: Chat): number[] {
+  const told = cluster.sides.flatMap((side, id) => (side === 'lies' ? id : []));
+  return [...new Set([...told, ...cluster.evidence.map(({ check }) => check.accused)])];
 }
 
 /**

@@ -227,7 +227,9 @@ export class Cluster {
     this.#next = isUnknown || !this.#wantsStream ? null : next;
     const isWell = next.marks.every((mark) => mark === 'agrees');
     const isSame = JSON.stringify(this.#next) === JSON.stringify(this.shown) && this.isConnecting === isUnknown;
-    if (!this.#wantsStream || isWell || (isOnline && !this.#isWatching) || isSame) {
+    // A demo's visitor is waiting for the lie, which the Stage shows without delay.
+    const isDemoLie = committee.demo && next.marks.includes('lies');
+    if (!this.#wantsStream || isWell || isDemoLie || (isOnline && !this.#isWatching) || isSame) {
       this.#showNext();
       this.#isWatching ||= isOnline;
     } else {

@@ -1,4 +1,4 @@
-/** The demo's notices in the status line: an upcoming reset and an available replay. */
+/** The demo's notices: an upcoming reset, an available replay, and a replica's replacement. */
 
 /** How long a replay is offered. */
 const OFFER_MS = 60_000;
@@ -11,6 +11,10 @@ class Demo {
   restart = $state.raw<{ by: string; inS: number } | null>(null);
   /** A summary of an event that happened while the Stage was closed. */
   news = $state.raw<string | null>(null);
+  /** The replica whose replacement this tab is waiting for. */
+  replacing = $state<number | null>(null);
+  /** The latest epoch in which the Stage has received that replica's trace. */
+  recordedEpoch = 0n;
   #offerEnds: ReturnType<typeof setTimeout> | undefined;
 
   offer(news: string): void {

@@ -10,8 +10,12 @@ import { clock, dayName } from '../lib/text/times.ts';
 import { isLying, type ReplicaState } from '../lib/status/trust.ts';
 import { changesOf } from './changes.svelte.ts';
 import type { Chat } from './chat.svelte.ts';
+import { demo } from './demo.svelte.ts';
 
 export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: ReplicaState): string {
+  if (demo.replacing === replica.id) {
+    return 'being replaced';
+  }
   const seenMs = chat.cluster.offlineSince(replica.id);
   const sinceUs = changesOf(chat).offlineSinceUs(replica.id) ?? (seenMs === null ? null : seenMs * 1_000);
   const behindUs = -(replica.clock_ahead_us ?? 0);

@@ -127,7 +127,7 @@ test('a message is replayed in a frame, and a leader’s failure plays although 
   await expectNow(page, 'is back, and has caught up.');
 });
 
-test('liars are shown once they have lied, and everybody can keep the chat from starting over', async ({ person, demo }) => {
+test('lies are shown as they happen, and everybody can keep the chat from starting over', async ({ person, demo }) => {
   // Others may have come before.
   await demo.startOver();
   const page = await person(0, 'Mira');
@@ -145,7 +145,7 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
 
   await press(page, 'Make one lie');
   await expectNow(page, 'will lie from now on.');
-  await expect(page.locator('.machine.lies')).toHaveCount(0);
+  await expect(page.locator('.machine.lies')).toContainText('was told to lie');
   await ask(page);
   await inNews(page, async () => {
     await expect(head(page)).toContainText('Just now', SOON);
@@ -162,9 +162,10 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
 
   const other = await person(1, 'Nora');
   // Only who owns the Lobby may delete what all have written.
-  await openStage(other);
-  await atNow(other, () => expect(other.locator('.try')).toContainText('Mira can do that.', SOON));
+  await other.locator('.chip').click();
+  await expect(other.locator('.machines')).toContainText('Mira can do that.');
   await expect(button(other, 'Start over')).toHaveCount(0);
+  await other.keyboard.press('Escape');
   // The test takes the time that it needs, and then does not wait.
   const waits = [60, 1];
   await page.route('**/api/v1/start-over', (route) => {
@@ -172,7 +173,9 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
     expect(order.wait_s).toBe(20);
     return route.continue({ postData: { ...order, wait_s: waits.shift() } });
   });
-  await press(page, 'Start over');
+  await page.locator('.chip').click();
+  await button(page, 'Start over').click();
+  await page.keyboard.press('Escape');
   await expect(other.locator('.slot')).toContainText(/Mira resets the demo\sin \d+ s\. All messages and rooms will be deleted/);
   await other.setViewportSize(PHONE);
   await expectAccessible(other);
@@ -180,7 +183,8 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
   await expect(page.locator('.slot')).not.toContainText('resets the demo');
   await post(page, 'Still here.');
 
-  await press(page, 'Start over');
+  await page.locator('.chip').click();
+  await button(page, 'Start over').click();
   await expect(page.locator('.panel')).toHaveCount(0);
   await expect(button(page, 'Your profile, Mira')).toBeVisible();
   await expect(title(page)).toHaveText('Lobby');

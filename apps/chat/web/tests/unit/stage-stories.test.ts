@@ -164,3 +164,35 @@ test('each kind of story is made again from its own record', () => {
     assert.deepEqual(findStories(story.record, 4)[0], story);
   }
 });
+
+/** Adds these lines to the log, followed by enough time for their story to end. */
+function record(log: StoryLog, lines: string, knownLiars: number[] = []): StoryLog {
+  const endUs = readTrace(lines).at(-1)?.atUs ?? 0;
+  [lines, signOfLife(endUs + 600_000)].forEach((text) => log.take(text, () => knownLiars));
+  return log;
+}
+
+test('a known liar that sends nothing is drawn as a liar, and any other machine as offline', () => {
+  const withoutThree = readTrace(recording('agree')).filter(({ from }) => from !== 3);
+  const drawn = (knownLiars: number[]) => {
+    const [story] = record(new StoryLog(4), withoutThree.map(({ line }) => line).join('\n'), knownLiars).plain;
+    assert.ok(story !== undefined);
+    return [...new Set(replay(story, 'Replay', '').steps.map(({ liars, silent }) => `liars ${liars}, offline ${silent}`))];
+  };
+  assert.deepEqual([drawn([3]), drawn([])], [['liars 3, offline '], ['liars , offline 3']]);
+});
+
+test('a lying leader that withholds its messages is not said to have stopped, also after a reload', () => {
+  const [story] = new StoryLog(4, record(new StoryLog(4), recording('dies'), [0]).save()).news;
+  assert.ok(story !== undefined);
+  const [first] = replay(story, 'Replay', '').steps;
+  assert.deepEqual([first?.what, first?.silent], ['The leader, machine 0, was too slow.', []]);
+});
+
+test('a repeated lie is news only after a membership change, but can always be replayed', () => {
+  const again = recording('lies').replaceAll(' 100', ' 120').replaceAll(' s1 ', ' s2 ');
+  const places = ({ news, plain }: StoryLog) => [news, plain].map((stories) => stories.map(({ place }) => place));
+  const first = () => record(new StoryLog(4), recording('lies'));
+  assert.deepEqual(places(record(first(), again)), [[1], [2]]);
+  assert.deepEqual(places(record(first().afterMembershipChange(4), again)), [[2], [1]]);
+});

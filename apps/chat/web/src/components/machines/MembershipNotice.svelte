@@ -46,7 +46,7 @@
 {:else if last !== undefined}
   <p class="t13 about">
     {what}, {fullTime(Number(last.timeUs))}.
-    {gone > 0 && chat.ownMachine !== null ? ERASE : ''}
+    {gone > 0 && chat.ownMachine !== null && !committee.demo ? ERASE : ''}
   </p>
 {/if}
 {#if chat.hasDevices && committeeFollower.fork === null && (committeeFollower.hasLeft || cluster.shown?.isOwnSilent === true)}

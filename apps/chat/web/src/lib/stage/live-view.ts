@@ -11,10 +11,10 @@ import type { Story } from './story.ts';
 export type Machine = {
   id: number;
   /**
-   * A replica that was instructed to lie stays `here` until it does. `proven` means that it signed
-   * two conflicting messages.
+   * A replica that was instructed to lie is `told` until this tab has seen it lie. It is then
+   * `lies` if it made up an answer, and `proven` if it signed two conflicting messages.
    */
-  state: 'here' | 'away' | 'voteless' | 'lies' | 'proven';
+  state: 'here' | 'away' | 'voteless' | 'told' | 'lies' | 'proven';
   leads: boolean;
   /** The faulty behaviour that the replica was given, or empty if it is honest. */
   behaviour: string;
@@ -38,25 +38,30 @@ export type ClusterFacts = {
    */
   back: number | null;
   sent: number | null;
+  /** The replica that the demo is replacing because this user asked for it. */
+  replacing: number | null;
 };
 
 export type Action = { label: string } & (
   | { kind: 'replay'; story: Story }
   | { kind: 'show'; film: Film }
   | { kind: 'tell'; id: number; behaviour: string }
-  | { kind: 'write' | 'why-three' | 'start-over' }
+  | { kind: 'write' | 'why-three' }
 );
 export type Notice = { what: string; reason: string; actions: Action[] };
 
 export const SAMPLE_MESSAGE = 'Does this still arrive?';
 const WRITE: Action = { kind: 'write', label: `Send “${SAMPLE_MESSAGE}”` };
 
-export const isLiar = ({ state }: Machine) => state === 'lies' || state === 'proven';
+const hasLied = (state: Machine['state']) => state === 'lies' || state === 'proven';
+export const isLiar = ({ state }: Machine) => state === 'told' || hasLied(state);
 const isGone = ({ state }: Machine) => state === 'away' || state === 'voteless';
 const isBroken = (machine: Machine) => machine.state !== 'here' || machine.behaviour !== '';
 const replay = (story: Story | undefined, label: string): Action[] =>
   story === undefined ? [] : [{ kind: 'replay', story, label }];
 const isStuck = (machines: readonly Machine[]) => machines.filter((one) => !isGone(one)).length < quorumOf(machines.length);
+
+const absenceOf = ({ id, state }: Machine) => `Machine ${id} ${state === 'voteless' ? 'no longer votes' : 'is offline'}`;
 
 /** Returns the short cluster status that is shown above each frame. */
 export function shortStatus(machines: readonly Machine[]): string {
@@ -64,7 +69,17 @@ export function shortStatus(machines: readonly Machine[]): string {
   if (isStuck(machines)) {
     return 'New messages wait';
   }
-  return liar ? `Machine ${liar.id} lies` : gone ? `Machine ${gone.id} is offline` : `All ${number(machines.length)} agree`;
+  return liar ? `Machine ${liar.id} lies` : gone ? absenceOf(gone) : `All ${number(machines.length)} agree`;
+}
+
+/** Returns the recorded lie of a replica that lies now, if there is one. */
+export function currentLie({ machines, news }: Pick<ClusterFacts, 'machines' | 'news'>): Story | undefined {
+  return machines.flatMap((machine) => lieOf(machine, news) ?? [])[0];
+}
+
+function lieOf({ id, state }: Machine, news: readonly Story[]): Story | undefined {
+  const isItsLie = ({ kind, machine }: Story) => machine === id && kind !== 'dies' && (kind === 'made') === (state === 'lies');
+  return hasLied(state) ? news.find(isItsLie) : undefined;
 }
 
 /** Returns the status text for a replica's box. */
@@ -79,15 +94,20 @@ export function machineStatus({ state, behind, since }: Machine, { messageCount,
     here: isStuck(machines) ? `${keeps}, waiting` : keeps,
     away: since === '' ? 'not responding' : `since ${since}`,
     voteless: 'no longer votes',
+    told: 'was told to lie',
     lies: 'outvoted',
-    proven: 'outvoted, cannot lead',
+    proven: 'caught and outvoted',
   }[state];
 }
 
 function faultNotice({ machines, news, own }: ClusterFacts): Notice | null {
   const quorum = quorumOf(machines.length);
-  const [liar, gone, leader] = [machines.find(isLiar), machines.filter(isGone), machines.find(({ leads }) => leads)];
-  const sent = machines.find(({ state, behaviour }) => state === 'here' && behaviour !== '');
+  const [liar, gone, leader] = [
+    machines.find(({ state }) => hasLied(state)),
+    machines.filter(isGone),
+    machines.find(({ leads }) => leads),
+  ];
+  const sent = machines.find(({ state, behaviour }) => state === 'told' || (state === 'here' && behaviour !== ''));
   if (isStuck(machines)) {
     return {
       what: `${capital(gone.length)} machines are offline. New messages wait for a ${ordinal(quorum)} vote.`,
@@ -97,9 +117,8 @@ function faultNotice({ machines, news, own }: ClusterFacts): Notice | null {
   }
   if (liar) {
     const isProven = liar.state === 'proven';
-    const story = news.find(({ kind, machine }) => machine === liar.id && kind !== 'dies' && (kind === 'made') !== isProven);
     const what = `Machine ${liar.id} ${isProven ? 'signed two conflicting votes' : 'made up an answer'}, and was outvoted.`;
-    return { what, reason: 'The lie did not change your chat.', actions: replay(story, 'See it in slow motion') };
+    return { what, reason: 'The lie did not change your chat.', actions: replay(lieOf(liar, news), 'See it in slow motion') };
   }
   if (sent) {
     const { does, shows } = [...BEHAVIOURS, ...MORE_BEHAVIOURS].find(({ name }) => name === sent.behaviour) ?? {};
@@ -120,8 +139,7 @@ function faultNotice({ machines, news, own }: ClusterFacts): Notice | null {
   // replica.
   const latest = news.find(({ kind, machine }) => kind !== 'dies' || gone.some(({ id }) => id === machine));
   const change = latest?.kind === 'dies' ? latest : undefined;
-  const away =
-    gone.length === 1 ? `Machine ${gone[0]?.id} is offline.` : `Machines ${list(gone.map(({ id }) => id))} are offline.`;
+  const away = gone.length === 1 ? `${gone.map(absenceOf).join()}.` : `Machines ${list(gone.map(({ id }) => id))} are offline.`;
   const hasWritten = change !== undefined && own !== undefined && own.atUs > change.atUs;
   return {
     what: change && leader ? `Machine ${leader.id} is the new leader.` : away,
@@ -134,6 +152,13 @@ function faultNotice({ machines, news, own }: ClusterFacts): Notice | null {
 export function noticeOf(facts: ClusterFacts): Notice {
   const { machines, messageCount, news, own, back } = facts;
   const [all, three] = [number(machines.length), number(quorumOf(machines.length))];
+  if (facts.replacing !== null) {
+    return {
+      what: `Machine ${facts.replacing} is being replaced.`,
+      reason: 'Its keys can never vote again, so the others admit a machine with new keys. All messages are kept.',
+      actions: [],
+    };
+  }
   const fault = faultNotice(facts);
   if (fault !== null) {
     return fault;
@@ -154,8 +179,14 @@ export function noticeOf(facts: ClusterFacts): Notice {
     : { what, reason: `Your last message needed ${three} matching votes.`, actions: replay(own, 'See it in slow motion') };
 }
 
+/** Alternates between the two lies that the Stage can replay. */
+const nextLie = ({ behaviour }: Machine) => (behaviour === 'corrupt-answers' ? 'equivocate' : 'corrupt-answers');
+
 /** Returns the footer's text, and the actions that are currently possible. */
-export function footerOf({ machines, sent }: ClusterFacts): { text: string; actions: Action[] } {
+export function footerOf({ machines, sent, replacing }: ClusterFacts): { text: string; actions: Action[] } {
+  if (replacing !== null) {
+    return { text: 'The replacement takes a few seconds.', actions: [] };
+  }
   const [broken, well] = [machines.filter(isBroken), machines.filter((one) => !isBroken(one))];
   const [all, quorum] = [number(machines.length), quorumOf(machines.length)];
   const max = machines.length - quorum;
@@ -179,13 +210,19 @@ export function footerOf({ machines, sent }: ClusterFacts): { text: string; acti
   if (isStuck(machines)) {
     return { text: `A quorum needs ${number(quorum)} machines.`, actions: makeHonest };
   }
-  if (broken.some(({ state }) => state === 'proven' || state === 'voteless')) {
-    const text = `${capital(machines.length)} machines tolerate only ${number(max)} ${max === 1 ? 'liar' : 'liars'}.`;
-    return { text, actions: [{ kind: 'start-over', label: 'Start over' }] };
+  const lost = broken.find(({ state }) => state === 'proven' || state === 'voteless');
+  if (lost !== undefined) {
+    const actions = [
+      ...behaviourAction('Try another lie', lost, nextLie(lost)),
+      ...behaviourAction('Replace it', lost, 'honest'),
+    ];
+    return { text: `Machine ${lost.id} has lost its vote.`, actions };
   }
   if (restorable !== undefined && restorable.behaviour !== 'mute') {
-    const { id } = restorable;
-    return { text: sent === id ? `You told machine ${id} to lie.` : `Machine ${id} was told to lie.`, actions: makeHonest };
+    const { id, state } = restorable;
+    const another = state === 'lies' ? behaviourAction('Try another lie', restorable, nextLie(restorable)) : [];
+    const text = sent === id ? `You told machine ${id} to lie.` : `Machine ${id} was told to lie.`;
+    return { text, actions: [...another, ...makeHonest] };
   }
   return { text: `Only ${number(max)} of ${all} machines may be offline.`, actions: makeHonest };
 }

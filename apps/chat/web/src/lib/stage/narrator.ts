@@ -3,7 +3,7 @@
 import { capital, list, number } from '../text/english.ts';
 import { duration, type Film, LINE, type Line, proven, quorumOf, type Step, conflictNotes, recipientsOf } from './film.ts';
 import type { Moment } from './ballots.ts';
-import { type Story, summary } from './story.ts';
+import { isLeaderOffline, type Story, summary } from './story.ts';
 
 /** Context that is not in the record: the chat message, and how long its author waited for it. */
 export type ReplayContext = { line: Line | null; waitedMs?: number | undefined };
@@ -78,9 +78,10 @@ function leadersLie({ proposed, received, replaced, kept, machine }: Story & { k
   ];
 }
 
-function change({ missed, replaced, kept, machine }: Story & { kind: 'dies' }, it: string): Step[] {
+function change(story: Story & { kind: 'dies' }, it: string): Step[] {
+  const { missed, replaced, kept, machine } = story;
   const three = capital(quorumOf(missed.ballots.length));
-  const isSilent = missed.silent.includes(machine);
+  const isSilent = isLeaderOffline(story);
   const notes = isSilent ? {} : { [machine]: 'It kept the others waiting.' };
   const [what, reason] = isSilent
     ? ['stopped responding', 'A leader sends ten heartbeats a second, and the others notice when they stop.']
@@ -153,6 +154,17 @@ function stepsOf(story: Story, known: ReplayContext): Step[] {
   }
 }
 
+/** Draws the known liars that sent nothing as liars. Any other silent replica counts as offline. */
+function withSilentLiars(step: Step, knownLiars: readonly number[]): Step {
+  const silentLiars = step.silent.filter((id) => knownLiars.includes(id));
+  return {
+    ...step,
+    liars: [...step.liars, ...silentLiars],
+    silent: step.silent.filter((id) => !silentLiars.includes(id)),
+    notes: { ...Object.fromEntries(silentLiars.map((id) => [id, 'The others do not need its vote.'])), ...step.notes },
+  };
+}
+
 /**
  * Turns a story into a film with the header `title` and `how`. Omit `known` if the story did not
  * happen in this chat.
@@ -160,6 +172,7 @@ function stepsOf(story: Story, known: ReplayContext): Step[] {
 export function replay(story: Story, title: string, how: string, known?: ReplayContext): Film {
   const text = known?.line?.text ?? '';
   const subject = text !== '' ? `“${text}”` : story.kind === 'dies' ? summary(story) : 'a chat message';
-  const film = { title, how, answers: LINE, subject, steps: stepsOf(story, known ?? { line: null }) };
+  const steps = stepsOf(story, known ?? { line: null }).map((one) => withSilentLiars(one, story.knownLiars ?? []));
+  const film = { title, how, answers: LINE, subject, steps };
   return known === undefined ? film : { ...film, here: known };
 }

@@ -50,11 +50,13 @@ export function findStories(events: readonly TraceEvent[], members: number): Sto
 }
 
 export const isNews = ({ kind }: Story) => kind !== 'agree';
+/** Returns true if the story shows the votes on one block. */
+export const isAboutVotes = ({ kind }: Story) => kind !== 'dies' && kind !== 'made';
 
 export class StoryLog {
   /** The stories of lies and view changes, latest first. */
   news: readonly Story[] = [];
-  /** The stories of blocks that were committed normally, latest first. */
+  /** The stories of the other blocks, such as those that were committed normally, latest first. */
   plain: readonly Story[] = [];
   readonly #members: number;
   #events: TraceEvent[] = [];
@@ -67,22 +69,37 @@ export class StoryLog {
   constructor(members: number, saved: string | null = null) {
     this.#members = members;
     try {
-      const records = JSON.parse(saved ?? '[]') as { lines: string[] }[];
-      this.news = records.flatMap(({ lines }) => findStories(readTrace(lines.join('\n')), members).find(isNews) ?? []);
+      const records = JSON.parse(saved ?? '[]') as { lines: string[]; knownLiars?: number[] }[];
+      this.news = records.flatMap(({ lines, knownLiars = [] }) => {
+        const story = findStories(readTrace(lines.join('\n')), members).find(isNews);
+        return story === undefined ? [] : { ...story, knownLiars };
+      });
     } catch {
       // The saved data is unreadable, so start without earlier stories.
     }
   }
 
   save(): string {
-    return JSON.stringify(this.news.map(({ place, record }) => ({ place, lines: record.map(({ line }) => line) })));
+    return JSON.stringify(
+      this.news.map(({ place, record, knownLiars }) => ({ place, lines: record.map(({ line }) => line), knownLiars })),
+    );
+  }
+
+  /**
+   * Returns the log for the next committee, whose views start at 0 again and whose replicas have
+   * not lied yet. The votes on earlier messages can still be replayed.
+   */
+  afterMembershipChange(members: number): StoryLog {
+    const next = new StoryLog(members);
+    next.plain = [...this.news.filter(isAboutVotes), ...this.plain].sort((a, b) => b.place - a.place).slice(0, MAX_PLAIN);
+    return next;
   }
 
   /**
    * Adds trace lines. The timestamps of the replicas' heartbeats serve as the clock that decides
-   * when a story is complete.
+   * when a story is complete. `knownLiars` returns the replicas that lie at present.
    */
-  take(lines: string): void {
+  take(lines: string, knownLiars = (): readonly number[] => []): void {
     const events = readTrace(lines);
     const nowUs = events.at(-1)?.atUs ?? this.#polledUs;
     this.#events = [...this.#events, ...events].slice(-MAX_EVENTS);
@@ -93,17 +110,17 @@ export class StoryLog {
     }
     if (this.#polledUs <= this.#busyUs && Math.abs(nowUs - this.#polledUs) >= POLL_US) {
       this.#polledUs = nowUs;
-      this.#poll(nowUs);
+      this.#poll(nowUs, knownLiars);
     }
   }
 
-  #poll(nowUs: number): void {
+  #poll(nowUs: number, knownLiars: () => readonly number[]): void {
     const sent = new Set<string>();
     for (const [name, find] of candidates(inOrder(this.#events), this.#members)) {
       const story = this.#reported.has(name) ? null : find();
       const hasEnded = story !== null && story.record.every(({ atUs }) => atUs <= nowUs - QUIET_US);
       if (hasEnded) {
-        this.#keep(story);
+        this.#keep({ ...story, knownLiars: knownLiars() });
       }
       if (hasEnded || this.#reported.has(name)) {
         sent.add(name);
@@ -117,11 +134,12 @@ export class StoryLog {
       kind !== 'dies' && story.kind !== 'dies' && machine === story.machine && atUs > story.atUs - AGAIN_US;
     // Replace the block's earlier story, because late trace lines cause a block to be processed
     // again.
-    this.plain = this.plain.filter(({ place }) => place !== story.place || story.kind === 'made' || story.kind === 'dies');
-    if (!isNews(story)) {
-      this.plain = [story, ...this.plain].slice(0, MAX_PLAIN);
-    } else if (!this.news.some((earlier) => isSameLiar(earlier) && (earlier.kind === 'made') === (story.kind === 'made'))) {
+    this.plain = this.plain.filter(({ place }) => place !== story.place || !isAboutVotes(story));
+    const isRepeated = this.news.some((earlier) => isSameLiar(earlier) && (earlier.kind === 'made') === (story.kind === 'made'));
+    if (isNews(story) && !isRepeated) {
       this.news = [story, ...this.news].slice(0, MAX_NEWS);
+    } else if (isAboutVotes(story)) {
+      this.plain = [story, ...this.plain].slice(0, MAX_PLAIN);
     }
   }
 }

@@ -31,13 +31,20 @@ export type Story = Plot & {
   atUs: number;
   /** The trace lines from which the story can be rebuilt. */
   record: readonly TraceEvent[];
+  /** The replicas that were known to lie at that time. They are never drawn as offline. */
+  knownLiars?: readonly number[];
 };
+
+/** Returns true if the story's leader was replaced because it seemed to be offline. */
+export function isLeaderOffline({ missed, machine, knownLiars = [] }: Story & { kind: 'dies' }): boolean {
+  return missed.silent.includes(machine) && !knownLiars.includes(machine);
+}
 
 /** Summarises a story in one sentence, for lists and replay offers. */
 export function summary(story: Story): string {
   const machine = `Machine ${story.machine}`;
   if (story.kind === 'dies') {
-    return `${machine} ${story.missed.silent.includes(story.machine) ? 'stopped answering' : 'was too slow'}.`;
+    return `${machine} ${isLeaderOffline(story) ? 'stopped answering' : 'was too slow'}.`;
   }
   const lied = `${machine} signed two conflicting votes.`;
   const titles = { agree: 'A message was committed.', made: `${machine} made up an answer.`, split: 'The chat was split.' };

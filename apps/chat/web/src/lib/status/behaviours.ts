@@ -13,7 +13,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
     name: 'equivocate',
     does: 'vote both ways',
     about: 'Sends conflicting votes. Excluded once caught',
-    shows: 'Send a message for it to lie about. Once caught, it is excluded until the demo is reset.',
+    shows: 'Send a message for it to lie about. The other machines will outvote it.',
   },
   { name: 'mute', does: 'fall silent', about: 'As if its plug was pulled' },
   {
@@ -61,5 +61,7 @@ export function restoreLabel(behaviour: string | undefined): string {
 
 /** Returns the explanation of whether ending the behaviour fully restores the replica. */
 export function restoreHint(behaviour: string | undefined): string {
-  return behaviour === 'mute' ? 'It takes part in the chat as before' : 'If it was excluded for lying, it stays excluded';
+  return behaviour === 'mute'
+    ? 'It takes part in the chat as before'
+    : 'If it was excluded for lying, a new machine takes its place';
 }
