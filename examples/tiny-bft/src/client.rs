@@ -50,7 +50,7 @@ impl Client {
         if !is_valid_text(text) {
             return Err(format!(
                 "the message was not sent; use at most {MAX_TEXT_BYTES} bytes, \
-                 and no tabs or other control characters"
+                 and no control characters, which the arrow keys and Tab produce"
             ));
         }
         let request = self.identity.sign(Request {

@@ -52,8 +52,9 @@ impl<T: Signable> Signed<T> {
     }
 }
 
-/// A member's ID and secret key. Use a key in only one cluster, because a signature does not say
-/// which cluster it was made for.
+/// A member's ID and secret key. Create new keys whenever a cluster starts with an empty history.
+/// A signature does not say which cluster or run it was made for, so anybody who recorded the votes
+/// of an earlier run could replay them, and split the new history.
 #[derive(Clone)]
 pub struct Identity {
     /// The member's index in the cluster.

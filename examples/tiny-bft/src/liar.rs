@@ -29,10 +29,10 @@ pub enum Lie {
     VoteForAll,
     /// The leader proposes a block of its own, whatever the reports say.
     Overwrite,
-    /// The leader ignores the requests of the last member.
+    /// The leader ignores the requests of the last member, who is Dee in a cluster of four.
     Censor,
-    /// The replica keeps asking for the next view, and hides its certificate when it does.
-    Complain,
+    /// The replica keeps sending reports for the next view, and hides its certificate in them.
+    FalseReport,
     /// The leader adds the first request of the history to each of its blocks.
     Replay,
     /// The replica throws requests away, and replies that it has applied them.
@@ -49,7 +49,7 @@ pub const LIES: [(&str, Lie); 11] = [
     ("vote-for-all", Lie::VoteForAll),
     ("overwrite", Lie::Overwrite),
     ("censor", Lie::Censor),
-    ("complain", Lie::Complain),
+    ("false-report", Lie::FalseReport),
     ("replay", Lie::Replay),
     ("false-reply", Lie::FalseReply),
 ];
@@ -154,12 +154,12 @@ impl Liar {
                 block.requests.extend(replica.history().first().cloned());
                 self.promote(&proposal.body, block)
             }
-            (Lie::Complain, Message::Heartbeat(heartbeat)) => {
-                let complaint = self.complaint(heartbeat.body.position, heartbeat.body.view);
-                vec![message, complaint]
+            (Lie::FalseReport, Message::Heartbeat(heartbeat)) => {
+                let report = self.false_report(heartbeat.body.position, heartbeat.body.view);
+                vec![message, report]
             }
-            (Lie::Complain, Message::ViewChange(report, _)) => {
-                vec![self.complaint(report.body.position, report.body.view)]
+            (Lie::FalseReport, Message::Report(report, _)) => {
+                vec![self.false_report(report.body.position, report.body.view)]
             }
             _ => vec![message],
         }
@@ -210,13 +210,13 @@ impl Liar {
         })
     }
 
-    fn complaint(&self, position: Position, view: View) -> Message {
+    fn false_report(&self, position: Position, view: View) -> Message {
         let report = self.identity.sign(Report {
             position,
             view: view.saturating_add(1),
             prepared: None,
         });
-        Message::ViewChange(report, None)
+        Message::Report(report, None)
     }
 
     fn last_member(&self) -> Id {

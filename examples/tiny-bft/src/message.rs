@@ -4,7 +4,7 @@ use crate::cluster::{Cluster, Id, View};
 use crate::crypto::{Hash, Signable, Signature, Signed};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// The place of a block in the sequence of blocks. The first block has position 1.
+/// The index of a block in the sequence of blocks. The first block has position 1.
 pub type Position = u64;
 
 /// A time or a duration in milliseconds. Members never compare their clocks with each other.
@@ -93,7 +93,8 @@ impl Certificate {
     }
 }
 
-/// A replica's announcement that it has moved to a view and will not vote in earlier ones.
+/// A replica's announcement that it has moved to a view, and will not vote in earlier views at this
+/// position. The PBFT paper calls this message VIEW-CHANGE.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Report {
     /// The position that the replica is trying to fill.
@@ -156,8 +157,8 @@ pub enum Message {
     Propose(Signed<Proposal>, Block),
     /// PREPARE or COMMIT: a replica votes.
     Vote(Signed<Vote>),
-    /// VIEWCHANGE: a replica sends its report, and the block that its certificate is for.
-    ViewChange(Signed<Report>, Option<Block>),
+    /// REPORT: a replica sends its report, and the block that its certificate is for.
+    Report(Signed<Report>, Option<Block>),
     /// A replica shows that it is running.
     Heartbeat(Signed<Heartbeat>),
     /// A replica that has fallen behind gets a block with its COMMIT votes.

@@ -1,8 +1,8 @@
-//! A replica: its state, and how it files and repeats messages.
+//! A replica: its state, and how it stores and repeats messages.
 //!
 //! A replica does no I/O. It is given a message and the time, and it returns the messages to send.
-//! It first files each message, and then `advance` tries every rule of the protocol against all the
-//! filed messages. A message that arrives early simply waits until a rule needs it.
+//! It first stores each message, and then `advance` tries every rule of the protocol against all
+//! the stored messages. A message that arrives early simply waits until a rule needs it.
 //!
 //! The rules are in `normal_case.rs` and `view_change.rs`.
 
@@ -27,7 +27,7 @@ const CATCH_UP_BLOCKS: usize = 20;
 pub struct Config {
     /// The largest number of requests that this replica puts in a block when it leads.
     pub batch_size: usize,
-    /// How long this replica waits for a leader. It must be several times `RESEND_INTERVAL`.
+    /// How long this replica waits for a leader. It must be at least `4 * RESEND_INTERVAL`.
     pub timeout: Millis,
 }
 
@@ -44,6 +44,8 @@ impl Default for Config {
 struct Pending {
     request: Signed<Request>,
     arrived: Millis,
+    /// The replica's `first_view` when the request arrived.
+    first_view: View,
 }
 
 /// An honest replica. It decides one position at a time, which is called the current position.
@@ -56,7 +58,7 @@ pub struct Replica {
     log: Vec<(Certificate, Block)>,
     history: History,
 
-    // These are the filed messages. They are dropped once their position is decided.
+    // These are the stored messages. They are dropped once their position is decided.
     pending: Vec<Pending>,
     blocks: BTreeMap<Hash, Block>,
     proposals: Vec<Proposal>,
@@ -115,15 +117,15 @@ impl Replica {
     pub fn receive(&mut self, message: &Verified, now: Millis) -> Vec<Outgoing> {
         self.now = now;
         match message.message() {
-            Message::Request(request) => self.file_request(request),
-            Message::Propose(proposal, block) => self.file_proposal(&proposal.body, block),
-            Message::Vote(vote) => self.file_vote(vote),
-            Message::ViewChange(report, block) => self.file_report(report, block.as_ref()),
+            Message::Request(request) => self.store_request(request),
+            Message::Propose(proposal, block) => self.store_proposal(&proposal.body, block),
+            Message::Vote(vote) => self.store_vote(vote),
+            Message::Report(report, block) => self.store_report(report, block.as_ref()),
             Message::Heartbeat(heartbeat) => self.handle_heartbeat(heartbeat),
             Message::CatchUp(certificate, block) => {
-                self.file_block(certificate.vote.block, block);
+                self.store_block(certificate.vote.block, block);
                 for vote in certificate.votes() {
-                    self.file_vote(&vote);
+                    self.store_vote(&vote);
                 }
             }
             Message::Reply(_) => {}
@@ -165,11 +167,11 @@ impl Replica {
         self.join_later_view();
         self.check_timer();
         self.propose();
-        self.prepare();
-        self.commit();
+        self.send_prepare();
+        self.send_commit();
     }
 
-    fn file_request(&mut self, request: &Signed<Request>) {
+    fn store_request(&mut self, request: &Signed<Request>) {
         let is_same = |old: &Pending| request_id(&old.request) == request_id(request);
         if self.history.contains(request) {
             // The client is still asking, so the first reply may have been lost.
@@ -178,25 +180,26 @@ impl Replica {
             self.pending.push(Pending {
                 request: request.clone(),
                 arrived: self.now,
+                first_view: self.first_view,
             });
         }
     }
 
-    fn file_block(&mut self, hash: Hash, block: &Block) {
+    fn store_block(&mut self, hash: Hash, block: &Block) {
         if block.position >= self.position() {
             self.blocks.entry(hash).or_insert_with(|| block.clone());
         }
     }
 
-    fn file_proposal(&mut self, proposal: &Proposal, block: &Block) {
+    fn store_proposal(&mut self, proposal: &Proposal, block: &Block) {
         if proposal.position >= self.position() && !self.proposals.contains(proposal) {
             self.proposals.push(proposal.clone());
-            self.file_block(proposal.block, block);
+            self.store_block(proposal.block, block);
         }
     }
 
-    /// Files a vote at most once for each signer, so that counting votes means counting voters.
-    fn file_vote(&mut self, vote: &Signed<Vote>) {
+    /// Stores a vote at most once for each signer, so that counting votes means counting voters.
+    fn store_vote(&mut self, vote: &Signed<Vote>) {
         let is_same = |old: &Signed<Vote>| old.signer == vote.signer && old.body == vote.body;
         let is_repeat = self.votes.iter().any(is_same);
         if vote.body.position >= self.position() && !is_repeat {
@@ -204,14 +207,14 @@ impl Replica {
         }
     }
 
-    /// Files at most one report from each signer for each position and view.
-    fn file_report(&mut self, report: &Signed<Report>, block: Option<&Block>) {
+    /// Stores at most one report from each signer for each position and view.
+    fn store_report(&mut self, report: &Signed<Report>, block: Option<&Block>) {
         let key = |it: &Signed<Report>| (it.signer, it.body.position, it.body.view);
         let is_repeat = self.reports.iter().any(|old| key(old) == key(report));
         if report.body.position >= self.position() && !is_repeat {
             self.reports.push(report.clone());
             if let (Some(certificate), Some(block)) = (&report.body.prepared, block) {
-                self.file_block(certificate.vote.block, block);
+                self.store_block(certificate.vote.block, block);
             }
         }
     }
@@ -238,13 +241,12 @@ impl Replica {
             self.outbox.extend(to_all(&self.cluster, message));
         }
         // Without this, a client could get an honest leader replaced by sending a request to
-        // everybody except that leader.
+        // everybody except that leader. The request goes to all replicas, because a replica that
+        // gave up alone is in another view than the leader who can get the request applied.
         for pending in &self.pending {
             if self.elapsed(pending.arrived) >= RESEND_INTERVAL {
-                self.outbox.push(Outgoing {
-                    to: self.leader(),
-                    message: Message::Request(pending.request.clone()),
-                });
+                let request = Message::Request(pending.request.clone());
+                self.outbox.extend(to_all(&self.cluster, &request));
             }
         }
     }

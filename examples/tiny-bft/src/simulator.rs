@@ -62,6 +62,7 @@ pub struct Simulator {
     rng: fastrand::Rng,
     loss_percent: u32,
     max_delay: Millis,
+    extra_delay: Millis,
     filter: Filter,
     /// The messages that are on their way, with their recipients, by time of arrival.
     in_flight: BTreeMap<Millis, Vec<(usize, Rc<Verified>)>>,
@@ -92,6 +93,7 @@ impl Simulator {
             rng: fastrand::Rng::with_seed(0),
             loss_percent: 0,
             max_delay: STEP,
+            extra_delay: 0,
             filter: Box::new(|_, _, _| false),
             in_flight: BTreeMap::new(),
             verdicts: HashMap::new(),
@@ -126,10 +128,16 @@ impl Simulator {
         self.max_delay = max_delay.max(STEP);
     }
 
+    /// Adds a fixed time to the journey of each message from one member to another.
+    pub fn slow_down(&mut self, extra_delay: Millis) {
+        self.extra_delay = extra_delay.next_multiple_of(STEP);
+    }
+
     /// Makes the network perfect again. Messages that were dropped stay lost.
     pub fn heal(&mut self) {
         self.loss_percent = 0;
         self.max_delay = STEP;
+        self.extra_delay = 0;
         self.drop_if(|_, _, _| false);
     }
 
@@ -139,6 +147,13 @@ impl Simulator {
         let outbox = member.client.post(text, self.now);
         self.posted.push((member.id, text.to_string()));
         self.send(author, outbox.expect("a simulated text must be valid"));
+    }
+
+    /// Adds a line such as "Dee went offline" to the story, which does not show lost messages.
+    pub fn narrate(&mut self, actor: Id, action: &str) {
+        if let Some(story) = &mut self.story {
+            story.note_other(self.now, actor, action);
+        }
     }
 
     /// Lets the given time pass.
@@ -204,7 +219,9 @@ impl Simulator {
             return;
         }
         if let Some(verified) = self.verify_once(message) {
-            let arrival = self.now + STEP * self.rng.u64(1..=self.max_delay / STEP);
+            let delay = STEP * self.rng.u64(1..=self.max_delay / STEP);
+            let extra_delay = if from == to { 0 } else { self.extra_delay };
+            let arrival = self.now + delay + extra_delay;
             let arrivals = self.in_flight.entry(arrival).or_default();
             arrivals.push((to, verified));
         }

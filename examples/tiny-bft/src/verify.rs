@@ -36,7 +36,7 @@ pub fn verify(message: Message, cluster: &Cluster) -> Option<Verified> {
         Message::Request(request) => is_valid_request(request, cluster),
         Message::Propose(proposal, block) => is_valid_proposal(proposal, block, cluster),
         Message::Vote(vote) => vote.is_authentic(cluster),
-        Message::ViewChange(report, block) => {
+        Message::Report(report, block) => {
             let certified = report.body.prepared.as_ref().map(|it| it.vote.block);
             certified == block.as_ref().map(hash) && is_valid_report(report, cluster)
         }
@@ -51,10 +51,19 @@ pub fn verify(message: Message, cluster: &Cluster) -> Option<Verified> {
     is_valid.then_some(Verified(message))
 }
 
-/// Returns true if a text may be posted. Control characters are refused because they could rewrite
-/// earlier lines in the readers' terminals.
+/// Returns true if a text may be posted.
 pub fn is_valid_text(text: &str) -> bool {
-    text.len() <= MAX_TEXT_BYTES && !text.contains(char::is_control)
+    text.len() <= MAX_TEXT_BYTES && !text.contains(is_control)
+}
+
+/// Control characters could rewrite earlier lines in the readers' terminals. That includes the
+/// Unicode characters that break a line or change the direction of the text.
+fn is_control(character: char) -> bool {
+    match character {
+        '\u{061c}' | '\u{200e}' | '\u{200f}' => true,
+        '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => true,
+        _ => character.is_control(),
+    }
 }
 
 fn is_valid_request(request: &Signed<Request>, cluster: &Cluster) -> bool {

@@ -43,7 +43,7 @@ fn a_two_faced_leader_is_outvoted() {
 }
 
 #[test]
-fn an_applied_block_survives_a_change_of_leader() {
+fn a_prepared_block_is_not_final() {
     let mut simulator = Simulator::of_four(&[]);
     // Ada's request reaches only her own replica, and only Dee receives the PREPARE votes.
     simulator.drop_if(|_, to, message| match message {
@@ -51,15 +51,20 @@ fn an_applied_block_survives_a_change_of_leader() {
         Message::Vote(vote) => vote.body.phase == Phase::Prepare && to != DEE,
         _ => false,
     });
+    simulator.narrate(DEE, "is the only one whom the PREPARE votes will reach");
     simulator.post(ADA, "Dinner at 7");
     simulator.run_for(50);
     // Dee loses her connection. Ada loses hers too, but only until the others have given up on her.
     simulator.drop_if(|from, to, _| from == DEE || to == DEE || from == ADA || to == ADA);
+    simulator.narrate(ADA, "went offline");
+    simulator.narrate(DEE, "went offline");
     simulator.post(BEN, "Dinner is cancelled");
     simulator.run_for(500);
     simulator.drop_if(|from, to, _| from == DEE || to == DEE);
+    simulator.narrate(ADA, "came back online");
     simulator.run_for(500);
     simulator.heal();
+    simulator.narrate(DEE, "came back online");
     assert_survives(simulator);
 }
 
@@ -71,9 +76,18 @@ fn a_new_leader_cannot_replace_a_committed_block() {
         Message::Vote(vote) => vote.body.view == 0 && vote.body.phase == Phase::Commit && to != DEE,
         _ => from == DEE,
     });
+    simulator.narrate(
+        DEE,
+        "is the only one whom the COMMIT votes of view 0 will reach",
+    );
+    simulator.narrate(
+        DEE,
+        "cannot be heard, because the network loses all that she sends",
+    );
     simulator.post(CY, "Dinner at 7");
     simulator.run_for(2000);
     simulator.heal();
+    simulator.narrate(DEE, "can be heard again");
     assert_survives(simulator);
 }
 
@@ -94,7 +108,7 @@ fn a_leader_cannot_ignore_one_user() {
 
 #[test]
 fn one_liar_cannot_depose_a_leader() {
-    let mut simulator = Simulator::of_four(&[(DEE, Lie::Complain)]);
+    let mut simulator = Simulator::of_four(&[(DEE, Lie::FalseReport)]);
     simulator.run_for(100);
     simulator.post(BEN, "Dinner at 7");
     assert_survives(simulator);
@@ -111,9 +125,10 @@ fn a_leader_cannot_post_a_message_twice() {
 #[test]
 fn a_client_is_not_fooled_by_one_reply() {
     let mut simulator = Simulator::of_four(&[(ADA, Lie::FalseReply)]);
-    // At first, only the liar is reachable.
     simulator.drop_if(|from, to, _| from != ADA && to != ADA);
+    simulator.narrate(ADA, "is the only one whom the others can reach for 50 ms");
     simulator.post(BEN, "Dinner at 7");
+    simulator.post(DEE, "Can I come?");
     simulator.run_for(50);
     simulator.heal();
     assert_survives(simulator);

@@ -1,11 +1,12 @@
 //! Hands made-up messages to a single replica. These tests hold every key, so they can build the
 //! exact message that a rule exists to refuse.
 
+use tiny_bft::client::Client;
 use tiny_bft::cluster::{Id, View};
 use tiny_bft::crypto::{Signable, Signed, encode, hash};
 use tiny_bft::message::Phase::{Commit, Prepare};
 use tiny_bft::message::{
-    Block, Certificate, Heartbeat, Message, Phase, Proposal, Report, Request, Vote,
+    Block, Certificate, Heartbeat, Message, Millis, Phase, Proposal, Reply, Report, Request, Vote,
 };
 use tiny_bft::replica::{Config, Replica};
 use tiny_bft::simulator::{ADA, BEN, CY, DEE, test_cluster};
@@ -18,15 +19,16 @@ fn sign<T: Signable>(signer: Id, body: T) -> Signed<T> {
     identities[signer].sign(body)
 }
 
+fn request(text: &str) -> Signed<Request> {
+    let text = text.to_string();
+    sign(ADA, Request { number: 1, text })
+}
+
 fn block(view: View, text: &str) -> Block {
-    let request = Request {
-        number: 1,
-        text: text.to_string(),
-    };
     Block {
         position: 1,
         view,
-        requests: vec![sign(ADA, request)],
+        requests: vec![request(text)],
     }
 }
 
@@ -81,18 +83,22 @@ fn dee_in_view(view: View) -> Replica {
     let (cluster, identities) = test_cluster(4);
     let mut replica = Replica::new(identities[DEE].clone(), cluster, Config::default());
     for report in empty_reports(view, &[ADA, BEN]) {
-        deliver(&mut replica, Message::ViewChange(report, None));
+        deliver(&mut replica, Message::Report(report, None));
     }
     replica
 }
 
 /// Delivers a message if it is valid, and returns true if the replica then casts a vote.
 fn deliver(replica: &mut Replica, message: Message) -> bool {
+    deliver_at(0, replica, message)
+}
+
+fn deliver_at(now: Millis, replica: &mut Replica, message: Message) -> bool {
     let (cluster, _) = test_cluster(4);
     let Some(message) = verify(message, &cluster) else {
         return false;
     };
-    let outbox = replica.receive(&message, 0);
+    let outbox = replica.receive(&message, now);
     outbox
         .iter()
         .any(|it| matches!(it.message, Message::Vote(_)))
@@ -155,7 +161,7 @@ fn a_report_needs_a_real_certificate_and_its_block() {
     let other = block(0, "Other");
     let accepts = |certificate| {
         let report = report(ADA, 1, Some(certificate));
-        is_valid(Message::ViewChange(report, Some(hello.clone())))
+        is_valid(Message::Report(report, Some(hello.clone())))
     };
     assert!(accepts(certificate(Prepare, 0, &hello, QUORUM)));
     assert!(!accepts(certificate(Prepare, 0, &hello, &[ADA, BEN])));
@@ -219,7 +225,7 @@ fn reports_and_certificates_count_only_at_their_own_position() {
     let reports = empty_reports(2, QUORUM);
     assert!(!is_valid(proposal(CY, 2, &second, reports)));
     let report = report(ADA, 3, prepared(2, &second));
-    assert!(!is_valid(Message::ViewChange(report, Some(second))));
+    assert!(!is_valid(Message::Report(report, Some(second))));
 }
 
 #[test]
@@ -227,7 +233,7 @@ fn extreme_numbers_cause_no_panic() {
     let view = u64::MAX;
     let mut replica = dee_in_view(view);
     let third_report = report(CY, view, None);
-    deliver(&mut replica, Message::ViewChange(third_report, None));
+    deliver(&mut replica, Message::Report(third_report, None));
     for position in [0, u64::MAX] {
         let heartbeat = sign(ADA, Heartbeat { position, view });
         deliver(&mut replica, Message::Heartbeat(heartbeat));
@@ -236,18 +242,113 @@ fn extreme_numbers_cause_no_panic() {
 }
 
 #[test]
+fn a_block_from_an_earlier_view_causes_no_panic() {
+    // Only a quorum of liars, or a recording of an earlier run, can make the first view decrease.
+    let mut replica = dee_in_view(0);
+    for (position, view) in [(1, 5), (2, 0)] {
+        let requests = Vec::new();
+        let block = Block {
+            position,
+            view,
+            requests,
+        };
+        let certificate = certificate(Commit, view, &block, QUORUM);
+        deliver(&mut replica, Message::CatchUp(certificate, block));
+        deliver(&mut replica, Message::Request(request("Hello")));
+    }
+    assert_eq!(replica.active_leader(), Some(ADA));
+}
+
+#[test]
 fn a_change_to_any_byte_makes_a_message_invalid() {
     let block = block(0, "Hello");
-    let report = report(ADA, 1, prepared(0, &block));
-    let bytes = encode(&Message::ViewChange(report, Some(block)));
-    for index in 0..bytes.len() {
-        let mut damaged = bytes.clone();
-        damaged[index] ^= 0xff;
-        assert!(
-            !borsh::from_slice(&damaged).is_ok_and(is_valid),
-            "byte {index} is not protected"
-        );
+    let committed = certificate(Commit, 0, &block, QUORUM);
+    let heartbeat = Heartbeat {
+        position: 1,
+        view: 0,
+    };
+    let reply = Reply {
+        request: hash(&request("Hello")),
+        place: 1,
+    };
+    let messages = [
+        Message::Request(request("Hello")),
+        proposal(ADA, 0, &block, Vec::new()),
+        Message::Vote(sign(ADA, committed.vote)),
+        Message::Report(report(ADA, 1, prepared(0, &block)), Some(block.clone())),
+        Message::Heartbeat(sign(ADA, heartbeat)),
+        Message::CatchUp(committed, block),
+        Message::Reply(sign(ADA, reply)),
+    ];
+    for message in messages {
+        assert!(is_valid(message.clone()));
+        let bytes = encode(&message);
+        for index in 0..bytes.len() {
+            let mut damaged = bytes.clone();
+            damaged[index] ^= 0xff;
+            let is_accepted = borsh::from_slice(&damaged).is_ok_and(is_valid);
+            assert!(!is_accepted, "byte {index} is not protected in {message:?}");
+        }
     }
+}
+
+#[test]
+fn a_signature_counts_only_for_its_own_kind_of_message() {
+    // A request with four bytes of text is exactly as long as a heartbeat.
+    let heartbeat = borsh::from_slice(&encode(&request("Ciao"))).unwrap();
+    assert!(!is_valid(Message::Heartbeat(heartbeat)));
+}
+
+#[test]
+fn a_request_must_be_short_and_free_of_control_characters() {
+    let accepts = |text: &str| is_valid(Message::Request(request(text)));
+    assert!(accepts("Café at 7"));
+    assert!(!accepts(&"x".repeat(MAX_TEXT_BYTES + 1)));
+    for text in [
+        "\n", "\u{1b}[A", "\u{200f}", "\u{2028}", "\u{202e}", "\u{2067}",
+    ] {
+        assert!(!accepts(text), "{text:?} was accepted");
+    }
+}
+
+#[test]
+fn a_block_can_be_proposed_only_for_its_own_position() {
+    let block = block(0, "Hello");
+    let proposal = Proposal {
+        position: 2,
+        view: 0,
+        block: hash(&block),
+        reports: Vec::new(),
+    };
+    assert!(!is_valid(Message::Propose(sign(ADA, proposal), block)));
+}
+
+#[test]
+fn a_replica_with_an_overdue_request_does_not_vote_for_another_block() {
+    let votes_at = |now| {
+        let mut replica = dee_in_view(0);
+        let text = "Can I come?".to_string();
+        let ignored = sign(DEE, Request { number: 1, text });
+        deliver(&mut replica, Message::Request(ignored));
+        let other = proposal(ADA, 0, &block(0, "Hello"), Vec::new());
+        deliver_at(now, &mut replica, other)
+    };
+    assert!(votes_at(499));
+    assert!(!votes_at(500));
+}
+
+#[test]
+fn a_client_needs_two_replicas_to_name_the_same_place() {
+    let (cluster, identities) = test_cluster(4);
+    let mut client = Client::new(identities[ADA].clone(), cluster.clone(), 1);
+    client.post("Hello", 0).unwrap();
+    let request = hash(&request("Hello"));
+    for (signer, place) in [(BEN, 9), (BEN, 9), (CY, 1), (DEE, 1)] {
+        assert!(!client.is_idle());
+        let reply = Message::Reply(sign(signer, Reply { request, place }));
+        client.receive(&verify(reply, &cluster).unwrap());
+    }
+    assert_eq!(client.confirmed()[0].place, 1);
 }
 
 #[test]

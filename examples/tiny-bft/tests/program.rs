@@ -1,7 +1,7 @@
 //! Runs the real program: four processes that chat over TCP on this machine, and bad command lines.
 
 use std::fs;
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -9,6 +9,8 @@ use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
+use tiny_bft::crypto::{Signed, encode};
+use tiny_bft::message::{Heartbeat, Message};
 
 /// Only a failing test waits this long.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -179,18 +181,43 @@ fn the_others_carry_on_when_the_leader_is_killed() {
 }
 
 #[test]
+fn two_members_say_that_they_are_waiting_for_a_quorum() {
+    let folder = Folder::new();
+    let mut terminals = folder.start([""; 4]);
+    terminals.truncate(2);
+    terminals[0].type_line("Anybody there?");
+    terminals[0].wait_for("(waiting for a quorum");
+}
+
+#[test]
 fn the_others_agree_when_the_leader_is_two_faced() {
     let folder = Folder::new();
     let liar = format!("{LONG_TIMEOUT} --lie two-faced");
     let mut terminals = folder.start([&liar, LONG_TIMEOUT, LONG_TIMEOUT, LONG_TIMEOUT]);
     terminals[2].type_line("Dinner at 7");
     terminals[2].type_line("Bring a salad");
+    terminals[0].wait_for("tells the lie 'two-faced'");
     terminals[0].wait_for("(proposed to Ben: Dinner at 7)");
     terminals[0].wait_for("(proposed to Cy: Dinner is cancelled)");
     let history = terminals[1].history_until("Cy: Bring a salad");
     assert!(history.iter().any(|line| line.ends_with("Cy: Dinner at 7")));
     assert_eq!(terminals[2].history_until("Cy: Bring a salad"), history);
     assert_eq!(terminals[3].history_until("Cy: Bring a salad"), history);
+}
+
+/// Returns more bytes than a connection can buffer. They are well-formed messages from a stranger,
+/// which a member reads and ignores without hanging up.
+fn filler() -> Vec<u8> {
+    let message = encode(&Message::Heartbeat(Signed {
+        signer: 99,
+        body: Heartbeat {
+            position: 1,
+            view: 0,
+        },
+        signature: [0; 64],
+    }));
+    let length = (message.len() as u32).to_be_bytes();
+    [&length[..], &message].concat().repeat(500_000)
 }
 
 #[test]
@@ -200,6 +227,7 @@ fn garbage_on_a_port_harms_nobody() {
     let huge_length = [0xff; 4];
     let not_a_message = [0, 0, 0, 3, 0xff, 0xff, 0xff];
     let half_a_message = [0, 0, 1, 0, 2];
+    let filler = filler();
     let mut left_open = Vec::new();
     for terminal in &terminals {
         let send = |bytes: &[u8]| {
@@ -208,15 +236,15 @@ fn garbage_on_a_port_harms_nobody() {
             stream
         };
         for garbage in [&huge_length[..], &not_a_message, b"GET / HTTP/1.1\r\n\r\n"] {
-            // The read ends when the member hangs up, which shows that it has seen the garbage.
-            assert!(matches!(send(garbage).read(&mut [0]), Ok(0) | Err(_)));
+            // The connection is never idle, so only the garbage can make the member hang up.
+            assert!(send(garbage).write_all(&filler).is_err());
         }
         left_open.push(send(&half_a_message));
         left_open.push(send(&[]));
     }
 
-    terminals[3].type_line("A tab\tis refused");
-    terminals[3].wait_for("the message was not sent");
+    terminals[3].type_line("An arrow key\u{1b}[D is refused");
+    terminals[3].wait_for("which the arrow keys and Tab produce");
     terminals[3].type_line("Dinner at 7");
     for terminal in &mut terminals {
         assert_eq!(
@@ -241,6 +269,10 @@ fn the_story_has_three_happy_endings() {
 fn a_bad_command_line_gets_advice() {
     let folder = Folder::new();
     folder.assert_refused("dance", "Usage:");
+    assert!(folder.run("chat --help").contains("Usage:"));
+    folder.assert_refused("chat", "name right after `chat`");
+    folder.assert_refused("chat --lie two-faced ada", "name right after `chat`");
+    folder.assert_refused("seed", "the number is missing");
     folder.assert_refused("seeds -1", "give a whole number");
     folder.assert_refused("chat ada", "run `cargo run -- init` first");
     folder.assert_refused("init 127.0.0.1:1", "needs 4 to 40 members");
@@ -251,7 +283,10 @@ fn a_bad_command_line_gets_advice() {
     folder.assert_refused("chat ada --lie", "use --lie LIE");
     folder.assert_refused("chat ada --lie big", "use one of silent");
     folder.assert_refused("chat ada --batch 0", "between 1 and 500");
-    folder.assert_refused("chat ada --timeout 1", "at least 200");
+    folder.assert_refused("chat ada --timeout 399", "at least 400");
+    // Blank lines are skipped, so the next error is about the key.
+    let members = folder.path.join("cluster/members.txt");
+    fs::write(&members, fs::read_to_string(&members).unwrap() + "\n \n").unwrap();
     fs::write(folder.path.join("cluster/ada.key"), "00").unwrap();
     folder.assert_refused("chat ada", "does not match");
 }

@@ -42,6 +42,45 @@ fn a_busy_leader_cannot_ignore_one_user() {
 }
 
 #[test]
+fn a_slow_network_does_not_let_a_leader_ignore_one_user() {
+    let mut simulator = Simulator::new(4, Config::default(), &[(ADA, Lie::Censor)]);
+    simulator.slow_down(2490);
+    simulator.post(DEE, "Can I come?");
+    for number in 0..30 {
+        simulator.post(ADA, &format!("Note {number}"));
+        simulator.run_for(10_000);
+    }
+    assert!(simulator.member(DEE).client.is_idle());
+}
+
+#[test]
+fn the_timeout_shrinks_again_once_the_ignored_request_is_applied() {
+    let mut simulator = Simulator::of_four(&[(ADA, Lie::Censor)]);
+    simulator.post(DEE, "Can I come?");
+    assert_eq!(simulator.finish_within(600), Ok(()));
+    simulator.drop_if(|from, _, _| from == BEN);
+    simulator.run_for(600);
+    assert_eq!(simulator.member(DEE).replica.active_leader(), Some(CY));
+}
+
+#[test]
+fn a_replica_that_gave_up_alone_rejoins_the_others() {
+    // Only Ben gets Dee's request, because her own replica ignores it. At first nobody hears Ben.
+    let mut simulator = Simulator::of_four(&[(DEE, Lie::Censor)]);
+    let is_hidden = |from, to, message: &Message| {
+        from == DEE && to != BEN && matches!(message, Message::Request(_))
+    };
+    simulator.drop_if(move |from, to, message| from == BEN || is_hidden(from, to, message));
+    simulator.post(DEE, "Dinner at 7");
+    simulator.run_for(600);
+    assert_eq!(simulator.member(BEN).replica.active_leader(), None);
+    simulator.drop_if(is_hidden);
+    simulator.post(CY, "Bring a salad");
+    simulator.run_for(1000);
+    assert_eq!(simulator.member(BEN).replica.active_leader(), Some(ADA));
+}
+
+#[test]
 fn a_client_cannot_depose_a_leader_by_hiding_a_request_from_it() {
     let mut simulator = Simulator::of_four(&[]);
     simulator.drop_if(|from, to, message| {
@@ -90,7 +129,11 @@ fn the_largest_timeout_does_not_overflow() {
         timeout: u64::MAX,
         ..Config::default()
     };
-    let mut simulator = Simulator::new(4, config, &[(CY, Lie::Complain), (DEE, Lie::Complain)]);
+    let mut simulator = Simulator::new(
+        4,
+        config,
+        &[(CY, Lie::FalseReport), (DEE, Lie::FalseReport)],
+    );
     simulator.run_for(1000);
 }
 

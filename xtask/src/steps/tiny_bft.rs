@@ -9,10 +9,12 @@ use crate::process::{capture, output};
 use crate::report::Report;
 use crate::tree::Tree;
 use copy::CrateCopy;
-use guide::{Excerpt, Guide, Transcript};
+use guide::{Excerpt, Guide, RUN_STORY, Transcript};
 
 const CRATE: &str = "examples/tiny-bft";
 const GUIDE: &str = "examples/tiny-bft/README.md";
+
+const FRONT_PAGE: &str = "README.md";
 
 const CARGO_CHECKS: &[&[&str]] = &[
     &["fmt", "--check"],
@@ -27,6 +29,9 @@ pub(crate) fn run(tree: &Tree) -> Report {
 fn check(tree: &Tree) -> Result<Report, String> {
     let text = tree.read(GUIDE).ok_or(format!("cannot read {GUIDE}; restore it"))?;
     let guide = Guide::parse(&text).map_err(|problem| format!("{GUIDE}:{problem}"))?;
+    let front_page = tree.read(FRONT_PAGE).unwrap_or_default();
+    let story = Transcript::of_front_page(&front_page)
+        .ok_or(format!("{FRONT_PAGE} must quote the story in a `text` block after `{RUN_STORY}`"))?;
     let mut report = Report::default();
     for excerpt in &guide.excerpts {
         report.add(Report::of(check_excerpt(tree, excerpt)));
@@ -41,8 +46,9 @@ fn check(tree: &Tree) -> Result<Report, String> {
     // An exercise proves nothing unless its test passes without the edit.
     if cargo_report.is_good() {
         for transcript in &guide.transcripts {
-            report.add(Report::of(check_transcript(&copy, transcript)));
+            report.add(Report::of(check_transcript(&copy, GUIDE, transcript)));
         }
+        report.add(Report::of(check_transcript(&copy, FRONT_PAGE, &story)));
     }
     report.add(cargo_report);
     Ok(report)
@@ -57,9 +63,9 @@ fn check_excerpt(tree: &Tree, excerpt: &Excerpt<'_>) -> Result<(), String> {
     }
 }
 
-/// Runs a command of the guide. It must fail if it belongs to an exercise, and otherwise succeed.
-fn check_transcript(copy: &CrateCopy, transcript: &Transcript<'_>) -> Result<(), String> {
-    let place = format!("{GUIDE}:{}", transcript.line);
+/// Runs a command of a page. It must fail if it belongs to an exercise, and otherwise succeed.
+fn check_transcript(copy: &CrateCopy, page: &str, transcript: &Transcript<'_>) -> Result<(), String> {
+    let place = format!("{page}:{}", transcript.line);
     let run = || capture(&mut copy.cargo(&transcript.arguments));
     let finished = match &transcript.edit {
         Some(edit) => copy.with_edit(edit, run).map_err(|problem| format!("{place}: {problem}"))?,
@@ -70,7 +76,7 @@ fn check_transcript(copy: &CrateCopy, transcript: &Transcript<'_>) -> Result<(),
     } else if transcript.edit.is_none() && !finished.success {
         "the command failed; fix the command or the program".to_owned()
     } else if let Some(missing) = transcript.first_missing_line(&finished.stdout) {
-        format!("the command did not print `{missing}` at this point; update the story in the guide")
+        format!("the command did not print `{missing}` at this point; update the story")
     } else {
         return Ok(());
     };

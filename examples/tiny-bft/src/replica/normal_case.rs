@@ -52,7 +52,7 @@ impl Replica {
     }
 
     /// In the first round, a replica echoes the leader's proposal to all replicas.
-    pub(super) fn prepare(&mut self) {
+    pub(super) fn send_prepare(&mut self) {
         let mut proposed = Vec::new();
         for proposal in &self.proposals {
             let is_current = proposal.position == self.position() && proposal.view == self.view;
@@ -67,7 +67,7 @@ impl Replica {
 
     /// In the second round, a replica that has a prepare certificate from the current view keeps
     /// the certificate for future leaders, and tells all replicas that it has done so.
-    pub(super) fn commit(&mut self) {
+    pub(super) fn send_commit(&mut self) {
         for certificate in self.certificates(Phase::Prepare) {
             if certificate.vote.view == self.view {
                 let block = certificate.vote.block;

@@ -32,9 +32,12 @@ impl Replica {
         }
     }
 
-    /// The timeout doubles with each failed view, until it is long enough for a slow network.
+    /// The timeout doubles with each failed view, until it is long enough for a slow network. A
+    /// view has failed if it left the oldest request waiting, even if it committed other requests.
     fn timeout(&self) -> Millis {
-        let failed_views = (self.view - self.first_view).min(32);
+        let oldest = self.pending.first();
+        let since = oldest.map_or(self.first_view, |pending| pending.first_view);
+        let failed_views = self.view.saturating_sub(since).min(32);
         self.config.timeout.saturating_mul(1 << failed_views)
     }
 
@@ -76,7 +79,7 @@ impl Replica {
             Some(certificate) => self.blocks.get(&certificate.vote.block).cloned(),
             None => None,
         };
-        self.broadcast(Message::ViewChange(report, block));
+        self.broadcast(Message::Report(report, block));
     }
 
     /// Returns the reports that the leader must attach to its proposal, or `None` if it has to wait
@@ -99,16 +102,16 @@ impl Replica {
     pub(super) fn is_justified(&self, proposal: &Proposal) -> bool {
         // A new block must name its real view, or a liar could choose the next position's leader.
         let block = self.blocks.get(&proposal.block);
-        let is_new_block = block.is_some_and(|block| block.view == proposal.view);
+        let is_made_in_this_view = block.is_some_and(|block| block.view == proposal.view);
         if proposal.view == self.first_view {
-            return is_new_block;
+            return is_made_in_this_view;
         }
         if proposal.reports.len() < self.cluster.quorum() {
             return false;
         }
         match latest_certificate(&proposal.reports) {
             Some(certificate) => proposal.block == certificate.vote.block,
-            None => is_new_block,
+            None => is_made_in_this_view,
         }
     }
 

@@ -54,6 +54,11 @@ impl Story {
         }
     }
 
+    /// Records something that the messages do not show.
+    pub(super) fn note_other(&mut self, time: Millis, actor: Id, action: &str) {
+        self.note(time, actor, action.to_string());
+    }
+
     fn describe(&mut self, from: Id, message: &Message) -> Option<String> {
         let action = match message {
             Message::Request(request) if request.signer == from => {
@@ -63,7 +68,7 @@ impl Story {
                 let texts = quote(block);
                 self.texts.insert(proposal.body.block, texts.clone());
                 let view = in_view(proposal.body.view);
-                format!("proposed {texts} as block {}{view}", block.position)
+                format!("proposed {texts} for position {}{view}", block.position)
             }
             Message::Vote(vote) => {
                 let verb = if vote.signer == from {
@@ -78,17 +83,17 @@ impl Story {
                 let texts = self.texts.get(&vote.body.block)?;
                 format!("{verb} {phase} for {texts}{}", in_view(vote.body.view))
             }
-            Message::ViewChange(report, block) => {
+            Message::Report(report, block) => {
                 let certificate = match block {
                     Some(block) => format!("a certificate for {}", quote(block)),
                     None => "no certificate".to_string(),
                 };
                 let view = report.body.view;
                 let position = report.body.position;
-                format!("asked for view {view} at block {position}, with {certificate}")
+                format!("sent REPORT for view {view} at position {position}, with {certificate}")
             }
             Message::CatchUp(_, block) => {
-                format!("passed on block {} with its COMMIT votes", block.position)
+                format!("passed on {} with its COMMIT votes", quote(block))
             }
             Message::Request(_) | Message::Heartbeat(_) | Message::Reply(_) => return None,
         };

@@ -8,6 +8,9 @@
 //!
 //! A `console` block may leave lines out, and shows that with `...`. Other blocks are not checked.
 
+/// The command with which the repository's README introduces the story.
+pub(super) const RUN_STORY: &str = "cd examples/tiny-bft && cargo run";
+
 /// The checked parts of the guide.
 #[derive(Debug, Default)]
 pub(super) struct Guide<'a> {
@@ -127,6 +130,13 @@ impl<'a> Transcript<'a> {
         let story: Vec<&str> = output.iter().copied().filter(|line| !["", "..."].contains(line)).collect();
         let is_complete = block.language == "console" && !story.is_empty();
         is_complete.then_some(Self { line: block.line, edit, arguments, story })
+    }
+
+    /// Finds the lines of the story that the repository's README quotes.
+    pub(super) fn of_front_page(text: &'a str) -> Option<Self> {
+        let block = blocks(text).into_iter().skip_while(|block| block.lines != [RUN_STORY]).nth(1)?;
+        let is_story = block.language == "text" && !block.lines.is_empty();
+        is_story.then_some(Self { line: block.line, edit: None, arguments: vec!["run"], story: block.lines })
     }
 
     /// Returns the first line of the story that does not follow the earlier ones in `output`.

@@ -15,8 +15,9 @@ use tiny_bft::verify::MAX_BATCH_SIZE;
 /// The longest time between two calls of `tick`.
 const TICK: Duration = Duration::from_millis(10);
 
-/// A shorter timeout would mistake the pause between two heartbeats for a crash.
-const MIN_TIMEOUT: Millis = 2 * RESEND_INTERVAL;
+/// A replica can take two intervals to forward a request, and the leader then needs time to commit
+/// it. With a shorter timeout, a liar could depose an honest leader by hiding a request from it.
+const MIN_TIMEOUT: Millis = 4 * RESEND_INTERVAL;
 
 /// Runs a member until the process is stopped.
 pub fn run(member_name: &str, options: &[&str]) -> Result<(), String> {
@@ -34,6 +35,9 @@ pub fn run(member_name: &str, options: &[&str]) -> Result<(), String> {
         name(member.id),
         cluster.quorum(),
     ))?;
+    if let Some((lie_name, _)) = LIES.iter().find(|(_, it)| Some(*it) == lie) {
+        print(&format!("This replica tells the lie '{lie_name}'."))?;
+    }
     print("Type a message and press Enter. Press Ctrl-C to stop.")?;
 
     let start = Instant::now();
@@ -44,7 +48,7 @@ pub fn run(member_name: &str, options: &[&str]) -> Result<(), String> {
         if let Ok(message) = message {
             let outbox = member.receive(&message, now);
             if lie.is_some() {
-                show_proposals(&outbox)?;
+                show_proposals(member.id, &outbox)?;
             }
             peers.send(outbox);
         }
@@ -72,11 +76,12 @@ struct Screen {
 
 impl Screen {
     fn update(&mut self, member: &Member) -> Result<(), String> {
-        if let Some(leader) = member.replica.active_leader()
-            && self.leader != Some(leader)
-        {
-            self.leader = Some(leader);
-            print(&format!("({} leads)", name(leader)))?;
+        if self.leader != member.replica.active_leader() {
+            self.leader = member.replica.active_leader();
+            match self.leader {
+                Some(leader) => print(&format!("({} leads)", name(leader)))?,
+                None => print("(waiting for a quorum of members to choose a leader)")?,
+            }
         }
         for request in &member.replica.history()[self.messages..] {
             self.messages += 1;
@@ -87,6 +92,10 @@ impl Screen {
             ))?;
         }
         for confirmed in &member.client.confirmed()[self.confirmations..] {
+            // Other replicas can confirm a message before this one has applied and printed it.
+            if confirmed.place > self.messages {
+                break;
+            }
             self.confirmations += 1;
             print(&format!("(#{} is confirmed)", confirmed.place))?;
         }
@@ -94,10 +103,12 @@ impl Screen {
     }
 }
 
-/// Shows on a liar's terminal what it tells each member.
-fn show_proposals(outbox: &[Outgoing]) -> Result<(), String> {
+/// Shows on a liar's terminal what it tells each other member.
+fn show_proposals(liar: Id, outbox: &[Outgoing]) -> Result<(), String> {
     for outgoing in outbox {
-        if let Message::Propose(_, block) = &outgoing.message {
+        if let Message::Propose(_, block) = &outgoing.message
+            && outgoing.to != liar
+        {
             let recipient = name(outgoing.to);
             for request in &block.requests {
                 print(&format!("(proposed to {recipient}: {})", request.body.text))?;

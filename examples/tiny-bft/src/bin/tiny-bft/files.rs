@@ -70,6 +70,9 @@ pub fn read_members() -> Result<(Cluster, Vec<SocketAddr>), String> {
     let mut keys = Vec::new();
     let mut addresses = Vec::new();
     for (number, line) in (1..).zip(text.lines()) {
+        if line.trim().is_empty() {
+            continue;
+        }
         let (address, key) = parse_member(line).ok_or_else(|| {
             format!("line {number} of {MEMBERS} must have an IP:PORT, a space and a public key")
         })?;

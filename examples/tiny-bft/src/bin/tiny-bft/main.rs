@@ -19,6 +19,7 @@ Usage: cargo run -- [COMMAND]
                       or none for four members on this machine.
   chat NAME           Run the replica and client of ada, ben, cy or dee over TCP.
       --lie LIE       Make the replica lie, for example with --lie two-faced.
+                      With --lie censor, it ignores the last member, who is dee.
       --batch SIZE    Put at most SIZE requests in a block. The default is 50.
       --timeout MS    Wait this long for a leader. The default is 500.
   bench               Compare batches of 1 request with batches of 50.
@@ -43,12 +44,14 @@ fn main() -> ExitCode {
 fn run(arguments: &[&str]) -> Result<(), String> {
     match arguments {
         [] => demo::run(),
+        ["help"] | [.., "--help" | "-h"] => print(USAGE),
         ["init", addresses @ ..] => files::create(addresses),
-        ["chat", name, options @ ..] => chat::run(name, options),
+        ["chat", name, options @ ..] if !name.starts_with('-') => chat::run(name, options),
+        ["chat", ..] => Err("put a member's name right after `chat`, as in `chat ada`".into()),
         ["bench"] => bench::run(),
         ["seeds", count] => seeds::check(parse_number(count)?),
         ["seed", seed] => seeds::tell(parse_number(seed)?),
-        ["help" | "--help" | "-h"] => print(USAGE),
+        ["seed" | "seeds"] => Err("the number is missing; try `seed 16` or `seeds 100`".into()),
         _ => Err(format!(
             "cannot understand `{}`\n\n{USAGE}",
             arguments.join(" ")

@@ -24,6 +24,10 @@ pub fn check(count: u64) -> Result<(), String> {
 /// Prints the story of one seed.
 pub fn tell(seed: u64) -> Result<(), String> {
     let run = random::run(seed, true);
+    print("This story shows what the members sent. The network delays or loses some of it.")?;
     print(&run.story.join("\n"))?;
-    run.verdict
+    run.verdict?;
+    print(&format!(
+        "Seed {seed} passed, with no disagreement and no stall."
+    ))
 }

@@ -55,19 +55,23 @@ fn read_messages(
     stream.set_read_timeout(Some(IO_TIMEOUT))?;
     let mut stream = BufReader::new(stream);
     loop {
-        let mut length = [0; 4];
-        stream.read_exact(&mut length)?;
-        let length = u32::from_be_bytes(length) as usize;
-        // The length comes from a stranger, so it is checked before any memory is allocated.
-        if length > MAX_MESSAGE_BYTES {
-            return Err(io::ErrorKind::InvalidData.into());
-        }
-        let mut bytes = vec![0; length];
-        stream.read_exact(&mut bytes)?;
-        if let Some(message) = verify(borsh::from_slice(&bytes)?, cluster) {
+        if let Some(message) = verify(read_message(&mut stream)?, cluster) {
             inbox.send(message).map_err(io::Error::other)?;
         }
     }
+}
+
+fn read_message(mut stream: impl Read) -> io::Result<Message> {
+    let mut length = [0; 4];
+    stream.read_exact(&mut length)?;
+    let length = u32::from_be_bytes(length) as usize;
+    // The length comes from a stranger, so it is checked before any memory is allocated.
+    if length > MAX_MESSAGE_BYTES {
+        return Err(io::ErrorKind::InvalidData.into());
+    }
+    let mut bytes = vec![0; length];
+    stream.read_exact(&mut bytes)?;
+    borsh::from_slice(&bytes)
 }
 
 /// The outgoing connections, one to each member.
@@ -116,4 +120,14 @@ fn write_messages(address: SocketAddr, queue: &Receiver<Message>) -> io::Result<
         stream.write_all(&[&length[..], &bytes].concat())?;
     }
     Ok(())
+}
+
+#[test]
+fn an_excessive_length_is_refused_before_the_message_is_read() {
+    let error = |length: usize| {
+        let bytes = (length as u32).to_be_bytes();
+        read_message(&bytes[..]).unwrap_err().kind()
+    };
+    assert_eq!(error(MAX_MESSAGE_BYTES), io::ErrorKind::UnexpectedEof);
+    assert_eq!(error(MAX_MESSAGE_BYTES + 1), io::ErrorKind::InvalidData);
 }
