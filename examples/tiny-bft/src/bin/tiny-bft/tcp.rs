@@ -122,12 +122,17 @@ fn write_messages(address: SocketAddr, queue: &Receiver<Message>) -> io::Result<
     Ok(())
 }
 
-#[test]
-fn an_excessive_length_is_refused_before_the_message_is_read() {
-    let error = |length: usize| {
-        let bytes = (length as u32).to_be_bytes();
-        read_message(&bytes[..]).unwrap_err().kind()
-    };
-    assert_eq!(error(MAX_MESSAGE_BYTES), io::ErrorKind::UnexpectedEof);
-    assert_eq!(error(MAX_MESSAGE_BYTES + 1), io::ErrorKind::InvalidData);
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_excessive_length_is_refused_before_the_message_is_read() {
+        let error = |length: usize| {
+            let bytes = (length as u32).to_be_bytes();
+            read_message(&bytes[..]).unwrap_err().kind()
+        };
+        assert_eq!(error(MAX_MESSAGE_BYTES), io::ErrorKind::UnexpectedEof);
+        assert_eq!(error(MAX_MESSAGE_BYTES + 1), io::ErrorKind::InvalidData);
+    }
 }
