@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-CWPL0Xi8.js";
