@@ -8,7 +8,6 @@ use crate::http_probe::{get, livez};
 use crate::output::{Output, note};
 use clap::Args;
 use greeting::greet;
-use outvote_chat::demo_replacement;
 use outvote_crypto::shell::shell_word;
 use outvote_node::new_directory::NewDirectory;
 use outvote_operator::cluster_dir::{ClusterDir, ClusterSettings, FIRST_PORT, check_ports};
@@ -85,8 +84,9 @@ impl Demo {
                 listen_addr.http.port().checked_sub(u16::try_from(*id).ok()?)
             });
             let app = homes.first().map(|(_, home)| App::claim(home, self.app)).transpose()?;
-            demo_replacement::retain(self.home_dir.path(), &[]);
-            if let Err(reason) = home_dir.abandon() {
+            if let Err(reason) =
+                replacement::without_requests(&committee, self.home_dir.path(), || home_dir.abandon())
+            {
                 note(&format!("{reason}. The demo continues with its existing data"));
                 continue;
             }

@@ -84,6 +84,29 @@ fn a_replacement_survives_an_interruption_and_a_move_to_other_ports() {
 
 #[test]
 #[ignore = "slow"]
+fn a_replacement_continues_once_its_new_key_can_be_written() {
+    let demo = start_with_lobby();
+    demo.done(&["traitor", "3", "equivocate"]);
+    catch(&demo, 3, "one");
+    // The new key is written to this path after the old key has been set aside.
+    let home = outvote::NodeDir::new(demo.stage.path("demo/replica-3"));
+    let obstacle = home.consensus_key().with_extension("new");
+    fs::create_dir(&obstacle).unwrap();
+    let key = home.keys().unwrap().consensus.public_key();
+    outvote_chat::demo_replacement::request(&demo.stage.path("demo"), &key).unwrap();
+    let log = || fs::read_to_string(demo.stage.path("demo.log")).unwrap();
+    until("the failure is reported", PATIENCE, || {
+        log().contains("cannot give replica 3 new keys").then_some(())
+    });
+    assert!(!home.consensus_key().exists());
+
+    fs::remove_dir(obstacle).unwrap();
+    until_all_vote(&demo, 1);
+    until_is(&["one"], || history(&demo, "lobby"));
+}
+
+#[test]
+#[ignore = "slow"]
 fn replicas_without_a_running_demo_keep_their_caught_liar_out() {
     let stage = Stage::new(PROGRAM);
     stage.done(&["testnet", "--demo", "-o", "net", "--starting-port", &free_ports().to_string()]);

@@ -11,9 +11,13 @@ use crate::output::note;
 use outvote::{CommitteeFile, NodeDir, Operator};
 use outvote_chat::demo_replacement;
 use outvote_node::renewal;
-use outvote_types::{PublicKey, ReplicaId};
-use std::path::PathBuf;
+use outvote_types::{Committee, PublicKey, ReplicaId};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
+
+/// How long to wait before the next attempt, if the new keys could not be written.
+const RETRY_PAUSE: Duration = Duration::from_secs(5);
 
 /// Carries out the requests of [`demo_replacement`], one at a time. Each step follows from the
 /// files in the demo's directory, so a replacement also continues after a restart.
@@ -21,6 +25,8 @@ use tokio::task::JoinSet;
 pub(super) struct Replacements {
     /// The attempt to approve the change that is in progress, if there is one.
     approving: JoinSet<()>,
+    /// When writing the new keys last failed.
+    failed_at: Option<Instant>,
 }
 
 impl Replacements {
@@ -29,7 +35,8 @@ impl Replacements {
     pub(super) async fn advance(&mut self, home_dir: &HomeDir, replicas: &mut [ReplicaProcess]) {
         let directory = home_dir.path();
         self.approving.try_join_next();
-        if !self.approving.is_empty() || !demo_replacement::has_requests(directory) {
+        let is_pausing = self.failed_at.is_some_and(|failed_at| failed_at.elapsed() < RETRY_PAUSE);
+        if is_pausing || !self.approving.is_empty() || !demo_replacement::has_requests(directory) {
             return;
         }
         if let Err(failure) = self.try_advance(home_dir, replicas).await {
@@ -67,8 +74,33 @@ impl Replacements {
         note(&format!("replacing replica {id}, which can no longer vote, with a replica that has new keys"));
         stop(std::slice::from_mut(replica)).await;
         replica.expect_exit();
-        renew_keys(&home, &file, id.into())
+        // The old key may already be set aside, so the request must outlive a failure.
+        if let Err(failure) = renew_keys(&home, &file, id.into()) {
+            note(&format!("cannot give replica {id} new keys: {failure}. The demo will try again"));
+            self.failed_at = Some(Instant::now());
+        }
+        Ok(())
     }
+}
+
+/// Removes the requests, which would keep `reset` from deleting the demo's directory. Restores them
+/// if `reset` fails, because a replacement may be half done.
+pub(super) fn without_requests(
+    committee: &Committee,
+    directory: &Path,
+    reset: impl FnOnce() -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let keys = committee.members.iter().map(|member| &member.consensus_key);
+    let requested: Vec<&PublicKey> =
+        keys.filter(|key| demo_replacement::is_requested(directory, key)).collect();
+    demo_replacement::retain(directory, &[]);
+    reset().inspect_err(|_| {
+        for key in requested {
+            if let Err(error) = demo_replacement::request(directory, key) {
+                note(&format!("cannot write to {}: {error}", directory.display()));
+            }
+        }
+    })
 }
 
 fn consensus_key(home: &NodeDir) -> Option<PublicKey> {
