@@ -32,6 +32,8 @@ jobs:
         run: sudo apt-get update && sudo apt-get install --yes faketime strace
       - run: cargo test --release --locked --no-fail-fast
       - run: cargo xtask check --only slow
+      - run: cargo xtask check --only examples
+        if: runner.os == 'Linux'
 
   lint:
     runs-on: ubuntu-24.04

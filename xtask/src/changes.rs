@@ -19,6 +19,8 @@ const WEB_SOURCES: &[&str] = &["apps/chat/web/", "packages/", "package.json", "p
 const WEB_BUILD: &[&str] = &["apps/chat/dist/", "docs/"];
 /// The small PBFT, which is not a member of the workspace.
 const TINY_BFT: &[&str] = &["examples/tiny-bft/"];
+/// Only the laboratory compiles these sources of the program.
+const LABORATORY: &[&str] = &["crates/cli/src/commands/laboratory/"];
 
 /// The changed parts of a checkout.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,6 +45,8 @@ impl Changes {
                 changes.steps.insert("page");
             } else if is_below(TINY_BFT) {
                 changes.steps.insert("tiny-bft");
+            } else if is_below(LABORATORY) {
+                changes.add_package("outvote-laboratory");
             } else if let Some(package) = package_of(file, members) {
                 changes.add_package(package);
             }

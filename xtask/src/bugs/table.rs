@@ -19,7 +19,7 @@ pub struct Row {
     pub bug: &'static str,
     /// The test that must detect the bug.
     pub detector: Detector,
-    /// True if detection takes more than a few seconds. CI leaves such bugs to `cargo xtask bugs`.
+    /// True if detection takes more than a few seconds. `cargo xtask bugs --quick` omits it.
     pub is_slow: bool,
 }
 

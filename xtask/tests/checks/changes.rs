@@ -25,6 +25,7 @@ fn a_file_selects_its_innermost_package_and_the_package_that_tests_it() {
     assert_eq!(packages("apps/chat/src/lib.rs"), ["outvote-chat"]);
     assert_eq!(packages("crates/client-dir/src/lib.rs"), ["outvote-client-dir"]);
     assert_eq!(packages("apps/chat/terminal/src/lib.rs"), ["outvote-chat-terminal", "outvote-cli"]);
+    assert_eq!(packages("crates/cli/src/commands/laboratory/sim.rs"), ["outvote-laboratory"]);
     assert_eq!(packages("apps/chat/web/src/main.ts"), [""; 0]);
 }
 
