@@ -30,6 +30,7 @@ pub(crate) const ROOM_SEEDS: &str = "1000";
 pub(crate) fn rooms(tree: &Tree, seeds: &str) -> io::Result<bool> {
     let mut tests = cargo(tree, &["test", "--release", "--features", "outvote-chat/injected-bugs"]);
     tests.args(packages::product()).args(["--test", "app", "--"]);
-    tests.args(["rules::sealed::model", "rules::injected_bugs", "--include-ignored", "--nocapture"]);
+    tests.args(["rules::sealed::model", "rules::injected_bugs", "disabling_any_device_list_rule"]);
+    tests.args(["--include-ignored", "--nocapture"]);
     succeeds(tests.env("OUTVOTE_ROOM_SEEDS", seeds))
 }

@@ -279,6 +279,9 @@ impl World {
             ChatOperation::CreateTicket { .. } => self.count("link"),
             ChatOperation::Invite { .. } => return Err("somebody came in without a signature".into()),
             ChatOperation::Leave { .. } => self.go(&sent.person),
+            // A ban that has expired on its way removes nobody. The clock is already one tick past
+            // the ban's block.
+            ChatOperation::Restrict { until, .. } if until < self.town.sandbox.context.time => {}
             ChatOperation::Remove { member: person, .. } | ChatOperation::Restrict { person, .. } => {
                 self.go(&person);
             }
