@@ -122,6 +122,13 @@ fn program(sibling_executable: PathBuf) -> Result<Command, Failure> {
         ))
     })?;
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    // `cargo run` describes this package in these variables. The build script of `ring` watches
+    // them, so passing them on would rebuild the engine.
+    for name in std::env::vars_os().filter_map(|(name, _)| name.into_string().ok()) {
+        if name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") || name == "OUT_DIR" {
+            command.env_remove(name);
+        }
+    }
     command.arg("run").arg("--manifest-path").arg(&manifest);
     // This feature lets Cargo reuse the engine that it built for this program.
     command.args(["--features", "workspace-hack"]);
