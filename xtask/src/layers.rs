@@ -101,13 +101,13 @@ pub(crate) const TABLE: &[Row] = &[
     row(REPLICA, &[PROTOCOL, CRYPTO, TYPES])
         .never(&[STORAGE, TRANSPORT, LEDGER, NODE, "tokio", "redb", "rustls"]),
     row(APPLICATION, &[TYPES]).only_external(&["serde"]),
-    row(LEDGER, &[TYPES, APPLICATION]).never(&[PROTOCOL, CRYPTO, "tokio"]),
+    row(LEDGER, &[TYPES, APPLICATION, ADMISSION]).never(&[PROTOCOL, CRYPTO, "tokio"]),
     row(SESSION, &[TYPES, CRYPTO]).never(&[PROTOCOL, "tokio"]),
     row(MEMBERSHIP, &[TYPES, CRYPTO, LEDGER, SESSION])
         .only_external(&["serde", "serde_json", "thiserror"])
         .never(&[PROTOCOL, STORAGE, TRANSPORT, "tokio"]),
     // It takes only a cache from the utilities, which it never iterates.
-    row(ADMISSION, &[TYPES, APPLICATION, UTIL]).only_external(&[]).never(&[PROTOCOL, CRYPTO, "tokio"]),
+    row(ADMISSION, &[TYPES, APPLICATION, UTIL]).only_external(&["borsh"]).never(&[PROTOCOL, CRYPTO, "tokio"]),
     row(ADVERSARY, &[REPLICA, CRYPTO, TYPES]).never(&[STORAGE, TRANSPORT, NODE, "tokio"]),
     // Clients need the names of the files too, so it must stay small.
     row(DIRECTORY, &[]).only_external(&[]),
@@ -129,8 +129,11 @@ pub(crate) const TABLE: &[Row] = &[
         ],
     )
     .never(&[SIM]),
-    row(SIM, &[REPLICA, PROTOCOL, LEDGER, SESSION, MEMBERSHIP, ADVERSARY, CRYPTO, STORAGE, WAL, TYPES])
-        .never(&["tokio", NODE, TRANSPORT]),
+    row(
+        SIM,
+        &[ADMISSION, REPLICA, PROTOCOL, LEDGER, SESSION, MEMBERSHIP, ADVERSARY, CRYPTO, STORAGE, WAL, TYPES],
+    )
+    .never(&["tokio", NODE, TRANSPORT]),
     // It serves any application, and reaches the other replicas only as a client.
     row(GATEWAY, &[UTIL, TYPES, CRYPTO, SESSION, CLIENT, NODE]).never(&[SIM, CHAT_CORE]),
     // Clients share the chat's formats with replicas, so they must not bring in the server.

@@ -2,16 +2,16 @@
 
 mod copies;
 
-use crate::budgets::{BLOCK_BYTES, Budgets};
+use crate::budgets::Budgets;
 use crate::connections::{ConnectionId, Connections};
-use crate::facts::{Busy, Candidate, Executed, Fate, Standing};
+use crate::facts::{Busy, Candidate, Executed, Standing};
 use crate::policy::Policy;
 use crate::queue::{FlowKey, Lane, Place, Queue, Waiting};
 use crate::raw_request::RawRequest;
 use crate::sessions::{Session, Sessions};
 use crate::space::is_large;
 use crate::window::{Load, Reserved, Start, Window};
-use outvote_types::{Digest, Instant, Nonce, PublicKey};
+use outvote_types::{Digest, Instant, Nonce, PublicKey, WallTime};
 use std::collections::BTreeMap;
 
 /// A newcomer's request has normal priority if it is at most this far beyond the last executed one.
@@ -301,7 +301,7 @@ impl Admission {
     /// Returns true if [`on_verified`](Self::on_verified) should get this request's [`Standing`].
     #[must_use]
     pub fn needs_standing(&self, request: &Candidate) -> bool {
-        self.budgets.needs_standing(&request.author) || !self.has_executed(&request.session)
+        self.budgets.needs_standing(request) || !self.has_executed(&request.session)
     }
 
     /// Returns true if this replica remembers an executed request of this session.
@@ -383,19 +383,18 @@ impl Admission {
         self.connections.release(id, reserved.memory_bytes);
     }
 
-    /// Records a block's results, before they are sent to clients. The block was proposed at
-    /// `proposed_at`, which is long ago if the replica is catching up.
-    pub fn on_executed(&mut self, now: Instant, proposed_at: Instant, requests: &[Executed]) {
-        let count = requests.len() as u64;
-        self.window.on_executed(now, count);
+    /// Records the results of a block with this agreed time, before they are sent to clients.
+    pub fn on_executed(&mut self, now: Instant, agreed_time: WallTime, requests: &[Executed]) {
+        self.window.on_executed(now, requests.len() as u64);
+        self.budgets.note_agreed_time(now, agreed_time);
         for executed in requests {
             let Candidate { session: key, nonce, .. } = executed.request;
-            self.budgets.settle(proposed_at, executed, BLOCK_BYTES / count);
+            self.budgets.on_executed(now, executed);
             if let Some(signature) = &executed.signature {
                 self.drop_copies(now, (key, nonce, signature), true);
             }
             // The highest nonce is invalid, and is rejected whatever the session's history.
-            if matches!(executed.fate, Fate::Early | Fate::Late | Fate::Tick) || nonce.0 == u64::MAX {
+            if !executed.fate.is_final() || nonce.0 == u64::MAX {
                 continue;
             }
             let mut session = self.sessions.get(&key);

@@ -1,70 +1,31 @@
-//! Limits the disk space that rejected requests take (P17).
+//! Decides whether a request's payer can afford it (P17).
 //!
-//! Every replica charges every executed block, whichever replica admitted its requests. An attacker
-//! therefore gains little by trying all replicas.
+//! The ledger charges every executed block, whichever replica admitted its requests (`debts`). This
+//! module works on a copy of those debts, and adds the requests that are still in progress.
 
+use crate::allowance::Allowance;
 use crate::facts::{Busy, Candidate, Executed, Fate, Standing};
+use crate::payer::{Debt, Payer};
+use crate::reservations::Reservations;
+use crate::scarce_space::ScarceSpace;
 use outvote_application::Account;
-use outvote_types::{Digest, Instant, Nonce, PublicKey};
+use outvote_types::checkpoint::FIRST_TICK_NONCE;
+use outvote_types::disk_budget::{QUERY_BYTES, stored_bytes};
+use outvote_types::limits::NONCE_WINDOW;
+use outvote_types::{Digest, Instant, Nonce, PublicKey, WallTime};
 use outvote_util::bounds::RecentMap;
-use std::collections::BTreeMap;
 
-const MIB: u64 = 1 << 20;
-const DAY_US: u64 = 86_400_000_000;
-/// A byte takes this many on disk: one in the log, and up to two in the database's pages.
-const DISK_FACTOR: u64 = 3;
-/// The disk space of an operation's result, index entries and session, and of a block's votes.
-const OPERATION_BYTES: u64 = 768;
-pub(crate) const BLOCK_BYTES: u64 = 6_144;
-/// The strangers' burst in an application that knows its users. Elsewhere, every honest user begins
-/// as a stranger, so the burst is larger.
-const STRICT_BURST_BYTES: u64 = 4 * MIB;
-/// The minimum number of authors, accounts and unsettled requests remembered.
-const REMEMBERED: usize = 32_768;
-/// A reservation whose request was lost ends after this time.
-const RESERVATION_US: u64 = 5_000_000;
-/// When to retry if the obstacle is a request in progress, and if it is a nearly full disk.
-const RETRY_SOON_MS: u32 = 50;
-const RETRY_DISK_MS: u32 = 1_000;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Payer {
-    Strangers,
-    /// An account's requests that were committed twice or out of order. Anybody can replay those,
-    /// so they must not delay the account's next request.
-    MisnumberedNamed(Digest),
-    MisnumberedKey(PublicKey),
-    /// Writes that are admitted near a full disk, because a deletion waits behind them.
-    BeforeDeletions,
-    Named(Digest),
-    Key(PublicKey),
-}
-
-impl Payer {
-    const fn misnumbered(self) -> Self {
-        match self {
-            Self::Named(name) => Self::MisnumberedNamed(name),
-            Self::Key(key) => Self::MisnumberedKey(key),
-            shared => shared,
-        }
-    }
-
-    /// Returns the burst and the daily allowance, in bytes.
-    const fn budget(self) -> (u64, u64) {
-        match self {
-            Self::Strangers => (32 * MIB, 16 * MIB),
-            Self::BeforeDeletions => (8 * MIB, 16 * MIB),
-            Self::MisnumberedNamed(_) | Self::Named(_) => (64 * MIB, 256 * MIB),
-            // Some applications reject commands routinely, such as attempts to take a lock.
-            Self::MisnumberedKey(_) | Self::Key(_) => (256 * MIB, 16_384 * MIB),
-        }
-    }
-
-    /// Returns the time in which the allowance pays for `bytes`.
-    const fn time_us(self, bytes: u64) -> u64 {
-        bytes.saturating_mul(DAY_US / self.budget().1)
-    }
-}
+/// The minimum number of authors, accounts and requests remembered.
+pub(crate) const REMEMBERED: usize = 32_768;
+/// When to retry if the obstacle is a request in progress.
+const RETRY_SOON: Busy = Busy { retry_after_ms: 50 };
+/// The answer to a client that replays a replica's tick.
+const RETRY_NEVER: Busy = Busy { retry_after_ms: u32::MAX };
+/// The application is asked again about a named account's request that may cost more than this. A
+/// user who has just been removed can then send little before the replica notices.
+const UNCHECKED_BYTES_MAX: u64 = 48 << 10;
+/// P26: the payer under which requests that have passed a trial are reserved. Nobody has this key.
+const TRIALS: Payer = Payer::Key(PublicKey([0; 32]));
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Author {
@@ -76,28 +37,23 @@ struct Author {
 
 impl Author {
     const fn payer(&self, key: PublicKey) -> Payer {
-        match self.account {
-            Account::Named(name) => Payer::Named(name),
-            Account::Author if self.has_succeeded => Payer::Key(key),
-            _ => Payer::Strangers,
-        }
+        Payer::of(key, self.account, self.has_succeeded)
     }
 }
 
 #[derive(Debug)]
 pub(crate) struct Budgets {
     authors: RecentMap<PublicKey, Author>,
-    /// The time by which each payer's waste is paid for. The strangers' is never forgotten.
-    paid_at: RecentMap<Payer, Instant>,
-    strangers_paid_at: Instant,
-    /// The cost and the time of the strangers' requests that are admitted and not yet executed.
-    reservations: BTreeMap<(PublicKey, Nonce), (u64, Instant)>,
-    reserved_bytes: u64,
-    swept_at: Instant,
-    /// The charges for early requests, which are settled when those requests are applied.
-    unsettled: RecentMap<(PublicKey, Nonce), (Payer, u64)>,
-    /// The highest nonce with which each session has read or deleted near a full disk.
-    deletions: RecentMap<PublicKey, Nonce>,
+    /// The time by which each payer's debt is paid. The ledger repeats a forgotten entry.
+    paid_at: RecentMap<Payer, WallTime>,
+    /// The latest agreed time, and when this replica learned of it.
+    agreed: (WallTime, Instant),
+    reservations: Reservations,
+    /// The requests that were committed without a final result, and that anybody could send again.
+    unfinished: RecentMap<(PublicKey, Nonce)>,
+    /// P26: pays for the requests that have passed a trial, and have then not succeeded.
+    trials: Allowance,
+    scarce_space: ScarceSpace,
     /// True once the application has called anybody a stranger.
     is_strict: bool,
     /// The key with which this replica submits its approvals of new rules (E17).
@@ -105,56 +61,71 @@ pub(crate) struct Budgets {
     pub(crate) is_disk_nearly_full: bool,
 }
 
-const fn cost(request: &Candidate) -> u64 {
-    request.bytes as u64 * DISK_FACTOR + request.operations as u64 * OPERATION_BYTES
-}
-
-const fn strangers_burst(is_strict: bool) -> u64 {
-    if is_strict { STRICT_BURST_BYTES } else { Payer::Strangers.budget().0 }
-}
-
 impl Budgets {
     pub(crate) fn new() -> Self {
         Self {
             authors: RecentMap::new(REMEMBERED),
             paid_at: RecentMap::new(REMEMBERED),
-            strangers_paid_at: Instant(0),
-            reservations: BTreeMap::new(),
-            reserved_bytes: 0,
-            swept_at: Instant(0),
-            unsettled: RecentMap::new(REMEMBERED),
-            deletions: RecentMap::new(REMEMBERED),
+            agreed: (WallTime(0), Instant(0)),
+            reservations: Reservations::default(),
+            unfinished: RecentMap::new(REMEMBERED),
+            trials: Allowance::default(),
+            scarce_space: ScarceSpace::new(),
             is_strict: false,
             own_key: None,
             is_disk_nearly_full: false,
         }
     }
 
+    /// P18: follows the agreed time. Between blocks, it advances with the monotonic clock.
+    pub(crate) fn note_agreed_time(&mut self, now: Instant, agreed: WallTime) {
+        if agreed > self.agreed.0 {
+            self.agreed = (agreed, now);
+        }
+    }
+
+    /// Returns what is left of a payer's burst, or the time until anything is left.
+    fn rest_bytes(&self, now: Instant, payer: Payer, is_strict: bool) -> Result<u64, Busy> {
+        let agreed_now = self.agreed.0.plus(now.since(self.agreed.1));
+        let paid_at = self.paid_at.get(&payer).copied().unwrap_or_default();
+        let owed = payer.owed_bytes(paid_at, agreed_now);
+        let burst = payer.burst_bytes(is_strict);
+        burst.checked_sub(owed).ok_or_else(|| {
+            let wait_ms = u32::try_from(payer.time_us(owed - burst) / 1_000).unwrap_or(u32::MAX);
+            Busy { retry_after_ms: wait_ms.max(RETRY_SOON.retry_after_ms) }
+        })
+    }
+
     fn author(&self, key: &PublicKey) -> Author {
         self.authors.get(key).copied().unwrap_or_default()
     }
 
-    /// A stranger is always looked up, because its next command may carry an invitation.
-    pub(crate) fn needs_standing(&self, key: &PublicKey) -> bool {
-        let author = self.author(key);
-        self.is_disk_nearly_full || !author.is_current || author.payer(*key) == Payer::Strangers
+    /// An author without a success is always looked up, because its account may depend on whether
+    /// the command carries an invitation.
+    pub(crate) fn needs_standing(&self, request: &Candidate) -> bool {
+        let author = self.author(&request.author);
+        let payer = author.payer(request.author);
+        let is_costly = request.has_query || request.stored_bytes() > UNCHECKED_BYTES_MAX;
+        self.is_disk_nearly_full
+            || !(author.is_current && author.has_succeeded)
+            || payer == Payer::Strangers
+            || (is_costly && matches!(payer, Payer::Named(_)))
+            || request.nonce >= FIRST_TICK_NONCE
     }
 
     pub(crate) fn are_strangers_limited(&self, now: Instant) -> bool {
-        self.strangers_paid_at.since(now) > Payer::Strangers.time_us(STRICT_BURST_BYTES / 4)
+        let burst = Payer::Strangers.burst_bytes(true);
+        !self.rest_bytes(now, Payer::Strangers, true).is_ok_and(|rest| rest >= burst / 4 * 3)
     }
 
-    fn paid_at(&self, payer: Payer) -> Instant {
-        match payer {
-            Payer::Strangers => self.strangers_paid_at,
-            _ => self.paid_at.get(&payer).copied().unwrap_or_default(),
-        }
-    }
-
-    fn set_paid_at(&mut self, payer: Payer, at: Instant) {
-        match payer {
-            Payer::Strangers => self.strangers_paid_at = at,
-            _ => self.paid_at.insert(payer, at),
+    /// Takes over what the ledger knows. A debt that is already known is at least as recent.
+    fn learn(&mut self, now: Instant, standing: &Standing) {
+        self.is_strict |= standing.is_strict || standing.account == Account::Stranger;
+        self.note_agreed_time(now, standing.agreed_time);
+        for Debt { payer, paid_at } in standing.debts.into_iter().flatten() {
+            if self.paid_at.renew(&payer).is_none() {
+                self.paid_at.insert(payer, paid_at);
+            }
         }
     }
 
@@ -170,25 +141,39 @@ impl Budgets {
         if self.own_key == Some(request.session) {
             return Ok(None);
         }
+        // P20: a replica pays for its own ticks, so a client must not be able to add them.
+        if request.nonce >= FIRST_TICK_NONCE && standing.is_none_or(|standing| standing.is_tick) {
+            return Err(RETRY_NEVER);
+        }
         let mut author = self.author(&request.author);
-        if let Some(Standing { account, has_succeeded, .. }) = standing {
-            self.is_strict |= account == Account::Stranger;
-            author =
-                Author { account, is_current: true, has_succeeded: has_succeeded || author.has_succeeded };
+        if let Some(standing) = &standing {
+            self.learn(now, standing);
+            let has_succeeded = standing.has_succeeded || author.has_succeeded;
+            author = Author { account: standing.account, is_current: true, has_succeeded };
         }
         let has_account = author.payer(request.author) != Payer::Strangers;
-        let payer = self.note_sender(request, standing).unwrap_or(author.payer(request.author));
-        let lead = request.nonce.0.saturating_sub(executed.0);
+        let payer = standing.and_then(|standing| standing.sender());
+        let payer = payer.unwrap_or(author.payer(request.author));
         if self.is_disk_nearly_full {
-            self.check_disk(now, request, standing, payer)?;
+            let may_write = payer != Payer::Strangers || !self.is_strict;
+            self.scarce_space.admit(now, request, standing, may_write, self.are_queries_free(payer))?;
         }
-        let decision = if payer == Payer::Strangers {
-            let burst = strangers_burst(self.is_strict || standing.is_none());
-            self.check(now, payer, burst).and_then(|()| self.reserve(now, request, burst, lead > 1))
-        } else {
-            let (second, burst) = (if lead == 1 { payer } else { payer.misnumbered() }, payer.budget().0);
-            self.check(now, payer, burst).and(self.check(now, second, burst))
-        };
+        let is_strict = self.is_strict || standing.is_none();
+        let mut decision = self.check(now, request, payer, executed, is_strict);
+        // P26: the ledger charges the strangers if the request fails after all.
+        if decision.is_err()
+            && payer == Payer::Strangers
+            && standing.is_some_and(|standing| standing.has_passed_trial)
+            && self.reservations.try_add(
+                now,
+                request,
+                TRIALS,
+                request.stored_bytes(),
+                self.trials.rest_bytes(now),
+            )
+        {
+            decision = Ok(());
+        }
         author.is_current &= decision.is_ok();
         // Unknown strangers are not recorded, so that they cannot evict the accounts.
         if (standing.is_some() || decision.is_err())
@@ -199,56 +184,57 @@ impl Budgets {
         decision.map(|()| if let Payer::Named(name) = payer { Some(name) } else { None })
     }
 
-    /// P27: returns the account of a user who sends a stranger's operation, and records it for the
-    /// charge.
-    fn note_sender(&mut self, request: &Candidate, standing: Option<Standing>) -> Option<Payer> {
-        let account @ Account::Named(name) = standing?.session_account? else { return None };
-        let sender = Author { account, is_current: false, ..self.author(&request.session) };
-        self.authors.insert(request.session, sender);
-        Some(Payer::Named(name))
+    const fn are_queries_free(&self, payer: Payer) -> bool {
+        !self.is_strict && !matches!(payer, Payer::Named(_))
     }
 
-    /// D29: admits reads and deletions. Requests execute in order, so a session's earlier writes
-    /// must pass too, or a user who has tried to write could never delete.
-    fn check_disk(
+    /// Checks every budget to which the ledger might charge the request.
+    fn check(
         &mut self,
         now: Instant,
         request: &Candidate,
-        standing: Option<Standing>,
         payer: Payer,
+        executed: Nonce,
+        is_strict: bool,
     ) -> Result<(), Busy> {
-        let awaited = self.deletions.get(&request.session).copied().unwrap_or_default();
-        if standing.is_some_and(|standing| standing.only_reads_or_deletes) {
-            self.deletions.insert(request.session, awaited.max(request.nonce));
+        let lead = request.nonce.since(executed);
+        let mut rest = self.rest_bytes(now, payer, is_strict)?;
+        if lead > 1 {
+            rest = rest.min(self.rest_bytes(now, payer.early(), is_strict)?);
+        }
+        let responses = if request.has_query && !self.are_queries_free(payer) { QUERY_BYTES } else { 0 };
+        let bytes = stored_bytes(request.bytes, request.operations) + responses;
+        let may_be_replay = executed.since(request.nonce) >= NONCE_WINDOW
+            || (lead != 1 && self.unfinished.get(&(request.session, request.nonce)).is_some());
+        let (payer, rest) = if may_be_replay {
+            (Payer::Replays, self.rest_bytes(now, Payer::Replays, is_strict)?)
+        } else {
+            (payer, rest)
+        };
+        // An account is charged afterwards, unless a small request can have a large response.
+        if !payer.is_shared() && responses == 0 {
             return Ok(());
         }
-        let shared = Payer::BeforeDeletions;
-        if request.nonce >= awaited || (payer == Payer::Strangers && self.is_strict) {
-            return Err(Busy { retry_after_ms: RETRY_DISK_MS });
-        }
-        self.check(now, shared, shared.budget().0)?;
-        self.set_paid_at(
-            shared,
-            self.paid_at(shared).max(now).plus(shared.time_us(cost(request) + BLOCK_BYTES)),
-        );
-        Ok(())
+        // A request must fit into a shared budget, or a large one would lock out the small ones for
+        // hours. An early request must leave half of it for its predecessors.
+        let kept = if lead > 1 { payer.burst_bytes(is_strict) / 2 } else { 0 };
+        let is_reserved = self.reservations.try_add(now, request, payer, bytes, rest.saturating_sub(kept));
+        if is_reserved { Ok(()) } else { Err(RETRY_SOON) }
     }
 
     pub(crate) fn turns_away(&self, now: Instant, request: &Candidate, standing: &Standing) -> bool {
-        let is_stranger = match standing.account {
-            Account::Author => {
-                standing.executed == Nonce(0)
-                    && !standing.has_succeeded
-                    && !self.author(&request.author).has_succeeded
-            }
-            account => {
-                account == Account::Stranger && !matches!(standing.session_account, Some(Account::Named(_)))
-            }
-        };
-        let burst = strangers_burst(self.is_strict || standing.account == Account::Stranger);
+        let has_succeeded = standing.has_succeeded || self.author(&request.author).has_succeeded;
+        let is_stranger = Payer::of(request.author, standing.account, has_succeeded) == Payer::Strangers
+            && standing.sender().is_none()
+            // P26: an existing session may belong to a user whose success is not recorded.
+            && (standing.account != Account::Author || standing.executed == Nonce(0));
+        let is_strict = self.is_strict || standing.account == Account::Stranger;
         let is_early = request.nonce.since(standing.executed) > 1;
-        let rest = (if is_early { burst / 2 } else { burst }).saturating_sub(cost(request));
-        is_stranger && request.nonce > standing.executed && self.check(now, Payer::Strangers, rest).is_err()
+        let kept = if is_early { Payer::Strangers.burst_bytes(is_strict) / 2 } else { 0 };
+        let rest = self.rest_bytes(now, Payer::Strangers, is_strict);
+        is_stranger
+            && request.nonce > standing.executed
+            && !rest.is_ok_and(|rest| rest >= kept + request.stored_bytes())
     }
 
     pub(crate) fn account_of(&self, key: &PublicKey) -> Option<Digest> {
@@ -259,89 +245,32 @@ impl Budgets {
         }
     }
 
-    fn check(&self, now: Instant, payer: Payer, burst: u64) -> Result<(), Busy> {
-        match self.paid_at(payer).since(now).saturating_sub(payer.time_us(burst)) {
-            0 => Ok(()),
-            us => {
-                Err(Busy { retry_after_ms: u32::try_from(us / 1_000).unwrap_or(u32::MAX).max(RETRY_SOON_MS) })
-            }
-        }
-    }
-
-    /// A stranger's request must fit into the budget, or a large one would lock out the small ones
-    /// for hours. An early request must leave half of it for its predecessors.
-    fn reserve(&mut self, now: Instant, request: &Candidate, burst: u64, is_early: bool) -> Result<(), Busy> {
-        let name = (request.session, request.nonce);
-        let earlier = self.reservations.get(&name).map_or(0, |(bytes, _)| *bytes);
-        let (bytes, others) = (cost(request).max(earlier), self.reserved_bytes - earlier);
-        let needed = others + bytes + if is_early { burst / 2 } else { 0 };
-        if burst.checked_sub(needed).is_none_or(|rest| self.check(now, Payer::Strangers, rest).is_err()) {
-            return Err(Busy { retry_after_ms: RETRY_SOON_MS });
-        }
-        self.reservations.insert(name, (bytes, now));
-        self.reserved_bytes = others + bytes;
-        Ok(())
-    }
-
     /// Ends old reservations. The caller must know that requests are not merely piling up.
     pub(crate) fn expire_reservations(&mut self, now: Instant) {
-        if now.since(self.swept_at) >= RESERVATION_US / 4 {
-            self.swept_at = now;
-            self.reservations.retain(|_, (_, since)| now.since(*since) < RESERVATION_US);
-            self.reserved_bytes = self.reservations.values().map(|(bytes, _)| bytes).sum();
-        }
+        self.reservations.expire(now);
     }
 
-    /// Charges a request of a block that was proposed `at`, with its share of the block's votes.
-    pub(crate) fn settle(&mut self, at: Instant, Executed { request, fate, .. }: &Executed, share: u64) {
-        let name = (request.session, request.nonce);
-        let reservation = self.reservations.remove(&name);
-        self.reserved_bytes -= reservation.map_or(0, |(bytes, _)| bytes);
+    /// Ends a request's reservation, and takes over the ledger's charge for it.
+    pub(crate) fn on_executed(&mut self, now: Instant, Executed { request, fate, debt, .. }: &Executed) {
+        if self.reservations.remove(request) == Some(TRIALS) && *fate != Fate::Succeeded {
+            self.trials.spend(now, request);
+        }
         let mut author = self.authors.renew(&request.author).copied().unwrap_or_default();
         if *fate == Fate::Succeeded && !author.has_succeeded {
             author.has_succeeded = true;
             self.authors.insert(request.author, author);
         }
-        let mut payer = author.payer(request.author);
-        // P27: the session's account pays for a stranger's operation.
-        if let (Payer::Strangers, Account::Named(name)) = (payer, self.author(&request.session).account)
-            && reservation.is_none()
-        {
-            payer = Payer::Named(name);
+        if matches!(fate, Fate::Held | Fate::PutOff | Fate::NonceReused | Fate::Duplicate) {
+            self.unfinished.insert((request.session, request.nonce), ());
         }
-        let is_stranger = payer == Payer::Strangers || (reservation.is_some() && self.is_strict);
-        if is_stranger {
-            payer = Payer::Strangers;
-        } else if matches!(fate, Fate::Early | Fate::Late) {
-            payer = payer.misnumbered();
-        }
-        // Without accounts, an honest reader cannot be told from an attacker.
-        let are_queries_free =
-            !(self.is_strict || self.is_disk_nearly_full || matches!(payer, Payer::Named(_)));
-        let mut bytes = match fate {
-            Fate::Succeeded => cost(request),
-            Fate::Answered if are_queries_free => 0,
-            // A tick has a reservation only if a client has replayed it.
-            Fate::Tick if reservation.is_none() => 0,
-            _ => cost(request) + share,
-        };
-        if *fate == Fate::Early {
-            self.unsettled.insert(name, (payer, bytes));
-        } else if *fate != Fate::Late
-            && let Some((earlier_payer, earlier)) = self.unsettled.get(&name).copied()
-        {
-            self.unsettled.remove(&name);
-            let refunded = self.paid_at(earlier_payer).0.saturating_sub(earlier_payer.time_us(earlier));
-            self.set_paid_at(earlier_payer, Instant(refunded));
-            bytes += if bytes > 0 { earlier } else { 0 };
-        }
-        if bytes == 0 {
+        let Some(Debt { payer, paid_at }) = *debt else {
+            if *fate == Fate::Answered && self.is_disk_nearly_full {
+                self.scarce_space.on_free_query(now, request);
+            }
             return;
-        }
-        // The debt has a limit, so that a lying leader cannot shut anybody out for good.
-        let limit = at.plus(payer.time_us(payer.budget().0 * 3 / 2));
-        self.set_paid_at(payer, self.paid_at(payer).max(at).plus(payer.time_us(bytes)).min(limit));
-        if author.is_current {
+        };
+        self.paid_at.insert(payer, paid_at);
+        if author.is_current && (*fate != Fate::Succeeded || request.operations > 0) {
             self.authors.insert(request.author, Author { is_current: false, ..author });
         }
     }

@@ -9,25 +9,33 @@
 //!    drops its copy at this step, because the leader has ordered the request meanwhile (P16).
 //! 3. The caller decodes and verifies the request. [`Admission::on_verified`] then lets it into the
 //!    request pool, or answers "busy" if its account has wasted too much disk space (P17).
-//! 4. [`Admission::on_executed`] charges the account if the request was rejected.
+//! 4. The ledger charges the request to its [`Debts`] if it was not successful, and
+//!    [`Admission::on_executed`] takes over the result.
 //!
-//! All of this is local policy. Requests that a peer forwards, and the replica's own ticks, do not
-//! pass through it. A leader therefore never refuses a request for which a follower is timing it.
+//! Requests that a peer forwards, and the replica's own ticks, skip the first three steps. If they
+//! exceed their payers' budgets, the last step charges the replicas that have let them in (P20).
 
 mod admission;
+mod allowance;
 mod budgets;
 mod connections;
+mod debts;
 mod facts;
+mod payer;
 mod policy;
 mod queue;
 mod raw_request;
+mod reservations;
+mod scarce_space;
 mod sessions;
 mod space;
 mod window;
 
 pub use admission::{Admission, Turn};
 pub use connections::ConnectionId;
+pub use debts::{Assignment, Charge, Debts, Entry, Outcome, StoredDebts};
 pub use facts::{Busy, Candidate, Executed, Fate, Standing};
+pub use payer::{Debt, Payer};
 pub use policy::Policy;
 pub use raw_request::RawRequest;
 pub use space::POOL_BYTES;

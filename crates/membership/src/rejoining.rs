@@ -170,7 +170,7 @@ impl MembershipState {
 
     /// H34: approves the requests to rejoin that meet all conditions, and returns their IDs. Call
     /// this at least once per second. `is_linked` says whether consensus is connected to a member,
-    /// and `is_liar` whether there is evidence against it.
+    /// and `is_liar` whether there is evidence against it, or it is in debt (P20).
     pub fn approve_rejoining(
         &mut self,
         key: &dyn Scheme,

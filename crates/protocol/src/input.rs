@@ -1,6 +1,7 @@
 //! The state machine's inputs. Nothing else can affect a replica.
 
 use crate::output::WriteId;
+use crate::requests::Space;
 use alloc::vec::Vec;
 use outvote_types::{Digest, FromLedger, Instant, Message, ReplicaId, Request, SignedChange, Verified};
 
@@ -61,6 +62,8 @@ pub enum Input {
         /// Whether the disk is stuck.
         is_stuck: bool,
     },
+    /// The remaining disk space has reached another level (D29, D30).
+    Space(Space),
     /// The connection to a peer was established or lost.
     Link {
         /// The peer at the other end.

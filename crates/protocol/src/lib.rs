@@ -56,7 +56,7 @@ pub use input::Input;
 pub use output::{Draft, Note, Output, Recipients, WriteId};
 pub use record::{Justification, Record, Recovered, Voting, VotingState};
 pub use replica::Replica;
-pub use requests::InProgress;
+pub use requests::{InProgress, Space};
 pub use sizes::Sizes;
 pub use status::Status;
 pub use suspicion::Suspicion;

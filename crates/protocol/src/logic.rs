@@ -54,8 +54,7 @@ impl Replica {
         change(&mut self.logic);
         if was_ordering && self.logic.orders_only_declarations() {
             let declarations = self.pool.waiting(|request| Declaration::of(&request.body).is_some());
-            self.pool.forget_waiting();
-            self.relays.begin();
+            self.drop_pending_requests();
             for declaration in declarations {
                 self.on_own_request(declaration);
             }

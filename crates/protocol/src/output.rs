@@ -103,6 +103,13 @@ pub enum Output {
     },
     /// Execute and archive this committed block.
     Commit(Arc<OrderedBlock>),
+    /// Tell the ledger which replicas have forwarded requests of the block that follows (P20).
+    Forwarded {
+        /// The block's sequence number.
+        sequence: Sequence,
+        /// The digest of each forwarded request, and the replica that has forwarded it.
+        requests: Vec<(Digest, ReplicaId)>,
+    },
     /// Archive this commit certificate, which arrived after its block was output. Receipts use it.
     Certified(Certificate),
     /// The epoch has ended with the last committed block. In crash-tolerant mode, the proof's

@@ -11,7 +11,9 @@ use crate::logic::LogicState;
 use crate::output::{Draft, Note, Output, Recipients, WriteId};
 use crate::peer::Peer;
 use crate::record::Voting;
-use crate::requests::{BatchSize, ExecutionBacklog, ExpectedSessions, Pool, RecentRequests, Relays};
+use crate::requests::{
+    BatchSize, DiskSpace, ExecutionBacklog, ExpectedSessions, ForwardingBudget, Pool, RecentRequests, Relays,
+};
 use crate::status::Status;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -41,6 +43,8 @@ pub struct Replica {
     pub(crate) catch_up: CatchUp,
     pub(crate) pool: Pool,
     pub(crate) relays: Relays,
+    pub(crate) forwarding: ForwardingBudget,
+    pub(crate) space: DiskSpace,
     pub(crate) backlog: ExecutionBacklog,
     pub(crate) batch_size: BatchSize,
     pub(crate) returning: ExpectedSessions,
@@ -114,6 +118,7 @@ impl Replica {
             Input::Link { peer, up } => self.on_link(peer, up),
             Input::Stopping => self.begin_stopping(),
             Input::Disk { is_stuck } => self.on_disk(is_stuck),
+            Input::Space(space) => self.on_space(space),
             Input::Tick => {}
         }
         self.settle();
@@ -128,6 +133,7 @@ impl Replica {
             FromLedger::PutOff { sequence, requests } => {
                 requests.iter().for_each(|name| self.pool.put_off(name, sequence));
             }
+            FromLedger::Debts(debts) => self.on_debts(debts),
             FromLedger::Resubmit(requests) => self.on_resubmit(requests),
             FromLedger::CheckpointTaken { sequence, state_root } => {
                 self.on_checkpoint_taken(sequence, state_root)

@@ -12,7 +12,9 @@ use crate::output::Output;
 use crate::peer::Peer;
 use crate::record::{Justification, Recovered, Voting, VotingState};
 use crate::replica::Replica;
-use crate::requests::{BatchSize, ExecutionBacklog, ExpectedSessions, Pool, RecentRequests, Relays};
+use crate::requests::{
+    BatchSize, DiskSpace, ExecutionBacklog, ExpectedSessions, ForwardingBudget, Pool, RecentRequests, Relays,
+};
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use outvote_types::{Instant, Quorum, Sequence, WallTime};
@@ -91,6 +93,8 @@ impl Replica {
             catch_up: CatchUp::default(),
             pool: Pool::default(),
             relays: Relays::default(),
+            forwarding: ForwardingBudget::default(),
+            space: DiskSpace::default(),
             backlog: ExecutionBacklog::default(),
             batch_size: BatchSize::new(),
             returning: ExpectedSessions::default(),

@@ -31,6 +31,8 @@ pub enum Suspicion {
     TenureOver,
     /// H7: the leader does not propose a fully signed membership change.
     ChangeHeldBack,
+    /// V27: the leader's blocks have wasted more disk space than its budget allows.
+    LeaderOverdrawn,
 }
 
 impl Suspicion {
@@ -51,6 +53,7 @@ impl Suspicion {
             Self::HandingOver => "handing_over",
             Self::TenureOver => "tenure_over",
             Self::ChangeHeldBack => "change_held_back",
+            Self::LeaderOverdrawn => "leader_overdrawn",
         }
     }
 
@@ -87,6 +90,7 @@ impl fmt::Display for Suspicion {
             Self::HandingOver => "this replica is the leader and cannot make progress",
             Self::TenureOver => "the leader's term has ended",
             Self::ChangeHeldBack => "the leader is withholding a membership change",
+            Self::LeaderOverdrawn => "the leader has wasted too much disk space",
         })
     }
 }

@@ -1,7 +1,7 @@
 //! The replica's inputs: the events that its caller reports.
 
 use crate::frame::SharedFrame;
-use outvote_protocol::WriteId;
+use outvote_protocol::{Space, WriteId};
 use outvote_types::{FromLedger, Instant, Message, ReplicaId, Request, SignedChange, Verified, decode};
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -59,6 +59,8 @@ pub enum Event {
         /// Whether the disk is stuck.
         is_stuck: bool,
     },
+    /// The remaining disk space has reached another level (D29, D30).
+    Space(Space),
     /// The process is shutting down cleanly. The resulting actions notify the peers.
     Stopping,
     /// Time has passed, so timers may have expired.

@@ -45,10 +45,10 @@ pub use intake::{
 };
 pub use outgoing::URGENT_RELAY_BYTES;
 pub use outvote_protocol::{
-    Config, InProgress, Justification, Note, Recipients, Record, Recovered, StartupFacts, StartupStep,
+    Config, InProgress, Justification, Note, Recipients, Record, Recovered, Space, StartupFacts, StartupStep,
     Status, Suspicion, Tunables, Voting, VotingState, WriteId, closing, entry, may_vote,
 };
+pub use outvote_types::checkpoint::FIRST_TICK_NONCE;
 pub use replica::Replica;
 pub use reply_signer::ReplySigner;
 pub use sizes::Sizes;
-pub use ticker::FIRST_TICK_NONCE;

@@ -60,6 +60,9 @@ impl Replica {
             Output::Send { .. } => unreachable!("send actions are handled earlier"),
             Output::Persist { records, ticket } => Action::Write { ticket, records },
             Output::Commit(block) => Action::ToLedger(ToLedger::Ordered(block)),
+            Output::Forwarded { sequence, requests } => {
+                Action::ToLedger(ToLedger::Forwarded { sequence, requests })
+            }
             Output::Certified(certificate) => Action::ToLedger(ToLedger::Certified(certificate)),
             Output::Ended(_) if self.has_ended => return,
             // H10: wait for a valid proof, because replicas that reject it would stay in the old

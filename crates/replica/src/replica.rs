@@ -11,10 +11,10 @@ use crate::gate::{Gate, Outgoing};
 use crate::intake::{Arrival, Intake, UNKNOWN_JOB};
 use crate::signer::Signer;
 use crate::state_fetches::{Refusal, StateFetches};
-use crate::ticker::{FIRST_TICK_NONCE, Ticker};
+use crate::ticker::Ticker;
 use outvote_crypto::{Checker, Rejected, Scheme};
 use outvote_protocol::{Config, Draft, InProgress, Input, Note, Output, Recipients, Recovered, Status};
-use outvote_types::checkpoint::FIRST_CHECKPOINT_REQUEST_NONCE;
+use outvote_types::checkpoint::{FIRST_CHECKPOINT_REQUEST_NONCE, FIRST_TICK_NONCE};
 use outvote_types::logic::Made;
 use outvote_types::{
     Data, Domain, Epoch, FromLedger, Instant, Message, Quorum, ReplicaId, Sequence, ToLedger, Verified,
@@ -162,6 +162,7 @@ impl Replica {
             Event::FromLedger(message) => self.on_ledger(at, message, &mut actions),
             Event::Link { peer, up } => self.feed(at, Input::Link { peer, up }, &mut actions),
             Event::Disk { is_stuck } => self.feed(at, Input::Disk { is_stuck }, &mut actions),
+            Event::Space(space) => self.feed(at, Input::Space(space), &mut actions),
             Event::Stopping => self.feed(at, Input::Stopping, &mut actions),
             Event::Tick => {
                 self.feed(at, Input::Tick, &mut actions);
@@ -353,6 +354,7 @@ impl Replica {
         match message {
             FromLedger::Executed { .. }
             | FromLedger::PutOff { .. }
+            | FromLedger::Debts(_)
             | FromLedger::Resubmit(_)
             | FromLedger::Previewed { .. }
             | FromLedger::Skipped { .. }

@@ -21,9 +21,6 @@ const SLEEP_MAX_US: u64 = 250_000;
 /// The same for a time that is more than `DISTANT_US` away, as it is for weeks before C23's rounds.
 const DISTANT_SLEEP_US: u64 = 5_000_000;
 const DISTANT_US: u64 = 24 * 3_600_000_000;
-/// The lowest nonce of a tick. No session gets near it, so a tick has the result "too far" (E6). It
-/// changes no state and never reaches the application.
-pub const FIRST_TICK_NONCE: Nonce = Nonce(1 << 63);
 
 /// The schedule of this replica's ticks.
 #[derive(Debug, Default)]

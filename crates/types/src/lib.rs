@@ -40,6 +40,7 @@ pub mod caller;
 pub mod change;
 pub mod checkpoint;
 pub mod client;
+pub mod disk_budget;
 pub mod engine_rules;
 pub mod epoch_change;
 pub mod evidence;

@@ -57,6 +57,13 @@ pub struct PlannedBlock {
 pub enum ToLedger {
     /// The next committed block, to be executed and archived.
     Ordered(Arc<OrderedBlock>),
+    /// Names the replicas that have forwarded requests of the block that follows (P20).
+    Forwarded {
+        /// The block's sequence number.
+        sequence: Sequence,
+        /// The digest of each forwarded request, and the replica that has forwarded it.
+        requests: Vec<(Digest, ReplicaId)>,
+    },
     /// A commit certificate that arrived after its block, to be archived.
     Certified(Certificate),
     /// A checkpoint has become stable, so older snapshots may be deleted.
@@ -127,6 +134,9 @@ pub enum FromLedger {
     /// The time of the application's earliest timer, or `None` if it has no timer any more. The
     /// time is 0 after each block that leaves a timer which any further block would fire (E15).
     NextTimer(Option<WallTime>),
+    /// The replicas' debts have changed (P20). This comes before the report of the block that has
+    /// changed them.
+    Debts(crate::disk_budget::ReplicaDebts),
     /// Asks for a checkpoint request to be submitted (C27).
     RequestCheckpoint,
     /// The instructions that follow from the agreed logic have changed (E24, E25).

@@ -1,12 +1,13 @@
 //! A small test application whose state reflects every operation that was executed.
 
-use outvote_ledger::{Answer, Application, Context, Logic, StateReader, StateWriter};
-use outvote_types::WallTime;
+use outvote_ledger::{Account, Answer, Application, Context, Logic, StateReader, StateWriter};
 use outvote_types::logic::LogicName;
+use outvote_types::{PublicKey, WallTime};
 
 /// Adds each operation to a counter and stores each author's latest one. Refuses operations that
 /// start with `no`. The operation `at TIME` schedules a timer, which appends a line to the key
-/// `fired`: the time that was asked for, the agreed time, the block and the position.
+/// `fired`: the time that was asked for, the agreed time, the block and the position. The author of `no
+/// entry` is a stranger, and the author of `invited` has an account.
 pub(crate) struct TestApplication;
 
 /// The number of counters.
@@ -14,6 +15,9 @@ const CELLS: u64 = 97;
 
 impl Application for TestApplication {
     fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        if operation.starts_with(b"no entry") {
+            return no_entry();
+        }
         if operation.starts_with(b"no") {
             return Answer::refused("no", "it was told to refuse this");
         }
@@ -45,6 +49,21 @@ impl Application for TestApplication {
     fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer {
         Answer::done(state.get(query).unwrap_or_default())
     }
+
+    fn account_of(&self, author: &PublicKey, operation: &[u8], _: &StateReader<'_>) -> Account {
+        if operation.starts_with(b"no entry") {
+            Account::Stranger
+        } else if operation.starts_with(b"invited") {
+            Account::named(author.0)
+        } else {
+            Account::Author
+        }
+    }
+}
+
+/// Returns the rejection that a stranger gets.
+pub(crate) fn no_entry() -> Answer {
+    Answer::refused("no-entry", "")
 }
 
 /// Formats a counter's key into the given buffer, which avoids an allocation for every operation.

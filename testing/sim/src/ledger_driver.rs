@@ -127,6 +127,10 @@ impl World {
 
     fn perform_ledger_output(&mut self, at: ReplicaId, output: Output<QuerySender>) {
         match output {
+            Output::Charged { time, requests } => {
+                let machine = &mut self.machines[at.index()];
+                machine.admission.on_executed(machine.monotonic(self.now_us), time, &requests);
+            }
             Output::Executed(block) => {
                 self.checkers.on_executed(at, &block);
                 self.machines[at.index()].note_applied(&block);

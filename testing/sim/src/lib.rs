@@ -11,6 +11,7 @@ pub mod random;
 
 pub mod model;
 
+mod admission;
 mod application;
 mod bounded_damage;
 pub mod client;

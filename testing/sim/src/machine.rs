@@ -9,6 +9,7 @@ use crate::ledger_driver::QuerySender;
 use crate::old_disk_copies::Backup;
 use crate::plan::{Plan, START_US, STUCK_US, TIMER_RATE_TRUE};
 use crate::retention_hold::RetentionHold;
+use outvote_admission::{Admission, Policy};
 use outvote_adversary::omitter::{Omitter, TURN_US};
 use outvote_adversary::{Adversary, Behaviour};
 use outvote_crypto::{RequestChecker, Scheme};
@@ -16,7 +17,7 @@ use outvote_ledger::{
     Application, Archive, ArchivedBlock, Executor, ExecutorConfig, HashMemo, Input, Ledger, LedgerConfig,
     MemoryBackend, PendingBlocks,
 };
-use outvote_replica::{Action, Config, Recovered, Replica, ReplySigner, Voting};
+use outvote_replica::{Action, Config, Recovered, Replica, ReplySigner, Space, Voting};
 use outvote_types::client::Hint;
 use outvote_types::{
     Committee, Data, EpochBase, EpochChangeProof, Fetch, Instant, Nonce, PublicKey, ReplicaId, ResultKind,
@@ -113,6 +114,9 @@ pub struct Machine {
     pub(crate) committees: Vec<(Sequence, Committee)>,
     pub(crate) retention: RetentionHold,
     gateway: RequestChecker,
+    pub(crate) admission: Admission,
+    /// The disk space that the running process knows to be left.
+    pub(crate) space: Space,
     pub(crate) backend: MemoryBackend,
     /// Shared by the machines of a world, which all hash the same states.
     memo: HashMemo,
@@ -166,6 +170,8 @@ impl Machine {
         Some(Self {
             id,
             gateway: RequestChecker::new(committee.clone(), Arc::clone(&scheme)),
+            admission: Admission::new(Policy::default()),
+            space: Space::Enough,
             word: ReplySigner::new(Arc::clone(&scheme), committee, id),
             scheme,
             replica: None,
@@ -309,6 +315,8 @@ impl Machine {
         (self.inbox, self.ended, self.retention) = (None, None, RetentionHold::default());
         (self.ledger, self.ledger_wakes_at) = (None, None);
         self.inputs.clear();
+        self.admission = Admission::new(Policy::default());
+        self.space = Space::Enough;
         self.watched.clear();
         self.is_executing = false;
         self.is_stuck = self.disk_us >= STUCK_US;

@@ -36,7 +36,10 @@ impl World {
         if let Some(block) = machine.executed_in(&session, nonce) {
             self.answer_again(to, session, nonce, &block);
         } else if let Some(request) = machine.admit(request) {
-            self.feed(to, Event::Requests(vec![request]));
+            match self.machines[to.index()].check_budget(self.now_us, &request) {
+                Ok(()) => self.feed(to, Event::Requests(vec![request])),
+                Err(_) => self.refuse(to, session, nonce, true),
+            }
         }
     }
 

@@ -151,6 +151,66 @@ fn excusing_a_censor_with_a_full_pipeline_is_caught() {
 }
 
 #[test]
+fn forgiving_debts_at_a_restart_is_caught() {
+    is_caught_on(Bug::DebtsLostAtRestart, budgets::a_liar_leads_with_junk);
+}
+
+#[test]
+fn forgiving_overdrafts_is_caught() {
+    is_caught_on(Bug::OverdraftsForgiven, || budgets::liars_forward_junk(4, &[3]));
+}
+
+#[test]
+fn charging_a_leader_in_full_for_its_peers_is_caught() {
+    is_caught_on(Bug::LeaderPaysInFull, || budgets::liars_forward_junk(7, &[5, 6]));
+}
+
+#[test]
+fn ordering_whatever_a_peer_forwards_is_caught() {
+    is_caught_on(Bug::ForwardersUnlimited, || budgets::liars_forward_junk(4, &[3]));
+}
+
+#[test]
+fn counting_forwarded_requests_too_late_is_caught() {
+    is_caught_on(Bug::ForwardedCostNotReserved, || budgets::liars_forward_junk(4, &[3]));
+}
+
+#[test]
+fn taking_junk_from_dropped_blocks_for_free_is_caught() {
+    is_caught_on(Bug::DroppedBlocksFree, budgets::a_liar_leads_with_junk);
+}
+
+#[test]
+fn forwarding_more_than_the_leader_accepts_is_caught() {
+    is_caught_on(Bug::FollowerIgnoresOwnBudget, budgets::an_honest_follower_forwards_costly_requests);
+}
+
+#[test]
+fn reserving_for_a_request_without_a_timer_is_caught() {
+    is_caught_on(Bug::UntimedReservationKept, budgets::a_censor_ties_up_its_followers_budgets);
+}
+
+#[test]
+fn preparing_far_ahead_of_the_charges_is_caught() {
+    is_caught_on(Bug::ChargesNotAwaited, budgets::a_liar_outruns_execution);
+}
+
+#[test]
+fn keeping_an_overdrawn_leader_is_caught() {
+    is_caught_on(Bug::LeadersUnlimited, budgets::a_liar_leads_with_junk);
+}
+
+#[test]
+fn voting_for_an_overdrawn_leader_is_caught() {
+    is_caught_on(Bug::OverdrawnLeaderPrepared, budgets::a_liar_stays_in_office);
+}
+
+#[test]
+fn using_the_disk_reserve_for_requests_is_caught() {
+    is_caught_on(Bug::ReserveUsedForRequests, budgets::a_liar_ignores_the_disk_alarm);
+}
+
+#[test]
 fn a_fixed_time_for_proposing_is_caught() {
     is_caught_on(Bug::IdleLimitFixed, || leader_changes::a_leader_with_a_full_pipeline(8));
 }

@@ -4,7 +4,7 @@
 //! (P1 to P3) and the timeouts that replace a leader (V2, V3). The costs are estimates, chosen so
 //! that the capacity resembles that of the attack benchmark. Clients cost nothing.
 
-use crate::fixtures::{IDLE, MS, Name, candidate, executed, name_of, raw, signed};
+use crate::fixtures::{AGREED, IDLE, MS, Name, candidate, executed, name_of, raw, signed};
 use outvote_admission::{Admission, Executed, Fate, Load, Policy, Standing, Turn};
 use outvote_types::{Instant, Nonce};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -57,7 +57,7 @@ impl Replica {
         for name @ (session, nonce) in block {
             self.early.insert(name);
             let last = self.last_executed.entry(session).or_default();
-            results.extend((nonce > *last + 1).then_some((name, Fate::Early)));
+            results.extend((nonce > *last + 1).then_some((name, Fate::Held)));
             while self.early.remove(&(session, *last + 1)) {
                 *last += 1;
                 results.push(((session, *last), Fate::Succeeded));
@@ -286,7 +286,7 @@ impl Cluster {
                 let results = replica.execute(block);
                 let summary: Vec<Executed> =
                     results.iter().map(|(name, fate)| executed(*name, 300, *fate)).collect();
-                replica.admission.on_executed(now, now, &summary);
+                replica.admission.on_executed(now, AGREED, &summary);
                 let applied = results.iter().filter(|(_, fate)| id == 1 && *fate == Fate::Succeeded);
                 self.results.extend(applied.map(|(name, _)| name));
             }

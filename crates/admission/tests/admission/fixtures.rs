@@ -1,10 +1,11 @@
 //! Requests that consist only of what admission control looks at.
 
 use outvote_admission::{Candidate, Executed, Fate, Load, RawRequest};
-use outvote_types::{Nonce, PublicKey, Signature};
+use outvote_types::{Nonce, PublicKey, Signature, WallTime};
 
 pub(crate) const MS: u64 = 1_000;
 pub(crate) const SECOND: u64 = 1_000_000;
+pub(crate) const AGREED: WallTime = WallTime(1_700_000_000 * SECOND);
 pub(crate) const IDLE: Load = Load {
     pooled: 0,
     pooled_bytes: 0,
@@ -41,12 +42,19 @@ pub(crate) fn raw(name: Name) -> RawRequest {
 }
 
 pub(crate) fn candidate((session, nonce): Name, bytes: usize) -> Candidate {
-    Candidate { session: key(session), nonce: Nonce(nonce), author: key(session), bytes, operations: 1 }
+    Candidate {
+        session: key(session),
+        nonce: Nonce(nonce),
+        author: key(session),
+        bytes,
+        operations: 1,
+        has_query: false,
+    }
 }
 
 pub(crate) fn executed(name: Name, bytes: usize, fate: Fate) -> Executed {
     let whole = candidate(name, bytes);
     let request =
         if fate == Fate::Succeeded { Candidate { bytes: 0, operations: 0, ..whole } } else { whole };
-    Executed { request, signature: Some(signed(name).2), fate }
+    Executed { request, signature: Some(signed(name).2), fate, debt: None }
 }

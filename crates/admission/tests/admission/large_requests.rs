@@ -78,7 +78,7 @@ fn a_follower_forwards_large_requests_unless_its_execution_is_far_behind() {
         let mut admission = replica(Load { operations, ..FOLLOWING }, 1, |_| Account::Author);
         send_large(&mut admission, 0, 2..5, LONG);
         assert_eq!(finish(&mut admission, SECOND), [(0, 2)]);
-        admission.on_executed(NOW.plus(SECOND), NOW, &[]);
+        admission.on_executed(NOW.plus(SECOND), AGREED, &[]);
         assert_eq!(finish(&mut admission, SECOND).len(), expected);
     }
 }
@@ -91,7 +91,7 @@ fn the_window_grows_between_distant_replicas_but_not_when_load_slows_the_commits
         admission.on_load(Load { commit_us: unloaded_us, ..IDLE });
         for round in 1..=8 {
             count = finish(&mut admission, 0).len();
-            admission.on_executed(NOW.plus(round * 1_250 * MS), NOW, &[]);
+            admission.on_executed(NOW.plus(round * 1_250 * MS), AGREED, &[]);
             admission.on_load(Load { commit_us: SECOND, ..IDLE });
         }
         assert_eq!(count, expected);
@@ -141,7 +141,7 @@ fn a_copy_that_has_to_be_verified_stops_waiting_once_it_is_executed() {
     admission.on_requests(NOW, 0, vec![RawRequest { operations: 1_000, ..raw((0, 2)) }], false);
     admission.on_committed(NOW, [signed((0, 2))].into_iter());
     assert_eq!(finish(&mut admission, 0), []);
-    admission.on_executed(NOW, NOW, &[executed((0, 2), 0, Fate::Succeeded)]);
+    admission.on_executed(NOW, AGREED, &[executed((0, 2), 0, Fate::Succeeded)]);
     assert_eq!(finish(&mut admission, 0), [(0, 2)]);
 }
 

@@ -23,7 +23,7 @@ pub(crate) fn replica(load: Load, nonce: u64, account: impl Fn(usize) -> Account
             admission.on_verified(NOW, session as u64, &candidate((session, nonce), 1), standing),
             Ok(())
         );
-        admission.on_executed(NOW, NOW, &[executed((session, nonce), 0, Fate::Succeeded)]);
+        admission.on_executed(NOW, AGREED, &[executed((session, nonce), 0, Fate::Succeeded)]);
     }
     admission.on_load(load);
     admission
@@ -138,7 +138,7 @@ fn a_new_session_gets_its_own_turn_after_its_first_request_unless_established_on
         let mut admission = replica(FULL, others_nonce, |_| Account::Author);
         admission.on_verified(NOW, 1, &candidate((199, 1), 1), Some(Standing::default())).unwrap();
         admission.on_requests(NOW, 1, (100..200).map(|session| raw((session, 2))).collect(), true);
-        admission.on_executed(NOW, NOW, &[executed((199, 1), 0, Fate::Succeeded)]);
+        admission.on_executed(NOW, AGREED, &[executed((199, 1), 0, Fate::Succeeded)]);
         admission.on_load(Load { pooled: FULL.pooled - 2, ..FULL });
         assert_eq!(turns(&mut admission, 0), [(100, 2), (second, 2)]);
     }
@@ -148,7 +148,7 @@ fn a_new_session_gets_its_own_turn_after_its_first_request_unless_established_on
 #[test]
 fn only_a_proven_connection_has_its_first_copy_for_a_known_session_held() {
     let mut admission = follower();
-    admission.on_executed(NOW, NOW, &[30, 31].map(|session| executed((session, 1), 0, Fate::Succeeded)));
+    admission.on_executed(NOW, AGREED, &[30, 31].map(|session| executed((session, 1), 0, Fate::Succeeded)));
     admission.on_requests(NOW, 1, vec![raw((30, 2)), raw((32, 1))], true);
     admission.on_requests(NOW, 15, vec![raw((31, 2))], true);
     assert_eq!(turns(&mut admission, 0), [(32, 1), (31, 2)]);
@@ -161,7 +161,7 @@ fn only_a_proven_connection_has_its_first_copy_for_a_known_session_held() {
 fn sessions_whose_copies_were_committed_do_not_share_their_connections_turn() {
     let mut admission = follower();
     for session in 30..33 {
-        admission.on_executed(NOW, NOW, &[executed((session, 1), 0, Fate::Succeeded)]);
+        admission.on_executed(NOW, AGREED, &[executed((session, 1), 0, Fate::Succeeded)]);
         admission.on_requests(NOW, 1, (2..50).map(|nonce| raw((session, nonce))).collect(), true);
         admission.on_committed(NOW, [signed((session, 2))].into_iter());
     }

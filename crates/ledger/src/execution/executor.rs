@@ -2,6 +2,7 @@
 
 mod accounts;
 mod blobs;
+mod charges;
 mod checkpoint_requests;
 mod checkpoints;
 mod committees;
@@ -134,6 +135,7 @@ pub struct Executor {
     pub(crate) store: Store,
     pub(crate) sessions: SessionCache,
     pub(crate) successes: Successes,
+    pub(crate) charges: charges::Charges,
     pub(super) application: Box<dyn Application>,
     pub(crate) monitor: Option<Arc<dyn Monitor>>,
     pub(crate) config: ExecutorConfig,
@@ -231,9 +233,9 @@ impl Executor {
             alarms: Vec::new(),
             outcomes: Vec::with_capacity(operations),
         };
-        if fires_timers {
-            run.fire_timers(operations)?;
-        }
+        self.charges.has_fired_timer = fires_timers && run.fire_timers(operations)?;
+        let parent = self.executed.header.as_ref().map(|parent| (parent.body.epoch, parent.body.view));
+        self.charges.is_opening = parent != Some((header.epoch, header.view));
         // E1: execute the requests in the order in which the block lists them.
         for request in requests {
             let session = self.sessions.open(run.store, &request.body.session)?;

@@ -164,6 +164,7 @@ impl Executor {
         }
         facts.extend(self.executed.recent_checkpoint_row());
         facts.extend(self.successes.take_rows());
+        facts.extend(self.charges.take_row());
         if std::mem::take(&mut self.is_installed) {
             facts.push((Key::of(&[layout::INSTALLED]), None));
             self.outvoted = None;

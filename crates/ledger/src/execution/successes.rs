@@ -5,7 +5,7 @@
 
 use crate::result::ExecutedOperation;
 use crate::state::{Backend, BackendError, Row, Value, layout};
-use outvote_types::{Nonce, PublicKey, ResultKind};
+use outvote_types::{Digest, Nonce, PublicKey, ResultKind};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A flush empties the cache if it has more authors than this.
@@ -19,8 +19,8 @@ pub(crate) struct Successes {
     /// Authors whose rows need not be written again. Includes those whose rows are not durable yet.
     cached: BTreeSet<PublicKey>,
     unflushed: Vec<PublicKey>,
-    /// P26: the nonce of each session's latest trial, and its author if the command succeeded.
-    trials: BTreeMap<PublicKey, (Nonce, Option<PublicKey>)>,
+    /// P26: the nonce of each session's latest trial, and the request's digest if it succeeded.
+    trials: BTreeMap<PublicKey, (Nonce, Option<Digest>)>,
 }
 
 impl Successes {
@@ -53,20 +53,15 @@ impl Successes {
         Ok(self.cached.contains(author) || backend.get(&layout::success(author))?.is_some())
     }
 
-    /// Returns the nonce of the session's latest trial, and its author if the command succeeded.
-    pub(crate) fn trial(&self, session: &PublicKey) -> Option<(Nonce, Option<PublicKey>)> {
+    /// Returns the nonce of the session's latest trial, and the request's digest if it succeeded.
+    pub(crate) fn trial(&self, session: &PublicKey) -> Option<(Nonce, Option<Digest>)> {
         self.trials.get(session).copied()
     }
 
-    pub(crate) fn on_trial(
-        &mut self,
-        session: PublicKey,
-        nonce: Nonce,
-        successful_author: Option<PublicKey>,
-    ) {
+    pub(crate) fn on_trial(&mut self, session: PublicKey, nonce: Nonce, passed: Option<Digest>) {
         if self.trials.len() >= TRIALS_MAX {
             self.trials.clear();
         }
-        self.trials.insert(session, (nonce, successful_author));
+        self.trials.insert(session, (nonce, passed));
     }
 }

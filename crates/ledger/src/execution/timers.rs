@@ -52,7 +52,8 @@ impl DueTimers {
 
 impl BlockRun<'_> {
     /// E14: applies the due timers' operations. They get no result leaves, so no client sees them.
-    pub(crate) fn fire_timers(&mut self, operations: usize) -> Result<(), ExecutionError> {
+    /// Returns true if any timer was due.
+    pub(crate) fn fire_timers(&mut self, operations: usize) -> Result<bool, ExecutionError> {
         let mut due = DueTimers::of_block(self.origin.number_of(self.sequence), self.time, operations);
         let clients_room = self.room;
         while let Some((id, context, operation)) = due.take(self.store)? {
@@ -65,6 +66,6 @@ impl BlockRun<'_> {
             }
         }
         self.room = clients_room;
-        Ok(())
+        Ok(due.next.position > FIRST_TIMER_POSITION)
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! | Key prefix | Contents | In the state digest |
 //! | --- | --- | --- |
-//! | `00 m ..` | Local metadata: format, genesis, origin, progress, state transfer flags | no |
+//! | `00 m ..` | Local metadata: format, genesis, origin, progress, debts, state transfer flags | no |
 //! | `00 b row` | Bucket hashes of 2048 bytes each. The backend chooses how many share a row | no |
 //! | `00 i bucket key` | The bucket index, which lists each bucket's keys with empty values | no |
 //! | `00 k key` | An author that has had a successful command, with an empty value | no |
@@ -36,6 +36,8 @@ pub(crate) const ORIGIN: &[u8] = b"\x00morigin";
 pub(crate) const EXECUTED: &[u8] = b"\x00mexecuted";
 /// The key for the last flushed block that followed a checkpoint within one second (C26).
 pub(crate) const RECENT_CHECKPOINT: &[u8] = b"\x00mrecent-checkpoint";
+/// The key for the debts of accounts and replicas (P18).
+pub(crate) const DEBTS: &[u8] = b"\x00mdebts";
 pub(crate) const INSTALLING: &[u8] = b"\x00minstalling";
 /// The key that marks a just finished state transfer, which makes any savepoint obsolete. If the
 /// replaced state was wrong, the value holds the block that it had reached.

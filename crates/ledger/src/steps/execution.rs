@@ -56,8 +56,14 @@ impl<T> Ledger<T> {
         let was_agreed = self.executor.is_logic_agreed();
         let mut result = self.executor.execute_block(ordered.id, &ordered.block)?;
         let header = ordered.header();
+        let requests = self.executor.charge_block(&ordered.block, &result.results)?;
+        self.out.push(Output::Charged { time: header.time, requests });
         let put_off = result.put_off();
         let mut due = self.early.on_executed(&self.executor, &ordered.block, &put_off)?;
+        due.retain_mut(|requests| {
+            requests.retain(|request| self.executor.may_resubmit(request));
+            !requests.is_empty()
+        });
         due.extend(self.collect_announcements(&ordered.block));
         if self.executor.logic.switched_at == Some(sequence) {
             self.logic.forget_announcements();
@@ -96,6 +102,7 @@ impl<T> Ledger<T> {
         }
         self.idle.on_executed(self.now, state_root.is_some());
         self.flushes.on_executed(bytes, state_root.is_some());
+        self.report_debts();
         self.send_to_consensus(FromLedger::Executed { epoch, sequence, state_root });
         if !put_off.is_empty() {
             self.send_to_consensus(FromLedger::PutOff { sequence, requests: put_off });
@@ -103,6 +110,13 @@ impl<T> Ledger<T> {
         // P13: send these last. Until it hears of the deferral, consensus takes them for ordered.
         due.into_iter().for_each(|requests| self.send_to_consensus(FromLedger::Resubmit(requests)));
         Ok(())
+    }
+
+    /// P20: tells consensus what the replicas owe, if that has changed.
+    pub(super) fn report_debts(&mut self) {
+        if std::mem::take(&mut self.executor.charges.is_report_due) {
+            self.send_to_consensus(FromLedger::Debts(self.executor.replica_debts()));
+        }
     }
 
     /// H41: tells consensus which state root a proposed final block would produce.

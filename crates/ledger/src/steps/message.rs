@@ -4,6 +4,7 @@ use crate::archive::ArchivedBlock;
 use crate::execution::{Reading, SessionState};
 use crate::result::Alarm;
 use crate::state::{CheckpointState, ReadSet};
+use outvote_admission::Executed;
 use outvote_types::limits::MAX_KEY_BYTES;
 use outvote_types::{Answer, Blob, Digest, FromLedger, PublicKey, ReplicaId, Sequence, ToLedger, WallTime};
 use std::sync::Arc;
@@ -67,6 +68,14 @@ impl From<(Answer, Option<ReadSet>)> for LookupResult {
 
 /// An action that a `Ledger` requests, or an event that it reports.
 pub enum Output<T> {
+    /// The block that is reported next has been charged. Admission control must know of this
+    /// before clients get their results (P17).
+    Charged {
+        /// The block's agreed time.
+        time: WallTime,
+        /// What became of the block's requests.
+        requests: Vec<Executed>,
+    },
     /// The block has been executed and archived. Reply to its clients now, because a flush may
     /// follow (D6).
     Executed(Arc<ArchivedBlock>),

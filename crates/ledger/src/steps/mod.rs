@@ -208,7 +208,9 @@ impl<T> Ledger<T> {
         }
         self.logic.on_started();
         self.report_logic();
-        // A new consensus instance knows of no timer.
+        // A new consensus instance knows of no debts and no timer.
+        self.executor.charges.is_report_due = !self.executor.debts().entries.is_empty();
+        self.report_debts();
         self.reported_timer = None;
         self.report_next_timer()?;
         self.checkpoint_requests.on_started();
@@ -281,6 +283,9 @@ impl<T> Ledger<T> {
     fn on_ordering(&mut self, message: ToLedger) -> Result<(), ExecutionError> {
         match message {
             ToLedger::Ordered(block) => self.execute(block)?,
+            ToLedger::Forwarded { sequence, requests } => {
+                self.executor.charges.forwarders = (sequence, requests.into_iter().collect());
+            }
             ToLedger::Certified(certificate) => self.archive.certify(certificate),
             ToLedger::Stable { certificate, retain_from } => {
                 self.executor.checkpoints.on_stable(&certificate);

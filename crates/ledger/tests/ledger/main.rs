@@ -4,6 +4,7 @@
 
 mod answers;
 mod changed_programs;
+mod charges;
 mod checkpoint_flushes;
 mod checkpoint_requests;
 mod checkpoints;

@@ -7,12 +7,16 @@ const STRANGER: u8 = 2;
 const READER: u8 = 3;
 
 fn has_succeeded(bench: &Bench, name: u8) -> bool {
-    bench.executor.has_succeeded(&client(name), &client(name)).unwrap()
+    bench.executor.has_succeeded(&client(name)).unwrap()
+}
+
+fn is_recognised(bench: &Bench, name: u8, nonce: u64, command: &str) -> bool {
+    bench.executor.standing(&request(name, nonce, &[command]), false).unwrap().has_passed_trial
 }
 
 fn passes_trial(bench: &mut Bench, name: u8, nonce: u64, command: &str) -> bool {
     bench.executor.try_command(&request(name, nonce, &[command]).body).unwrap();
-    has_succeeded(bench, name)
+    is_recognised(bench, name, nonce, command)
 }
 
 // P25
@@ -38,7 +42,7 @@ fn a_trial_recognises_an_author_and_changes_no_state() {
     bench.run(vec![request(ADA, 1, &["junk"])]);
     let before = bench.executor.state_digest();
     assert!(passes_trial(&mut bench, ADA, 2, "put key value"));
-    assert!(!bench.executor.has_succeeded(&client(ADA), &client(STRANGER)).unwrap());
+    assert!(!is_recognised(&bench, ADA, 2, "junk"), "a trial covers only its own request");
     assert_eq!((bench.executor.state_digest(), bench.get("key")), (before, None));
     bench.run(Vec::new());
     bench.restart();

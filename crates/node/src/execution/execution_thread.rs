@@ -7,6 +7,8 @@ use super::{
     ExecutionOutputs, LogicWatch, QueryThreads, SlowQueries, Watches, alarms, checkpoint_copy, leftovers,
 };
 use crate::process::{Activity, Clock, NOT_A_MEMBER, NodeError, ReplyPolicy, SharedStatus};
+use crate::status::is_nearly_used_up;
+use outvote_admission::Debt;
 use outvote_ledger::{
     ArchivedBlock, ExecutionError, Input, Ledger, LookupResult, Output, Reading, ReadyQuery, SessionState,
 };
@@ -326,6 +328,15 @@ impl ExecutionThread {
         self.logic.update(&self.ledger, &self.status);
         for output in outputs {
             match output {
+                Output::Charged { time, requests } => {
+                    self.sinks.charged(time, &requests);
+                    let is_large = |Debt { payer, paid_at }| {
+                        is_nearly_used_up(payer, payer.owed_bytes(paid_at, time), true)
+                    };
+                    if requests.iter().any(|request| request.debt.is_some_and(is_large)) {
+                        self.status.set_debts(self.ledger.executor().debts());
+                    }
+                }
                 Output::Executed(block) => {
                     self.activity.note_work();
                     self.sinks.executed(&block);
@@ -341,7 +352,12 @@ impl ExecutionThread {
                         to(sequence, found);
                     }
                 }
-                Output::ToOrdering(message) => self.send_to_consensus(message),
+                Output::ToOrdering(message) => {
+                    if matches!(message, FromLedger::Debts(_)) {
+                        self.status.set_debts(self.ledger.executor().debts());
+                    }
+                    self.send_to_consensus(message);
+                }
                 Output::ReleaseLog { below } => self.sinks.release_log(below),
                 Output::EraseLog { below } => {
                     if !self.sinks.erase_log(below) {

@@ -1,8 +1,9 @@
 //! The interface through which the execution thread sends its output, without depending on the
 //! recipients.
 
+use outvote_admission::Executed;
 use outvote_ledger::ArchivedBlock;
-use outvote_types::{FromLedger, Sequence};
+use outvote_types::{FromLedger, Sequence, WallTime};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc::UnboundedSender;
@@ -10,6 +11,9 @@ use tokio::sync::mpsc::UnboundedSender;
 /// The execution thread's outputs to the clients, the consensus core and the log. Only `erase_log`
 /// may block.
 pub(crate) trait ExecutionOutputs: Send {
+    /// Passes the charges for the block that is reported next to admission control.
+    fn charged(&mut self, time: WallTime, requests: &[Executed]);
+
     /// Notifies the clients that wait for an executed block's results. This is called before the
     /// core is notified.
     fn executed(&mut self, block: &Arc<ArchivedBlock>);
@@ -38,6 +42,8 @@ pub(crate) trait ExecutionOutputs: Send {
 pub(crate) struct NoReplica(pub(crate) Option<UnboundedSender<FromLedger>>);
 
 impl ExecutionOutputs for NoReplica {
+    fn charged(&mut self, _: WallTime, _: &[Executed]) {}
+
     fn executed(&mut self, _: &Arc<ArchivedBlock>) {}
 
     fn executed_before(&mut self, _: &Arc<ArchivedBlock>) {}

@@ -30,6 +30,7 @@ pub(crate) async fn metrics(State(handle): State<NodeHandle>, headers: HeaderMap
     of_each(&mut registry, &report);
     votes_and_clocks(&mut registry, &report);
     register_suspicions(&mut registry, &handle);
+    register_budgets(&mut registry, &handle);
     register_backup_metrics(&mut registry, &handle);
     if let Some(disk) = handle.disk_status() {
         register_disk_metrics(&mut registry, disk);
@@ -104,6 +105,19 @@ fn register_suspicions(registry: &mut Registry, handle: &NodeHandle) {
         family.get_or_create(&[("reason", reason.label())]).inc_by(count);
     }
     registry.register("suspicions", "Times that this replica has voted to replace a leader", family);
+}
+
+fn register_budgets(registry: &mut Registry, handle: &NodeHandle) {
+    let family = Family::<[(&'static str, String); 2], Gauge>::default();
+    for budget in handle.used_up_budgets() {
+        let labels = [("owner", budget.owner.label().to_owned()), ("name", budget.name)];
+        family.get_or_create(&labels).inc_by(i64::try_from(budget.owed_bytes).unwrap_or(0));
+    }
+    registry.register(
+        "used_up_budget_bytes",
+        "The debt of each used-up budget for rejected requests",
+        family,
+    );
 }
 
 fn register_backup_metrics(registry: &mut Registry, handle: &NodeHandle) {

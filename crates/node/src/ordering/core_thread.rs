@@ -15,7 +15,9 @@ use crate::serving::{DispatcherJob, DispatcherSender, Recorder, SharedAdmission}
 use outvote_admission::Load;
 use outvote_crypto::Scheme;
 use outvote_ledger::Input;
-use outvote_replica::{Action, Config, Event, InProgress, Note, Recipients, Recovered, Replica, Tunables};
+use outvote_replica::{
+    Action, Config, Event, InProgress, Note, Recipients, Recovered, Replica, Space, Tunables,
+};
 use outvote_transport::PeerSender;
 use outvote_types::{Fetch, Instant, Quorum, ReplicaId, Sequence, ToLedger};
 use std::pin::pin;
@@ -89,6 +91,8 @@ pub(crate) struct CoreThread {
     is_disk_stuck: bool,
     /// True if the disk was stuck or full at the last check.
     is_disk_unusable: bool,
+    /// The level of the disk space at the last check.
+    space: Space,
     /// True if a new view has begun and clients must be notified.
     has_news_for_clients: bool,
     /// The last block that is replayed from the log.
@@ -139,6 +143,7 @@ impl CoreThread {
             disk,
             is_disk_stuck: false,
             is_disk_unusable: false,
+            space: Space::Enough,
             has_news_for_clients: false,
             leaving: None,
             clock,
@@ -361,6 +366,10 @@ impl CoreThread {
     /// D28, D29: a replica whose disk is stuck or full does not lead.
     fn check_disk(&mut self) {
         self.report_stuck_disk();
+        let space = self.report.status.space.level();
+        if std::mem::replace(&mut self.space, space) != space {
+            self.step(Event::Space(space));
+        }
         let is_unusable = self.is_disk_stuck || self.report.status.space.is_full();
         if std::mem::replace(&mut self.is_disk_unusable, is_unusable) != is_unusable {
             self.step(Event::Disk { is_stuck: is_unusable });

@@ -4,9 +4,10 @@
 
 use super::{CoreEvent, CoreSender, LogJob};
 use crate::serving::Replies;
+use outvote_admission::Executed;
 use outvote_ledger::ArchivedBlock;
 use outvote_replica::Event;
-use outvote_types::{FromLedger, Header, Sequence};
+use outvote_types::{FromLedger, Header, Sequence, WallTime};
 use std::sync::Arc;
 use std::sync::mpsc::{Sender, channel};
 use std::time::Duration;
@@ -42,6 +43,10 @@ impl LedgerOutputs {
 }
 
 impl crate::execution::ExecutionOutputs for LedgerOutputs {
+    fn charged(&mut self, time: WallTime, requests: &[Executed]) {
+        self.replies.note_charges(time, requests);
+    }
+
     fn executed(&mut self, block: &Arc<ArchivedBlock>) {
         self.replies.publish(block);
         self.is_small = is_small(block.header());

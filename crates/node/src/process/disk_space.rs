@@ -5,6 +5,7 @@
 
 use super::locked;
 use super::status::{DiskLevel, DiskStatus};
+use outvote_replica::Space;
 use outvote_storage::Growth;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -59,7 +60,8 @@ impl DiskStatus {
         } else {
             DiskLevel::Enough
         };
-        Self { free_bytes, min_free_bytes, level, refuses_writes: false }
+        let has_reserve = level == DiskLevel::Full && free_bytes >= margin / 8 + next;
+        Self { free_bytes, min_free_bytes, level, refuses_writes: false, has_reserve }
     }
 }
 
@@ -103,6 +105,7 @@ pub(crate) struct DiskSpace {
     /// Copies of the decisions, which are needed for every request and every frame.
     refuses_writes: AtomicBool,
     is_full: AtomicBool,
+    uses_reserve: AtomicBool,
 }
 
 impl DiskSpace {
@@ -119,6 +122,17 @@ impl DiskSpace {
     /// Returns true while this replica must take no more blocks.
     pub(crate) fn is_full(&self) -> bool {
         self.is_full.load(Ordering::Relaxed)
+    }
+
+    /// D29, D30: returns the level that consensus must respect.
+    pub(crate) fn level(&self) -> Space {
+        if self.uses_reserve.load(Ordering::Relaxed) {
+            Space::Reserve
+        } else if self.refuses_writes() {
+            Space::Scarce
+        } else {
+            Space::Enough
+        }
     }
 
     pub(crate) fn is_nearly_full(&self) -> bool {
@@ -171,7 +185,10 @@ impl DiskSpace {
         change(&mut readings);
         let now = readings.status().unwrap_or_default();
         self.refuses_writes.store(now.refuses_writes, Ordering::Relaxed);
-        self.is_full.store(now.level == DiskLevel::Full, Ordering::Relaxed);
+        // D30: the reserve is for a cluster that cannot go on without this replica.
+        let uses_reserve = now.has_reserve && now.refuses_writes;
+        self.uses_reserve.store(uses_reserve, Ordering::Relaxed);
+        self.is_full.store(now.level == DiskLevel::Full && !uses_reserve, Ordering::Relaxed);
         drop(readings);
         log_change(before, now);
     }

@@ -2,10 +2,11 @@
 
 use super::partition::Partition;
 use super::state_comparison::StateComparison;
-use super::status::{LogicStatus, RulesStatus};
+use super::status::{LogicStatus, RulesStatus, UsedUpBudget, members_in_debt};
 use super::{Clock, DiskSpace, Identity, ReplicaReport, Report, locked};
+use outvote_admission::StoredDebts;
 use outvote_replica::Suspicion;
-use outvote_types::{Digest, EngineRules, ReplicaId, Sequence, WallTime};
+use outvote_types::{Committee, Digest, EngineRules, ReplicaId, Sequence, WallTime};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -26,6 +27,8 @@ pub(crate) struct SharedStatus {
     pub(crate) partition: Partition,
     logic: watch::Sender<Option<LogicStatus>>,
     pub(crate) space: Arc<DiskSpace>,
+    /// The ledger's debts, as of the last time that a large one changed.
+    debts: Mutex<StoredDebts>,
     comparison: Mutex<StateComparison>,
     /// How often this replica has suspected a leader since it started, for each reason.
     suspicions: Mutex<BTreeMap<Suspicion, u64>>,
@@ -53,6 +56,7 @@ impl SharedStatus {
             space: Arc::default(),
             comparison: Mutex::default(),
             suspicions: Mutex::default(),
+            debts: Mutex::default(),
             is_quiet: AtomicBool::new(false),
             engine_rules: AtomicU8::new(EngineRules::V1.number()),
             rules: Mutex::default(),
@@ -139,6 +143,18 @@ impl SharedStatus {
     /// Returns how often each reason has made this replica suspect a leader.
     pub(crate) fn suspicions(&self) -> BTreeMap<Suspicion, u64> {
         locked(&self.suspicions).clone()
+    }
+
+    pub(crate) fn set_debts(&self, debts: StoredDebts) {
+        *locked(&self.debts) = debts;
+    }
+
+    pub(crate) fn used_up_budgets(&self, committee: &Committee) -> Vec<UsedUpBudget> {
+        UsedUpBudget::all_of(&locked(&self.debts), committee, Clock::wall())
+    }
+
+    pub(crate) fn members_in_debt(&self, committee: &Committee) -> Vec<u16> {
+        members_in_debt(&locked(&self.debts), committee, Clock::wall())
     }
 
     pub(crate) fn set_logic(&self, logic: LogicStatus) {

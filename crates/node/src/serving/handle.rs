@@ -261,6 +261,10 @@ impl NodeHandle {
         self.state.status.suspicions()
     }
 
+    pub(crate) fn used_up_budgets(&self) -> Vec<crate::status::UsedUpBudget> {
+        self.state.status.used_up_budgets(&self.state.identity().committee.committee)
+    }
+
     /// Returns a receiver that is notified whenever the status report changes. After the node has
     /// stopped, it keeps the last report. To detect the stop, use [`NodeHandle::executed`].
     #[must_use]

@@ -2,10 +2,11 @@
 
 use super::ServingState;
 use super::clients::{DispatcherJob, DispatcherSender};
+use outvote_admission::Executed;
 use outvote_crypto::Scheme;
 use outvote_ledger::ArchivedBlock;
 use outvote_replica::ReplySigner;
-use outvote_types::{Reply, Signed};
+use outvote_types::{Reply, Signed, WallTime};
 use std::sync::Arc;
 
 /// The execution thread's channel for sending blocks' results to clients.
@@ -24,6 +25,11 @@ impl Replies {
         Self { state: Arc::clone(state), reply_signer: state.identity().reply_signer(scheme), dispatcher }
     }
 
+    /// P17: tells admission control what became of a block's requests.
+    pub(crate) fn note_charges(&self, time: WallTime, requests: &[Executed]) {
+        self.state.admission.note_executed(time, requests);
+    }
+
     /// Records a newly archived block's requests as executed, and sends the signed reply.
     pub(crate) fn publish(&self, block: &Arc<ArchivedBlock>) {
         // Record the requests before sending the reply. A client that resends a request and misses
@@ -32,7 +38,6 @@ impl Replies {
         // retry.
         let results = block.results.iter().map(|result| (&result.leaf, &result.answer));
         self.state.recent_requests.note(results);
-        self.state.admission.note_executed(block, &self.state.identity().committee.committee);
         self.reply(block);
     }
 

@@ -126,6 +126,7 @@ impl ServingState {
             forget_after_seconds: self.status.history_age.get().map(|age| age.unwrap_or_default().as_secs()),
             forget_by_us: self.status.forget_by_us(),
             disk: self.status.space.status(),
+            used_up_budgets: self.status.used_up_budgets(&self.identity().committee.committee),
             ..self.http_status()
         }
     }

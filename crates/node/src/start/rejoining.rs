@@ -48,8 +48,10 @@ impl Rejoining {
             membership.update(|machine| machine.state.request_rejoining(node, previous));
         }
         if role == Role::Member {
-            let accused: Vec<u16> =
+            let mut accused: Vec<u16> =
                 status.read(|report| report.evidence.iter().map(|proof| proof.accused).collect());
+            // H34: new keys would give a replica new budgets.
+            accused.extend(status.members_in_debt(&resources.state.identity().committee.committee));
             let epoch = resources.state.identity().lineage.epoch();
             let (is_linked, is_liar) = (|id| status.reaches(id), |id: ReplicaId| accused.contains(&id.0));
             membership.update(|machine| {

@@ -183,6 +183,7 @@ fn replica_entry(file: &CommitteeFile, response: Option<&StatusResponse>, id: Re
         blobs: status.blobs,
         is_counting_blobs: response.is_counting_blobs(),
         disk: status.disk.unwrap_or_default(),
+        used_up_budgets: status.used_up_budgets.clone(),
         push: status.push.clone().unwrap_or_default(),
         execution: status.execution.clone().unwrap_or_default(),
         forgeries: status.forgeries.clone(),

@@ -3,7 +3,7 @@
 use crate::common::evidence_report::VerifiedProof;
 use outvote_node::status::{
     BlobCounts, ChangeStatus, DiskStatus, ExecutionStatus, Forgery, ForkStatus, LogicStatus, PushStatus,
-    ReplicaStatus, RulesStatus, Standing,
+    ReplicaStatus, RulesStatus, Standing, UsedUpBudget,
 };
 use outvote_node::{CommandName, CommandStage};
 use outvote_types::Mode;
@@ -104,6 +104,7 @@ pub struct MemberStatus {
     /// True if the replica stores blobs, but does not know yet which ones it lacks.
     pub is_counting_blobs: bool,
     pub disk: DiskStatus,
+    pub used_up_budgets: Vec<UsedUpBudget>,
     pub push: PushStatus,
     pub execution: ExecutionStatus,
     pub forgeries: Vec<Forgery>,

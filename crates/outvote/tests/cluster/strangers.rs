@@ -7,6 +7,7 @@ use outvote::{
     Answer, Application, Blob, Cluster, Context, KeyPair, Mode, Nonce, Operation, PublicKey, ReplicaId,
     StateReader, StateWriter, sign_request,
 };
+use outvote_node::status::BudgetOwner;
 use outvote_types::{BoundedVec, Domain, RequestBody, ToClient, ToReplica};
 use std::time::Duration;
 
@@ -86,6 +87,10 @@ async fn strangers_share_one_budget_across_replicas_while_a_guest_gets_in() {
         admitted.push(is_admitted(&cluster, replica, &vec![0; 62_500]).await);
     }
     assert_eq!(admitted, [true, true, false, false, false, false]);
+    // The strangers now owe a little less than three quarters of their budget.
+    assert!(is_admitted(&cluster, 0, &[0; 20_000]).await);
+    let used_up = cluster.handle(ReplicaId(0)).unwrap().status().used_up_budgets;
+    assert_eq!(used_up.iter().map(|budget| budget.owner).collect::<Vec<_>>(), [BudgetOwner::Strangers]);
     cluster.stop().await;
 }
 

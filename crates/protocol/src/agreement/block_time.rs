@@ -10,6 +10,11 @@ use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::{Certificate, Digest, Phase, Rank, Sequence, WallTime};
 
 impl Replica {
+    /// Returns the agreed time, which advances with the monotonic clock between blocks.
+    pub(crate) fn agreed_now(&self) -> WallTime {
+        self.chain.committed_time.plus(self.now.since(self.timers.committed_at))
+    }
+
     /// Returns true if a header's `time` is acceptable, given its parent's time and the local time
     /// at which the header was first `received`.
     pub(crate) fn is_timely(&self, time: WallTime, parent: WallTime, received: WallTime) -> bool {
@@ -73,11 +78,7 @@ impl Replica {
             .slots
             .get(Rank { view: certificate.view, sequence: before })
             .is_some_and(|slot| slot.doubted.is_some());
-        let expected = if is_own {
-            self.chain.committed_time.plus(self.now.since(self.timers.committed_at))
-        } else {
-            received
-        };
+        let expected = if is_own { self.agreed_now() } else { received };
         let steps = self.timers.failed_views.min(TOLERANCE_STEPS_MAX);
         let max_us = |steps| (0..steps).fold(TRUSTED_TIME_US, |us: u64, _| us.saturating_mul(2));
         // W3: keep making progress even if all clocks are set back together.

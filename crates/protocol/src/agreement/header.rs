@@ -114,7 +114,9 @@ impl Replica {
             || self.catch_up.is_needed(&id);
         // M14: a block of an unapproved version is written only once it is certified. A lying
         // leader could otherwise make the log unreadable for older programs.
-        if is_wanted && self.engine.allows(block) {
+        // V27, D30: the same goes for a block that this replica would not prepare.
+        let is_accepted = header.leader == self.config.me || self.accepts_contents(block);
+        if is_wanted && is_accepted && self.engine.allows(block) {
             // D6: write the block now, so that the flush before COMMIT is small.
             self.write_block(id);
         }

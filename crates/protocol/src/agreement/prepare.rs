@@ -237,6 +237,11 @@ impl Replica {
         if !self.logic.allows(entry.block.as_ref()?) {
             return None;
         }
+        // V27, D30, P23: the leader must not be able to fill the disk.
+        let block = entry.block.as_ref()?;
+        if !self.accepts_contents(block) || self.must_await_charges(block) {
+            return None;
+        }
         // N7: without this limit, repeated failed views could fill memory with a liar's blocks.
         if !header.batches.is_empty() && self.must_be_empty(&last, UNCERTIFIED_BYTES_MAX) {
             return None;

@@ -151,6 +151,8 @@ impl Replica {
         }
         self.chain.executed = sequence;
         self.shorten_backlog(sequence);
+        self.forwarding.on_executed(sequence);
+        self.space.on_executed(sequence);
         // C1: the executor counts blocks and bytes, and supplies a root when a checkpoint is due.
         if let Some(root) = state_root {
             self.keep_root(sequence, root);

@@ -96,8 +96,8 @@ impl Replica {
         if core::mem::take(&mut self.checkpoints.diverged) {
             self.note(Note::Repaired { sequence });
         }
-        self.pool.forget_waiting();
-        self.relays.begin();
+        self.drop_pending_requests();
+        self.forwarding.on_executed(Sequence(u64::MAX));
         // C6: discard the range fetch, because responses given during the transfer are outdated.
         self.catch_up.end_range(self.now);
         self.resume_from(sequence, certificate.id, header.body.time);

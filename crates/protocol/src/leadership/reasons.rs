@@ -28,6 +28,8 @@ pub(super) struct LeaderObservations {
     pub(super) reachable_since: Option<Instant>,
     /// Whether there is evidence that the leader broke a rule.
     pub(super) is_convicted: bool,
+    /// Whether the leader has overdrawn its budget (V27).
+    pub(super) is_overdrawn: bool,
     /// When a request relayed to the leader will count as skipped.
     pub(super) bypassed_at: Option<Instant>,
     /// When the oldest uncommitted block that this replica voted for will be overdue.
@@ -48,7 +50,7 @@ pub(super) struct LeaderObservations {
 
 impl LeaderObservations {
     /// Returns each time-based reason, together with the time at which it applies.
-    pub(super) fn reasons(&self) -> [(Suspicion, Option<Instant>); 10] {
+    pub(super) fn reasons(&self) -> [(Suspicion, Option<Instant>); 11] {
         let followed = |at: Option<Instant>| at.filter(|_| self.follows);
         // Progress timers start only once a quorum is reachable, because no leader can make
         // progress without one.
@@ -66,6 +68,8 @@ impl LeaderObservations {
         [
             // V4: evidence keeps applying, regardless of the suspicion raised when it arrived.
             (Suspicion::LeaderMisbehaved, followed(Some(self.entered_at)).filter(|_| self.is_convicted)),
+            // V27: a new turn brings the leader no new allowance.
+            (Suspicion::LeaderOverdrawn, followed(Some(self.entered_at)).filter(|_| self.is_overdrawn)),
             // V1: the leader is silent.
             (Suspicion::LeaderSilent, after(followed(silent))),
             // V2: the leader skips a request.

@@ -95,6 +95,7 @@ impl Replica {
         match reason {
             Suspicion::RequestBypassed => self.bypassed_at().is_none_or(|at| at > self.now),
             Suspicion::ChangeHeldBack => self.change_overdue_at().is_none_or(|at| at > self.now),
+            Suspicion::LeaderOverdrawn => !self.is_overdrawn(self.leader()),
             Suspicion::TooManyAbstain => !self.too_many_abstain(),
             _ => false,
         }

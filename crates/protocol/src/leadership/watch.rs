@@ -77,6 +77,7 @@ impl Replica {
             heard_at: (!self.is_quiet()).then_some(self.current.leader_heard),
             reachable_since: self.view_change.reachable_since,
             is_convicted: self.charges.is_convicted(self.leader()),
+            is_overdrawn: self.is_overdrawn(self.leader()),
             bypassed_at: self.bypassed_at(),
             late_at: late_at.filter(|_| !injected_bugs::is_on(Bug::OpenSlotTolerated)),
             is_stuck: !self.current.has_committed && (self.awaits_view_start() || self.is_busy()),

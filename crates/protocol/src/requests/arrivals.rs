@@ -3,6 +3,7 @@
 
 use crate::output::Output;
 use crate::replica::Replica;
+use crate::requests::forwarding_budget::Room;
 use crate::requests::pool::Source;
 use crate::requests::session::Admission;
 use alloc::vec::Vec;
@@ -33,9 +34,9 @@ impl Replica {
         }
     }
 
-    /// M16, E25: returns true if `request` is of a kind that this replica orders at present.
+    /// M16, E25, D30: returns true if `request` is of a kind that this replica orders at present.
     pub(super) fn admits(&self, request: &Request) -> bool {
-        self.engine.admits(request) && self.logic.admits(request)
+        self.engine.admits(request) && self.logic.admits(request) && self.has_space_for(request)
     }
 
     const fn pool_has_room(&self, bytes: usize) -> bool {
@@ -78,6 +79,17 @@ impl Replica {
     /// has sent it to the leader. A full pool drops it, since further blocks are coming anyway.
     pub(crate) fn on_own_request(&mut self, request: Request) {
         let (session, nonce) = (request.body.session, request.body.nonce);
+        // P22: a leader pays for its own ticks as if it had forwarded them.
+        if self.is_leader() && self.limits_replicas() && !self.pool.knows(&request) {
+            if self.room_for(&request) == Room::Lacking {
+                return;
+            }
+            self.on_resubmit(alloc::vec![request.clone()]);
+            if self.pool.knows(&request) {
+                self.forwarding.reserve(self.config.me, &request);
+            }
+            return;
+        }
         self.on_resubmit(alloc::vec![request]);
         if self.pool.lowest.pop_back_if(|(_, key, lowest)| (*key, *lowest) == (session, nonce)).is_some() {
             self.pool.lowest.push_front((Instant(0), session, nonce));
@@ -90,8 +102,8 @@ impl Replica {
         self.is_leader() || self.quorum.leader(self.current.view.next()) == self.config.me
     }
 
-    /// P3: handles requests relayed by a peer. They have reserved places in the pool, so they are
-    /// never rejected as busy.
+    /// P3: handles requests relayed by a peer. They have reserved places in the pool, so only
+    /// the peer's own budget limits them (P21).
     pub(crate) fn on_relay(&mut self, from: ReplicaId, requests: Vec<Request>) {
         self.try_adopt_declaration(from, &requests);
         if from == self.config.me || !self.takes_relays() {
@@ -114,8 +126,17 @@ impl Replica {
             let sane = request.encoded_bytes() <= MAX_REQUEST_BYTES
                 && !request.body.operations.is_empty()
                 && request.body.nonce.0 > 0;
-            if !sane || self.pool.offer(request, Source::Peer(from), self.now) == Admission::Full {
+            if sane && self.pool.knows(&request) {
+                continue;
+            }
+            if !self.has_budget_for(from, &request) {
+                self.ignore(from, "P21 the relayed requests exceed the sender's budget");
+            } else if !sane
+                || self.pool.offer(request.clone(), Source::Peer(from), self.now) == Admission::Full
+            {
                 self.ignore(from, "P3 the relayed requests exceed the sender's reserved capacity");
+            } else if self.limits_replicas() {
+                self.forwarding.reserve(from, &request);
             }
         }
     }

@@ -6,6 +6,9 @@ mod ordered;
 mod pool;
 mod relay;
 
+mod disk_space;
+mod forwarding_budget;
+
 mod batch_size;
 mod blocked_time;
 mod execution_backlog;
@@ -19,9 +22,12 @@ mod session;
 mod unproposed;
 
 pub(crate) use batch_size::BatchSize;
+pub(crate) use disk_space::DiskSpace;
+pub use disk_space::Space;
 pub use execution_backlog::InProgress;
 pub(crate) use execution_backlog::{ExecutionBacklog, Work};
 pub(crate) use expected_sessions::ExpectedSessions;
+pub(crate) use forwarding_budget::ForwardingBudget;
 pub(crate) use pool::Pool;
 pub(crate) use recent_requests::RecentRequests;
 pub(crate) use relay::Relays;

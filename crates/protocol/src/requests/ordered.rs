@@ -9,6 +9,7 @@ use crate::requests::execution_backlog::Work;
 use crate::requests::expected_sessions::ExpectedSessions;
 use crate::requests::pool::Source;
 use crate::requests::relay::TIMEOUT_IN_VIEW_TIMEOUTS;
+use crate::requests::session::Admission;
 use alloc::vec::Vec;
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::{Block, Digest, Instant};
@@ -39,6 +40,7 @@ impl Replica {
 
     /// Marks a block's requests as proposed. Returns the count and total size of the new ones.
     fn mark_block_proposed(&mut self, block: &Block) -> (usize, usize) {
+        self.space.on_ordered(block);
         let (mut fresh, mut bytes) = (0usize, 0usize);
         let max_us = self.view_timeout_us().saturating_mul(TIMEOUT_IN_VIEW_TIMEOUTS);
         for request in block.batches.iter().flat_map(|batch| batch.requests.iter()) {
@@ -72,6 +74,7 @@ impl Replica {
             }
         }
         self.add_to_backlog(sequence, work);
+        self.report_forwarders(block);
     }
 
     /// P7: on entering a view, returns the uncommitted requests of earlier views to the pool, ahead
@@ -80,6 +83,8 @@ impl Replica {
         let leads = self.is_leader();
         self.returning = ExpectedSessions::default();
         self.pool.release_all(self.now, leads);
+        let me = self.config.me;
+        self.forwarding.abandon(|forwarder| !leads || forwarder == me);
         let mut returned = Vec::new();
         for entry in self.chain.entries.values_mut() {
             entry.ordered = false;
@@ -87,15 +92,23 @@ impl Replica {
                 && entry.header.body.view < self.current.view
                 && let Some(block) = &entry.block
             {
-                returned.extend(block.batches.iter().flat_map(|batch| batch.requests.iter().cloned()));
+                let requests = block.batches.iter().flat_map(|batch| batch.requests.iter());
+                returned.extend(requests.map(|request| (entry.header.body.leader, request.clone())));
             }
         }
         if injected_bugs::is_on(Bug::RequestsForgotten) {
             returned.clear();
         }
-        returned.retain(|request| self.admits(request));
-        for request in returned {
-            let _ = self.pool.offer(request, Source::Returned, self.now);
+        returned.retain(|(_, request)| self.admits(request));
+        for (proposer, request) in returned {
+            // P21: a liar must not be able to pass its junk on to the next leader for free.
+            if self.has_budget_for_returned(proposer, &request)
+                && self.pool.offer(request.clone(), Source::Returned, self.now) == Admission::Added
+                && self.limits_replicas()
+                && !injected_bugs::is_on(Bug::DroppedBlocksFree)
+            {
+                self.forwarding.reserve(proposer, &request);
+            }
         }
         // P1: relay all pending requests to the new leader immediately.
         for entry in &mut self.pool.lowest {

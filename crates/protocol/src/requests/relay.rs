@@ -1,11 +1,12 @@
 //! Relays pending requests to the leader, and detects a leader that censors them (P1, P2, V2).
 
-use crate::limits::RELAY_PLACES;
+use crate::limits::{RELAY_PLACES, WATCHED_MAX};
 use crate::output::Recipients;
 use crate::replica::Replica;
 use crate::requests::blocked_time::BlockedTime;
+use crate::requests::forwarding_budget::{Room, is_costly};
 use crate::requests::pool::RequestKey;
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::limits::MAX_MESSAGE_BYTES;
@@ -111,27 +112,64 @@ impl Replica {
             return self.pool.lowest.clear();
         }
         self.observe_blocked_time();
-        if self.pool.lowest.is_empty() {
+        if self.pool.lowest.is_empty() && self.forwarding.queued.is_empty() {
             return;
         }
         let time_limit = self.relay_timeout_us();
         let mut requests = Vec::new();
+        while self.relays.len() < RELAY_PLACES
+            && let Some(name) = self.forwarding.queued.front().copied()
+            && self.try_relay(name, &mut requests)
+        {
+            self.forwarding.queued.pop_front();
+        }
         while self.relays.len() < RELAY_PLACES {
             let Some((since, key, nonce)) = self.pool.lowest.front().copied() else { break };
             let name = (key, nonce);
-            // P2: relay only a session's lowest unordered nonce. Later ones follow in turn.
-            let is_current = self.pool.is_relayable(&name) && !self.relays.outstanding.contains_key(&name);
-            if is_current && since.plus(time_limit) > self.now && !self.forwards_requests(since) {
+            let request = self.next_to_relay(&name);
+            if request.is_some() && since.plus(time_limit) > self.now && !self.forwards_requests(since) {
                 break;
             }
+            // P22: costly requests keep their order, and cheap ones pass them.
+            let must_queue = !self.forwarding.queued.is_empty() && request.is_some_and(is_costly);
             self.pool.lowest.pop_front();
-            let Some(request) = self.pool.relayable(&name).filter(|_| is_current).cloned() else {
-                continue;
-            };
-            self.relays.outstanding.insert(name, Relay { first: self.now, at: self.now, sent: self.now });
-            requests.push(request);
+            if must_queue || !self.try_relay(name, &mut requests) {
+                self.forwarding.queued.push_back(name);
+            }
+        }
+        if self.forwarding.queued.len() > WATCHED_MAX {
+            // B1: remove outdated and repeated entries.
+            let mut seen = BTreeSet::new();
+            self.forwarding.queued.retain(|name| self.pool.is_relayable(name) && seen.insert(*name));
         }
         self.send_relays(requests);
+    }
+
+    /// P2: returns the request if it is its session's lowest unordered one, and is not relayed yet.
+    /// Later ones follow in turn.
+    fn next_to_relay(&self, name: &RequestKey) -> Option<&Request> {
+        self.pool.relayable(name).filter(|_| !self.relays.outstanding.contains_key(name))
+    }
+
+    /// Adds a request to `requests`, and starts its timer. Returns false if it has to wait until
+    /// earlier ones are executed. P22: the leader is timed only for requests that it has to accept.
+    fn try_relay(&mut self, name: RequestKey, requests: &mut Vec<Request>) -> bool {
+        let Some(request) = self.next_to_relay(&name) else { return true };
+        match self.room_for(request) {
+            Room::Soon => return false,
+            Room::Lacking => {
+                self.forwarding.postponed.insert(name);
+            }
+            Room::Enough => {
+                let request = request.clone();
+                if self.limits_replicas() {
+                    self.forwarding.reserve(self.config.me, &request);
+                }
+                self.relays.outstanding.insert(name, Relay { first: self.now, at: self.now, sent: self.now });
+                requests.push(request);
+            }
+        }
+        true
     }
 
     /// V24: the leader may not propose while its pipeline is full (N1), or while execution is
@@ -174,6 +212,8 @@ impl Replica {
         if self.is_leader() {
             return;
         }
+        let postponed = core::mem::take(&mut self.forwarding.postponed);
+        self.pool.lowest.extend(postponed.into_iter().map(|(session, nonce)| (self.now, session, nonce)));
         let (now, half) = (self.now, self.view_timeout_us() / 2);
         let mut requests = Vec::new();
         let mut gone = Vec::new();
@@ -189,6 +229,9 @@ impl Replica {
         }
         for name in gone {
             self.relays.outstanding.remove(&name);
+            if !injected_bugs::is_on(Bug::UntimedReservationKept) {
+                self.forwarding.abandon_one(&name);
+            }
         }
         self.send_relays(requests);
     }

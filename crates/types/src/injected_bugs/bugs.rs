@@ -36,6 +36,18 @@ bugs! {
     StaleSuspectsCount: "V25", "A SUSPECT counts for four view timeouts";
     JoinsBeforeCommit: "V25", "A replica joins a suspicion without allowing for slow commits";
     LeaderGivesUpAlone: "V26", "A leader ends its view as soon as a commit is late for it alone";
+    DebtsLostAtRestart: "P18", "A restart forgives all debts";
+    OverdraftsForgiven: "P19", "Nobody pays for what exceeds a client's budget";
+    LeaderPaysInFull: "P20", "A leader pays in full for the junk that its peers forward";
+    ForwardersUnlimited: "P21", "A leader orders forwarded requests whatever their sender owes";
+    ForwardedCostNotReserved: "P21", "A leader counts forwarded requests only once they are executed";
+    DroppedBlocksFree: "P21", "Nobody pays for the requests that a leader takes from dropped blocks";
+    FollowerIgnoresOwnBudget: "P22", "A follower forwards and times more than the leader has to accept";
+    UntimedReservationKept: "P22", "A request that is no longer timed keeps others from being forwarded";
+    ChargesNotAwaited: "P23", "A replica prepares any number of blocks that are not charged yet";
+    LeadersUnlimited: "V27", "A leader stays in office whatever it owes";
+    OverdrawnLeaderPrepared: "V27", "An overdrawn leader's blocks are prepared until its view ends";
+    ReserveUsedForRequests: "D30", "The last disk space is used for clients' requests";
     PeersStayQuiet: "T10", "A quiet replica ignores a peer's wish for the normal pace";
     UnapprovedRulesPrepared: "M14", "A block is prepared although an older member cannot decode it";
     NestedRequestAdmitted: "M16", "A nested request enters the pool before the engine rules allow it";

@@ -69,8 +69,8 @@ impl ClientChecker {
         for operation in &block.results {
             let key = (operation.session, operation.nonce);
             let is_new = matches!(operation.leaf.kind, ResultKind::Applied | ResultKind::Refused);
-            // Simulated requests have one operation each.
-            if !is_new {
+            // A request's first operation stands for all of them.
+            if !is_new || operation.leaf.index > 0 {
                 continue;
             }
             if let Some(before) = self.applied.get(&key) {

@@ -12,6 +12,7 @@ mod monotonicity;
 mod raft;
 mod rollback;
 mod votes;
+mod waste;
 
 use crate::client::Accepted;
 use crate::disk::Disk;
@@ -44,6 +45,7 @@ pub struct Checkers {
     chain: chain::ChainChecker,
     votes: votes::VoteChecker,
     clients: clients::ClientChecker,
+    waste: waste::WasteChecker,
     standing: monotonicity::MonotonicityChecker,
     is_federated: bool,
     /// Present only in crash-tolerant mode without liars.
@@ -85,6 +87,7 @@ impl Checkers {
             terms: (is_federated && liars.is_empty()).then(raft::RaftChecker::default),
             votes: votes::VoteChecker::default(),
             clients: clients::ClientChecker::default(),
+            waste: waste::WasteChecker::default(),
             standing: monotonicity::MonotonicityChecker::default(),
             written: log_writes::LogWriteChecker::default(),
             rollback: rollback::RollbackChecker::default(),
@@ -108,6 +111,12 @@ impl Checkers {
     #[must_use]
     pub fn committed_operations(&self) -> u64 {
         self.clients.applied_count()
+    }
+
+    /// Returns the estimated disk space of everything that was not a successful command.
+    #[must_use]
+    pub const fn wasted_bytes(&self) -> u64 {
+        self.waste.bytes
     }
 
     /// Returns the highest sequence number that an honest replica has executed.
@@ -283,6 +292,8 @@ impl Checkers {
         let verdict = self.chain.on_executed(replica, block);
         self.take(verdict);
         let verdict = self.clients.on_executed(block);
+        self.take(verdict);
+        let verdict = self.waste.on_executed(block, self.members, &self.liars);
         self.take(verdict);
     }
 

@@ -3,6 +3,7 @@
 
 mod accountability;
 mod backups;
+mod budgets;
 mod checkpoint_requests;
 mod checkpoints;
 mod common;

@@ -6,8 +6,10 @@ use crate::execution::answer_budget::AnswerBudget;
 use crate::execution::block_run::{Call, attempt, authorship};
 use crate::execution::monitor::monitored_query;
 use crate::state::BackendError;
+use outvote_admission::{Candidate, Debt, Payer, Standing};
 use outvote_application::{Account, Context};
-use outvote_types::{Answer, Nonce, Operation, PublicKey, RequestBody, WallTime};
+use outvote_types::disk_budget::has_query;
+use outvote_types::{Answer, Nonce, Operation, PublicKey, Request, RequestBody, WallTime};
 
 /// B1: no trial starts while this much is unflushed, because the keys that a trial touches stay in
 /// memory until the next flush.
@@ -25,17 +27,72 @@ impl Executor {
         Ok(account.unwrap_or_default())
     }
 
-    /// P25: returns true if this replica has executed a successful command by `author`, or has
-    /// [tried](Self::try_command) one from this session with success.
+    /// Returns the author's account. P27: if the author is a stranger, also returns the account of
+    /// the session that sends the operation.
+    pub(super) fn accounts_of(
+        &self,
+        session: &PublicKey,
+        author: &PublicKey,
+        operation: &Operation,
+    ) -> Result<(Account, Option<Account>), ExecutionError> {
+        let account = self.account_of(author, operation)?;
+        let is_sent_by_another = account == Account::Stranger && author != session;
+        Ok((account, is_sent_by_another.then(|| self.account_of(session, operation)).transpose()?))
+    }
+
+    /// Returns what admission control needs to know about a request.
     ///
     /// # Errors
     /// Fails in the same cases as [`query`](Self::query).
     #[doc(hidden)]
-    pub fn has_succeeded(&self, session: &PublicKey, author: &PublicKey) -> Result<bool, ExecutionError> {
+    pub fn standing(&self, request: &Request, is_disk_nearly_full: bool) -> Result<Standing, ExecutionError> {
+        let Some(first) = request.body.operations.first() else { return Ok(Standing::default()) };
+        let candidate = Candidate::of(request);
+        let Candidate { session, author, .. } = candidate;
+        let (account, session_account) = self.accounts_of(&session, &author, first)?;
+        let executed = Nonce(self.session(&session)?.next.0.saturating_sub(1));
+        let passed =
+            self.successes.trial(&session).and_then(|(nonce, passed)| passed.filter(|_| nonce > executed));
+        let mut standing = Standing {
+            account,
+            session_account,
+            executed,
+            has_succeeded: self.has_succeeded(&author)?,
+            only_reads_or_deletes: is_disk_nearly_full
+                && self.only_reads_or_deletes(&request.body.operations)?,
+            has_passed_trial: passed.is_some_and(|digest| digest == request.digest()),
+            is_tick: self.is_tick(&candidate, self.executed().next()),
+            is_strict: self.charges.debts.is_strict(),
+            agreed_time: self.executed_header().map_or(WallTime(0), |header| header.body.time),
+            debts: None,
+        };
+        let payer = standing.sender().unwrap_or(Payer::of(author, account, standing.has_succeeded));
+        let payers = [payer, payer.early(), Payer::Strangers, Payer::Replays];
+        standing.debts = Some(payers.map(|payer| self.charges.debts.debt_of(payer)));
+        Ok(standing)
+    }
+
+    /// P13: returns true if the replica may submit this request on its client's behalf. A liar may
+    /// have ordered it, so it must not get past its payer's budget in this way.
+    pub(crate) fn may_resubmit(&self, request: &Request) -> bool {
+        let is_affordable = |Standing { debts, agreed_time, is_strict, .. }| {
+            let is_within_burst = |Debt { payer, paid_at }: &Debt| {
+                payer.owed_bytes(*paid_at, agreed_time) <= payer.burst_bytes(is_strict)
+            };
+            // The first two are the payer's own.
+            debts.is_some_and(|debts| debts[..2].iter().all(is_within_burst))
+        };
+        !has_query(request) && self.standing(request, false).is_ok_and(is_affordable)
+    }
+
+    /// P25: returns true if this replica has executed a successful command by `author`.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`query`](Self::query).
+    #[doc(hidden)]
+    pub fn has_succeeded(&self, author: &PublicKey) -> Result<bool, ExecutionError> {
         self.refuse_if_unreadable()?;
-        let has_passed_trial =
-            self.successes.trial(session).is_some_and(|(_, passed)| passed == Some(*author));
-        Ok(has_passed_trial || self.successes.has(self.store.backend(), author)?)
+        Ok(self.successes.has(self.store.backend(), author)?)
     }
 
     /// P26: runs the first command of a verified request and rolls it back, to recognise an author
@@ -69,7 +126,7 @@ impl Executor {
         };
         let call = Call { context: &context, operation, authorship: authorship(operation, nonce, index) };
         let is_successful = self.succeeds(call)?;
-        self.successes.on_trial(session, nonce, is_successful.then_some(context.author));
+        self.successes.on_trial(session, nonce, is_successful.then(|| request.digest()));
         Ok(())
     }
 

@@ -48,7 +48,7 @@ impl Executor {
         {
             return false;
         }
-        let Some((_, committee)) = self.committees.iter().rfind(|(base, _)| *base < header.sequence) else {
+        let Some(committee) = self.committee_of(header.sequence) else {
             return false;
         };
         block.batches.iter().flat_map(|batch| batch.requests.iter()).any(|request| {

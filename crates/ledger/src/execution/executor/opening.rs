@@ -1,5 +1,6 @@
 //! Opens the state in a backend, and checks its cluster, format version and execution progress.
 
+use super::charges::Charges;
 use super::logic::LogicState;
 use super::{Executed, Executor, ExecutorConfig};
 use crate::error::ExecutionError;
@@ -47,6 +48,7 @@ impl Executor {
             || injected_bugs::is_on(Bug::SavepointOfOtherLogicRestored);
         let has_savepoint = roll_back_to_checkpoint(&mut *backend, installing.is_some(), can_replay)?;
         let logic = LogicState::read(&*backend, &*application)?;
+        let charges = Charges::read(&*backend)?;
         let installed = backend.get(layout::INSTALLED)?;
         let mut executed = read_executed(&*backend, &config)?;
         let outvoted = match installed.as_deref() {
@@ -64,6 +66,7 @@ impl Executor {
             store,
             sessions: SessionCache::default(),
             successes: Successes::default(),
+            charges,
             application,
             monitor: None,
             config,

@@ -44,7 +44,7 @@ impl Executor {
             };
             // The block has no ID yet, so the monitor cannot name its commands. A timer that hangs
             // here also hangs in the next leader's first block, where operators can reject it.
-            monitored_query(monitor, || run.fire_timers(0))
+            monitored_query(monitor, || run.fire_timers(0)).map(drop)
         });
         self.stop_on_error(previewed).map(Some)
     }

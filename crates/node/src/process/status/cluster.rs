@@ -2,7 +2,7 @@
 
 use super::{
     BlobCounts, ChangeStatus, DiskStatus, EvidenceStatus, ExecutionStatus, Forgery, ForkStatus,
-    FormerEvidence, LogicStatus, PushStatus, ReplicaStatus, RulesStatus, Standing, tolerant,
+    FormerEvidence, LogicStatus, PushStatus, ReplicaStatus, RulesStatus, Standing, UsedUpBudget, tolerant,
 };
 use crate::process::Report;
 use serde::{Deserialize, Serialize};
@@ -100,6 +100,10 @@ pub struct Status {
     /// The free disk space, if the replica reports it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disk: Option<DiskStatus>,
+    /// The budgets for rejected requests that are used up, for `doctor`.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub used_up_budgets: Vec<UsedUpBudget>,
     /// The oldest block that the replica stores. Only `Client::inspect` reports it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub oldest_block: Option<u64>,

@@ -14,7 +14,8 @@ pub enum DiskLevel {
     Low,
     /// Less than `disk.min_free` is free.
     NearlyFull,
-    /// Less than half of `disk.min_free` is free, so the replica takes no more blocks.
+    /// Less than half of `disk.min_free` is free, so the replica takes no more blocks with clients'
+    /// requests.
     Full,
 }
 
@@ -33,6 +34,9 @@ pub struct DiskStatus {
     /// True if the replica admits only queries and deletions, because fewer replicas than a quorum
     /// have space. Its own disk need not be one of the full ones.
     pub refuses_writes: bool,
+    /// D30: true if the disk still has room to forget history and to replace a member.
+    #[serde(skip)]
+    pub(crate) has_reserve: bool,
 }
 
 impl DiskStatus {
@@ -49,7 +53,7 @@ impl DiskStatus {
             DiskLevel::Enough => return None,
             DiskLevel::Low => "the disk is running out of space",
             DiskLevel::NearlyFull => "the disk is nearly full",
-            DiskLevel::Full => "the disk is full, so the replica does not vote",
+            DiskLevel::Full => "the disk is full, so the replica does not vote on requests",
         };
         let (free, needed) = (self.free_bytes >> 20, self.min_free_bytes >> 20);
         Some(format!("{condition} ({free} MiB are free, and new writes need {needed} MiB)"))

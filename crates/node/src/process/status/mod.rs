@@ -1,5 +1,6 @@
 //! A replica's [`Status`] and its parts.
 
+mod budgets;
 mod cluster;
 mod disk;
 mod logic;
@@ -10,6 +11,9 @@ mod services;
 mod tolerant;
 
 pub use super::command_records::CommandName;
+#[doc(hidden)]
+pub use budgets::{BudgetOwner, UsedUpBudget};
+pub(crate) use budgets::{is_nearly_used_up, members_in_debt};
 pub use cluster::Status;
 pub use disk::{DiskLevel, DiskStatus};
 pub use logic::LogicStatus;

@@ -4,11 +4,9 @@
 //! notices instead, which the next step reads.
 
 use super::ConnectionId;
-use super::standing::executed_requests;
-use crate::process::{Clock, locked};
-use outvote_admission::{Admission, Load, Policy, RawRequest, Reserved};
-use outvote_ledger::ArchivedBlock;
-use outvote_types::{Committee, Instant, OrderedBlock, PublicKey};
+use crate::process::locked;
+use outvote_admission::{Admission, Executed, Load, Policy, RawRequest, Reserved};
+use outvote_types::{Instant, OrderedBlock, PublicKey, WallTime};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -16,7 +14,7 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-/// The state machine's time at startup. It leaves a month for blocks that were proposed earlier.
+/// The state machine's time at startup. It is far from zero, which stands for "never".
 const STARTED_AT: Instant = Instant(30 * 86_400 * 1_000_000);
 /// B1: this many unread notices of committed blocks cause a step.
 const COMMITTED_MAX: usize = 16;
@@ -215,11 +213,7 @@ impl SharedAdmission {
         self.mailbox.post(|notices| notices.committed.push((now, Arc::clone(block))));
     }
 
-    pub(crate) fn note_executed(&self, block: &ArchivedBlock, committee: &Committee) {
-        let (requests, age_us) =
-            (executed_requests(block, committee), Clock::wall().since(block.header().time));
-        self.step(|admission, now| {
-            admission.on_executed(now, Instant(now.0.saturating_sub(age_us)), &requests)
-        });
+    pub(crate) fn note_executed(&self, time: WallTime, requests: &[Executed]) {
+        self.step(|admission, now| admission.on_executed(now, time, requests));
     }
 }

@@ -5,7 +5,7 @@ use super::admission::{Admitted, TurnGuard};
 use super::connection::ConnectionContext;
 use super::lookups::LookupJob;
 use super::signature_credit::SignatureCredit;
-use super::standing::{candidate, needs_trial, standings, start_trial};
+use super::standing::{standings, start_trial};
 use super::{ConnectionId, DispatcherJob};
 use outvote_admission::{Busy, Candidate, RawRequest, Standing};
 use outvote_crypto::PendingRequests;
@@ -204,7 +204,7 @@ impl Submitter {
     /// P17: asks the ledger about the requests whose account is unknown.
     async fn facts_about(&self, requests: &[Request]) -> Vec<Facts> {
         let state = &self.context.state;
-        let mut facts: Vec<Facts> = requests.iter().map(|request| (candidate(request), None)).collect();
+        let mut facts: Vec<Facts> = requests.iter().map(|request| (Candidate::of(request), None)).collect();
         let unknown: Vec<usize> = state.admission.step(|admission, _| {
             admission.set_disk_nearly_full(state.status.space.refuses_writes());
             (0..facts.len()).filter(|index| admission.needs_standing(&facts[*index].0)).collect()
@@ -282,7 +282,7 @@ impl Submitter {
                 admitted.push(request);
                 continue;
             };
-            if standing.is_some_and(|standing| needs_trial(&candidate, standing)) {
+            if standing.is_some_and(|standing| standing.needs_trial(&candidate)) {
                 self.unpaid.fetch_add(LOOKUP_COST, Ordering::Relaxed);
                 start_trial(&self.context.state, &self.context.ports.execution, request.into_inner());
             }

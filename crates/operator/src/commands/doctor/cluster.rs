@@ -75,6 +75,7 @@ pub(super) fn examine(
     }
     findings.extend(report.proven_lies().map(|(liar, proof)| report_liar(liar, proof, report)));
     findings.extend(replicas.iter().filter_map(|replica| report_forgeries(replica, report)));
+    findings.extend(super::budgets::examine(report));
     logic(report, findings);
     rules(report, findings);
     findings.extend(history_report::describe(report).map(|message| Finding::pass("history", message)));

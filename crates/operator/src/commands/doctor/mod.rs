@@ -1,6 +1,7 @@
 //! `outvote doctor`: diagnoses a replica or cluster and suggests fixes.
 
 mod backup;
+mod budgets;
 mod cluster;
 mod connections;
 mod copies;

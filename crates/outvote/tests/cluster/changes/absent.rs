@@ -116,3 +116,20 @@ async fn a_learner_signs_its_own_address_and_copies_again_if_its_state_is_lost()
     fleet.write(3).await;
     fleet.assert_nothing_lost().await;
 }
+
+// D30
+// Faults: F-X21
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
+async fn replicas_with_full_disks_replace_a_member_that_is_offline() {
+    let mut fleet = Fleet::of(4, Mode::Byzantine).await;
+    fleet.write(3).await;
+    fleet.kill(3).await;
+    (0..3).for_each(|machine| fleet.handle(machine).simulate_free_space(200 << 20));
+    fleet.until("writes are refused", || (0..3).all(|machine| fleet.handle(machine).refuses_writes())).await;
+    let new = fleet.change(None, &[3], 1).await[0];
+    assert_eq!(fleet.may_vote(new), Some(true));
+    (0..3).for_each(|machine| fleet.handle(machine).simulate_free_space(9_000 << 20));
+    fleet.write(3).await;
+    fleet.assert_nothing_lost().await;
+}

@@ -1,6 +1,7 @@
 //! Helpers for writing scripted scenarios.
 #![allow(dead_code, unreachable_pub, reason = "each test file uses a part of it")]
 
+pub mod budgets;
 pub mod busy_leaders;
 pub mod checkpoint_requests;
 pub mod delegation;

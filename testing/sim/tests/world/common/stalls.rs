@@ -146,7 +146,8 @@ pub fn the_holders_restart_with_gaps_in_their_archives() -> World {
 /// Signs a request with `count` empty operations for the session with this number.
 fn filler(world: &World, session: u64, nonce: u64, count: usize) -> Request {
     let scheme = keys::scheme(world.plan.seed, 5_000 + session, false);
-    let operation = Operation { author: None, query: false, payload: Blob::default() };
+    let operation =
+        Operation { author: None, query: false, payload: Blob::new(b"invited".to_vec()).unwrap() };
     let operations = BoundedVec::truncated(vec![operation; count]);
     let body = RequestBody { session: scheme.public_key(), nonce: Nonce(nonce), operations };
     sign_request(&*scheme, &Domain::clients(&world.committee.cluster_id()), body)
