@@ -78,6 +78,8 @@ pub(crate) const STATUS_INTERVAL_US: u64 = 1_000_000;
 pub(crate) const QUIET_INTERVAL_US: u64 = 4_000_000;
 /// The interval between the STATUS messages of a quiet replica, in microseconds.
 pub(crate) const QUIET_STATUS_INTERVAL_US: u64 = 300_000_000;
+/// The interval between the retransmissions of a stranded replica (T11), in microseconds.
+pub(crate) const STRANDED_RESEND_INTERVAL_US: u64 = 60_000_000;
 /// A new leader that has been silent for this many microseconds gets a short first timeout.
 pub(crate) const SILENT_LEADER_US: u64 = 2_000_000;
 /// The first view timeout for a leader that has long been silent, in microseconds.

@@ -92,6 +92,11 @@ impl Replica {
         let since = self.view_change.reachable_since;
         self.view_change.reachable_since = has_reach.then(|| since.unwrap_or(self.now));
     }
+
+    pub(crate) const fn reaches_quorum(&self) -> bool {
+        self.view_change.reachable_since.is_some()
+    }
+
     pub(crate) fn on_link(&mut self, peer: ReplicaId, up: bool) {
         let now = self.now;
         let Some(state) = self.peers.get_mut(peer.index()) else { return };

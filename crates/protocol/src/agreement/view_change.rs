@@ -30,8 +30,11 @@ impl Replica {
         if view < self.current.view || !self.quorum.has(replica) {
             return;
         }
-        // T10: an older program sends no PACE, so its SUSPECT must wake this replica.
-        self.wake();
+        // T10: an older program sends no PACE, so its SUSPECT must wake this replica. T11: without
+        // a quorum, two replicas that suspect the leader would keep each other awake.
+        if self.reaches_quorum() {
+            self.wake();
+        }
         // D2, D13: a peer may echo a SUSPECT that this replica signed before a restart. Do not
         // adopt that one, because it could be resent before the voting state is durable.
         if from == self.config.me && replica == from && view == self.current.view {

@@ -85,7 +85,7 @@ impl Replica {
             return;
         }
         let half = (self.view_timeout_us() / 2).max(1);
-        self.timers.resend_at = self.now.plus(half);
+        self.timers.resend_at = self.now.plus(self.resend_interval_us());
         let quiet = self.now.since(self.timers.committed_at) >= half;
         let open = self.slots.above(self.current.view, self.chain.committed).next().is_some();
         if quiet && (open || (self.current.mode == Mode::Changing && self.awaits_view_start())) {

@@ -1,14 +1,16 @@
 //! Slows down the periodic messages of an idle cluster, and restores them for the first request
-//! (T8 to T10).
+//! (T8 to T11).
 
-use crate::limits::{QUIET_INTERVAL_US, QUIET_STATUS_INTERVAL_US, STATUS_INTERVAL_US};
+use crate::limits::{
+    QUIET_INTERVAL_US, QUIET_STATUS_INTERVAL_US, STATUS_INTERVAL_US, STRANDED_RESEND_INTERVAL_US,
+};
 use crate::output::Recipients;
 use crate::replica::Replica;
 use outvote_types::injected_bugs::{self, Bug};
 use outvote_types::{Instant, Message, Pace, ReplicaId};
 
 /// How far a replica has slowed down.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Level {
     /// The replica expects the normal pace.
     Awake,
@@ -16,6 +18,8 @@ enum Level {
     Idle,
     /// The leader has slowed down, and so has this replica.
     Quiet,
+    /// No quorum is reachable, and all reachable peers are idle too.
+    Stranded,
 }
 
 /// The state behind this replica's PACE messages.
@@ -36,10 +40,10 @@ impl Pacing {
 
 impl Replica {
     /// Returns true if this replica has slowed down its periodic messages because the cluster is
-    /// idle (T9).
+    /// idle (T9) or has no quorum (T11).
     #[must_use]
     pub fn is_quiet(&self) -> bool {
-        self.pacing.level == Level::Quiet
+        matches!(self.pacing.level, Level::Quiet | Level::Stranded)
     }
 
     pub(crate) fn on_pace(&mut self, from: ReplicaId, pace: Pace) {
@@ -50,7 +54,7 @@ impl Replica {
             Pace::Normal => self.wake(),
             // T9: a leader cannot slow down a follower that has not offered it.
             Pace::Slow if from == self.leader() && self.pacing.level != Level::Awake => {
-                self.pacing.level = Level::Quiet;
+                self.pacing.level = self.pacing.level.max(Level::Quiet);
                 self.on_leader_alive();
             }
             Pace::Slow => {}
@@ -72,7 +76,12 @@ impl Replica {
     pub(crate) fn wake(&mut self) {
         self.pacing.active_at = self.now;
         let level = core::mem::replace(&mut self.pacing.level, Level::Awake);
-        if level == Level::Quiet {
+        if level == Level::Stranded {
+            // T11: the peers may have stopped counting this replica's SUSPECT (V25).
+            self.timers.resend_at = self.now;
+            self.view_change.suspect_at = self.now;
+        }
+        if level >= Level::Quiet {
             // V1: the leader has only as much time left as if a heartbeat were due right now.
             let due_since = Instant(self.now.0.saturating_sub(self.heartbeat_interval_us()));
             self.current.leader_heard = self.current.leader_heard.max(due_since);
@@ -94,6 +103,7 @@ impl Replica {
         {
             self.try_slow_down();
         }
+        self.update_stranded();
         if self.pacing.repeat_at > self.now {
             return;
         }
@@ -105,8 +115,35 @@ impl Replica {
         }
     }
 
-    /// T8: returns true if this replica is waiting for anything.
+    /// T11: strands an idle replica that has no quorum, and wakes it when that may have changed.
+    fn update_stranded(&mut self) {
+        if self.pacing.level == Level::Awake {
+            return;
+        }
+        if !self.reaches_quorum() && self.are_peers_idle() {
+            self.pacing.level = Level::Stranded;
+        } else if self.pacing.level == Level::Stranded {
+            self.wake();
+        }
+    }
+
+    /// Returns true if every reachable peer has announced that it is idle.
+    fn are_peers_idle(&self) -> bool {
+        self.peers.iter().filter(|peer| peer.is_reachable(self.now)).all(|peer| peer.pace == Pace::Slow)
+    }
+
+    /// T6, V10, T11: returns the time until this replica repeats its messages.
+    pub(crate) fn resend_interval_us(&self) -> u64 {
+        let is_stranded = self.pacing.level == Level::Stranded;
+        if is_stranded { STRANDED_RESEND_INTERVAL_US } else { (self.view_timeout_us() / 2).max(1) }
+    }
+
+    /// T8: returns true if this replica is waiting for anything that it can get.
     fn has_work(&self) -> bool {
+        if !self.reaches_quorum() {
+            // T11: a single peer can supply committed blocks, but everything else needs a quorum.
+            return self.is_lagging();
+        }
         self.is_busy()
             || self.awaits_view_start()
             || self.is_lagging()
@@ -128,9 +165,7 @@ impl Replica {
     fn try_slow_down(&mut self) {
         if self.is_leader() {
             // T9: older programs never offer the slow pace, so they keep getting heartbeats.
-            let mut reachable = self.peers.iter().filter(|peer| peer.is_reachable(self.now));
-            if !reachable.all(|peer| peer.pace == Pace::Slow) && !injected_bugs::is_on(Bug::SlowsDownUnasked)
-            {
+            if !self.are_peers_idle() && !injected_bugs::is_on(Bug::SlowsDownUnasked) {
                 return;
             }
             self.pacing.level = Level::Quiet;
@@ -148,7 +183,7 @@ impl Replica {
 
     /// T10: returns when a quiet follower stops waiting for the leader's next PACE.
     fn quiet_leader_late_at(&self) -> Option<Instant> {
-        (self.is_quiet() && !self.is_leader())
+        (self.pacing.level == Level::Quiet && !self.is_leader())
             .then(|| self.current.leader_heard.plus(QUIET_INTERVAL_US).plus(self.view_timeout_us()))
     }
 

@@ -27,7 +27,7 @@ impl Replica {
     }
 
     pub(crate) fn send_suspect(&mut self) {
-        self.view_change.suspect_at = self.now.plus(self.view_timeout_us() / 2);
+        self.view_change.suspect_at = self.now.plus(self.resend_interval_us());
         if let Some(suspect) = self.view_change.my_suspect.clone() {
             self.send_ready(Recipients::Others, Message::Suspect(suspect));
             // V11: this replica's SUSPECT counts again, which may complete a timeout certificate.

@@ -1,4 +1,4 @@
-//! An idle cluster slows down, and the first request restores its pace (T8 to T10).
+//! An idle cluster slows down, and the first request restores its pace (T8 to T11).
 
 use crate::common::quiet::*;
 use crate::common::*;
@@ -133,6 +133,61 @@ fn a_lying_leader_cannot_keep_followers_slow_while_a_request_waits() {
         world.run_for(SECOND / 100);
     }
     assert_eq!(top_view(&world), 1);
+}
+
+/// Leaves a request with the replicas `awake`, while the others first freeze for `frozen_us` and
+/// then lose their connections, as a laptop does that falls asleep.
+fn night(replicas: usize, awake: &[usize], frozen_us: u64) -> World {
+    let mut world = quiet_cluster(Mode::Byzantine, replicas);
+    let asleep = || (0..replicas).filter(|index| !awake.contains(index));
+    asleep().for_each(|index| world.inject_fault(&Fault::Pause(id(index))));
+    world.request(0, 2, b"is anybody awake?", awake);
+    world.run_for(frozen_us);
+    asleep().for_each(|index| crash(&mut world, index));
+    world.run_for(2 * SILENCE_US);
+    world
+}
+
+/// T11
+#[test]
+fn replicas_without_a_quorum_slow_down_and_commit_as_soon_as_it_returns() {
+    for (replicas, awake) in [(4, &[0, 1][..]), (4, &[0, 3]), (4, &[2, 3]), (7, &[0, 1, 2, 3])] {
+        for frozen_us in [0, 15 * SECOND] {
+            let case = format!("{awake:?} of {replicas}, {frozen_us} us");
+            let mut world = night(replicas, awake, frozen_us);
+            assert_eq!(quiet_count(&world), awake.len(), "{case}");
+            let before = world.frames;
+            world.run_for(120 * SECOND);
+            let each = (world.frames - before) / (awake.len() * (replicas - 1)) as u64;
+            assert!(each <= 45, "{case}: {each} messages in two minutes");
+            assert!(!world.clients[0].is_done());
+
+            restart(&mut world, (0..replicas).rfind(|index| !awake.contains(index)).unwrap());
+            assert!(world.run_until(2 * SECOND, World::all_clients_done), "{case}: {:?}", world.notes);
+            has_no_violation(&world);
+        }
+    }
+}
+
+/// T11
+#[test]
+fn an_older_program_keeps_a_replica_without_a_quorum_at_the_normal_pace() {
+    let mut world = pacing_cluster(Mode::Byzantine, 4, &[1]);
+    [2, 3].into_iter().for_each(|index| crash(&mut world, index));
+    world.run_for(SILENCE_US);
+    world.request(0, 2, b"is anybody awake?", &[0, 1]);
+    world.run_for(3 * SILENCE_US);
+    assert!(quiet_count(&world) == 0 && has_no_suspicion(&world));
+}
+
+/// T11
+#[test]
+fn a_peer_with_work_wakes_a_stranded_replica() {
+    let mut world = night(4, &[0, 1], 0);
+    assert_eq!(quiet_count(&world), 2);
+    send_pace(&mut world, 1, 0, Pace::Normal);
+    world.run_for(SECOND / 10);
+    assert_eq!(quiet_count(&world), 0);
 }
 
 /// The replicas slow down in every short pause between the requests and faults of a random plan.
