@@ -6,6 +6,8 @@
   import type { Person } from '../lib/chat/rooms.ts';
   import { isTouchDevice, leadTo } from '../lib/browser/fields.ts';
   import { prefersPastedText, formatSize } from '../lib/media/files.ts';
+  import { directionOf } from '../lib/text/direction.ts';
+  import { startingWith } from '../lib/text/search.ts';
   import { sendDraft, sendFiles } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { lazy } from '../state/lazy.svelte.ts';
@@ -17,7 +19,8 @@
 
   const chat = getChat();
 
-  let { room, title, canSend, onsend }: { room: Room; title: string; canSend: boolean; onsend: () => void } = $props();
+  type Props = { room: Room; title: string; canSend: boolean; onsend: () => void; onpage: (direction: -1 | 1) => void };
+  let { room, title, canSend, onsend, onpage }: Props = $props();
   let { composer } = $derived(room);
   const MAX_BYTES = 16 * 1024;
   const MAX_NAMES = 6;
@@ -25,7 +28,10 @@
   let picker = $state<HTMLInputElement | null>(null);
   let isChoosing = $state(false);
   let chosen = $state(0);
-  let caret = $state(0);
+  /**
+   * The text and the caret after the latest keystroke. Names are suggested only while both last.
+   */
+  let typed = $state.raw<{ text: string; caret: number } | null>(null);
   let sentTexts = $state(0);
 
   let bytes = $derived(utf8(composer.text).length);
@@ -34,7 +40,7 @@
   let files = $derived(attached.filter(({ isStuck }) => !isStuck));
   let isReady = $derived(canSend && (composer.text.trim() !== '' || files.length > 0) && bytes <= MAX_BYTES);
   /** The partial name between an `@` and the caret, if the user may be typing a mention. */
-  let asked = $derived(partialMention(composer.text.slice(0, caret)));
+  let asked = $derived(typed?.text === composer.text ? partialMention(typed.text.slice(0, typed.caret)) : undefined);
   let members = $state.raw<readonly Person[]>([]);
   let info = $derived(chat.rooms.info(room.name));
   let isPublic = $derived(info?.access !== 'invite-only');
@@ -43,16 +49,12 @@
     const readers = info?.direct ? [info.direct] : members.filter(({ bannedUntilUs }) => bannedUntilUs === 0);
     return isPublic ? chat.people.all : readers.map(({ key, name }) => ({ key, name: chat.people.corrected(key, name) }));
   });
-  let names = $derived(
-    asked === undefined || chat.version === 1
-      ? []
-      : mentionable
-          .filter(
-            ({ key, name }) =>
-              key !== chat.me && name !== asked && name.toLocaleLowerCase().startsWith(asked.toLocaleLowerCase()),
-          )
-          .slice(0, MAX_NAMES),
-  );
+  /** A name that was typed in full comes first, so that Enter never turns it into a longer one. */
+  let names = $derived.by(() => {
+    const found = asked === undefined || chat.version === 1 ? [] : startingWith(mentionable, asked);
+    const offered = found.filter(({ key, name }) => key !== chat.me || name.toLowerCase() === asked?.toLowerCase());
+    return offered.every(({ name }) => name === asked) ? [] : offered.slice(0, MAX_NAMES);
+  });
 
   // Each mention gets a new finder, so that users who have just registered are suggested too.
   let isMentioning = $derived(asked !== undefined && isPublic);
@@ -119,18 +121,38 @@
     }
   }
 
+  /** Replaces a range of the text, and leaves the caret after the new part. */
+  function replace(start: number, end: number, part: string) {
+    if (field !== null) {
+      field.focus();
+      // Assigning a whole new value would move the caret to the end.
+      field.setRangeText(part, start, end, 'end');
+      composer.text = field.value;
+    }
+    typed = null;
+  }
+
   function take(name: string) {
-    const start = caret - (asked?.length ?? 0);
-    composer.text = `${composer.text.slice(0, start)}${name} ${composer.text.slice(caret)}`;
-    caret = start + name.length + 1;
-    field?.focus();
+    const caret = typed?.caret ?? 0;
+    replace(caret - (asked?.length ?? 0), caret + Number(composer.text[caret] === ' '), `${name} `);
   }
 
   function insert(symbol: string) {
-    const at = field?.selectionStart ?? composer.text.length;
-    composer.text = composer.text.slice(0, at) + symbol + composer.text.slice(field?.selectionEnd ?? at);
+    replace(field?.selectionStart ?? 0, field?.selectionEnd ?? 0, symbol);
     isChoosing = false;
-    field?.focus();
+  }
+
+  function changed({ currentTarget }: { currentTarget: HTMLTextAreaElement }) {
+    typed = { text: currentTarget.value, caret: currentTarget.selectionEnd };
+    chosen = 0;
+    view.isTyping = true;
+  }
+
+  /** Closes the list of names if the caret has left the place where the user was typing. */
+  function checkCaret() {
+    if (field?.selectionEnd !== typed?.caret) {
+      typed = null;
+    }
   }
 
   function leave(event: KeyboardEvent) {
@@ -151,11 +173,13 @@
     // Safari marks the Enter that ends an IME composition (as in Chinese or Japanese) only by this
     // key code.
     const isComposing = event.isComposing || event.keyCode === 229;
-    const name = names[Math.min(chosen, names.length - 1)];
     if (isComposing) {
       return;
     }
-    if (name !== undefined && ['Enter', 'Tab', 'ArrowUp', 'ArrowDown'].includes(event.key) && !event.shiftKey) {
+    checkCaret();
+    const name = names[Math.min(chosen, names.length - 1)];
+    const isComplete = event.key === 'Enter' && name?.name === asked;
+    if (name !== undefined && !isComplete && ['Enter', 'Tab', 'ArrowUp', 'ArrowDown'].includes(event.key) && !event.shiftKey) {
       event.preventDefault();
       if (event.key === 'Enter' || event.key === 'Tab') {
         take(name.name);
@@ -167,6 +191,14 @@
     } else if (event.key === 'ArrowUp' && composer.text === '') {
       event.preventDefault();
       editLatest();
+    } else if ((event.key === 'PageUp' || event.key === 'PageDown') && !event.shiftKey && !event.ctrlKey) {
+      // A draft that is long enough to scroll keeps these keys.
+      if (field !== null && field.scrollHeight <= field.clientHeight + 1) {
+        event.preventDefault();
+        onpage(event.key === 'PageUp' ? -1 : 1);
+      }
+    } else if (event.key === 'Escape' && name !== undefined) {
+      typed = null;
     } else if (event.key === 'Escape' && isChoosing) {
       isChoosing = false;
     } else if (event.key === 'Escape' && (composer.reply !== null || composer.editing !== null)) {
@@ -266,7 +298,7 @@
   {/if}
   <textarea
     rows="1"
-    dir="auto"
+    dir={directionOf(composer.text)}
     aria-label="Message {title}"
     placeholder="Message {title}"
     aria-controls={names.length > 0 ? 'names' : undefined}
@@ -274,8 +306,9 @@
     bind:this={field}
     bind:value={composer.text}
     onkeydown={keyed}
-    onkeyup={() => (caret = field?.selectionStart ?? 0)}
-    oninput={() => ([caret, chosen, view.isTyping] = [field?.selectionStart ?? 0, 0, true])}
+    onkeyup={checkCaret}
+    onclick={checkCaret}
+    oninput={changed}
     onpaste={pasted}></textarea>
   <button
     type="button"

@@ -127,7 +127,14 @@
       {#if lazy.parts !== null}<lazy.parts.SendingBlocked room={room.name} />{/if}
     {:else if silenced === null && canSend && chat.devices.pins?.needsAcceptance(room.name)}
       {#if lazy.parts !== null}<lazy.parts.AcceptRoom room={room.name} />{/if}
-    {:else if hasComposer}<Composer bind:this={composer} {room} {title} {canSend} onsend={() => messages?.toEnd()} />{/if}
+    {:else if hasComposer}<Composer
+        bind:this={composer}
+        {room}
+        {title}
+        {canSend}
+        onsend={() => messages?.toEnd()}
+        onpage={(direction) => messages?.turnPage(direction)}
+      />{/if}
   {/key}
   {#if view.isAskingMachines && lazy.parts !== null}<lazy.parts.Machines />{/if}
 </main>

@@ -1,13 +1,12 @@
 <script lang="ts">
   import { EMOJI, emojiIn, emojiName } from '../lib/text/emoji.ts';
+  import { folded } from '../lib/text/search.ts';
 
   let { onpick }: { onpick: (symbol: string) => void } = $props();
   let wanted = $state('');
   /** Emoji typed into the search field. This lets the user pick emoji that are not in the list. */
   let typed = $derived(emojiIn(wanted).map((symbol) => ({ symbol, word: emojiName(symbol) })));
-  let found = $derived(
-    typed.length > 0 ? typed : EMOJI.filter(({ word }) => word.toLowerCase().includes(wanted.trim().toLowerCase())),
-  );
+  let found = $derived(typed.length > 0 ? typed : EMOJI.filter(({ word }) => folded(word).includes(folded(wanted.trim()))));
 </script>
 
 <div class="grow">

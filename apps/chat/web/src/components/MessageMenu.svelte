@@ -12,6 +12,7 @@
   import Dialog from './Dialog.svelte';
   import Icon from './Icon.svelte';
   import Thumbnail from './media/Thumbnail.svelte';
+  import Excerpt from './Excerpt.svelte';
 
   const chat = getChat();
 
@@ -42,7 +43,10 @@
 </script>
 
 <Dialog title={isOwn ? 'Your message' : `Message from ${name}`} kind="actions">
-  <p class="quote cut"><Thumbnail {room} {item} /><b><bdi>{name}</bdi></b> {item.text || item.file?.name || 'Deleted'}</p>
+  <p class="quote cut">
+    <Thumbnail {room} {item} /><b><bdi>{name}</bdi></b>
+    <Excerpt text={item.text || item.file?.name || 'Deleted'} />
+  </p>
   {#if isNew}
     <div class="faces">
       {#each FAVOURITES as { symbol, word } (symbol)}

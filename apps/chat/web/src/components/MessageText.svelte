@@ -5,6 +5,7 @@
   import { AT } from '../lib/chat/mentions.ts';
   import { beginning } from '../lib/chat/text.ts';
   import { copy } from '../lib/browser/copy.ts';
+  import { splitAtMentions } from '../lib/text/direction.ts';
   import { getChat } from '../state/context.ts';
   import Icon from './Icon.svelte';
 
@@ -55,9 +56,13 @@
               rel="noopener noreferrer nofollow"
             >
               {shownLink(piece.text)}
-            </a>{:else if piece.kind === 'code'}<code>{piece.text}</code>{:else if piece.kind === 'mention'}<span class="at">
+            </a>{:else if piece.kind === 'code'}<code dir="auto">{piece.text}</code>{:else if piece.kind === 'mention'}<bdi
+              class="at"
+            >
               {piece.text}
-            </span>{:else}{piece.text}{/if}{/each}
+            </bdi>{:else}{#each splitAtMentions(piece.text) as part, n (n)}{#if n % 2 === 1}<bdi>
+                  {part}
+                </bdi>{:else}{part}{/if}{/each}{/if}{/each}
       </span>{#if at === parts.length - 1}{@render children?.()}{/if}
     </p>
   {/if}

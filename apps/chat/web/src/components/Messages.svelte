@@ -149,6 +149,11 @@
     place();
   }
 
+  /** Scrolls by a little less than the list's height, so that a line or two stay in view. */
+  export function turnPage(direction: -1 | 1) {
+    scroller?.scrollBy({ top: direction * 0.875 * scroller.clientHeight });
+  }
+
   /** The target of a jump. It stays highlighted until the user moves on, which also cancels it. */
   let wanted = $state<number>();
   let jump = $state.raw<{ index: number; hasFailed: boolean } | null>(null);

@@ -1,8 +1,9 @@
 <script lang="ts">
+  import { folded } from '../lib/text/search.ts';
   import { openDirectMessage } from '../state/actions.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
-  import { askForPeople } from '../state/people-finder.ts';
+  import { askForPeople, peopleFinder } from '../state/people-finder.ts';
   import { view } from '../state/view.svelte.ts';
   import Avatar from './Avatar.svelte';
   import Dialog from './Dialog.svelte';
@@ -16,9 +17,7 @@
   let wanted = $derived(typed.trim());
   let people = $derived(
     chat.people.all
-      .filter(
-        ({ key, name }) => key !== chat.me && !blocked.has(key) && name.toLocaleLowerCase().includes(wanted.toLocaleLowerCase()),
-      )
+      .filter(({ key, name }) => key !== chat.me && !blocked.has(key) && folded(name).includes(folded(wanted)))
       .sort((a, b) => a.name.localeCompare(b.name))
       .slice(0, MAX_PEOPLE),
   );
@@ -29,6 +28,9 @@
     () => undefined,
   );
   $effect(() => void askForPeople(chat, wanted));
+  // Replicas compare accents too, so the start of the directory is also searched here.
+  const findPeople = peopleFinder(chat);
+  $effect(() => void findPeople(wanted));
 
   async function write(key: string) {
     errorText = '';

@@ -4,6 +4,7 @@
   import { getChat } from '../state/context.ts';
   import { lazy } from '../state/lazy.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
+  import Excerpt from './Excerpt.svelte';
 
   const chat = getChat();
 
@@ -31,5 +32,5 @@
   {#if lazy.parts !== null}<lazy.parts.Thumbnail {room} item={quoted} />{/if}<b>
     <bdi>{chat.people.shown(quoted.key, quoted.author)}</bdi>
   </b>
-  {(quoted.text || quoted.file?.name)?.slice(0, 160)}
+  <Excerpt text={(quoted.text || (quoted.file?.name ?? '')).slice(0, 160)} />
 {/if}

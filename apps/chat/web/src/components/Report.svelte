@@ -9,6 +9,7 @@
   import Choice from './Choice.svelte';
   import Dialog from './Dialog.svelte';
   import Thumbnail from './media/Thumbnail.svelte';
+  import Excerpt from './Excerpt.svelte';
 
   const chat = getChat();
 
@@ -46,7 +47,10 @@
 </script>
 
 <Dialog {title} step={String(isDone)}>
-  <p class="quote cut"><Thumbnail {room} {item} /><b><bdi>{name}</bdi></b> {item.text || item.file?.name || 'Deleted'}</p>
+  <p class="quote cut">
+    <Thumbnail {room} {item} /><b><bdi>{name}</bdi></b>
+    <Excerpt text={item.text || item.file?.name || 'Deleted'} />
+  </p>
   {#if recipients.length === 0}
     <p>Nobody {isAuthorInCharge ? `but ${name}` : ''} moderates this room. You can do this instead:</p>
     <ul class="rows">

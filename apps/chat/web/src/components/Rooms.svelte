@@ -12,6 +12,7 @@
   import { now } from '../state/now.svelte.ts';
   import type { Rooms } from '../state/rooms.svelte.ts';
   import { shownTitle } from '../state/titles.ts';
+  import { directionOf } from '../lib/text/direction.ts';
   import { view } from '../state/view.svelte.ts';
   import LazySignedInNotice from './devices/LazySignedInNotice.svelte';
   import Avatar from './Avatar.svelte';
@@ -131,7 +132,7 @@
               {@const timeUs = room.latest?.timeUs ?? room.createdUs}
               <time datetime={machineTime(timeUs)}>{shortTime(timeUs, now.ms)}</time>
             {/if}
-            <p class="cut" dir="auto">{preview(room)}</p>
+            <p class="cut" dir={directionOf(preview(room))}>{preview(room)}</p>
             {#if unread === 0}
               <span></span>
             {:else if room.mentions > 0 && !blocked.has(room.direct?.key ?? '')}

@@ -4,7 +4,10 @@
   import type { Appearance } from '../lib/chat/rooms.ts';
   import { MAX_ROOMS } from '../lib/chat/source.ts';
   import { excerpt } from '../lib/chat/text.ts';
+  import { senderNameOf } from '../lib/chat/titles.ts';
+  import { directionOf, withIsolatedMentions } from '../lib/text/direction.ts';
   import { escapeName } from '../lib/text/escape.ts';
+  import { findIn, folded } from '../lib/text/search.ts';
   import { fullDate, fullTime, originalTime } from '../lib/text/times.ts';
   import { plural } from '../lib/text/english.ts';
   import { openDirectMessage } from '../state/actions.ts';
@@ -37,8 +40,8 @@
   let chosen = $state(0);
   let field = $state<HTMLElement | null>(null);
   let list = $state<HTMLElement | null>(null);
-  let searched = $derived(wanted.trim().toLocaleLowerCase());
-  const fits = (text: string) => text.toLocaleLowerCase().includes(searched);
+  let searched = $derived(folded(wanted.trim()));
+  const fits = (text: string) => folded(text).includes(searched);
 
   let rooms = $derived(
     chat.rooms.list
@@ -78,24 +81,31 @@
   let isSearching = $derived(searched.length >= 2);
   let matches = $derived(searching.matches.filter(({ key }) => !blocked.has(key)));
   let shownMatches = $state(MAX_MESSAGES);
+  let listed = $derived(isSearching ? matches.slice(0, shownMatches) : []);
+  // As in a room, a name gets its tag only once its lookalike is known.
+  $effect(() => {
+    const all = listed;
+    untrack(() => all.forEach(({ key, author }) => chat.people.noteName(key, author)));
+  });
   let messages = $derived(
-    !isSearching
-      ? []
-      : matches.slice(0, shownMatches).map(({ room, index, key, author, timeUs, originalTimeUs, text }): Hit => {
-          const name = chat.people.shown(key, author);
-          const title = shownTitle(chat, chat.rooms.info(room) ?? { name: room, direct: null });
-          const about = `${name} in ${title}, ${originalTimeUs === null ? fullTime(timeUs) : originalTime(originalTimeUs)}`;
-          const label = excerpt(text, text.toLocaleLowerCase().indexOf(searched));
-          return {
-            id: `message ${room} ${index}`,
-            group: 'Messages',
-            name,
-            kind: 'person',
-            text: label,
-            about,
-            go: () => chat.goTo(room, index),
-          };
-        }),
+    listed.map(({ room, index, key, author, nick, timeUs, originalTimeUs, text }): Hit => {
+      const sender = senderNameOf(
+        nick === undefined ? {} : { nick: escapeName(nick) },
+        chat.people.shown(key, author) || 'Somebody',
+      );
+      const title = shownTitle(chat, chat.rooms.info(room) ?? { name: room, direct: null });
+      const about = `${sender} in ${title}, ${originalTimeUs === null ? fullTime(timeUs) : originalTime(originalTimeUs)}`;
+      const label = withIsolatedMentions(excerpt(text, findIn(text, searched)?.start ?? 0));
+      return {
+        id: `message ${room} ${index}`,
+        group: 'Messages',
+        name: nick ?? (chat.people.nameOf(key) || author),
+        kind: 'person',
+        text: label,
+        about,
+        go: () => chat.goTo(room, index),
+      };
+    }),
   );
   /**
    * An extra result for a pasted link or an exact room name. A very long room list is incomplete,
@@ -199,8 +209,8 @@
 
   /** Splits the text into the part before the match, the match, and the part after it. */
   function parts(text: string): [string, string, string] {
-    const at = searched === '' ? -1 : text.toLocaleLowerCase().indexOf(searched);
-    return at < 0 ? [text, '', ''] : [text.slice(0, at), text.slice(at, at + searched.length), text.slice(at + searched.length)];
+    const { start, end } = findIn(text, searched) ?? { start: 0, end: 0 };
+    return [text.slice(0, start), text.slice(start, end), text.slice(end)];
   }
 </script>
 
@@ -236,7 +246,7 @@
       <div role="option" id="hit-{at}" tabindex="-1" aria-selected={at === chosen} onclick={() => take(hit)}>
         <Avatar name={hit.name} kind={hit.kind} appearance={hit.appearance} />
         <div class="grow">
-          <div class="cut">{before}<mark>{found}</mark>{behind}</div>
+          <div class="cut" dir={directionOf(hit.text)}>{before}<mark>{found}</mark>{behind}</div>
           <div class="t13 dim cut">{hit.about}</div>
         </div>
         {#if at === chosen}<kbd class="desk">Enter</kbd>{/if}

@@ -1,5 +1,6 @@
 /** Finds users by the start of their names, including those who have never posted. */
 
+import { startingWith } from '../lib/text/search.ts';
 import type { Chat } from './chat.svelte.ts';
 
 /** The maximum number of users that are searched. It is the size of one page of the directory. */
@@ -21,8 +22,7 @@ export function peopleFinder(chat: Chat): (text: string) => Promise<void> {
       directory = null;
       return [];
     });
-    const start = text.toLocaleLowerCase();
-    const found = (await directory).filter(({ name }) => name.toLocaleLowerCase().startsWith(start));
+    const found = startingWith(await directory, text);
     found.slice(0, MAX_FOUND).forEach(({ key, name }) => chat.people.noteName(key, name));
   };
 }

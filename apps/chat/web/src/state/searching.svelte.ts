@@ -98,7 +98,7 @@ export class Searching {
     return this.isExhaustive ? floor : Math.max(floor, start - recent);
   }
 
-  /** `query` must be in lower case. An empty query pauses the search. */
+  /** `query` must be `folded`. An empty query pauses the search. */
   setQuery(query: string): Promise<void> {
     this.#query = query;
     if (query !== '') {

@@ -1,5 +1,6 @@
 /** Searches one room from its newest message backwards, with a limit on the text that it holds. */
 
+import { folded } from '../text/search.ts';
 import { changeLogOf, MAX_PAGE, readSpan, targetOf } from './change-log.ts';
 import { decodeContent } from './content.ts';
 import type { Entry } from './entries.ts';
@@ -13,16 +14,20 @@ const MAX_UNCACHED_MATCHES = 1_000;
 /** A search stops adding to the room's log of edits and reactions at this size. */
 const MAX_LOGGED_CHANGES = 20_000;
 
-export type Found = Pick<MessageItem, 'index' | 'key' | 'author' | 'timeUs' | 'originalTimeUs' | 'text'> & { room: string };
+export type Found = Pick<MessageItem, 'index' | 'key' | 'author' | 'timeUs' | 'originalTimeUs' | 'text'> & {
+  room: string;
+  nick?: string;
+};
 /** The bytes that all rooms of one search may still use to cache messages. */
 export type Budget = { bytes: number };
 
-export function searchable(room: string, { index, key, author, timeUs, originalTimeUs, text, file }: MessageItem): Found {
-  return { room, index, key, author, timeUs, originalTimeUs, text: file === null ? text : `${file.name} ${text}`.trim() };
+export function searchable(room: string, { index, key, author, nick, timeUs, originalTimeUs, text, file }: MessageItem): Found {
+  const whole = file === null ? text : `${file.name} ${text}`.trim();
+  return { room, index, key, author, timeUs, originalTimeUs, text: whole, ...(nick !== undefined && { nick }) };
 }
 
-/** `query` must be in lower case. */
-export const isMatch = ({ text }: Found, query: string) => text.toLocaleLowerCase().includes(query);
+/** `query` must be `folded`. */
+export const isMatch = ({ text }: Found, query: string) => folded(text).includes(query);
 
 export class RoomSearch {
   readonly room: string;

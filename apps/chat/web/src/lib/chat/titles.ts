@@ -1,5 +1,6 @@
 /** The titles, icons and message previews shown in the room list. */
 
+import { withIsolatedMentions } from '../text/direction.ts';
 import { escapeName } from '../text/escape.ts';
 import type { Content, File } from './content.ts';
 import type { People } from './people.ts';
@@ -80,7 +81,7 @@ export function previewOf(content: Content, author: string): string {
       if (content.kind === 'text' && content.reported) {
         return `${person || 'They'} reported a message`;
       }
-      return `${person === '' ? '' : `${person}: `}${content.text.slice(0, MAX_CHARACTERS).replace(/\s+/g, ' ')}`;
+      return `${person === '' ? '' : `${person}: `}${withIsolatedMentions(content.text.slice(0, MAX_CHARACTERS).replace(/\s+/g, ' '))}`;
     case 'file': {
       const what = describeFile(content);
       return person === '' ? `Sent ${what}` : `${person} sent ${what}`;

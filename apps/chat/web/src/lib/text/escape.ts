@@ -46,6 +46,11 @@ function isJoinerNeeded(name: string, at: number): boolean {
   return joiner === 0x200d && (hasJoinedForms || isRa || previous === 0xd4d);
 }
 
+/**
+ * Matches the marks of a stack that is taller than any script needs. They would cover other text.
+ */
+const STACKED = /(?<=[\p{Mn}\p{Me}]{5})[\p{Mn}\p{Me}]/gu;
+
 function writtenOut(character: string): string {
   return `\\u{${character.codePointAt(0)?.toString(16)}}`;
 }
@@ -68,11 +73,12 @@ function escapeNonNfc(name: string): string {
 }
 
 /**
- * Replaces invisible characters in a name or sentence with `\u{..}` escapes. Single spaces between
- * words are kept, as are joiners that visibly change their neighbours.
+ * Replaces invisible characters and tall stacks of marks in a name or sentence with `\u{..}`
+ * escapes. Single spaces between words are kept, as are joiners that visibly change their
+ * neighbours.
  */
 export function escapeName(given: string): string {
-  const name = escapeNonNfc(given);
+  const name = escapeNonNfc(given).replace(STACKED, writtenOut);
   const emoji = name.includes('\u200d') || name.includes('\ufe0f') ? emojiPattern() : null;
   const pictures = emoji === null ? [] : Array.from(name.matchAll(emoji));
   return name.replace(UNSEEN, (character, at: number) => {

@@ -1,0 +1,131 @@
+/** Text as people type it: mentions, the caret, accents, directions and stacked marks. */
+
+import { type Browser, expect, type Locator, type Page, test } from '@playwright/test';
+import { makeCluster } from 'outvote-client/test-support/cluster';
+import { complaints } from '../support/axe.ts';
+import { Gateways } from '../support/gateway.ts';
+import { look } from '../support/look.ts';
+import { closePages, composer, expectNoProblems, lines, openPage, post, register, search, texts } from '../support/page.ts';
+
+let gateways: Gateways;
+
+async function join(browser: Browser, name: string): Promise<void> {
+  const page = await (await browser.newContext()).newPage();
+  await openPage(page, gateways.url(1));
+  await register(page, name);
+  await page.close();
+}
+
+/** Returns the horizontal position of each of these parts of an element's text. */
+function positions(element: Locator, parts: string[]): Promise<number[]> {
+  return element.evaluate((root, parts) => {
+    const nodes: Text[] = [];
+    for (const walker = document.createTreeWalker(root, NodeFilter.SHOW_TEXT); walker.nextNode();) {
+      nodes.push(walker.currentNode as Text);
+    }
+    return parts.map((part) => {
+      const node = nodes.findLast(({ data }) => data.includes(part)) as Text;
+      const range = new Range();
+      range.setStart(node, node.data.indexOf(part));
+      range.setEnd(node, node.data.indexOf(part) + part.length);
+      return range.getBoundingClientRect().x;
+    });
+  }, parts);
+}
+
+async function expectLeftToRight(element: Locator, parts: string[]): Promise<void> {
+  const found = await positions(element, parts);
+  expect(found).toEqual(found.toSorted((a, b) => a - b));
+}
+
+const names = (page: Page) => page.getByRole('listbox', { name: 'People' }).getByRole('option');
+
+test.beforeEach(async ({ page }) => {
+  gateways = new Gateways(makeCluster('typing'));
+  gateways.clockUs = BigInt(Date.now()) * 1_000n;
+  await gateways.start();
+  await openPage(page, gateways.url(0));
+  await register(page, 'Mia');
+});
+
+test.afterEach(async ({ browser }) => {
+  await closePages(browser);
+  await gateways.stop();
+  expectNoProblems();
+});
+
+test('suggestions never change a complete name, and leave the caret where the user was typing', async ({ page, browser }) => {
+  await join(browser, 'Tomás');
+  await join(browser, 'Tom');
+  const field = composer(page);
+  await field.pressSequentially('thanks @Tom');
+  await expect(names(page)).toHaveText(['Tom', 'Tomás']);
+  await look(page, 'mention-names');
+  await field.press('Enter');
+  await expect(texts(page)).toHaveText(['thanks @Tom']);
+
+  await field.pressSequentially('hi @Toma');
+  await expect(names(page)).toHaveText(['Tomás']);
+  await field.press('Escape');
+  await expect(names(page)).toHaveCount(0);
+  await field.press('Enter');
+  await expect(texts(page)).toHaveText(['thanks @Tom', 'hi @Toma']);
+
+  await field.pressSequentially(' are you there');
+  await field.press('Home');
+  await field.pressSequentially('@tomas');
+  await field.press('Tab');
+  await page.keyboard.type('hey, ');
+  await page.getByRole('button', { name: 'Emoji', exact: true }).click();
+  await page.getByRole('group', { name: 'Emoji' }).getByText('👍').click();
+  await page.keyboard.type(' ');
+  await expect(field).toHaveValue('@Tomás hey, 👍 are you there');
+
+  // A caret that merely passes through a name suggests nothing.
+  await field.press('Home');
+  for (let step = 0; step < 3; step++) {
+    await field.press('ArrowRight');
+  }
+  await field.press('Enter');
+  await expect(texts(page)).toHaveText(['thanks @Tom', 'hi @Toma', '@Tomás hey, 👍 are you there']);
+});
+
+test('text in any script is laid out, searched and scrolled as its writer expects', async ({ page, browser }) => {
+  await join(browser, 'Tom');
+  const log = page.getByRole('region', { name: /^Messages in/ });
+  for (const word of ['first', 'second', 'third']) {
+    await post(page, `${word}${'\nline'.repeat(15)}`);
+  }
+  await post(page, 'It’s at the café');
+  await post(page, `Look ${`o${'\u0301\u0302\u0303'.repeat(40)}`.repeat(8)}`);
+  await composer(page).fill('@Tom מתי אתה מגיע?');
+  await expect(composer(page)).toHaveCSS('direction', 'rtl');
+  await composer(page).press('Enter');
+  await post(page, '@Nobody איפה אתה?');
+  await expect(lines(page, 'מתי').locator('.at')).toHaveText('@Tom');
+  await expectLeftToRight(lines(page, 'מתי').locator('.text'), ['?', 'אתה', 'Tom']);
+  await expectLeftToRight(lines(page, 'איפה').locator('.text'), ['?', 'אתה', 'Nobody']);
+  await look(page, 'scripts');
+
+  const above = lines(page, 'third').locator('.text');
+  const stacked = lines(page, 'Look').locator('.words');
+  const withMarks = await above.screenshot();
+  await stacked.evaluate((words) => words.style.setProperty('visibility', 'hidden'));
+  expect((await above.screenshot()).equals(withMarks)).toBe(true);
+
+  await composer(page).focus();
+  const distanceToEnd = () => log.evaluate((list) => list.scrollHeight - list.clientHeight - list.scrollTop);
+  await page.keyboard.press('PageUp');
+  await expect.poll(distanceToEnd).toBeGreaterThan(300);
+  await page.keyboard.press('PageDown');
+  await page.keyboard.press('PageDown');
+  await expect.poll(distanceToEnd).toBeLessThan(2);
+  await expect(composer(page)).toBeFocused();
+
+  await search(page, "it's at the cafe");
+  await expect(page.getByRole('option').locator('mark')).toHaveText('It’s at the café');
+  await look(page, 'search-accents');
+  expect(await complaints(page)).toEqual([]);
+  await page.getByRole('combobox').fill('מתי');
+  await expectLeftToRight(page.getByRole('option').filter({ hasText: 'מתי' }).locator('[dir]'), ['?', 'אתה', 'Tom']);
+});
