@@ -143,7 +143,9 @@ impl StreamState {
             | (Notification::Lines(events), Some(Reader { is_invited: true, .. })) => {
                 return Some(events);
             }
-            (Notification::Unconfirmed(room), Some(reader)) if reader.rooms.contains(&*room) => {
+            (Notification::Unconfirmed(hint), Some(reader))
+                if hint.is_public || reader.rooms.contains(&*hint.room) =>
+            {
                 return Some(event("unconfirmed", "1").into());
             }
             (Notification::Closed(room), Some(reader)) if reader.rooms.contains(&*room) => room,

@@ -53,8 +53,8 @@ pub(crate) enum Notification {
     Reauthenticate,
     /// A private room has new entries, which its members must fetch themselves.
     Closed(Arc<str>),
-    /// A room has a new unconfirmed message or withdrawal, which its members must fetch themselves.
-    Unconfirmed(Arc<str>),
+    /// A room has a new unconfirmed message or withdrawal, which its readers must fetch themselves.
+    Unconfirmed(crate::unconfirmed::Hint),
     /// A user has joined or left a room.
     Membership { room: Arc<str>, person: PublicKey, is_in: bool },
     /// Padding that follows a large event, so that the event occupies several buffer slots.

@@ -21,6 +21,7 @@ use super::gateway::Gateway;
 use super::messages;
 use super::statements::Statements;
 use super::stream_timers::StreamTimers;
+use crate::unconfirmed::Hint;
 use axum::extract::State;
 use axum::response::Response;
 use futures_util::{FutureExt, StreamExt, stream};
@@ -115,7 +116,7 @@ impl Live {
         feed: &Feed,
         gateway: &Gateway,
         statements: &Statements,
-        hints: broadcast::Receiver<Arc<str>>,
+        hints: broadcast::Receiver<Hint>,
     ) -> Self {
         let (handle, (listeners, _)) = (&feed.handle, broadcast::channel(EVENTS_KEPT));
         let (notifier, waiting) = mpsc::channel(WAITING_MAX);
@@ -202,10 +203,10 @@ async fn broadcast_evidence(mut reports: watch::Receiver<Report>, audience: Audi
     }
 }
 
-async fn broadcast_hints(mut hints: broadcast::Receiver<Arc<str>>, audience: Audience) {
+async fn broadcast_hints(mut hints: broadcast::Receiver<Hint>, audience: Audience) {
     loop {
         match hints.recv().await {
-            Ok(room) => audience.broadcast(Notification::Unconfirmed(room)).await,
+            Ok(hint) => audience.broadcast(Notification::Unconfirmed(hint)).await,
             // The web app also asks regularly while the quorum is missing.
             Err(broadcast::error::RecvError::Lagged(_)) => {}
             Err(broadcast::error::RecvError::Closed) => return,

@@ -107,7 +107,7 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
         .post("/api/v1/traitor", traitor::about(handle), traitor::traitor)
         .with_state(gateway.clone())
         .post("/api/v1/seen", seen::about(), seen::seen)
-        .with_state(Notifier::start(handle, push));
+        .with_state(Notifier::start(handle, push, waiting.hints()));
     // The demo's replicas have no owners, so it lacks the membership route.
     let acting = if handle.committee().committee.demo {
         acting

@@ -1,5 +1,5 @@
 //! `/api/v1/unconfirmed`: takes a signed request that has to wait for the quorum, and shows the
-//! waiting messages to the members of their rooms.
+//! waiting messages to the readers of their rooms.
 
 use super::answers::with_slot;
 use super::ask::{bytes, query_schema};
@@ -29,7 +29,8 @@ struct Service {
 pub(super) fn routes(unconfirmed: &Arc<Unconfirmed>) -> AppRoutes {
     let storing =
         "Stores a signed request with one operation, and submits it when the replicas can execute it";
-    let listing = "The signed requests that post or withdraw an unconfirmed message in one of your rooms";
+    let listing =
+        "The signed requests that post or withdraw an unconfirmed message in your rooms or a public one";
     let storing = Route::new(storing, object(&[("stored", flag())])).body(Submission::schema());
     let listing = Route::new(listing, object(&[("requests", list(hexadecimal()))]));
     let listing = listing.required_query("question", "a signed query for your rooms", query_schema());
@@ -52,7 +53,7 @@ async fn show(
     QueryString(query): QueryString<RoomsQuery>,
 ) -> Result<axum::Json<Value>, ApiError> {
     let (_, rooms) = reader_of(unconfirmed.handle(), bytes(&query.question)?).await?;
-    let requests: Vec<String> = unconfirmed.shown_in(&rooms).await.into_iter().map(hex::encode).collect();
+    let requests: Vec<String> = unconfirmed.shown_in(rooms).await.into_iter().map(hex::encode).collect();
     Ok(axum::Json(json!({"requests": requests})))
 }
 

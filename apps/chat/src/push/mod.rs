@@ -1,7 +1,7 @@
 //! Sends Web Push notifications. Every replica runs one sender, and the replicas take turns.
 //! `docs/reference/push.md` describes the protocol.
 //!
-//! `backlog`, `schedule`, `seen` and `failures` are state machines without I/O, which receive the
+//! `backlog`, `schedule`, `seen`, `failures` and `positions` are state machines without I/O, which receive the
 //! time as an argument. `endpoint`, `vapid`, `network` and `sender` make the HTTP request.
 //! `notifier` connects all of them to the node. The exports exist only for tests.
 //!
@@ -12,6 +12,7 @@
 
 mod backlog;
 mod failures;
+mod positions;
 mod schedule;
 mod seen;
 

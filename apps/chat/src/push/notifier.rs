@@ -1,21 +1,25 @@
 //! The task that feeds a replica's blocks and acknowledgements into the schedule, and sends the
 //! pushes that are due.
 
+mod unconfirmed;
+
+use super::positions::{Positions, of_block};
 use super::vapid::subscription_id;
 use super::{
     Admission, Backlog, Failure, Failures, NewMessage, Outcome, PushConfig, Schedule, Seen, SeenLimit,
     Sender, SystemNetwork, locked, rank,
 };
 use crate::applied_operations::{Applied, AppliedOperations};
+use crate::unconfirmed::Hint;
 use crate::wall_clock::wall;
 use outvote_chat_core::subscriptions::{devices_of, recipients, subscription, user_of};
-use outvote_chat_core::{ChatAnswer, ChatOperation, PushSubscription};
+use outvote_chat_core::{ChatAnswer, ChatOperation, PushSubscription, is_withdrawal, withdrawal_index};
 use outvote_ledger::StateReader;
 use outvote_node::{ExecutedBlock, ExecutedBlocks, NodeHandle};
 use outvote_types::{Blob, Domain, PublicKey, Sequence};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
-use tokio::sync::{Notify, Semaphore, mpsc};
+use tokio::sync::{Notify, Semaphore, broadcast, mpsc};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, sleep_until};
 
@@ -57,6 +61,9 @@ pub(crate) struct Notifier {
     sender: Sender<SystemNetwork>,
     backlog: Mutex<Backlog>,
     backlog_grew: Notify,
+    positions: Mutex<Positions>,
+    acknowledgement_kept: Notify,
+    /// Its block numbers are positions.
     schedule: Mutex<Schedule>,
     schedule_changed: Notify,
     failures: Mutex<Failures>,
@@ -66,13 +73,19 @@ pub(crate) struct Notifier {
 
 impl Notifier {
     /// Starts the sender's task, which ends when the node stops.
-    pub(crate) fn start(handle: &NodeHandle, config: PushConfig) -> Arc<Self> {
+    pub(crate) fn start(
+        handle: &NodeHandle,
+        config: PushConfig,
+        hints: broadcast::Receiver<Hint>,
+    ) -> Arc<Self> {
         let notifier = Arc::new(Self {
             handle: handle.clone(),
             schedule: Mutex::new(Schedule::new(&config)),
             sender: Sender::new(config, SystemNetwork::default()),
             backlog: Mutex::default(),
             backlog_grew: Notify::new(),
+            positions: Mutex::default(),
+            acknowledgement_kept: Notify::new(),
             schedule_changed: Notify::new(),
             failures: Mutex::default(),
             seen_limit: Mutex::default(),
@@ -83,6 +96,8 @@ impl Notifier {
             tokio::select! {
                 () = task.follow_blocks(blocks) => {}
                 () = task.find_recipients() => {}
+                () = task.follow_unconfirmed(hints) => {}
+                () = task.repeat_acknowledgements() => {}
                 () = task.receive_forwarded(forwarded) => {}
                 () = task.send_due() => {}
             }
@@ -109,6 +124,12 @@ impl Notifier {
                 && let Ok(operation) = ChatOperation::decode(&payload)
                 && let Some(room) = operation.room()
             {
+                // U19: a device that has acknowledged the unconfirmed message needs no further push.
+                let informed =
+                    locked(&self.positions).on_confirmed(withdrawal_index(&payload), block.sequence());
+                for device in informed {
+                    locked(&self.schedule).on_seen(executed, device, of_block(block.sequence()));
+                }
                 let message = NewMessage { index, block: block.sequence(), time: block.time(), executed };
                 locked(&self.backlog).add(now, room, message);
                 self.backlog_grew.notify_one();
@@ -139,7 +160,7 @@ impl Notifier {
                         schedule.on_message(
                             message.executed,
                             device,
-                            message.block,
+                            of_block(message.block),
                             rank(&device, &me, &reachable),
                         );
                         self.schedule_changed.notify_one();
@@ -237,7 +258,11 @@ impl Notifier {
                     valid.into_iter().filter_map(covered).collect::<Vec<_>>()
                 });
                 for (seen, devices) in reading.await.unwrap_or_default() {
-                    self.acknowledge(&seen, &devices);
+                    if is_withdrawal(seen.block.0) {
+                        self.acknowledge_unconfirmed(&seen, &devices);
+                    } else {
+                        self.acknowledge(&seen, &devices);
+                    }
                 }
             }
             sleep(READ_PAUSE).await;
@@ -256,15 +281,25 @@ impl Notifier {
         });
         let (devices, subscription, _slot) = reading.await.ok_or(SeenError::Unavailable)?;
         let devices = devices.ok_or(SeenError::NotADevice)?;
-        let admission = locked(&self.seen_limit).admit(Instant::now(), &seen);
-        match admission {
-            Admission::TooMany => return Err(SeenError::Busy),
-            Admission::New if !devices.is_empty() => {
-                self.handle.forward_seen(Blob::new(signed).unwrap_or_default());
+        let is_news = if is_withdrawal(seen.block.0) {
+            // This needs no rate limit, because each message is news to a device only once.
+            let is_news = self.acknowledge_unconfirmed(&seen, &devices);
+            if is_news {
+                locked(&self.positions).keep(seen.device, seen.block.0, signed.clone());
+                self.acknowledgement_kept.notify_one();
             }
-            Admission::New | Admission::Repeated => {}
+            is_news
+        } else {
+            let admission = locked(&self.seen_limit).admit(Instant::now(), &seen);
+            if admission == Admission::TooMany {
+                return Err(SeenError::Busy);
+            }
+            self.acknowledge(&seen, &devices);
+            admission == Admission::New && !devices.is_empty()
+        };
+        if is_news {
+            self.handle.forward_seen(Blob::new(signed).unwrap_or_default());
         }
-        self.acknowledge(&seen, &devices);
         let failure =
             subscription.as_ref().and_then(|subscription| self.failure_of(&seen.device, subscription));
         Ok(DeviceStatus { is_subscribed: subscription.is_some(), failure })
@@ -278,7 +313,7 @@ impl Notifier {
         let highest = Sequence(self.handle.last_executed().borrow().0.saturating_add(SEEN_LEAD_BLOCKS_MAX));
         let (now, block) = (Instant::now(), self.handle.origin().number_of(seen.block.min(highest)));
         for device in devices {
-            locked(&self.schedule).on_seen(now, *device, block);
+            locked(&self.schedule).on_seen(now, *device, of_block(block));
         }
         if !devices.is_empty() {
             locked(&self.failures).on_seen();

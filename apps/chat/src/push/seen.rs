@@ -24,7 +24,8 @@ const DEVICES_MAX: usize = 65_536;
 pub struct Seen {
     /// The device's key.
     pub device: PublicKey,
-    /// The block, numbered as in signed responses.
+    /// The block, numbered as in signed responses. The index of a withdrawal instead names an
+    /// unconfirmed message, and covers those that arrived before it.
     pub block: Sequence,
     /// True if the user is looking at the device, so that all of the user's devices are meant.
     pub focused: bool,

@@ -5,5 +5,5 @@ mod service;
 mod store;
 mod subject;
 
-pub(crate) use service::Unconfirmed;
+pub(crate) use service::{Hint, Unconfirmed};
 pub(crate) use store::Refusal;

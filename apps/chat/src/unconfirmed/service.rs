@@ -2,14 +2,15 @@
 
 use super::store::{Record, Refusal, Store};
 use super::subject::Subject;
+use crate::wall_clock::wall;
 use futures_util::FutureExt;
 use futures_util::future::join_all;
-use outvote_chat_core::writers::{account_of, is_member};
+use outvote_chat_core::writers::{account_of, is_public, is_writer};
 use outvote_client::Outcome;
 use outvote_gateway::gateway::Gateway;
 use outvote_node::ReplicaFile;
 use outvote_node::{ApiError, ExecutedBlocks, NodeHandle};
-use outvote_types::{Blob, ReplicaId, Request, decode, encode, nested};
+use outvote_types::{Blob, PublicKey, ReplicaId, Request, decode, encode, nested};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,8 +25,28 @@ const RESEND_EVERY: Duration = Duration::from_secs(60);
 const UNAVAILABLE_RETRIES: usize = 5;
 /// B3: the pause between two searches for executed requests.
 const PRUNE_PAUSE: Duration = Duration::from_millis(100);
+/// U10: a request that fails for this long, although a quorum is reachable, is passed over.
+const PATIENCE: Duration = Duration::from_secs(30);
 /// The number of hints that wait for the event streams.
 const HINTS_MAX: usize = 256;
+
+/// The news that a room has another message or withdrawal.
+#[derive(Clone, Debug)]
+pub(crate) struct Hint {
+    pub(crate) room: Arc<str>,
+    pub(crate) is_public: bool,
+    /// The new message, if it is shown to the room's readers.
+    pub(crate) message: Option<Arc<StoredMessage>>,
+}
+
+/// What a push needs to know about an unconfirmed message.
+#[derive(Debug)]
+pub(crate) struct StoredMessage {
+    /// The index of its withdrawal.
+    pub(crate) name: u64,
+    pub(crate) device: PublicKey,
+    pub(crate) notify: Vec<PublicKey>,
+}
 
 /// One replica's unconfirmed requests.
 pub(crate) struct Unconfirmed {
@@ -34,8 +55,7 @@ pub(crate) struct Unconfirmed {
     store: Arc<Mutex<Store>>,
     /// The number of stored requests, which is sent again after every change.
     count: watch::Sender<usize>,
-    /// The rooms that have a new message or withdrawal.
-    hints: broadcast::Sender<Arc<str>>,
+    hints: broadcast::Sender<Hint>,
 }
 
 impl Unconfirmed {
@@ -67,13 +87,21 @@ impl Unconfirmed {
         self.gateway.handle()
     }
 
-    pub(crate) fn hints(&self) -> broadcast::Receiver<Arc<str>> {
+    pub(crate) fn hints(&self) -> broadcast::Receiver<Hint> {
         self.hints.subscribe()
     }
 
-    /// U11: returns the encoded withdrawals and messages in these rooms.
-    pub(crate) async fn shown_in(&self, rooms: &BTreeSet<String>) -> Vec<Vec<u8>> {
-        self.store.lock().await.shown_in(rooms).iter().map(|record| encode(&record.request)).collect()
+    /// U11: returns the encoded withdrawals and messages in these rooms and in public ones.
+    pub(crate) async fn shown_in(&self, mut rooms: BTreeSet<String>) -> Vec<Vec<u8>> {
+        let mut others = &self.store.lock().await.rooms() - &rooms;
+        if !others.is_empty() {
+            let public = self.handle().read_state(move |state| {
+                others.retain(|room| is_public(room, state));
+                others
+            });
+            rooms.extend(public.await.unwrap_or_default());
+        }
+        self.store.lock().await.shown_in(&rooms).iter().map(|record| encode(&record.request)).collect()
     }
 
     /// U7: checks a request, and returns once it is on disk.
@@ -89,18 +117,30 @@ impl Unconfirmed {
         let (handle, device) = (self.handle(), request.body.session);
         // A replica outside the committee would never learn that the request was executed.
         handle.place().ok_or(Refusal::Unavailable)?;
-        let room = Subject::of(&request).and_then(|subject| subject.audience().map(Arc::<str>::from));
+        let subject = Subject::of(&request);
+        let room = subject.as_ref().and_then(Subject::audience).map(Arc::<str>::from);
         let lookup = handle.read_state(move |state| {
-            (account_of(&device, state), room.filter(|room| is_member(&device, room, state)))
+            let room = room.filter(|room| is_writer(&device, room, wall(), state));
+            (
+                account_of(&device, state),
+                room.map(|room| Hint { is_public: is_public(&room, state), room, message: None }),
+            )
         });
-        let (account, room) = lookup.await.ok_or(Refusal::Unavailable)?;
+        let (account, hint) = lookup.await.ok_or(Refusal::Unavailable)?;
         let account = account.ok_or(Refusal::NotADevice)?;
         let next = handle.next_nonce(device).await.ok_or(Refusal::Unavailable)?;
         let cluster = handle.committee().committee.cluster_id();
-        let record = Record { cluster, order: 0, account, is_by_member: room.is_some(), request };
+        let record = Record { cluster, order: 0, account, is_by_writer: hint.is_some(), request };
+        let name = record.name();
         self.change(move |store| store.add(record, next)).await.ok_or(Refusal::Unavailable)??;
+        let Some(mut hint) = hint else { return Ok(()) };
+        if let Some(Subject::Message { room, index, notify }) = subject
+            && self.store.lock().await.shown_in(&[room].into()).iter().any(|shown| shown.name() == name)
+        {
+            hint.message = Some(Arc::new(StoredMessage { name: index, device, notify }));
+        }
         // Sending fails only if nobody listens.
-        let _ = room.map(|room| self.hints.send(room));
+        let _ = self.hints.send(hint);
         Ok(())
     }
 
@@ -204,27 +244,46 @@ impl Unconfirmed {
         loop {
             self.until_any_is_stored().await;
             self.prune().await;
-            let (records, mut stuck) = (self.store.lock().await.since(0), BTreeSet::new());
+            let records = self.store.lock().await.since(0);
+            let mut stuck = BTreeSet::new();
             for record in records {
-                let (session, nonce) = record.name();
-                if stuck.contains(&session) || !self.store.lock().await.has(&record.request) {
-                    continue;
+                let (session, _) = record.name();
+                if !stuck.contains(&session) && !self.execute(&record).await {
+                    stuck.insert(session);
                 }
-                let finished = self.gateway.submit(record.request.clone()).await;
-                if finished.is_ok_and(|(_, finished)| !matches!(finished.outcome, Outcome::Pending)) {
-                    // A replica that has left the committee executes no more blocks.
-                    if self.handle().place().is_none() {
-                        self.change(move |store| store.remove_below(session, nonce.next())).await;
-                    }
-                    continue;
-                }
-                if !self.reaches_quorum() {
-                    break;
-                }
-                stuck.insert(session);
             }
             sleep(RETRY_PAUSE).await;
         }
+    }
+
+    /// Submits a request until it is executed. Returns false if it fails although the cluster works.
+    /// Giving up any earlier would put several devices' requests into the leader's pool.
+    async fn execute(&self, record: &Record) -> bool {
+        let (session, nonce) = record.name();
+        let mut lacked_quorum_at = Instant::now();
+        while self.store.lock().await.has(&record.request) {
+            let had_quorum = self.reaches_quorum();
+            let block = *self.handle().last_executed().borrow();
+            let finished = self.gateway.submit(record.request.clone()).await;
+            if finished.is_ok_and(|(_, finished)| !matches!(finished.outcome, Outcome::Pending)) {
+                // A replica that has left the committee executes no more blocks.
+                if self.handle().place().is_none() {
+                    self.change(move |store| store.remove_below(session, nonce.next())).await;
+                }
+                return true;
+            }
+            if self.handle().next_nonce(session).await.is_some_and(|next| next > nonce) {
+                return true;
+            }
+            if !had_quorum || !self.reaches_quorum() {
+                lacked_quorum_at = Instant::now();
+            } else if *self.handle().last_executed().borrow() > block || lacked_quorum_at.elapsed() > PATIENCE
+            {
+                return false;
+            }
+            sleep(RETRY_PAUSE).await;
+        }
+        true
     }
 
     fn reaches_quorum(&self) -> bool {

@@ -42,8 +42,8 @@ pub(super) struct Record {
     /// The position in the order of arrival.
     pub(super) order: u64,
     pub(super) account: PublicKey,
-    /// Whether the sender was a member of the room that the request names.
-    pub(super) is_by_member: bool,
+    /// Whether the sender could write in the room that the request names.
+    pub(super) is_by_writer: bool,
     pub(super) request: Request,
 }
 
@@ -146,6 +146,12 @@ impl Store {
         self.records.keys().map(|(session, _)| *session).collect()
     }
 
+    /// Returns the rooms that have a message to show.
+    pub(super) fn rooms(&self) -> BTreeSet<String> {
+        let shown = self.records.values().filter(|(record, _)| record.is_by_writer);
+        shown.filter_map(|(_, subject)| Some(subject.as_ref()?.audience()?.into())).collect()
+    }
+
     /// Returns the requests from position `order` on, in the order of their arrival.
     pub(super) fn since(&self, order: u64) -> Vec<Arc<Record>> {
         let all = self.records.values().map(|(record, _)| record);
@@ -161,8 +167,8 @@ impl Store {
         // Each device's requests come in the order of their nonces.
         for ((device, _), (record, subject)) in &self.records {
             match subject {
-                Some(Subject::Message { room, index })
-                    if record.is_by_member
+                Some(Subject::Message { room, index, .. })
+                    if record.is_by_writer
                         && rooms.contains(room)
                         && !excluded.contains(&(device, None))
                         && !excluded.contains(&(device, Some(room))) =>

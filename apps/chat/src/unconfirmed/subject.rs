@@ -1,12 +1,7 @@
 //! Decides what a stored request means to the members of a room.
 
-use outvote_chat_core::{ChatOperation, Restriction};
-use outvote_types::{Digest, Request};
-
-/// U4: deletions from this index on are withdrawals. No room has that many entries.
-const FIRST_WITHDRAWAL: u64 = 1 << 52;
-/// The first bytes of a text, and of an encrypted message that may be one.
-const TEXT_KINDS: [u8; 2] = [0, 4];
+use outvote_chat_core::{ChatOperation, Restriction, is_withdrawable, is_withdrawal, withdrawal_index};
+use outvote_types::{PublicKey, Request};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Subject {
@@ -14,6 +9,7 @@ pub(super) enum Subject {
     Message {
         room: String,
         index: u64,
+        notify: Vec<PublicKey>,
     },
     Withdrawal {
         room: String,
@@ -37,20 +33,21 @@ impl Subject {
             ChatOperation::SetDevices { .. } => Some(Self::Exclusion { room: None }),
             // The chat's rules would act for that author, and not for the session's device.
             _ if operation.author.is_some() => None,
-            ChatOperation::PostContent { room, content, .. }
-                if content.first().is_some_and(|kind| TEXT_KINDS.contains(kind)) =>
-            {
-                let start = u64::from_be_bytes(*Digest::of(&operation.payload).0.first_chunk()?);
-                Some(Self::Message { room, index: FIRST_WITHDRAWAL + (start >> 16) })
+            ChatOperation::PostContent { room, notify, content } if is_withdrawable(&content) => {
+                Some(Self::Message {
+                    room,
+                    index: withdrawal_index(&operation.payload),
+                    notify: notify.into_inner(),
+                })
             }
-            ChatOperation::HideMessage { room, index } if index >> 48 == FIRST_WITHDRAWAL >> 48 => {
+            ChatOperation::HideMessage { room, index } if is_withdrawal(index) => {
                 Some(Self::Withdrawal { room, index })
             }
             _ => None,
         }
     }
 
-    /// Returns the room whose members may see the request.
+    /// Returns the room whose readers may see the request.
     pub(super) fn audience(&self) -> Option<&str> {
         match self {
             Self::Message { room, .. } | Self::Withdrawal { room, .. } => Some(room),

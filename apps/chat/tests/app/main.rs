@@ -19,6 +19,7 @@ mod disks;
 mod links;
 #[cfg(feature = "routes")]
 mod openapi;
+mod order;
 #[cfg(feature = "routes")]
 mod page;
 #[cfg(feature = "routes")]

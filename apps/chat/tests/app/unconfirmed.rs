@@ -11,12 +11,13 @@ pub(crate) fn own_rooms(cluster: &Cluster, person: &Person) -> String {
     person.signed_query(cluster, &ChatQuestion::MyRooms { seen: BoundedVec::default(), limit: 1 })
 }
 
-fn text(room: &str, text: &str) -> ChatOperation {
+pub(crate) fn text(room: &str, text: &str) -> ChatOperation {
     let content = Blob::new(Content::text(text).encode()).unwrap();
     ChatOperation::PostContent { room: room.into(), notify: BoundedVec::default(), content }
 }
 
 fn withdrawal(room: &str, message: &ChatOperation) -> ChatOperation {
+    // This is the released formula, and so does not call the chat's own function.
     let digest = u64::from_be_bytes(*Digest::of(&message.encode()).0.first_chunk().unwrap());
     ChatOperation::HideMessage { room: room.into(), index: (1 << 52) + (digest >> 16) }
 }
@@ -31,6 +32,23 @@ async fn expect_shown(cluster: &Cluster, id: usize, reader: &Person, requests: &
         requests.iter().map(|request| submission(request)["request"].clone()).collect();
     let path = format!("/api/v1/unconfirmed?question={}", own_rooms(cluster, reader));
     cluster.get_until(id, &path, |shown| shown.json() == json!({"requests": requests})).await;
+}
+
+/// Waits until a room's whole history has these texts. A deleted message has an empty one.
+async fn expect_history(cluster: &Cluster, reader: &Person, room: &str, texts: &[&str]) {
+    let history =
+        ChatQuestion::History { room: room.into(), before: None, after: None, limit: 0, reader: None };
+    let path = format!("/api/v1/ask?question={}", reader.signed_query(cluster, &history));
+    let texts_in = |page: &Response| -> Vec<Value> {
+        page.json()["answer"]["messages"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .map(|one| one["text"].clone())
+            .collect()
+    };
+    let page = cluster.get_until(0, &path, |page| texts_in(page).len() >= texts.len()).await;
+    assert_eq!(texts_in(&page), texts);
 }
 
 /// Starts a chat in which Ada and Bob share the private room "attic", and stops two replicas.
@@ -89,18 +107,34 @@ async fn stored_messages_reach_only_members_survive_restarts_and_are_executed_on
         }
     }
     expect_shown(&cluster, 0, &bob, &[]).await;
-    let history =
-        ChatQuestion::History { room: "attic".into(), before: None, after: None, limit: 0, reader: None };
-    let path = format!("/api/v1/ask?question={}", bob.signed_query(&cluster, &history));
-    let history =
-        cluster.get_until(0, &path, |page| page.json().to_string().contains("after the")).await.json();
-    let texts: Vec<&Value> =
-        history["answer"]["messages"].as_array().unwrap().iter().map(|one| &one["text"]).collect();
-    assert_eq!(
-        texts.iter().filter(|text| !text.as_str().unwrap().starts_with('(')).collect::<Vec<_>>(),
-        [&"one", &"two", &"after the removal"]
-    );
+    expect_history(
+        &cluster,
+        &bob,
+        "attic",
+        &["(bob was invited)", "", "two", "(hid message 1)", "after the removal"],
+    )
+    .await;
     assert_eq!(hand_over(&cluster, &two).await.error(), (409, "wrong-nonce".into()), "it was executed");
+    cluster.stop().await;
+}
+
+// U10, U11
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_user_sees_a_public_conversation_and_the_log_gets_its_order() {
+    let (mut cluster, mut people) = night().await;
+    let texts: Vec<String> = (0..12).map(|number| format!("message {number}")).collect();
+    let mut requests = Vec::new();
+    for (words, author) in texts.iter().zip([0, 0, 0, 1, 0, 1, 1].into_iter().cycle()) {
+        let request = people[author].sign(&cluster, &text("lobby", words));
+        assert_eq!(hand_over(&cluster, &request).await.status, 200);
+        requests.push(request);
+    }
+    expect_shown(&cluster, 1, &people[2], &requests.iter().collect::<Vec<_>>()).await;
+    for id in 2..4 {
+        cluster.replicas.start_replica(ReplicaId(id)).await.unwrap();
+    }
+    expect_history(&cluster, &people[2], "lobby", &texts.iter().map(String::as_str).collect::<Vec<_>>())
+        .await;
     cluster.stop().await;
 }
 

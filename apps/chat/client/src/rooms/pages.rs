@@ -2,14 +2,15 @@
 //! of messages.
 //!
 //! An edit or a reaction can come any time after its message. A first pass therefore collects those
-//! entries, and a second pass applies them to each page of messages.
+//! entries, and a second pass applies them to each page of messages. A text that follows a later
+//! entry (U17) moves to that entry's page.
 
 use crate::error::Error;
 use crate::session::Reader;
-use outvote_chat_core::view::{Item, Timeline, subject_of, targets_another_entry};
+use outvote_chat_core::view::{Item, NAME_REACH, Stamp, Timeline, subject_of, targets_another_entry};
 use outvote_chat_core::{EntryView, MAX_PAGE};
 use outvote_types::{PublicKey, decode, encode};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The pages of a room, oldest first.
 pub struct Pages<'r> {
@@ -19,8 +20,12 @@ pub struct Pages<'r> {
     next: u64,
     /// The index after the last entry to return.
     end: u64,
-    /// The first page, stored and decrypted, if the first pass has fetched it already.
-    first: Option<(Vec<EntryView>, Vec<EntryView>)>,
+    /// The pages from `next` on that were fetched already, stored and decrypted.
+    ahead: VecDeque<(Vec<EntryView>, Vec<EntryView>)>,
+    /// The last decrypted entries before `next`, which a reply may quote by their IDs.
+    behind: Vec<EntryView>,
+    /// The texts before `next` that belong on a later page, by index: stored, decrypted and shown.
+    held: BTreeMap<u64, (EntryView, EntryView, Item)>,
     /// Edits, reactions and deletions by the index of their subject and their own. They are kept
     /// encoded, which takes a fraction of the memory.
     updates: BTreeMap<(u64, u64), Box<[u8]>>,
@@ -31,11 +36,12 @@ pub struct Pages<'r> {
 /// One page of a room.
 #[non_exhaustive]
 pub struct Page {
-    /// The entries as the replicas store them.
+    /// The entries as the replicas store them, in order of index.
     pub stored: Vec<EntryView>,
     /// The same entries, decrypted.
     pub entries: Vec<EntryView>,
-    /// The messages and membership changes among them, with edits and reactions applied.
+    /// The messages and membership changes among them, with edits and reactions applied, in the
+    /// order of the conversation.
     pub items: Vec<Item>,
 }
 
@@ -49,8 +55,17 @@ impl<'r> Pages<'r> {
     ) -> Result<Self, Error> {
         let (newest, ..) = reader.stored_entries(room, (before, None), MAX_PAGE).await?;
         let end = newest.last().map_or(0, |last| last.index + 1);
-        let (updates, authors) = (BTreeMap::new(), BTreeMap::new());
-        let mut pages = Self { reader, room, next: 0, end, first: None, updates, authors };
+        let mut pages = Self {
+            reader,
+            room,
+            next: 0,
+            end,
+            ahead: VecDeque::new(),
+            behind: Vec::new(),
+            held: BTreeMap::new(),
+            updates: BTreeMap::new(),
+            authors: BTreeMap::new(),
+        };
         if limit >= end && newest.first().is_some_and(|first| first.index > 0) {
             pages.scan_all().await?;
         } else {
@@ -87,7 +102,7 @@ impl<'r> Pages<'r> {
             self.collect(&entries);
             let first = stored.first().map(|entry| entry.index);
             if wanted == 0 || first.is_none_or(|first| first == 0) {
-                self.first = Some((stored, entries));
+                self.ahead.push_back((stored, entries));
                 return Ok(());
             }
             stored = self.reader.stored_entries(self.room, (first, None), MAX_PAGE).await?.0;
@@ -114,21 +129,72 @@ impl<'r> Pages<'r> {
         Ok(self.reader.stored_entries(self.room, range, MAX_PAGE).await?.0)
     }
 
+    /// Fetches pages until `ahead` has the entry at this index, or the last one.
+    async fn fetch_through(&mut self, index: u64) -> Result<(), Error> {
+        loop {
+            let last = self.ahead.back().and_then(|(stored, _)| stored.last());
+            let from = last.map_or(self.next, |last| last.index + 1);
+            let stored = if from > index { Vec::new() } else { self.fetch(from).await? };
+            if stored.is_empty() {
+                return Ok(());
+            }
+            self.ahead.push_back((stored.clone(), self.reader.decrypt(self.room, stored).await?));
+        }
+    }
+
     /// Returns the next page, or `None` after the last.
     pub async fn next(&mut self) -> Result<Option<Page>, Error> {
-        let (stored, entries) = match self.first.take() {
-            Some(first) => first,
-            None => {
-                let stored = self.fetch(self.next).await?;
-                (stored.clone(), self.reader.decrypt(self.room, stored).await?)
+        if self.ahead.is_empty() {
+            self.fetch_through(self.next).await?;
+        }
+        let Some((_, entries)) = self.ahead.front() else { return Ok(None) };
+        let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Ok(None) };
+        let own = first.index..last.index + 1;
+        let has_names = !self.held.is_empty() || entries.iter().any(names_another);
+        if has_names {
+            self.fetch_through(last.index.saturating_add(NAME_REACH)).await?;
+        }
+        let (stored, entries) = self.ahead.pop_front().unwrap_or_default();
+        self.next = own.end;
+        let timeline = self.timeline(&entries, has_names);
+        self.behind.extend(entries.iter().cloned());
+        self.behind.retain(|entry| entry.index.saturating_add(NAME_REACH) >= own.end);
+
+        let mut page = Page { stored, entries, items: Vec::new() };
+        let mut is_later = false;
+        for item in timeline.items() {
+            let index = item.index();
+            is_later |= index >= own.end;
+            if !is_later && own.contains(&index) {
+                page.items.push(item);
+            } else if !is_later && let Some((stored, entry, item)) = self.held.remove(&index) {
+                let at = page.entries.partition_point(|other| other.index < index);
+                page.stored.insert(at, stored);
+                page.entries.insert(at, entry);
+                page.items.push(item);
+            } else if own.contains(&index)
+                && let Ok(at) = page.entries.binary_search_by_key(&index, |entry| entry.index)
+            {
+                self.held.insert(index, (page.stored.remove(at), page.entries.remove(at), item));
             }
-        };
-        let (Some(first), Some(last)) = (stored.first(), stored.last()) else { return Ok(None) };
-        self.next = last.index + 1;
-        let mut timeline = Timeline::default();
-        let updates = self.updates.range((first.index, 0)..(self.next, 0));
-        updates.filter_map(|(_, bytes)| decode(bytes).ok()).for_each(|update| timeline.take(update));
-        entries.iter().cloned().for_each(|entry| timeline.take(entry));
-        Ok(Some(Page { items: timeline.items().collect(), stored, entries }))
+        }
+        Ok(Some(page))
     }
+
+    /// Returns the timeline of a page. If it `has_names`, that includes all texts within reach.
+    fn timeline(&self, page: &[EntryView], has_names: bool) -> Timeline {
+        let held = self.held.values().map(|(_, entry, _)| entry);
+        let around = held.chain(&self.behind).chain(self.ahead.iter().flat_map(|(_, entries)| entries));
+        let mut timeline = Timeline::default();
+        for entry in page.iter().chain(around.filter(|_| has_names)) {
+            let updates = self.updates.range((entry.index, 0)..=(entry.index, u64::MAX));
+            updates.filter_map(|(_, bytes)| decode(bytes).ok()).for_each(|update| timeline.take(update));
+            timeline.take(entry.clone());
+        }
+        timeline
+    }
+}
+
+fn names_another(entry: &EntryView) -> bool {
+    Stamp::read(&entry.content).is_some_and(|stamp| !stamp.after.is_empty() || stamp.quoted.is_some())
 }

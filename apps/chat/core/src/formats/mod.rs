@@ -18,6 +18,7 @@ mod blob_attachment;
 mod content;
 mod names;
 mod title;
+mod withdrawal;
 
 // Invitations, devices and encryption.
 mod devices;
@@ -29,5 +30,5 @@ mod sealed;
 pub use {
     answer::*, approval::*, blob_attachment::*, content::*, decision::*, devices::*, invitation::*,
     invitation_state::*, names::*, operation::*, push_subscription::*, query::*, refusal::*, sealed::*,
-    signed_operation::*, title::*, version::*, views::*,
+    signed_operation::*, title::*, version::*, views::*, withdrawal::*,
 };

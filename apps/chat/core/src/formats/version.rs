@@ -8,7 +8,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::WallTime;
 
 /// The newest rules version that this program supports.
-pub const NEWEST_RULES: u16 = 9;
+pub const NEWEST_RULES: u16 = 10;
 
 /// The rules version that is in effect, and the time at which it took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -95,5 +95,16 @@ impl Rules {
     /// Returns true if deleting a message also deletes its small file.
     pub(crate) const fn deletes_small_files(self) -> bool {
         self.version >= 9
+    }
+
+    /// Returns true if a withdrawal deletes its message.
+    pub(crate) const fn executes_withdrawals(self) -> bool {
+        self.version >= 10
+    }
+
+    /// Returns true if a room key stays usable when it is old or replaced, until the room's members
+    /// or devices change.
+    pub(crate) const fn accepts_old_keys(self) -> bool {
+        self.version >= 10
     }
 }

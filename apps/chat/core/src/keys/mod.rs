@@ -71,6 +71,12 @@
 //! | `D` statement(32) key(32) | this replica's newest approval of this decision |
 //! | `D` statement(32) | the blobs that this approved decision has yet to examine |
 //!
+//! Added in rules version 10:
+//!
+//! | key | value |
+//! | --- | --- |
+//! | `W` length(1) room author(32) withdrawal(8) | the index of the text that this withdraws |
+//!
 //! New kinds of data get new tags, so existing records never have to move.
 
 pub(crate) mod blobs;
@@ -104,6 +110,7 @@ const OF_DEVICES: u8 = b'b';
 const SUBSCRIPTION: u8 = b'P';
 const SPONSORS: u8 = b'S';
 const DECISION: u8 = b'D';
+const WITHDRAWAL: u8 = b'W';
 
 /// The namespace of a name. Users and rooms have separate namespaces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -363,6 +370,10 @@ pub(crate) fn edit(room: &str, message: u64, edit: u64) -> Vec<u8> {
 /// Returns the key prefix of the index of a message's edits.
 pub(crate) fn all_edits(room: &str, message: u64) -> Vec<u8> {
     in_room(EDIT, room, &message.to_be_bytes())
+}
+
+pub(crate) fn withdrawal(room: &str, author: &PublicKey, withdrawal: u64) -> Vec<u8> {
+    in_room(WITHDRAWAL, room, &[&author.0[..], &withdrawal.to_be_bytes()].concat())
 }
 
 pub(crate) fn title(room: &str) -> Vec<u8> {

@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | `j` `h` room | the room's current encryption status (`Head`) |
 //! | `j` `r` room | the newest [`crate::sealed::Roster`] |
+//! | `j` `e` room | since version 10, the IDs of the earlier rotations whose keys are still usable |
 //! | `j` `p` person(32) room | this member's `first_key` |
 //! | `j` `a` room number(4) | a [`crate::sealed::Admission`] since the newest rotation |
 //! | `j` `l` room key(32) | the number of the newest rotation when this link was created |
@@ -29,6 +30,10 @@ pub(crate) fn head(room: &str) -> Vec<u8> {
 
 pub(crate) fn roster(room: &str) -> Vec<u8> {
     key(ROOM_STATE, &[b"r", room.as_bytes()])
+}
+
+pub(crate) fn earlier_keys(room: &str) -> Vec<u8> {
+    key(ROOM_STATE, &[b"e", room.as_bytes()])
 }
 
 pub(crate) fn roster_entry(person: &PublicKey, room: &str) -> Vec<u8> {

@@ -70,7 +70,7 @@ fn seals(caller: Caller, rooms: Vec<String>, state: Records<'_>) -> Result {
             room,
             number: head.number,
             id: head.id,
-            is_outdated: head.is_outdated(now),
+            is_outdated: head.is_outdated(state.rules()?, now),
             until_us: head.until().0,
             since: head.since,
             first_key: member.map_or(Ok(0), |member| state.first_key(&name, &member))?,

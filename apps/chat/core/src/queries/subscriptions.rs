@@ -8,7 +8,7 @@ use crate::rules::LoadedRoom;
 use crate::state::{Records, record};
 use crate::{injected_bugs, keys};
 use outvote_ledger::StateReader;
-use outvote_types::PublicKey;
+use outvote_types::{PublicKey, WallTime};
 
 /// At the automatic level, every message notifies in rooms with at most this many members.
 const SMALL_ROOM_MEMBERS: u64 = 20;
@@ -52,17 +52,44 @@ pub fn recipients(room: &str, index: u64, state: &StateReader<'_>) -> Vec<Recipi
     find_recipients(room, index, Records(*state)).unwrap_or_default()
 }
 
+/// U19: returns the subscribed devices that should be notified of a device's unconfirmed message.
+#[must_use]
+pub fn unconfirmed_recipients(
+    room: &str,
+    device: &PublicKey,
+    notify: &[PublicKey],
+    now: WallTime,
+    state: &StateReader<'_>,
+) -> Vec<Recipient> {
+    let records = Records(*state);
+    let may_write =
+        |author: &PublicKey| records.limits(room, author).is_ok_and(|limits| limits.muted_until <= now);
+    let Some(author) = user_of(device, state).filter(may_write) else { return Vec::new() };
+    let find = |room| subscribers(&room, notify, |user| Ok(user != author), records);
+    records.load_room(room).and_then(find).unwrap_or_default()
+}
+
 fn find_recipients(room: &str, index: u64, state: Records<'_>) -> Result<Vec<Recipient>, Refusal> {
     let room = state.load_room(room)?;
     let entry = state.entry(&room.name, index)?;
+    subscribers(&room, &entry.body.notify, |user| state.counts_as_unread(&entry, Some(user)), state)
+}
+
+/// Returns the members' devices whose level asks for a message that mentions the users in `notify`.
+fn subscribers(
+    room: &LoadedRoom,
+    notify: &[PublicKey],
+    is_unread: impl Fn(PublicKey) -> Result<bool, Refusal>,
+    state: Records<'_>,
+) -> Result<Vec<Recipient>, Refusal> {
     let mut recipients = Vec::new();
     for user in subscribed_members(&room.name, state)? {
-        if !injected_bugs::requires("push-only-unread", state.counts_as_unread(&entry, Some(user))?) {
+        if !injected_bugs::requires("push-only-unread", is_unread(user)?) {
             continue;
         }
         for (key, value) in state.0.prefix(&keys::subscriptions_of(&user), usize::MAX) {
             let (_, device) = keys::subscriber(&key).ok_or(Refusal::StateDamaged)?;
-            let is_wanted = is_wanted(&record(&value)?, &room, entry.body.notify.contains(&user));
+            let is_wanted = is_wanted(&record(&value)?, room, notify.contains(&user));
             if injected_bugs::requires("push-level", is_wanted) {
                 recipients.push(Recipient { user, device });
             }

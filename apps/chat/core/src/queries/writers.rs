@@ -2,9 +2,10 @@
 //! corrupt record counts as missing.
 
 use super::subscriptions::user_of;
+use crate::formats::Access;
 use crate::state::Records;
 use outvote_ledger::StateReader;
-use outvote_types::PublicKey;
+use outvote_types::{PublicKey, WallTime};
 
 /// G64: returns the account of a current device's user, or `None` for any other key.
 #[must_use]
@@ -13,8 +14,19 @@ pub fn account_of(device: &PublicKey, state: &StateReader<'_>) -> Option<PublicK
     Some(Records(*state).charged_to(&user).ok()?.unwrap_or(user))
 }
 
-/// Returns true if the key is a current device of one of the room's members.
+/// U11: returns true if the key is a current device of one of the room's members, or of a user who
+/// would become one by writing at time `now`.
 #[must_use]
-pub fn is_member(device: &PublicKey, room: &str, state: &StateReader<'_>) -> bool {
-    user_of(device, state).is_some_and(|user| matches!(Records(*state).member(room, &user), Ok(Some(_))))
+pub fn is_writer(device: &PublicKey, room: &str, now: WallTime, state: &StateReader<'_>) -> bool {
+    let Some(user) = user_of(device, state) else { return false };
+    let records = Records(*state);
+    let is_unrestricted =
+        || records.limits(room, &user).is_ok_and(|limits| limits.muted_until.max(limits.banned_until) <= now);
+    matches!(records.member(room, &user), Ok(Some(_))) || (is_public(room, state) && is_unrestricted())
+}
+
+/// Returns true if every user may read the room.
+#[must_use]
+pub fn is_public(room: &str, state: &StateReader<'_>) -> bool {
+    Records(*state).room(room).is_ok_and(|room| room.access == Access::Public)
 }

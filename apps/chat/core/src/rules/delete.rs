@@ -1,6 +1,6 @@
 //! Deletes a message.
 
-use super::{Outcome, Result, blobs, edit, files};
+use super::{Outcome, Result, blobs, edit, files, withdraw};
 use crate::formats::{ChatAnswer, Content, FIRST_NOTE, Refusal, Role, Rules};
 use crate::state::Writer;
 use crate::{injected_bugs, keys};
@@ -17,6 +17,12 @@ pub(super) fn apply(
 ) -> Result {
     let mut room = state.read().load_room(typed)?;
     state.read().check_access(&room.name, &room.record, Some(&context.author))?;
+    // G75: the author of an unconfirmed message names it by a hash.
+    let index = if rules.executes_withdrawals() {
+        withdraw::resolve(&room.name, &context.author, index, state.read())?
+    } else {
+        index
+    };
     if index >= room.record.next_index {
         return Err(Refusal::NoSuchMessage(room.name, index));
     }
@@ -33,6 +39,9 @@ pub(super) fn apply(
         files::erase_pieces(&room.name, &entry.message.author, &attachment.file, state)?;
     }
     if !entry.message.deleted {
+        if rules.executes_withdrawals() {
+            withdraw::forget(&room.name, index, &entry, state)?;
+        }
         state.0.put(&keys::message(&room.name, index), &entry.erased().encode());
         room.append(context, Vec::new(), Content::Hidden { index }.encode(), state)?;
     }

@@ -64,6 +64,7 @@ mod roles;
 mod rotate;
 mod set_devices;
 mod share;
+mod withdraw;
 
 // The local policy for admitting requests, which is not replicated.
 pub(crate) mod admission;

@@ -3,7 +3,7 @@
 //! Replicas only assign each entry its index. Clients decide how a reaction or an edit affects a
 //! message, in [`crate::view::Timeline`].
 
-use super::{LoadedRoom, Result, edit, sealing};
+use super::{LoadedRoom, Result, edit, sealing, withdraw};
 use crate::formats::{ChatAnswer, Content, FIRST_NOTE, MAX_TEXT_BYTES, Refusal, Rules};
 use crate::state::Writer;
 use outvote_ledger::Context;
@@ -61,11 +61,16 @@ pub(super) fn append(
     state: &mut Writer<'_, '_>,
 ) -> Result {
     room.admit_writer(context, state)?;
-    sealing::check_content(context, &room, &content, state.read())?;
+    sealing::check_content(context, rules, &room, &content, state.read())?;
     if rules.deletes_edits()
         && let Some(message) = Content::edited_index(&content)
     {
         edit::list(context, &room, message, state)?;
+    }
+    if rules.executes_withdrawals()
+        && let Some(key) = withdraw::key(&room.name, &context.author, &notify, &content)
+    {
+        state.save(&key, &room.record.next_index);
     }
     let index = room.append(context, notify, content, state)?;
     let Context { time, sequence, position, .. } = *context;

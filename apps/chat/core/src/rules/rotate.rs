@@ -51,8 +51,13 @@ pub(super) fn apply(context: &Context, offered: &Fields<'_>, state: &mut Writer<
     if !is_current {
         return Err(Refusal::Seal(SealRefusal::RosterChanged));
     }
+    if let Some(last) = &last
+        && state.read().rules()?.accepts_old_keys()
+    {
+        sealing::on_key_replaced(&room.name, last, state)?;
+    }
     let last = match last {
-        Some(last) if last.is_outdated(context.time) => last,
+        Some(last) if last.has_changed || last.until() <= context.time => last,
         Some(last) => {
             let owner = [&context.author.0, room.name.as_bytes()].concat();
             quota::count(context, (QuotaKind::Rotations, &owner), (1, OPTIONAL_ROTATIONS_PER_DAY), state)?;

@@ -3,8 +3,8 @@
 
 use super::{DAY_US, LoadedRoom, Outcome};
 use crate::formats::{
-    Admission, EncryptedMessage, InvitationState, MAX_READERS, Refusal, Roster, RosterEntry, SealRefusal,
-    is_direct, is_random_name,
+    Admission, EncryptedMessage, InvitationState, MAX_READERS, Refusal, Roster, RosterEntry, Rules,
+    SealRefusal, is_direct, is_random_name,
 };
 use crate::injected_bugs;
 use crate::keys::{self, sealing as rows};
@@ -13,8 +13,10 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_ledger::Context;
 use outvote_types::{Digest, PublicKey, WallTime};
 
-/// A room key becomes outdated at this age.
+/// A room key is due for replacement at this age.
 const KEY_LIFE_US: u64 = 7 * DAY_US;
+/// G50: the number of replaced room keys that stay usable.
+const EARLIER_KEYS_MAX: usize = 16;
 /// The maximum number of encrypted private rooms per user. It is bounded because revoking a device
 /// updates all of them.
 const MAX_CLOSED_ROOMS: usize = 256;
@@ -53,8 +55,8 @@ impl Head {
 
     /// G49: returns true if the room key must be rotated before the next message. Adding a device
     /// or creating a link does not make the key outdated.
-    pub(crate) fn is_outdated(&self, now: WallTime) -> bool {
-        self.has_changed || (self.until() <= now && !injected_bugs::is_on("seven-days"))
+    pub(crate) fn is_outdated(&self, rules: Rules, now: WallTime) -> bool {
+        self.has_changed || (self.until() <= now && !rules.accepts_old_keys())
     }
 }
 
@@ -74,6 +76,11 @@ impl Records<'_> {
 
     pub(crate) fn sealed_head(&self, room: &str) -> Outcome<Head> {
         self.head(room)?.ok_or(Refusal::Seal(SealRefusal::NotSealed))
+    }
+
+    /// Returns the IDs of the rotations before the newest whose keys are usable, newest first.
+    fn earlier_keys(&self, room: &str) -> Outcome<Vec<Digest>> {
+        Ok(self.load(&rows::earlier_keys(room))?.unwrap_or_default())
     }
 
     /// Returns the roster of the room's newest rotation.
@@ -156,22 +163,38 @@ pub(super) fn check_not_sealed(room: &LoadedRoom, state: Records<'_>) -> Outcome
     if is_sealed { Err(Refusal::Seal(SealRefusal::TextNotSealed)) } else { Ok(()) }
 }
 
-/// G50: checks that content for an encrypted room is encrypted under the newest room key, and that
-/// this key is not outdated.
+/// G50: checks that content for an encrypted room is encrypted under a key that is not outdated.
 pub(super) fn check_content(
     context: &Context,
+    rules: Rules,
     room: &LoadedRoom,
     content: &[u8],
     state: Records<'_>,
 ) -> Outcome<()> {
     let Some(head) = state.head(&room.name)? else { return Ok(()) };
     let line = EncryptedMessage::read(content).ok_or(Refusal::Seal(SealRefusal::TextNotSealed))?;
-    let is_old = line.rotation != head.id && !injected_bugs::is_on("newest-key");
-    if is_old || head.is_outdated(context.time) {
-        Err(Refusal::Seal(SealRefusal::KeyOutdated))
-    } else {
+    let is_usable = line.rotation == head.id
+        || (rules.accepts_old_keys() && state.earlier_keys(&room.name)?.contains(&line.rotation))
+        || injected_bugs::is_on("newest-key");
+    if is_usable && !head.is_outdated(rules, context.time) {
         Ok(())
+    } else {
+        Err(Refusal::Seal(SealRefusal::KeyOutdated))
     }
+}
+
+/// G50: keeps the key that a rotation replaces usable, unless it is outdated. In that case all
+/// earlier keys are outdated too.
+pub(super) fn on_key_replaced(room: &str, replaced: &Head, state: &mut Writer<'_, '_>) -> Outcome<()> {
+    if replaced.has_changed && !injected_bugs::is_on("earlier-keys") {
+        state.0.delete(&rows::earlier_keys(room));
+        return Ok(());
+    }
+    let mut earlier = state.read().earlier_keys(room)?;
+    earlier.insert(0, replaced.id);
+    earlier.truncate(EARLIER_KEYS_MAX);
+    state.save(&rows::earlier_keys(room), &earlier);
+    Ok(())
 }
 
 /// G54: records the oldest room key that a new member may have, and enforces the per-user limit of

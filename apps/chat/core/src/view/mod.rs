@@ -3,19 +3,25 @@
 
 mod file_names;
 mod mentions;
+mod order;
 mod outbox;
 mod people;
 mod plain_text;
 mod room_list;
+mod stamp;
 mod timeline;
 
 pub use file_names::file_name;
 pub use mentions::{after_mention_marks, name_at};
+#[doc(hidden)]
+pub use order::{Link, NAME_REACH, conversation_order};
 pub use outbox::{DeliveryStatus, Outbox, Outgoing};
 pub use people::{People, skeleton, split_tag};
 #[doc(hidden)]
 pub use plain_text::{UNKNOWN_KIND, VIA};
 pub use room_list::RoomList;
+#[doc(hidden)]
+pub use stamp::{MessageId, Stamp};
 pub use timeline::{
     ChangeItem, EDITABLE_US, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline, subject_of,
     targets_another_entry,

@@ -1,6 +1,8 @@
 //! Folds a room's entries into the timeline that users see: messages with their replies, reactions,
 //! edits and deletions applied.
 
+use super::MessageId;
+use super::order::{Link, Positions, sort};
 use crate::formats::{
     Attachment, BlobAttachment, Change, Content, EncryptedMessage, EntryView, Nick, Reported, hex_key,
 };
@@ -167,6 +169,7 @@ struct Line {
     entry: EntryView,
     /// `None` if the entry was deleted or needs a newer program.
     content: Option<Content>,
+    link: Link,
 }
 
 impl Line {
@@ -183,6 +186,7 @@ pub struct Timeline {
     lines: BTreeMap<u64, Line>,
     /// Maps an entry's index to the indices of the edits, reactions and deletions that refer to it.
     about: BTreeMap<u64, BTreeSet<u64>>,
+    texts: Positions,
 }
 
 impl Timeline {
@@ -198,7 +202,9 @@ impl Timeline {
         if let Some(about) = content.as_ref().and_then(subject) {
             self.about.entry(about).or_default().insert(index);
         }
-        self.lines.insert(index, Line { entry, content });
+        let link = Link::new(index, &entry.key, if entry.hidden { &[] } else { &entry.content });
+        self.texts.insert(&link);
+        self.lines.insert(index, Line { entry, content, link });
     }
 
     /// Returns true if the entry with this index has been received.
@@ -225,15 +231,32 @@ impl Timeline {
             self.lines.keys().rev().nth(most.saturating_mul(RELATED_ENTRIES_MAX).saturating_sub(1)).copied();
         let Some(first) = shown.max(within) else { return };
         self.lines = self.lines.split_off(&first);
+        self.texts.forget_below(first);
         self.about.retain(|_, entries| {
             entries.retain(|index| *index >= first);
             !entries.is_empty()
         });
     }
 
-    /// Returns the displayed items, in order of index.
+    /// Returns the displayed items, in order of index. However, a text that was written below an
+    /// unconfirmed message follows that message, even if it was confirmed first.
     pub fn items(&self) -> impl DoubleEndedIterator<Item = Item> + '_ {
-        self.lines.values().filter_map(|line| self.show(line))
+        let named = |(index, line): (&u64, &Line)| {
+            let stamp = line.link.stamp.as_ref().filter(|_| !self.is_deleted(line));
+            let ids = stamp.into_iter().flat_map(|stamp| &stamp.after);
+            (*index, ids.filter_map(|id| self.find(*id, *index)).collect())
+        };
+        sort(self.lines.iter().map(named).collect()).into_iter().filter_map(|index| self.item(index))
+    }
+
+    /// U17: returns the index of the text that the entry at `from` names with this ID.
+    fn find(&self, id: MessageId, from: u64) -> Option<u64> {
+        let is_it = |line: &Line| line.link.id == id && !self.is_deleted(line);
+        self.texts.near(id, from).find(|index| self.lines.get(index).is_some_and(is_it))
+    }
+
+    fn is_deleted(&self, line: &Line) -> bool {
+        line.entry.hidden || self.entries_about(line.entry.index).any(is_hiding)
     }
 
     /// Returns the item with this index, or `None` if the entry is unknown or only modifies another
@@ -244,7 +267,7 @@ impl Timeline {
     }
 
     fn show(&self, line: &Line) -> Option<Item> {
-        let Line { entry, content } = line;
+        let Line { entry, content, .. } = line;
         match content {
             Some(Content::Changed { person, name, change, until }) => Some(Item::Change(ChangeItem {
                 index: entry.index,
@@ -261,7 +284,7 @@ impl Timeline {
         }
     }
 
-    fn message(&self, Line { entry, content }: &Line) -> MessageItem {
+    fn message(&self, Line { entry, content, link }: &Line) -> MessageItem {
         let mut message = MessageItem {
             index: entry.index,
             sequence: entry.sequence,
@@ -297,7 +320,9 @@ impl Timeline {
         match content {
             Some(Content::Text { text, reply, original_time }) => {
                 message.text.clone_from(text);
-                (message.reply, message.said_us) = (*reply, original_time.map(|time| time.0));
+                message.said_us = original_time.map(|time| time.0);
+                let quoted = link.stamp.as_ref().and_then(|stamp| stamp.quoted);
+                message.reply = reply.or_else(|| self.find(quoted?, entry.index));
                 message.reported = Reported::read(&entry.content);
                 self.edit(&mut message, false);
             }
@@ -332,7 +357,7 @@ impl Timeline {
     /// G16: applies the author's edits, of which the last one wins. An edit may empty a file's
     /// caption, but not a text message.
     fn edit(&self, message: &mut MessageItem, may_be_empty: bool) {
-        for Line { entry, content } in self.entries_about(message.index) {
+        for Line { entry, content, .. } in self.entries_about(message.index) {
             let is_in_time = entry.time_us <= message.time_us.saturating_add(EDITABLE_US);
             if let Some(Content::Edit { text, .. }) = content
                 && entry.key == message.key
@@ -352,7 +377,7 @@ impl Timeline {
     /// Among equivalent spellings of a symbol, the longest is shown.
     fn reactions(&self, index: u64) -> Vec<ReactionItem> {
         let mut last: BTreeMap<(String, PublicKey), (u64, &str, bool)> = BTreeMap::new();
-        for Line { entry, content } in self.entries_about(index) {
+        for Line { entry, content, .. } in self.entries_about(index) {
             if let Some(Content::Reaction { symbol, is_on, .. }) = content
                 && symbol.len() <= MAX_SYMBOL_BYTES
             {

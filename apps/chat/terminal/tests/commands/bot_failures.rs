@@ -254,7 +254,7 @@ impl Seek for ChangingFile {
     }
 }
 
-struct Silent;
+pub(super) struct Silent;
 
 impl Frontend for Silent {
     fn notice(&self, _: &Notice) {}

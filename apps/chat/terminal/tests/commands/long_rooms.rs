@@ -1,9 +1,16 @@
 //! `history`, `export` and `show` in a room that spans several pages.
 
+use super::bot_failures::Silent;
 use crate::PROGRAM;
+use outvote_chat::view::{MessageId, Stamp};
+use outvote_chat::{ChatOperation, Content};
+use outvote_chat_client::session::ChatSession;
+use outvote_operator::common::home_dir::HomeDir;
 use outvote_testkit::Demo;
+use outvote_types::{Blob, BoundedVec, WallTime};
 use serde_json::Value;
 use std::fs;
+use std::sync::Arc;
 
 const COUNT: usize = 2300;
 
@@ -49,4 +56,63 @@ fn edits_and_reactions_reach_their_messages_across_pages() {
     assert!(quick.contains("edited late") && quick.contains("pass --all"), "{quick}");
     let full = demo.json(&["chat", "show", "long", &first, "--all"]);
     assert_eq!((&full["complete"], &full["reactions"]), (&true.into(), &messages[0]["reactions"]));
+}
+
+// U17
+#[test]
+#[ignore = "slow"]
+fn a_conversation_that_was_confirmed_in_reverse_keeps_its_order_across_pages() {
+    let demo = Demo::start(PROGRAM, &["--mode", "federated", "--replicas", "1"]);
+    demo.done(&["chat", "register", "ada"]);
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let session = || {
+        ChatSession::new(
+            HomeDir { home: demo.stage.path("demo") }.dir(),
+            Some("ada".into()),
+            Arc::new(Silent),
+        )
+    };
+    let ada = runtime.block_on(session().person()).unwrap();
+    let mut talk: Vec<Vec<u8>> = Vec::new();
+    for text in ["question", "answer", "thanks", "much later"] {
+        let last = talk.last().map(|content| MessageId::of(&ada, content));
+        let mut stamp = Stamp::new(WallTime(1), [0; 16], last.as_slice());
+        stamp.quoted = last;
+        talk.push(stamp.behind(&Content::text(text)));
+    }
+    // Each text is on another page than the one that it names.
+    let mut expected = Vec::new();
+    for (round, at) in [2, 1, 0, 3].into_iter().enumerate() {
+        let others: Vec<_> = (0..400).map(|number| format!("message {round} {number}")).collect();
+        let log: String = others.iter().map(|text| format!("[10:00] <ada> {text}\n")).collect();
+        fs::write(demo.stage.path("2026-12-14.log"), log).unwrap();
+        demo.done(&["chat", "import", "2026-12-14.log", "--room", "long", "--invite-only"]);
+        expected.extend(others);
+        let content = Blob::new(talk[at].clone()).unwrap();
+        runtime.block_on(async {
+            let session = session();
+            let room = session.resolve_room("long").await.unwrap();
+            session
+                .execute(&ChatOperation::PostContent { room, notify: BoundedVec::default(), content })
+                .await
+                .unwrap();
+        });
+        match at {
+            0 => expected.extend(["question", "answer", "thanks"].map(String::from)),
+            3 => expected.push("much later".into()),
+            _ => {}
+        }
+    }
+
+    demo.done(&["chat", "export", "long", "-o", "saved"]);
+    let exported =
+        serde_json::from_str(&fs::read_to_string(demo.stage.path("saved/messages.json")).unwrap()).unwrap();
+    let history = |limit: &str| demo.json(&["chat", "history", "long", "--limit", limit]);
+    for json in [exported, history("1000000"), history("1604")] {
+        let messages = json["messages"].as_array().unwrap();
+        let texts: Vec<_> = messages.iter().map(|message| message["text"].as_str().unwrap()).collect();
+        assert!(texts == expected, "{texts:?}");
+        let [question, answer, thanks] = &messages[1200..1203] else { unreachable!() };
+        assert_eq!([&answer["reply"], &thanks["reply"]], [&question["index"], &answer["index"]]);
+    }
 }

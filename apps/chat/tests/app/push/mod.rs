@@ -5,5 +5,6 @@ mod fixture;
 mod replicas;
 mod schedule;
 mod sender;
+mod unconfirmed;
 
 pub(crate) use fixture::seen_body;

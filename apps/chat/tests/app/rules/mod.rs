@@ -33,3 +33,4 @@ mod storage;
 pub(crate) mod subscriptions;
 mod titles;
 mod upgrade;
+mod withdrawals;

@@ -13,9 +13,10 @@ pub struct EncryptionStatus {
     pub number: u64,
     /// The ID of the newest rotation.
     pub id: Digest,
-    /// True if the room key must be rotated before the next message.
+    /// True if replicas reject messages until the room key is rotated. Since rules version 10, age
+    /// alone does not cause this.
     pub is_outdated: bool,
-    /// When the room key becomes seven days old and expires, in microseconds since the Unix epoch.
+    /// When the room key becomes seven days old, in microseconds since the Unix epoch.
     /// Clients also compare it with their own clock, because the chat's time does not advance while
     /// the chat is idle.
     pub until_us: u64,

@@ -82,7 +82,10 @@ fn stands(answer: ChatAnswer) -> Done {
 
 /// Ada, Ben and Eve are awake. Ada has sealed the room `den`, and is alone there.
 pub(super) fn den() -> (Town, [Device; 3]) {
-    let mut town = Town::new();
+    den_in(Town::new())
+}
+
+pub(super) fn den_in(mut town: Town) -> (Town, [Device; 3]) {
     let mut devices = [1, 2, 3].map(|number| Device::first(&person(number), "den"));
     devices.iter_mut().for_each(|device| device.wake(&mut town).unwrap());
     town.create(&person(1), "den", Access::InviteOnly).unwrap();

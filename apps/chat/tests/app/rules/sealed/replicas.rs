@@ -1,10 +1,11 @@
 //! Tests each of the replicas' rules for encrypted rooms.
 
-use super::client::{Device, den, drawn, refusal, seals, submit};
+use super::client::{Device, den, den_in, drawn, refusal, seals, submit};
 use crate::rules::town::{DAY_US, Town, person, refused, text};
 use outvote_chat::sealed::{FROM_NOW_ON, RoomKey, SEALED_NOTE};
 use outvote_chat::{
-    Access, ChatAnswer, ChatOperation, ChatQuestion, Content, Opens, Restriction, Role, Title, direct_name,
+    Access, ChatAnswer, ChatOperation, ChatQuestion, Content, NEWEST_RULES, Opens, Restriction, Role, Title,
+    direct_name,
 };
 use outvote_crypto::KeyPair;
 use outvote_types::{Blob, BoundedVec, Digest, WallTime};
@@ -108,8 +109,13 @@ fn a_rotation_must_match_the_current_state_of_the_room() {
 
 /// G49
 #[test]
-fn a_room_key_is_outdated_after_a_membership_change_or_a_week() {
-    let (mut town, [mut ada, mut ben, eve]) = den();
+fn a_room_key_is_outdated_after_a_membership_change_and_under_earlier_rules_after_a_week() {
+    check_outdated_keys(NEWEST_RULES);
+    check_outdated_keys(9);
+}
+
+fn check_outdated_keys(version: u16) {
+    let (mut town, [mut ada, mut ben, eve]) = den_in(Town::with_rules(version));
     let is_outdated = |town: &mut Town, ada: &mut Device| {
         let refused = ada.act(town, &ada.line(&text("hello"), &[]).unwrap()).is_err();
         // The chat's own time moves with an operation that is taken.
@@ -127,7 +133,7 @@ fn a_room_key_is_outdated_after_a_membership_change_or_a_week() {
     town.wait(6 * DAY_US);
     assert!(!is_outdated(&mut town, &mut ada), "a device, a link, an encryption key, six days");
     town.wait(DAY_US);
-    assert!(is_outdated(&mut town, &mut ada));
+    assert_eq!(is_outdated(&mut town, &mut ada), version == 9);
     eve.come_by(&mut town, &person(50)).unwrap();
     assert!(is_outdated(&mut town, &mut ada));
     ben.strike_off(&mut town, phone.key).unwrap();
@@ -136,6 +142,38 @@ fn a_room_key_is_outdated_after_a_membership_change_or_a_week() {
     assert!(is_outdated(&mut town, &mut ada));
     town.remove(&person(1), "den", &person(3)).unwrap();
     assert!(is_outdated(&mut town, &mut ada));
+}
+
+/// G3, G49, G50
+#[test]
+fn a_replaced_key_stays_usable_until_somebody_leaves() {
+    let (mut town, [mut ada, mut ben, _]) = den();
+    ada.admit(&mut town, &ben, FROM_NOW_ON).unwrap();
+    ada.write(&mut town, "evening").unwrap();
+    let [night, too_late] = ["night", "too late"].map(|words| ada.line(&text(words), &[]).unwrap());
+    town.wait(365 * DAY_US);
+    ben.write(&mut town, "morning").unwrap();
+    assert_eq!(ada.seal(&town).unwrap().number, 3, "Ben has replaced the old key");
+    ada.act(&mut town, &night).unwrap();
+    assert_eq!(ben.read(&town), ["evening", "morning", "night"]);
+
+    town.remove(&person(1), "den", &person(2)).unwrap();
+    for _ in 0..3 {
+        assert_eq!(refusal(ada.act(&mut town, &too_late)), "key-outdated");
+        ada.rotate(&mut town).unwrap();
+    }
+
+    for (version, usable) in [(NEWEST_RULES, 16), (9, 0)] {
+        let (mut town, [mut ada, ..]) = den_in(Town::with_rules(version));
+        ada.write(&mut town, "first").unwrap();
+        let line = ada.line(&text("waiting"), &[]).unwrap();
+        for _ in 0..usable {
+            ada.rotate(&mut town).unwrap();
+        }
+        ada.act(&mut town, &line).unwrap();
+        ada.rotate(&mut town).unwrap();
+        assert_eq!(refusal(ada.act(&mut town, &line)), "key-outdated");
+    }
 }
 
 /// G50

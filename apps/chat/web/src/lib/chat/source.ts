@@ -16,7 +16,9 @@ import { LOBBY, type Appearance, type Named, type Person, type RoomInfo } from '
 import type { IssuedInvitation } from './issued-invitations.ts';
 
 /** The newest rules version that this web app supports. */
-export const NEWEST_RULES = 9;
+export const NEWEST_RULES = 10;
+/** G50: from this rules version on, a room key that is old or replaced stays usable. */
+export const OLD_KEY_RULES = 10;
 /** The rules version that introduced access control and multiple devices. */
 const ACCESS_CONTROL_RULES = 5;
 /** The rules version that introduced blobs. */

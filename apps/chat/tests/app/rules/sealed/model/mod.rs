@@ -73,7 +73,7 @@ fn only_admitted_users_can_decrypt_a_message() {
 #[cfg(feature = "injected-bugs")]
 #[test]
 fn the_model_search_detects_each_disabled_rule() {
-    let of_replicas = "went came struck-off seven-days newest-key nothing-plain same-roster same-readers \
+    let of_replicas = "went came struck-off earlier-keys newest-key nothing-plain same-roster same-readers \
                        newest-rotation guest-mark own-history kept-admissions";
     let of_clients = "signature replayed stranger device old-list history link used-up uninvited name keys \
                       author founders fork inviter known-struck newest-list encryption-key";

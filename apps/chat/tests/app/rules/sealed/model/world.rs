@@ -37,8 +37,8 @@ pub(super) struct World {
     pub(super) links: Vec<(KeyPair, PublicKey, u64, u16)>,
     /// All admissions that were ever signed.
     pub(super) overheard: Vec<(SignedOperation, PublicKey)>,
-    /// For each rotation: when, and the devices that have its key or could get it from a replica.
-    keys: Vec<(WallTime, BTreeSet<PublicKey>)>,
+    /// For each rotation, the devices that have its key or could get it from a replica.
+    keys: Vec<BTreeSet<PublicKey>>,
     late: Vec<Sent>,
     backups: Vec<(usize, Device)>,
     pub(super) counts: BTreeMap<&'static str, u64>,
@@ -232,7 +232,7 @@ impl World {
         for number in ordinary(self.devices[at].share_with(&mut self.town, key))?.unwrap_or_default() {
             let may = self.is_in(&self.devices[to]) && self.members[&person] <= number;
             ensure(may, "a key was shared with somebody who may not have it")?;
-            self.keys[usize::try_from(number).unwrap() - 1].1.insert(key);
+            self.keys[usize::try_from(number).unwrap() - 1].insert(key);
             self.count("shared");
         }
         let at = self.member();
@@ -242,7 +242,7 @@ impl World {
         for entry in town.entries(&reader.keys(), &reader.room).unwrap() {
             let Some(line) = EncryptedMessage::read(&entry.content) else { continue };
             let number = reader.checked.number_of(&line.rotation).ok_or("a line has no rotation")?;
-            let is_for_it = self.keys[usize::try_from(number).unwrap() - 1].1.contains(&reader.key);
+            let is_for_it = self.keys[usize::try_from(number).unwrap() - 1].contains(&reader.key);
             let opened = reader.room_keys.get(&number).and_then(|key| line.open(&key.secret_of(&line)));
             ensure(opened.is_some() == is_for_it, "a line opens for others than it was meant for")?;
             let Some(opened) = opened else { continue };
@@ -267,7 +267,7 @@ impl World {
                     ensure(is_newest, "a key is wrapped for an encryption key that was replaced")?;
                 }
                 let holders = sent.readers.iter().map(|(key, _)| *key).collect();
-                self.keys.push((self.town.sandbox.context.time, holders));
+                self.keys.push(holders);
                 self.lately = self.members.clone();
                 self.count("rotation");
             }
@@ -310,11 +310,10 @@ impl World {
         let (id, at) = (EncryptedMessage::read(content).unwrap().rotation, self.member());
         ordinary(self.devices[at].catch_up(&self.town))?;
         let number = self.devices[at].checked.number_of(&id).ok_or("a line has no rotation")?;
-        let (made, holders) = &self.keys[usize::try_from(number).unwrap() - 1];
+        let holders = &self.keys[usize::try_from(number).unwrap() - 1];
         let mut holders = self.devices.iter().filter(|device| holders.contains(&device.key));
         ensure(holders.all(|device| self.is_in(device)), "somebody who is out can open a new line")?;
         ensure(self.members.values().all(|first| *first <= number), "a member may not read a new line")?;
-        ensure(self.town.sandbox.context.time.0 <= made.0 + 7 * DAY_US, "a key is used for too long")?;
         self.count("line");
         Ok(())
     }
