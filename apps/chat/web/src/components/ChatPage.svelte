@@ -28,7 +28,12 @@
     list.reduce((sum, room) => sum + (notificationSettings.level(room) === 'never' ? 0 : rooms.unread(room)), 0);
   let unread = $derived(unreadIn(rooms.list));
   /** The number on the app's icon counts only the messages that cause a notification. */
-  let badge = $derived(rooms.list.reduce((sum, room) => sum + notificationSettings.countWanted(room, rooms.unread(room)), 0));
+  let badge = $derived(
+    rooms.list.reduce(
+      (sum, room) => sum + notificationSettings.countWanted({ ...room, mentions: rooms.mentions(room) }, rooms.unread(room)),
+      0,
+    ),
+  );
   let unreadElsewhere = $derived(unreadIn(rooms.list.filter(({ name }) => name !== rooms.current?.name)));
   let at = $derived(view.isAtList ? 'list' : view.panel === 'stage' ? 'sheet' : view.panel === 'details' ? 'details' : 'room');
 

@@ -1,6 +1,7 @@
 <script lang="ts">
   import type { Row } from '../lib/chat/albums.ts';
   import { isPlain } from '../lib/chat/markup.ts';
+  import { provisionalIndex } from '../lib/chat/order.ts';
   import { systemMessageOf } from '../lib/chat/system-messages.ts';
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { escapeName } from '../lib/text/escape.ts';
@@ -11,6 +12,7 @@
   import { lazy } from '../state/lazy.svelte.ts';
   import { now } from '../state/now.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
+  import { isStanding, type WaitingRow } from '../state/unconfirmed/waiting-row.ts';
   import { view } from '../state/view.svelte.ts';
   import Attachment from './Attachment.svelte';
   import Avatar from './Avatar.svelte';
@@ -23,8 +25,8 @@
 
   type Props = {
     room: Room;
-    item: Row;
-    /** All rows of the room. */
+    item: Row | (WaitingRow & { album?: never });
+    /** All confirmed rows of the room. */
     items: readonly Row[];
     /** Whether the "New" divider appears above this row. */
     isFirstNew: boolean;
@@ -42,6 +44,9 @@
    * Whether this row starts a new day, and whether it is grouped with the rows before and after it.
    */
   let place = $derived.by(() => {
+    if ('waiting' in item) {
+      return { isNewDay: false, isJoined: false, hasMore: false };
+    }
     const at = placeOf(items, item.index);
     const [before, after] = [items[at - 1], items[at + 1]];
     const isNewDay = before === undefined ? !room.hasEarlier : dayOf(before.timeUs) !== dayOf(item.timeUs);
@@ -49,7 +54,10 @@
   });
   /** An imported message is shown under the nickname that its author had in the original chat. */
   let nick = $derived(item.kind === 'message' ? item.nick : undefined);
+  let waiting = $derived('waiting' in item ? item.waiting : null);
   let isOwn = $derived(item.key === chat.me && nick === undefined);
+  let hasActions = $derived(isActive && (!('waiting' in item) || (isStanding(item) && item.file === null)));
+  let isOtherDay = $derived(waiting !== null && dayOf(item.timeUs) !== now.today);
   let founding = $derived(chat.committee.past[0]);
   let isRevealed = $state(false);
   let isBlocked = $derived(blocked.has(item.key) && !isRevealed);
@@ -67,6 +75,7 @@
     return isSameAuthor && !isMisread && to - from < JOINED_US && dayOf(from) === dayOf(to);
   }
 
+  const quoteOf = ({ reply, quoted }: MessageItem) => reply ?? (quoted === undefined ? null : provisionalIndex(quoted));
   const called = (key: string, claimedName: string) => chat.people.shown(key, claimedName);
   const meet = () => (view.dialog = { kind: 'person', room: room.name, key: item.key });
   const ariaLabel = () => `${nick === undefined ? '' : `${escapeName(nick)}, via `}${shown}, ${clock(item.timeUs)}:`;
@@ -75,8 +84,11 @@
    * Returns true for a plain text message. Most messages are plain, and take a cheaper rendering
    * path.
    */
-  function isBare({ text, reply, file, reported, isDeleted, isUnknown, isEdited }: MessageItem): boolean {
-    return !isDeleted && !isUnknown && !isEdited && reply === null && file === null && reported === null && isPlain(text);
+  function isBare(message: MessageItem): boolean {
+    const { text, file, reported, isDeleted, isUnknown, isEdited } = message;
+    return (
+      !isDeleted && !isUnknown && !isEdited && quoteOf(message) === null && file === null && reported === null && isPlain(text)
+    );
   }
 </script>
 
@@ -100,12 +112,15 @@
   </div>
 {:else}
   {#snippet more(message: MessageItem)}
-    {#if message.reply !== null}
-      <button class="quote cut" tabindex={isActive ? 0 : -1} onclick={() => message.reply !== null && ongo(message.reply)}>
-        <Quoted {room} index={message.reply} />
+    {@const quote = quoteOf(message)}
+    {#if quote !== null}
+      <button class="quote cut" tabindex={isActive ? 0 : -1} onclick={() => ongo(quote)}>
+        <Quoted {room} index={quote} />
       </button>
     {/if}
-    {#if message.isDeleted}
+    {#if message.isDeleted && waiting !== null}
+      <p class="gone">Withdrawn by its author</p>
+    {:else if message.isDeleted}
       <p class="gone">
         {message.deletedBy === null
           ? 'Deleted'
@@ -125,7 +140,7 @@
           author={message.key}
           file={message.file}
           isStop={isActive}
-          onopen={(kind) => (view.dialog = { kind, room: room.name, index: message.index })}
+          onopen={(kind) => waiting === null && (view.dialog = { kind, room: room.name, index: message.index })}
         />{/if}
       {#if message.reported !== null}
         {@const { room: where, index } = message.reported}
@@ -159,13 +174,29 @@
   {#snippet marks(message: MessageItem)}
     {#if message.reactions.length > 0}<Reactions {room} item={message} isStop={isActive} />{/if}
   {/snippet}
-  <div class={['m', { mine: isOwn, on: place.isJoined, more: place.hasMore, active: isActive }]} data-check="checked">
+  <div
+    class={[
+      'm',
+      {
+        mine: isOwn,
+        on: place.isJoined,
+        more: place.hasMore,
+        active: isActive,
+        withdrawn: waiting?.state === 'rejected' || waiting?.own?.isWithdrawn,
+      },
+    ]}
+    data-check={waiting === null ? 'checked' : undefined}
+  >
     {#if isOwn}
       <div class="bubble">
-        <span class="sr">You, {clock(item.timeUs)}: </span>{@render body(item)}{#if isActive}{@render actions(item)}{/if}
+        <span class="sr">You, {clock(item.timeUs)}: </span>{@render body(item)}{#if hasActions}{@render actions(item)}{/if}
       </div>
       {@render marks(item)}
-      {#if isLatestOwn && !item.isDeleted}
+      {#if 'waiting' in item}
+        <div class="state" role="status">
+          {#if lazy.parts !== null}<lazy.parts.WaitingStatus {room} row={item} />{:else if waiting?.own?.isOver}Not sent.{/if}
+        </div>
+      {:else if isLatestOwn && !item.isDeleted}
         <div class="state">
           <button
             class="t12 ok"
@@ -187,13 +218,28 @@
             {#if nick === undefined}<b><bdi>{shown}</bdi></b>{:else}<bdi>{escapeName(nick)}</bdi>
               <span class="t12 dim">imported by <b><bdi>{shown}</bdi></b></span>{/if}
           </button><time datetime={machineTime(item.timeUs)}>
-            {item.originalTimeUs === null ? clock(item.timeUs) : originalTime(item.originalTimeUs)}
+            {item.originalTimeUs !== null
+              ? originalTime(item.originalTimeUs)
+              : isOtherDay
+                ? fullTime(item.timeUs)
+                : clock(item.timeUs)}
           </time>
+          {#if waiting?.state === 'waiting'}<span class="t12 dim">Unconfirmed</span>{/if}
         </div>
-        {@render body(item)}{@render marks(item)}
+        {#if waiting === null || item.isDeleted}{@render body(item)}{@render marks(item)}{:else}<div class="claimed">
+            {@render body(item)}
+          </div>{/if}
+        {#if 'waiting' in item && waiting?.state === 'rejected' && lazy.parts !== null}
+          <p class="t12 dim" role="status"><lazy.parts.WaitingStatus {room} row={item} /></p>
+        {/if}
       </div>
     {/if}
-    {#if isActive && !isOwn}{@render actions(item)}{/if}
+    {#if hasActions && !isOwn}{@render actions(item)}{/if}
   </div>
 {/if}
-{#if founding?.committee.n === 1 && lazy.parts !== null}<lazy.parts.FounderNotice {room} {item} {items} {founding} />{/if}
+{#if waiting === null && founding?.committee.n === 1 && lazy.parts !== null}<lazy.parts.FounderNotice
+    {room}
+    {item}
+    {items}
+    {founding}
+  />{/if}

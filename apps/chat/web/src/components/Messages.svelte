@@ -1,22 +1,22 @@
 <script lang="ts">
   import { tick, untrack } from 'svelte';
   import type { Row } from '../lib/chat/albums.ts';
-  import { notShownYet } from '../lib/chat/local-echo.ts';
+  import { isProvisional, provisionalIndex } from '../lib/chat/order.ts';
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { describeFile } from '../lib/chat/titles.ts';
-  import { placeOf } from '../lib/browser/rows.ts';
+  import { placeOf, startOf } from '../lib/browser/rows.ts';
   import { plural } from '../lib/text/english.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { lazy } from '../state/lazy.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
+  import { asDeleted, type WaitingRow } from '../state/unconfirmed/waiting-row.ts';
   import { VisibleRows } from '../state/visible-rows.ts';
   import { view } from '../state/view.svelte.ts';
   import { Viewport } from '../state/viewport.svelte.ts';
   import Empty from './Empty.svelte';
   import Icon from './Icon.svelte';
   import MessageRow from './MessageRow.svelte';
-  import PendingRow from './PendingRow.svelte';
 
   const chat = getChat();
 
@@ -36,30 +36,35 @@
   let active = $state<number | null>(null);
   let visibility = $state<DocumentVisibilityState>('visible');
 
-  let items = $derived<readonly Row[]>(lazy.parts?.withAlbums(room.items, room.firstNew) ?? room.items);
+  /** U4: a withdrawn message stays hidden between its confirmation and its deletion. */
+  let withdrawn = $derived(chat.unconfirmed.inbox?.withdrawnIn(room.name).join() ?? '');
+  const withoutWithdrawn = (rows: readonly Item[]) =>
+    withdrawn === ''
+      ? rows
+      : rows.map((row) => (row.kind === 'message' && withdrawn.split(',').includes(`${row.index}`) ? asDeleted(row) : row));
+  let confirmed = $derived(withoutWithdrawn(room.items));
+  let items = $derived<readonly Row[]>(lazy.parts?.withAlbums(confirmed, room.firstNew) ?? confirmed);
   /** The index of a row's last message. Only an album has several. */
   const endOf = (row: Row | undefined) => (row?.album?.at(-1) ?? row)?.index ?? -1;
   const holds = (row: Row, index = -1) => row.index <= index && index <= endOf(row);
   const viewport = new Viewport(() => items);
   const visibleRows = new VisibleRows(chat.people);
-  let recent = $derived(room.entries.recent);
-  let own = $derived(
-    recent
-      .filter(({ key }) => key === chat.me)
-      .map(({ index }) => ({ index, content: room.entries.at(index)?.entry.content ?? '' })),
-  );
-  let outgoing = $derived(
-    notShownYet(
-      chat.sender.waiting.filter((one) => one.room === room.name && !one.isHidden && !room.hasLater),
-      own,
-    ),
-  );
-  let pending = $derived(chat.unconfirmed.inbox?.rowsOf(room, outgoing) ?? outgoing);
+  let recent = $derived(withoutWithdrawn(room.entries.recent));
+  let pending = $derived(room.hasLater ? [] : chat.unconfirmed.rowsOf(room));
+  /** The last messages, by a key that their confirmation does not change (U18). */
+  let newest = $derived.by(() => {
+    const keyOf = (row: Item | WaitingRow) => {
+      const id = 'waiting' in row ? row.waiting.id : room.entries.idOf(row.index);
+      return id !== undefined && ('waiting' in row || chat.announced.has(provisionalIndex(id))) ? id : row.index;
+    };
+    const rows = [...recent.slice(-3), ...pending].slice(-3).filter((row) => !('waiting' in row) || row.key !== chat.me);
+    return new Map(rows.map((row) => [keyOf(row), row]));
+  });
   /** Changes whenever the status below a waiting message may change its height. */
   let pendingLayout = $derived(
     pending.length + chat.sender.waiting.length > 0 && [
       chat.cluster.shown,
-      outgoing.map((one) => [one.state, one.isHandedOver, one.isWithdrawn]),
+      chat.sender.waiting.map((one) => [one.state, one.isHandedOver, one.isWithdrawn]),
     ],
   );
   /** The room's uploads, except those whose message has just appeared. */
@@ -75,13 +80,13 @@
   let latestOwn = $derived(recent.findLast((item) => item.kind === 'message' && item.key === chat.me)?.index);
   /** Notes, deleted messages and the user's own messages are never unread. */
   const unreadFrom = (rows: readonly Item[], index: number) =>
-    rows.slice(placeOf(rows, index)).filter((item) => item.kind === 'message' && !item.isDeleted && item.key !== chat.me);
+    rows.slice(startOf(rows, index)).filter((item) => item.kind === 'message' && !item.isDeleted && item.key !== chat.me);
   /** Whether the unread messages begin before the loaded ones. */
   let isNewEarlier = $derived(items.length > 0 && room.hasEarlier && (room.firstNew ?? Infinity) < room.entries.start);
   let firstNew = $derived(room.firstNew === null || isNewEarlier ? undefined : unreadFrom(items, room.firstNew)[0]?.index);
   let news = $derived.by(() => {
     const [next, info] = [chat.rooms.reading.next(room.name), chat.rooms.info(room.name)];
-    const loaded = unreadFrom(recent, next).length;
+    const loaded = unreadFrom(recent, next).length + chat.rooms.unconfirmed(room.name).length;
     return next < room.entries.first && info !== undefined ? Math.max(loaded, chat.rooms.unread(info)) : loaded;
   });
 
@@ -127,6 +132,10 @@
         room.name,
         (viewport.isAtEnd && !room.hasLater ? room.entries.newest : endOf(viewport.lowest)) + 1,
       );
+      if (viewport.isAtEnd) {
+        const others = pending.filter(({ key }) => key !== chat.me).map(({ index }) => index);
+        void (chat.announced.add(room.name, others, true) && chat.notifier.follow());
+      }
     }
   }
 
@@ -159,7 +168,13 @@
   let jump = $state.raw<{ index: number; hasFailed: boolean } | null>(null);
 
   /** Jumps to the first row at or after an index, however old it is. */
-  export async function go(index: number) {
+  export async function go(target: number) {
+    const index = isProvisional(target) ? (chat.unconfirmed.itemAt(room, target)?.index ?? target) : target;
+    if (isProvisional(index)) {
+      await toEnd();
+      focusRow(index);
+      return;
+    }
     [wanted, jump] = [index, { index, hasFailed: false }];
     const hasFailed = await room
       .jumpTo(index, () => wanted === index)
@@ -167,7 +182,7 @@
         () => false,
         () => true,
       );
-    const row = items.find((one) => endOf(one) >= index) ?? items.at(-1);
+    const row = items.find((one) => holds(one, index)) ?? items[startOf(items, index)] ?? items.at(-1);
     if (wanted === index) {
       jump = hasFailed ? { index, hasFailed } : null;
       if (!hasFailed && row !== undefined) {
@@ -267,14 +282,15 @@
   });
 
   function focusRow(index: number) {
-    list?.querySelector<HTMLElement>(`[data-index="${index}"]`)?.focus({ preventScroll: true });
+    list?.querySelector<HTMLElement>(`[data-row="${index}"]`)?.focus({ preventScroll: !isProvisional(index) });
   }
 
   async function step(to: number) {
-    const item = items[Math.max(0, Math.min(items.length - 1, to))];
+    const at = Math.max(0, Math.min(items.length + pending.length - 1, to));
+    const item = items[at] ?? pending[at - items.length];
     if (item !== undefined) {
       wanted = undefined;
-      viewport.reveal(item.index);
+      void (at < items.length ? viewport.reveal(item.index) : viewport.follow());
       await tick();
       focusRow(item.index);
     }
@@ -282,19 +298,21 @@
 
   function keyed(event: KeyboardEvent) {
     const isOnRow =
-      event.target instanceof HTMLElement && (event.target === scroller || event.target.dataset['index'] !== undefined);
+      event.target instanceof HTMLElement && (event.target === scroller || event.target.dataset['row'] !== undefined);
     if (!isOnRow || event.ctrlKey || event.metaKey || event.altKey) {
       return;
     }
-    const at = active === null ? items.length : placeOf(items, active);
-    const item = active === null ? undefined : (items[at] as MessageItem | undefined);
+    const below = active === null ? pending.length : pending.findIndex(({ index }) => index === active);
+    const at = below < 0 ? placeOf(items, active ?? 0) : items.length + below;
+    const item = items[at] as MessageItem | undefined;
     const place = { room: room.name, index: active ?? 0 };
     const actions: Record<string, () => unknown> = {
       ArrowUp: () => step(at - 1),
       ArrowDown: () => step(at + 1),
       Home: () => (room.hasEarlier ? go(0) : step(0)),
-      End: () => (room.closeWindow(), step(items.length - 1)),
+      End: () => (room.closeWindow(), step(Infinity)),
       Escape: onleave,
+      ...(pending[below]?.isDeleted === false && chat.version > 1 && { r: () => room.composer.answer(place.index) }),
       ...(item?.kind === 'message' && {
         Enter: () => (view.dialog = { kind: 'actions', ...place }),
         i: () => (view.dialog = { kind: 'proof', ...place }),
@@ -314,8 +332,8 @@
   }
 
   function indexOf(target: EventTarget | null): number | null {
-    const row = target instanceof Element ? target.closest<HTMLElement>('[data-index]') : null;
-    return row === null ? null : Number(row.dataset['index']);
+    const row = target instanceof Element ? target.closest<HTMLElement>('[data-row]') : null;
+    return row === null ? null : Number(row.dataset['row']);
   }
 
   /**
@@ -349,7 +367,8 @@
   function pressed(event: PointerEvent) {
     wanted = undefined;
     const photo = (event.target as Element).closest<HTMLElement>('[data-photo]')?.dataset['photo'];
-    gestures?.press(event, photo === undefined ? indexOf(event.target) : Number(photo), chat.version > 1);
+    const index = photo === undefined ? indexOf(event.target) : Number(photo);
+    gestures?.press(event, index === null ? undefined : chat.unconfirmed.itemAt(room, index), chat.version > 1);
   }
 </script>
 
@@ -382,6 +401,7 @@
       {#each viewport.shown as item (item.index)}
         {@const pulled = gestures && holds(item, gestures.pulled?.index) ? gestures.pulled : null}
         <li
+          data-row={item.index}
           data-index={item.index}
           class={{ found: item.index === wanted, pulled }}
           style:--pull={pulled && `${pulled.by}px`}
@@ -401,11 +421,20 @@
         </li>
       {/each}
       {#if viewport.below > 0}<li aria-hidden="true" style:height="{viewport.below}px"></li>{/if}
-      {#each pending as one (one)}
-        {#if 'payload' in one}<PendingRow {room} {one} />{:else if lazy.parts !== null}<lazy.parts.UnconfirmedRow
-            {room}
-            {one}
-          />{/if}
+      {#each pending as item (item.waiting.identity)}
+        {@const { own, state } = item.waiting}
+        {@const pulled = gestures?.pulled?.index === item.index ? gestures.pulled : null}
+        <li
+          data-row={item.index}
+          data-state={own?.state.kind}
+          data-unconfirmed={own === null ? state : undefined}
+          class={{ pulled }}
+          style:--pull={pulled && `${pulled.by}px`}
+          tabindex="-1"
+        >
+          {#if pulled?.isEnough}<span class="answers"><Icon name="reply" /></span>{/if}
+          <MessageRow {room} {item} {items} isFirstNew={false} isActive={item.index === active} isLatestOwn={false} ongo={go} />
+        </li>
       {/each}
       {#if !room.hasLater && lazy.parts !== null}<lazy.parts.Uploads {room} {uploads} /><lazy.parts.WaitingFor
           {room}
@@ -416,7 +445,7 @@
 </div>
 <!-- Announces new messages to screen readers. The main list changes on every scroll. -->
 <div class="sr" role="log" aria-label="Newest messages">
-  {#each recent.slice(-3) as item (item.index)}
+  {#each newest as [key, item] (key)}
     {#if item.kind === 'message' && !item.isDeleted && !blocked.has(item.key)}<p>
         {chat.people.shown(item.key, item.author)}: {item.text.slice(0, 300) ||
           (item.file === null ? '' : describeFile(item.file))}

@@ -1,5 +1,6 @@
 <script lang="ts">
   import { untrack } from 'svelte';
+  import { isProvisional } from '../lib/chat/order.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { lazy } from '../state/lazy.svelte.ts';
@@ -10,9 +11,9 @@
 
   /** The contents of a quote. A message from before the loaded ones is fetched. */
   let { room, index }: { room: Room; index: number } = $props();
-  let quoted = $derived(room.entries.item(index));
+  let quoted = $derived(chat.unconfirmed.itemAt(room, index));
   /** Unlike a prop, this does not count as changed when only the surrounding row has changed. */
-  let missing = $derived(quoted === undefined && room.isLoaded && room.savedMs === null ? index : null);
+  let missing = $derived(quoted === undefined && room.isLoaded && room.savedMs === null && !isProvisional(index) ? index : null);
 
   $effect(() => {
     const [wanted, { parts }] = [missing, lazy];

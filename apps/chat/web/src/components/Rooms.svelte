@@ -135,7 +135,7 @@
             <p class="cut" dir={directionOf(preview(room))}>{preview(room)}</p>
             {#if unread === 0}
               <span></span>
-            {:else if room.mentions > 0 && !blocked.has(room.direct?.key ?? '')}
+            {:else if rooms.mentions(room) > 0 && !blocked.has(room.direct?.key ?? '')}
               <span class="count"><span class="sr">You are mentioned</span><span aria-hidden="true">@</span></span>
             {:else}
               <span class={['count', { quiet: notificationSettings.level(room) === 'never' }]}>

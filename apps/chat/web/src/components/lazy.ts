@@ -34,7 +34,7 @@ export { default as Restart } from './Restart.svelte';
 export { default as WaitingStatus } from './waiting/WaitingStatus.svelte';
 export { default as WaitingInDialog } from './waiting/WaitingInDialog.svelte';
 export { default as WaitingFor } from './waiting/WaitingFor.svelte';
-export { default as UnconfirmedRow } from './waiting/UnconfirmedRow.svelte';
+export { expectDirectRoom } from '../state/unconfirmed/direct-room.ts';
 export { HandOver } from '../state/unconfirmed/hand-over.ts';
 export { Inbox } from '../state/unconfirmed/inbox.ts';
 export { Gestures } from '../state/gestures.svelte.ts';

@@ -4,11 +4,12 @@
  */
 
 import { recordUnsavedFile } from '../lib/blobs/unsaved-files.ts';
-import { fromHex, wellFormed } from 'outvote-client/encoding';
-import { encodeContent } from '../lib/chat/content.ts';
+import { fromHex, toHex, wellFormed } from 'outvote-client/encoding';
+import { encodeContent, MESSAGE_ID_BYTES, type Text } from '../lib/chat/content.ts';
 import { mentionsIn } from '../lib/chat/markup.ts';
 import { AT } from '../lib/chat/mentions.ts';
 import type { Operation, Role } from '../lib/chat/operations.ts';
+import { isProvisional, NAMED } from '../lib/chat/order.ts';
 import type { Person, RoomInfo } from '../lib/chat/rooms.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import type { Written } from '../lib/chat/drafts.ts';
@@ -19,9 +20,30 @@ import { sentence } from '../lib/text/english.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
 import type { OutgoingRequest, OutgoingState } from './outgoing-request.ts';
+import { isStanding } from './unconfirmed/waiting-row.ts';
 import type { Upload } from './upload.svelte.ts';
 
 const MAX_MENTIONS = 16;
+/** How often a new direct message room is looked for in the list. */
+const LISTED_POLL_MS = 200;
+
+/** Returns the quoted message's index, or its ID while it is unconfirmed. */
+function quoteOf(chat: Chat, room: Room, index: number | null): { reply: number | null; quoted: string | null } {
+  if (index === null || !isProvisional(index)) {
+    return { reply: index, quoted: null };
+  }
+  const item = chat.unconfirmed.itemAt(room, index);
+  return item && 'waiting' in item ? { reply: null, quoted: item.waiting.id } : { reply: item?.index ?? null, quoted: null };
+}
+
+/** U5, U16: adds the time of writing, and names the unconfirmed messages that the user sees. */
+function stamped(chat: Chat, room: Room, text: Text): Text {
+  const { reply, quoted } = quoteOf(chat, room, text.reply);
+  const seen = chat.unconfirmed.rowsOf(room).filter(isStanding);
+  const after = seen.slice(-NAMED).map(({ waiting }) => waiting.id);
+  const salt = toHex(crypto.getRandomValues(new Uint8Array(MESSAGE_ID_BYTES)));
+  return { ...text, reply, writtenUs: Math.round(clusterNowMs()) * 1_000, names: { salt, after, quoted } };
+}
 
 function write(
   chat: Chat,
@@ -30,7 +52,7 @@ function write(
   notify: readonly string[] = [],
 ): OutgoingRequest {
   const after = room.isLoaded ? room.entries.newest : null;
-  const dated = content.kind === 'text' ? { ...content, writtenUs: Math.round(clusterNowMs()) * 1_000 } : content;
+  const dated = content.kind === 'text' ? stamped(chat, room, content) : content;
   return chat.sender.send({ kind: 'post-content', room: room.name, notify, content: encodeContent(dated) }, after);
 }
 
@@ -75,7 +97,9 @@ export function sendDraft(chat: Chat, room: Room, written: string): void {
  */
 export async function sendFiles(chat: Chat, room: Room, files: readonly Upload[], written: string): Promise<void> {
   const { composer } = room;
-  files.slice(0, 1).forEach((first) => ([first.text, first.reply] = [wellFormed(written), composer.reply]));
+  files
+    .slice(0, 1)
+    .forEach((first) => ([first.text, first.reply] = [wellFormed(written), quoteOf(chat, room, composer.reply).reply]));
   [composer.attached, composer.leaving] = [
     composer.attached.filter((one) => !files.includes(one)),
     [...composer.leaving, ...files],
@@ -134,15 +158,23 @@ export function react(chat: Chat, room: Room, { index, reactions }: MessageItem,
 
 /**
  * Returns the direct message room with this person and creates it if necessary, or returns `null`
- * on failure.
+ * on failure. While the quorum is missing, it returns the room before it exists.
  */
 export async function openDirectMessage(chat: Chat, person: string): Promise<string | null> {
   const key = fromHex(person);
-  if (key === null || (await submitOperation(chat, { kind: 'open-direct', person: key })) !== '') {
+  const name = directRoom(chat.me, person);
+  if (key === null) {
     return null;
   }
-  await chat.rooms.refresh();
-  return chat.rooms.info(directRoom(chat.me, person))?.name ?? null;
+  const opening = chat.sender.send({ kind: 'open-direct', person: key });
+  // Without a quorum, `Unconfirmed.follow` lists the room.
+  while (opening.isOpen && chat.rooms.info(name) === undefined) {
+    await Promise.race([opening.end, new Promise((resolve) => setTimeout(resolve, LISTED_POLL_MS))]);
+  }
+  if (!opening.isOpen) {
+    await chat.rooms.refresh();
+  }
+  return opening.isOver ? null : (chat.rooms.info(name)?.name ?? null);
 }
 
 /**

@@ -24,6 +24,7 @@ import type { Operation } from '../lib/chat/operations.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
 import { ChatSource } from '../lib/chat/source.ts';
 import { namesOf, ownMachine } from '../lib/committee/machine-names.ts';
+import { Announced } from '../lib/notifications/announced.ts';
 import { Notifications } from '../lib/notifications/show.ts';
 import { detachDrafts } from '../lib/chat/drafts.ts';
 import { blocksBefore, clusterBefore, clustersOf } from '../lib/committee/handover.ts';
@@ -77,6 +78,7 @@ export class Chat {
   readonly devices: OwnDevices;
   readonly rooms: Rooms;
   readonly sender: ChatSender;
+  readonly announced: Announced;
   readonly encryption: EncryptedRooms;
   /** Resolves to `null` where the web app cannot start offline. */
   readonly offlineCopy: Promise<OfflineCopy | null> = isAppStorable()
@@ -148,6 +150,8 @@ export class Chat {
     this.devices = new OwnDevices(this);
     const services = { source, receipts, offlineCopy };
     this.rooms = new Rooms(services, new Reading(clusterId), me, (room, entry) => this.notifier.notify(room, entry));
+    this.announced = new Announced(clusterId);
+    this.rooms.unconfirmed = (room) => this.unconfirmed.inbox?.unreadIn(room) ?? [];
     this.encryption = source.opener = new EncryptedRooms(this);
     this.rooms.appearances.encrypted = (room) => this.encryption.marks.of(room)?.title;
     this.sender = new ChatSender(client, cluster, {

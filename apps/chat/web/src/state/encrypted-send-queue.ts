@@ -49,7 +49,7 @@ export type Connection = {
   isNotebook(room: string): boolean;
   /** Throws unless a replica responds. */
   check(): Promise<unknown>;
-  /** U3: resolves once this tab's requests that take somebody's access to the room have ended. */
+  /** U3: waits for this tab's requests that create the room or take somebody's access to it. */
   exclusions(room: string): Promise<unknown>;
 };
 

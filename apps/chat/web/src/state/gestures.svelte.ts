@@ -2,6 +2,8 @@
 
 import { ignoreRelease } from '../lib/browser/fields.ts';
 import { ENOUGH_PULL, Swipe } from '../lib/browser/swipe.ts';
+import { isProvisional } from '../lib/chat/order.ts';
+import type { Item } from '../lib/chat/timeline.ts';
 import type { Room } from './room.svelte.ts';
 import { view } from './view.svelte.ts';
 
@@ -19,9 +21,8 @@ export class Gestures {
     this.#room = room;
   }
 
-  press({ pointerType, isPrimary, clientX, clientY, target }: PointerEvent, index: number | null, hasAnswers: boolean): void {
+  press({ pointerType, isPrimary, clientX, clientY, target }: PointerEvent, item: Item | undefined, hasAnswers: boolean): void {
     this.cancel();
-    const item = index === null ? undefined : this.#room.entries.item(index);
     if (pointerType !== 'touch' || !isPrimary || item?.kind !== 'message') {
       return;
     }
@@ -33,7 +34,12 @@ export class Gestures {
     this.#holding = setTimeout(() => {
       this.cancel();
       ignoreRelease();
-      view.dialog = symbol === undefined ? { kind: 'actions', ...line } : { kind: 'reactors', symbol, ...line };
+      if (!isProvisional(item.index)) {
+        view.dialog = symbol === undefined ? { kind: 'actions', ...line } : { kind: 'reactors', symbol, ...line };
+      } else if (mayAnswer) {
+        // A reply is the only action on an unconfirmed message.
+        this.#room.composer.answer(item.index);
+      }
     }, LONG_MS);
   }
 

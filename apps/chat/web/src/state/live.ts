@@ -294,7 +294,8 @@ export class Live {
       sender.retryNow();
       void unconfirmed.inbox?.settle();
     }
-    if (!this.#isIdle && unconfirmed.isPolled && this.#isDue('unconfirmed', OFFLINE_MS)) {
+    unconfirmed.follow();
+    if (unconfirmed.isPolled && this.#isDue('unconfirmed', this.#isIdle ? IDLE_POLL_MS : OFFLINE_MS)) {
       unconfirmed.refresh();
     }
     if (rooms.current !== null && rooms.current.block < mark && this.#isDue('room', ROOM_MS)) {

@@ -2,7 +2,7 @@
 
 import type { Entry } from '../lib/chat/entries.ts';
 import { type Item, Timeline } from '../lib/chat/timeline.ts';
-import { placeOf } from '../lib/browser/rows.ts';
+import { startOf } from '../lib/browser/rows.ts';
 import type { Checked } from '../lib/client/receipts.ts';
 
 export class LoadedEntry {
@@ -54,6 +54,11 @@ export class LoadedEntries {
   item(index: number): Item | undefined {
     void [this.items, this.recent];
     return this.#timeline.item(index);
+  }
+
+  /** Returns a text's ID. */
+  idOf(index: number): string | undefined {
+    return this.#timeline.idOf(index);
   }
 
   editsOf(index: number): number[] {
@@ -146,9 +151,9 @@ export class LoadedEntries {
 
   show(): void {
     const [all, { window }] = [this.#timeline.items(), this];
-    const first = placeOf(all, this.first);
+    const first = startOf(all, this.first);
     this.recent = first === 0 ? all : all.slice(first);
-    this.items = window === null ? this.recent : all.slice(placeOf(all, window.from), placeOf(all, window.end));
+    this.items = window === null ? this.recent : all.slice(startOf(all, window.from), startOf(all, window.end));
     this.isInWindow = window !== null;
   }
 }

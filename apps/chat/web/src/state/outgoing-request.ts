@@ -34,6 +34,8 @@ export class OutgoingRequest extends Submission {
    */
   readonly after: number | null;
   readonly sentAtMs = Date.now();
+  /** U15: true if the last attempt only handed the request over. */
+  isHeld = false;
   readonly #isWithdrawn = cell(false);
 
   constructor(payload: Uint8Array, after: number | null = null) {

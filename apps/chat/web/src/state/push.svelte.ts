@@ -10,9 +10,11 @@ import { formatJson, parseJson, toHex, utf8 } from 'outvote-client/encoding';
 import { digest } from 'outvote-client/verify';
 import type { MessageAddress } from '../lib/chat/content.ts';
 import type { Operation, PushRecord } from '../lib/chat/operations.ts';
+import { isProvisional } from '../lib/chat/order.ts';
+import { WITHDRAWAL_RULES } from '../lib/chat/withdrawal.ts';
 import { LEVELS } from '../lib/notifications/preferences.ts';
 import { isWatched } from '../lib/notifications/show.ts';
-import { fetchPushReports, sendSeen } from '../lib/push/seen.ts';
+import { fetchPushReports, sendSeen, sendSeenUnconfirmed } from '../lib/push/seen.ts';
 import { exchangeState, isShared, type PageState, type SharedState } from '../lib/push/shared-state.ts';
 import { endSubscription, updateSubscription } from '../lib/push/subscription.ts';
 import { pushTag } from '../lib/push/tags.ts';
@@ -44,6 +46,7 @@ export class Push {
   #shared: SharedState | null = null;
   #inputMs = -Infinity;
   #acknowledged = '';
+  #acknowledgedUnconfirmed = '';
   /** For each room, its `nextIndex` when its notification was last checked for a deletion. */
   readonly #searched = new Map<string, number>();
 
@@ -75,7 +78,7 @@ export class Push {
       void untrack(this.check);
     });
     $effect(() => {
-      void [rooms.list, rooms.reading.places];
+      void [rooms.list, rooms.reading.places, this.#chat.announced.all];
       void untrack(this.#exchange);
       void untrack(this.#closeOutdated);
     });
@@ -182,6 +185,26 @@ export class Push {
     return index >= (this.#shared?.handledByWorker.get(room) ?? 0);
   }
 
+  /** U19: acknowledges the unconfirmed messages up to the one with this `withdrawal` index. */
+  acknowledgeUnconfirmed(withdrawal: number): void {
+    const isFocused = isWatched() && this.#isActive;
+    const seen = `${withdrawal} ${isFocused}`;
+    if ((this.isOn || isFocused) && this.#chat.version >= WITHDRAWAL_RULES && seen !== this.#acknowledgedUnconfirmed) {
+      this.#acknowledgedUnconfirmed = seen;
+      sendSeenUnconfirmed(this.#chat, withdrawal, isFocused).catch(() => undefined);
+    }
+  }
+
+  /** True if the user has used this tab recently, and has other devices. */
+  get #isActive(): boolean {
+    return Date.now() - this.#inputMs < ACTIVE_MS && this.#chat.devices.others.length > 0;
+  }
+
+  /** Learns which unconfirmed messages the worker has announced. */
+  adoptWorkerChanges(): Promise<void> {
+    return this.#exchange();
+  }
+
   /** A tab in the background acknowledges only the messages that it has had a chance to show. */
   readonly #acknowledgeListed = coalesced(async () => {
     const { rooms } = this.#chat;
@@ -196,7 +219,7 @@ export class Push {
   async #acknowledgeWhileWatched(): Promise<void> {
     const chat = this.#chat;
     for (;;) {
-      const isActive = Date.now() - this.#inputMs < ACTIVE_MS && chat.devices.others.length > 0;
+      const isActive = this.#isActive;
       if (isWatched() && (this.isOn || isActive) && !chat.isOutside) {
         this.#acknowledge(chat.source.mark, isActive);
       }
@@ -228,7 +251,13 @@ export class Push {
   async #isOutdated(room: string, index: number): Promise<boolean> {
     const { rooms, source } = this.#chat;
     const nextIndex = rooms.info(room)?.nextIndex ?? 0;
-    if (isWatched() && index < rooms.reading.next(room)) {
+    if (isProvisional(index)) {
+      const info = rooms.info(room);
+      return (
+        isWatched() &&
+        (this.#chat.announced.isRead(index) || (rooms.current?.name === room && info !== undefined && rooms.unread(info) === 0))
+      );
+    } else if (isWatched() && index < rooms.reading.next(room)) {
       return true;
     } else if (nextIndex <= Math.max(index + 1, this.#searched.get(room) ?? 0)) {
       return false;

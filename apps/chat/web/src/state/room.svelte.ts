@@ -49,6 +49,8 @@ export class Room {
   isClosed = $state(false);
   /** True if the user had access to the room and has lost it. */
   isLost = $state(false);
+  /** True while the request that creates the room waits. Until then, the room counts as empty. */
+  isExpected = false;
   /** True once the room's newest messages have been loaded. */
   isLoaded = $state(false);
   /** While entries from the offline copy are shown, the time at which they were current. */
@@ -133,6 +135,10 @@ export class Room {
       this.isLoaded ||= this.items.length > 0 || !this.hasEarlier;
       this.block = this.#isFull || !this.isLoaded ? this.block : Math.max(this.block, mark);
     } catch (error) {
+      if (this.isExpected && isAccessDenied(error)) {
+        [this.error, this.isClosed, this.isLoaded, this.block] = ['', false, true, mark];
+        return;
+      }
       this.#failed(error);
       this.block = this.isClosed ? mark : -1;
     }

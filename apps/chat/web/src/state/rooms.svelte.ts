@@ -40,6 +40,8 @@ export class Rooms {
   savedMs = $state<number | null>(null);
   readonly reading: Reading;
   readonly appearances: Appearances;
+  /** Returns a room's unread messages that are not confirmed yet. */
+  unconfirmed: (room: string) => readonly Pick<Entry, 'notify'>[] = () => [];
   readonly #services: RoomServices;
   readonly #source: ChatSource;
   readonly #me: string;
@@ -97,7 +99,17 @@ export class Rooms {
   }
 
   /** The number of unread messages by other people. Reactions and notes do not count. */
-  unread({ name, nextIndex, unread, mentions, latest, floor = 0 }: RoomInfo): number {
+  unread(room: RoomInfo): number {
+    return this.#confirmedUnread(room) + this.unconfirmed(room.name).length;
+  }
+
+  /** The number of unread messages that mention the user. */
+  mentions(room: RoomInfo): number {
+    const confirmed = Math.min(room.mentions, this.#confirmedUnread(room));
+    return confirmed + this.unconfirmed(room.name).filter(({ notify }) => notify.includes(this.#me)).length;
+  }
+
+  #confirmedUnread({ name, nextIndex, unread, mentions, latest, floor = 0 }: RoomInfo): number {
     const entries = this.#rooms.get(name)?.isClosed ? 0 : Math.min(this.reading.newIn(name, nextIndex), nextIndex - floor);
     if (this.#source.version === 1) {
       return entries; // In rules version 1, every entry is a message.
@@ -289,7 +301,7 @@ export class Rooms {
     }
     // Reset the counts of a room that has been read, or the next reaction would bring the old count
     // back.
-    const current = this.unread(known) === 0 ? { ...known, unread: 0, mentions: 0 } : known;
+    const current = this.#confirmedUnread(known) === 0 ? { ...known, unread: 0, mentions: 0 } : known;
     const now = news.reduce((room, entry) => this.#after(room, entry), current);
     this.list = latestFirst(this.list.map((other) => (other === known ? now : other)));
     void this.appearances.follow([now]);
@@ -358,7 +370,7 @@ export class Rooms {
     this.current = room;
     const next = this.reading.next(name);
     const info = this.info(name);
-    room.firstNew = info !== undefined && this.unread(info) > 0 ? next : null;
+    room.firstNew = info !== undefined && this.#confirmedUnread(info) > 0 ? next : null;
     // While the replicas are known to be unreachable, do not wait for another query to fail.
     const isOffline = this.savedMs !== null || this.isBehind;
     const loaded = room.refresh().then(() => room.restore());

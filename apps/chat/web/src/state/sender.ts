@@ -18,7 +18,7 @@ const RECEIPT_ATTEMPTS = 4;
 
 export type SenderSettings = Pick<
   SenderOptions<OutgoingRequest>,
-  'key' | 'queue' | 'previousCluster' | 'onAgreed' | 'handOver'
+  'key' | 'queue' | 'previousCluster' | 'onAgreed' | 'handOver' | 'transport'
 > & {
   /** Returns the index of a message that the room already shows. */
   indexOf?(request: OutgoingRequest): number | undefined;
@@ -49,6 +49,9 @@ export class ChatSender {
         request.room !== null && (kind === 'lost' ? options.indexOf?.(request) === undefined : !request.isWithdrawn),
       record: (outcome, request) => this.#deleteIfWithdrawn(outcome, request),
       isLost: async (request) => {
+        if (this.waiting.some(({ nonce, isHeld }) => isHeld && nonce === Number(request.nonce))) {
+          return false;
+        }
         // Without a quorum, one liar can withhold the receipt.
         const isUsed = cluster.shown?.trust.isEnough === true && ((await nextNonce()) ?? 0) > request.nonce;
         const count = (missed.get(request) ?? 0) + Number(isUsed);
@@ -90,7 +93,7 @@ export class ChatSender {
     this.#sender.dismiss(request);
   }
 
-  /** U4: cancels a post if it is only on this device, and otherwise queues its deletion. */
+  /** U4: cancels a post if it is only on this device, and otherwise withdraws it. */
   async withdraw(request: OutgoingRequest): Promise<void> {
     if (await this.#sender.cancel(request).catch(() => false)) {
       return;

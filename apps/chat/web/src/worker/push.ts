@@ -4,7 +4,9 @@
  */
 
 import { isWebKit } from '../lib/browser/engine.ts';
-import { sendSeen } from '../lib/push/seen.ts';
+import { WITHDRAWAL_RULES } from '../lib/chat/withdrawal.ts';
+import { Announced } from '../lib/notifications/announced.ts';
+import { sendSeen, sendSeenUnconfirmed } from '../lib/push/seen.ts';
 import { laterOf, type SharedState } from '../lib/push/shared-state.ts';
 import { updateSubscription } from '../lib/push/subscription.ts';
 import { PushNotifications, within } from './push-notifications.ts';
@@ -34,9 +36,11 @@ export function handlePush(registration: ServiceWorkerRegistration): Promise<voi
     const { session, unread } = await withSharedState(async (state) => {
       notifications.hasSound = readPreferences().hasSound;
       const loaded = await withDeadline(load(state));
-      const { notices, block, handled } = loaded.unread;
+      const { notices, block, handled, unconfirmed } = loaded.unread;
       await (notices.length === 0 && block === null ? notifications.showConstant() : notifications.showResult(notices));
       state.handledByWorker = laterOf(state.handledByWorker, handled);
+      const announced = new Announced(state.cluster);
+      unconfirmed.forEach(({ room, index }) => announced.add(room.name, [index]));
       state.block = loaded.session.source.mark;
       return loaded;
     });
@@ -44,9 +48,17 @@ export function handlePush(registration: ServiceWorkerRegistration): Promise<voi
       // WebKit may never settle this promise, so nothing waits for it.
       void Promise.allSettled([navigator.setAppBadge?.(unread.count)]);
       // A report that the subscription is gone would be false, because this push has arrived.
-      await sendSeen(session, unread.block, false);
+      await Promise.all([sendSeen(session, unread.block, false), acknowledgeUnconfirmed(session, unread)]);
     }
   });
+}
+
+async function acknowledgeUnconfirmed(session: Session, { unconfirmed }: Unread): Promise<void> {
+  const last = unconfirmed.at(-1);
+  if (last !== undefined) {
+    await session.source.learnVersion();
+    await (session.source.version >= WITHDRAWAL_RULES ? sendSeenUnconfirmed(session, last.withdrawal, false) : undefined);
+  }
 }
 
 /** Replaces a subscription that the browser has ended. If that fails, the page tries again. */

@@ -18,7 +18,7 @@ import {
   UnreachableError,
 } from 'outvote-client/core';
 import { formatJson, type Json, parseJson, toHex } from 'outvote-client/encoding';
-import { type Committee, verifyCommitteeChain } from 'outvote-client/verify';
+import { type Committee, type Statement, verifyCommitteeChain } from 'outvote-client/verify';
 import { encodeOperation, type Operation } from '../lib/chat/operations.ts';
 import { People } from '../lib/chat/people.ts';
 import type { RoomInfo } from '../lib/chat/rooms.ts';
@@ -53,6 +53,7 @@ export class Session {
     info: (name: string): RoomInfo | undefined => this.rooms.list.find((room) => room.name === name),
     reopen: () => undefined,
   };
+  readonly cluster = { currentBlock: () => Promise.resolve(this.source.mark) };
   readonly #client: CoreClient;
   readonly #statements: Statements;
 
@@ -85,6 +86,14 @@ export class Session {
       state.description = formatJson(await session.#latestDescription(description));
     }
     throw new UnreachableError('too few machines are responding');
+  }
+
+  get freshStatements(): Statement[] {
+    return this.#statements.fresh();
+  }
+
+  reached({ sequence }: { sequence: bigint }): void {
+    this.#statements.reached(Number(sequence));
   }
 
   /** Returns true once there are enough fresh statements to recognise an outdated response. */

@@ -2,17 +2,21 @@
 
 import { Blocked } from '../lib/chat/blocked.ts';
 import { decodeContent } from '../lib/chat/content.ts';
+import type { Entry } from '../lib/chat/entries.ts';
+import { messageId, provisionalIndex } from '../lib/chat/order.ts';
 import { countsAsNew, withLaterChanges } from '../lib/chat/previews.ts';
 import { readRooms } from '../lib/chat/responses.ts';
 import { type Appearance, latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
 import { MAX_ROOMS, MAX_SEEN } from '../lib/chat/source.ts';
 import { previewOf, shownTitle } from '../lib/chat/titles.ts';
 import { notesIn } from '../lib/devices/notes.ts';
+import { Announced } from '../lib/notifications/announced.ts';
 import { NotificationPreferences } from '../lib/notifications/preferences.ts';
 import { laterOf, type SharedState } from '../lib/push/shared-state.ts';
 import { loadReadPositions, type ReadPositions, saveReadPositions } from '../lib/chat/read-positions.ts';
 import type { RoomNotice } from './push-notifications.ts';
 import type { Session } from './session.ts';
+import { findUnconfirmed, type Unconfirmed } from './unconfirmed.ts';
 
 /** The number of a room's latest entries that are searched for a message to show. */
 const MAX_ENTRIES = 100;
@@ -25,6 +29,8 @@ export type Unread = {
   handled: ReadonlyMap<string, number>;
   /** The block up to which all messages were found, or `null` if a room could not be loaded. */
   block: number | null;
+  /** The unconfirmed messages that were found, oldest first. */
+  unconfirmed: Unconfirmed[];
 };
 
 export function readPreferences(): NotificationPreferences {
@@ -64,7 +70,7 @@ async function unreadRooms(session: Session, state: SharedState): Promise<{ room
 }
 
 /** Returns a room's latest message from index `from` on that the user wants to hear of. */
-async function latestWanted({ source, people, me }: Session, preferences: NotificationPreferences, room: RoomInfo, from: number) {
+async function latestWanted({ source, people, me }: Session, isWanted: (entry: Entry) => boolean, room: RoomInfo, from: number) {
   const range = { after: Math.max(from, room.nextIndex - MAX_ENTRIES) - 1, before: room.nextIndex, limit: MAX_ENTRIES };
   const { entries } = await source.entries(room.name, range);
   // A response is cut off if its entries are long.
@@ -76,14 +82,12 @@ async function latestWanted({ source, people, me }: Session, preferences: Notifi
     entries.push(...more.entries);
   }
   entries.forEach(({ key, author }) => people.noteName(key, author));
-  const at = entries.findLastIndex(
-    (entry) => entry.key !== me && !entry.isHidden && countsAsNew(entry, me) && preferences.isWanted(room, entry, me),
-  );
+  const at = entries.findLastIndex((entry) => entry.key !== me && !entry.isHidden && countsAsNew(entry, me) && isWanted(entry));
   return withLaterChanges({ ...room, latest: entries[at] ?? null }, entries.slice(at)).latest;
 }
 
 export async function findUnread(session: Session, state: SharedState): Promise<Unread> {
-  const { source, people, encryption } = session;
+  const { source, people, encryption, me } = session;
   // Every response below is from this block or a later one.
   const [block, preferences] = [source.mark, readPreferences()];
   const { rooms: unread, read } = await unreadRooms(session, state);
@@ -93,14 +97,28 @@ export async function findUnread(session: Session, state: SharedState): Promise<
   const known = laterOf(laterOf(read, state.handledByPage), state.handledByWorker);
   const firstNew = ({ name, floor = 0 }: RoomInfo) => Math.max(floor, known.get(name) ?? 0);
   const due = rooms.filter((room) => room.nextIndex > firstNew(room));
-  const plain = due.filter(({ name, direct }) => direct === null && encryption.marks.of(name)?.title === undefined);
+  const announced = new Announced(state.cluster);
+  const isNews = (room: RoomInfo) => (entry: Entry) =>
+    preferences.isWanted(room, entry, me) && !announced.has(provisionalIndex(messageId(entry)));
+  // With a quorum, a message is confirmed before its push leaves.
+  const lacksQuorum = session.freshStatements.length < session.committee.quorum;
+  const unconfirmed = lacksQuorum || due.length === 0 ? await findUnconfirmed(session).catch(() => null) : [];
+  const wanted = (unconfirmed ?? []).filter((one) => preferences.isWanted(one.room, one, me));
+  const waiting = [...new Map(wanted.filter(({ index }) => !announced.has(index)).map((one) => [one.room.name, one])).values()];
+  const plain = [...due, ...waiting.map(({ room }) => room)].filter(
+    ({ name, direct }) => direct === null && encryption.marks.of(name)?.title === undefined,
+  );
   const [titles, found] = await Promise.all([
     plain.length === 0 ? new Map<string, Appearance>() : source.titles(plain.map(({ name }) => name)),
-    Promise.allSettled(due.map((room) => latestWanted(session, preferences, room, firstNew(room)))),
+    Promise.allSettled(due.map((room) => latestWanted(session, isNews(room), room, firstNew(room)))),
   ]);
   const appearances = { of: (room: string) => encryption.marks.of(room)?.title ?? titles.get(room) };
   const loaded = due.flatMap((room, at) => (found[at]?.status === 'fulfilled' ? { room, entry: found[at].value } : []));
-  const notices = loaded.flatMap(({ room, entry }) => {
+  const latest = [
+    ...waiting.toReversed().map((one) => ({ room: one.room, entry: { ...one, author: '', isHidden: false } })),
+    ...loaded.filter(({ room }) => !waiting.some((one) => one.room.name === room.name)),
+  ];
+  const notices = latest.flatMap(({ room, entry }) => {
     if (entry === null || entry.isHidden) {
       return [];
     }
@@ -114,8 +132,9 @@ export async function findUnread(session: Session, state: SharedState): Promise<
   });
   return {
     notices,
-    count: rooms.reduce((sum, room) => sum + countIn(room), 0),
+    count: rooms.reduce((sum, room) => sum + countIn(room), wanted.filter(({ index }) => !announced.isRead(index)).length),
     handled: new Map(loaded.map(({ room }) => [room.name, room.nextIndex])),
-    block: loaded.length === due.length ? block : null,
+    block: loaded.length === due.length && (unconfirmed !== null || !lacksQuorum) ? block : null,
+    unconfirmed: unconfirmed ?? [],
   };
 }

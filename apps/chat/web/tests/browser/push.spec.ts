@@ -6,7 +6,7 @@ import { hideTab } from '../support/hidden.ts';
 import { ADA, BEN, HttpsChat, PHONE } from '../support/https-chat.ts';
 import { look } from '../support/look.ts';
 import { admit } from '../support/membership.ts';
-import { expectNoProblems, lines, openPage, register, title } from '../support/page.ts';
+import { expectNoProblems, lines, openPage, post, register, title, write } from '../support/page.ts';
 import { PushService, PushWorker, type Scope, stubPages } from '../support/push.ts';
 
 type Command = (...words: string[]) => Promise<string>;
@@ -88,6 +88,29 @@ async function afterRotation(world: World): Promise<void> {
   await device.tap('Lobby');
   await expect(title(page)).toHaveText('Lobby');
   await page.close();
+}
+
+// U18, U19
+async function atNight({ chat, device, noor, service }: World): Promise<void> {
+  const { cluster } = chat;
+  const laptop = await chat.browser.newContext();
+  const ben = await open({ phone: laptop }, `${BEN}/${new URL(cluster.links[1] ?? '').hash}`);
+  await register(ben, 'Ben');
+  await post(ben, 'good evening');
+  expect(await device.push()).toMatchObject([{ body: 'Ben: good evening' }]);
+  [2, 3].forEach((id) => cluster.signal(id, 'SIGSTOP'));
+  const before = service.received.length;
+  await write(ben, 'I am locked out');
+  await expect(ben.locator('li[data-state]')).toContainText('Handed to a machine');
+  await expect.poll(() => service.received.length).toBeGreaterThan(before);
+  await device.push();
+  await expect
+    .poll(async () => (await device.read('shown')).at(-1))
+    .toMatchObject({ title: 'Lobby', body: 'Ben: I am locked out' });
+  await laptop.close();
+  [2, 3].forEach((id) => cluster.signal(id, 'SIGCONT'));
+  await expect.poll(() => noor('history', 'lobby')).toContain('I am locked out');
+  expect(await device.push(), 'the confirmation is not news').toEqual([NOTHING]);
 }
 
 async function inventedPushes({ device }: World): Promise<void> {
@@ -306,6 +329,7 @@ test('pushes show verified messages while the web app is closed', async ({ launc
     await test.step('failures show the constant text', () => failures(world));
     await test.step('stale and forged responses lead to another replica', () => lies(world));
     await test.step('an open page and the worker never both show a message', () => withOpenPage(world));
+    await test.step('an unconfirmed message is shown once', () => atNight(world));
     await test.step('levels and blocks apply', () => preferences(world));
     await test.step('a lost subscription is renewed, and errors are shown', () => renewal(world));
     const page = await test.step('the worker follows a membership change, and the page subscribes again', () =>

@@ -3,8 +3,9 @@
  */
 
 import { expect, type Page } from '@playwright/test';
+import { hideTab, noteNotifications } from '../support/hidden.ts';
 import { look } from '../support/look.ts';
-import { expectAnswers, lines, post, register, texts, waiting, write } from '../support/page.ts';
+import { expectAnswers, lines, openRoom, post, register, texts, waiting, write } from '../support/page.ts';
 import { test } from '../support/private.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 } };
@@ -82,5 +83,84 @@ test('a waiting message is cancelled, withdrawn or given up, and the app says wh
     await expect(noor.getByRole('dialog')).toContainText('This change is waiting for machine 2 or machine 3.');
     [2, 3].forEach((id) => cluster.signal(id, 'SIGCONT'));
     await expect(noor.locator('main h1')).toContainText('garden');
+  });
+});
+
+test('a waiting message is announced once, is quoted, and keeps its place in a reordered log', async ({ cluster, visit }) => {
+  const ada = (...words: string[]) => cluster.run('chat', ...words, '--home', cluster.home(0));
+  const join = async (id: number, name: string) => {
+    const page = await visit(`${cluster.url(id)}/${new URL((await ada('invite', 'lobby')).split('\n')[0] ?? '').hash}`, PHONE);
+    await register(page, name);
+    await post(page, `I am ${name}`);
+    return page;
+  };
+  const signalSleepers = (signal: NodeJS.Signals) => [2, 3].forEach((id) => cluster.signal(id, signal));
+  await ada('register', 'Ada');
+  const [mia, noor] = [await join(0, 'Mia'), await join(1, 'Noor')];
+  const notifications = await noteNotifications(noor);
+  await noor.reload();
+  await expect(texts(noor)).toHaveText(['I am Mia', 'I am Noor']);
+  const talk = ['I am Mia', 'I am Noor', 'Shall I invite your ex?', 'No!'];
+  // Noor gets Mia's question, but the replicas get it only after Noor's answer.
+  const requests = new Set<string>();
+  await mia.route(SENDING, (route) => (requests.add(route.request().postDataJSON().request), route.abort()));
+  await noor.route(`${cluster.url(1)}/api/v1/unconfirmed?*`, (route) => route.fulfill({ json: { requests: [...requests] } }));
+
+  await test.step('it notifies, counts as unread and reaches a screen reader', async () => {
+    signalSleepers('SIGSTOP');
+    await write(mia, 'Shall I invite your ex?');
+    await hideTab(noor);
+    await expect.poll(() => notifications.map(({ body }) => body)).toEqual(['Mia: Shall I invite your ex?']);
+    await expect(noor).toHaveTitle(/\(1\)/);
+    await expect(noor.getByRole('log').locator('p').last()).toHaveText('Mia: Shall I invite your ex?');
+    await hideTab(noor, false);
+    await expect(noor).not.toHaveTitle(/\(1\)/);
+  });
+
+  await test.step('it is quoted', async () => {
+    await noor.locator('li[data-unconfirmed]').focus();
+    await noor.keyboard.press('r');
+    await write(noor, 'No!');
+    await expect(waiting(noor).locator('.quote')).toHaveText('Mia Shall I invite your ex?');
+    await expect(waiting(noor)).toContainText('Handed to a machine');
+    await expect(mia.locator('li[data-unconfirmed] .quote')).toHaveText('Mia Shall I invite your ex?');
+    await expect(mia.locator('.log li .words')).toHaveText(talk);
+    await look(mia, 'waiting-quoted');
+  });
+
+  await test.step('a first direct message waits on the device', async () => {
+    await noor.getByRole('button', { name: /Back/ }).first().click();
+    await noor.getByRole('button', { name: 'Direct message' }).click();
+    await noor.getByRole('dialog').getByRole('button', { name: 'Mia' }).click();
+    await write(noor, 'between us');
+    await noor.reload();
+    await expect(waiting(noor)).toContainText(/between us.*Only on this device/s);
+    await look(noor, 'waiting-direct');
+  });
+
+  await test.step('the answer is confirmed first, and is shown second', async () => {
+    signalSleepers('SIGCONT');
+    await expect(texts(noor)).toHaveText(['between us']);
+    await expect(texts(mia)).toHaveText(['I am Mia', 'I am Noor', 'No!']);
+    await hideTab(noor);
+    await mia.unroute(SENDING);
+    await expect(texts(mia)).toHaveText(talk);
+    await expect(lines(mia, 'No!').locator('.quote')).toHaveText('Mia Shall I invite your ex?');
+    const { messages } = JSON.parse(await ada('history', 'lobby', '--output', 'json')) as {
+      messages: { index: number; text: string; reply: number | null }[];
+    };
+    expect(messages.map(({ text }) => text)).toEqual(talk);
+    const [question, answer] = messages.slice(-2);
+    expect([answer?.index, answer?.reply]).toEqual([(question?.index ?? 0) - 1, question?.index]);
+  });
+
+  await test.step('its confirmation is not news', async () => {
+    await expect(noor.locator('.room-row', { hasText: 'Lobby' })).toContainText('Mia: Shall I invite');
+    await expect(noor.locator('.room-row', { hasText: 'Lobby' })).not.toContainText('Unconfirmed');
+    await post(mia, 'Good morning');
+    await expect.poll(() => notifications.map(({ body }) => body)).toEqual(['Mia: Shall I invite your ex?', 'Mia: Good morning']);
+    await expect(noor).toHaveTitle(/\(1\)/);
+    await openRoom(noor, 'lobby');
+    await expect(texts(noor)).toHaveText([...talk, 'Good morning']);
   });
 });

@@ -15,7 +15,8 @@ const hex = (words: string) => Buffer.from(words).toString('hex');
 
 export class NightGateway {
   /**
-   * While this is set, the gateway adds these requests and altered ones to what the replica holds.
+   * While this is set, the gateway adds these requests and altered ones to what the replica holds,
+   * and lists them in reverse. It also submits each request at once, without waiting for its turn.
    */
   replayed: string[] | null = null;
   /** The false responses for `/api/v1/nonces/KEY`, by key. */
@@ -26,6 +27,7 @@ export class NightGateway {
   readonly lies = new Set<string>();
   readonly #replica: string;
   readonly #server: Server;
+  readonly #early = new Set<string>();
   #turns = 0;
 
   constructor(replica: string, tls: { cert: Buffer; key: Buffer }) {
@@ -73,13 +75,22 @@ export class NightGateway {
     }
   }
 
+  #submitEarly(request: string): void {
+    if (!this.#early.has(request)) {
+      this.#early.add(request);
+      const options = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ request }) };
+      fetch(`${this.#replica}/api/v1/submit`, options).catch(() => undefined);
+    }
+  }
+
   async #lie(route: string, key: string, real: Response): Promise<string | undefined> {
     if (route === 'GET unconfirmed') {
       const { requests } = (await real.json()) as { requests: string[] };
       const altered = requests.filter((one) => one.includes(hex('true'))).map((one) => one.replace(hex('true'), hex('fake')));
       // An altered request comes first in every other response, and so takes the place of the real
       // one.
-      const all = [...(this.replayed ?? []), ...requests];
+      const all = [...(this.replayed ?? []), ...requests.toReversed()];
+      requests.forEach((request) => this.#submitEarly(request));
       return JSON.stringify({ requests: (this.#turns += 1) % 2 === 0 ? [...altered, ...all] : [...all, ...altered] });
     }
     const old = route === 'GET nonces' ? this.oldNonces.get(key) : undefined;

@@ -51,7 +51,8 @@ async function outcomeOf(one: Loose): Promise<string> {
     return Promise.resolve(concat(Uint8Array.of(154), bytesOf(one['roster'])));
   };
   const origin = one['link'] && { link: one['link'], inviter: one['inviter'] };
-  const source = { ask, askFresh: () => Promise.resolve(listing(153, one['seal'])) };
+  // Under this rules version, an old key is never used. `night.spec.ts` tests the later ones.
+  const source = { version: 9, ask, askFresh: () => Promise.resolve(listing(153, one['seal'])) };
   const sealed = { devices, marks: { of: () => ({ origin }), set: plain, accept: plain } };
   const names = new People({ nameOf: () => Promise.resolve(null), keyOf: () => Promise.resolve(null) });
   const chat = {

@@ -8,12 +8,11 @@ import { makeCluster } from 'outvote-client/test-support/cluster';
 import { signRequest } from 'outvote-client/test-support/protocol';
 import { contentOfText } from '../../src/lib/chat/content.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
+import { type CheckContext, Checks } from '../../src/lib/chat/unconfirmed-checks.ts';
 import { readUnconfirmed, type UnconfirmedRequest } from '../../src/lib/chat/unconfirmed-request.ts';
 import { withdrawalIndex } from '../../src/lib/chat/withdrawal.ts';
 import { DeviceChain } from '../../src/lib/devices/lists.ts';
 import { awaitedMachines } from '../../src/lib/status/awaited-machines.ts';
-import type { Chat } from '../../src/state/chat.svelte.ts';
-import { Checks } from '../../src/state/unconfirmed/checks.ts';
 import { keyOf } from '../support/sender.ts';
 import { attest, nonceOf } from '../support/signed.ts';
 
@@ -41,20 +40,33 @@ test('only the author’s device can write or withdraw an unconfirmed message', 
  * Replica 0 is honest and has executed this block. Replica 1 claims block 0, and so decides the
  * mark.
  */
-function checksAt(executed: number, { next = 7, member = ADA, devicesOf = ADA } = {}): Checks {
+function checksAt(
+  executed: number,
+  { next = 7, member = ADA, devicesOf = ADA, access = 'invite-only', banned = [] as string[] } = {},
+): Checks {
   const attestations = [0, 1].map((id) => attest(cluster, id, { ...nonceOf(ADA, next), sequence: 10 }));
-  const people = new Writer().u8(137).u32(1).fixed(Buffer.from(member, 'hex'), 32).string('ada').u8(0).u64(0n).u64(0n).u32(0);
+  const people = new Writer()
+    .u8(137)
+    .u32(1)
+    .fixed(Buffer.from(member, 'hex'), 32)
+    .string('ada')
+    .u8(0)
+    .u64(0n)
+    .u64(0n)
+    .u32(banned.length);
+  banned.forEach((key) => people.fixed(Buffer.from(key, 'hex'), 32).string('ada').u64(2n));
   return new Checks({
     committee: cluster.committee,
     replicas: new Replicas([{ id: 1, url: 'http://127.0.0.1:4001' }], async () => Response.json({ attestations })),
     freshStatements: [executed, 0].map((block, replica) => ({ replica, executed: block })),
     cluster: { currentBlock: async () => 0 },
-    source: { mark: 0, nowUs: 1, askFresh: async () => people.bytes() },
+    source: { mark: 0, nowUs: 1, askFresh: async () => people.bytes(), nameOf: async () => 'ada' },
+    rooms: { info: () => ({ access }) },
     lists: { fresh: async () => new DeviceChain(devicesOf) },
     encryption: { mayBeEncrypted: () => false },
     people: { noteName: () => undefined },
     reached: () => undefined,
-  } as unknown as Chat);
+  } as unknown as CheckContext);
 }
 
 // U12
@@ -64,6 +76,13 @@ test('a message needs an unused nonce, a current device and a member as its auth
   for (const state of [{ next: 8 }, { member: other }, { devicesOf: other }]) {
     assert.equal(await checksAt(10, state).contentOf(request, ADA), null, JSON.stringify(state));
   }
+});
+
+// U12
+test('in a public room, the author need not be a member, but must not be banned', async () => {
+  const [request, state] = [await read(await signed(POST)), { member: toHex(eve.publicKey), access: 'public' }];
+  assert.equal(await checksAt(10, state).contentOf(request, ADA), toHex(contentOfText('hello')));
+  assert.equal(await checksAt(10, { ...state, banned: [ADA] }).contentOf(request, ADA), null);
 });
 
 // U12

@@ -1,19 +1,25 @@
 <script lang="ts">
   import { HttpError } from 'outvote-client/core';
+  import { areEqual } from 'outvote-client/encoding';
   import { copy } from '../../lib/browser/copy.ts';
+  import { encodeOperation } from '../../lib/chat/operations.ts';
+  import { WITHDRAWAL_RULES, withdrawalIndex } from '../../lib/chat/withdrawal.ts';
   import { escapeName } from '../../lib/text/escape.ts';
   import { getChat } from '../../state/context.ts';
   import type { OutgoingRequest } from '../../state/outgoing-request.ts';
   import type { Room } from '../../state/room.svelte.ts';
+  import type { WaitingRow } from '../../state/unconfirmed/waiting-row.ts';
   import { view } from '../../state/view.svelte.ts';
   import Icon from '../Icon.svelte';
 
   const chat = getChat();
 
   /**
-   * Says where the user's own message is. Nothing is shown unless sending is slow or has failed.
+   * Says where a waiting message is. For one from this device, nothing is shown unless sending is
+   * slow or has failed.
    */
-  let { room, one, text }: { room: Room; one: OutgoingRequest; text: string } = $props();
+  let { room, row }: { room: Room; row: WaitingRow } = $props();
+  let one = $derived(row.waiting.own);
   let isCopied = $state(false);
 
   const DISK_FULL = new HttpError(507, 'disk-full').message;
@@ -23,10 +29,11 @@
     muted: 'a moderator has muted or banned you in this room',
     banned: 'a moderator has muted or banned you in this room',
   };
-  let reason = $derived(
-    (one.state.kind === 'rejected' ? REASONS[one.state.code] : undefined) ?? ('reason' in one.state ? one.state.reason : ''),
-  );
-  let status = $derived.by(() => {
+  const reasonOf = ({ state }: OutgoingRequest) =>
+    (state.kind === 'rejected' ? REASONS[state.code] : undefined) ?? ('reason' in state ? state.reason : '');
+
+  function statusOf(one: OutgoingRequest): string {
+    const reason = reasonOf(one);
     const { shown } = chat.cluster;
     const place = one.nonce === null ? ' Only on this device.' : '';
     if (one.state.kind === 'unproven') {
@@ -42,23 +49,37 @@
       return one.nonce === null ? `Only on this device${cause}. Keep the app open.` : 'Still sending. Keep the app open.';
     }
     return '';
-  });
+  }
+
+  /** U4: returns true once a replica has the withdrawal, which then needs no open app. */
+  function isWithdrawalStored({ signedPayload }: OutgoingRequest): boolean {
+    const index = signedPayload === null ? 0 : withdrawalIndex(signedPayload);
+    const withdrawal = encodeOperation({ kind: 'hide-message', room: room.name, index });
+    return chat.sender.waiting.some(({ payload, isHandedOver }) => isHandedOver && areEqual(payload, withdrawal));
+  }
 
   function dismiss() {
-    chat.sender.dismiss(one);
+    void (one === null ? chat.unconfirmed.inbox?.dismiss(row) : chat.sender.dismiss(one));
   }
 
   /** Moves the text back into the composer, in front of any newer draft. */
   function edit() {
-    room.composer.putBack(text);
+    room.composer.putBack(row.text);
     dismiss();
   }
 </script>
 
-{#if one.isOver}
-  {one.state.kind === 'lost' ? 'Not confirmed' : 'Not sent'}: {escapeName(reason)}.
+{#if one === null}
+  {#if row.waiting.state === 'rejected'}
+    Withdrawn: the machines did not accept this message. <button class="link" onclick={dismiss}>Remove</button>
+  {:else if row.waiting.state === 'waiting'}Unconfirmed{/if}
+{:else if one.isOver && one.isWithdrawn}
+  The machines no longer have proof that this was deleted. If it is still in the room, delete it yourself.
+  <button class="link" onclick={dismiss}>Remove</button>
+{:else if one.isOver}
+  {one.state.kind === 'lost' ? 'Not confirmed' : 'Not sent'}: {escapeName(reasonOf(one))}.
   {#if room.isClosed}
-    <button class="link" onclick={async () => (isCopied = await copy(text))}>{isCopied ? 'Copied' : 'Copy'}</button>
+    <button class="link" onclick={async () => (isCopied = await copy(row.text))}>{isCopied ? 'Copied' : 'Copy'}</button>
   {:else}
     <button class="link" onclick={edit}>Edit</button>
   {/if}
@@ -68,8 +89,11 @@
     <button class="link" onclick={() => (view.dialog = { kind: 'refusal', nonce })}>Proof</button>
   {/if}
 {:else if one.isWithdrawn}
-  Will be deleted when the machines are back and this app is open. Others may see it until then.
-{:else if status !== ''}
-  {#if one.isHandedOver}<Icon name="clock" small />{/if}{status}
-  <button class="link" onclick={() => chat.sender.withdraw(one)}>{one.nonce === null ? 'Cancel' : 'Delete'}</button>
+  Will be deleted when the machines are back{chat.version < WITHDRAWAL_RULES || !isWithdrawalStored(one)
+    ? ' and this app is open'
+    : ''}. Others may see it until then.
+{:else if statusOf(one) !== ''}
+  {@const request = one}
+  {#if one.isHandedOver}<Icon name="clock" small />{/if}{statusOf(one)}
+  <button class="link" onclick={() => chat.sender.withdraw(request)}>{one.nonce === null ? 'Cancel' : 'Delete'}</button>
 {/if}

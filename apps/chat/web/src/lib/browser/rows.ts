@@ -6,7 +6,8 @@
 
 const GUESS = 32;
 
-type Row = { index: number };
+/** Rows are sorted by `index`, except that a row can stand `below` one with a higher index. */
+type Row = { index: number; below?: number };
 
 export class Rows {
   /** The measured heights, keyed by each row's `index`. */
@@ -98,16 +99,33 @@ export class Rows {
   }
 }
 
-/** Returns the position of the first row whose index is at least `index`, by binary search. */
-export function placeOf(rows: readonly Row[], index: number): number {
+/** Returns the position at which the rows from this index on begin, by binary search. */
+export function startOf(rows: readonly Row[], index: number): number {
   let [low, high] = [0, rows.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if ((rows[middle]?.index ?? 0) < index) {
+    if ((rows[middle]?.below ?? rows[middle]?.index ?? 0) < index) {
       low = middle + 1;
     } else {
       high = middle;
     }
   }
   return low;
+}
+
+/** For each list, the positions of the rows that are out of order, by their indexes. */
+const moved = new WeakMap<readonly Row[], Map<number, number>>();
+
+/** Returns the position of the row with this index, or else of the next row. */
+export function placeOf(rows: readonly Row[], index: number): number {
+  const start = startOf(rows, index);
+  if (rows[start]?.index === index) {
+    return start;
+  }
+  if (!moved.has(rows)) {
+    const places = new Map<number, number>();
+    rows.forEach((row, at) => row.below !== undefined && places.set(row.index, at));
+    moved.set(rows, places);
+  }
+  return moved.get(rows)?.get(index) ?? start;
 }

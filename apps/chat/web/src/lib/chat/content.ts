@@ -21,8 +21,11 @@ export type Text = {
   secret?: string;
   /** U5: when the author wrote the text, by the author's own account. */
   writtenUs?: number;
+  names?: Names;
 };
-export type File = Omit<Text, 'kind' | 'reported' | 'secret' | 'writtenUs'> & {
+/** U16: the IDs of the unconfirmed messages that a text follows, and of the one that it quotes. */
+export type Names = { salt: string; after: readonly string[]; quoted: string | null };
+export type File = Omit<Text, 'kind' | 'reported' | 'secret' | 'writtenUs' | 'names'> & {
   kind: 'file';
   /** The SHA-256 digest of the whole file, or its blob ID if `blob` is set. */
   file: string;
@@ -64,6 +67,8 @@ export const MAX_WAVEFORM_LEVELS = 256;
 export const FIRST_NOTE = 128;
 /** The kind of the system note that marks where a room's encryption begins. */
 export const SEALING = 132;
+export const MESSAGE_ID_BYTES = 16;
+const MAX_NAMED = 8;
 const MAX_NICK_BYTES = 64;
 const MAX_BYTES = 64 * 1024;
 
@@ -97,11 +102,15 @@ function nick(reader: Reader): string | undefined {
   return /\P{White_Space}/u.test(name) && !/\p{Cc}/u.test(name) && utf8(name).length <= MAX_NICK_BYTES ? name : undefined;
 }
 
+const id = (reader: Reader) => toHex(reader.fixed(MESSAGE_ID_BYTES));
+const names = (reader: Reader): Names => ({ salt: id(reader), after: reader.list(MAX_NAMED, id), quoted: reader.option(id) });
+
 const TEXT_FIELDS = {
   reported: (reader: Reader) => reader.option(place),
   nick,
   secret: (reader: Reader) => reader.option(key) ?? undefined,
   writtenUs: (reader: Reader) => reader.option(number) ?? undefined,
+  names: (reader: Reader) => reader.option(names) ?? undefined,
 };
 const FILE_FIELDS = { key: (reader: Reader) => reader.option(key) ?? undefined, nick };
 
@@ -122,7 +131,7 @@ function read(kind: number, reader: Reader): Content {
         text: text(reader),
         reply: reader.option(number),
         originalTimeUs: reader.option(number),
-        ...lastFields<Pick<Text, 'reported' | 'nick' | 'secret' | 'writtenUs'>>(reader, TEXT_FIELDS),
+        ...lastFields<Pick<Text, keyof typeof TEXT_FIELDS>>(reader, TEXT_FIELDS),
       };
     case 1:
       return { kind: 'edit', index: number(reader), text: text(reader) };
@@ -191,7 +200,7 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
   switch (content.kind) {
     case 'text': {
       const writer = new Writer().u8(0).string(content.text).option(content.reply, index).option(content.originalTimeUs, index);
-      const { reported, writtenUs } = content;
+      const { reported, writtenUs, names } = content;
       const secret = (reported && content.secret) ?? null;
       if (reported !== undefined || writtenUs !== undefined) {
         writer.option(reported ?? null, (to, at) => index(to.string(at.room), at.index));
@@ -200,7 +209,16 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
         // The byte 0 encodes the absent nickname, because the web app imports no messages.
         writer.u8(0).option(secret, (to, hex) => to.fixed(bytesOf(hex), 32));
       }
-      return (writtenUs === undefined ? writer : writer.option(writtenUs, index)).bytes();
+      if (writtenUs !== undefined) {
+        writer.option(writtenUs, index);
+      }
+      if (writtenUs !== undefined && names !== undefined) {
+        const id = (to: Writer, hex: string) => to.fixed(bytesOf(hex), MESSAGE_ID_BYTES);
+        id(writer.u8(1), names.salt).u32(names.after.length);
+        names.after.forEach((hex) => id(writer, hex));
+        writer.option(names.quoted, id);
+      }
+      return writer.bytes();
     }
     case 'edit':
       return index(new Writer().u8(1), content.index).string(content.text).bytes();

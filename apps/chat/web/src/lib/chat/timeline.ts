@@ -5,8 +5,18 @@
  */
 
 import { bareEmoji } from '../text/emoji-comparison.ts';
-import { type Changed, type Content, decodeContent, type File, FIRST_NOTE, type MessageAddress, type Text } from './content.ts';
+import {
+  type Changed,
+  type Content,
+  decodeContent,
+  type File,
+  FIRST_NOTE,
+  type MessageAddress,
+  type Names,
+  type Text,
+} from './content.ts';
 import type { Entry } from './entries.ts';
+import { conversationOrder, messageId, NAME_REACH } from './order.ts';
 
 /** How long after posting an author may edit a message. */
 const EDIT_US = 24 * 3_600 * 1_000_000;
@@ -35,6 +45,10 @@ export type MessageItem = {
   /** The name of the user who deleted the message, if known. */
   deletedBy: string | null;
   reply: number | null;
+  /** The ID of the quoted message, if that was unconfirmed. `reply` is set while it is loaded. */
+  quoted?: string | undefined;
+  /** U17: if the message has moved down, the highest index among the rows above it. */
+  below?: number;
   file: File | null;
   reactions: readonly Reaction[];
   notify: readonly string[];
@@ -47,7 +61,7 @@ export type ChangeItem = Omit<Changed, 'kind'> & { kind: 'change'; index: number
 export type RenamingItem = { kind: 'renaming'; title: string; index: number; author: string; key: string; timeUs: number };
 export type Item = MessageItem | ChangeItem | RenamingItem;
 
-type Known = { entry: Entry; content: Content };
+type Known = { entry: Entry; content: Content; id?: string };
 type Effect = { kind: 'edit' | 'reaction' | 'hidden'; index: number };
 
 const isEffect = (content: Content): content is Content & Effect => ['edit', 'reaction', 'hidden'].includes(content.kind);
@@ -65,6 +79,11 @@ export class Timeline {
    */
   readonly #changed = new Set<number>();
   #items: readonly Item[] | null = [];
+  /** The texts that name other messages. */
+  readonly #naming = new Map<number, Names>();
+  /** The indexes of the texts with each ID. A text is hashed only once an ID is looked up. */
+  readonly #byId = new Map<string, number[]>();
+  readonly #unhashed = new Set<number>();
 
   take(entry: Entry): void {
     const known = this.#known.get(entry.index);
@@ -75,6 +94,12 @@ export class Timeline {
     const content = entry.isHidden ? contentOfHidden(entry.content) : decodeContent(entry.content);
     const one = { entry, content };
     this.#known.set(entry.index, one);
+    if (content.kind === 'text' && !entry.isHidden) {
+      this.#unhashed.add(entry.index);
+      if (content.names !== undefined && (content.names.after.length > 0 || content.names.quoted !== null)) {
+        this.#naming.set(entry.index, content.names);
+      }
+    }
     if (isEffect(content)) {
       const effects = this.#effects.get(content.index) ?? new Map<number, Known>();
       this.#effects.set(content.index, effects.set(entry.index, one));
@@ -84,8 +109,10 @@ export class Timeline {
 
   /** Removes an entry and undoes its effects. */
   drop(index: number): void {
-    const content = this.#known.get(index)?.content;
-    this.#known.delete(index);
+    const { content, id = '' } = this.#known.get(index) ?? {};
+    const sameId = this.#byId.get(id)?.filter((other) => other !== index) ?? [];
+    void (sameId.length > 0 ? this.#byId.set(id, sameId) : this.#byId.delete(id));
+    [this.#known, this.#naming, this.#unhashed].forEach((table) => table.delete(index));
     if (content !== undefined && isEffect(content)) {
       this.#effects.get(content.index)?.delete(index);
       this.#change(content.index);
@@ -93,11 +120,50 @@ export class Timeline {
     this.#change(index);
   }
 
-  /** Returns all rows in index order. The same array is returned until a row changes. */
+  /** Returns all rows in the order of their display. The array stays the same until one changes. */
   items(): readonly Item[] {
     this.#renew();
-    this.#items ??= [...this.#view.values()].sort((a, b) => a.index - b.index);
+    this.#items ??= this.#inOrder([...this.#view.values()].sort((a, b) => a.index - b.index));
     return this.#items;
+  }
+
+  /** U17: moves each text below those that it names. */
+  #inOrder(items: readonly Item[]): readonly Item[] {
+    const named = new Map<number, number[]>();
+    for (const [index, { after }] of this.#naming) {
+      named.set(index, this.#isDeleted(index) ? [] : after.flatMap((id) => this.find(id, index) ?? []));
+    }
+    if (![...named].some(([index, names]) => names.some((name) => name > index))) {
+      return items;
+    }
+    let below = -1;
+    const indexes = items.map(({ index }) => index);
+    return conversationOrder(indexes, (index) => named.get(index) ?? []).flatMap((index) => {
+      const item = this.#view.get(index) ?? [];
+      below = Math.max(below, index);
+      return index < below ? { ...(item as MessageItem), below } : item;
+    });
+  }
+
+  /** Returns the index of the first text with this ID that the entry at `from` can name. */
+  find(id: string, from: number): number | undefined {
+    this.#unhashed.forEach((index) => this.idOf(index));
+    const found = this.#byId.get(id)?.filter((index) => Math.abs(index - from) <= NAME_REACH && !this.#isDeleted(index));
+    return found?.length ? Math.min(...found) : undefined;
+  }
+
+  /** Returns the ID of a text. */
+  idOf(index: number): string | undefined {
+    const known = this.#known.get(index);
+    if (known !== undefined && this.#unhashed.delete(index)) {
+      known.id = messageId(known.entry);
+      this.#byId.set(known.id, [...(this.#byId.get(known.id) ?? []), index]);
+    }
+    return known?.id;
+  }
+
+  #isDeleted(index: number): boolean {
+    return this.#effects.has(index) && this.#effectsOn(index).some(({ content }) => content.kind === 'hidden');
   }
 
   /** Returns the indexes of all edits of a message, including invalid edits. */
@@ -134,6 +200,12 @@ export class Timeline {
   }
 
   #renew(): void {
+    // A quoted message may have been loaded or deleted since.
+    for (const [index, { quoted }] of this.#changed.size > 0 ? this.#naming : []) {
+      if (quoted !== null) {
+        this.#changed.add(index);
+      }
+    }
     for (const index of this.#changed) {
       const one = this.#known.get(index);
       const item = one === undefined ? null : this.#toItem(one);
@@ -181,6 +253,7 @@ export class Timeline {
     const edit = edits.at(-1);
     const text = edit?.content.kind === 'edit' ? edit.content.text : body.text;
     const writtenUs = (body.kind === 'text' && !isDeleted ? body.writtenUs : undefined) ?? timeUs;
+    const quoted = isDeleted || body.reply !== null ? null : (this.#naming.get(index)?.quoted ?? null);
     return {
       kind: 'message',
       index,
@@ -195,7 +268,8 @@ export class Timeline {
       isEdited: !isDeleted && edit !== undefined,
       isDeleted,
       deletedBy: hidden?.entry.author ?? null,
-      reply: isDeleted ? null : body.reply,
+      reply: isDeleted ? null : quoted === null ? body.reply : (this.find(quoted, index) ?? null),
+      ...(quoted !== null && { quoted }),
       file: body.kind === 'file' && !isDeleted ? body : null,
       reactions: isDeleted ? [] : reactions(effects),
       notify: isDeleted ? [] : [...new Set([...notify, ...edits.flatMap((one) => one.entry.notify)])],

@@ -1,10 +1,13 @@
 /** Reads the signed requests that replicas show to a room's members before they are executed. */
 
-import { BorshError, fromHex, Reader, toHex } from 'outvote-client/encoding';
+import type { Origin, Replicas } from 'outvote-client/core';
+import { BorshError, field, fromHex, listIn, Reader, textIn, toHex } from 'outvote-client/encoding';
 import { digest, isUsableKey, isValid, Kind, signingBytes } from 'outvote-client/verify';
 import { decoded, decodeWritten, NUMBERS } from './operations.ts';
 import { withdrawalIndex } from './withdrawal.ts';
 
+/** The maximum number of requests in a response, and of messages that are shown. */
+export const MAX_REQUESTS = 512;
 const MAX_BYTES = 68 * 1024;
 const SIGNATURE_BYTES = 64;
 
@@ -14,9 +17,18 @@ export type UnconfirmedRequest = {
   room: string;
   /** The same for a message and its withdrawal. */
   withdrawalId: string;
+  /** The index that the withdrawal deletes. */
+  withdrawal: number;
+  notify: readonly string[];
   /** The message's content, which may be encrypted, or `null` for a withdrawal. */
   content: Uint8Array | null;
 };
+
+/** U11: returns one replica's unverified requests in hexadecimal, in the order of their arrival. */
+export async function fetchUnconfirmed(replicas: Replicas, origin: Origin, ownRooms: string): Promise<string[]> {
+  const response = await replicas.getFrom(origin, `/api/v1/unconfirmed?question=${ownRooms}`);
+  return listIn(field(response, 'requests'), MAX_REQUESTS).map(textIn);
+}
 
 /** Returns the fields of a request that has one operation, by the session's own key. */
 function readBody(body: Uint8Array) {
@@ -50,12 +62,14 @@ export async function readUnconfirmed(hex: string, clientDomain: Uint8Array): Pr
     return 'forged';
   }
   const [device, written] = [toHex(session), decodeWritten(payload)];
+  const named = (withdrawal: number) => ({ withdrawal, withdrawalId: `${device}/${withdrawal}` });
   if (written !== null && written.blob === undefined) {
-    return { device, nonce, room: written.room, withdrawalId: `${device}/${withdrawalIndex(payload)}`, content: written.content };
+    const { room, notify, content } = written;
+    return { device, nonce, room, ...named(withdrawalIndex(payload)), notify, content };
   }
   return decoded(payload, (number, reader) =>
     number === NUMBERS['hide-message']
-      ? { device, nonce, room: reader.string(MAX_BYTES), withdrawalId: `${device}/${reader.u64()}`, content: null }
+      ? { device, nonce, room: reader.string(MAX_BYTES), ...named(Number(reader.u64())), notify: [], content: null }
       : null,
   );
 }

@@ -5,7 +5,7 @@ import { bytesOf, toHex } from 'outvote-client/encoding';
 import { type MessageAddress, NOTEBOOK } from '../chat/content.ts';
 import type { Entry } from '../chat/entries.ts';
 import type { EntryPage } from '../chat/responses.ts';
-import { isDirect, type RoomInfo } from '../chat/rooms.ts';
+import { hasRandomName, isDirect, type RoomInfo } from '../chat/rooms.ts';
 import { type Decryptor, MAX_ROOMS } from '../chat/source.ts';
 import type { CheckedLists } from '../devices/checked-lists.ts';
 import { decryptAll, showsEncryption, withVerifiedNames } from './decryption.ts';
@@ -57,6 +57,11 @@ export class RoomDecryptor implements Decryptor {
     return (
       this.isRoomEncrypted(room) || (this.isPossible && (isDirect(room) || this.#chat.rooms.info(room)?.access !== 'public'))
     );
+  }
+
+  /** Returns true if plaintext must never be sent to this room, whatever the replicas claim. */
+  mustBeEncrypted(room: string): boolean {
+    return this.isRoomEncrypted(room) || (this.mayBeEncrypted(room) && (isDirect(room) || hasRandomName(room)));
   }
 
   room(name: string): EncryptedRoom {

@@ -39,12 +39,9 @@ export class Notifications {
     follow();
   }
 
-  /** Shows a notification, unless one of the web app's tabs has the focus or `isDue` is false. */
-  show(notice: Notice, isDue?: Promise<boolean>): void {
+  /** Shows a notification, unless one of the web app's tabs has the focus. */
+  show(notice: Notice): void {
     this.#next(async () => {
-      if ((await isDue) === false) {
-        return;
-      }
       const locks = await navigator.locks?.query().catch(() => undefined);
       if (!isWatched() && locks?.held?.some(({ name }) => name === FOCUS) !== true) {
         await this.#show(notice);

@@ -33,6 +33,14 @@ export async function sendSeen(client: Client, block: number, isFocused: boolean
   await Promise.allSettled(origins.map((origin) => post(origin).finally(() => busy.delete(origin))));
 }
 
+/**
+ * U19: acknowledges the unconfirmed messages up to the one with this `withdrawal` index. Older
+ * replicas would take it for a block, so the chat must use rules version 10 or later.
+ */
+export async function sendSeenUnconfirmed(client: Client, withdrawal: number, isFocused: boolean): Promise<void> {
+  await Promise.allSettled(client.replicas.responsive.map(await prepare(client, withdrawal, isFocused)));
+}
+
 /** Asks every reachable replica how its pushes to this device fare. This acknowledges nothing. */
 export async function fetchPushReports(client: Client): Promise<PushReport[]> {
   const text = (json: Json | undefined) => (typeof json === 'string' ? json : '');

@@ -2,7 +2,7 @@
 
 import { RejectedError, type Signer } from 'outvote-client/core';
 import { bytesOf, toHex } from 'outvote-client/encoding';
-import { isDirect, hasRandomName, type RoomInfo } from '../../lib/chat/rooms.ts';
+import type { RoomInfo } from '../../lib/chat/rooms.ts';
 import { readEncryptionStates, type EncryptionState } from '../../lib/encryption/responses.ts';
 import { guestMark, NO_ID } from '../../lib/encryption/digests.ts';
 import type { Chat } from '../chat.svelte.ts';
@@ -30,11 +30,6 @@ export class EncryptedRooms extends RoomDecryptor {
   async loadSharing(): Promise<KeySharing> {
     const { KeySharing } = await import('../../components/lazy.ts');
     return (this.#sharing ??= new KeySharing(this.#chat));
-  }
-
-  /** Returns true if plaintext must never be sent to this room, whatever the replicas claim. */
-  mustBeEncrypted(room: string): boolean {
-    return this.isRoomEncrypted(room) || (this.mayBeEncrypted(room) && (isDirect(room) || hasRandomName(room)));
   }
 
   /**

@@ -8,7 +8,7 @@ import { areEqual, bytesOf, concat, toHex } from 'outvote-client/encoding';
 import { digest } from 'outvote-client/verify';
 import { TITLE } from '../../lib/chat/content.ts';
 import type { Written } from '../../lib/chat/operations.ts';
-import { isAccessLost } from '../../lib/chat/source.ts';
+import { isAccessLost, OLD_KEY_RULES } from '../../lib/chat/source.ts';
 import type { EncryptionState } from '../../lib/encryption/responses.ts';
 import { rosterDigest, rotationBytes, rotationId } from '../../lib/encryption/digests.ts';
 import { random } from '../../lib/encryption/hpke.ts';
@@ -31,6 +31,10 @@ const MAX_TRIES = 6;
  * writes does so.
  */
 const TITLE_US = 10_000_000;
+/** K4: a key is replaced this long before it is a week old, so that few nights need an old one. */
+const EARLY_MS = 24 * 3_600_000;
+/** How often a message that waits for a new key checks whether the quorum is missing. */
+const QUORUM_POLL_MS = 250;
 const ASLEEP = new Uint8Array(32);
 const HALTED = 'the machines are lying about who is in this room';
 
@@ -52,6 +56,8 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
   readonly #made = new Set<string>();
   /** The IDs of the room keys under which this tab has sent the title. */
   readonly #titled = new Set<string>();
+  /** The rooms whose old key this tab is replacing. */
+  readonly #renewals = new Map<string, Promise<void>>();
 
   constructor(chat: Chat) {
     this.#chat = chat;
@@ -70,6 +76,10 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
       const key = status === null || this.isOutdated(room, status) ? undefined : room.keys.get(status.id);
       if (status === null || key === undefined) {
         await this.rotate(room);
+        throw new StaleDataError('the room’s encryption key has just changed. Try again');
+      }
+      if (this.#isOld(room, status, EARLY_MS) && !this.#chat.unconfirmed.lacksQuorum) {
+        await this.#renew(room);
         throw new StaleDataError('the room’s encryption key has just changed. Try again');
       }
       await this.#resendTitle(room, status, content);
@@ -138,12 +148,32 @@ export class MessageEncryptor implements Pick<Encryptor, 'seal' | 'isCurrent'> {
     return status && isExposed ? { ...status, isOutdated: true } : status;
   }
 
-  isOutdated(room: EncryptedRoom, { id, isOutdated, untilUs }: EncryptionState): boolean {
+  /** Returns true if the key must not be used, with or without a quorum. */
+  isOutdated(room: EncryptedRoom, status: EncryptionState): boolean {
+    const { encryption, source } = this.#chat;
+    const isExpired = source.version < OLD_KEY_RULES && this.#isOld(room, status, 0);
+    return status.isOutdated || isExpired || room.checked.seats.some((entry) => encryption.devices.hasLostOne(entry));
+  }
+
+  /** Returns true if the key is a week old, or will be in `earlyMs`. */
+  #isOld(room: EncryptedRoom, { id, untilUs }: EncryptionState, earlyMs: number): boolean {
     // The replicas' `untilUs` can end a key's life early, but it cannot prolong it.
     const seen = this.#chat.encryption.marks.of(room.name)?.seen;
     const ageMs = seen?.id === id ? Math.abs(Date.now() - seen.atMs) : 0;
-    const isOld = ageMs >= WEEK_MS || (Date.now() * 1_000 >= untilUs && !this.#made.has(id));
-    return isOutdated || isOld || room.checked.seats.some((entry) => this.#chat.encryption.devices.hasLostOne(entry));
+    return ageMs + earlyMs >= WEEK_MS || ((Date.now() + earlyMs) * 1_000 >= untilUs && !this.#made.has(id));
+  }
+
+  /**
+   * Replaces an old key, but stops waiting once the quorum is missing. G50: the messages that use
+   * the old key meanwhile are accepted after the rotation, too.
+   */
+  async #renew(room: EncryptedRoom): Promise<void> {
+    const { source, unconfirmed } = this.#chat;
+    const renewal = this.#renewals.get(room.name) ?? this.rotate(room).finally(() => this.#renewals.delete(room.name));
+    this.#renewals.set(room.name, renewal);
+    do {
+      await Promise.race([renewal, new Promise((resolve) => setTimeout(resolve, QUORUM_POLL_MS))]);
+    } while (this.#renewals.has(room.name) && (source.version < OLD_KEY_RULES || !unconfirmed.lacksQuorum));
   }
 
   /**

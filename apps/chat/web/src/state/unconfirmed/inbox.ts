@@ -2,19 +2,17 @@
 
 import { cell, coalesced } from 'outvote-client/browser';
 import { type Origin, RejectedError } from 'outvote-client/core';
-import { field, listIn, textIn } from 'outvote-client/encoding';
-import { decodeContent, type Text } from '../../lib/chat/content.ts';
+import { decodeContent } from '../../lib/chat/content.ts';
 import type { Entry } from '../../lib/chat/entries.ts';
-import { readUnconfirmed, type UnconfirmedRequest } from '../../lib/chat/unconfirmed-request.ts';
+import { Checks } from '../../lib/chat/unconfirmed-checks.ts';
+import { conversationOrder } from '../../lib/chat/order.ts';
+import { fetchUnconfirmed, MAX_REQUESTS, readUnconfirmed, type UnconfirmedRequest } from '../../lib/chat/unconfirmed-request.ts';
 import { clusterNowMs } from '../../lib/status/cluster-clock.ts';
 import { blocked } from '../blocked.svelte.ts';
 import type { Chat } from '../chat.svelte.ts';
 import type { OutgoingRequest } from '../outgoing-request.ts';
-import type { Room } from '../room.svelte.ts';
-import { Checks } from './checks.ts';
+import { inState, waitingRow, type WaitingRow, type WaitingState } from './waiting-row.ts';
 
-/** The maximum number of requests in a response, and of messages that are shown. */
-const MAX_REQUESTS = 512;
 /** The maximum number of requests from one replica whose signature checks are remembered. */
 const MAX_REMEMBERED = 2 * MAX_REQUESTS;
 /** The minimum pauses between two requests to one replica, and between two rounds of checks. */
@@ -22,22 +20,23 @@ const [FETCH_PAUSE_MS, SETTLE_PAUSE_MS] = [200, 500];
 /** U14: a message that the quorum has not executed within this time is no longer shown. */
 const OVERDUE_MS = 60_000;
 
-export type UnconfirmedMessage = {
+type UnconfirmedMessage = {
   request: UnconfirmedRequest;
   /** The author. */
   key: string;
   /** The plain content in hexadecimal. */
   content: string;
-  text: Text;
-  writtenUs: number;
+  row: WaitingRow;
   /** The lowest index that the message can get. */
   from: number;
   shownAtMs: number;
-  /** The author has `deleted` it, or it was `rejected` and will not be confirmed. */
-  state: 'waiting' | 'deleted' | 'rejected';
+  state: WaitingState;
 };
 
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+const isEntryOf = ({ key, content, from }: UnconfirmedMessage, entry: Entry) =>
+  entry.key === key && entry.index >= from && entry.content === content;
 
 /** Returns the messages without the newest one of the author who has the most. */
 function withoutHeaviest(messages: readonly UnconfirmedMessage[]): UnconfirmedMessage[] {
@@ -51,8 +50,10 @@ function withoutHeaviest(messages: readonly UnconfirmedMessage[]): UnconfirmedMe
 export class Inbox {
   readonly #chat: Chat;
   readonly #checks: Checks;
-  /** Sorted by the time of writing. */
   readonly #messages = cell<readonly UnconfirmedMessage[]>([]);
+  /** U13: the position at which a replica first listed each request, by its device and nonce. */
+  readonly #arrivals = new Map<string, number>();
+  readonly #arrivalCount = cell(0);
   /** The withdrawals that each replica has sent. A liar can displace only its own. */
   readonly #withdrawals = new Map<Origin, Set<string>>();
   /**
@@ -72,32 +73,89 @@ export class Inbox {
     return this.#messages.value.some(({ state }) => state !== 'rejected');
   }
 
+  /** U13: returns a room's unconfirmed messages in order, merged with this device's `own`. */
+  rowsOf(room: string, own: readonly WaitingRow[]): WaitingRow[] {
+    const others = this.#shownIn(room).map(({ row, request }) => ({ row, arrival: this.#arrivalOf(request) }));
+    const all = [...others, ...own.map((row) => ({ row, arrival: this.#ownArrivalOf(row.waiting.own) }))];
+    // This device's messages keep their order, also when some of them are not listed.
+    for (let at = all.length - 2; at >= others.length; at -= 1) {
+      const [one, next] = all.slice(at, at + 2);
+      if (one !== undefined && next !== undefined) {
+        one.arrival = Math.min(one.arrival, next.arrival);
+      }
+    }
+    const rows = all.sort((a, b) => a.arrival - b.arrival).map(({ row }) => row);
+    const positions = new Map(rows.map(({ waiting }, at) => [waiting.id, at] as const).reverse());
+    const named = (at: number) => {
+      const text = decodeContent(rows[at]?.waiting.entry.content ?? '');
+      return text.kind === 'text' ? (text.names?.after.flatMap((id) => positions.get(id) ?? []) ?? []) : [];
+    };
+    return conversationOrder([...rows.keys()], named).flatMap((at) => rows[at] ?? []);
+  }
+
+  #arrivalOf({ device, nonce }: { device: string; nonce: number | null }): number {
+    void this.#arrivalCount.value;
+    return this.#arrivals.get(`${device}/${nonce}`) ?? Number.MAX_SAFE_INTEGER;
+  }
+
+  #ownArrivalOf(one: OutgoingRequest | null): number {
+    return this.#arrivalOf({ device: this.#chat.device, nonce: one?.nonce ?? null });
+  }
+
+  #noteArrival({ device, nonce }: UnconfirmedRequest): void {
+    const name = `${device}/${nonce}`;
+    if (!this.#arrivals.has(name)) {
+      this.#arrivals.set(name, (this.#arrivalCount.value += 1));
+      const isKept = (other: string) =>
+        this.#messages.value.some(({ request }) => `${request.device}/${request.nonce}` === other);
+      const excess = this.#arrivals.size > 2 * MAX_REMEMBERED ? [...this.#arrivals.keys()].slice(0, MAX_REMEMBERED) : [];
+      excess.filter((other) => !isKept(other)).forEach((other) => this.#arrivals.delete(other));
+    }
+  }
+
+  /** U15: returns true if another device's message waits above this request. */
+  hasEarlier(one: OutgoingRequest): boolean {
+    const arrival = this.#ownArrivalOf(one);
+    // Nobody can hold the request back for longer with a supply of new messages.
+    const isOverdue = Date.now() - one.sentAtMs > OVERDUE_MS && performance.now() - this.#lackedQuorumAtMs > OVERDUE_MS;
+    return !isOverdue && this.#waitingIn(one.room ?? '').some(({ request }) => this.#arrivalOf(request) < arrival);
+  }
+
+  #waitingIn(room: string): UnconfirmedMessage[] {
+    return this.#shownIn(room).filter(({ state }) => state === 'waiting');
+  }
+
+  /** U18: returns the other users' unconfirmed messages in a room that the user has not read. */
+  unreadIn(room: string): WaitingRow[] {
+    const { announced, me } = this.#chat;
+    return this.#waitingIn(room).flatMap(({ key, row }) => (key === me || announced.isRead(row.index) ? [] : row));
+  }
+
   /**
-   * Returns the rows below a room's history: its unconfirmed messages, merged with the user's own.
+   * U4: returns the indexes of a room's confirmed messages whose withdrawal is not executed yet.
    */
-  rowsOf(room: Room, own: readonly OutgoingRequest[]): (OutgoingRequest | UnconfirmedMessage)[] {
-    const others = room.hasLater || room.isClosed ? [] : this.#shownIn(room.name);
-    const rows = own.flatMap((one) => {
-      const writtenUs = (one.decoded.kind === 'text' ? one.decoded.writtenUs : undefined) ?? one.sentAtMs * 1_000;
-      return [...others.splice(0, others.filter((other) => other.writtenUs <= writtenUs).length), one];
-    });
-    return [...rows, ...others];
+  withdrawnIn(room: string): number[] {
+    const withdrawn = this.#messages.value.filter(({ request, state }) => request.room === room && state === 'deleted');
+    const entries = this.#loadedFrom(room, Math.min(...withdrawn.map(({ from }) => from)));
+    return entries.flatMap((entry) => (withdrawn.some((one) => isEntryOf(one, entry)) ? entry.index : []));
   }
 
   /** Returns the room list's line about a room's newest unconfirmed message, if it has one. */
   previewOf(room: string): string | undefined {
-    const last = this.#shownIn(room).findLast(({ state }) => state === 'waiting');
+    const last = this.rowsOf(room, []).findLast(({ waiting }) => waiting.state === 'waiting');
     return (
-      last &&
-      `Unconfirmed: ${last.key === this.#chat.me ? 'You' : this.#chat.people.shown(last.key)}: ${last.text.text.slice(0, 80)}`
+      last && `Unconfirmed: ${last.key === this.#chat.me ? 'You' : this.#chat.people.shown(last.key)}: ${last.text.slice(0, 80)}`
     );
   }
 
+  #loadedFrom(room: string, from: number): Entry[] {
+    const loaded = from === Infinity ? undefined : this.#chat.rooms.opened.find(({ name }) => name === room)?.entries;
+    return loaded?.recent.flatMap(({ index }) => (index >= from && loaded.at(index)?.entry) || []) ?? [];
+  }
+
   #shownIn(room: string): UnconfirmedMessage[] {
-    const loaded = this.#chat.rooms.opened.find(({ name }) => name === room)?.entries;
     const shown = this.#messages.value.filter((one) => one.request.room === room && !blocked.has(one.key));
-    const from = Math.min(...shown.map((one) => one.from));
-    const entries = loaded?.recent.flatMap(({ index }) => (index >= from && loaded.at(index)?.entry) || []) ?? [];
+    const entries = this.#loadedFrom(room, Math.min(...shown.map((one) => one.from)));
     return shown.filter((one) => !this.#isAmong(one, entries));
   }
 
@@ -110,15 +168,18 @@ export class Inbox {
     return mayBeDeleted || own.some((entry) => entry.content === content);
   }
 
-  dismiss({ request }: UnconfirmedMessage): void {
-    this.#messages.value = this.#messages.value.filter((other) => other.request !== request);
+  dismiss({ waiting }: WaitingRow): void {
+    this.#messages.value = this.#messages.value.filter(({ request }) => request !== waiting.identity);
     if (!this.isUnsettled) {
       this.#withdrawnBy.clear();
     }
   }
 
-  #setState({ request }: UnconfirmedMessage, state: UnconfirmedMessage['state']): void {
-    this.#messages.value = this.#messages.value.map((other) => (other.request === request ? { ...other, state } : other));
+  #setState({ request, row }: UnconfirmedMessage, state: 'deleted' | 'rejected'): void {
+    this.#messages.value = this.#messages.value.map((other) =>
+      other.request === request && other.state !== 'deleted' ? { ...other, state, row: inState(row, state) } : other,
+    );
+    this.#chat.notifier.withdraw(request.room, row.index);
   }
 
   /** Asks every replica, because any one of them may withhold a message or a withdrawal. */
@@ -137,9 +198,8 @@ export class Inbox {
 
   async #fetch(origin: Origin, known: Map<string, UnconfirmedRequest | null>): Promise<void> {
     const { replicas, source, committee, client, device } = this.#chat;
-    const response = await replicas.getFrom(origin, `/api/v1/unconfirmed?question=${await source.ownRooms()}`);
+    const listed = await fetchUnconfirmed(replicas, origin, await source.ownRooms());
     const taken: Promise<void>[] = [];
-    const listed = listIn(field(response, 'requests'), MAX_REQUESTS).map(textIn);
     [...known.keys()].filter((hex) => !listed.includes(hex)).forEach((hex) => known.delete(hex));
     for (const hex of listed) {
       const request = known.has(hex) ? (known.get(hex) ?? null) : await readUnconfirmed(hex, committee.clientDomain);
@@ -148,6 +208,9 @@ export class Inbox {
         break;
       }
       known.set(hex, request);
+      if (request !== null) {
+        this.#noteArrival(request);
+      }
       if (request === null || request.device === device) {
         continue;
       }
@@ -161,6 +224,10 @@ export class Inbox {
       }
     }
     await Promise.all(taken);
+    const last = this.#messages.value.toSorted((a, b) => this.#arrivalOf(a.request) - this.#arrivalOf(b.request)).at(-1);
+    if (last !== undefined) {
+      this.#chat.push?.acknowledgeUnconfirmed(last.request.withdrawal);
+    }
   }
 
   #withdraw(origin: Origin, id: string): void {
@@ -190,21 +257,14 @@ export class Inbox {
     if (from === undefined || content === null || text.kind !== 'text' || !this.#isNew(request)) {
       return;
     }
-    // One device's messages keep their order, even if its clock was set back.
-    const earlier = this.#messages.value.filter(
-      ({ request: { device, nonce } }) => device === request.device && nonce < request.nonce,
-    );
-    const writtenUs = Math.max(
-      Math.min(text.writtenUs ?? Infinity, clusterNowMs() * 1_000),
-      ...earlier.map((one) => one.writtenUs),
-    );
+    const { room, notify } = request;
+    const timeUs = Math.min(text.writtenUs ?? Infinity, clusterNowMs() * 1_000);
+    const row = waitingRow({ room, key, timeUs, notify, content }, request, null);
     // A rejected message may return under a new room key.
     const others = this.#messages.value.filter((one) => one.state !== 'rejected' || one.key !== key || one.content !== content);
-    const all = [
-      ...others,
-      { request, key, content, text, writtenUs, from, shownAtMs: performance.now(), state: 'waiting' as const },
-    ].sort((a, b) => a.writtenUs - b.writtenUs || a.request.nonce - b.request.nonce);
+    const all = [...others, { request, key, content, row, from, shownAtMs: performance.now(), state: 'waiting' as const }];
     this.#messages.value = all.length > MAX_REQUESTS ? withoutHeaviest(all) : all;
+    void this.#chat.notifier.announce(row.waiting.entry);
     void this.settle();
   }
 
@@ -220,21 +280,25 @@ export class Inbox {
 
   async #settle(message: UnconfirmedMessage): Promise<void> {
     const { request, key, from } = message;
-    if ((await this.#checks.contentOf(request, key)) !== null) {
-      // A member and a liar could otherwise keep a text on display that no moderator can delete.
-      if (performance.now() - Math.max(message.shownAtMs, this.#lackedQuorumAtMs) > OVERDUE_MS) {
+    // A member and a liar could otherwise keep a text on display that no moderator can delete.
+    const isOverdue = performance.now() - Math.max(message.shownAtMs, this.#lackedQuorumAtMs) > OVERDUE_MS;
+    if ((await this.#checks.contentOf(request, key, true)) !== null) {
+      if (isOverdue) {
         this.#overdue.add(`${request.device}/${request.nonce}`);
-        this.dismiss(message);
+        this.dismiss(message.row);
       }
       return;
     }
     const entries = await this.#checks
       .entriesFrom(request.room, from)
       .catch((error: unknown) => (error instanceof RejectedError ? null : Promise.reject(error)));
+    if (message.state === 'deleted' && !isOverdue && entries?.some((entry) => isEntryOf(message, entry))) {
+      return; // The confirmed copy stays hidden until the withdrawal is executed.
+    }
     if (entries === null || message.state === 'deleted' || this.#isAmong(message, entries)) {
       // The confirmed copy must be loaded first, or the message would vanish for a moment.
       await this.#chat.rooms.opened.find(({ name }) => name === request.room)?.refresh();
-      this.dismiss(message);
+      this.dismiss(message.row);
     } else {
       this.#setState(message, 'rejected');
     }

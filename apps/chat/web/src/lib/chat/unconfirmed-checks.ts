@@ -1,23 +1,41 @@
 /** U12: checks an unconfirmed message against responses that `f + 1` replicas have signed. */
 
-import { RejectedError } from 'outvote-client/core';
+import { RejectedError, type Replicas } from 'outvote-client/core';
 import { toHex } from 'outvote-client/encoding';
-import { keysOf } from 'outvote-client/verify';
-import type { Entry } from '../../lib/chat/entries.ts';
-import { key, LIMITS, read, readPeople } from '../../lib/chat/responses.ts';
-import type { UnconfirmedRequest } from '../../lib/chat/unconfirmed-request.ts';
-import { signedNonce } from '../../lib/client/nonces.ts';
-import { DeviceChainError } from '../../lib/devices/lists.ts';
-import { open, readEncrypted, secretOf } from '../../lib/encryption/message.ts';
-import { listIn, listOf } from '../../lib/encryption/roster.ts';
-import type { Chat } from '../chat.svelte.ts';
+import { type Committee, keysOf, type Statement } from 'outvote-client/verify';
+import type { Entry } from './entries.ts';
+import { key, LIMITS, read, readPeople } from './responses.ts';
+import type { People } from './people.ts';
+import type { RoomInfo } from './rooms.ts';
+import { type ChatSource, OLD_KEY_RULES } from './source.ts';
+import type { UnconfirmedRequest } from './unconfirmed-request.ts';
+import { signedNonce } from '../client/nonces.ts';
+import type { CheckedLists } from '../devices/checked-lists.ts';
+import { DeviceChainError } from '../devices/lists.ts';
+import { open, readEncrypted, secretOf } from '../encryption/message.ts';
+import { listIn, listOf } from '../encryption/roster.ts';
+import type { RoomDecryptor } from '../encryption/room-decryptor.ts';
 
 /** U8: replicas store only this many requests of one device. */
 const NONCE_WINDOW = 64;
 const PAGE = 500;
 
+/** The parts of the page's chat, or of the service worker's, that the checks use. */
+export type CheckContext = {
+  committee: Committee;
+  replicas: Replicas;
+  source: ChatSource;
+  people: People;
+  lists: CheckedLists;
+  encryption: RoomDecryptor;
+  rooms: { info(name: string): RoomInfo | undefined };
+  cluster: { currentBlock(): Promise<number> };
+  freshStatements: readonly Statement[];
+  reached(block: { sequence: bigint }): void;
+};
+
 export class Checks {
-  readonly #chat: Chat;
+  readonly #chat: CheckContext;
   /** A key never moves to another user. */
   readonly #users = new Map<string, string>();
   /**
@@ -27,7 +45,7 @@ export class Checks {
   readonly #responses = new Map<string, Promise<unknown>>();
   #progress = '';
 
-  constructor(chat: Chat) {
+  constructor(chat: CheckContext) {
     this.#chat = chat;
   }
 
@@ -59,15 +77,16 @@ export class Checks {
 
   /**
    * Returns the message's plain content in hexadecimal, or `null` if it must not be shown. Throws
-   * if too few replicas respond.
+   * if too few replicas respond. A message that `isShown` already survives a routine change of the
+   * room key (G50).
    */
-  async contentOf({ device, nonce, room, content }: UnconfirmedRequest, user: string): Promise<string | null> {
+  async contentOf({ device, nonce, room, content }: UnconfirmedRequest, user: string, isShown = false): Promise<string | null> {
     try {
       const [next, isDevice, mayWrite, plain] = await Promise.all([
         this.#once(`nonce ${device}`, () => this.#nextNonce(device)),
         this.#once(`device ${device}`, () => this.#isDevice(user, device)),
         this.#once(`member ${user} ${room}`, () => this.#mayWrite(user, room)),
-        content && this.#decrypt(room, content, user, device),
+        content && this.#decrypt(room, content, { user, device }, isShown),
       ]);
       return nonce >= next && nonce < next + NONCE_WINDOW && isDevice && mayWrite && plain !== null ? toHex(plain) : null;
     } catch (error) {
@@ -104,15 +123,35 @@ export class Checks {
     const after = (BigInt(`0x${user}`) - 1n).toString(16).padStart(64, '0');
     const [member] = readPeople(await this.#chat.source.askFresh({ kind: 'people', room, after, limit: 1 }));
     if (member?.key !== user) {
-      return false;
+      return this.#chat.rooms.info(room)?.access === 'public' && this.#mayJoin(user, room);
     }
     this.#chat.people.noteName(user, member.name);
     // The replicas' time stands still without new blocks, so a mute may have ended since.
     return member.mutedUntilUs <= this.#chat.source.nowUs;
   }
 
-  /** K10: unlike a confirmed message, this one must use the room's newest key. */
-  async #decrypt(name: string, content: Uint8Array, user: string, device: string): Promise<Uint8Array | null> {
+  /** G13: a user's first message in a public room makes that user a member. */
+  async #mayJoin(user: string, room: string): Promise<boolean> {
+    const { people, source } = this.#chat;
+    // Only the first page lists the banned users.
+    const [page, name] = await Promise.all([
+      source.askFresh({ kind: 'people', room, after: null, limit: 1 }),
+      source.nameOf(user),
+    ]);
+    if (name === null || readPeople(page).some(({ key, bannedUntilUs }) => key === user && bannedUntilUs > source.nowUs)) {
+      return false;
+    }
+    people.noteName(user, name);
+    return true;
+  }
+
+  /** K10: unlike a confirmed message, a new one must use the room's newest key. */
+  async #decrypt(
+    name: string,
+    content: Uint8Array,
+    { user, device }: Record<'user' | 'device', string>,
+    isShown: boolean,
+  ): Promise<Uint8Array | null> {
     const { encryption } = this.#chat;
     if (!encryption.mayBeEncrypted(name)) {
       return content;
@@ -122,9 +161,10 @@ export class Checks {
     if (status === null) {
       return encryption.mustBeEncrypted(name) ? null : content;
     }
-    const roomKey = room.keys.get(status.id);
+    const id = isShown && message !== null && this.#chat.source.version >= OLD_KEY_RULES ? toHex(message.id) : status.id;
+    const roomKey = room.keys.get(id);
     const isCurrent = !status.isOutdated && !room.isHalted && status.number === room.number;
-    if (message === null || roomKey === undefined || !isCurrent || toHex(message.id) !== status.id) {
+    if (message === null || roomKey === undefined || !isCurrent || toHex(message.id) !== id) {
       return null;
     }
     const opened = await open(message, secretOf(roomKey, message.salt));
