@@ -46,6 +46,8 @@ fn the_order_of_a_conversation_matches_the_test_vectors() {
     let erased = EntryView { content: vec![0], hidden: true, ..cake.clone() };
     let deletion = entry(0, 1, &Content::Hidden { index: 2 });
     let copy = EntryView { key: plain.key, ..ex.clone() };
+    let [in_time, late] =
+        [0, 1].map(|more| EntryView { time_us: ex.time_us + 600_000_000 + more, ..ex.clone() });
     let cases = [
         ("the log has the order", log(&[(0, &ex), (1, &no), (2, &cake), (3, &yes)]), vec![0, 1, 2, 3]),
         ("a liar has reordered it", log(&[(0, &no), (1, &yes), (2, &ex), (3, &cake)]), vec![2, 0, 3, 1]),
@@ -62,6 +64,8 @@ fn the_order_of_a_conversation_matches_the_test_vectors() {
         ("a deleted text names nothing", log(&[(2, &no), (3, &ex), (4, &deletion)]), vec![2, 3]),
         ("a repeated text is named once", log(&[(0, &ex), (1, &no), (2, &ex)]), vec![0, 1, 2]),
         ("another author's copy is not named", log(&[(0, &no), (1, &copy)]), vec![0, 1]),
+        ("a name reaches ten minutes", log(&[(0, &why), (1, &in_time)]), vec![1, 0]),
+        ("a later text cannot move an old one", log(&[(0, &why), (1, &late)]), vec![0, 1]),
         ("a name reaches 500 entries", log(&[(0, &why), (500, &ex)]), vec![500, 0]),
         ("a name reaches no further", log(&[(0, &why), (501, &ex)]), vec![0, 501]),
     ];
@@ -69,7 +73,7 @@ fn the_order_of_a_conversation_matches_the_test_vectors() {
         let (order, replies): (Vec<_>, Vec<_>) = shown(&entries).into_iter().unzip();
         assert_eq!(order, expected, "{name}");
         let describe = |entry: &EntryView| {
-            json!({"index": entry.index, "key": entry.key.to_hex(), "content": hex(&entry.content), "hidden": entry.hidden})
+            json!({"index": entry.index, "key": entry.key.to_hex(), "content": hex(&entry.content), "hidden": entry.hidden, "time_us": entry.time_us})
         };
         json!({"name": name, "entries": entries.iter().map(describe).collect::<Vec<_>>(), "order": order, "replies": replies})
     });

@@ -102,8 +102,8 @@ impl Rules {
         self.version >= 10
     }
 
-    /// Returns true if a room key stays usable when it is old or replaced, until the room's members
-    /// or devices change.
+    /// Returns true if a room key stays usable when it is old or replaced, until somebody
+    /// loses access to the room.
     pub(crate) const fn accepts_old_keys(self) -> bool {
         self.version >= 10
     }

@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | `j` `h` room | the room's current encryption status (`Head`) |
 //! | `j` `r` room | the newest [`crate::sealed::Roster`] |
-//! | `j` `e` room | since version 10, the IDs of the earlier rotations whose keys are still usable |
+//! | `j` `e` room | since version 10, the IDs of replaced or outdated keys that are still usable |
 //! | `j` `p` person(32) room | this member's `first_key` |
 //! | `j` `a` room number(4) | a [`crate::sealed::Admission`] since the newest rotation |
 //! | `j` `l` room key(32) | the number of the newest rotation when this link was created |

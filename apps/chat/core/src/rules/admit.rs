@@ -171,6 +171,7 @@ fn add_joiner(
         if first_key == FROM_NOW_ON { head.number + 1 } else { first_key },
         state,
     )?;
+    sealing::keep_key_usable(room, &head, state)?;
     let has_changed = head.has_changed || !injected_bugs::is_on("came");
     state.save(&rows::head(room), &Head { has_changed, keys, ..head });
     Ok(())

@@ -51,10 +51,8 @@ pub(super) fn apply(context: &Context, offered: &Fields<'_>, state: &mut Writer<
     if !is_current {
         return Err(Refusal::Seal(SealRefusal::RosterChanged));
     }
-    if let Some(last) = &last
-        && state.read().rules()?.accepts_old_keys()
-    {
-        sealing::on_key_replaced(&room.name, last, state)?;
+    if let Some(last) = &last {
+        sealing::keep_key_usable(&room.name, last, state)?;
     }
     let last = match last {
         Some(last) if last.has_changed || last.until() <= context.time => last,

@@ -78,7 +78,7 @@ impl Records<'_> {
         self.head(room)?.ok_or(Refusal::Seal(SealRefusal::NotSealed))
     }
 
-    /// Returns the IDs of the rotations before the newest whose keys are usable, newest first.
+    /// Returns the IDs of the replaced or outdated keys that are still usable, newest first.
     fn earlier_keys(&self, room: &str) -> Outcome<Vec<Digest>> {
         Ok(self.load(&rows::earlier_keys(room))?.unwrap_or_default())
     }
@@ -163,7 +163,7 @@ pub(super) fn check_not_sealed(room: &LoadedRoom, state: Records<'_>) -> Outcome
     if is_sealed { Err(Refusal::Seal(SealRefusal::TextNotSealed)) } else { Ok(()) }
 }
 
-/// G50: checks that content for an encrypted room is encrypted under a key that is not outdated.
+/// G50: checks that content for an encrypted room is encrypted under a usable key.
 pub(super) fn check_content(
     context: &Context,
     rules: Rules,
@@ -173,27 +173,31 @@ pub(super) fn check_content(
 ) -> Outcome<()> {
     let Some(head) = state.head(&room.name)? else { return Ok(()) };
     let line = EncryptedMessage::read(content).ok_or(Refusal::Seal(SealRefusal::TextNotSealed))?;
-    let is_usable = line.rotation == head.id
-        || (rules.accepts_old_keys() && state.earlier_keys(&room.name)?.contains(&line.rotation))
-        || injected_bugs::is_on("newest-key");
-    if is_usable && !head.is_outdated(rules, context.time) {
-        Ok(())
-    } else {
-        Err(Refusal::Seal(SealRefusal::KeyOutdated))
-    }
+    let is_newest = line.rotation == head.id || injected_bugs::is_on("newest-key");
+    let is_usable = (is_newest && !head.is_outdated(rules, context.time))
+        || (rules.accepts_old_keys() && state.earlier_keys(&room.name)?.contains(&line.rotation));
+    if is_usable { Ok(()) } else { Err(Refusal::Seal(SealRefusal::KeyOutdated)) }
 }
 
-/// G50: keeps the key that a rotation replaces usable, unless it is outdated. In that case all
-/// earlier keys are outdated too.
-pub(super) fn on_key_replaced(room: &str, replaced: &Head, state: &mut Writer<'_, '_>) -> Outcome<()> {
-    if replaced.has_changed && !injected_bugs::is_on("earlier-keys") {
-        state.0.delete(&rows::earlier_keys(room));
+/// G50: keeps the newest key usable for the messages that are already encrypted with it, when it
+/// is replaced or somebody joins. An outdated key is either listed already, or must not be used.
+pub(super) fn keep_key_usable(room: &str, replaced: &Head, state: &mut Writer<'_, '_>) -> Outcome<()> {
+    if replaced.has_changed || !state.read().rules()?.accepts_old_keys() {
         return Ok(());
     }
     let mut earlier = state.read().earlier_keys(room)?;
     earlier.insert(0, replaced.id);
     earlier.truncate(EARLIER_KEYS_MAX);
     state.save(&rows::earlier_keys(room), &earlier);
+    Ok(())
+}
+
+/// G49, G50: ends the use of all existing keys, because somebody who has lost access knows them.
+fn end_keys(room: &str, head: Head, state: &mut Writer<'_, '_>) -> Outcome<()> {
+    if state.read().rules()?.accepts_old_keys() && !injected_bugs::is_on("earlier-keys") {
+        state.0.delete(&rows::earlier_keys(room));
+    }
+    state.save(&rows::head(room), &Head { has_changed: true, ..head });
     Ok(())
 }
 
@@ -224,7 +228,7 @@ pub(super) fn on_member_left(room: &str, person: &PublicKey, state: &mut Writer<
     state.0.delete(&rows::roster_entry(person, room));
     forget_requests(room, person, &[], state);
     if !injected_bugs::is_on("went") {
-        state.save(&rows::head(room), &Head { has_changed: true, ..head });
+        end_keys(room, head, state)?;
     }
     Ok(())
 }
@@ -237,7 +241,7 @@ pub(super) fn on_device_revoked(person: &PublicKey, state: &mut Writer<'_, '_>) 
         let head = state.read().sealed_head(&room)?;
         forget_requests(&room, person, &listed, state);
         if !injected_bugs::is_on("struck-off") {
-            state.save(&rows::head(&room), &Head { has_changed: true, ..head });
+            end_keys(&room, head, state)?;
         }
     }
     Ok(())

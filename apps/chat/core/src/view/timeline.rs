@@ -15,6 +15,9 @@ pub const EDITABLE_US: u64 = 24 * 3600 * 1_000_000;
 /// The maximum length of a reaction's symbol in bytes. Longer symbols are not shown. Unicode's
 /// longest emoji has 35 bytes.
 pub const MAX_SYMBOL_BYTES: usize = 64;
+/// U17: a text that is confirmed more than this after another cannot be named by it. Otherwise an
+/// author could move an old question away from its answer.
+const NAME_DELAY_US: u64 = 10 * 60 * 1_000_000;
 /// How many entries are retained per retained item, on average: the item itself plus its edits and
 /// reactions.
 const RELATED_ENTRIES_MAX: usize = 10;
@@ -251,7 +254,9 @@ impl Timeline {
 
     /// U17: returns the index of the text that the entry at `from` names with this ID.
     fn find(&self, id: MessageId, from: u64) -> Option<u64> {
-        let is_it = |line: &Line| line.link.id == id && !self.is_deleted(line);
+        let latest_us = self.lines.get(&from)?.entry.time_us.saturating_add(NAME_DELAY_US);
+        let is_it =
+            |line: &Line| line.link.id == id && line.entry.time_us <= latest_us && !self.is_deleted(line);
         self.texts.near(id, from).find(|index| self.lines.get(index).is_some_and(is_it))
     }
 

@@ -9,7 +9,7 @@ import { encodeContent, MESSAGE_ID_BYTES, type Text } from '../lib/chat/content.
 import { mentionsIn } from '../lib/chat/markup.ts';
 import { AT } from '../lib/chat/mentions.ts';
 import type { Operation, Role } from '../lib/chat/operations.ts';
-import { isProvisional, NAMED } from '../lib/chat/order.ts';
+import { isProvisional, NAME_DELAY_US, NAMED } from '../lib/chat/order.ts';
 import type { Person, RoomInfo } from '../lib/chat/rooms.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import type { Written } from '../lib/chat/drafts.ts';
@@ -40,9 +40,12 @@ function quoteOf(chat: Chat, room: Room, index: number | null): { reply: number 
 function stamped(chat: Chat, room: Room, text: Text): Text {
   const { reply, quoted } = quoteOf(chat, room, text.reply);
   const seen = chat.unconfirmed.rowsOf(room).filter(isStanding);
-  const after = seen.slice(-NAMED).map(({ waiting }) => waiting.id);
+  const writtenUs = Math.round(clusterNowMs()) * 1_000;
+  // An answer moves with a confirmed text that is still waiting for a message.
+  const unsettled = room.entries.unsettledSince(writtenUs - NAME_DELAY_US);
+  const after = [...unsettled.slice(-NAMED), ...seen.slice(-NAMED).map(({ waiting }) => waiting.id)];
   const salt = toHex(crypto.getRandomValues(new Uint8Array(MESSAGE_ID_BYTES)));
-  return { ...text, reply, writtenUs: Math.round(clusterNowMs()) * 1_000, names: { salt, after, quoted } };
+  return { ...text, reply, writtenUs, names: { salt, after, quoted } };
 }
 
 function write(

@@ -1,6 +1,7 @@
 /** The verified entries that are loaded for one room, and the rows that are displayed for them. */
 
 import type { Entry } from '../lib/chat/entries.ts';
+import { NAME_REACH } from '../lib/chat/order.ts';
 import { type Item, Timeline } from '../lib/chat/timeline.ts';
 import { startOf } from '../lib/browser/rows.ts';
 import type { Checked } from '../lib/client/receipts.ts';
@@ -59,6 +60,12 @@ export class LoadedEntries {
   /** Returns a text's ID. */
   idOf(index: number): string | undefined {
     return this.#timeline.idOf(index);
+  }
+
+  /** Returns the IDs of the texts since this time that may still move down. */
+  unsettledSince(timeUs: number): string[] {
+    const recent = this.recent.slice(-NAME_REACH).filter((item) => item.timeUs >= timeUs);
+    return recent.flatMap(({ index }) => (this.#timeline.mayMove(index) && this.idOf(index)) || []);
   }
 
   editsOf(index: number): number[] {

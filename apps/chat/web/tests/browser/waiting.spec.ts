@@ -133,6 +133,9 @@ test('a waiting message is announced once, is quoted, and keeps its place in a r
     await noor.getByRole('button', { name: 'Direct message' }).click();
     await noor.getByRole('dialog').getByRole('button', { name: 'Mia' }).click();
     await write(noor, 'between us');
+    await expect
+      .poll(() => noor.evaluate(() => JSON.stringify(sessionStorage)), 'it has left the draft')
+      .not.toContain('between us');
     await noor.reload();
     await expect(waiting(noor)).toContainText(/between us.*Only on this device/s);
     await look(noor, 'waiting-direct');

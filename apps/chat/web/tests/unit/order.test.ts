@@ -11,13 +11,13 @@ import { type MessageItem, Timeline } from '../../src/lib/chat/timeline.ts';
 
 type Case = {
   name: string;
-  entries: { index: number; key: string; content: string; hidden: boolean }[];
+  entries: { index: number; key: string; content: string; hidden: boolean; time_us: number }[];
   order: number[];
   replies: (number | null)[];
 };
 
 const cases = JSON.parse(readFileSync('../vectors/order.json', 'utf8')) as Case[];
-const REST = { room: 'lobby', sequence: 1, position: 0, author: 'ada', timeUs: 7, notify: [] };
+const REST = { room: 'lobby', sequence: 1, position: 0, author: 'ada', notify: [] };
 
 // U16, U17
 test('a conversation has the order and the quotes of the test vectors, however its entries arrive', () => {
@@ -25,8 +25,8 @@ test('a conversation has the order and the quotes of the test vectors, however i
   for (const { name, entries, order, replies } of cases) {
     for (const arriving of [entries, entries.toReversed()]) {
       const timeline = new Timeline();
-      for (const { hidden, ...entry } of arriving) {
-        timeline.take({ ...REST, ...entry, isHidden: hidden } satisfies Entry);
+      for (const { hidden, time_us: timeUs, ...entry } of arriving) {
+        timeline.take({ ...REST, ...entry, timeUs, isHidden: hidden } satisfies Entry);
         timeline.items();
       }
       const rows = timeline.items() as MessageItem[];

@@ -13,8 +13,8 @@ pub struct EncryptionStatus {
     pub number: u64,
     /// The ID of the newest rotation.
     pub id: Digest,
-    /// True if replicas reject messages until the room key is rotated. Since rules version 10, age
-    /// alone does not cause this.
+    /// True if the room key must be rotated before the next message is encrypted. Since rules
+    /// version 10, age alone does not cause this.
     pub is_outdated: bool,
     /// When the room key becomes seven days old, in microseconds since the Unix epoch.
     /// Clients also compare it with their own clock, because the chat's time does not advance while

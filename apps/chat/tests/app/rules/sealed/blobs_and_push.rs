@@ -26,7 +26,9 @@ fn an_encrypted_room_takes_a_blob_only_with_a_message_under_its_newest_key() {
 
     let outdated = encrypted_post(&town, &ada, &file(id), id);
     ada.admit(&mut town, &ben, FROM_NOW_ON).unwrap();
+    town.remove(&person(1), "den", &person(2)).unwrap();
     assert_eq!(refused(town.act(&person(1), &outdated)), "key-outdated");
+    ada.admit(&mut town, &ben, FROM_NOW_ON).unwrap();
     ada.rotate(&mut town).unwrap();
     let current = encrypted_post(&town, &ada, &file(id), id);
     let Ok(ChatAnswer::Posted { index, .. }) = town.act(&person(1), &current) else { panic!() };

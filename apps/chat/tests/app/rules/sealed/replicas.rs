@@ -116,46 +116,53 @@ fn a_room_key_is_outdated_after_a_membership_change_and_under_earlier_rules_afte
 
 fn check_outdated_keys(version: u16) {
     let (mut town, [mut ada, mut ben, eve]) = den_in(Town::with_rules(version));
-    let is_outdated = |town: &mut Town, ada: &mut Device| {
+    // Returns whether clients must replace the key, and whether replicas reject it.
+    let check = |town: &mut Town, ada: &mut Device| {
         let refused = ada.act(town, &ada.line(&text("hello"), &[]).unwrap()).is_err();
         // The chat's own time moves with an operation that is taken.
         town.join(&person(1), "den").unwrap();
-        assert_eq!(ada.seal(town).unwrap().is_outdated, refused);
+        let is_outdated = ada.seal(town).unwrap().is_outdated;
+        assert!(is_outdated || !refused);
         ada.write(town, "hello").unwrap();
-        refused
+        (is_outdated, refused)
     };
     ada.admit(&mut town, &ben, FROM_NOW_ON).unwrap();
-    assert!(is_outdated(&mut town, &mut ada));
+    assert_eq!(check(&mut town, &mut ada), (true, version == 9));
     let phone = ben.list(&mut town, drawn("phone", 0), false).unwrap();
     let link = ada.link(&town, &person(50), FROM_NOW_ON, 1).unwrap();
     submit(&mut town, &link).unwrap();
     ben.wake(&mut town).unwrap();
     town.wait(6 * DAY_US);
-    assert!(!is_outdated(&mut town, &mut ada), "a device, a link, an encryption key, six days");
+    assert_eq!(check(&mut town, &mut ada), (false, false), "a device, a link, an encryption key, six days");
     town.wait(DAY_US);
-    assert_eq!(is_outdated(&mut town, &mut ada), version == 9);
+    assert_eq!(check(&mut town, &mut ada), (version == 9, version == 9));
     eve.come_by(&mut town, &person(50)).unwrap();
-    assert!(is_outdated(&mut town, &mut ada));
+    assert_eq!(check(&mut town, &mut ada), (true, version == 9));
     ben.strike_off(&mut town, phone.key).unwrap();
-    assert!(is_outdated(&mut town, &mut ada));
+    assert_eq!(check(&mut town, &mut ada), (true, true));
     ben.act(&mut town, &ChatOperation::Leave { room: "den".into() }).unwrap();
-    assert!(is_outdated(&mut town, &mut ada));
+    assert_eq!(check(&mut town, &mut ada), (true, true));
     town.remove(&person(1), "den", &person(3)).unwrap();
-    assert!(is_outdated(&mut town, &mut ada));
+    assert_eq!(check(&mut town, &mut ada), (true, true));
 }
 
 /// G3, G49, G50
 #[test]
 fn a_replaced_key_stays_usable_until_somebody_leaves() {
-    let (mut town, [mut ada, mut ben, _]) = den();
+    let (mut town, [mut ada, mut ben, mut eve]) = den();
     ada.admit(&mut town, &ben, FROM_NOW_ON).unwrap();
     ada.write(&mut town, "evening").unwrap();
-    let [night, too_late] = ["night", "too late"].map(|words| ada.line(&text(words), &[]).unwrap());
+    let [night, dawn, too_late] =
+        ["night", "dawn", "too late"].map(|words| ada.line(&text(words), &[]).unwrap());
     town.wait(365 * DAY_US);
     ben.write(&mut town, "morning").unwrap();
     assert_eq!(ada.seal(&town).unwrap().number, 3, "Ben has replaced the old key");
     ada.act(&mut town, &night).unwrap();
-    assert_eq!(ben.read(&town), ["evening", "morning", "night"]);
+    ada.admit(&mut town, &eve, FROM_NOW_ON).unwrap();
+    eve.write(&mut town, "I am new").unwrap();
+    ada.act(&mut town, &dawn).unwrap();
+    assert_eq!(ben.read(&town), ["evening", "morning", "night", "I am new", "dawn"]);
+    assert_eq!(eve.read(&town), ["I am new"]);
 
     town.remove(&person(1), "den", &person(2)).unwrap();
     for _ in 0..3 {

@@ -12,6 +12,8 @@ import type { Entry } from './entries.ts';
 export const NAMED = 4;
 /** A text can name another that is at most this many entries away. */
 export const NAME_REACH = 500;
+/** The named text must be confirmed at most this long after the text that names it. */
+export const NAME_DELAY_US = 10 * 60 * 1_000_000;
 /** No room has this many entries. */
 const FIRST_PROVISIONAL = 2 ** 52;
 

@@ -16,7 +16,7 @@ import {
   type Text,
 } from './content.ts';
 import type { Entry } from './entries.ts';
-import { conversationOrder, messageId, NAME_REACH } from './order.ts';
+import { conversationOrder, messageId, NAME_DELAY_US, NAME_REACH } from './order.ts';
 
 /** How long after posting an author may edit a message. */
 const EDIT_US = 24 * 3_600 * 1_000_000;
@@ -148,8 +148,15 @@ export class Timeline {
   /** Returns the index of the first text with this ID that the entry at `from` can name. */
   find(id: string, from: number): number | undefined {
     this.#unhashed.forEach((index) => this.idOf(index));
-    const found = this.#byId.get(id)?.filter((index) => Math.abs(index - from) <= NAME_REACH && !this.#isDeleted(index));
+    const timeOf = (index: number) => this.#known.get(index)?.entry.timeUs ?? 0;
+    const isNear = (index: number) => Math.abs(index - from) <= NAME_REACH && timeOf(index) - timeOf(from) <= NAME_DELAY_US;
+    const found = this.#byId.get(id)?.filter((index) => isNear(index) && !this.#isDeleted(index));
     return found?.length ? Math.min(...found) : undefined;
+  }
+
+  /** U16: returns true if a text names a message that is missing, and so may still move down. */
+  mayMove(index: number): boolean {
+    return !this.#isDeleted(index) && this.#naming.get(index)?.after.some((id) => this.find(id, index) === undefined) === true;
   }
 
   /** Returns the ID of a text. */

@@ -77,8 +77,8 @@ export class Checks {
 
   /**
    * Returns the message's plain content in hexadecimal, or `null` if it must not be shown. Throws
-   * if too few replicas respond. A message that `isShown` already survives a routine change of the
-   * room key (G50).
+   * if too few replicas respond. A message that `isShown` already survives a change of the
+   * room key (G50), because its execution shows whether that key was still usable.
    */
   async contentOf({ device, nonce, room, content }: UnconfirmedRequest, user: string, isShown = false): Promise<string | null> {
     try {
@@ -161,9 +161,10 @@ export class Checks {
     if (status === null) {
       return encryption.mustBeEncrypted(name) ? null : content;
     }
-    const id = isShown && message !== null && this.#chat.source.version >= OLD_KEY_RULES ? toHex(message.id) : status.id;
+    const mayBeOld = isShown && this.#chat.source.version >= OLD_KEY_RULES;
+    const id = mayBeOld && message !== null ? toHex(message.id) : status.id;
     const roomKey = room.keys.get(id);
-    const isCurrent = !status.isOutdated && !room.isHalted && status.number === room.number;
+    const isCurrent = !room.isHalted && (mayBeOld || (!status.isOutdated && status.number === room.number));
     if (message === null || roomKey === undefined || !isCurrent || toHex(message.id) !== id) {
       return null;
     }

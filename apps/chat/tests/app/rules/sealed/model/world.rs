@@ -313,7 +313,10 @@ impl World {
         let holders = &self.keys[usize::try_from(number).unwrap() - 1];
         let mut holders = self.devices.iter().filter(|device| holders.contains(&device.key));
         ensure(holders.all(|device| self.is_in(device)), "somebody who is out can open a new line")?;
-        ensure(self.members.values().all(|first| *first <= number), "a member may not read a new line")?;
+        // A line may have been encrypted before somebody joined, but the next one must not be.
+        let Some(seal) = ordinary(self.devices[at].seal(&self.town))? else { return Ok(()) };
+        let is_for_all = self.members.values().all(|first| *first <= seal.number);
+        ensure(is_for_all || seal.is_outdated, "a member may not read the next line")?;
         self.count("line");
         Ok(())
     }
