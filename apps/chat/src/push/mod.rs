@@ -1,9 +1,9 @@
 //! Sends Web Push notifications. Every replica runs one sender, and the replicas take turns.
 //! `docs/reference/push.md` describes the protocol.
 //!
-//! `backlog`, `schedule`, `seen`, `failures` and `positions` are state machines without I/O, which receive the
-//! time as an argument. `endpoint`, `vapid`, `network` and `sender` make the HTTP request.
-//! `notifier` connects all of them to the node. The exports exist only for tests.
+//! `backlog`, `schedule`, `seen`, `failures` and `positions` are state machines without I/O, which
+//! receive the time as an argument. `endpoint`, `vapid`, `network` and `sender` make the HTTP
+//! request. `notifier` connects all of them to the node. The exports exist only for tests.
 //!
 //! The sender reads subscriptions directly from the state, because one faulty access check in a
 //! query would publish their keys. `NodeHandle::read_state` is hidden, because it blocks execution.

@@ -124,7 +124,8 @@ impl Notifier {
                 && let Ok(operation) = ChatOperation::decode(&payload)
                 && let Some(room) = operation.room()
             {
-                // U19: a device that has acknowledged the unconfirmed message needs no further push.
+                // U19: a device that has acknowledged the unconfirmed message needs no further
+                // push.
                 let informed =
                     locked(&self.positions).on_confirmed(withdrawal_index(&payload), block.sequence());
                 for device in informed {

@@ -1,8 +1,8 @@
 //! U19: puts unconfirmed messages and blocks on one scale, so that one schedule serves both.
 //!
-//! A block's position is its number times 65,536. An unconfirmed message gets the next free position
-//! after the last executed block. Positions are local, so devices name such a message by the index
-//! of its withdrawal.
+//! A block's position is its number times 65,536. An unconfirmed message gets the next free
+//! position after the last executed block. Positions are local, so devices name such a message by
+//! the index of its withdrawal.
 
 use outvote_types::{PublicKey, Sequence};
 use std::collections::{BTreeMap, VecDeque};

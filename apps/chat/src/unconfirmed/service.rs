@@ -256,8 +256,8 @@ impl Unconfirmed {
         }
     }
 
-    /// Submits a request until it is executed. Returns false if it fails although the cluster works.
-    /// Giving up any earlier would put several devices' requests into the leader's pool.
+    /// Submits a request until it is executed. Returns false if it fails although the cluster
+    /// works. Giving up any earlier would put several devices' requests into the leader's pool.
     async fn execute(&self, record: &Record) -> bool {
         let (session, nonce) = record.name();
         let mut lacked_quorum_at = Instant::now();

@@ -110,7 +110,12 @@ test('K4: a page that was just loaded writes under no key that a struck-off devi
   const known = new Map<string, unknown>();
   const second = { number: 2, at: () => new Set([bob]) };
   const lists = { known: known.get.bind(known), of: (person: string) => Promise.resolve(known.set(person, second).get(person)) };
-  const chat = { encryption: visit({ lists }), source: { version: 10 }, devices: { addedMs: null }, committee: { cluster: new Uint8Array(32) } };
+  const chat = {
+    encryption: visit({ lists }),
+    source: { version: 10 },
+    devices: { addedMs: null },
+    committee: { cluster: new Uint8Array(32) },
+  };
   const sealing = new MessageEncryptor(chat as unknown as Chat);
   const told = { id, number: 1, isOutdated: false, untilUs: Infinity } as EncryptionState;
   const checked = { seats: [{ person: bob, list: 1, keys: [bob, phone] }] };
