@@ -24,6 +24,11 @@ impl Rules {
         self.version == 1
     }
 
+    /// Returns true if the room list is refused to a query that went through consensus.
+    pub(crate) const fn refuses_ordered_room_lists(self) -> bool {
+        self.version >= 10
+    }
+
     /// Returns true if invitation links are supported.
     pub(crate) const fn has_links(self) -> bool {
         self.version >= 3

@@ -3,12 +3,11 @@
 use super::Result;
 use crate::formats::{Access, ChatAnswer, Refusal, RoomView, is_direct};
 use crate::keys;
-use crate::state::{Records, Room, record};
+use crate::state::{Records, Room, Row, record};
 use outvote_types::PublicKey;
 
-/// The maximum number of rooms scanned per page. It bounds the cost of a query when many rooms are
-/// hidden from the caller.
-const ROOMS_SCANNED_MAX: usize = 1000;
+/// The number of rooms that are read at once.
+const ROOMS_PER_READ: usize = 1000;
 
 pub(super) fn list(
     as_key: Option<PublicKey>,
@@ -16,12 +15,44 @@ pub(super) fn list(
     limit: u32,
     state: Records<'_>,
 ) -> Result {
-    let from = keys::after_room(after.as_deref());
-    let wanted = from..keys::end_of_rooms();
-    let mut pairs = state.0.range(&wanted.start, &wanted.end, ROOMS_SCANNED_MAX);
-    pairs.extend(state.unwritten_rows().into_iter().filter(|(key, _)| wanted.contains(key)));
-    let mut is_last = pairs.len() < ROOMS_SCANNED_MAX;
-    let (mut rooms, mut seen) = (Vec::new(), None);
+    let rules = state.rules()?;
+    if state.0.is_ordered() && rules.refuses_ordered_room_lists() {
+        // G12: the read limit of such a query would end the scan at a room that may be private.
+        return Err(Refusal::AskAgain);
+    }
+    if state.0.is_ordered() || rules.are_first() {
+        return released_list(as_key, after, limit, state);
+    }
+    // G12: the response must depend only on the rooms that the caller may see. If a page ended
+    // after a number of hidden rooms, callers could find their names by varying `after`.
+    let mut rooms: Vec<RoomView> = Vec::new();
+    let mut after = after;
+    loop {
+        let (pairs, is_last) = read_after(after.as_deref(), state);
+        for (key, value) in pairs {
+            let name = keys::room_name(&key).ok_or(Refusal::StateDamaged)?;
+            let room: Room = record(&value)?;
+            if is_listed(&name, &room, as_key.as_ref(), state)? {
+                if rooms.len() == limit as usize {
+                    let next = rooms.last().map(|last| last.room.clone());
+                    return Ok(ChatAnswer::Rooms { rooms, next });
+                }
+                rooms.push(view(name.clone(), room, state)?);
+            }
+            after = Some(name);
+        }
+        if is_last {
+            return Ok(ChatAnswer::Rooms { rooms, next: None });
+        }
+    }
+}
+
+/// The list as earlier releases compute it. Its cursor can name a hidden room, but a response that
+/// is hashed into a block must never change, and rules version 1 authenticates no reader anyway.
+fn released_list(as_key: Option<PublicKey>, after: Option<String>, limit: u32, state: Records<'_>) -> Result {
+    let (pairs, mut is_last) = read_after(after.as_deref(), state);
+    let mut rooms = Vec::new();
+    let mut seen = None;
     for (key, value) in pairs {
         if rooms.len() == limit as usize {
             is_last = false;
@@ -29,22 +60,36 @@ pub(super) fn list(
         }
         let name = keys::room_name(&key).ok_or(Refusal::StateDamaged)?;
         let room: Room = record(&value)?;
-        if is_direct(&name) {
-            seen = Some(name);
-            continue;
-        }
-        // A private room is listed only for its members and its owner.
-        let is_listed = match (room.access, &as_key) {
-            (Access::Public, _) => true,
-            (Access::InviteOnly, Some(key)) => room.owner == *key || state.member(&name, key)?.is_some(),
-            (Access::InviteOnly, None) => false,
-        };
-        if is_listed {
+        if is_listed(&name, &room, as_key.as_ref(), state)? {
             rooms.push(view(name.clone(), room, state)?);
         }
         seen = Some(name);
     }
     Ok(ChatAnswer::Rooms { rooms, next: seen.filter(|_| !is_last) })
+}
+
+/// Reads the next rooms' records, and returns true with them if no room follows.
+fn read_after(after: Option<&str>, state: Records<'_>) -> (Vec<Row>, bool) {
+    let wanted = keys::after_room(after)..keys::end_of_rooms();
+    let mut pairs = state.0.range(&wanted.start, &wanted.end, ROOMS_PER_READ);
+    pairs.extend(state.unwritten_rows().into_iter().filter(|(key, _)| wanted.contains(key)));
+    let is_last = pairs.len() < ROOMS_PER_READ;
+    (pairs, is_last)
+}
+
+/// A private room is listed only for its members and its owner, and a direct message for nobody.
+fn is_listed(
+    name: &str,
+    room: &Room,
+    reader: Option<&PublicKey>,
+    state: Records<'_>,
+) -> std::result::Result<bool, Refusal> {
+    Ok(match (room.access, reader) {
+        _ if is_direct(name) => false,
+        (Access::Public, _) => true,
+        (Access::InviteOnly, Some(key)) => room.owner == *key || state.member(name, key)?.is_some(),
+        (Access::InviteOnly, None) => false,
+    })
 }
 
 pub(super) fn get_one(name: String, state: Records<'_>) -> Result {

@@ -7,7 +7,7 @@ use crate::keys;
 use outvote_types::{PublicKey, WallTime, encode};
 
 /// A key-value pair of the state.
-type Row = (Vec<u8>, Vec<u8>);
+pub(crate) type Row = (Vec<u8>, Vec<u8>);
 
 /// G6: returns the state rows of an empty lobby.
 pub(crate) fn lobby_rows(owner: Option<PublicKey>, created: WallTime) -> Vec<Row> {

@@ -2,7 +2,7 @@
 //! and a short time.
 
 use super::town::{Town, committee, person, refused, text};
-use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, ReadMark};
+use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, ReadMark};
 use outvote_ledger::Members;
 use outvote_types::{Blob, BoundedVec, Committee, PublicKey, Sequence, Signature, WallTime};
 
@@ -127,4 +127,43 @@ fn a_signed_query_expires_by_chat_time_and_needs_no_exact_clock() {
         refused(town.ask(&ChatQuestion::MyRooms { seen: BoundedVec::default(), limit: 0 })),
         "signature-missing"
     );
+}
+
+// G12
+#[test]
+fn the_room_list_is_the_same_with_and_without_thousands_of_private_rooms() {
+    let ada = person(1);
+    let eve = person(3);
+    let mut town = Town::new();
+    for room in ["a", "m", "n", "x"] {
+        town.create(&ada, room, Access::Public).unwrap();
+    }
+    let pages = |town: &Town| {
+        let cursors = [None, Some("a"), Some("b 0500"), Some("m"), Some("x"), Some("y 0200")];
+        let queries = cursors.into_iter().flat_map(|after| {
+            [0, 1, 2].map(|limit| ChatQuestion::Rooms { as_key: None, after: after.map(Into::into), limit })
+        });
+        queries.map(|query| town.ask_as(&eve, &query).unwrap()).collect::<Vec<_>>()
+    };
+    let before = pages(&town);
+    let mut owner = person(1);
+    for number in 0..2_200_u32 {
+        if number % 50 == 0 {
+            owner = person(u8::try_from(100 + number / 50).unwrap());
+            town.register(&owner, &format!("owner {number}")).unwrap();
+        }
+        let name = format!("{} {:04}", if number % 2 == 0 { "b" } else { "y" }, number / 2);
+        town.create(&owner, &name, Access::InviteOnly).unwrap();
+    }
+    // Registering has added entries to the lobby.
+    let names = |pages: Vec<ChatAnswer>| -> Vec<(Vec<String>, Option<String>)> {
+        let of_page = |page| match page {
+            ChatAnswer::Rooms { rooms, next } => (rooms.into_iter().map(|room| room.room).collect(), next),
+            other => panic!("rooms are expected: {other:?}"),
+        };
+        pages.into_iter().map(of_page).collect()
+    };
+    let after = names(pages(&town));
+    assert_eq!(after[2], (vec!["a".into(), "lobby".into()], Some("lobby".into())));
+    assert_eq!(after, names(before));
 }

@@ -86,10 +86,6 @@ fn is_allowed(room: usize, caller: Caller, query: &ChatQuestion, [with, without]
         }
         // G9: an owner who has left still owns the room, and sees it in the list.
         (ChatQuestion::Rooms { .. }, ..) if is_owner => true,
-        // A full page says whether any room follows it, even if only a private room does.
-        (_, Ok(ChatAnswer::Rooms { rooms, next }), Ok(ChatAnswer::Rooms { rooms: expected, next: None })) => {
-            rooms == expected && next.as_ref() == rooms.last().map(|last| &last.room)
-        }
         _ => false,
     }
 }
