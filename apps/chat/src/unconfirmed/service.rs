@@ -19,8 +19,12 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 /// The pause before another connection to a peer, and before another round of submissions.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// How often a peer gets all requests again. It may have refused some while it was catching up.
-const RESEND_EVERY: Duration = Duration::from_secs(60);
+/// The first pause before a peer gets all requests again. It may have refused some while it was
+/// catching up. The pause doubles for as long as the store does not change.
+const RESEND_PAUSE_MIN: Duration = Duration::from_secs(60);
+const RESEND_PAUSE_MAX: Duration = Duration::from_secs(3_600);
+/// How often to check whether the quorum is back, which causes no traffic.
+const QUORUM_POLL: Duration = Duration::from_millis(250);
 /// How often a forwarded request is tried again while this replica replays its log.
 const UNAVAILABLE_RETRIES: usize = 5;
 /// B3: the pause between two searches for executed requests.
@@ -50,8 +54,10 @@ pub(crate) struct StoredMessage {
 
 /// One replica's unconfirmed requests.
 pub(crate) struct Unconfirmed {
-    /// A gateway of its own, whose sessions the browsers' requests cannot open or close.
+    /// Checks signatures, and never connects.
     gateway: Gateway,
+    /// The timeout of the gateways that submit.
+    timeout: Option<Duration>,
     store: Arc<Mutex<Store>>,
     /// The number of stored requests, which is sent again after every change.
     count: watch::Sender<usize>,
@@ -67,6 +73,7 @@ impl Unconfirmed {
         );
         let service = Arc::new(Self {
             gateway: Gateway::new(handle, timeout),
+            timeout,
             count: watch::Sender::new(store.count()),
             store: Arc::new(Mutex::new(store)),
             hints: broadcast::Sender::new(HINTS_MAX),
@@ -213,18 +220,25 @@ impl Unconfirmed {
     }
 
     async fn forward_to(&self, peer: ReplicaId) {
+        let mut pause = RESEND_PAUSE_MIN;
         loop {
             self.until_any_is_stored().await;
-            if self.run_connection(peer).await.is_none() {
+            if let Some(passed) = self.run_connection(peer, pause).await {
+                pause = passed.saturating_mul(2).min(RESEND_PAUSE_MAX);
+            } else {
+                pause = RESEND_PAUSE_MIN;
                 sleep(RETRY_PAUSE).await;
             }
         }
     }
 
-    /// Sends all stored requests, and then each new one. Returns `None` if the connection fails.
-    async fn run_connection(&self, peer: ReplicaId) -> Option<()> {
+    /// Sends all stored requests, and then each new one, until `pause` has passed. A change of the
+    /// store shortens the pause. Returns the pause that applied, or `None` if the connection fails.
+    async fn run_connection(&self, peer: ReplicaId, mut pause: Duration) -> Option<Duration> {
         let mut connection = self.handle().forward_to(peer).await?;
-        let (mut changes, mut order, end) = (self.count.subscribe(), 0, Instant::now() + RESEND_EVERY);
+        let mut changes = self.count.subscribe();
+        let mut order = 0;
+        let mut end = Instant::now() + pause;
         loop {
             let records = self.store.lock().await.since(order);
             for record in records {
@@ -234,8 +248,10 @@ impl Unconfirmed {
             tokio::select! {
                 changed = changes.changed() => changed.ok()?,
                 () = connection.closed() => return None,
-                () = sleep_until(end) => return Some(()),
+                () = sleep_until(end) => return Some(pause),
             }
+            pause = RESEND_PAUSE_MIN;
+            end = end.min(Instant::now() + pause);
         }
     }
 
@@ -246,9 +262,11 @@ impl Unconfirmed {
             self.prune().await;
             let records = self.store.lock().await.since(0);
             let mut stuck = BTreeSet::new();
+            // The browsers' requests cannot open or close this gateway's sessions.
+            let mut gateway = None;
             for record in records {
                 let (session, _) = record.name();
-                if !stuck.contains(&session) && !self.execute(&record).await {
+                if !stuck.contains(&session) && !self.execute(&record, &mut gateway).await {
                     stuck.insert(session);
                 }
             }
@@ -258,13 +276,20 @@ impl Unconfirmed {
 
     /// Submits a request until it is executed. Returns false if it fails although the cluster
     /// works. Giving up any earlier would put several devices' requests into the leader's pool.
-    async fn execute(&self, record: &Record) -> bool {
+    async fn execute(&self, record: &Record, gateway: &mut Option<Gateway>) -> bool {
         let (session, nonce) = record.name();
         let mut lacked_quorum_at = Instant::now();
         while self.store.lock().await.has(&record.request) {
-            let had_quorum = self.reaches_quorum();
+            if !self.reaches_quorum() && self.handle().place().is_some() {
+                // The gateway's client would dial the offline replicas all night.
+                *gateway = None;
+                sleep(QUORUM_POLL).await;
+                lacked_quorum_at = Instant::now();
+                continue;
+            }
+            let gateway = gateway.get_or_insert_with(|| Gateway::new(self.handle(), self.timeout));
             let block = *self.handle().last_executed().borrow();
-            let finished = self.gateway.submit(record.request.clone()).await;
+            let finished = gateway.submit(record.request.clone()).await;
             if finished.is_ok_and(|(_, finished)| !matches!(finished.outcome, Outcome::Pending)) {
                 // A replica that has left the committee executes no more blocks.
                 if self.handle().place().is_none() {
@@ -275,7 +300,7 @@ impl Unconfirmed {
             if self.handle().next_nonce(session).await.is_some_and(|next| next > nonce) {
                 return true;
             }
-            if !had_quorum || !self.reaches_quorum() {
+            if !self.reaches_quorum() {
                 lacked_quorum_at = Instant::now();
             } else if *self.handle().last_executed().borrow() > block || lacked_quorum_at.elapsed() > PATIENCE
             {
