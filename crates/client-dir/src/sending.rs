@@ -113,6 +113,12 @@ impl Sender {
         Ok(client)
     }
 
+    /// Returns the outbox, for requests that are handed over while there is no quorum.
+    #[doc(hidden)]
+    pub const fn outbox(&self) -> &Outbox {
+        &self.outbox
+    }
+
     /// Returns the operations that have no outcome yet.
     pub fn waiting(&self) -> Result<Vec<Vec<u8>>, Error> {
         Ok(self.outbox.waiting()?)

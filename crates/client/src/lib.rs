@@ -14,6 +14,7 @@ mod command;
 mod directory;
 mod latest_committee;
 mod link;
+mod route_messages;
 mod send_queue;
 mod waiting_submissions;
 
@@ -56,6 +57,8 @@ pub use outvote_session::{
     SessionKey, SignedResponse, SignedResponseError, SignedStatement, SubmitError,
 };
 pub use relay::{Relay, RelayError};
+#[doc(hidden)]
+pub use route_messages::send_route_messages;
 pub use submission::{Submission, SubmitResult};
 pub use watch::{Watch, WatchError};
 

@@ -196,6 +196,11 @@ pub enum ToReplica {
     /// and authenticates. It is not ordered, and there is no response. A replica that predates this
     /// message closes the connection, and is not otherwise affected.
     Forwarded(Blob<MAX_FORWARDED_BYTES>),
+    /// A client's message to the application's routes on this replica, which the application
+    /// decodes and authenticates. It is not ordered. The response is a [`ToClient::Report`] with
+    /// the ID 0. A replica that predates this message, or whose application takes none, closes the
+    /// connection.
+    RouteMessage(Blob<MAX_FORWARDED_BYTES>),
 }
 
 impl ToReplica {

@@ -203,6 +203,7 @@ impl World {
             | ToReplica::Gossip(_)
             | ToReplica::Seen(_)
             | ToReplica::Forwarded(_)
+            | ToReplica::RouteMessage(_)
             | ToReplica::Introduce { .. }
             | ToReplica::WatchQuery { .. }
             | ToReplica::UnwatchQuery { .. }

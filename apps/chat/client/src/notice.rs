@@ -90,7 +90,14 @@ pub enum Notice {
     /// This device's key has signed a change of the user's devices or recovery codes, and the
     /// directory has no record of that. It was restored from a backup, or a copy of it is in use.
     UnknownDeviceList,
-    /// Too few replicas respond to commit anything. If they are lost for good, a person must get a
+    /// Too few replicas are running to confirm a message, but some have stored it. They show it to
+    /// the room's members, and submit it by themselves once the quorum is back.
+    #[non_exhaustive]
+    HandedOver {
+        /// The number of replicas that report having stored the message.
+        replicas: usize,
+    },
+    /// Too few replicas respond to commit anything. If they never return, a person must get a
     /// link to the successor for [`accept_successor`](crate::ChatClient::accept_successor).
     #[non_exhaustive]
     NoQuorum {
@@ -152,15 +159,12 @@ impl Display for Notice {
             Self::Locked { user } => {
                 write!(f, "another process is using the identity `{}`: waiting for it", escape_name(user))
             }
-            Self::NoQuorum { has_successor } => write!(
+            Self::NoQuorum { has_successor } => describe_outage(f, *has_successor),
+            Self::HandedOver { replicas } => write!(
                 f,
-                "Too few of the chat's machines respond. {}. Ask their owners, and accept the successor with a \
-                 new invitation link from them",
-                if *has_successor {
-                    "A server at one of their addresses says that it runs a successor, which continues the chat"
-                } else {
-                    "If they are lost for good, the chat may continue in a successor"
-                }
+                "too few machines are running to confirm the message, but it is stored on {replicas} of them. The \
+                 room's members can read it now, and it is confirmed when the others are back, even if this \
+                 program is closed"
             ),
             Self::Retrying { reason } => write!(f, "{reason}; trying again"),
             Self::QueuedMessageDropped { reason } => write!(f, "a queued message was not sent: {reason}"),
@@ -175,4 +179,19 @@ impl Display for Notice {
             ),
         }
     }
+}
+
+fn describe_outage(f: &mut fmt::Formatter<'_>, has_successor: bool) -> fmt::Result {
+    let cause = if has_successor {
+        "A server at one of their addresses says that it runs a successor, which continues the chat. Ask their \
+         owners whether that is true"
+    } else {
+        "They may only be asleep. If this lasts for days, ask their owners whether the chat has moved to a \
+         successor"
+    };
+    write!(
+        f,
+        "Too few of the chat's machines respond, so nothing is confirmed until more of them are running. {cause}. \
+         If so, accept the successor with a new invitation link from them"
+    )
 }

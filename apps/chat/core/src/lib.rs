@@ -61,6 +61,8 @@ pub use rules::{capacity_statement, owner_link_operation, owner_link_statement};
 
 // These are public only for the HTTP routes and the push sender, and have no stable interface.
 #[doc(hidden)]
+pub use formats::unconfirmed::StoreMessage;
+#[doc(hidden)]
 pub use formats::{is_withdrawable, is_withdrawal, withdrawal_index};
 #[doc(hidden)]
 pub use {chat::is_personal, formats::VERIFIER, queries::subscriptions, queries::writers, rules::ChatSwitch};

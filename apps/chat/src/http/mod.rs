@@ -19,6 +19,7 @@ mod demo_reset;
 mod receipts;
 mod requests;
 mod seen;
+mod store_messages;
 mod traitor;
 mod unconfirmed;
 
@@ -79,6 +80,7 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
     let (answers, statements) = (Answers::new(handle, &gateway), Statements::new(handle, &gateway));
     let waiting = Unconfirmed::start(handle, timeout);
     let live = live::Live::start(&feed, &gateway, &statements, waiting.hints());
+    store_messages::start(&waiting);
     upgrade::start(handle);
     capacity::start(handle);
     let signed = AppRoutes::new()

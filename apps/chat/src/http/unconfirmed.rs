@@ -52,9 +52,14 @@ async fn show(
     State(Service { unconfirmed, .. }): State<Service>,
     QueryString(query): QueryString<RoomsQuery>,
 ) -> Result<axum::Json<Value>, ApiError> {
-    let (_, rooms) = reader_of(unconfirmed.handle(), bytes(&query.question)?).await?;
-    let requests: Vec<String> = unconfirmed.shown_in(rooms).await.into_iter().map(hex::encode).collect();
+    let requests = requests_for(&unconfirmed, bytes(&query.question)?).await?;
     Ok(axum::Json(json!({"requests": requests})))
+}
+
+/// U11: returns the requests that the signer of a query for their rooms may see, in hexadecimal.
+pub(super) async fn requests_for(unconfirmed: &Unconfirmed, query: Vec<u8>) -> Result<Vec<String>, ApiError> {
+    let (_, rooms) = reader_of(unconfirmed.handle(), query).await?;
+    Ok(unconfirmed.shown_in(rooms).await.into_iter().map(hex::encode).collect())
 }
 
 /// `POST /api/v1/unconfirmed`

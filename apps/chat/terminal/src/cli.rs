@@ -13,6 +13,11 @@ use outvote_operator::common::home_dir::HomeDir;
 use outvote_operator::common::output::Output;
 use outvote_operator::overlay::RelayOptions;
 use std::path::PathBuf;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// How long a command spends on the messages that earlier commands have left.
+const EARLIER_MESSAGES_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Reads and writes the group chat from the command line.
 #[derive(Debug, Args)]
@@ -59,7 +64,14 @@ impl Chat {
         let done = match command {
             Command::History(command) => runtime.block_on(command.run(&context, output)),
             Command::Tail(command) => {
-                let done = runtime.block_on(warn_during(&context, command.run(&context, output)));
+                let following = async {
+                    let mut following = std::pin::pin!(command.run(&context, output));
+                    tokio::select! {
+                        done = &mut following => done,
+                        () = send_earlier_messages(&context) => following.await,
+                    }
+                };
+                let done = runtime.block_on(warn_during(&context, following));
                 return done.map_err(|failure| runtime.block_on(context.explain_failure(failure)));
             }
             Command::Import(command) => return command.run(context, output),
@@ -69,10 +81,17 @@ impl Chat {
         };
         let done = runtime.block_on(warn_after(&context, done));
         if done.is_ok() && context.is_connected() {
+            runtime.block_on(send_earlier_messages(&context));
             runtime.block_on(context.maintain_keys());
         }
         done.map_err(|failure| runtime.block_on(context.explain_failure(failure)))
     }
+}
+
+/// Keeps the promise that a saved message is sent with the user's next command.
+async fn send_earlier_messages(context: &CommandContext) {
+    // After an error the messages stay saved, and `outvote chat send` reports the reason.
+    let _ = timeout(EARLIER_MESSAGES_TIMEOUT, Box::pin(context.send_or_hand_over_queued())).await;
 }
 
 /// Fetches the committee file of the link's chat into the directory, or updates the one there.

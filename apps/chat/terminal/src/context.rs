@@ -6,7 +6,7 @@ use crate::pending::{describe_outbox_outcome, describe_queue_outcome};
 use clap::Args;
 use indicatif::ProgressFinish;
 use outvote::{Committee, KeyPair, NodeDir, Outcome};
-use outvote_chat::{ChatAnswer, ChatOperation};
+use outvote_chat::{ChatAnswer, ChatOperation, EntryView};
 use outvote_chat_client::rooms::{Progress, RoomNames};
 use outvote_chat_client::session::{ChatSession, Frontend};
 use outvote_chat_client::{Error, Notice};
@@ -16,10 +16,16 @@ use outvote_operator::common::output::note;
 use outvote_operator::common::progress::bar;
 use outvote_operator::common::sending::with_timeout;
 use outvote_operator::common::web_address;
+use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+/// How often the messages that wait for the quorum are polled.
+const UNCONFIRMED_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A callback for the outcome of an earlier pending request. It receives whether the request was
 /// rejected, and a description.
@@ -110,6 +116,11 @@ impl CommandContext {
     /// follow a successor.
     pub(crate) async fn explain_failure(&self, failure: CommandError) -> CommandError {
         let failure = failure.with_room_names(&self.room_names());
+        if failure.is_pending() && self.frontend.has_handed_over.load(Ordering::Relaxed) {
+            return failure.with_message(
+                "the message is delivered, but not confirmed yet. Do not send it again".into(),
+            );
+        }
         if failure.is_outage
             && let Some(notice) = self.check_quorum().await
         {
@@ -117,6 +128,17 @@ impl CommandContext {
             return failure.with_message(message);
         }
         failure
+    }
+
+    /// Returns the messages that wait for the quorum after a pause, for a command that polls them.
+    pub(crate) async fn next_unconfirmed(&self, room: Option<&str>) -> BTreeMap<String, Vec<EntryView>> {
+        loop {
+            tokio::time::sleep(UNCONFIRMED_POLL_INTERVAL).await;
+            // Polling the room itself reports a lost connection.
+            if let Ok(rooms) = self.unconfirmed_entries(room).await {
+                return rooms;
+            }
+        }
     }
 
     /// Submits one operation, and returns the command's output with `text` as its text.
@@ -136,6 +158,8 @@ impl CommandContext {
 #[derive(Default)]
 struct TerminalFrontend {
     listener: OnceLock<Listener>,
+    /// True once replicas without a quorum have stored this command's message.
+    has_handed_over: AtomicBool,
 }
 
 impl TerminalFrontend {
@@ -151,6 +175,10 @@ impl Frontend for TerminalFrontend {
     fn notice(&self, notice: &Notice) {
         match notice {
             Notice::RoomTampering { .. } => note(&format!("{notice}. {REPLACE_ROOM_HINT}")),
+            Notice::HandedOver { .. } => {
+                self.has_handed_over.store(true, Ordering::Relaxed);
+                self.report(false, notice.to_string());
+            }
             Notice::NoQuorum { .. } => note(&format!("{notice}. {SUCCESSOR_HINT}")),
             Notice::UnknownDeviceKey | Notice::UnknownKeyChange | Notice::UnknownDeviceList => {
                 note(&format!("{notice} with `outvote chat devices remove`"))

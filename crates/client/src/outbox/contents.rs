@@ -23,6 +23,9 @@ pub(crate) struct WaitingRequest {
     pub(crate) author: Vec<u8>,
     #[serde(with = "hexadecimal")]
     pub(crate) operation: Vec<u8>,
+    /// Whether replicas store the request outside the log. It then never expires.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_handed_over: bool,
 }
 
 /// A session's next nonce, as reported by the replicas.
@@ -209,6 +212,7 @@ mod tests {
             since_s: NOW_S,
             author: Vec::new(),
             operation: vec![1],
+            is_handed_over: false,
         });
         contents.number(standing);
         contents.find(id).unwrap().nonce

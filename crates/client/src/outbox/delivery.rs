@@ -1,15 +1,15 @@
 //! Sends an outbox's stored requests and waits for their outcomes.
 
 use super::contents::{NonceStatus, WaitingRequest};
+use super::signing::Form;
 use super::{Outbox, OutboxError, OutboxEvent, SALTED, StoredRequest, now_s};
 use crate::client::Client;
 use crate::command::Work;
 use crate::error::ClientError;
 use crate::submission::{Submission, SubmitResult};
-use outvote_crypto::{KeyPair, Sign, sign_author, sign_author_salted, sign_request};
 use outvote_session::{Outcome, Rejected, SubmitError};
-use outvote_types::{Blob, BoundedVec, Domain, Nonce, Operation, Request, RequestBody};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use outvote_types::{Nonce, Request};
+use std::time::{Duration, SystemTime};
 use tokio::time::{sleep, timeout};
 
 /// The timeout for looking up the outcome of a request whose nonce is already used. Too few
@@ -108,55 +108,19 @@ impl<'a> Delivery<'a> {
 
     /// Sends a request, or its substitute if the request has expired.
     fn start(&self, request: &WaitingRequest) -> (Version, Submission) {
-        let expiry = self
-            .outbox
-            .expiry
-            .and_then(|(lifetime, substitute)| Some((lifetime, substitute(&request.operation)?)));
-        let Some((lifetime, operation)) = expiry else {
-            return (Version::NonExpiring, self.client.start_signed(self.sign(request)));
-        };
-        let now = SystemTime::now();
-        // If the clock was set back, the request's age is unknown, so treat the request as expired.
-        let since =
-            UNIX_EPOCH.checked_add(Duration::from_secs(request.since_s)).filter(|since| *since <= now);
-        if since.is_some_and(|since| now.duration_since(since).is_ok_and(|age| age < lifetime)) {
-            return (
-                Version::Fresh,
-                self.replace(request, since.and_then(|since| since.checked_add(lifetime))),
-            );
+        match self.outbox.form_of(request) {
+            Form::Lasting => (Version::NonExpiring, self.client.start_signed(self.sign(request))),
+            Form::Fresh { until } => (Version::Fresh, self.replace(request, until)),
+            Form::Expired { substitute } => (Version::Substitute, self.replace(&substitute, None)),
         }
-        (
-            Version::Substitute,
-            self.replace(&WaitingRequest { operation, author: Vec::new(), ..*request }, None),
-        )
     }
 
     fn replace(&self, request: &WaitingRequest, until: Option<SystemTime>) -> Submission {
         self.client.begin(Work::Replacing(Box::new(self.sign(request)), until))
     }
 
-    /// Signs a stored request. Signing is deterministic, so every retry sends the same bytes.
     fn sign(&self, request: &WaitingRequest) -> Request {
-        let (signer, domain) =
-            (&self.outbox.signer, Domain::clients(&self.client.committee().committee.cluster_id()));
-        let (session, nonce) = (signer.public_key(), Nonce(request.nonce.unwrap_or_default()));
-        // The default is never used, because `Outbox::add` refuses operations that are too long.
-        let payload = Blob::new(request.operation.clone()).unwrap_or_default();
-        let mut operation = Operation { author: None, query: false, payload };
-        let author = request.author.as_slice().try_into().ok().map(KeyPair::from_seed);
-        let signed = if request.id & SALTED == 0 {
-            author.map(|author| sign_author(&author, &domain, &session, nonce, 0, &operation))
-        } else {
-            // R13: an outbox with another file may hold the same operation under the same nonce.
-            let author: &dyn Sign = match &author {
-                Some(author) => author,
-                None => &**signer,
-            };
-            sign_author_salted(author, &domain, (&session, nonce, 0), &operation, &request.id.to_le_bytes())
-        };
-        operation.author = signed.map(Box::new);
-        let body = RequestBody { session, nonce, operations: BoundedVec::truncated(vec![operation]) };
-        sign_request(&**signer, &domain, body)
+        self.outbox.sign(&self.client.committee().committee.cluster_id(), request)
     }
 
     /// Waits for a request's outcome and removes the request from the outbox.

@@ -1,11 +1,14 @@
 //! A persistent queue of requests that survives a client crash.
 //!
 //! `contents` assigns nonces to requests, `file` stores them on disk, and `delivery` sends them.
+//! `signing` builds the signed requests, which `hand_over` returns for replicas without a quorum.
 
 mod contents;
 mod delivery;
 mod error;
 mod file;
+mod hand_over;
+mod signing;
 
 pub use error::OutboxError;
 
@@ -247,6 +250,7 @@ impl Outbox {
                 if let Some(operation) = replace(&request.operation) {
                     // R13: only a salted request is expected to differ from its form before a move.
                     (request.id, request.operation) = (request.id | SALTED, operation);
+                    request.is_handed_over = false;
                 }
             }
         })
@@ -264,7 +268,14 @@ impl Outbox {
             // The ID is random, because another process may hold a request that it could not write
             // to the file. It has 53 bits so that it fits in a JSON number.
             let id = getrandom::u64().map_or(contents.entries, |random| SALTED | random >> 12);
-            contents.waiting.push(WaitingRequest { id, nonce: None, since_s: now_s(), author, operation });
+            contents.waiting.push(WaitingRequest {
+                id,
+                nonce: None,
+                since_s: now_s(),
+                author,
+                operation,
+                is_handed_over: false,
+            });
             if let Some(nonce_status) = self.nonce_status.get() {
                 contents.number(nonce_status);
             }

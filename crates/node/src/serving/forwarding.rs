@@ -1,4 +1,5 @@
-//! Lets the application's routes on different replicas exchange messages outside consensus.
+//! Lets the application's routes on different replicas exchange messages outside consensus, and
+//! respond to clients that have no HTTP.
 //!
 //! The messages travel over client connections of their own, because an older replica closes the
 //! connection on which it receives one. The application must authenticate and repeat them.
@@ -8,7 +9,7 @@ use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client};
 use outvote_types::client::MAX_FORWARDED_BYTES;
 use outvote_types::{Blob, ReplicaId, ToReplica, encode};
 use std::sync::OnceLock;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 
 /// B1: the number of messages that wait for the application. At this limit, reading from the
 /// connections that send them pauses.
@@ -16,17 +17,33 @@ const INCOMING_MAX: usize = 32;
 /// The maximum size of a frame from a peer, which sends only short greetings and leader hints.
 const FRAME_BYTES_MAX: usize = 64 << 10;
 
-/// The channel to the application, once it has asked for forwarded messages.
+/// A client's message, and the channel for the application's response in JSON.
+type RouteMessage = (Vec<u8>, oneshot::Sender<Vec<u8>>);
+
+/// The channels to the application, once it has asked for these messages.
 #[derive(Debug, Default)]
-pub(crate) struct ForwardedMessages(OnceLock<mpsc::Sender<Vec<u8>>>);
+pub(crate) struct ForwardedMessages {
+    from_replicas: OnceLock<mpsc::Sender<Vec<u8>>>,
+    from_clients: OnceLock<mpsc::Sender<RouteMessage>>,
+}
 
 impl ForwardedMessages {
     /// Passes a message to the application, or drops it if the application takes none.
     pub(crate) async fn receive(&self, message: Blob<MAX_FORWARDED_BYTES>) {
-        if let Some(application) = self.0.get() {
+        if let Some(application) = self.from_replicas.get() {
             // Sending fails only if the node is stopping.
             let _ = application.send(message.into_inner()).await;
         }
+    }
+
+    /// Returns the application's response to a client's message, if it gives one that fits.
+    pub(crate) async fn respond_to<const MAX: usize>(
+        &self,
+        message: Blob<MAX_FORWARDED_BYTES>,
+    ) -> Option<Blob<MAX>> {
+        let (responder, response) = oneshot::channel();
+        self.from_clients.get()?.send((message.into_inner(), responder)).await.ok()?;
+        Blob::new(response.await.ok()?)
     }
 }
 
@@ -84,7 +101,16 @@ impl NodeHandle {
     #[must_use]
     pub fn receive_forwarded(&self) -> mpsc::Receiver<Vec<u8>> {
         let (sender, receiver) = mpsc::channel(INCOMING_MAX);
-        self.state.forwarded.0.get_or_init(|| sender);
+        self.state.forwarded.from_replicas.get_or_init(|| sender);
+        receiver
+    }
+
+    /// Like `receive_forwarded`, for clients' messages, each of which expects a response.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn receive_route_messages(&self) -> mpsc::Receiver<RouteMessage> {
+        let (sender, receiver) = mpsc::channel(INCOMING_MAX);
+        self.state.forwarded.from_clients.get_or_init(|| sender);
         receiver
     }
 

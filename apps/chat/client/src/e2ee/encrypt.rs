@@ -28,8 +28,11 @@ pub struct KeyState {
     /// The key rotations that this device has verified.
     pub checked: KeyHistory,
     /// The room key to encrypt with, or `None` if the key must be rotated first.
-    key: Option<RoomKey>,
-    queried_at: DualInstant,
+    pub(super) key: Option<RoomKey>,
+    /// The room key if nothing but its age speaks against it. Without a quorum it cannot be
+    /// rotated.
+    pub(super) key_of_any_age: Option<RoomKey>,
+    pub(super) queried_at: DualInstant,
     pub(crate) sequence: Sequence,
 }
 
@@ -53,11 +56,14 @@ impl Device {
             sealed::KeyStatus::More => return Err(stale_response()),
         };
         // H40: a key that a removed member has is never used, and `rotate` explains why.
-        let key = key.filter(|_| {
-            !self.keyring.may_have_exposed_key(room)
-                && self.keyring.check_removals(room, &checked, None).is_ok()
-        });
-        Ok(Some(KeyState { seal, checked, key, queried_at, sequence }))
+        let is_private = !self.keyring.may_have_exposed_key(room)
+            && self.keyring.check_removals(room, &checked, None).is_ok();
+        let key = key.filter(|_| is_private);
+        let key_of_any_age = match checked.key_status(&seal, WallTime(0), &self.chains()) {
+            Ok(sealed::KeyStatus::Write(id)) if is_private => self.keyring.room(room, |data| data.key(&id)),
+            _ => None,
+        };
+        Ok(Some(KeyState { seal, checked, key, key_of_any_age, queried_at, sequence }))
     }
 
     /// Like `key_state`, but for writing. It creates the first key of a room that must be encrypted

@@ -22,6 +22,7 @@ mod pins;
 mod room_names;
 mod rotations;
 mod signed_lists;
+mod unconfirmed;
 mod verified_names;
 
 pub use crate::store::Keyring;

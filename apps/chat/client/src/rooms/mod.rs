@@ -15,6 +15,7 @@ mod pages;
 mod read;
 mod resolve;
 mod successor;
+mod unconfirmed;
 mod unread;
 mod upload;
 

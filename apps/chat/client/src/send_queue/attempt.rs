@@ -117,7 +117,11 @@ impl Device {
     }
 
     /// Resolves a room name that was typed while the replicas were unreachable.
-    async fn resolve(&self, operation: &mut ChatOperation, is_unresolved: bool) -> Result<(), Error> {
+    pub(super) async fn resolve(
+        &self,
+        operation: &mut ChatOperation,
+        is_unresolved: bool,
+    ) -> Result<(), Error> {
         let Some(room) = room_mut(operation) else { return Ok(()) };
         if let Some(found) = self.confirm_room(room, is_unresolved).await? {
             *room = found;

@@ -1,6 +1,7 @@
 //! Sends each room's operations in the order in which they were issued, exactly once, and encrypted
 //! if the room is.
 
+use super::hand_over::text_of;
 use super::order::Scope;
 use super::retry::{Persistence, RETRY_DELAY, is_temporary, retry};
 use crate::e2ee::Device;
@@ -39,6 +40,7 @@ fn needs_no_queue(operation: &ChatOperation, keyring: &Keyring) -> bool {
 /// Waits until everything now in the outbox has an outcome, so that any pending removal of a member
 /// has taken effect.
 async fn flush(session: &ChatSession) -> Result<(), Error> {
+    Box::pin(session.wait_for_stores()).await?;
     let sender = session.sender()?;
     let before = sender.waiting()?;
     // Poll, because `Sender::flush` skips requests that other tasks are handling.
@@ -65,7 +67,15 @@ impl ChatSession {
     /// Like [`ChatSession::send_without_deadline`], but also fails as pending at the frontend's
     /// deadline.
     pub async fn send(&self, operation: &ChatOperation) -> Result<Sent, Error> {
+        // The deadline's first note says that the operation is saved, so this must not delay that.
+        self.sender()?;
+        self.must_wait(operation).await;
         self.with_deadline(Box::pin(self.send_without_deadline(operation))).await
+    }
+
+    /// Returns true for a text that cannot be confirmed now, but may be handed over.
+    async fn must_wait(&self, operation: &ChatOperation) -> bool {
+        text_of(operation).is_some() && self.roll_call().await.lacks_quorum()
     }
 
     /// Saves an operation to disk, and sends it after its room's queued ones. It is encrypted if
@@ -78,6 +88,7 @@ impl ChatSession {
         let (queue, keyring) = (self.queue()?, self.keyring()?);
         if queue.numbers().is_empty()
             && keyring.as_ref().is_none_or(|keyring| needs_no_queue(operation, keyring))
+            && !self.must_wait(operation).await
         {
             let sent = self.submit(None, operation).await?;
             if let (ChatOperation::CreateRoom { room, access: Access::Public }, Some(keyring)) =
@@ -128,6 +139,22 @@ impl ChatSession {
         self.send_queued_for(None).await
     }
 
+    /// Sends the operations that earlier processes have left, if there are any. Without a quorum,
+    /// it hands the texts among them to the replicas that still run, and does not wait for an
+    /// outcome.
+    pub async fn send_or_hand_over_queued(&self) -> Result<(), Error> {
+        let queue = self.queue()?;
+        if queue.numbers().is_empty() && self.sender()?.waiting()?.is_empty() {
+            return Ok(());
+        }
+        let roll_call = self.roll_call().await;
+        if roll_call.has_quorum() {
+            self.send_queued().await
+        } else {
+            self.hand_over_queue(&roll_call, &queue, None).await.map(drop)
+        }
+    }
+
     /// Like [`ChatSession::send_queued`], but waits only for the operations of `room` if given.
     pub(crate) async fn send_queued_for(&self, room: Option<&str>) -> Result<(), Error> {
         let scope = room.map(|room| Scope::Room(room.into(), None));
@@ -143,6 +170,7 @@ impl ChatSession {
 
     async fn send_in_turn(&self, queue: &QueueDir, queued: QueuedOperation) -> Result<Sent, Error> {
         let scope = Scope::of(self, &queued.operation, queued.is_unresolved);
+        Box::pin(self.try_hand_over(queue, &queued)).await;
         let sent = match self.send_before(queue, queued.number(), Some(&scope)).await {
             Ok(()) => retry(self, Persistence::UntilCommitted, || self.try_deliver(&queued)).await,
             Err(error) => Err(error),

@@ -5,10 +5,11 @@
 
 // `delivery` manages the queue, `attempt` makes one attempt, and `retry` repeats attempts. `import`
 // sends many messages at once through `pipeline`, and `batch` encrypts them. `import_blob` uploads
-// their large files.
+// their large files. `hand_over` leaves texts with the replicas while there is no quorum.
 mod attempt;
 mod batch;
 mod delivery;
+mod hand_over;
 mod import;
 mod import_blob;
 mod order;

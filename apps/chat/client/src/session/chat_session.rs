@@ -1,6 +1,7 @@
 //! A chat session: the user, the directory and the connections to the replicas.
 
 use super::frontend::Frontend;
+use super::quorum::RollCall;
 use super::reader::{DecryptionContext, Reader};
 use crate::error::{Error, ErrorKind, Remedy};
 use crate::store::{Keyring, RoomNames};
@@ -44,6 +45,7 @@ pub struct ChatSession {
     /// Held while the device's encryption key is renewed. Replicas reject the second of two
     /// concurrent renewals.
     pub(crate) key_renewal: tokio::sync::Mutex<()>,
+    pub(super) last_roll_call: tokio::sync::Mutex<RollCall>,
 }
 
 impl ChatSession {
@@ -62,6 +64,7 @@ impl ChatSession {
             rosters_verified: OnceCell::new(),
             unresolved_rooms: Mutex::default(),
             key_renewal: tokio::sync::Mutex::new(()),
+            last_roll_call: tokio::sync::Mutex::default(),
         }
     }
 

@@ -39,8 +39,10 @@ mod outbox;
 mod pending_after_move;
 mod preferences;
 mod queries;
+mod quorum;
 mod reader;
 mod responses;
+mod unconfirmed;
 
 pub use crate::store::{NotifyLevel, NotifyLevels};
 pub(crate) use blobs::transfer_error;
@@ -49,5 +51,7 @@ pub(crate) use chat_session::{LastReview, no_identity};
 pub(crate) use freshness::DualInstant;
 pub use frontend::Frontend;
 pub use outbox::Sent;
+pub(crate) use quorum::RollCall;
 pub use reader::Reader;
 pub use responses::{invitation_required, unexpected_response, upgrade_required};
+pub(crate) use unconfirmed::StoredMessage;

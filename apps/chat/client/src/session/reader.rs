@@ -244,9 +244,14 @@ impl Reader {
 
     /// Watches a query. The watch yields rejections once the query's signature has expired.
     pub(crate) async fn watch(&self, query: &ChatQuestion) -> Result<Watch, Error> {
+        Ok(self.client.watch(self.encode_signed(query).await?))
+    }
+
+    /// Signs and encodes a query that is not sent through [`Reader::query`].
+    pub(crate) async fn encode_signed(&self, query: &ChatQuestion) -> Result<Vec<u8>, Error> {
         // If the local clock is behind the chat's time, its signatures would count as expired.
         let queried_at = self.time().await?.max(WallTime(now_us()));
-        Ok(self.client.watch(self.signed(query, queried_at).as_ref().unwrap_or(query).encode()))
+        Ok(self.signed(query, queried_at).as_ref().unwrap_or(query).encode())
     }
 
     async fn time(&self) -> Result<WallTime, Error> {

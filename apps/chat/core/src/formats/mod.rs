@@ -10,6 +10,7 @@ mod query;
 pub(crate) mod redaction;
 mod refusal;
 mod signed_operation;
+pub(crate) mod unconfirmed;
 mod version;
 mod views;
 

@@ -1,10 +1,11 @@
 //! `outvote chat history`: prints a room's messages, one page at a time.
 
 use crate::context::CommandContext;
-use crate::display::{DisplayedMessage, Transcript};
+use crate::display::{DisplayedMessage, Transcript, items_of};
 use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::terminal::escape_lines;
+use outvote_chat::view::Item;
 use outvote_chat::{ChatAnswer, ChatQuestion};
 use outvote_chat_client::rooms::Pages;
 use outvote_chat_client::session::unexpected_response;
@@ -16,6 +17,8 @@ use std::io::{ErrorKind, Write as _, stdout};
 /// Shows the messages of a room, oldest first.
 ///
 /// At a terminal, each message is shown with the number that other commands use to refer to it.
+/// While too few replicas are running, the messages that wait for them follow, marked as not
+/// confirmed.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat history lobby --limit 20 --output json")]
 pub(crate) struct History {
@@ -51,10 +54,23 @@ impl History {
             Output::Json => ("{\"messages\":[".into(), ",", "]}\n"),
         };
         let mut separator = "";
-        while let Some(page) = pages.next().await? {
+        let mut is_last = false;
+        while !is_last {
+            let page = pages.next().await?;
+            is_last = page.is_none();
+            let items = match page {
+                Some(page) => page.items,
+                None if before.is_none() => unconfirmed_items(context, &room).await,
+                None => break,
+            };
+            if is_last && !items.is_empty() && output == Output::Json {
+                // Scripts rely on each of the `messages` being final and having a number.
+                pending.push_str("],\"unconfirmed\":[");
+                separator = "";
+            }
             let names = context.room_names();
-            page.items.iter().for_each(|item| transcript.record_author(item));
-            for item in page.items {
+            items.iter().for_each(|item| transcript.record_author(item));
+            for item in items {
                 let text = match output {
                     Output::Text => escape_lines(&transcript.format_item(&item), 0),
                     Output::Json => match DisplayedMessage::of(&room, item) {
@@ -75,6 +91,17 @@ impl History {
             }
         }
         print(&(pending + ending)).map(drop)
+    }
+}
+
+/// Returns the messages that wait for the quorum. A failure does not spoil the confirmed history.
+async fn unconfirmed_items(context: &CommandContext, room: &str) -> Vec<Item> {
+    match context.unconfirmed_entries(Some(room)).await {
+        Ok(mut rooms) => items_of(rooms.remove(room).unwrap_or_default()),
+        Err(error) => {
+            output::note(&format!("messages that are not confirmed yet could not be loaded: {error}"));
+            Vec::new()
+        }
     }
 }
 

@@ -23,7 +23,7 @@ use tokio::time::timeout;
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(3);
 /// The notes that explain what Ctrl-C did not cancel.
 const STILL_QUEUED: &str = "the replicas may already have the message, so it cannot be cancelled. If it is still \
-                            pending, your next command that writes sends it. `outvote chat delete` removes it afterwards";
+                            pending, your next command sends it. `outvote chat delete` removes it afterwards";
 const STILL_PENDING: &str =
     "the unfinished uploads are still pending, and `outvote chat send` continues them";
 

@@ -1,14 +1,15 @@
 //! `outvote chat tail`: prints a room's messages as they arrive.
 
 use crate::context::CommandContext;
-use crate::display::{DisplayedMessage, Transcript, changed_items, latest_items};
+use crate::display::{DisplayedMessage, Transcript, changed_items, items_of, latest_items};
 use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::MAX_PAGE;
-use outvote_chat::view::Item;
+use outvote_chat::view::{Item, MessageId};
 use outvote_operator::common::output;
 use outvote_operator::common::output::Output;
 use outvote_operator::process::StopSignal;
+use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::time::Duration;
 
@@ -21,7 +22,8 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Shows new messages in a room as they arrive, until you press Ctrl-C.
 ///
-/// With --output json, each message is printed as one JSON object per line.
+/// With --output json, each message is printed as one JSON object per line. Otherwise, a message
+/// that waits for more replicas is printed at once, and again with its number when it is confirmed.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat tail lobby")]
 pub(crate) struct Tail {
@@ -55,6 +57,8 @@ impl Tail {
         // missed.
         let mut stop = StopSignal::listen()?;
         let mut is_offline = false;
+        let mut waiting = Box::pin(context.next_unconfirmed(Some(&room)));
+        let mut shown_waiting = BTreeSet::new();
         loop {
             let found = tokio::select! {
                 found = reader.entries(&room, (None, Some(next.wrapping_sub(1))), MAX_PAGE) => found,
@@ -85,6 +89,16 @@ impl Tail {
             let pause = if is_offline { RETRY_DELAY } else { POLL_INTERVAL };
             tokio::select! {
                 () = tokio::time::sleep(pause) => {}
+                mut rooms = &mut waiting, if output == Output::Text => {
+                    waiting = Box::pin(context.next_unconfirmed(Some(&room)));
+                    let mut entries = rooms.remove(&room).unwrap_or_default();
+                    entries.retain(|entry| shown_waiting.insert(MessageId::of(&entry.key, &entry.content)));
+                    for item in items_of(entries) {
+                        if !show(output, &called, item, &mut transcript)? {
+                            return Ok(());
+                        }
+                    }
+                }
                 () = stop.recv() => return Ok(()),
             }
         }

@@ -38,9 +38,27 @@ impl DisplayedMessage {
     /// The message as JSON, with the title of an encrypted room in place of its id.
     pub(crate) fn to_json(&self, names: &RoomNames) -> Result<Value, CommandError> {
         let mut value = serde_json::to_value(self).map_err(CommandError::failed)?;
+        if !is_confirmed(self)
+            && let Some(fields) = value.as_object_mut()
+        {
+            fields.retain(|field, _| !["index", "sequence", "position"].contains(&field.as_str()));
+        }
         names.replace_in_json(&mut value);
         Ok(value)
     }
+}
+
+/// The remark on a message that waits for the quorum.
+pub(crate) const UNCONFIRMED: &str = "(not confirmed yet)";
+
+/// Returns false for a message that is in no block yet, and therefore has no number.
+pub(crate) const fn is_confirmed(message: &MessageItem) -> bool {
+    message.sequence > 0
+}
+
+/// Returns the items of entries that nothing else refers to, such as unconfirmed ones.
+pub(crate) fn items_of(entries: Vec<EntryView>) -> Vec<Item> {
+    changed_items(&mut Timeline::default(), entries)
 }
 
 /// Formats messages as a transcript.

@@ -1,5 +1,6 @@
 //! Formats messages as text.
 
+use super::messages::{UNCONFIRMED, is_confirmed};
 use crate::parsers::{ANNOTATION_PREFIX, agreed_heading, log_heading};
 use outvote_chat::import::{LogTime, read_stamp};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
@@ -100,7 +101,8 @@ impl Transcript {
         // Escape `: ` in names. Otherwise a name could pose as a shorter name followed by that
         // user's message.
         let author = escape_name(&message.speaker()).replace(": ", "\\u{3a} ");
-        let number = if self.is_numbered { format!("#{} ", message.index) } else { String::new() };
+        let has_number = self.is_numbered && is_confirmed(message);
+        let number = if has_number { format!("#{} ", message.index) } else { String::new() };
         let head = format!("{number}{:02}:{:02} {author}: ", time.hour, time.minute);
         let indent = head.chars().count();
         let mut text = head + &escape_lines(text, indent);
@@ -109,6 +111,13 @@ impl Transcript {
             // Put remarks on their own line. After the text, they would be imported as part of the
             // message.
             text.push_str(&format!("\n{ANNOTATION_PREFIX}{}", escape(&remarks)));
+        }
+        if !is_confirmed(message) {
+            text.push_str(&if self.is_numbered {
+                format!(" {UNCONFIRMED}")
+            } else {
+                format!("\n{ANNOTATION_PREFIX}{UNCONFIRMED}")
+            });
         }
         if self.heading.as_ref() == Some(&heading) {
             return text;

@@ -11,6 +11,7 @@ mod paste;
 mod rows;
 mod slash_commands;
 mod state;
+mod unconfirmed;
 mod view;
 mod worker;
 
@@ -104,7 +105,7 @@ impl Tui {
         if let Some(link) = &state.link {
             line(link)?;
         }
-        if state.outbox.messages().iter().any(Outgoing::is_open) {
+        if state.has_unsent() {
             note(&format!(
                 "your last message has not been sent yet. {}",
                 queued_hint(context.folder.path(), &user_name, context.chosen_name().is_none())

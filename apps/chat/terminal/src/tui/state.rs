@@ -1,6 +1,7 @@
 //! The state of the full-screen interface.
 
 use super::input::Input;
+use super::unconfirmed::Unconfirmed;
 use super::worker::Update;
 use crate::display::room_title;
 use outvote_chat::view::{Outbox, People, RoomList, Timeline};
@@ -50,6 +51,7 @@ pub(super) struct State {
     is_listed: bool,
     pub(super) room: Option<String>,
     pub(super) timeline: Timeline,
+    pub(super) unconfirmed: Unconfirmed,
     pub(super) outbox: Outbox,
     pub(super) status: ClusterStatus,
     pub(super) input: Input,
@@ -94,6 +96,7 @@ impl State {
             is_listed: false,
             room,
             timeline: Timeline::default(),
+            unconfirmed: Unconfirmed::default(),
             outbox: Outbox::default(),
             status: ClusterStatus::default(),
             input: Input::default(),
@@ -149,6 +152,7 @@ impl State {
                     {
                         self.queue_notification(&summary, &entry, entry.notify.contains(&self.key));
                     }
+                    self.unconfirmed.confirm(&entry);
                     self.rooms.take(&room, &entry);
                     self.timeline.take(entry);
                 }
@@ -157,6 +161,7 @@ impl State {
             }
             // Ignore entries for a room that is no longer on screen.
             Update::Entries { .. } => {}
+            Update::Unconfirmed(rooms) => self.take_unconfirmed(rooms),
             Update::Status(status) => self.status = status,
             Update::Delivery { id, sending } => {
                 self.outbox.learn(id, sending);
@@ -182,6 +187,16 @@ impl State {
         None
     }
 
+    fn take_unconfirmed(&mut self, rooms: BTreeMap<String, Vec<EntryView>>) {
+        for (room, entry) in self.unconfirmed.replace(rooms) {
+            self.people.note(entry.key, &entry.author);
+            if let Some(summary) = self.summary_of(&room).filter(|_| entry.key != self.key).cloned() {
+                self.push_notification(&summary, Some(&entry), entry.notify.contains(&self.key));
+            }
+        }
+        self.mark_read();
+    }
+
     /// Returns the index after the last loaded entry of the current room.
     pub(super) fn next(&self) -> u64 {
         self.timeline.span().map_or(0, |(_, last)| last + 1)
@@ -198,6 +213,9 @@ impl State {
             return;
         }
         *notified_up_to = entry.index + 1;
+        if self.unconfirmed.confirm(entry) {
+            return;
+        }
         // An edit notifies only the users whom it mentions.
         if (entry.is_message() || entry.notify.contains(&self.key)) && !entry.hidden && entry.key != self.key
         {
@@ -248,7 +266,18 @@ impl State {
 
     /// Returns the total number of unread messages in all rooms.
     pub(super) fn unread(&self) -> u32 {
-        self.rooms.rooms().iter().map(|room| room.unread).fold(0, u32::saturating_add)
+        self.rooms.rooms().iter().map(|room| self.unread_in(room)).fold(0, u32::saturating_add)
+    }
+
+    /// Returns the number of a room's unread messages, whether or not they are confirmed.
+    pub(super) fn unread_in(&self, room: &RoomSummary) -> u32 {
+        room.unread.saturating_add(self.unconfirmed.unread(&room.room, &self.key))
+    }
+
+    /// Returns true if one of the user's messages is neither confirmed nor stored by the replicas.
+    pub(super) fn has_unsent(&self) -> bool {
+        let not_shown = |room| self.unconfirmed.not_shown(room, &self.key, self.outbox.of_room(room));
+        self.outbox.messages().iter().flat_map(|one| not_shown(&one.room)).any(|one| one.is_open())
     }
 
     /// Returns true if the user is watching the screen. If the terminal does not report focus, a
@@ -262,6 +291,7 @@ impl State {
     pub(super) fn mark_read(&mut self) {
         if let (Some(room), 0, true) = (&self.room, self.back, self.has_focus != Some(false)) {
             self.rooms.read(room);
+            self.unconfirmed.mark_read(room);
         }
     }
 

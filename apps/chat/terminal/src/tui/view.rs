@@ -4,7 +4,7 @@
 use super::input::Input;
 use super::rows::wrap_rows;
 use super::state::State;
-use crate::display::{clock, day, day_line, describe_change, room_title};
+use crate::display::{UNCONFIRMED, clock, day, day_line, describe_change, is_confirmed, room_title};
 use outvote_chat::import::LogTime;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{DeliveryStatus, Item, MessageItem, Outgoing};
@@ -111,7 +111,7 @@ fn rooms(frame: &mut Frame<'_>, area: Rect, state: &State) {
         let is_current = Some(&room.room) == state.room.as_ref();
         let style = if is_current { Style::new().add_modifier(Modifier::REVERSED) } else { Style::new() };
         let title = room_title(room, &state.people, &state.names);
-        let (count, style) = match (room.unread, room.mentions) {
+        let (count, style) = match (state.unread_in(room), room.mentions) {
             (0, _) => (String::new(), style),
             (unread, 0) => (format!(" ({unread})"), style),
             (unread, _) => (format!(" ({unread} @)"), style.patch(MENTION_STYLE)),
@@ -130,12 +130,15 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
     let drawn = std::mem::replace(&mut state.drawn, next);
     if state.back > 0 {
         // Compensate for new messages, so that the text that the user is reading does not move.
-        let arrived = rows_back(state, width).take_while(|(index, _)| *index >= drawn);
+        let confirmed = rows_back(state, width).filter(|(index, _)| *index < next);
+        let arrived = confirmed.take_while(|(index, _)| *index >= drawn);
         let more: usize = arrived.map(|(_, rows)| rows.len()).sum();
         state.back += more;
     }
     state.page = height.saturating_sub(1).max(1);
-    let unsent = state.room.iter().flat_map(|room| state.outbox.of_room(room).rev());
+    let unsent = state.room.iter().flat_map(|room| {
+        state.unconfirmed.not_shown(room, &state.key, state.outbox.of_room(room)).into_iter().rev()
+    });
     let below =
         std::iter::once((status_lines(state), 0)).chain(unsent.map(|one| (outgoing(one), INDENT.len())));
     let below = below.map(|(lines, indent)| wrap_lines(&lines, width, indent));
@@ -175,7 +178,8 @@ fn wrap_lines(lines: &[Line<'_>], width: usize, indent: usize) -> Vec<Line<'stat
 /// Yields each timeline item's index and rows, newest first. The first item of a day includes the
 /// day's heading.
 fn rows_back(state: &State, width: usize) -> impl Iterator<Item = (u64, Vec<Line<'static>>)> + '_ {
-    let mut items = state.timeline.items().rev().peekable();
+    let unconfirmed = state.room.iter().flat_map(|room| state.unconfirmed.items(room));
+    let mut items = state.timeline.items().chain(unconfirmed).rev().peekable();
     std::iter::from_fn(move || {
         let item = state.people.name_in(items.next()?);
         let today = day(time_of(&item));
@@ -211,7 +215,7 @@ fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
     let mut lines = text(&MessageItem { reply, ..message.clone() }.describe());
     if let Some(first) = lines.first_mut() {
         // The number and time replace the first line's indentation.
-        let number = format!("#{}", message.index);
+        let number = if is_confirmed(message) { format!("#{}", message.index) } else { String::new() };
         first.spans[0] = Span::styled(format!("{number:>5} {}", clock(message.time_us)), GREY);
         let author = format!(" {} ", escape_name(&message.speaker()));
         let is_to_me = message.notify.contains(&state.key);
@@ -219,6 +223,9 @@ fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
         first.spans.insert(1, Span::styled(author, style));
     }
     if let Some(last) = lines.last_mut() {
+        if !is_confirmed(message) {
+            last.push_span(Span::styled(format!(" {UNCONFIRMED}"), Style::new().fg(Color::Magenta)));
+        }
         if let Some(said_us) = message.said_us {
             last.push_span(Span::styled(format!(" (said {})", LogTime::of_agreed(said_us)), GREY));
         }

@@ -11,6 +11,7 @@ use outvote_chat_client::rooms::RoomNames;
 use outvote_chat_client::session::{Reader, check_name};
 use outvote_operator::common::cluster_report;
 use outvote_operator::common::cluster_status::ClusterStatus;
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -42,6 +43,8 @@ pub(super) enum Update {
         /// The decrypted entries.
         entries: Vec<EntryView>,
     },
+    /// The messages that wait for the quorum, by room.
+    Unconfirmed(BTreeMap<String, Vec<EntryView>>),
     /// The cluster's status report, as used by `outvote status`.
     Status(ClusterStatus),
     /// The delivery status of one of the user's messages has changed.
@@ -110,9 +113,12 @@ impl Worker {
         let (marks, read) = watch::channel(Vec::new());
         tokio::spawn(follow(reader.clone(), shown_room, updates.clone()));
         tokio::spawn(gather(reader.clone(), context.folder.machine_names(), read, updates.clone()));
+        tokio::spawn(follow_unconfirmed(Arc::clone(&context), updates.clone()));
         let maintenance_context = Arc::clone(&context);
         tokio::spawn(async move {
             let resume = async {
+                // Without a quorum, this hands the messages over. Otherwise the loop does its work.
+                let _ = maintenance_context.send_or_hand_over_queued().await;
                 while maintenance_context.send_queued().await.is_err() {
                     tokio::time::sleep(STATUS_INTERVAL).await;
                 }
@@ -256,6 +262,10 @@ async fn follow(
             () = tokio::time::sleep(POLL_INTERVAL) => {}
         }
     }
+}
+
+async fn follow_unconfirmed(context: Arc<CommandContext>, updates: mpsc::Sender<Update>) {
+    while updates.send(Update::Unconfirmed(context.next_unconfirmed(None).await)).await.is_ok() {}
 }
 
 async fn gather(

@@ -19,6 +19,7 @@ mod long_rooms;
 mod lying;
 mod mentions;
 mod new_devices;
+mod night;
 #[path = "../parsers/mod.rs"]
 mod parsers;
 mod picture_formats;

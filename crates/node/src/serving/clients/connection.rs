@@ -226,6 +226,13 @@ async fn read(
                 wait = pace.charge(Instant::now(), LOOKUP_COST);
                 context.state.forwarded.receive(message).await;
             }
+            ToReplica::RouteMessage(message) => {
+                let Some(json) = context.state.forwarded.respond_to(message).await else { return };
+                // A response can be long, so its size counts against the rate limit too.
+                wait = pace.charge(Instant::now(), LOOKUP_COST + json.len() / 1024);
+                let message = Box::new(ToClient::Report { id: 0, json });
+                let _ = context.ports.dispatcher.send(DispatcherJob::Send { id, message });
+            }
             about if Callers::handles(&about) => match callers.handle(about) {
                 Some(cost) => wait = pace.charge(Instant::now(), cost),
                 None => return tokio::time::sleep(BAD_SIGNATURE_PAUSE).await,
@@ -272,6 +279,7 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
         | ToReplica::Query { .. }
         | ToReplica::Seen(_)
         | ToReplica::Forwarded(_)
+        | ToReplica::RouteMessage(_)
         | ToReplica::Introduce { .. }
         | ToReplica::WatchQuery { .. }
         | ToReplica::UnwatchQuery { .. }

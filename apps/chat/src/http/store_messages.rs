@@ -1,0 +1,55 @@
+//! U25: offers the store of unconfirmed requests on the client port, for clients without HTTP.
+
+use super::unconfirmed::requests_for;
+use crate::unconfirmed::Unconfirmed;
+use futures_util::StreamExt as _;
+use futures_util::stream::poll_fn;
+use outvote_chat_core::StoreMessage;
+use outvote_types::decode;
+use serde_json::{Value, json};
+use std::sync::Arc;
+
+/// B1: the number of messages that are handled at once.
+const IN_FLIGHT_MAX: usize = 16;
+/// The length of all requests in a response, in hexadecimal. A response holds at most 1 MiB.
+const LISTED_BYTES_MAX: usize = 1_000_000;
+
+/// Starts the task that responds to the messages. It ends when the node stops.
+pub(super) fn start(unconfirmed: &Arc<Unconfirmed>) {
+    let unconfirmed = Arc::clone(unconfirmed);
+    let mut messages = unconfirmed.handle().receive_route_messages();
+    let mut blocks = unconfirmed.handle().executed();
+    tokio::spawn(async move {
+        let unconfirmed = &unconfirmed;
+        let messages = poll_fn(|context| messages.poll_recv(context));
+        let responding = messages.for_each_concurrent(IN_FLIGHT_MAX, |(bytes, responder)| async move {
+            if let Some(response) = respond(unconfirmed, &bytes).await {
+                // Sending fails only if the client has gone.
+                let _ = responder.send(response.to_string().into_bytes());
+            }
+        });
+        tokio::select! {
+            () = responding => {}
+            () = async { while blocks.next().await.is_some() {} } => {}
+        }
+    });
+}
+
+async fn respond(unconfirmed: &Unconfirmed, bytes: &[u8]) -> Option<Value> {
+    Some(match decode(bytes).ok()? {
+        StoreMessage::NextNonce(device) => {
+            json!({"next_nonce": unconfirmed.handle().next_nonce(device).await?.0})
+        }
+        StoreMessage::Store(request) => json!({"stored": unconfirmed.admit(*request).await.is_ok()}),
+        StoreMessage::List(query) => {
+            let mut requests = requests_for(unconfirmed, query).await.ok()?;
+            let mut bytes = 0;
+            requests.retain(|request| {
+                let fits = bytes + request.len() <= LISTED_BYTES_MAX;
+                bytes += if fits { request.len() } else { 0 };
+                fits
+            });
+            json!({"requests": requests})
+        }
+    })
+}

@@ -1,0 +1,81 @@
+//! Numbers and signs an outbox's requests while there is no quorum, for an application whose
+//! replicas store requests until they can execute them.
+
+use super::contents::{NonceStatus, WaitingRequest};
+use super::signing::Form;
+use super::{MAX_REQUESTS, Outbox, OutboxError, now_s};
+use crate::error::ClientError;
+use outvote_session::SubmitError;
+use outvote_types::limits::MAX_OPERATION_BYTES;
+use outvote_types::{Digest, Nonce, Request};
+
+impl Outbox {
+    /// Stores an operation that other users will read before it is executed. It never expires, and
+    /// has no salt, so the operation itself must be unique.
+    ///
+    /// # Errors
+    /// See [`Outbox::store`].
+    #[doc(hidden)]
+    pub fn store_for_hand_over(&self, operation: Vec<u8>) -> Result<(), OutboxError> {
+        if operation.len() > MAX_OPERATION_BYTES {
+            return Err(ClientError::from(SubmitError::TooLarge).into());
+        }
+        let stored = self.update(|contents| {
+            (contents.waiting.len() < MAX_REQUESTS).then(|| {
+                contents.entries = contents.entries.saturating_add(1);
+                let id = getrandom::u64().map_or(contents.entries, |random| random >> 12);
+                let author = Vec::new();
+                let request = WaitingRequest {
+                    id,
+                    nonce: None,
+                    since_s: now_s(),
+                    author,
+                    operation,
+                    is_handed_over: true,
+                };
+                contents.waiting.push(request);
+            })
+        })?;
+        stored.ok_or(OutboxError::Full { limit: MAX_REQUESTS })
+    }
+
+    /// Returns the operations from `store_for_hand_over` that have no outcome yet.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read.
+    #[doc(hidden)]
+    pub fn handed_over(&self) -> Result<Vec<Vec<u8>>, OutboxError> {
+        self.update(|contents| {
+            let handed = contents.waiting.iter().filter(|request| request.is_handed_over);
+            handed.map(|request| request.operation.clone()).collect()
+        })
+    }
+
+    /// Returns the signed requests from the nonce `next` on, which an honest replica must have
+    /// reported as the session's next one. Returns `None` while one of them is about to expire or
+    /// has no nonce, because a replica would keep the first and cannot take the second.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be read or written.
+    #[doc(hidden)]
+    pub fn sign_unexecuted(
+        &self,
+        cluster: &Digest,
+        next: Nonce,
+    ) -> Result<Option<Vec<Request>>, OutboxError> {
+        let mut waiting = self.update(|contents| {
+            contents.send_to(cluster.to_hex(), next.0);
+            contents.number(&NonceStatus { next: next.0, asked_s: now_s() });
+            contents.waiting.clone()
+        })?;
+        waiting.retain(|request| request.nonce.is_none_or(|nonce| nonce >= next.0));
+        waiting.sort_by_key(|request| request.nonce);
+        let signed = waiting.iter().map(|request| match self.form_of(request) {
+            _ if request.nonce.is_none() => None,
+            Form::Lasting => Some(self.sign(cluster, request)),
+            Form::Fresh { .. } => None,
+            Form::Expired { substitute } => Some(self.sign(cluster, &substitute)),
+        });
+        Ok(signed.collect())
+    }
+}
