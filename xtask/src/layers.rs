@@ -171,6 +171,8 @@ pub(crate) const TABLE: &[Row] = &[
     .never(&[SIM, BENCH, CHAT_CORE, KV]),
     // The project of the tutorial uses only the crates that a user would.
     row("my-chat", &[OUTVOTE, OPERATOR]).never(&[SIM, CHAT_CORE, KV]),
+    // It shows that the crate `outvote` is enough for an application with its own network.
+    row("existing-app", &[OUTVOTE]).never(&[SIM, OPERATOR, OVERLAY]),
     // Bots and other programs use it, so it must not depend on the server or the command line.
     row(CHAT_CLIENT, &[UTIL, TYPES, CRYPTO, CLIENT, CLIENT_DIR, CHAT_CORE, BLOBS])
         .never(&[NODE, OUTVOTE, "clap"]),

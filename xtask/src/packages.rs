@@ -8,6 +8,7 @@ use crate::metadata::Member;
 /// The development tools and NAT traversal. Selecting them adds NAT traversal to the `outvote`
 /// program. All other packages are called the product.
 const TOOLS: &[&str] = &[
+    "existing-app",
     "my-chat",
     "outvote-bench",
     "outvote-fuzzing",

@@ -20,6 +20,8 @@ const ALL: &str = "normal,build,dev";
 /// A build without NAT traversal must need none of the rules' exceptions on a supported system.
 const WITHOUT_OVERLAY: &[&str] = &[
     "--exclude=outvote-overlay",
+    // The example uses iroh as its own network.
+    "--exclude=existing-app",
     "--no-default-features",
     "--target=x86_64-unknown-linux-gnu",
     "--target=aarch64-unknown-linux-gnu",

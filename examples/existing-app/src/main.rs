@@ -1,0 +1,3 @@
+//! The messenger of `docs/existing-app.md`.
+
+fn main() {}
