@@ -11,6 +11,7 @@ use crate::latest_committee::LatestCommittee;
 use crate::link;
 use outvote_crypto::Verifier;
 use outvote_session::{ClientConfig, CommitteeFile, Pool, SessionKey};
+use outvote_transport::{Connector, Transport};
 use outvote_types::{Nonce, Sequence};
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
@@ -44,6 +45,7 @@ pub struct ClientBuilder {
     orders_queries: bool,
     nests_requests: bool,
     on_change: ChangeCallback,
+    connector: Connector,
 }
 
 impl ClientBuilder {
@@ -66,6 +68,7 @@ impl ClientBuilder {
             orders_queries: false,
             nests_requests: true,
             on_change,
+            connector: Connector::default(),
         }
     }
 
@@ -88,6 +91,21 @@ impl ClientBuilder {
     #[must_use]
     pub fn identity_at(mut self, signer: SessionKey, next: Nonce) -> Self {
         self.identity = Some((signer, Some(next)));
+        self
+    }
+
+    /// Reaches the replicas through `transport` instead of TCP. In a program that also runs a
+    /// replica, use `NodeHandle::client_builder` instead, which reaches that replica in memory.
+    #[must_use]
+    pub fn transport(self, transport: impl Transport) -> Self {
+        self.connector(Connector::new(transport))
+    }
+
+    /// Like `transport`, for one that is already in its internal form.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn connector(mut self, connector: Connector) -> Self {
+        self.connector = connector;
         self
     }
 
@@ -213,6 +231,7 @@ impl ClientBuilder {
             orders_queries,
             nests_requests,
             on_change,
+            connector,
         } = self;
         let session = identity.as_ref().map(|(signer, _)| signer.public_key());
         let tunables = session.map_or(tunables, |key| tunables.seeded_by(&key));
@@ -221,7 +240,8 @@ impl ClientBuilder {
         pool.set_salt(random_salt());
         pool.set_nesting(nests_requests);
         let (commands, command_receiver) = mpsc::unbounded_channel();
-        let (events, committees) = (link::serve_all(&file), CommitteeHistory::new(file));
+        let events = link::serve_all(&file, &connector);
+        let committees = CommitteeHistory::new(file, connector);
         let (discovery, discoveries) =
             CommitteeDiscovery::start(Arc::clone(&committees), follows_changes, on_change);
         let queues = Arc::new(CommandQueues::default());
@@ -261,7 +281,12 @@ impl Client {
     /// Fails if the committee is invalid.
     #[doc(hidden)]
     pub fn connect_separately(&self) -> Result<Self, ClientError> {
-        Self::builder(self.committee().clone()).follow_changes(self.follows_changes).connect_lazy()
+        self.builder_for_same_cluster().follow_changes(self.follows_changes).connect_lazy()
+    }
+
+    /// Returns a builder for another client with the same committee and transport.
+    pub(crate) fn builder_for_same_cluster(&self) -> ClientBuilder {
+        Self::builder(self.committee().clone()).connector(self.connector().clone())
     }
 }
 

@@ -9,6 +9,7 @@ use crate::discovery::CommitteeHistory;
 use crate::error::ClientError;
 use crate::submission::{Submission, SubmitResult};
 use outvote_session::{CommitteeFile, Receipt, RequestId, SessionKey, SubmitError};
+use outvote_transport::Connector;
 use outvote_types::{Blob, Nonce, Operation, PublicKey, ReplicaId, Request, Sequence};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -116,6 +117,13 @@ impl Client {
     #[must_use]
     pub fn committee(&self) -> &CommitteeFile {
         self.committees.latest()
+    }
+
+    /// Returns the way in which this client reaches replicas.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn connector(&self) -> &Connector {
+        &self.committees.connector
     }
 
     /// Returns the public key of this handle's identity, or `None` if it has none. Applications see

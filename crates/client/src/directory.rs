@@ -1,7 +1,7 @@
 //! Asks a replica about its cluster before any committee is known.
 
 use crate::latest_committee::ask;
-use outvote_transport::{Limits, connect_unpinned};
+use outvote_transport::{Connector, Limits};
 use outvote_types::{Blob, Epoch, EpochChangeProof, PublicKey, ToClient, ToReplica, decode, encode};
 
 /// Requests the `directory` report (JSON, at most 1 MiB) from the replica at `address`, and returns
@@ -13,8 +13,22 @@ use outvote_types::{Blob, Epoch, EpochChangeProof, PublicKey, ToClient, ToReplic
 /// A description of the failure, if the replica cannot be reached or does not send a report.
 #[doc(hidden)]
 pub async fn request_directory(address: &str) -> Result<(PublicKey, Vec<u8>), String> {
-    let (mut reader, mut writer, key) =
-        connect_unpinned(address, &Limits::default()).await.map_err(|error| error.to_string())?;
+    request_directory_through(&Connector::default(), address).await
+}
+
+/// Like [`request_directory`], through a transport.
+///
+/// # Errors
+/// See [`request_directory`].
+#[doc(hidden)]
+pub async fn request_directory_through(
+    connector: &Connector,
+    address: &str,
+) -> Result<(PublicKey, Vec<u8>), String> {
+    let (mut reader, mut writer, key) = connector
+        .connect_unpinned(address, None, &Limits::default())
+        .await
+        .map_err(|error| error.to_string())?;
     let what = Blob::new(b"directory".to_vec()).unwrap_or_default();
     writer.send(&[encode(&ToReplica::Inspect { id: 0, what })]).await.map_err(|error| error.to_string())?;
     loop {
@@ -30,6 +44,15 @@ pub async fn request_directory(address: &str) -> Result<(PublicKey, Vec<u8>), St
 /// `None` if it does not send them. The caller sets the timeout.
 #[doc(hidden)]
 pub async fn request_epoch_proofs(address: &str) -> Option<Vec<EpochChangeProof>> {
-    let (_, pages) = ask(address.into(), Epoch(0)).await?;
+    request_epoch_proofs_through(&Connector::default(), address).await
+}
+
+/// Like [`request_epoch_proofs`], through a transport.
+#[doc(hidden)]
+pub async fn request_epoch_proofs_through(
+    connector: &Connector,
+    address: &str,
+) -> Option<Vec<EpochChangeProof>> {
+    let (_, pages) = ask(connector.clone(), (address.into(), None), Epoch(0)).await?;
     Some(pages.into_iter().flat_map(|page| page.gossip.epoch_proofs.into_inner()).collect())
 }

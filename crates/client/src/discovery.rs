@@ -9,6 +9,7 @@ use crate::latest_committee::LatestCommittee;
 use crate::link::{self, LinkEvent};
 use outvote_crypto::{CommitteeChain, Verifier};
 use outvote_session::CommitteeFile;
+use outvote_transport::Connector;
 use outvote_types::Instant;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -30,12 +31,14 @@ const ADDRESS_CHANGE_INTERVAL: Duration = Duration::from_secs(60);
 #[derive(Debug)]
 pub(crate) struct CommitteeHistory {
     file: CommitteeFile,
+    /// The way to the members, which is the same in all entries.
+    pub(crate) connector: Connector,
     next: OnceLock<Arc<CommitteeHistory>>,
 }
 
 impl CommitteeHistory {
-    pub(crate) fn new(file: CommitteeFile) -> Arc<Self> {
-        Arc::new(Self { file, next: OnceLock::new() })
+    pub(crate) fn new(file: CommitteeFile, connector: Connector) -> Arc<Self> {
+        Arc::new(Self { file, connector, next: OnceLock::new() })
     }
 
     pub(crate) fn latest(&self) -> &CommitteeFile {
@@ -83,7 +86,14 @@ impl CommitteeDiscovery {
         if committees.file.committee.epoch.0 > 0 {
             let _ = search_requests.try_send(false);
         }
-        tokio::spawn(search(committees.file.clone(), follows, on_change, requests, found));
+        tokio::spawn(search(
+            committees.connector.clone(),
+            committees.file.clone(),
+            follows,
+            on_change,
+            requests,
+            found,
+        ));
         (
             Self {
                 committees,
@@ -119,6 +129,7 @@ impl CommitteeDiscovery {
 }
 
 async fn search(
+    connector: Connector,
     mut file: CommitteeFile,
     follows: bool,
     on_change: ChangeCallback,
@@ -131,7 +142,7 @@ async fn search(
         if !follows && proven.is_some() {
             continue;
         }
-        match LatestCommittee::search(&file, proven.clone(), &[], is_urgent).await {
+        match LatestCommittee::search(&connector, &file, proven.clone(), &[], is_urgent).await {
             Ok(latest) if !follows && latest.file.committee != file.committee => {}
             Ok(latest) if latest.file == file && proven.is_some() => {}
             Ok(latest) => {
@@ -180,8 +191,9 @@ impl Driver {
         }
         self.links = file.committee.members.iter().map(|_| LinkSlot::default()).collect();
         self.on_listener_lost(now, None);
-        *events = link::serve_all(&file);
-        let committees = CommitteeHistory::new(file);
+        let connector = self.discovery.committees.connector.clone();
+        *events = link::serve_all(&file, &connector);
+        let committees = CommitteeHistory::new(file, connector);
         // This cannot fail, because only this task sets `next`, and only once per entry.
         let _ = self.discovery.committees.next.set(Arc::clone(&committees));
         (self.discovery.committees, self.discovery.next_search_at, self.discovery.failed_attempts) =

@@ -5,7 +5,7 @@ use outvote_crypto::{Check, CommitteeChain, Verifier};
 use outvote_session::CommitteeFile;
 use outvote_session::committee_file::{NOWHERE, is_machine_name, is_plain_address};
 use outvote_session::epoch_changes::with_lineage;
-use outvote_transport::{Limits, connect_unpinned};
+use outvote_transport::{Connector, Limits};
 use outvote_types::news::{Address, GossipResponse, SignedAddress};
 use outvote_types::{Committee, Domain, Epoch, Member, PublicKey, ToClient, ToReplica, decode, encode};
 use std::time::Duration;
@@ -34,6 +34,8 @@ pub struct LatestCommittee {
     pub lineage: CommitteeChain,
 }
 
+/// An address to ask, and the link key that the committee lists with it.
+type Target = (String, Option<PublicKey>);
 /// A responding replica's link key and the messages that it sent.
 type Response = (PublicKey, Vec<GossipResponse>);
 
@@ -46,7 +48,20 @@ impl LatestCommittee {
     /// Fails if two proofs conflict, or if `known` is a later committee and no replica proves that
     /// it descends from the genesis.
     pub async fn find(known: &CommitteeFile, extra_addresses: &[String]) -> Result<Self, ClientError> {
-        Self::search(known, None, extra_addresses, false).await
+        Self::find_through(&Connector::default(), known, extra_addresses).await
+    }
+
+    /// Like [`Self::find`], through a transport.
+    ///
+    /// # Errors
+    /// See [`Self::find`].
+    #[doc(hidden)]
+    pub async fn find_through(
+        connector: &Connector,
+        known: &CommitteeFile,
+        extra_addresses: &[String],
+    ) -> Result<Self, ClientError> {
+        Self::search(connector, known, None, extra_addresses, false).await
     }
 
     /// Like [`Self::find`], for a caller that has the proofs that lead to `known`.
@@ -59,7 +74,7 @@ impl LatestCommittee {
         proven: &CommitteeChain,
         extra_addresses: &[String],
     ) -> Result<Self, ClientError> {
-        Self::search(known, Some(proven.clone()), extra_addresses, false).await
+        Self::search(&Connector::default(), known, Some(proven.clone()), extra_addresses, false).await
     }
 
     /// Returns the text of `committee.toml` for this committee, including its proofs.
@@ -69,6 +84,7 @@ impl LatestCommittee {
     }
 
     pub(crate) async fn search(
+        connector: &Connector,
         known: &CommitteeFile,
         mut proven: Option<CommitteeChain>,
         extra_addresses: &[String],
@@ -78,7 +94,11 @@ impl LatestCommittee {
         proven = proven.or_else(|| CommitteeChain::new(known.committee.clone()).ok());
         loop {
             let from = proven.as_ref().map_or(Epoch(0), CommitteeChain::epoch);
-            let responses = ask_all(file.addresses.iter().chain(extra_addresses), from, is_urgent).await;
+            let members = file.addresses.iter().zip(file.committee.members.iter());
+            let mut targets: Vec<_> =
+                members.map(|(address, member)| (address.clone(), Some(member.link_key))).collect();
+            targets.extend(extra_addresses.iter().map(|address| (address.clone(), None)));
+            let responses = ask_all(connector, targets, from, is_urgent).await;
             let lineage =
                 proven.or_else(|| responses.iter().find_map(|(_, pages)| chain_to(&known.committee, pages)));
             let mut lineage = lineage.ok_or(ClientError::NoProofs)?;
@@ -89,7 +109,7 @@ impl LatestCommittee {
             lineage.follow(&verifier, proofs.filter(|proof| proof.epoch() >= Some(now)).cloned())?;
             announcements.extend(news.flat_map(|news| news.gossip.addresses.iter().cloned()));
             let mut latest = Self::with_addresses(lineage, &file, &announcements, &responses);
-            latest.undo_unconfirmed_moves(&file, &responses).await;
+            latest.undo_unconfirmed_moves(connector, &file, &responses).await;
             // Repeat the search unless the committee is unchanged, because the new members may know
             // of a further change. With `is_urgent`, the client instead finds out when they close
             // the connection.
@@ -102,7 +122,12 @@ impl LatestCommittee {
 
     /// H25: a liar can replay a member's outdated announcement. Unless an honest member must be
     /// among the responders, a known address is replaced only if the new one leads to its member.
-    async fn undo_unconfirmed_moves(&mut self, old: &CommitteeFile, responses: &[Response]) {
+    async fn undo_unconfirmed_moves(
+        &mut self,
+        connector: &Connector,
+        old: &CommitteeFile,
+        responses: &[Response],
+    ) {
         let CommitteeFile { committee, addresses, http } = &mut self.file;
         let is_among = |member: &Member, all: &[Response]| all.iter().any(|(key, _)| *key == member.link_key);
         let responded = committee.members.iter().filter(|member| is_among(member, responses)).count();
@@ -116,10 +141,10 @@ impl LatestCommittee {
         let mut moved = Vec::new();
         for (member, address) in committee.members.iter().zip(addresses.iter()) {
             if stored(member).is_some_and(|(stored, _)| stored != address) {
-                moved.push(address.clone());
+                moved.push((address.clone(), Some(member.link_key)));
             }
         }
-        let confirmations = ask_all(moved.iter(), committee.epoch, false).await;
+        let confirmations = ask_all(connector, moved, committee.epoch, false).await;
         for (id, member) in committee.members.iter().enumerate() {
             if let Some(stored) = stored(member).filter(|_| !is_among(member, &confirmations)) {
                 (addresses[id], http[id]) = (stored.0.clone(), stored.1.clone());
@@ -182,8 +207,9 @@ fn plain(bytes: &[u8]) -> Option<String> {
     String::from_utf8(bytes.to_vec()).ok().filter(|text| is_plain_address(text))
 }
 
-async fn ask_all(addresses: impl Iterator<Item = &String>, from: Epoch, is_urgent: bool) -> Vec<Response> {
-    let mut asking: JoinSet<_> = addresses.map(|address| ask(address.clone(), from)).collect();
+async fn ask_all(connector: &Connector, targets: Vec<Target>, from: Epoch, is_urgent: bool) -> Vec<Response> {
+    let mut asking: JoinSet<_> =
+        targets.into_iter().map(|target| ask(connector.clone(), target, from)).collect();
     let (mut responses, mut end) = (Vec::new(), Instant::now() + SEARCH_TIMEOUT);
     while let Ok(Some(responder)) = timeout_at(end, asking.join_next()).await {
         let Ok(Some(responder)) = responder else { continue };
@@ -198,8 +224,13 @@ async fn ask_all(addresses: impl Iterator<Item = &String>, from: Epoch, is_urgen
 /// Fetches proofs of membership changes from one address. Uses a separate connection, because older
 /// replicas disconnect when they receive this request. Accepts any link key, because a new member
 /// may have taken over a former member's address.
-pub(crate) async fn ask(address: String, mut from: Epoch) -> Option<Response> {
-    let (mut reader, mut writer, key) = connect_unpinned(&address, &Limits::default()).await.ok()?;
+pub(crate) async fn ask(
+    connector: Connector,
+    (address, listed): Target,
+    mut from: Epoch,
+) -> Option<Response> {
+    let (mut reader, mut writer, key) =
+        connector.connect_unpinned(&address, listed, &Limits::default()).await.ok()?;
     let mut pages = Vec::new();
     while pages.len() < MAX_PAGES {
         writer.send(&[encode(&ToReplica::GetGossip { from })]).await.ok()?;

@@ -3,7 +3,7 @@
 
 use crate::send_queue::{Queued, SendQueue, queue};
 use outvote_session::CommitteeFile;
-use outvote_transport::{FrameReader, FrameWriter, Limits, TransportError, connect_client};
+use outvote_transport::{Connector, FrameReader, FrameWriter, Limits, TransportError};
 use outvote_types::client::ToClient;
 use outvote_types::{PublicKey, ReplicaId, decode};
 use std::sync::Arc;
@@ -44,17 +44,25 @@ pub(crate) enum LinkEvent {
 }
 
 /// Spawns one task per member that keeps a connection open until the returned receiver is dropped.
-pub(crate) fn serve_all(file: &CommitteeFile) -> mpsc::Receiver<LinkEvent> {
+pub(crate) fn serve_all(file: &CommitteeFile, connector: &Connector) -> mpsc::Receiver<LinkEvent> {
     let (events, receiver) = mpsc::channel(MAX_QUEUED_EVENTS);
     for (id, (member, address)) in
         (0..).map(ReplicaId).zip(file.committee.members.iter().zip(&file.addresses))
     {
-        tokio::spawn(serve(id, address.clone(), member.link_key, Limits::default(), events.clone()));
+        tokio::spawn(serve(
+            connector.clone(),
+            id,
+            address.clone(),
+            member.link_key,
+            Limits::default(),
+            events.clone(),
+        ));
     }
     receiver
 }
 
 pub(crate) async fn serve(
+    connector: Connector,
     replica: ReplicaId,
     address: String,
     key: PublicKey,
@@ -63,7 +71,7 @@ pub(crate) async fn serve(
 ) {
     let mut backoff = INITIAL_BACKOFF;
     loop {
-        let reason = match connect_client(&address, key, &limits).await {
+        let reason = match connector.connect(&address, key, &limits).await {
             Ok((reader, writer)) => {
                 let since = Instant::now();
                 let (queue, frames) = queue();
@@ -136,7 +144,9 @@ async fn write(mut writer: FrameWriter, mut frames: mpsc::Receiver<Queued>) -> S
 mod tests {
     use super::{LinkEvent, serve};
     use outvote_crypto::KeyPair;
-    use outvote_transport::{ClientConnection, Limits, LinkKey, Links, LinksConfig, PeerAddress, bind};
+    use outvote_transport::{
+        ClientConnection, Connector, Limits, LinkKey, Links, LinksConfig, PeerAddress, bind,
+    };
     use outvote_types::client::ToClient;
     use outvote_types::{Blob, BoundedVec, Committee, Epoch, Mode, Parameters, PublicKey, ReplicaId, encode};
     use std::net::SocketAddr;
@@ -195,7 +205,7 @@ mod tests {
     async fn a_chatty_replica_is_not_read_until_its_earlier_messages_are_processed() {
         let (_links, address, public, mut clients) = member();
         let (events, mut happened) = mpsc::channel(1024);
-        tokio::spawn(serve(ReplicaId(0), address, public, limits(), events));
+        tokio::spawn(serve(Connector::default(), ReplicaId(0), address, public, limits(), events));
         let mut replica = clients.recv().await.unwrap();
         tokio::spawn(async move {
             let long = encode(&ToClient::Report { id: 1, json: Blob::new(vec![b' '; 300_000]).unwrap() });

@@ -250,7 +250,7 @@ impl Inner {
             connected.sessions >= SESSIONS_PER_CLIENT_MAX || connected.client.committee() != committee
         });
         if is_stale {
-            let builder = Client::builder(committee.clone()).tunables(self.tunables);
+            let builder = self.handle.client_builder().tunables(self.tunables);
             let builder = match self.timeout {
                 Some(timeout) => builder.connect_timeout(timeout).report_timeout(timeout),
                 None => builder.connect_timeout(CONNECT_TIMEOUT),

@@ -187,7 +187,8 @@ impl MembershipState {
 
     /// Returns the nodes to gossip with, by consensus key: the members, the proposed new machines,
     /// and the previous committee's members for as long as they may be needed (H21).
-    pub(crate) fn peers(&self) -> BTreeMap<PublicKey, Member> {
+    #[must_use]
+    pub fn peers(&self) -> BTreeMap<PublicKey, Member> {
         let previous = self.previous().filter(|_| !self.has_taken_over());
         let committees = [Some(self.lineage.present()), self.lineage.committee(self.followed), previous];
         let members = committees.into_iter().flatten().flat_map(|committee| committee.members.iter());

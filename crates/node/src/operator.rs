@@ -4,14 +4,14 @@
 use crate::config::Settings;
 use crate::directory::{LoadedMembership, NodeDir};
 use crate::process::NodeError;
-use crate::serving::{PeerConnection, SharedMembership};
+use crate::serving::{PeerConnection, SharedMembership, Target};
 use futures_util::future::join_all;
 use outvote_crypto::{CommitteeChain, Ed25519};
 use outvote_membership::{
     ChangeRejection, Exchange, ExchangeStep, GOSSIP_TIMEOUT_US, Learner, MembershipChangeRequest, Proposal,
 };
 use outvote_session::CommitteeFile;
-use outvote_transport::{Limits, connect_unpinned};
+use outvote_transport::{Connector, Limits};
 use outvote_types::news::{GossipResponse, PendingChange};
 use outvote_types::{Digest, PublicKey, ReplicaId, Signature, ToClient};
 use std::net::Ipv4Addr;
@@ -32,6 +32,7 @@ pub struct Operator {
     home: NodeDir,
     /// If set, the only address that is contacted.
     through: Option<String>,
+    connector: Connector,
 }
 
 impl Operator {
@@ -45,6 +46,7 @@ impl Operator {
             key: Ed25519::new(home.keys()?.consensus),
             home: home.clone(),
             through: None,
+            connector: Connector::default(),
         })
     }
 
@@ -54,6 +56,13 @@ impl Operator {
     #[must_use]
     pub fn through(self, address: String) -> Self {
         Self { through: Some(address), ..self }
+    }
+
+    /// Reaches the members through a transport.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn connector(self, connector: Connector) -> Self {
+        Self { connector, ..self }
     }
 
     /// Returns the latest known committee: the one in the replica directory, or a later one that
@@ -137,7 +146,7 @@ impl Operator {
     /// When the address is invalid or belongs to another machine of the cluster, when this replica
     /// is neither a member nor proposed, or when no member has accepted the address.
     pub async fn announce(&self, address: &str, http: Option<&str>) -> Result<usize, ChangeRejection> {
-        let answered = Self::link_key_at(address).await;
+        let answered = probe(&self.connector, address).await;
         self.membership.known().check_address(&self.key, address, answered)?;
         let signed = self.membership.update(|machine| machine.state.announce(&self.key, address, http))?;
         self.gossip_with_all(|news| news.gossip.addresses.contains(&signed)).await
@@ -145,9 +154,7 @@ impl Operator {
 
     /// Connects to an address and returns the link key of the replica that answers there.
     pub async fn link_key_at(address: &str) -> Option<PublicKey> {
-        let limits = Limits { handshake_timeout: PROBE_TIMEOUT, ..Limits::default() };
-        let connected = tokio::time::timeout(PROBE_TIMEOUT, connect_unpinned(address, &limits)).await;
-        Some(connected.ok()?.ok()?.2)
+        probe(&Connector::default(), address).await
     }
 
     /// Fetches the pending changes unless `change` is already known, so that the operator signs
@@ -202,10 +209,14 @@ impl Operator {
         expected: Option<PublicKey>,
     ) -> Result<(Box<GossipResponse>, PublicKey), String> {
         let (mut exchange, mut connection) = (Exchange::default(), PeerConnection::default());
+        let file = self.committee();
+        let mut members = file.committee.members.iter().zip(&file.addresses);
+        let listed = members.find(|(_, listed)| *listed == address).map(|(member, _)| member.link_key);
+        let target = Target { address, listed, expected };
         let mut messages = exchange.begin(&self.membership.known());
         loop {
             let asking =
-                connection.ask((address, expected), &messages, Duration::from_micros(GOSSIP_TIMEOUT_US));
+                connection.ask(&self.connector, target, &messages, Duration::from_micros(GOSSIP_TIMEOUT_US));
             let (ToClient::News(news), link_key) = asking.await? else {
                 return Err(format!("{address} sent an unexpected response"));
             };
@@ -248,6 +259,11 @@ impl Operator {
             count => Ok(count),
         }
     }
+}
+
+async fn probe(connector: &Connector, address: &str) -> Option<PublicKey> {
+    let limits = Limits { handshake_timeout: PROBE_TIMEOUT, ..Limits::default() };
+    Some(connector.connect_unpinned(address, None, &limits).await.ok()?.2)
 }
 
 /// Returns the address at which this machine reaches the directory's replica without a router.

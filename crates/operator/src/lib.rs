@@ -55,7 +55,7 @@
 //!
 //! With the Cargo feature `overlay`, replicas need no public address: leave out `--address`, and
 //! pass `--relays` to `init`. The machines then connect through their home routers or a relay.
-//! Your own clients reach them after calling [`enable_nat_traversal`].
+//! Your own clients, and replicas that you start yourself, use the transport [`NatTraversal`].
 //!
 //! The exit code is 0 on success, 1 if the command failed, and 2 for wrong arguments or settings.
 
@@ -94,6 +94,8 @@ pub use directory::{cluster_dir, file_system, snapshot_source};
 pub use embedding::hooks;
 
 pub use command::Command;
+pub use nat_traversal::NatTraversal;
+#[allow(deprecated, reason = "released programs call it")]
 pub use nat_traversal::enable_nat_traversal;
 pub use program::{Program, main};
 pub use web::web_api;

@@ -10,11 +10,11 @@ mod faults;
 #[path = "../examples/guestbook.rs"]
 mod guestbook;
 #[rustfmt::skip]
-#[allow(dead_code, clippy::all, reason = "a released program stays as it was")]
+#[allow(dead_code, deprecated, clippy::all, reason = "a released program stays as it was")]
 #[path = "../../../testing/released/86cc97e4/programs/guestbook.rs"]
 mod released;
 #[rustfmt::skip]
-#[allow(dead_code, clippy::all, reason = "a released program stays as it was")]
+#[allow(dead_code, deprecated, clippy::all, reason = "a released program stays as it was")]
 #[path = "../../../testing/released/79c5a023/programs/guestbook.rs"]
 mod released_79c5a023;
 mod released_programs;

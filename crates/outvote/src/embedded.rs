@@ -148,14 +148,14 @@ impl Embedded {
     }
 
     /// Connects a new client with a newly generated key. To keep the same identity across runs,
-    /// store a key and pass `self.handle().committee()` to [`Client::builder`] instead.
+    /// store a key and use [`NodeHandle::client_builder`] instead.
     ///
     /// # Errors
     /// Fails if the replica does not respond.
     pub async fn client(&self) -> Result<Client, ClusterError> {
         let keys = KeyPair::generate().map_err(|error| ClusterError::Randomness(error.to_string()))?;
         let signer: SessionKey = Arc::new(keys);
-        Ok(Client::builder(self.handle().committee().clone()).identity(signer).connect().await?)
+        Ok(self.handle().client_builder().identity(signer).connect().await?)
     }
 
     /// Returns the handle through which HTTP routes and your program access the replica.

@@ -97,6 +97,7 @@
 //! | Keep a user's identity between runs | [`keys`] |
 //! | Test with a replica that lies | [`testing`] |
 //! | Run one replica on each machine | `Program` in the crate `outvote-operator`, or [`replica`] to start it from your own code |
+//! | Use your own connections instead of TCP ports | [`transport`] |
 //! | Serve browsers | `Program::web_api` in `outvote-operator`, and `packages/client` in the repository |
 //! | Change your types or add a command later | [`codec`] and [`StateMachine::is_enabled`] |
 //! | Prove a result to a third party | [`proofs`] |
@@ -120,7 +121,9 @@ mod cluster;
 mod embedded;
 
 #[doc(inline)]
-pub use outvote_sdk::{application, blobs, client, codec, committee, keys, proofs, protocol, table};
+pub use outvote_sdk::{
+    application, blobs, client, codec, committee, keys, proofs, protocol, table, transport,
+};
 
 #[doc(inline)]
 pub use {

@@ -3,7 +3,7 @@
 //! Before you deploy, read about replicas that stop after a failure in [`RunningNode`].
 //!
 //! One program can be both a [`Node`] and a [`Client`](crate::client::Client). Build the client
-//! from `node.handle().committee().clone()` and a separate key, and raise its
+//! with [`NodeHandle::client_builder`] and a separate key, and raise its
 //! [connection timeout](crate::client::ClientBuilder::connect_timeout) so that it waits until
 //! enough other replicas are online.
 //!

@@ -215,4 +215,8 @@ impl Overlay for Endpoint {
     fn relays(&self) -> Vec<RelayState> {
         self.shared.relays().states()
     }
+
+    fn direct_addresses(&self) -> OverlayFuture<'_, io::Result<Vec<SocketAddr>>> {
+        Box::pin(async { self.bind().await.map_err(io::Error::other) })
+    }
 }

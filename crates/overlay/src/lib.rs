@@ -7,9 +7,9 @@
 //! relay. It contacts only the relays and addresses in its [`Settings`], those that a connected
 //! peer tells it, and the system's name servers. A member with an HTTPS listener runs a [`Relay`].
 //!
-//! `outvote-operator` owns the endpoint, so that it outlives epochs and the node does not depend on
-//! iroh. The transport still admits connections by IP address. Each member's key therefore maps to
-//! a stand-in address with reserved capacity, and all relayed strangers share one such address.
+//! `outvote-operator` offers the endpoint as the transport `NatTraversal`, so that the node does
+//! not depend on iroh. Connections are still admitted by IP address. Each member's key therefore
+//! maps to a stand-in address with reserved capacity, and all relayed strangers share one.
 //!
 //! iroh links `ring` beside AWS-LC, so every TLS configuration must name its provider.
 

@@ -56,6 +56,7 @@ pub mod prelude;
 pub mod proofs;
 pub mod protocol;
 pub mod table;
+pub mod transport;
 
 mod adapter;
 mod committee_loading;

@@ -27,7 +27,7 @@ use tokio::time::MissedTickBehavior;
 use tokio_rustls::{LazyConfigAcceptor, TlsStream};
 
 /// The pause after `accept` fails, which usually means that file descriptors ran out.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+pub(crate) const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// Admission counts by IP address, but a relay hides addresses and a member's address may change at
 /// any time. Streams are therefore counted under stand-in addresses in the unassigned network
@@ -54,14 +54,14 @@ enum Admitted {
 }
 
 impl Listener {
-    pub(crate) async fn run(self: Arc<Self>, listener: impl Deref<Target = TcpListener>) {
+    pub(crate) async fn run(self: Arc<Self>, listener: Option<impl Deref<Target = TcpListener>>) {
         // The total sizes of clients' partly received and partly sent frames.
         let unfinished = <[AllUnfinished; 2]>::default();
         let failures = FailureLog::default();
         let mut seconds = tokio::time::interval(Duration::from_secs(1));
         // Skip missed ticks, so that clients do not count as idle after this process was paused.
         seconds.set_missed_tick_behavior(MissedTickBehavior::Skip);
-        if self.shared.overlay.is_some() {
+        if self.shared.connector.overlay().is_some() {
             (0..).take(self.shared.members()).for_each(|index| self.admission.add_member(stand_in(index)));
         }
         loop {
@@ -72,7 +72,7 @@ impl Listener {
                     self.admission.tick();
                     continue;
                 }
-                accepted = self.next(&listener) => accepted,
+                accepted = self.next(listener.as_deref()) => accepted,
             };
             match accepted {
                 Ok((socket, remote, is_local)) => {
@@ -106,22 +106,28 @@ impl Listener {
 
     /// Returns the next connection of either carrier, the address that it counts against, and
     /// whether it comes from this machine.
-    async fn next(&self, listener: &TcpListener) -> std::io::Result<(Carrier, SocketAddr, bool)> {
+    async fn next(&self, listener: Option<&TcpListener>) -> std::io::Result<(Carrier, SocketAddr, bool)> {
         let from_overlay = async {
-            match &self.shared.overlay {
+            match self.shared.connector.overlay() {
                 Some(overlay) => overlay.accept().await,
+                None => std::future::pending().await,
+            }
+        };
+        let from_port = async {
+            match listener {
+                Some(listener) => listener.accept().await,
                 None => std::future::pending().await,
             }
         };
         // The choice is random, so that a flood on one carrier cannot starve the other.
         tokio::select! {
-            accepted = listener.accept() => {
+            accepted = from_port => {
                 let (socket, remote) = accepted?;
                 let is_local = socket.local_addr().is_ok_and(|here| here.ip() == remote.ip());
                 Ok((Carrier::Tcp(socket), remote, is_local))
             }
             IncomingStream { stream, key, address } = from_overlay => {
-                let remote = match (self.shared.member(&key), address) {
+                let remote = match (key.and_then(|key| self.shared.member(&key)), address) {
                     (Some(member), _) => SocketAddr::new(stand_in(member.0), 0),
                     (None, Some(address)) => address,
                     (None, None) => SocketAddr::new(RELAYED_STRANGERS, 0),

@@ -2,7 +2,8 @@
 
 use crate::admission::{ClientPermit, Evicted};
 use crate::carrier::Carrier;
-use crate::dial::{Stream, dial, secure};
+use crate::connector::Connector;
+use crate::dial::{Stream, secure};
 use crate::error::TransportError;
 use crate::frame::{FrameBuffer, HEADER_BYTES, write_frames, write_paced};
 use crate::key::key_of;
@@ -174,41 +175,74 @@ impl FrameWriter {
     }
 }
 
-/// Connects as a client, and verifies that the replica owns the link key `expected`.
+impl Connector {
+    /// Connects as a client, and verifies that the replica owns the link key `expected`.
+    ///
+    /// # Errors
+    /// Fails if the address is unreachable, has a different key, or is not an Outvote node. The
+    /// error names the address and suggests a fix.
+    pub async fn connect(
+        &self,
+        address: &str,
+        expected: PublicKey,
+        limits: &Limits,
+    ) -> Result<(FrameReader, FrameWriter), TransportError> {
+        let side = ClientSide::new(expected, None)?;
+        Ok(halves(self.dial(address, Some(expected), &side, limits).await?, limits))
+    }
+
+    /// Connects as a client without expecting a particular key, and returns the link key that the
+    /// server proved. `listed` is the link key that a committee lists with this address. It only
+    /// helps to find the replica.
+    ///
+    /// Use this only for self-authenticating data. It is needed because a new replica may have
+    /// taken over a former member's address.
+    ///
+    /// # Errors
+    /// See [`Connector::connect`].
+    pub async fn connect_unpinned(
+        &self,
+        address: &str,
+        listed: Option<PublicKey>,
+        limits: &Limits,
+    ) -> Result<(FrameReader, FrameWriter, PublicKey), TransportError> {
+        let side = ClientSide::expecting(None, None)?;
+        let stream = self.dial(address, listed, &side, limits).await?;
+        let shown = stream.get_ref().1.peer_certificates().and_then(|shown| key_of(shown.first()?));
+        let shown = shown.ok_or_else(|| TransportError::NotOurs {
+            address: address.into(),
+            why: "it presented no key".into(),
+        })?;
+        let (reader, writer) = halves(stream, limits);
+        Ok((reader, writer, shown))
+    }
+
+    async fn dial(
+        &self,
+        listed: &str,
+        link_key: Option<PublicKey>,
+        side: &ClientSide,
+        limits: &Limits,
+    ) -> Result<Stream, TransportError> {
+        let current = &*self.locate(listed, link_key);
+        let dialling = async {
+            let carrier = self.open_for_client((listed, current), link_key, limits).await?;
+            secure(carrier, current, side, None, limits).await
+        };
+        in_time(current, limits, dialling).await
+    }
+}
+
+/// Like [`Connector::connect`], with the default connector.
 ///
 /// # Errors
-/// Fails if the address is unreachable, has a different key, or is not an Outvote node. The error
-/// names the address and suggests a fix.
+/// See [`Connector::connect`].
 pub async fn connect_client(
     address: &str,
     expected: PublicKey,
     limits: &Limits,
 ) -> Result<(FrameReader, FrameWriter), TransportError> {
-    let side = ClientSide::new(expected, None)?;
-    Ok(halves(in_time(address, limits, dial(address, &side, limits)).await?, limits))
-}
-
-/// Connects as a client without expecting a particular key, and returns the link key that the
-/// server proved.
-///
-/// Use this only for self-authenticating data. It is needed because a new replica may have taken
-/// over a former member's address.
-///
-/// # Errors
-/// See [`connect_client`].
-pub async fn connect_unpinned(
-    address: &str,
-    limits: &Limits,
-) -> Result<(FrameReader, FrameWriter, PublicKey), TransportError> {
-    let side = ClientSide::expecting(None, None)?;
-    let stream = in_time(address, limits, dial(address, &side, limits)).await?;
-    let shown = stream.get_ref().1.peer_certificates().and_then(|shown| key_of(shown.first()?));
-    let shown = shown.ok_or_else(|| TransportError::NotOurs {
-        address: address.into(),
-        why: "it presented no key".into(),
-    })?;
-    let (reader, writer) = halves(stream, limits);
-    Ok((reader, writer, shown))
+    Connector::default().connect(address, expected, limits).await
 }
 
 /// Like `connect_client`, but uses an existing TCP connection, so that the caller can choose the

@@ -5,7 +5,7 @@ use crate::error::{TransportError, key_text};
 use crate::first_to_answer::first_to_answer;
 use crate::host_names::look_up;
 use crate::limits::Limits;
-use crate::overlay::{self, Overlay, key_in_address};
+use crate::overlay::Overlay;
 use crate::socket::Socket;
 use crate::tls::ClientSide;
 use outvote_types::PublicKey;
@@ -24,53 +24,34 @@ pub(crate) const CLIENT_READ_BYTES: usize = 16 * 1024;
 
 /// Why a key address cannot be dialled without an overlay.
 const NO_OVERLAY: &str = "a key address needs NAT traversal, which this program does not have (install a \
-     package, or build it with `--features overlay`; your own client must also call \
-     `outvote_operator::enable_nat_traversal`)";
+     package, or build it with `--features overlay`; your own replica or client must also get \
+     `NatTraversal` or your own transport through its method `transport`)";
 
-/// Connects to `address` as a client and authenticates the server. The caller must apply a timeout.
-pub(crate) async fn dial(
-    address: &str,
-    side: &ClientSide,
-    limits: &Limits,
-) -> Result<Stream, TransportError> {
-    let Some(key) = key_in_address(address) else { return dial_host(address, side, None, limits).await };
-    let overlay = overlay::of_clients()
-        .map_err(|source| TransportError::Unreachable { address: address.into(), source })?;
-    dial_key(overlay.as_deref(), key, address, side, None, limits).await
-}
-
-/// Connects to the endpoint `key` through the overlay. If `address` names a host, that host is
-/// tried besides the relays. The caller must apply a timeout.
-pub(crate) async fn dial_key(
+/// Opens a stream to the endpoint `key`. If `address` names a host and `has_hints` is true, that
+/// host is tried besides the relays. The caller must apply a timeout.
+pub(crate) async fn open_key(
     overlay: Option<&dyn Overlay>,
     key: PublicKey,
     address: &str,
-    side: &ClientSide,
-    ours: Option<PublicKey>,
+    has_hints: bool,
     limits: &Limits,
-) -> Result<Stream, TransportError> {
+) -> Result<Carrier, TransportError> {
     let unreachable = |source| TransportError::Unreachable { address: address.into(), source };
     let overlay =
         overlay.ok_or_else(|| unreachable(io::Error::new(io::ErrorKind::Unsupported, NO_OVERLAY)))?;
     let opening = async {
         // A relay may still reach a host whose name does not resolve.
-        let hints = resolve(address, limits).await.unwrap_or_default();
+        let hints = if has_hints { resolve(address, limits).await.unwrap_or_default() } else { Vec::new() };
         overlay.open(key, &hints).await
     };
     // Give up before the caller does, so that the error does not describe a frozen peer.
     let opened = timeout(limits.handshake_timeout.mul_f32(0.9), opening).await;
     let silent = |_| Err(io::Error::new(io::ErrorKind::TimedOut, "no answer, directly or through a relay"));
-    let stream = opened.unwrap_or_else(silent).map_err(unreachable)?;
-    secure(Carrier::Stream(stream), address, side, ours, limits).await
+    opened.unwrap_or_else(silent).map(Carrier::Stream).map_err(unreachable)
 }
 
-/// Connects to `address` over TCP and authenticates the server. The caller must apply a timeout.
-pub(crate) async fn dial_host(
-    address: &str,
-    side: &ClientSide,
-    ours: Option<PublicKey>,
-    limits: &Limits,
-) -> Result<Stream, TransportError> {
+/// Connects to `address` over TCP. The caller must apply a timeout.
+pub(crate) async fn open_host(address: &str, limits: &Limits) -> Result<Carrier, TransportError> {
     let unreached = |source: io::Error| match source.kind() {
         io::ErrorKind::InvalidInput => {
             TransportError::BadAddress { address: address.into(), why: source.to_string() }
@@ -78,8 +59,7 @@ pub(crate) async fn dial_host(
         _ => TransportError::Unreachable { address: address.into(), source },
     };
     let found = resolve(address, limits).await.map_err(unreached)?;
-    let socket = first_to_answer(&found, limits.handshake_timeout).await.map_err(unreached)?;
-    secure(Carrier::Tcp(socket), address, side, ours, limits).await
+    first_to_answer(&found, limits.handshake_timeout).await.map(Carrier::Tcp).map_err(unreached)
 }
 
 /// The DNS lookup has its own timeout, so that the error does not blame the peer.

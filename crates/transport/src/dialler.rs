@@ -1,7 +1,7 @@
 //! Reconnection loops. A replica dials the peers with a higher index, and sends a *callback
 //! request* to those with a lower index, which asks them to dial it.
 
-use crate::dial::{Stream, dial_host, dial_key, explain};
+use crate::dial::{Stream, explain, open_host, secure};
 use crate::error::TransportError;
 use crate::hello::{self, Class};
 use crate::link;
@@ -120,13 +120,14 @@ async fn call(
     class: Class,
     (side, ours): (&ClientSide, PublicKey),
 ) -> Result<Stream, TransportError> {
+    let link_key = shared.link_key(peer);
     let address = &*shared.address(peer);
-    let (overlay, limits) = (shared.overlay.as_deref(), &shared.limits);
-    let mut stream = if shared.needs_overlay(peer) {
-        dial_key(overlay, shared.link_key(peer), address, side, Some(ours), limits).await?
+    let carrier = if shared.needs_overlay(peer) {
+        shared.connector.open_by_key(link_key, address, &shared.limits).await?
     } else {
-        dial_host(address, side, Some(ours), limits).await?
+        open_host(address, &shared.limits).await?
     };
+    let mut stream = secure(carrier, address, side, Some(ours), &shared.limits).await?;
     // In TLS 1.3 the client finishes its handshake first, so a rejection of its key arrives only
     // here.
     let verdict = hello::greet(&mut stream, class, &shared.cluster)

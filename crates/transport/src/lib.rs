@@ -6,7 +6,8 @@
 //! has a *link* of two connections, so that votes never wait behind bulk data. Clients use the same
 //! listener, and authenticate by signing their requests.
 //!
-//! Connections use TCP, or an [`overlay`] if one side has no public address.
+//! Connections use TCP, an [`overlay`] if one side has no public address, or an application's own
+//! [`Transport`]. A [`Connector`] chooses among them.
 //!
 //! Sending to a peer never blocks, and all buffers are bounded. A full queue drops its oldest
 //! frames, a reader pauses while its consumer lags, and a stalled connection is closed.
@@ -22,6 +23,8 @@ pub mod pem;
 pub mod tls;
 
 mod carrier;
+mod connector;
+mod custom;
 pub mod frame;
 mod key_address;
 pub mod overlay;
@@ -55,9 +58,9 @@ pub mod probes;
 #[cfg(test)]
 mod tests;
 
-pub use client::{
-    ClientConnection, FrameReader, FrameWriter, connect_client, connect_client_over, connect_unpinned,
-};
+pub use client::{ClientConnection, FrameReader, FrameWriter, connect_client, connect_client_over};
+pub use connector::Connector;
+pub use custom::{MemoryTransport, Transport};
 pub use error::TransportError;
 pub use event::{FramePermit, LinkEvent, LinkSink};
 pub use identity::ClusterIdentity;

@@ -4,6 +4,7 @@
 use crate::accept::Listener;
 use crate::admission::Admission;
 use crate::client::ClientConnection;
+use crate::connector::Connector;
 use crate::dial::Stream;
 use crate::dialler::{DialRequester, Dialler};
 use crate::error::TransportError;
@@ -16,12 +17,12 @@ use crate::instance_exchange::{ExchangeOutcome, InstanceExchange};
 use crate::key::LinkKey;
 use crate::limits::Limits;
 use crate::outbox::Outbox;
-use crate::overlay::{self, Overlay, Path, key_in_address};
+use crate::overlay::{Path, key_in_address};
 use crate::peer_sender::{PeerSender, PeerState};
 use crate::socket::{ListenerGuard, Port};
 use crate::tls::{ClientSide, ServerSide};
 use outvote_types::{PublicKey, ReplicaId};
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::ops::Deref;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -103,7 +104,7 @@ pub(crate) struct Shared {
     pub(crate) limits: Limits,
     pub(crate) urgent: Option<Handle>,
     pub(crate) sink: Arc<dyn LinkSink>,
-    pub(crate) overlay: Option<Arc<dyn Overlay>>,
+    pub(crate) connector: Connector,
     key: LinkKey,
     /// This process's instance ID.
     own: Instance,
@@ -124,17 +125,17 @@ impl Shared {
         self.slots[id.index()].link_key
     }
 
-    /// Two replicas use TCP only if both have a host address.
+    /// Two replicas use TCP only if both have a host address, and no transport of their own.
     pub(crate) fn needs_overlay(&self, peer: ReplicaId) -> bool {
         let mut pair = [self.me, peer].into_iter().filter_map(|id| self.slots.get(id.index()));
-        pair.any(|slot| key_in_address(&slot.peer().address).is_some())
+        self.connector.is_custom() || pair.any(|slot| key_in_address(&slot.peer().address).is_some())
     }
 
     /// Returns the path to a peer, or `None` while its link is down.
     pub(crate) fn path(&self, id: ReplicaId) -> Option<Path> {
         let slot = self.slots.get(id.index())?;
         let is_tcp = Some(slot.peer()).filter(|peer| peer.is_up())?.is_tcp;
-        if is_tcp { Some(Path::Tcp) } else { self.overlay.as_ref()?.path(&slot.link_key) }
+        if is_tcp { Some(Path::Tcp) } else { self.connector.overlay()?.path(&slot.link_key) }
     }
 
     pub(crate) fn outbox(&self, peer: ReplicaId, class: Class) -> &Outbox {
@@ -303,7 +304,8 @@ impl Shared {
     }
 
     pub(crate) fn address(&self, id: ReplicaId) -> String {
-        self.slots[id.index()].peer().address.clone()
+        let slot = &self.slots[id.index()];
+        self.connector.locate(&slot.peer().address, Some(slot.link_key))
     }
 
     pub(crate) fn set_address(&self, id: ReplicaId, address: &str) {
@@ -348,12 +350,13 @@ impl Links {
     pub fn start(
         config: LinksConfig,
         key: &LinkKey,
-        listener: TcpListener,
+        port: impl Into<Port>,
         sink: Arc<dyn LinkSink>,
         clients: Option<mpsc::Sender<ClientConnection>>,
     ) -> Result<Self, TransportError> {
-        let listener = ListenerGuard::from(tokio::net::TcpListener::from_std(listener)?);
-        Self::begin(config, key, listener, sink, clients)
+        let mut port = port.into();
+        let listener = port.tcp.take().map(tokio::net::TcpListener::from_std).transpose()?;
+        Self::begin(config, key, (listener.map(ListenerGuard::from), &port.connector), sink, clients)
     }
 
     /// Like `start`, but listens on a port that stays open after these connections end.
@@ -367,14 +370,17 @@ impl Links {
         sink: Arc<dyn LinkSink>,
         clients: Option<mpsc::Sender<ClientConnection>>,
     ) -> Result<Self, TransportError> {
-        let listener = Box::new(tokio::net::TcpListener::from_std(port.0.try_clone()?)?);
-        Self::begin(config, key, listener, sink, clients)
+        let listener = port.tcp.as_ref().map(|tcp| tokio::net::TcpListener::from_std(tcp.try_clone()?));
+        Self::begin(config, key, (listener.transpose()?.map(Box::new), &port.connector), sink, clients)
     }
 
     fn begin(
         config: LinksConfig,
         key: &LinkKey,
-        listener: impl Deref<Target = tokio::net::TcpListener> + Send + 'static,
+        (listener, connector): (
+            Option<impl Deref<Target = tokio::net::TcpListener> + Send + 'static>,
+            &Connector,
+        ),
         sink: Arc<dyn LinkSink>,
         clients: Option<mpsc::Sender<ClientConnection>>,
     ) -> Result<Self, TransportError> {
@@ -388,7 +394,7 @@ impl Links {
             limits,
             urgent,
             sink,
-            overlay: overlay::of_replica(&key.public_key()),
+            connector: connector.clone(),
             key: key.again(),
             own: Instance::draw()?,
             slots,
@@ -399,7 +405,7 @@ impl Links {
         });
         let keys: Vec<_> = members.iter().map(|member| member.link_key).collect();
         let side = ServerSide::new(key, &keys)?;
-        if let Some(overlay) = &shared.overlay {
+        if let Some(overlay) = connector.overlay() {
             overlay.set_members(&keys);
         }
         let accept = Listener { shared: shared.clone(), admission: admission.clone(), side, clients };
@@ -418,7 +424,10 @@ impl Links {
                 );
             }
         }
-        crate::host_names::reserve_handshakes(members, &admission);
+        // An application's transport replaces DNS too.
+        if !connector.is_custom() {
+            crate::host_names::reserve_handshakes(members, &admission);
+        }
         Ok(Self { sender: PeerSender { shared }, _stop: ends, accepting })
     }
 

@@ -2,12 +2,13 @@
 //!
 //! An overlay provides only byte streams. TLS with pinned keys, the greeting and the detection of
 //! duplicate processes run inside each stream as they do over TCP, so safety never depends on the
-//! overlay. The crate `outvote-overlay` implements it.
+//! overlay. The crate `outvote-overlay` implements it, and so does the adapter for an
+//! application's [`Transport`](crate::Transport).
 
 use outvote_types::PublicKey;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::{fmt, io};
 use tokio::io::{AsyncRead, AsyncWrite};
 
@@ -38,6 +39,11 @@ pub trait Overlay: Send + Sync {
 
     /// Returns the state of every relay that this endpoint may use.
     fn relays(&self) -> Vec<RelayState>;
+
+    /// Returns the addresses at which others may reach this endpoint without a relay.
+    fn direct_addresses(&self) -> OverlayFuture<'_, io::Result<Vec<SocketAddr>>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
 }
 
 /// A reliable, ordered stream of bytes. It works on any Tokio runtime.
@@ -51,7 +57,7 @@ pub trait OverlayStream: AsyncRead + AsyncWrite + fmt::Debug + Send + Sync + Unp
 #[derive(Debug)]
 pub struct IncomingStream {
     pub(crate) stream: Box<dyn OverlayStream>,
-    pub(crate) key: PublicKey,
+    pub(crate) key: Option<PublicKey>,
     pub(crate) address: Option<SocketAddr>,
 }
 
@@ -60,7 +66,13 @@ impl IncomingStream {
     /// came through a relay.
     #[must_use]
     pub fn new(stream: Box<dyn OverlayStream>, key: PublicKey, address: Option<SocketAddr>) -> Self {
-        Self { stream, key, address }
+        Self { stream, key: Some(key), address }
+    }
+
+    /// Returns the stream, and the key of the endpoint that opened it.
+    #[must_use]
+    pub fn into_parts(self) -> (Box<dyn OverlayStream>, Option<PublicKey>) {
+        (self.stream, self.key)
     }
 }
 
@@ -74,6 +86,8 @@ pub enum Path {
     Direct,
     /// The overlay, through the relay with this host name.
     Relay(String),
+    /// The application's own transport.
+    Custom,
 }
 
 impl fmt::Display for Path {
@@ -82,6 +96,7 @@ impl fmt::Display for Path {
             Self::Tcp => f.write_str("tcp"),
             Self::Direct => f.write_str("direct"),
             Self::Relay(host) => write!(f, "relay {host}"),
+            Self::Custom => f.write_str("custom"),
         }
     }
 }
@@ -104,28 +119,20 @@ pub struct RelayState {
 
 type MakeOverlay = dyn Fn() -> Result<Arc<dyn Overlay>, String> + Send;
 
+/// The endpoint for clients that were given no transport. Released programs rely on it, because
+/// `enable_nat_traversal` and `start` have always applied to every client in the process.
 struct Installed {
-    replicas: Vec<(PublicKey, Weak<dyn Overlay>)>,
     clients: Option<Arc<dyn Overlay>>,
     make_clients: Option<Box<MakeOverlay>>,
 }
 
 fn installed() -> MutexGuard<'static, Installed> {
-    static INSTALLED: Mutex<Installed> =
-        Mutex::new(Installed { replicas: Vec::new(), clients: None, make_clients: None });
+    static INSTALLED: Mutex<Installed> = Mutex::new(Installed { clients: None, make_clients: None });
     // Ignoring poisoning is safe, because no panic can leave an entry half updated.
     INSTALLED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Makes `overlay` the endpoint of the replica with this link key, for as long as the caller keeps
-/// it. Call this before the replica starts. The endpoint serves all of the replica's epochs.
-pub fn install_for_replica(link_key: PublicKey, overlay: &Arc<dyn Overlay>) {
-    let replicas = &mut installed().replicas;
-    replicas.retain(|(key, overlay)| *key != link_key && overlay.strong_count() > 0);
-    replicas.push((link_key, Arc::downgrade(overlay)));
-}
-
-/// Makes `overlay` the endpoint through which all clients in this process dial key addresses.
+/// Makes `overlay` the endpoint through which clients without a transport dial key addresses.
 pub fn install_for_clients(overlay: Arc<dyn Overlay>) {
     let replaced = installed().clients.replace(overlay);
     // The lock is released first, because an endpoint may take a moment to close.
@@ -143,11 +150,7 @@ pub fn install_for_clients_on_demand(make: impl Fn() -> Result<Arc<dyn Overlay>,
     drop(replaced);
 }
 
-pub(crate) fn of_replica(link_key: &PublicKey) -> Option<Arc<dyn Overlay>> {
-    installed().replicas.iter().find(|(key, _)| key == link_key)?.1.upgrade()
-}
-
-pub(crate) fn of_clients() -> io::Result<Option<Arc<dyn Overlay>>> {
+pub(crate) fn client_fallback() -> io::Result<Option<Arc<dyn Overlay>>> {
     let mut installed = installed();
     if installed.clients.is_none() {
         let created = installed.make_clients.as_ref().map(|make| make());

@@ -2,7 +2,7 @@
 
 use crate::hello::Class;
 use crate::links::Shared;
-use crate::overlay::{Path, RelayState};
+use crate::overlay::{Overlay, Path, RelayState};
 use outvote_types::ReplicaId;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -58,12 +58,13 @@ impl PeerSender {
 
     /// Replaces the TCP connections to a peer that has gone silent. After an outage, TCP may wait
     /// as long again before it retransmits, whereas a new connection works at once. The overlay
-    /// detects dead paths by itself, so its connections stay open.
+    /// detects dead paths by itself, so its connections stay open. An application's transport may
+    /// not, so its streams are replaced too.
     ///
     /// Does nothing if an unfinished frame has grown since the previous call. On a slow network,
     /// one large frame can hold up all others for a long time.
     pub fn redial(&self, peer: ReplicaId) {
-        if matches!(self.shared.path(peer), Some(Path::Tcp))
+        if matches!(self.shared.path(peer), Some(Path::Tcp | Path::Custom))
             && !self.shared.is_frame_arriving(peer).swap(false, Ordering::Relaxed)
         {
             self.shared.drop_links(peer);
@@ -85,7 +86,7 @@ impl PeerSender {
     /// Returns the state of each relay that this replica may use.
     #[must_use]
     pub fn relays(&self) -> Vec<RelayState> {
-        self.shared.overlay.as_ref().map(|overlay| overlay.relays()).unwrap_or_default()
+        self.shared.connector.overlay().map(Overlay::relays).unwrap_or_default()
     }
 
     /// Returns the number of incoming connections that were rejected, and the latest reason.

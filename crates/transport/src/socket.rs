@@ -2,6 +2,7 @@
 //! authentication.
 
 use crate::carrier::Carrier;
+use crate::connector::Connector;
 use crate::error::TransportError;
 use crate::limits::{BACKLOG, Limits, MAX_UNAUTHENTICATED_BYTES};
 use socket2::{Domain, Protocol, Type};
@@ -246,20 +247,34 @@ impl Drop for ListenerGuard {
     }
 }
 
-/// A listening port that stays open across membership changes. Connections that arrive between two
-/// epochs wait instead of being refused. Dropping this value frees the port.
+/// The place where a replica accepts connections: a TCP port, a transport, or both. It stays open
+/// across membership changes, so connections that arrive between two epochs wait instead of being
+/// refused. Dropping this value frees the port.
 #[derive(Debug)]
-pub struct Port(pub(crate) TcpListener);
+pub struct Port {
+    pub(crate) tcp: Option<TcpListener>,
+    pub(crate) connector: Connector,
+}
+
+impl Port {
+    /// Accepts the connections of `tcp` and the streams of `connector`, which also dials the peers.
+    #[must_use]
+    pub const fn new(tcp: Option<TcpListener>, connector: Connector) -> Self {
+        Self { tcp, connector }
+    }
+}
 
 impl From<TcpListener> for Port {
     fn from(listener: TcpListener) -> Self {
-        Self(listener)
+        Self::new(Some(listener), Connector::default())
     }
 }
 
 impl Drop for Port {
     fn drop(&mut self) {
-        // Shut down explicitly, for the same reason as in `ListenerGuard`.
-        let _ = socket2::SockRef::from(&self.0).shutdown(Shutdown::Both);
+        if let Some(tcp) = &self.tcp {
+            // Shut down explicitly, for the same reason as in `ListenerGuard`.
+            let _ = socket2::SockRef::from(tcp).shutdown(Shutdown::Both);
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::authorization::LocalReader;
 use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, capacity_statement};
-use outvote_client::{Client, ClientError, Outcome, SessionKey};
+use outvote_client::{ClientError, Outcome, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_node::NodeHandle;
 use std::sync::Arc;
@@ -55,6 +55,6 @@ async fn submit(handle: &NodeHandle, session: &Arc<KeyPair>) -> Result<Outcome, 
     let bytes = handle.blob_capacity();
     let approval = handle.approve(capacity_statement(bytes)).ok_or(ClientError::Closed)?.into();
     let session = Arc::clone(session) as SessionKey;
-    let client = Client::builder(handle.committee().clone()).identity(session).connect().await?;
+    let client = handle.client_builder().identity(session).connect().await?;
     Ok(client.submit_bytes(ChatOperation::SetCapacity { bytes, approval }.encode()).await?.outcome)
 }

@@ -5,7 +5,7 @@ use super::error::ask;
 use outvote_chat_core::{
     ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, owner_link_statement,
 };
-use outvote_client::{Client, ClientError, Outcome, SessionKey};
+use outvote_client::{ClientError, Outcome, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_node::{NodeDir, NodeHandle};
 use std::sync::Arc;
@@ -68,6 +68,6 @@ async fn submit(link: &Arc<KeyPair>, handle: &NodeHandle) -> Result<Outcome, Cli
     let key = link.public_key();
     let approval = handle.approve(owner_link_statement(&key)).ok_or(ClientError::Closed)?.into();
     let session = Arc::clone(link) as SessionKey;
-    let client = Client::builder(handle.committee().clone()).identity(session).connect().await?;
+    let client = handle.client_builder().identity(session).connect().await?;
     Ok(client.submit_bytes(ChatOperation::OpenSeat { key, approval }.encode()).await?.outcome)
 }

@@ -4,7 +4,7 @@ use super::error::{BlobError, Failure};
 use super::spreading::{ChunkSpreader, PIECE_BYTES};
 use super::transfer::Transfer;
 use outvote_session::CommitteeFile;
-use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client};
+use outvote_transport::{FrameReader, FrameWriter, Limits};
 use outvote_types::blob_transfer::{BlobAction, BlobCredential, BlobRequest, BlobResponse, BlobStatus};
 use outvote_types::{BLOB_CHUNK_BYTES, Blob, PublicKey, ToClient, ToReplica, decode, encode};
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -108,7 +108,12 @@ impl Connection {
 
     async fn connect(&self) -> Result<(FrameReader, FrameWriter), Failure> {
         let (address, key) = self.target.as_ref().ok_or_else(|| Failure::other("its address is unknown"))?;
-        connect_client(address, *key, &Limits::default()).await.map_err(Failure::other)
+        self.transfer
+            .client
+            .connector()
+            .connect(address, *key, &Limits::default())
+            .await
+            .map_err(Failure::other)
     }
 }
 

@@ -232,8 +232,7 @@ impl<'a> Delivery<'a> {
         // Connect a new client, because only a newly opened session asks the replicas for its next
         // nonce.
         let (asked_s, signer) = (now_s(), &self.outbox.signer);
-        let fresh =
-            Client::builder(self.client.committee().clone()).identity(signer.clone()).connect().await?;
+        let fresh = self.client.builder_for_same_cluster().identity(signer.clone()).connect().await?;
         let nonce_status = NonceStatus { next: fresh.next_nonce().await?.0, asked_s };
         let renumbered = self.outbox.update(|contents| contents.renumber(request, &nonce_status, now_s()))?;
         self.client.open(signer.clone(), Some(Nonce(nonce_status.next))).await?;

@@ -23,7 +23,7 @@ pub(super) const OVERLAY_KEYS: &[(&str, &str)] = &[
 ];
 
 /// How a replica reaches members that have no public address. Nothing is on by default. The
-/// operator commands apply these settings.
+/// operator commands and `outvote_operator::NatTraversal` apply these settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]

@@ -208,8 +208,9 @@ impl UpgradeCheck {
             drop(reports.wait_for(is_connected).await);
             let file = &self.state.identity().committee;
             if let Some((address, member)) = file.address(id).zip(file.committee.member(id))
-                && let Ok(ToClient::Report { json, .. }) =
-                    connection.ask_of(address, member.link_key, messages, RESPONSE_TIMEOUT).await
+                && let Ok(ToClient::Report { json, .. }) = connection
+                    .ask_of(&self.state.connector, address, member.link_key, messages, RESPONSE_TIMEOUT)
+                    .await
                 && let Ok(report) = serde_json::from_slice(&json)
             {
                 return report;

@@ -5,7 +5,7 @@
 //! connection on which it receives one. The application must authenticate and repeat them.
 
 use super::{NodeHandle, ServingState};
-use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client};
+use outvote_transport::{FrameReader, FrameWriter, Limits};
 use outvote_types::client::MAX_FORWARDED_BYTES;
 use outvote_types::{Blob, ReplicaId, ToReplica, encode};
 use std::sync::OnceLock;
@@ -65,7 +65,7 @@ impl ForwardingConnection {
         let file = &state.identity().committee;
         let limits = Limits { bulk_frame_max: FRAME_BYTES_MAX, ..Limits::default() };
         let key = file.committee.member(peer)?.link_key;
-        let (reader, writer) = connect_client(file.address(peer)?, key, &limits).await.ok()?;
+        let (reader, writer) = state.connector.connect(file.address(peer)?, key, &limits).await.ok()?;
         Some(Self { reader, writer })
     }
 

@@ -9,7 +9,7 @@ use super::evidence_exchange::{Examined, OfferedProof};
 use crate::execution::ExecutionJob;
 use crate::process::{Clock, DiskStatus, Identity, PeerDisks, Report, SharedStatus};
 use outvote_crypto::Scheme;
-use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client};
+use outvote_transport::{FrameReader, FrameWriter, Limits};
 use outvote_types::{Blob, Digest, ReplicaId, Sequence, ToClient, ToReplica, decode, encode};
 use serde::Deserialize;
 use std::sync::Arc;
@@ -104,7 +104,7 @@ pub(crate) async fn poll_members(
             let (member, connection) = (&mut members[id.index()], &mut connections[id.index()]);
             let mut answer = None;
             if status.reaches(id) {
-                answer = tokio::time::timeout(RESPONSE_TIMEOUT, asked(state.identity(), id, connection))
+                answer = tokio::time::timeout(RESPONSE_TIMEOUT, asked(&state, id, connection))
                     .await
                     .ok()
                     .flatten();
@@ -198,8 +198,8 @@ fn note(report: &mut Report, members: &[Member], clocks: &ClockComparison) -> bo
     changed
 }
 
-async fn asked(identity: &Identity, id: ReplicaId, connection: &mut Option<Connection>) -> Option<Polled> {
-    let (status, clock) = ask_status(identity, id, connection).await?;
+async fn asked(state: &ServingState, id: ReplicaId, connection: &mut Option<Connection>) -> Option<Polled> {
+    let (status, clock) = ask_status(state, id, connection).await?;
     let own = status.replicas.iter().find(|entry| entry.id == id.0)?;
     let digest = Digest::from_hex(&own.state_digest).map(|digest| (Sequence(own.state_digest_at), digest));
     let member =
@@ -212,15 +212,15 @@ async fn asked(identity: &Identity, id: ReplicaId, connection: &mut Option<Conne
 }
 
 async fn ask_status(
-    identity: &Identity,
+    state: &ServingState,
     id: ReplicaId,
     connection: &mut Option<Connection>,
 ) -> Option<(PeerStatus, Option<ClockReading>)> {
-    let file = &identity.committee;
+    let file = &state.identity().committee;
     if connection.is_none() {
         let limits = Limits { bulk_frame_max: ANSWER_BYTES_MAX, ..Limits::default() };
         let key = file.committee.member(id)?.link_key;
-        let (reader, writer) = connect_client(file.address(id)?, key, &limits).await.ok()?;
+        let (reader, writer) = state.connector.connect(file.address(id)?, key, &limits).await.ok()?;
         *connection = Some(Connection { reader, writer });
     }
     let Connection { reader, writer } = connection.as_mut()?;

@@ -288,7 +288,7 @@ impl<'a> ApprovalCollector<'a> {
             Some(client) => client,
             None => {
                 let key = Arc::clone(&self.key) as SessionKey;
-                Client::builder(handle.committee().clone()).identity(key).connect().await?
+                handle.client_builder().identity(key).connect().await?
             }
         };
         // P17: a switch is rejected until it has enough approvals, and strangers must not block it.

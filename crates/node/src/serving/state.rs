@@ -13,6 +13,7 @@ use crate::process::{
     ReplyPolicy, RetentionHold, SharedStatus, Status,
 };
 use outvote_ledger::ArchivedBlock;
+use outvote_transport::Connector;
 use outvote_types::client::Hint;
 use outvote_types::{Digest, PublicKey};
 use outvote_util::bounds::Budget;
@@ -26,6 +27,8 @@ pub(crate) struct ServingState {
     pub(crate) identities: Identities,
     /// The node's knowledge of membership changes.
     pub(crate) changes: SharedMembership,
+    /// The way in which this node and its own clients reach replicas.
+    pub(crate) connector: Connector,
     pub(crate) past_evidence: PastEvidence,
     pub(crate) audit: Arc<AuditRecord>,
     pub(crate) push: PushChannels,
@@ -73,6 +76,7 @@ impl ServingState {
         Self {
             identities: Identities::new(Arc::clone(identity)),
             changes,
+            connector: Connector::default(),
             past_evidence: PastEvidence::default(),
             audit: Arc::default(),
             push: PushChannels::default(),
@@ -98,6 +102,12 @@ impl ServingState {
             monitor: OnceLock::new(),
             recorder: identity.committee.committee.demo.then(Arc::default),
         }
+    }
+
+    /// Reaches the other replicas through `connector` instead of TCP.
+    #[must_use]
+    pub(crate) fn through(self, connector: &Connector) -> Self {
+        Self { connector: connector.clone(), ..self }
     }
 
     /// R16: sets whether the application is private.

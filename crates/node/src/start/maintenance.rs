@@ -131,7 +131,16 @@ impl MembershipMaintenance {
         if file == self.filed {
             return Ok(());
         }
+        // A restart prefers the installed committee file to the saved one, and only the signed
+        // announcements to both. Without them, a cluster that has moved would not find itself.
+        self.saved_at = None;
+        self.save_membership(resources).await;
         self.filed = file.clone();
+        // A member's own announcement replaces the address that the program has set for it.
+        let listed = || file.committee.members.iter().zip(&file.addresses);
+        let is_listed =
+            |key: &_, at: &str| listed().any(|(member, address)| member.link_key == *key && address == at);
+        resources.state.connector.retain_moved(is_listed);
         let identity = Arc::new(Identity { committee: file, ..Identity::clone(resources.state.identity()) });
         if self.renewals < RENEWALS_MAX {
             self.renewals += 1;

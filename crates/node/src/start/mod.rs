@@ -9,9 +9,11 @@ mod maintenance;
 mod node;
 mod rejoining;
 mod running;
+mod sockets;
 mod web_announcement;
 
 #[cfg(test)]
 pub(crate) use epoch_runtime::{Ports, queues};
-pub use node::{Listeners, Node};
+pub use node::Node;
 pub use running::RunningNode;
+pub use sockets::Listeners;

@@ -6,6 +6,7 @@ use super::epochs::Epochs;
 use super::execution::{attach_monitor, start_execution};
 use super::rejoining::Rejoining;
 use super::running::{RunningNode, Shutdown, ShutdownOnDrop};
+use super::sockets::{Listeners, Sockets, own_address};
 use crate::config::{NodeConfig, Settings};
 use crate::directory::{NodeDir, load_identity};
 use crate::http::{self, AppRoutes, PublicSite};
@@ -19,14 +20,12 @@ use crate::serving::{
 use outvote_crypto::{Ed25519, Scheme};
 use outvote_directory::start::Intent;
 use outvote_ledger::Application;
-use outvote_transport::{LinkKey, bind};
-use outvote_types::Member;
+use outvote_transport::{Connector, LinkKey, Port, Transport};
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::mpsc::channel;
 use std::thread;
-use tokio::net::TcpListener;
 use tokio::sync::mpsc::UnboundedReceiver;
 
 /// The number of executed blocks that are buffered for a slow subscriber, such as an application's
@@ -46,30 +45,12 @@ pub struct Node {
     rules: RulesTask,
     routes: MakeRoutes,
     listeners: Option<Listeners>,
+    connector: Connector,
+    /// Whether the configured ports are opened even if the transport does not need them.
+    opens_ports: bool,
     site: Option<PublicSite>,
     web_address: Option<String>,
     stops_cleanly: bool,
-}
-
-/// Sockets that are already listening. Use these if your program, such as a test harness, must know
-/// the ports before it creates the committee.
-#[derive(Debug)]
-pub struct Listeners {
-    /// The socket for connections from replicas and clients.
-    pub links: std::net::TcpListener,
-    /// The socket for the web app, the HTTP API and the metrics.
-    pub http: TcpListener,
-}
-
-impl Listeners {
-    async fn or_bind(given: Option<Self>, config: &NodeConfig) -> Result<Self, NodeError> {
-        match given {
-            Some(listeners) => Ok(listeners),
-            None => {
-                Ok(Self { links: bind(config.network.listen)?, http: http::bind(config.network.http).await? })
-            }
-        }
-    }
 }
 
 impl Node {
@@ -106,6 +87,8 @@ impl Node {
             application,
             routes,
             listeners: None,
+            connector: Connector::default(),
+            opens_ports: false,
             site: None,
             web_address: None,
             stops_cleanly: false,
@@ -140,6 +123,40 @@ impl Node {
         self
     }
 
+    /// Connects to the other replicas, and accepts them and the clients, through `transport`. All
+    /// members of a cluster and its clients must use the same kind of transport.
+    ///
+    /// The replica then opens no port, and so has no HTTP server, unless you also call
+    /// [`open_ports`](Self::open_ports) or [`listeners`](Self::listeners), or enable HTTPS. Connect
+    /// this program's clients with [`NodeHandle::client_builder`].
+    #[must_use]
+    pub fn transport(self, transport: impl Transport) -> Self {
+        self.connector(Connector::new(transport))
+    }
+
+    /// Like `transport`, for one that is already in its internal form.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn connector(mut self, connector: Connector) -> Self {
+        self.connector = connector;
+        self
+    }
+
+    /// Returns true if the application has set a transport of its own.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn has_custom_transport(&self) -> bool {
+        self.connector.is_custom()
+    }
+
+    /// Listens on `network.listen` and `network.http` although the replica has a
+    /// [transport](Self::transport), for TCP clients, your [routes](Self::routes) and the metrics.
+    #[must_use]
+    pub const fn open_ports(mut self) -> Self {
+        self.opens_ports = true;
+        self
+    }
+
     /// Also serves the HTTP routes under a public HTTPS address. `outvote_https` calls this.
     #[doc(hidden)]
     #[must_use]
@@ -149,7 +166,7 @@ impl Node {
             hosts.push(site.host.clone());
         }
         self.site = Some(site);
-        self
+        self.open_ports()
     }
 
     /// H25: announces this `HOST:PORT` as the address of the web app. An empty text withdraws it.
@@ -218,10 +235,11 @@ impl Node {
         let (roster, keys, identity) = load_identity(&home)?;
         let age = settings.limits.history_age(&*application, &identity);
         let rejoining = Rejoining::load(&home, settings.recovery)?;
+        let link_key = keys.link.public_key();
+        let connector = self.connector.for_replica(link_key);
         // Bind the sockets first, so that a port conflict is detected before anything is written.
-        let sockets = Listeners::or_bind(listeners, &config).await?;
-        let http_runtime = http::HttpRuntime::new()?;
-        let (page, http_socket) = (sockets.http.local_addr().ok(), http_runtime.adopt(sockets.http)?);
+        let needs_ports = self.opens_ports || connector.needs_port(&own_address(&home, &identity));
+        let Sockets { links, page, http } = Sockets::open(listeners, needs_ports, &config).await?;
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let is_private = application.is_private();
@@ -229,31 +247,28 @@ impl Node {
             Disk::open(&home, &config, &identity, &keys, application, &watch, Intent::Run)?;
         let upgrade = record_types_unless_waiting(upgrade, ledger.executor())?;
         legacy::record_start(home.root(), self.stops_cleanly, &monitor)?;
-        let state = Arc::new(ServingState::new(&identity, roster.membership).private(is_private));
+        let state =
+            Arc::new(ServingState::new(&identity, roster.membership).private(is_private).through(&connector));
         state.push.config.get_or_init(|| settings.push.unwrap_or_default());
         attach_monitor(&state, &monitor, home.root(), ledger.executor().executed());
         monitor.log_previous_exit().await;
         let scheme: Arc<dyn Scheme> = Arc::new(Ed25519::new(keys.consensus));
         let (execution, jobs) = channel();
         let executed = ExecutedSender::new(EXECUTED_BLOCKS_KEPT, identity.origin());
-        let (shutdown, mut failures) = Shutdown::new(execution.clone(), sockets.links.into());
+        let (shutdown, mut failures) = Shutdown::new(execution.clone(), Port::new(links, connector.clone()));
         // The guard also stops the node if this future is cancelled or `routes` panics.
         let guard = ShutdownOnDrop(shutdown.clone());
         let (hosts, link) = (config.network.http_hosts.clone(), LinkKey::new(keys.link));
-        let (archive, own) = (ledger.archive().clone(), member(&*scheme, &link));
+        let archive = ledger.archive().clone();
         state.attester.get_or_init(|| attester(&scheme, &link, page, &hosts));
-        let service = MembershipService::new(
-            &state,
-            execution.clone(),
-            archive.clone(),
-            own.link_key,
-            Arc::clone(&scheme),
-        );
+        let service =
+            MembershipService::new(&state, execution.clone(), archive.clone(), link_key, Arc::clone(&scheme));
         let handle = NodeHandle::new(Arc::clone(&state), execution.clone(), &executed).signing_with(&scheme);
         let workers = BlobWorkers::new(&settings.blobs, shutdown.supervisor(), Arc::clone(&logs.data_dir));
         let blob_config = settings.blobs.sweeping_within(age);
-        let blobs = BlobService::new(blob_config, &state, (&scheme, own.link_key), &execution, workers);
+        let blobs = BlobService::new(blob_config, &state, (&scheme, link_key), &execution, workers);
         shutdown.add_task(state.status.space.monitor(logs.data_dir.path().into(), settings.disk.min_free));
+        shutdown.add_task(connector.accept_streams());
         shutdown.add_task(blobs.run());
         shutdown.add_task(Arc::clone(&monitor).run());
         shutdown.add_task(record_types_after_switch(upgrade, Arc::clone(&state), execution.clone()));
@@ -291,7 +306,9 @@ impl Node {
         shutdown.add_task(rules.run(handle.clone()));
         let node = RunningNode::new(handle.with_blobs(&blobs), guard, (failures, released));
         let router = http::router(node.handle(), routes(node.handle()), &hosts, http::ANSWER_TIMEOUT);
-        shutdown.add_http(http_runtime, http::serve_all(http_socket, router, site));
+        if let Some((runtime, socket)) = http {
+            shutdown.add_http(runtime, http::serve_all(socket, router, site));
+        }
         Ok(node)
     }
 }
@@ -314,10 +331,6 @@ async fn abandon(shutdown: &Shutdown, released: Released, error: NodeError) -> N
     // Unlocking the directory closes this channel with an error.
     let _ = released.await;
     error
-}
-
-fn member(scheme: &dyn Scheme, link: &LinkKey) -> Member {
-    Member { consensus_key: scheme.public_key(), link_key: link.public_key() }
 }
 
 fn attester(

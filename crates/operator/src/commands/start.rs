@@ -118,6 +118,12 @@ async fn serve(
     // deferred, because the node reports it more clearly.
     let own = home.keys().map(|keys| public_keys(&keys));
     let mut endpoint = Endpoint::start(home, settings).await?;
+    // A program may have given the node its own transport. The other commands reach a replica
+    // through its ports in either case.
+    let node = match endpoint.transport() {
+        Some(transport) if !node.has_custom_transport() => node.transport(transport).open_ports(),
+        _ => node.open_ports(),
+    };
     let mut running = https::attach(node, home, settings, &mut endpoint)?.stops_cleanly().start().await?;
     SnapshotMarker::clear(home.root());
     // Install the signal handlers before announcing the start, so that a signal sent in

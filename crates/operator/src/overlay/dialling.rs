@@ -8,7 +8,7 @@ use outvote::CommitteeFile;
 use outvote_client_dir::ClientDir;
 use outvote_node::{OverlayConfig, Settings as NodeSettings};
 use outvote_overlay::{AddressRecords, ForwardedClient, Peers};
-use outvote_transport::overlay::install_for_clients;
+use outvote_transport::overlay::{Overlay, install_for_clients};
 use outvote_types::{Digest, PublicKey};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -41,9 +41,14 @@ pub(crate) fn dial_with_records(
     Ok(())
 }
 
-/// Lets this process's clients dial key addresses through `relays` and the members' relays, or on
-/// the local network if there are none.
+/// Lets this process's clients dial through the endpoint that [`client_overlay`] creates.
 pub(crate) fn dial_committee(file: &CommitteeFile, relays: &[String]) -> Result<(), Failure> {
+    client_overlay(file, relays).map(install_for_clients)
+}
+
+/// Creates an endpoint that dials key addresses through `relays` and the members' relays, or on the
+/// local network if there are none.
+pub(crate) fn client_overlay(file: &CommitteeFile, relays: &[String]) -> Result<Arc<dyn Overlay>, Failure> {
     let mut config = OverlayConfig::default();
     let of_members = member_relays(&config, file);
     (config.relays, config.mdns) = (relays.into(), relays.is_empty() && of_members.is_empty());
@@ -56,8 +61,7 @@ pub(crate) fn dial_committee(file: &CommitteeFile, relays: &[String]) -> Result<
     );
     endpoint.set_records(AddressRecords::default(), &link_keys(file));
     endpoint.set_member_relays(&of_members);
-    install_for_clients(Arc::new(endpoint));
-    Ok(())
+    Ok(Arc::new(endpoint))
 }
 
 /// Lets this process's clients dial key addresses with the relays and addresses that `directory`

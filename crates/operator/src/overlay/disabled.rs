@@ -2,13 +2,16 @@
 
 use super::config::only_refuses_relays;
 use super::{Contact, NOT_AVAILABLE, OverlayConfig, check_section, require};
+use crate::NatTraversal;
 use crate::common::failure::Failure;
 use outvote::{CommitteeFile, NodeDir, NodeHandle};
 use outvote_https::Server;
 use outvote_node::Settings;
+use outvote_transport::overlay::Overlay;
 use outvote_types::{Digest, PublicKey};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// Whether this program has NAT traversal.
 pub const IS_AVAILABLE: bool = false;
@@ -31,6 +34,11 @@ impl Endpoint {
             require()?;
         }
         Ok(Self(()))
+    }
+
+    /// Returns no transport, so that the replica uses TCP.
+    pub fn transport(&self) -> Option<NatTraversal> {
+        None
     }
 
     /// Does nothing, because this program has no relay.
@@ -65,6 +73,16 @@ pub(super) fn save_addresses(_: &Path, _: PublicKey, _: &[SocketAddr]) -> Result
 /// Fails, because no key address can be dialled.
 pub fn dial_with(_: &OverlayConfig, _: Digest, _: PublicKey, _: &[SocketAddr]) -> Result<(), Failure> {
     require()
+}
+
+/// Fails, because this program has no endpoint.
+pub(crate) fn replica_overlay(_: &NodeDir, _: &Settings) -> Result<Arc<dyn Overlay>, Failure> {
+    Err(Failure::usage(NOT_AVAILABLE))
+}
+
+/// Fails, because this program has no endpoint.
+pub(crate) fn client_overlay(_: &CommitteeFile, _: &[String]) -> Result<Arc<dyn Overlay>, Failure> {
+    Err(Failure::usage(NOT_AVAILABLE))
 }
 
 /// Fails if there is a relay, because none can be used.

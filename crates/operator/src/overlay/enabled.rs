@@ -6,21 +6,22 @@ mod callers;
 mod dialling;
 
 pub(crate) use callers::Callers;
-pub(crate) use dialling::{dial_committee, dial_with_records};
+pub(crate) use dialling::{client_overlay, dial_committee, dial_with_records};
 pub use dialling::{dial_from, dial_with};
 
 use super::config::{only_refuses_relays, read_config};
 use super::paths::{RelayReport, SavedPaths};
 use super::{Contact, Files, OverlayConfig, check_section, key_in_address};
+use crate::NatTraversal;
 use crate::common::failure::Failure;
 use crate::common::files;
-use outvote::{CommitteeFile, NodeDir, NodeHandle};
+use outvote::{CommitteeFile, KeyPair, NodeDir, NodeHandle};
 use outvote_client_dir::ClientDir;
 use outvote_directory::ReplicaFile;
 use outvote_https::Server;
 use outvote_node::Settings as NodeSettings;
 use outvote_overlay::{AddressDiscovery, AddressRecords, DISCOVERY_PORT, Forwarder, Peers, Relay, Settings};
-use outvote_transport::overlay::{Overlay, RelayState, install_for_clients, install_for_replica};
+use outvote_transport::overlay::{Overlay, RelayState, install_for_clients};
 use outvote_types::{Digest, PublicKey};
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -125,9 +126,36 @@ pub struct Endpoint {
     following: Option<JoinHandle<()>>,
 }
 
+/// Creates a replica's endpoint from its directory, without opening a socket.
+fn replica_endpoint(
+    home: &NodeDir,
+    node: &NodeSettings,
+    link_key: &KeyPair,
+    file: &CommitteeFile,
+) -> Result<Arc<outvote_overlay::Endpoint>, Failure> {
+    let config = with_own_relay(node);
+    let settings = settings(&config, node.network.listen, file.committee.cluster_id())?;
+    let files = Files::of_replica(home);
+    let settings = settings.port_mapping(config.port_mapping).peers_file(files.peers.clone());
+    let settings = settings.records_file(records_file(&files)).offered_relays(!config.ignore_member_relays);
+    let settings = settings.own_relay(own_offer(node, &config).unwrap_or_default());
+    let endpoint = Arc::new(outvote_overlay::Endpoint::for_replica(link_key, settings));
+    endpoint.set_member_relays(&member_relays(&config, file));
+    endpoint.set_records(AddressRecords::load(&records_file(&files)), &link_keys(file));
+    Ok(endpoint)
+}
+
+/// Creates the endpoint of an embedded replica.
+pub(crate) fn replica_overlay(home: &NodeDir, node: &NodeSettings) -> Result<Arc<dyn Overlay>, Failure> {
+    check_section(node, &home.config())?;
+    let file = outvote::load_committee(&home.present_committee())?;
+    Ok(replica_endpoint(home, node, &home.keys()?.link, &file)?)
+}
+
 impl Endpoint {
-    /// Installs the endpoint of the replica in `home`, which must start afterwards. In a cluster of
-    /// host addresses, it opens no socket until it first dials a key address.
+    /// Creates the endpoint of the replica in `home`, which must then get its
+    /// [`transport`](Self::transport). In a cluster of host addresses, it opens no socket until it
+    /// first dials a key address.
     pub async fn start(home: &NodeDir, node: &NodeSettings) -> Result<Self, Failure> {
         check_section(node, &home.config())?;
         // The replica itself explains missing keys and an unusable committee file.
@@ -137,16 +165,7 @@ impl Endpoint {
         let is_required = node.overlay.as_ref().is_some_and(|config| !only_refuses_relays(config))
             || home.has_key_address();
         let is_bound = is_required || has_key_addresses(&file);
-        let config = with_own_relay(node);
-        let settings = settings(&config, node.network.listen, file.committee.cluster_id())?;
-        let files = Files::of_replica(home);
-        let settings = settings.port_mapping(config.port_mapping).peers_file(files.peers.clone());
-        let settings =
-            settings.records_file(records_file(&files)).offered_relays(!config.ignore_member_relays);
-        let settings = settings.own_relay(own_offer(node, &config).unwrap_or_default());
-        let endpoint = Arc::new(outvote_overlay::Endpoint::for_replica(&keys.link, settings));
-        endpoint.set_member_relays(&member_relays(&config, &file));
-        endpoint.set_records(AddressRecords::load(&records_file(&files)), &link_keys(&file));
+        let endpoint = replica_endpoint(home, node, &keys.link, &file)?;
         if is_bound && let Err(error) = endpoint.bind().await {
             // Another member's key address must not stop this replica, because a liar may announce
             // one.
@@ -155,10 +174,15 @@ impl Endpoint {
             }
             tracing::warn!("members with key addresses are unreachable: {error}");
         }
-        let overlay: Arc<dyn Overlay> = endpoint.clone();
-        install_for_replica(keys.link.public_key(), &overlay);
-        install_for_clients(overlay);
+        // The routes of released programs connect their clients without naming a transport.
+        install_for_clients(endpoint.clone());
+        let config = with_own_relay(node);
         Ok(Self { inner: Some(endpoint), config, is_bound, relay: None, discovery: None, following: None })
+    }
+
+    /// Returns the replica's transport, unless its directory is unusable.
+    pub fn transport(&self) -> Option<NatTraversal> {
+        Some(NatTraversal::over(self.inner.clone()?))
     }
 
     /// Serves a relay for the cluster on the replica's HTTPS listener.

@@ -15,6 +15,7 @@ mod paths;
 use crate::common::failure::Failure;
 use outvote::NodeDir;
 use outvote_directory::ReplicaFile;
+use outvote_transport::Connector;
 use outvote_types::PublicKey;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -22,11 +23,18 @@ use std::path::{Path, PathBuf};
 pub(crate) use config::check_section;
 pub use config::{RelayOptions, load_config, save_config};
 pub use guest::GuestRoutes;
-pub(crate) use implementation::{Callers, dial_committee};
+pub(crate) use implementation::{Callers, client_overlay, dial_committee, replica_overlay};
 pub use implementation::{Endpoint, IS_AVAILABLE, contact_of, dial_from, dial_with, parse_relay};
 pub use outvote_node::OverlayConfig;
 pub use outvote_transport::overlay::{key_address, key_in_address};
 pub(crate) use paths::{Paths, RelayReport};
+
+impl Endpoint {
+    /// Returns the connector for peer connections that run without a node.
+    pub fn connector(&self) -> Connector {
+        self.transport().map(Connector::new).unwrap_or_default()
+    }
+}
 
 /// How others can reach a replica that has a key address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

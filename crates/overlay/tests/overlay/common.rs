@@ -5,8 +5,8 @@ pub(crate) use crate::tcp::{Member, PATIENCE, limits, within};
 use crate::tcp;
 use outvote_crypto::KeyPair;
 use outvote_overlay::{Endpoint, Settings};
-use outvote_transport::overlay::{Overlay, install_for_clients, install_for_replica, key_address};
-use outvote_transport::{Limits, LinkKey};
+use outvote_transport::overlay::{install_for_clients, key_address};
+use outvote_transport::{Connector, Limits, LinkKey, Port};
 use outvote_types::{Digest, PublicKey};
 use std::cell::RefCell;
 use std::net::SocketAddr;
@@ -31,7 +31,7 @@ pub(crate) fn settings() -> Settings {
     Settings::new(SocketAddr::from(([127, 0, 0, 1], 0)), CLUSTER).memory_growth_max(u64::MAX)
 }
 
-/// Each test has its own keys, because endpoints are installed by key for the whole process.
+/// Each test has its own keys, because the clients of all tests share one endpoint.
 pub(crate) fn key_pair(seed: u8) -> KeyPair {
     KeyPair::from_seed(key_seed(seed))
 }
@@ -54,9 +54,7 @@ pub(crate) fn start_on(endpoint: Arc<Endpoint>, me: u16, members: &[(u8, String)
     let mut config = tcp::config(me, members, limits);
     config.members.iter_mut().zip(members).for_each(|(member, (seed, _))| member.link_key = public(*seed));
     let own = key_pair(members[usize::from(me)].0);
-    let overlay: Arc<dyn Overlay> = endpoint;
-    install_for_replica(own.public_key(), &overlay);
-    Member::start(config, &LinkKey::new(own), tcp::loopback().0)
+    Member::start(config, &LinkKey::new(own), Port::new(None, Connector::with_overlay(endpoint)))
 }
 
 /// Starts a member at a new UDP port. It knows the earlier members' addresses, but they do not know

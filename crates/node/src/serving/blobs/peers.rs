@@ -130,7 +130,10 @@ impl Peer {
         let address = self.state.changes.known().addresses.place(&self.member.consensus_key)?.address.clone();
         let request =
             [ToReplica::Blob(Box::new(BlobRequest { id, credential: self.credential.clone(), action }))];
-        match connection.ask_of(&address, self.member.link_key, &request, REQUEST_TIMEOUT).await {
+        match connection
+            .ask_of(&self.state.connector, &address, self.member.link_key, &request, REQUEST_TIMEOUT)
+            .await
+        {
             Ok(ToClient::Blob(response)) => Some(*response),
             _ => None,
         }

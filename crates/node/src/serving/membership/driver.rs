@@ -1,10 +1,11 @@
 //! The task that performs the membership state machine's outputs, and runs its timers.
 
-use super::PeerConnection;
 use super::joining::Confirmation;
+use super::{PeerConnection, Target};
 use crate::execution::ExecutionJob;
 use crate::serving::ServingState;
-use outvote_membership::{Channel, Input, Output, Request};
+use outvote_membership::{Channel, Input, MembershipState, Output, Request};
+use outvote_transport::Connector;
 use outvote_types::{Instant, PublicKey};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -56,19 +57,22 @@ impl Driver<'_> {
             if let Some(input) = input {
                 machine.handle(input);
             }
-            machine.poll(executed, is_linked).into_iter().for_each(|output| self.perform(output));
+            for output in machine.poll(executed, is_linked) {
+                self.perform(output, &machine.state);
+            }
             machine.wake_at()
         })
     }
 
     /// Sending on a queue fails only if the node is stopping, so such errors are ignored.
-    fn perform(&mut self, output: Output) {
+    fn perform(&mut self, output: Output, known: &MembershipState) {
         let results = self.results.clone();
         match output {
             Output::Request(request) => {
                 let channel = request.channel;
                 let connection = self.cancel(channel).unwrap_or_default();
-                let task = self.tasks.spawn(send(request, Arc::clone(&connection), results));
+                let route = (self.state.connector.clone(), listed_link_key(known, channel));
+                let task = self.tasks.spawn(send(route, request, Arc::clone(&connection), results));
                 self.channels.insert(channel, (connection, task));
             }
             Output::Close(channel) => drop(self.cancel(channel)),
@@ -99,12 +103,20 @@ impl Driver<'_> {
     }
 }
 
+/// Gossip accepts any node at a peer's address, so its requests name no link key.
+fn listed_link_key(known: &MembershipState, channel: Channel) -> Option<PublicKey> {
+    let Channel::Gossip(key) = channel else { return None };
+    known.peers().get(&key).map(|peer| peer.link_key)
+}
+
 async fn send(
+    (connector, listed): (Connector, Option<PublicKey>),
     request: Request,
     connection: Arc<Mutex<PeerConnection>>,
     results: mpsc::UnboundedSender<Input>,
 ) {
-    let (to, timeout) = ((&*request.address, request.link_key), Duration::from_micros(request.timeout_us));
-    let response = connection.lock().await.ask(to, &request.messages, timeout).await;
+    let to = Target { address: &request.address, listed, expected: request.link_key };
+    let timeout = Duration::from_micros(request.timeout_us);
+    let response = connection.lock().await.ask(&connector, to, &request.messages, timeout).await;
     drop(results.send(request.complete(response.ok())));
 }

@@ -8,6 +8,6 @@ mod service;
 mod shared;
 
 pub(crate) use driver::drive_membership;
-pub(crate) use peer_connection::PeerConnection;
+pub(crate) use peer_connection::{PeerConnection, Target};
 pub(crate) use service::MembershipService;
 pub(crate) use shared::SharedMembership;

@@ -1,6 +1,6 @@
 //! A request-response connection to another node's client port, with one request at a time.
 
-use outvote_transport::{FrameReader, FrameWriter, Limits, connect_unpinned};
+use outvote_transport::{Connector, FrameReader, FrameWriter, Limits};
 use outvote_types::{PublicKey, ToClient, ToReplica, decode, encode};
 use std::time::Duration;
 
@@ -20,24 +20,42 @@ struct Connection {
     shown: PublicKey,
 }
 
+/// The node to which a request goes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Target<'a> {
+    pub(crate) address: &'a str,
+    /// The link key that is listed with the address. A transport needs it to find the node.
+    pub(crate) listed: Option<PublicKey>,
+    /// The link key that the node must prove.
+    pub(crate) expected: Option<PublicKey>,
+}
+
+impl<'a> Target<'a> {
+    pub(crate) const fn pinned(address: &'a str, link_key: PublicKey) -> Self {
+        Self { address, listed: Some(link_key), expected: Some(link_key) }
+    }
+}
+
 impl PeerConnection {
     /// Sends `messages` to the node with link key `key`, and waits for the response to the last
     /// one.
     pub(crate) async fn ask_of(
         &mut self,
+        connector: &Connector,
         address: &str,
         key: PublicKey,
         messages: &[ToReplica],
         time_limit: Duration,
     ) -> Result<ToClient, String> {
-        Ok(self.ask((address, Some(key)), messages, time_limit).await?.0)
+        Ok(self.ask(connector, Target::pinned(address, key), messages, time_limit).await?.0)
     }
 
     /// Like `ask_of`, but accepts any node at the address if no key is expected. Also returns the
     /// node's link key. The error is a human-readable message.
     pub(crate) async fn ask(
         &mut self,
-        (address, expected): (&str, Option<PublicKey>),
+        connector: &Connector,
+        Target { address, listed, expected }: Target<'_>,
         messages: &[ToReplica],
         time_limit: Duration,
     ) -> Result<(ToClient, PublicKey), String> {
@@ -52,8 +70,10 @@ impl PeerConnection {
                 return Ok((answer, self.0.insert(connection).shown));
             }
             let limits = Limits { handshake_timeout: CONNECT_TIMEOUT, ..Limits::default() };
-            let (reader, writer, shown) =
-                connect_unpinned(address, &limits).await.map_err(|error| error.to_string())?;
+            let (reader, writer, shown) = connector
+                .connect_unpinned(address, expected.or(listed), &limits)
+                .await
+                .map_err(|error| error.to_string())?;
             if expected.is_some_and(|expected| expected != shown) {
                 return Err(format!(
                     "a different node answers at {address}: its key is not the expected one"

@@ -81,13 +81,13 @@ pub fn config(me: u16, members: &[(u8, String)], limits: Limits) -> LinksConfig 
 }
 
 impl Member {
-    pub fn start(config: LinksConfig, own: &LinkKey, listener: TcpListener) -> Self {
+    pub fn start(config: LinksConfig, own: &LinkKey, port: impl Into<outvote_transport::Port>) -> Self {
         let (sink, events) = mpsc::unbounded_channel();
         let sink = move |event| {
             let _ = sink.send(event);
         };
         let (gateway, clients) = mpsc::channel(64);
-        let links = Links::start(config, own, listener, Arc::new(sink), Some(gateway)).unwrap();
+        let links = Links::start(config, own, port, Arc::new(sink), Some(gateway)).unwrap();
         Self { sender: links.sender(), links, events, clients }
     }
 

@@ -6,7 +6,7 @@ use super::roles::home_of;
 use outvote_crypto::{Ed25519, sign_body};
 use outvote_node::Settings;
 use outvote_operator::overlay::Endpoint;
-use outvote_transport::{Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, bind};
+use outvote_transport::{Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, Port, bind};
 use outvote_types::{Digest, Message, Phase, ReplicaId, Vote, decode, encode};
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use std::sync::Arc;
 pub(super) async fn equivocate() {
     let home = home_of(FOUNDER);
     let config = Settings::load(&home.config()).unwrap();
-    let _endpoint = Endpoint::start(&home, &config).await.unwrap();
+    let endpoint = Endpoint::start(&home, &config).await.unwrap();
     let (keys, file) =
         (home.keys().unwrap(), outvote_node::load_committee(&home.present_committee()).unwrap());
     let committee = &file.committee;
@@ -28,8 +28,8 @@ pub(super) async fn equivocate() {
         LinksConfig { me, cluster: committee.into(), members, limits: Limits::default(), urgent: None };
     let (sink, mut events) = tokio::sync::mpsc::unbounded_channel();
     let sink = Arc::new(move |event| drop(sink.send(event)));
-    let listener = bind(config.network.listen).unwrap();
-    let links = Links::start(links, &LinkKey::new(keys.link), listener, sink, None).unwrap();
+    let port = Port::new(Some(bind(config.network.listen).unwrap()), endpoint.connector());
+    let links = Links::start(links, &LinkKey::new(keys.link), port, sink, None).unwrap();
     let key = Ed25519::new(keys.consensus);
     while let Some(event) = events.recv().await {
         let LinkEvent::Frames { frames, .. } = event else { continue };

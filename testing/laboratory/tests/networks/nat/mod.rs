@@ -1,7 +1,8 @@
-//! Real replicas behind simulated home routers. CI runs two networks, and `cargo xtask nat` all.
+//! Real replicas behind simulated home routers. CI runs four networks, and `cargo xtask nat` all.
 //!
 //! A test also fails if a packet or a name lookup tries to leave the simulated network.
 
+mod embedded;
 mod friends;
 mod idle;
 mod internet;

@@ -1,7 +1,7 @@
 //! The work that this test program does on a host of the test internet. A test starts its own
 //! program there again, and that process takes its role before the test would build a network.
 
-use super::{liar, load};
+use super::{embedded, liar, load};
 use outvote_node::NodeDir;
 use std::path::PathBuf;
 
@@ -13,6 +13,7 @@ pub(super) enum Role {
     LongHistory,
     Benchmark,
     Liar,
+    Embedded,
 }
 
 impl Role {
@@ -33,7 +34,7 @@ pub(super) fn home_of(host: &str) -> NodeDir {
 /// If this process was started for a role, plays it and exits.
 pub(super) fn play_if_asked() {
     let Ok(name) = std::env::var(VARIABLE) else { return };
-    let roles = [Role::SteadyLoad, Role::LongHistory, Role::Benchmark, Role::Liar];
+    let roles = [Role::SteadyLoad, Role::LongHistory, Role::Benchmark, Role::Liar, Role::Embedded];
     let role = roles.into_iter().find(|role| format!("{role:?}") == name).unwrap();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     match role {
@@ -41,6 +42,7 @@ pub(super) fn play_if_asked() {
         Role::LongHistory => runtime.block_on(load::long_history()),
         Role::Benchmark => runtime.block_on(load::benchmark()),
         Role::Liar => runtime.block_on(liar::equivocate()),
+        Role::Embedded => runtime.block_on(embedded::run()),
     }
     std::process::exit(0);
 }

@@ -4,6 +4,7 @@
 use crate::serving::membership::PeerConnection;
 use outvote_crypto::Scheme;
 use outvote_membership::{Learner, NodeAddress};
+use outvote_transport::Connector;
 use outvote_types::joining::{Applicant, JoinRequest, JoinResponse, SignedApplicant};
 use outvote_types::news::MembershipStatement;
 use outvote_types::{Blob, Digest, Domain, PublicKey, ToClient, ToReplica};
@@ -17,6 +18,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 pub struct InviterConnection {
     address: String,
     link_key: PublicKey,
+    connector: Connector,
     connection: PeerConnection,
 }
 
@@ -24,7 +26,13 @@ impl InviterConnection {
     /// Refers to the replica with this link key at this address, without connecting yet.
     #[must_use]
     pub fn new(address: String, link_key: PublicKey) -> Self {
-        Self { address, link_key, connection: PeerConnection::default() }
+        Self { address, link_key, connector: Connector::default(), connection: PeerConnection::default() }
+    }
+
+    /// Reaches the inviter through a transport.
+    #[must_use]
+    pub fn connector(self, connector: Connector) -> Self {
+        Self { connector, ..self }
     }
 
     /// H26: sends a request, but only after the replica has proved that it has the inviter's key.
@@ -33,7 +41,11 @@ impl InviterConnection {
     /// Returns a sentence that says why no response arrived.
     pub async fn ask(&mut self, request: &JoinRequest) -> Result<JoinResponse, String> {
         let message = [ToReplica::Apply(Box::new(request.clone()))];
-        match self.connection.ask_of(&self.address, self.link_key, &message, REQUEST_TIMEOUT).await? {
+        match self
+            .connection
+            .ask_of(&self.connector, &self.address, self.link_key, &message, REQUEST_TIMEOUT)
+            .await?
+        {
             ToClient::Applied(response) => Ok(*response),
             _ => Err(format!("{} sent an unexpected response", self.address)),
         }

@@ -6,7 +6,7 @@ use crate::overlay::Endpoint;
 use outvote::{Committee, NodeDir};
 use outvote_node::Settings;
 use outvote_node::succession::{self, Offer, Page, Reply};
-use outvote_transport::{ClientConnection, Limits, LinkEvent, LinkKey, Links, LinksConfig};
+use outvote_transport::{ClientConnection, Limits, LinkEvent, LinkKey, Links, LinksConfig, Port};
 use outvote_types::joining::JoinSecret;
 use outvote_types::{Block, Certificate, Digest, ReplicaId, Sequence, decode, encode};
 use std::sync::{Arc, OnceLock};
@@ -78,6 +78,7 @@ impl Meeting {
             LinksConfig { me: ReplicaId(0), cluster: old.into(), members: Vec::new(), limits, urgent: None };
         let (key, (accepted, clients)) = (LinkKey::new(home.keys()?.link), mpsc::channel(CONNECTIONS_MAX));
         let links = outvote_transport::bind(config.network.listen)
+            .map(|listener| Port::new(Some(listener), endpoint.connector()))
             .and_then(|port| Links::start(alone, &key, port, Arc::new(|_: LinkEvent| ()), Some(accepted)))
             .map_err(Failure::failed)?;
         endpoint.until_reachable().await;

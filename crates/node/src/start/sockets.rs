@@ -1,0 +1,56 @@
+//! Opens a replica's two TCP ports, unless its transport replaces them.
+
+use crate::config::NodeConfig;
+use crate::directory::NodeDir;
+use crate::http::{self, HttpRuntime};
+use crate::process::{Identity, NodeError};
+use outvote_transport::bind;
+use std::net::SocketAddr;
+use tokio::net::TcpListener;
+
+/// Sockets that are already listening. Use these if your program, such as a test harness, must know
+/// the ports before it creates the committee.
+#[derive(Debug)]
+pub struct Listeners {
+    /// The socket for connections from replicas and clients.
+    pub links: std::net::TcpListener,
+    /// The socket for the web app, the HTTP API and the metrics.
+    pub http: TcpListener,
+}
+
+/// The sockets of a starting replica. Either all fields are set or none is.
+#[derive(Default)]
+pub(super) struct Sockets {
+    pub(super) links: Option<std::net::TcpListener>,
+    /// The HTTP server's address.
+    pub(super) page: Option<SocketAddr>,
+    pub(super) http: Option<(HttpRuntime, TcpListener)>,
+}
+
+impl Sockets {
+    /// Uses the given listeners. Without them, binds the configured addresses if they are needed.
+    pub(super) async fn open(
+        given: Option<Listeners>,
+        are_needed: bool,
+        config: &NodeConfig,
+    ) -> Result<Self, NodeError> {
+        let Listeners { links, http } = match given {
+            Some(listeners) => listeners,
+            None if are_needed => Listeners {
+                links: bind(config.network.listen)?,
+                http: http::bind(config.network.http).await?,
+            },
+            None => return Ok(Self::default()),
+        };
+        let page = http.local_addr().ok();
+        let runtime = HttpRuntime::new()?;
+        let http = runtime.adopt(http)?;
+        Ok(Self { links: Some(links), page, http: Some((runtime, http)) })
+    }
+}
+
+/// Returns the address at which the others look for this node. It is empty if it is unknown.
+pub(super) fn own_address(home: &NodeDir, identity: &Identity) -> String {
+    let listed = identity.committee.address(identity.me).map(String::from);
+    listed.or_else(|| Some(home.own_place()?.place.address)).unwrap_or_default()
+}
