@@ -156,7 +156,8 @@ pub(crate) const TABLE: &[Row] = &[
     row(TORTURE, &[BENCH, TESTKIT, CLIENT, CRYPTO, TYPES, KV, CHAT]).never(&[SIM]),
     // It runs Outvote and the other systems as processes, and reuses the benchmarks' charts.
     row(PEERS, &[BENCH, TESTKIT]).never(&[SIM]),
-    row(OUTVOTE, &[UTIL, SDK, TYPES, CRYPTO, LEDGER, SESSION, CLIENT, NODE, BLOBS]).never(&[SIM, HTTPS]),
+    row(OUTVOTE, &[UTIL, SDK, TYPES, CRYPTO, LEDGER, SESSION, CLIENT, NODE, BLOBS, DIRECTORY, TRANSPORT])
+        .never(&[SIM, HTTPS]),
     // Client libraries build on it, so it must not pull in the server or a command-line parser.
     row(CLIENT_DIR, &[UTIL, DIRECTORY, TEXT, TYPES, CRYPTO, SESSION, CLIENT])
         .never(&[NODE, CHAT_CORE, "clap"]),
@@ -173,6 +174,8 @@ pub(crate) const TABLE: &[Row] = &[
     row("my-chat", &[OUTVOTE, OPERATOR]).never(&[SIM, CHAT_CORE, KV]),
     // It shows that the crate `outvote` is enough for an application with its own network.
     row("existing-app", &[OUTVOTE]).never(&[SIM, OPERATOR, OVERLAY]),
+    // It tests the feed as a user's program would use it.
+    row("outvote-copier", &[OUTVOTE]).never(&[SIM]),
     // Bots and other programs use it, so it must not depend on the server or the command line.
     row(CHAT_CLIENT, &[UTIL, TYPES, CRYPTO, CLIENT, CLIENT_DIR, CHAT_CORE, BLOBS])
         .never(&[NODE, OUTVOTE, "clap"]),

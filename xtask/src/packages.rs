@@ -11,6 +11,7 @@ const TOOLS: &[&str] = &[
     "existing-app",
     "my-chat",
     "outvote-bench",
+    "outvote-copier",
     "outvote-fuzzing",
     "outvote-laboratory",
     "outvote-overlay",

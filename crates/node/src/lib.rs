@@ -68,7 +68,7 @@ pub use recovery::{
     succession,
 };
 #[doc(hidden)]
-pub use serving::{approve_rules, joining};
+pub use serving::{BlockFeed, FeedBlock, FeedFailure, approve_rules, joining};
 #[doc(hidden)]
 pub use upgrade::shapes;
 

@@ -98,6 +98,8 @@
 //! | Test with a replica that lies | [`testing`] |
 //! | Run one replica on each machine | `Program` in the crate `outvote-operator`, or [`replica`] to start it from your own code |
 //! | Use your own connections instead of TCP ports | [`transport`] |
+//! | Found a cluster, join, back up and restore from your own code | [`setup`] |
+//! | Copy results into your own database | [`Feed`](replica::Feed) |
 //! | Serve browsers | `Program::web_api` in `outvote-operator`, and `packages/client` in the repository |
 //! | Change your types or add a command later | [`codec`] and [`StateMachine::is_enabled`] |
 //! | Prove a result to a third party | [`proofs`] |
@@ -114,11 +116,13 @@ pub mod membership;
 pub mod original_names;
 pub mod prelude;
 pub mod replica;
+pub mod setup;
 pub mod snapshot;
 pub mod testing;
 
 mod cluster;
 mod embedded;
+mod feed;
 
 #[doc(inline)]
 pub use outvote_sdk::{

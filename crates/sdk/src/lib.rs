@@ -109,6 +109,9 @@ pub use {
     table::{ReadState, TableList},
 };
 
+#[doc(hidden)]
+pub use typed_client::BlockEvents;
+
 #[cfg(feature = "sandbox")]
 #[doc(hidden)]
 pub use application::{Sandbox, TypedSandbox};

@@ -178,7 +178,21 @@ impl NodeDir {
         http: SocketAddr,
         more: impl FnOnce(&Self, &NodeKeys) -> Result<(), E>,
     ) -> Result<(Self, NodeKeys, NewDirectory), E> {
-        let (home, keys, mut directory) = Self::begin(root.into(), listen, http)?;
+        Self::make_with_link_key(root, (listen, http), generate()?, more)
+    }
+
+    /// Like `make_with`, but only the consensus key is generated.
+    ///
+    /// # Errors
+    /// Fails like [`NodeDir::init`], or with the error from `more`.
+    #[doc(hidden)]
+    pub fn make_with_link_key<E: From<NodeError>>(
+        root: impl Into<PathBuf>,
+        (listen, http): (SocketAddr, SocketAddr),
+        link: KeyPair,
+        more: impl FnOnce(&Self, &NodeKeys) -> Result<(), E>,
+    ) -> Result<(Self, NodeKeys, NewDirectory), E> {
+        let (home, keys, mut directory) = Self::begin(root.into(), listen, http, link)?;
         more(&home, &keys)?;
         directory.finish()?;
         Ok((home, keys, directory))
@@ -188,10 +202,11 @@ impl NodeDir {
         root: PathBuf,
         listen: SocketAddr,
         http: SocketAddr,
+        link: KeyPair,
     ) -> Result<(Self, NodeKeys, NewDirectory), NodeError> {
         let home = Self::new(root);
         let directory = NewDirectory::begin(&home.root, is_top_folder)?;
-        let keys = NodeKeys { consensus: generate()?, link: generate()? };
+        let keys = NodeKeys { consensus: generate()?, link };
         write(&home.config(), &NodeConfig::commented(listen, http))?;
         write(&home.root.join(ReplicaFile::BackupWithoutClientKeys), WITHOUT_CLIENT_KEYS)?;
         create_parent_dir(&home.link_key())?;

@@ -2,6 +2,7 @@
 //! queries, and routes the ledger's output to its recipients.
 
 use super::fetch_queues::{FetchQueues, PeerFetch};
+use super::lent_views::{Borrower, LendAt, LentViews};
 use super::scheduled_queries::{ScheduledQueries, ScheduledQuery};
 use super::{
     ExecutionOutputs, LogicWatch, QueryThreads, SlowQueries, Watches, alarms, checkpoint_copy, leftovers,
@@ -40,6 +41,8 @@ pub(crate) enum ExecutionJob {
     Leading(ScheduledQuery),
     /// A closure to run on the ledger between two steps.
     With(LedgerWork),
+    /// R18: a feed asks for a view of the state.
+    LendView { at: LendAt, to: Borrower },
     /// Switch to a new epoch's replica, or to a period without a consensus core.
     Begin(Box<EpochContext>),
     /// The log has committed blocks up to this one, which queries must not overtake.
@@ -131,6 +134,7 @@ impl ExecutionJob {
 pub(crate) struct ExecutionThread {
     /// `None` if the application's queries must run on this thread.
     pub(crate) query_threads: Option<QueryThreads>,
+    pub(crate) lent_views: LentViews,
     pub(crate) slow_queries: SlowQueries,
     pub(crate) ledger: Ledger<LookupCallback>,
     /// The path of `data/`.
@@ -172,6 +176,9 @@ impl ExecutionThread {
                     threads.cancel();
                 }
             }
+            if self.ledger.needs_views_closed() {
+                self.lent_views.close();
+            }
             while let Some(query) = self.watches.next_query(self.ledger.executor().executed()) {
                 self.step(query)?;
             }
@@ -185,7 +192,7 @@ impl ExecutionThread {
                     let time = ordered.block.header.body.time;
                     self.step(Input::FromOrdering(ToLedger::Ordered(ordered)))?;
                     self.record_digest_for_peers();
-                    self.sample_digest(time);
+                    self.sample_digest(time)?;
                     self.leading.on_block(self.clock.now());
                     self.answer_scheduled()?;
                     // Answer queries after every block until their time budget is used, even if
@@ -216,6 +223,13 @@ impl ExecutionThread {
                     work(&mut self.ledger)?;
                     self.step(Input::Tick)?;
                 }
+                Ok(ExecutionJob::LendView { at: LendAt::Now, to }) => {
+                    self.lent_views.lend(&mut self.ledger, to)?
+                }
+                Ok(ExecutionJob::LendView { at: LendAt::NextSample, to }) => {
+                    self.status.comparison().sampling.request();
+                    self.lent_views.add(to);
+                }
                 Ok(ExecutionJob::Begin(run)) => self.begin(*run)?,
                 Ok(ExecutionJob::Replay(until)) => self.replay_until = until,
                 Err(RecvTimeoutError::Timeout) => {
@@ -237,15 +251,17 @@ impl ExecutionThread {
         }
     }
 
-    /// Records the state after the block with this timestamp, if `doctor` may want to compare it.
-    fn sample_digest(&mut self, time: WallTime) {
+    /// Records the state after the block with this timestamp, if `doctor` or a feed may compare it.
+    fn sample_digest(&mut self, time: WallTime) -> Result<(), NodeError> {
         let started = self.clock.now();
         let is_due = self.status.comparison().sampling.on_block(started, time);
         if is_due && let Some((at, digest)) = self.ledger.state_digest() {
+            self.lent_views.on_sample(&mut self.ledger)?;
             let mut comparison = self.status.comparison();
             comparison.record_own(at, digest);
             comparison.sampling.on_sampled(started, self.clock.now());
         }
+        Ok(())
     }
 
     /// R11: answers the queries that target the block just executed, before the next block runs.
@@ -409,6 +425,7 @@ impl ExecutionThread {
                 tracing::info!(checkpoint = certificate.sequence.0, "installed the fetched state");
                 // C4: the replaced state may have been wrong.
                 self.query_threads.iter().for_each(QueryThreads::cancel);
+                self.lent_views.close();
                 self.watches.on_new_state(self.ledger.executor().executed());
                 self.status.set_repairing(false);
             }

@@ -14,6 +14,7 @@ mod fetch_queues;
 mod fetch_thread;
 mod ledger_settings;
 pub(crate) mod leftovers;
+mod lent_views;
 mod logic_watch;
 mod outputs;
 mod query_threads;
@@ -34,6 +35,7 @@ pub(crate) use execution_thread::{EpochContext, ExecutionJob, ExecutionThread, L
 pub(crate) use fetch_queues::{FetchQueues, PeerFetch};
 pub(crate) use fetch_thread::FetchThread;
 pub(crate) use ledger_settings::LedgerSettings;
+pub(crate) use lent_views::{LendAt, LentViews};
 pub(crate) use logic_watch::LogicWatch;
 pub(crate) use outputs::{ExecutionOutputs, NoReplica};
 pub(crate) use query_threads::QueryThreads;

@@ -1,5 +1,5 @@
-//! Chooses blocks at which all replicas compute their state digest, so that `doctor` can compare
-//! them while the cluster is busy. Otherwise, each replica computes it when its own timer expires.
+//! Chooses blocks at which all replicas compute their state digest, so that `doctor` and feeds can
+//! compare them while the cluster is busy. Otherwise, each computes it when its own timer expires.
 
 use outvote_types::{Instant, WallTime};
 

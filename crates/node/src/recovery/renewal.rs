@@ -92,17 +92,21 @@ pub fn may_vote(home: &NodeDir) -> Result<bool, NodeError> {
 }
 
 /// Replaces both keys, and creates their first voting state. `note_address` receives the new link
-/// key. The member's key must be the directory's consensus key, or its previous one if it has none.
+/// key, which is generated unless `link` is given. The member's key must be the directory's
+/// consensus key, or its previous one if it has none.
+///
 /// The state and the files stay, and the old logs move to `data/before-restore/`.
 ///
 /// # Errors
 /// Fails if a replica is running in the directory, or if the directory is not writable.
 pub fn renew_keys(
     home: &NodeDir,
+    link: Option<KeyPair>,
     note_address: impl FnOnce(PublicKey) -> Result<(), NodeError>,
 ) -> Result<(), NodeError> {
     let directory = DataDir::open(home.root())?;
-    let (consensus, link) = (generate()?, generate()?);
+    let consensus = generate()?;
+    let link = link.map_or_else(generate, Ok)?;
     // These come first, because `config` may be read-only. H29 protects a machine from its inviter,
     // but this one writes its own proposal.
     note_address(link.public_key())?;

@@ -2,8 +2,8 @@
 
 use super::epoch_runtime::NodeResources;
 use crate::execution::{
-    ExecutionJob, ExecutionThread, LogicWatch, LookupCallback, NoReplica, QueryThreads, ScheduledQueries,
-    SlowQueries, leftovers,
+    ExecutionJob, ExecutionThread, LentViews, LogicWatch, LookupCallback, NoReplica, QueryThreads,
+    ScheduledQueries, SlowQueries, leftovers,
 };
 use crate::legacy;
 use crate::process::{CommandMonitor, NodeError};
@@ -42,6 +42,7 @@ pub(super) fn start_execution(
     )?;
     let thread = ExecutionThread {
         query_threads,
+        lent_views: LentViews::default(),
         slow_queries: SlowQueries::default(),
         ledger,
         data: resources.logs.data_dir.path().into(),
@@ -89,9 +90,9 @@ fn run_execution(
     let ended = thread.as_mut().map_or(Ok(None), |thread| thread.run(jobs));
     let mut stopped = None;
     if let Ok(Some(log)) = &ended
-        && let Some(ExecutionThread { query_threads, ledger, .. }) = thread.take()
+        && let Some(ExecutionThread { query_threads, lent_views, ledger, .. }) = thread.take()
     {
-        drop(query_threads);
+        drop((query_threads, lent_views));
         stopped = Some((ledger.into_executor(), log));
     }
     legacy::record_stop(home, stopped, monitor);

@@ -1,7 +1,6 @@
 //! `outvote backup`: saves a running or stopped replica in a directory, and verifies such a backup.
 
 use super::snapshot;
-use crate::advice::is_running;
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::home_dir::HomeDir;
@@ -10,16 +9,12 @@ use crate::common::time_format::{format_duration, now_us};
 use crate::file_system::privacy_warning;
 use crate::hooks::Hooks;
 use clap::{Args, Subcommand};
-use outvote::NodeDir;
+use outvote::{NodeDir, setup};
 use outvote_node::Settings;
-use outvote_node::backup::{self, BackupError, Cause, Options, Record, Summary};
+use outvote_node::backup::{self, BackupError, Cause, Record, Summary};
 use serde_json::json;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
-/// How long to wait for a running replica that is not ready, for example because it is starting.
-const READY_TIMEOUT: Duration = Duration::from_secs(60);
-const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// The number of damaged files that a message names.
 const DAMAGE_SHOWN_MAX: usize = 20;
 const CLIENT_KEYS: &str = "\nIt includes client/, with the keys of anybody who uses the command-line client in this \
@@ -90,16 +85,16 @@ impl Backup {
             )));
         }
         let configured = Settings::load(&home.config())?.backup;
-        let mut options = configured.as_ref().map(Options::of).unwrap_or_default();
+        let mut options = setup::backup_options(&home, configured.as_ref());
         options.allow_readable |= self.allow_readable;
         let dir = self.dir.or_else(|| Some(configured.as_ref()?.dir.clone())).ok_or_else(|| {
             Failure::usage(
                 "the backup directory is missing. Pass it as in `outvote backup DIR`, or set backup.dir",
             )
         })?;
-        let is_left_out = backup::leaves_out_client_keys(&home, configured.as_ref());
+        let is_left_out = options.without_client_keys;
         options.without_client_keys = self.without_client_keys || (is_left_out && !self.with_client_keys);
-        let summary = save(hooks, &home, &dir, options)?;
+        let summary = setup::back_up_with(&home, &dir, options, || hooks.application(&home, None))?;
         if options.without_client_keys && !summary.without_client_keys {
             return Err(Failure::failed(
                 "the backup includes the users' keys, because the running replica has an older version. \
@@ -124,29 +119,6 @@ impl Backup {
                 dir.display()
             ),
         )
-    }
-}
-
-fn save(hooks: &dyn Hooks, home: &NodeDir, dir: &Path, options: Options) -> Result<Summary, Failure> {
-    let deadline = Instant::now() + READY_TIMEOUT;
-    loop {
-        let failure = match backup::request(home, dir, options) {
-            Ok(Some(summary)) => return Ok(summary),
-            Ok(None) if is_running(home.root()) != Some(true) => {
-                return Ok(backup::of_stopped(home, hooks.application(home, None)?, dir, options)?);
-            }
-            Ok(None) => Failure::failed(format!(
-                "the process that uses {} does not make backups. If it is a replica of an older version, \
-                 restart it with this program",
-                home.root().display()
-            )),
-            Err(error) if error.cause() == Cause::NotReady => error.into(),
-            Err(error) => return Err(error.into()),
-        };
-        if Instant::now() >= deadline {
-            return Err(failure);
-        }
-        std::thread::sleep(RETRY_INTERVAL);
     }
 }
 

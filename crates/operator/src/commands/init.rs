@@ -2,6 +2,7 @@
 
 mod identity_text;
 
+use crate::cluster_dir::public_keys;
 use crate::common::address::PublicAddress;
 use crate::common::failure::Failure;
 use crate::common::files;
@@ -10,14 +11,14 @@ use crate::common::output::Output;
 use crate::hooks::Hooks;
 use crate::overlay::{self, OverlayConfig, RelayOptions, key_address};
 use clap::Args;
-use outvote::{NodeConfig, NodeDir, NodeError, NodeKeys};
+use outvote::setup::{NewReplica, PublicIdentity, SetupError};
+use outvote::{Learner, NodeDir, NodeError};
 use outvote_node::new_directory::{self, NewDirectory};
 use outvote_session::committee_file::is_machine_name;
 use outvote_text::escape;
 use outvote_text::pasted::Kind;
-use outvote_types::PublicKey;
 use serde::{Deserialize, Serialize};
-use std::net::{Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::num::NonZeroU16;
 use std::path::Path;
 
@@ -25,10 +26,6 @@ use std::path::Path;
 const IDENTITY_BYTES_MAX: u64 = 64 << 10;
 /// How many characters of an invalid public identity an error message quotes.
 const SHOWN_CHARACTERS: usize = 80;
-
-/// Where a replica without a public address listens.
-pub(super) const DEFAULT_LISTEN: SocketAddr =
-    SocketAddr::new(std::net::IpAddr::V6(Ipv6Addr::UNSPECIFIED), 4100);
 
 /// The prefix of the last field in the one-line form of a public identity.
 const RULES_FIELD: &str = "@rules=";
@@ -64,10 +61,10 @@ pub struct Init {
     relays: RelayOptions,
 }
 
-/// A replica's public identity, which its operator sends to the others. It contains no secrets.
+/// The fields of a public identity as an operator has passed them, and its JSON form.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct PublicIdentity {
+pub(crate) struct IdentityFields {
     /// The machine's name, or empty if none was given.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) name: String,
@@ -89,52 +86,56 @@ impl Init {
         let rules = hooks.newest_rules();
         let name = self.name.clone().unwrap_or_default();
         let overlay = self.overlay_config()?;
-        let note = |home: &NodeDir, link_key: PublicKey, http: SocketAddr| {
-            home.note_address(&self.address_of(link_key), &http.to_string(), &name)
-        };
-        let (keys, http, new_directory) = if self.again {
-            let home = NodeDir::new(self.home_dir.path());
-            let keys = home.keys()?;
-            // Once the keys are printed they may be in use, so a later `init` must not treat the
-            // directory as unfinished.
-            new_directory::confirm(home.root());
-            let http = NodeConfig::load_with(&home.config(), [])?.network.http;
-            if home.has_address() {
-                note(&home, keys.link.public_key(), http)?;
-            }
-            self.relays.save(&home)?;
-            (keys, http, None)
+        let (identity, http, new_directory) = if self.again {
+            let (identity, http) = self.read_again(name, rules)?;
+            (identity, http, None)
         } else {
+            let address = self.address.as_ref();
             let listen =
-                self.listen.or(self.address.as_ref().map(PublicAddress::listen)).unwrap_or(DEFAULT_LISTEN);
-            let note = |home: &NodeDir, keys: &NodeKeys| note(home, keys.link.public_key(), self.http);
-            let (home, keys, new_directory) =
-                NodeDir::make_with(self.home_dir.path(), listen, self.http, note).map_err(refused)?;
+                self.listen.or(address.map(PublicAddress::listen)).unwrap_or(NewReplica::DEFAULT_LISTEN);
+            let home = NodeDir::new(self.home_dir.path());
+            let (identity, new_directory) = NewReplica::new(home.root())
+                .name(name)
+                .optional_address(address.map(PublicAddress::as_str), listen)
+                .http(self.http)
+                .create(rules, |_| Ok(()))
+                .map_err(refused)?;
             overlay.iter().try_for_each(|overlay| overlay::save_config(&home, overlay))?;
-            (keys, self.http, Some(new_directory))
+            (identity, self.http, Some(new_directory))
         };
-        let public = PublicIdentity {
+        let Learner { member, address, name, .. } = identity.learner();
+        let public = IdentityFields {
             name,
-            consensus_key: keys.consensus.public_key().to_hex(),
-            link_key: keys.link.public_key().to_hex(),
-            address: self.address_of(keys.link.public_key()),
+            consensus_key: member.consensus_key.to_hex(),
+            link_key: member.link_key.to_hex(),
+            address,
             http: http.to_string(),
             rules: NonZeroU16::new(rules),
         };
-        output.print(&public, |public| {
-            // `committee create` also accepts this text form.
-            let PublicIdentity { name, consensus_key, link_key, address, http, .. } = public;
-            let name = if name.is_empty() { String::new() } else { format!("@{name}") };
-            format!("{consensus_key}@{link_key}@{address}@{http}{name}{RULES_FIELD}{rules}")
-        })?;
+        // `committee create` accepts both forms.
+        output.print(&public, |_| identity.to_string())?;
         // Keep the directory only now. Keys that were never printed are useless and would make a
         // retry of this command fail.
         new_directory.map(NewDirectory::keep);
         Ok(())
     }
 
-    fn address_of(&self, link_key: PublicKey) -> String {
-        self.address.as_ref().map_or_else(|| key_address(&link_key), |address| address.as_str().into())
+    /// Returns the identity of an existing directory, and the address of its HTTP server.
+    fn read_again(&self, name: String, rules: u16) -> Result<(PublicIdentity, SocketAddr), Failure> {
+        let home = NodeDir::new(self.home_dir.path());
+        let member = public_keys(&home.keys()?);
+        // Once the keys are printed they may be in use, so a later `init` must not treat the
+        // directory as unfinished.
+        new_directory::confirm(home.root());
+        let http = outvote_node::NodeConfig::load_with(&home.config(), [])?.network.http;
+        let address = self.address.as_ref();
+        let address =
+            address.map_or_else(|| key_address(&member.link_key), |address| address.as_str().into());
+        if home.has_address() {
+            home.note_address(&address, &http.to_string(), &name)?;
+        }
+        self.relays.save(&home)?;
+        Ok((PublicIdentity::of(Learner { member, address, http: http.to_string(), name }, rules), http))
     }
 
     /// Validates the options for NAT traversal. Returns `None` if a new replica needs no settings
@@ -174,9 +175,11 @@ pub(super) fn machine_name(name: &str) -> Result<String, String> {
 }
 
 /// Converts an error, adding a hint about `--again` if the replica directory already exists.
-fn refused(error: NodeError) -> Failure {
+fn refused(error: SetupError) -> Failure {
     match error {
-        NodeError::HomeExists { path } if NodeDir::new(&path).consensus_key().exists() => {
+        SetupError::Directory(NodeError::HomeExists { path })
+            if NodeDir::new(&path).consensus_key().exists() =>
+        {
             Failure::usage(format!(
                 "{} is already a replica directory, and keys are never overwritten. Choose another \
                  directory with --home, or add --again to print its public identity",
@@ -187,7 +190,7 @@ fn refused(error: NodeError) -> Failure {
     }
 }
 
-impl PublicIdentity {
+impl IdentityFields {
     /// Returns the newest rules version with which this replica can start a cluster.
     pub(crate) fn newest_rules(&self) -> u16 {
         self.rules.map_or(1, NonZeroU16::get)

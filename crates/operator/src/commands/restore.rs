@@ -19,12 +19,11 @@ use crate::hooks::Hooks;
 use crate::https::HttpsOptions;
 use crate::overlay::RelayOptions;
 use crate::snapshot_marker::SnapshotMarker;
-use backup::Backup;
 use case::Case;
 use clap::Args;
 use outvote::NodeDir;
 use outvote_directory::restore::Step;
-use outvote_node::backup::{Staging, is_backup};
+use outvote_node::backup::is_backup;
 use std::path::PathBuf;
 use std::time::SystemTime;
 
@@ -96,7 +95,6 @@ impl Restore {
     fn restore(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         let home = NodeDir::new(self.home_dir.path());
         if !is_backup(home.root()) {
-            Staging::clean_up(home.root());
             SnapshotMarker::confirm(home.root(), self.force)?;
         }
         let mut case = Case::inspect(&self, &home, hooks)?;
@@ -104,32 +102,25 @@ impl Restore {
         if plan.contains(&Step::Rejoin) {
             case.check_program(hooks)?;
         }
-        let Case { backup, roll_call, .. } = case;
+        let Case { mut restoration, roll_call, .. } = case;
         SnapshotMarker::clear(home.root());
         let mut copied = None;
         for step in plan {
+            restoration.perform(step)?;
             match step {
-                Step::CopyBackup => {
-                    backup.iter().try_for_each(|backup| backup.copy_to(&home))?;
-                    copied = Some(SystemTime::now());
-                }
+                Step::CopyBackup => copied = Some(SystemTime::now()),
                 Step::InstallCommittee => {
                     roll_call.iter().try_for_each(|found| found.install_committee(&home))?
                 }
-                Step::RenewKeys => Backup::open(home.clone())?.renew_keys(self.address.as_ref())?,
-                Step::NoteAddress => {
-                    let (address, http, name) = home.saved_address().unwrap_or_default();
-                    let address = self.address.as_ref().map_or(&*address, PublicAddress::as_str);
-                    home.note_address(address, &http, &name)?;
-                }
+                Step::RenewKeys | Step::NoteAddress => {}
                 Step::Rejoin => {
                     // The replica's next backup needs the lock on this one.
-                    drop(backup);
+                    drop(restoration);
                     return self.rejoin(&home, copied, hooks, output);
                 }
                 Step::FoundSuccessor => {
                     return self.into_gather().found_successor(
-                        backup.and_then(Backup::into_history),
+                        restoration.backup.and_then(|backup| backup.verified),
                         hooks,
                         output,
                     );

@@ -4,6 +4,7 @@ use crate::common::following::STALE_COMMITTEE;
 use crate::common::home_dir::{no_committee_hint, whole_cluster_hint};
 use crate::common::output::note;
 use crate::common::program_name;
+use outvote::setup::SetupError;
 use outvote::{ClientError, OutboxError, load_committee};
 use outvote_client_dir::Error;
 use outvote_crypto::shell::shell_word;
@@ -124,6 +125,16 @@ impl From<outvote::SnapshotError> for Failure {
         match error {
             Home(error) => error.into(),
             Key(_) | Refused(_) => Self::usage(error),
+            other => Self::failed(other),
+        }
+    }
+}
+
+impl From<SetupError> for Failure {
+    fn from(error: SetupError) -> Self {
+        match error {
+            SetupError::Directory(error) => error.into(),
+            SetupError::Refused(_) => Self::usage(error),
             other => Self::failed(other),
         }
     }

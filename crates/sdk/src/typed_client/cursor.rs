@@ -1,12 +1,12 @@
 //! A storable position in a cluster's stream of commands.
 
 use outvote_client::Client;
-use outvote_types::Sequence;
+use outvote_types::{Digest, Sequence};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
 
-/// A position between two commands in a cluster's log, from which a subscription can start.
+/// A position between two commands in a cluster's log, from which a subscription or a feed starts.
 ///
 /// Store it with serde, or as text with `to_string` and `parse`. It stays valid when replicas
 /// restart or are replaced. Later cursors of the same cluster compare as greater.
@@ -28,9 +28,30 @@ impl Cursor {
 
     /// Returns the position before block `sequence` of the client's cluster.
     pub(super) fn before_block(client: &Client, sequence: Sequence) -> Self {
-        let id = client.committee().committee.cluster_id();
-        let cluster = u64::from_be_bytes(id.0.first_chunk().copied().unwrap_or_default());
+        Self::before(client.committee().committee.cluster_id(), sequence)
+    }
+
+    /// Returns the position before block `sequence` of the cluster with this ID.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn before(cluster: Digest, sequence: Sequence) -> Self {
+        let cluster = u64::from_be_bytes(cluster.0.first_chunk().copied().unwrap_or_default());
         Self { sequence, position: 0, cluster }
+    }
+
+    /// Returns this position in the cluster with this ID, or `None` if it belongs to another one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_cluster(self, cluster: Digest) -> Option<Self> {
+        let cluster = Self::before(cluster, self.sequence).cluster;
+        [0, cluster].contains(&self.cluster).then_some(Self { cluster, ..self })
+    }
+
+    /// Returns the block of the next operation.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn block(self) -> Sequence {
+        self.sequence
     }
 }
 

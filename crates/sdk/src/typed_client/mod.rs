@@ -1,6 +1,7 @@
 //! A client that sends a state machine's own types instead of bytes.
 
 mod blobs;
+mod block_events;
 mod cursor;
 mod error;
 mod execute;
@@ -9,6 +10,7 @@ mod results;
 mod subscription;
 mod watch;
 
+pub use block_events::BlockEvents;
 pub use cursor::{Cursor, ParseCursorError};
 pub use error::CallError;
 pub use execute::{PendingCommand, TypedExecution};
@@ -123,7 +125,8 @@ impl<M: StateMachine> TypedClient<M> {
     /// Streams the successful commands of all clients, starting at `from`. Use [`Cursor::START`]
     /// for the whole history, or [`latest_cursor`](Self::latest_cursor) for new commands only.
     ///
-    /// A private application has no subscriptions: use [`watch`](Self::watch) there.
+    /// A private application has no subscriptions: use [`watch`](Self::watch) there, or a `Feed` in
+    /// a program that runs a replica.
     ///
     /// A client can have several subscriptions. Each one after the first opens its own connections.
     ///

@@ -1,17 +1,15 @@
 //! The stream of executed commands.
 
 use crate::codec::CodecError;
+use crate::typed_client::block_events::BlockEvents;
 use crate::typed_client::cursor::Cursor;
 use futures_core::Stream;
-use outvote_application::Answer;
 use outvote_client::{BlockStream, Client, ClientError, CommittedBlock};
-use outvote_types::client::StreamedOperation;
-use outvote_types::{PublicKey, ResultKind, Sequence, WallTime};
+use outvote_types::{PublicKey, Sequence, WallTime};
 use std::fmt;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
-use std::vec;
 
 /// A command of type `C` that was executed successfully, with its output of type `O`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -83,15 +81,9 @@ type Fetched = Result<(Source, CommittedBlock), SubscriptionError>;
 /// the same transaction as the event's effects.
 #[must_use = "a subscription does nothing unless you call `next` or poll it"]
 pub struct Subscription<C, O> {
-    cursor: Cursor,
+    events: BlockEvents<C, O>,
     /// The pending fetch of the next block, or `None` once the subscription has ended.
     fetch: Option<Pin<Box<dyn Future<Output = Fetched> + Send>>>,
-    /// The current block's remaining operations.
-    operations: vec::IntoIter<StreamedOperation>,
-    /// The current block's timestamp.
-    time: WallTime,
-    decode_command: fn(&[u8]) -> Result<C, CodecError>,
-    decode_output: fn(&[u8]) -> Result<Option<O>, CodecError>,
 }
 
 impl<C, O> Subscription<C, O> {
@@ -101,16 +93,13 @@ impl<C, O> Subscription<C, O> {
         decode_command: fn(&[u8]) -> Result<C, CodecError>,
         decode_output: fn(&[u8]) -> Result<Option<O>, CodecError>,
     ) -> Self {
-        let cluster = Cursor::before_block(&client, from.sequence).cluster;
-        let cursor = if from.cluster == 0 { Cursor { cluster, ..from } } else { from };
+        let cursor = from.in_cluster(client.committee().committee.cluster_id());
         let fetch = Box::pin(async move {
-            if cursor.cluster != cluster {
-                return Err(SubscriptionError::OtherCluster);
-            }
-            Source::open(client, from.sequence).await?.next_block().await
+            let cursor = cursor.ok_or(SubscriptionError::OtherCluster)?;
+            Source::open(client, cursor.sequence).await?.next_block().await
         });
-        let (operations, time) = Default::default();
-        Self { cursor, fetch: Some(fetch), operations, time, decode_command, decode_output }
+        let events = BlockEvents::new(cursor.unwrap_or(from), decode_command, decode_output);
+        Self { events, fetch: Some(fetch) }
     }
 
     /// Waits for the next event. Returns `None` after an error that ends the subscription. This
@@ -122,37 +111,7 @@ impl<C, O> Subscription<C, O> {
     /// Returns the position after everything that this subscription has delivered or skipped.
     #[must_use]
     pub const fn cursor(&self) -> Cursor {
-        self.cursor
-    }
-
-    /// Moves the cursor to `position` in the current block, or to the next block if this one is
-    /// finished. A stored cursor then does not need a block that it has no use for.
-    fn advance_to(&mut self, position: u32) {
-        self.cursor = match self.operations.len() {
-            0 => Cursor { sequence: self.cursor.sequence.next(), position: 0, ..self.cursor },
-            _ => Cursor { position, ..self.cursor },
-        };
-    }
-
-    /// Converts an operation of block `sequence` to an event, if it is a successful command.
-    fn event(
-        &self,
-        sequence: Sequence,
-        operation: &StreamedOperation,
-    ) -> Result<Option<Event<C, O>>, SubscriptionError> {
-        let StreamedOperation { position, leaf, author, payload, answer } = operation;
-        let (ResultKind::Applied, Answer::Done(result)) = (leaf.kind, answer) else { return Ok(None) };
-        if result[..] == *crate::rules::SWITCHED {
-            return Ok(None);
-        }
-        let Some(output) = (self.decode_output)(result).map_err(SubscriptionError::Decode)? else {
-            return Ok(None);
-        };
-        let command = (self.decode_command)(payload).map_err(|error| {
-            if payload.is_empty() { SubscriptionError::Concealed } else { SubscriptionError::Decode(error) }
-        })?;
-        let (cursor, time) = (self.cursor, self.time);
-        Ok(Some(Event { cursor, author: *author, time, sequence, position: *position, command, output }))
+        self.events.cursor()
     }
 }
 
@@ -161,29 +120,22 @@ impl<C, O> Stream for Subscription<C, O> {
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         loop {
-            while let Some(operation) = self.operations.next() {
-                let sequence = self.cursor.sequence;
-                self.advance_to(operation.position.saturating_add(1));
-                if let Some(event) = self.event(sequence, &operation).transpose() {
-                    return Poll::Ready(Some(event));
-                }
+            if let Some(event) = self.events.next_event() {
+                return Poll::Ready(Some(event));
             }
             let Some(fetch) = &mut self.fetch else { return Poll::Ready(None) };
             let fetched = ready!(fetch.as_mut().poll(context));
             self.fetch = None;
-            let (source, mut block) = fetched?;
+            let (source, block) = fetched?;
             self.fetch = Some(Box::pin(source.next_block()));
-            let start = self.cursor.position;
-            block.operations.retain(|operation| operation.position >= start);
-            (self.operations, self.time) = (block.operations.into_iter(), block.header.time);
-            self.advance_to(start);
+            self.events.add_block(block.header.time, block.operations);
         }
     }
 }
 
 impl<C, O> fmt::Debug for Subscription<C, O> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Subscription").field("cursor", &self.cursor).finish_non_exhaustive()
+        f.debug_struct("Subscription").field("cursor", &self.cursor()).finish_non_exhaustive()
     }
 }
 

@@ -117,7 +117,7 @@ fn has_had_key(home: &NodeDir, key: &PublicKey) -> bool {
 fn renew_keys(home: &NodeDir, file: &CommitteeFile, id: usize) -> Result<(), Failure> {
     let address = file.addresses.get(id).map_or("", String::as_str);
     let http = file.http.get(id).map_or("", String::as_str);
-    Ok(renewal::renew_keys(home, |_| home.note_address(address, http, ""))?)
+    Ok(renewal::renew_keys(home, None, |_| home.note_address(address, http, ""))?)
 }
 
 /// Approves the pending change that replaces `old` with the key `new`, with the key in each of the

@@ -5,10 +5,11 @@ use crate::error::ExecutionError;
 use crate::execution::block_run::ask;
 use crate::execution::monitor::monitored_query;
 use crate::state::{QueryView, ReadSet, ReadView, WrittenKeys};
-use outvote_application::Application;
-use outvote_application::host::ReadStorage as _;
+use outvote_application::host::{self, Fault, FaultCell, ReadStorage as _};
+use outvote_application::{Application, StateReader};
 use outvote_types::{Answer, PublicKey, WallTime, encode};
 use std::cell::RefCell;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
 /// How a query is to be answered. Every key in it must already have been verified (R15).
@@ -45,6 +46,25 @@ impl Reading {
 }
 
 impl ReadView {
+    /// Calls `read` with this state. Returns `None` if the view was closed before `read` ended.
+    ///
+    /// # Errors
+    /// Fails with a message if the database fails, or if a read is rejected.
+    pub fn with_reader<T>(&self, read: impl FnOnce(&StateReader<'_>) -> T) -> Result<Option<T>, String> {
+        let store = self.reader();
+        let faults = FaultCell::default();
+        // A failed read unwinds out of a loop that keeps reading.
+        let outcome = catch_unwind(AssertUnwindSafe(|| read(&host::reader(&store, &faults))));
+        match faults.into_inner() {
+            _ if self.is_closed() => Ok(None),
+            Some(Fault::Database(message) | Fault::Stop(message)) => Err(message),
+            Some(Fault::Rejected(Answer::Refused { message, .. })) => Err(message),
+            Some(Fault::Rejected(Answer::Done(_))) | None => {
+                Ok(Some(outcome.unwrap_or_else(|panic| resume_unwind(panic))))
+            }
+        }
+    }
+
     /// Like [`Executor::answer`], for a query [to the application](Reading::is_for_application).
     /// Returns `None` if the view was closed before the query ended.
     ///

@@ -129,6 +129,7 @@ impl TestExecution {
         let (Ports { core, log, dispatcher, fetches, .. }, receivers) = queues();
         let mut thread = ExecutionThread {
             query_threads: None,
+            lent_views: Default::default(),
             slow_queries: Default::default(),
             ledger,
             data: directory.path().into(),

@@ -13,6 +13,7 @@ use super::results::{requests_at, send_results, split_private};
 use super::throttle::Throttle;
 use super::{Common, ConnectionId, DispatcherJob, DispatcherSender};
 use crate::process::{DemoBehaviour, NodeError, lower_priority};
+use crate::serving::confirmation_report::Topic;
 use crate::serving::execution_report::{ExecutionReport, ResultRoots};
 use crate::serving::{ServingState, reply_on};
 use outvote_crypto::Scheme;
@@ -220,7 +221,10 @@ impl Lookups {
                 self.followers.acknowledge(id, upto);
                 self.continue_stream(id);
             }
-            LookupRequest::Inspect { query, what } => self.inspect(id, query, &what),
+            LookupRequest::Inspect { query, what } => match Topic::requested_in(&what) {
+                Some(topic) => self.send_confirmation(id, query, topic)?,
+                None => self.inspect(id, query, &what),
+            },
             LookupRequest::Execution { query, first, state } => {
                 let json = serde_json::to_vec(&self.execution_report(first, state)?);
                 self.send(

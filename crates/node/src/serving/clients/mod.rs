@@ -10,6 +10,7 @@ mod admission;
 mod block_stream;
 mod callers;
 mod client_queue;
+mod confirmations;
 mod connection;
 mod connections;
 mod fresh_nonces;

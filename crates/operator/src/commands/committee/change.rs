@@ -3,7 +3,7 @@
 use super::create::{check_distinct, entry, name_of, repeated_name_warning};
 use super::summary::ChangeSummary;
 use crate::cluster_dir::ClusterDir;
-use crate::commands::init::PublicIdentity;
+use crate::commands::init::IdentityFields;
 use crate::common::address::{PublicAddress, public_web_address};
 use crate::common::cluster_report::{add_machine_names, gather};
 use crate::common::cluster_status::ClusterStatus;
@@ -280,9 +280,9 @@ fn print_approval(mut summary: ChangeSummary, me: u16, output: Output) -> Result
 }
 
 fn newcomers(given: &[String]) -> Result<Vec<Learner>, Failure> {
-    let parts = given.iter().map(|text| PublicIdentity::read(text)).collect::<Result<Vec<_>, _>>()?;
+    let parts = given.iter().map(|text| IdentityFields::read(text)).collect::<Result<Vec<_>, _>>()?;
     check_distinct(given, &parts)?;
-    let newcomer = |(given, part): (&String, &PublicIdentity)| {
+    let newcomer = |(given, part): (&String, &IdentityFields)| {
         let (entry, http) = (entry(part)?, public_web_address(&part.http, &part.address).unwrap_or_default());
         Ok(Learner {
             member: entry.member,

@@ -1,8 +1,7 @@
 //! `outvote committee create`: builds a committee file from public identities, so that operators
 //! never share a secret key.
 
-use crate::cluster_dir::salt;
-use crate::commands::init::{PublicIdentity, shown};
+use crate::commands::init::{IdentityFields, shown};
 use crate::common::address::{PublicAddress, is_loopback_address, public_web_address};
 use crate::common::failure::Failure;
 use crate::common::files;
@@ -12,12 +11,12 @@ use crate::mode_option::ModeOption;
 use crate::parameters::Agreed;
 use crate::snapshot_source::SnapshotSource;
 use clap::Args;
-use outvote::{CommitteeFile, Member, PublicKey};
+use outvote::setup::{NewCluster, PublicIdentity};
+use outvote::{CommitteeFile, Learner, Member, PublicKey};
 use outvote_client::MemberEntry;
 use outvote_node::joining::is_same_name;
 use outvote_session::committee_file::is_machine_name;
 use outvote_session::handovers::with_handovers;
-use outvote_types::Handovers;
 use serde_json::json;
 use std::io::{IsTerminal as _, stderr, stdin};
 use std::num::NonZeroU16;
@@ -59,7 +58,7 @@ impl Create {
         let identities = create
             .public_identities
             .iter()
-            .map(|text| PublicIdentity::read(text))
+            .map(|text| IdentityFields::read(text))
             .collect::<Result<Vec<_>, _>>()?;
         let members = identities.iter().map(entry).collect::<Result<Vec<_>, _>>()?;
         check_distinct(&create.public_identities, &identities)?;
@@ -73,22 +72,30 @@ impl Create {
             .map(|(given, identity)| name_of(given, identity))
             .collect();
         let (mode, agreed) = (create.mode.into(), create.agreed.parameters());
-        let (rules, (file, handovers)) = match &create.from {
+        let (rules, text) = match &create.from {
             // The snapshot's state determines the rules version.
-            Some(from) => (None, SnapshotSource::open(from)?.successor(mode, members, false, agreed)?),
+            Some(from) => {
+                let (file, handovers) =
+                    SnapshotSource::open(from)?.successor(mode, members, false, agreed)?;
+                let text = file.with_http(http_addresses.map(String::from)).to_toml_with_names(&names);
+                (None, with_handovers(&text, &handovers))
+            }
             None => {
                 let rules = initial_rules(create.rules, &identities)?;
-                let file = CommitteeFile::create_in(
-                    mode,
-                    members,
-                    salt(rules, &hooks.initial_state())?,
-                    false,
-                    agreed,
-                );
-                (Some(rules), (file.map_err(Failure::usage)?, Handovers::default()))
+                let founder = |((entry, http), name): ((MemberEntry, &str), &String)| {
+                    let MemberEntry { member, address } = entry;
+                    PublicIdentity::of(
+                        Learner { member, address, http: http.into(), name: name.clone() },
+                        rules,
+                    )
+                };
+                let founders: Vec<_> =
+                    members.into_iter().zip(http_addresses).zip(&names).map(founder).collect();
+                let cluster = NewCluster::new(&founders).mode(mode).parameters(agreed);
+                (Some(rules), cluster.found_with(&hooks.initial_state())?)
             }
         };
-        let file = file.with_http(http_addresses.map(String::from));
+        let file = CommitteeFile::parse(&text).map_err(Failure::usage)?;
         if create.file.exists() {
             let path = create.file.display();
             return Err(Failure::usage(format!(
@@ -96,10 +103,7 @@ impl Create {
                  with -o, or delete this one if no replica uses it"
             )));
         }
-        files::replace_public(
-            &create.file,
-            with_handovers(&file.to_toml_with_names(&names), &handovers).as_bytes(),
-        )?;
+        files::replace_public(&create.file, text.as_bytes())?;
         warn_of_loopback_addresses(&file.addresses);
         repeated_name_warning(&names, 0).iter().for_each(|warning| note(&format!("warning: {warning}")));
         if create.rules.is_none() && create.from.is_none() {
@@ -129,8 +133,8 @@ impl Create {
 }
 
 /// G1: returns the requested rules version, or else the newest one that all replicas support.
-fn initial_rules(wanted: Option<NonZeroU16>, identities: &[PublicIdentity]) -> Result<u16, Failure> {
-    let known = identities.iter().map(PublicIdentity::newest_rules).min().unwrap_or(1);
+fn initial_rules(wanted: Option<NonZeroU16>, identities: &[IdentityFields]) -> Result<u16, Failure> {
+    let known = identities.iter().map(IdentityFields::newest_rules).min().unwrap_or(1);
     match wanted.map(NonZeroU16::get) {
         Some(wanted) if wanted > known => Err(Failure::usage(format!(
             "--rules {wanted} is not supported by every replica's program. Choose a rules version of at \
@@ -142,8 +146,8 @@ fn initial_rules(wanted: Option<NonZeroU16>, identities: &[PublicIdentity]) -> R
 
 /// Warns about replicas with an older program. One such replica keeps the whole cluster on older
 /// rules until all replicas have approved newer ones.
-fn warn_of_older_programs(identities: &[PublicIdentity], own_rules: u16) {
-    let newest = identities.iter().map(PublicIdentity::newest_rules).fold(own_rules, u16::max);
+fn warn_of_older_programs(identities: &[IdentityFields], own_rules: u16) {
+    let newest = identities.iter().map(IdentityFields::newest_rules).fold(own_rules, u16::max);
     for (id, identity) in
         identities.iter().enumerate().filter(|(_, identity)| identity.newest_rules() < newest)
     {
@@ -160,7 +164,7 @@ fn warn_of_older_programs(identities: &[PublicIdentity], own_rules: u16) {
 
 /// Returns a replica's machine name: the name in its public identity, or else the stem of the
 /// identity's file name. If the identity was passed inline, asks the user at a terminal.
-pub(super) fn name_of(given: &str, identity: &PublicIdentity) -> String {
+pub(super) fn name_of(given: &str, identity: &IdentityFields) -> String {
     if !identity.name.is_empty() {
         return identity.name.clone();
     }
@@ -185,7 +189,7 @@ fn ask(address: &str) -> String {
 /// Rejects identities that share a key or an address, which happens when a file is sent twice or a
 /// command is copied. The error quotes the arguments, because the user does not know the replicas
 /// by number yet.
-pub(super) fn check_distinct(given: &[String], identities: &[PublicIdentity]) -> Result<(), Failure> {
+pub(super) fn check_distinct(given: &[String], identities: &[IdentityFields]) -> Result<(), Failure> {
     for (later, identity) in identities.iter().enumerate() {
         for (earlier, other) in identities[..later].iter().enumerate() {
             let what = if identity.consensus_key == other.consensus_key || identity.link_key == other.link_key
@@ -238,7 +242,7 @@ fn warn_of_loopback_addresses(addresses: &[String]) {
     }
 }
 
-pub(super) fn entry(identity: &PublicIdentity) -> Result<MemberEntry, Failure> {
+pub(super) fn entry(identity: &IdentityFields) -> Result<MemberEntry, Failure> {
     let key = |text: &str, which: &str| {
         PublicKey::from_hex(text).ok_or_else(|| {
             Failure::usage(format!(

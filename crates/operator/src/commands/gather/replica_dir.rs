@@ -2,18 +2,17 @@
 
 use super::{Gather, embedded, relays};
 use crate::cluster_dir::{
-    ListenAddresses, configured_addresses, connect_address, public_keys, salt, with_addresses,
+    ListenAddresses, configured_addresses, connect_address, public_keys, with_addresses,
 };
-use crate::commands::init::{DEFAULT_LISTEN, machine_name};
+use crate::commands::init::machine_name;
 use crate::common::address::{PublicAddress, public_web_address};
 use crate::common::connection::runtime;
 use crate::common::failure::Failure;
 use crate::common::files::{self, CONFIG_BYTES_MAX};
 use crate::common::output::note;
 use crate::hooks::Hooks;
-use crate::overlay::key_address;
+use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity};
 use outvote::{CommitteeFile, Learner, Member, NodeDir, NodeHandle, Operator};
-use outvote_client::MemberEntry;
 use outvote_client_dir::ClientDir;
 use outvote_crypto::Ed25519;
 use outvote_directory::ReplicaFile;
@@ -21,7 +20,7 @@ use outvote_directory::gather::{Facts, Stage, Token};
 use outvote_node::joining::{Confirmation, JoinToken, applicant_of, sign_application};
 use outvote_node::{Settings, new_directory};
 use outvote_types::joining::SignedApplicant;
-use outvote_types::{Epoch, Mode, Parameters};
+use outvote_types::{Epoch, Mode};
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
@@ -84,18 +83,21 @@ impl ReplicaDir {
     /// Creates a directory with new keys, which belongs to no cluster yet.
     pub(super) fn create(options: &Gather) -> Result<Self, Failure> {
         let (address, settings) = (options.address.as_ref(), relays::settings(options, None)?);
-        let listen = options.listen.or(address.map(PublicAddress::listen)).unwrap_or(DEFAULT_LISTEN);
+        let listen =
+            options.listen.or(address.map(PublicAddress::listen)).unwrap_or(NewReplica::DEFAULT_LISTEN);
         let http = options.http.unwrap_or(Settings::default().network.http);
         let name = options.name.clone().or_else(default_name).unwrap_or_default();
-        let (home, keys, directory) = NodeDir::make_with(&options.home, listen, http, |home, keys| {
-            Confirmation::require(home.root())?;
-            let by_key = key_address(&keys.link.public_key());
-            home.note_address(address.map_or(&by_key, PublicAddress::as_str), &http.to_string(), &name)?;
-            relays::save(home, &settings)
-        })?;
+        let replica = NewReplica::new(&options.home).name(name).http(http);
+        // The directory does not record a rules version.
+        let (identity, directory) =
+            replica.optional_address(address.map(PublicAddress::as_str), listen).create(1, |home| {
+                Confirmation::require(home.root())?;
+                relays::save(home, &settings)
+            })?;
+        let home = NodeDir::new(&options.home);
         options.https.save(&home)?;
         directory.keep();
-        Ok(Self { home, own: public_keys(&keys) })
+        Ok(Self { home, own: identity.member() })
     }
 
     /// Lets the owner correct a name or an address, such as a port that was in use.
@@ -228,12 +230,9 @@ impl ReplicaDir {
     /// Makes this machine the only member of a new crash-tolerant cluster.
     pub(super) fn found_cluster(&self, options: &Gather, hooks: &dyn Hooks) -> Result<(), Failure> {
         relays::offer_public_relays(options, &self.home)?;
-        let Learner { member, address, http, name } = self.identity()?;
-        let members = vec![MemberEntry { member, address }];
-        let salt = salt(hooks.newest_rules(), &hooks.initial_state())?;
-        let file = CommitteeFile::create_in(Mode::Federated, members, salt, false, Parameters::default());
-        let text = file.map_err(Failure::usage)?.with_http([http]).to_toml_with_names(&[name]);
-        files::replace_public(&self.home.committee(), text.as_bytes())
+        let founder = PublicIdentity::of(self.identity()?, hooks.newest_rules());
+        let text = NewCluster::new(&[founder]).mode(Mode::Federated).found_with(&hooks.initial_state())?;
+        Ok(setup::join(&self.home, &text, [])?)
     }
 
     fn token_path(&self) -> PathBuf {
@@ -251,7 +250,9 @@ impl ReplicaDir {
         if Confirmation::load(self.home.root()) == Confirmation::NotRequired {
             Confirmation::require(self.home.root())?;
         }
-        files::replace_public(&self.home.committee(), committee.as_bytes())?;
+        // The owner compares the members' codes later, before this replica consents to anything.
+        let members = CommitteeFile::parse(committee).map_err(Failure::failed)?.committee.members;
+        setup::join(&self.home, committee, members.iter().copied())?;
         files::replace(&self.token_path(), token.to_text().as_bytes())
     }
 

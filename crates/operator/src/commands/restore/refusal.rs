@@ -1,8 +1,8 @@
 //! Cleans up after a backup whose keys are no longer a member's, so that another one can be tried.
 
-use super::backup::is_part;
 use crate::common::failure::Failure;
 use outvote::NodeDir;
+use outvote::setup::is_restored_entry;
 use outvote_directory::ReplicaFile;
 use outvote_node::new_directory::{self, NewDirectory};
 use std::fs;
@@ -17,7 +17,7 @@ pub(super) fn clean_up(home: &NodeDir, copied: Option<SystemTime>) -> Failure {
     let has_link = fs::read_dir(root).into_iter().flatten().flatten().any(|entry| entry.path().is_symlink());
     if !has_link && copied.is_some_and(|time| !has_changed(&root.join(ReplicaFile::ClientFolder), time)) {
         // The message below covers a failure.
-        drop(new_directory::abandon(root).and_then(|()| NewDirectory::begin(root, is_part)));
+        drop(new_directory::abandon(root).and_then(|()| NewDirectory::begin(root, is_restored_entry)));
     }
     let leftovers = match home.link_key().exists() {
         true => format!(". First move {} away, or pass an empty directory with --home", root.display()),

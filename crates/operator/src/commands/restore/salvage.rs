@@ -1,13 +1,13 @@
 //! Opens a backup that may be damaged, and replaces the files without which no replica starts.
 
 use crate::commands::backup::describe_damage;
-use crate::commands::init::DEFAULT_LISTEN;
 use crate::common::address::PublicAddress;
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::{confirm, note};
 use crate::overlay::{key_address, key_in_address};
 use outvote::NodeConfig;
+use outvote::setup::{NewReplica, OpenedBackup};
 use outvote_client_dir::ClientDir;
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
 use outvote_directory::ReplicaFile;
@@ -16,15 +16,12 @@ use outvote_node::backup::{Backup, Staging};
 use std::net::SocketAddr;
 use std::path::Path;
 
-/// A backup with a usable working copy of its settings and keys.
-pub(in crate::commands) struct Salvaged {
-    pub(in crate::commands) backup: Backup,
-    /// True if the working copy has new keys, which are no member's.
-    pub(super) has_lost_keys: bool,
-}
-
 /// Verifies the backup in `dir`, asks the owner about any damage, and stages it within `target`.
-pub(in crate::commands) fn open(dir: &Path, target: &Path, skips_damaged: bool) -> Result<Salvaged, Failure> {
+pub(in crate::commands) fn open(
+    dir: &Path,
+    target: &Path,
+    skips_damaged: bool,
+) -> Result<OpenedBackup, Failure> {
     let mut backup = Backup::salvage(dir)?;
     let is_damaged = !backup.damage().is_empty();
     if is_damaged {
@@ -44,7 +41,7 @@ pub(in crate::commands) fn open(dir: &Path, target: &Path, skips_damaged: bool) 
     if !files::exists(&backup.home().config())? {
         replace_settings(&backup)?;
     }
-    Ok(Salvaged { backup, has_lost_keys })
+    Ok(OpenedBackup { backup, has_lost_keys })
 }
 
 /// Returns the replica's address, the address of its web app, and its name.
@@ -78,7 +75,7 @@ fn replace_settings(backup: &Backup) -> Result<(), Failure> {
     );
     let (address, http, _) = own_address(backup)?;
     let host = PublicAddress::parse(&address).ok().filter(|_| key_in_address(&address).is_none());
-    let listen = host.map_or(DEFAULT_LISTEN, |host| host.listen());
+    let listen = host.map_or(NewReplica::DEFAULT_LISTEN, |host| host.listen());
     let local = http.parse().ok().filter(|http: &SocketAddr| http.ip().is_loopback());
     let text = NodeConfig::commented(listen, local.unwrap_or(Settings::default().network.http));
     files::replace_public(&backup.home().config(), text.as_bytes())

@@ -1,0 +1,180 @@
+//! The confirmed commands of a replica in this process, for the program's own database.
+
+use outvote_node::{BlockFeed, FeedFailure, NodeHandle};
+use outvote_sdk::client::{Cursor, Event, SubscriptionError};
+use outvote_sdk::codec::{Codec, CodecError};
+use outvote_sdk::{BlockEvents, StateMachine, StateReader};
+use outvote_types::{Digest, Sequence};
+use std::fmt;
+
+/// The reason why a [`Feed`] has no event or state.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum FeedError {
+    /// The next events are not available. The replica has skipped or forgotten their blocks, the
+    /// other replicas cannot confirm its results, or the cluster has started from a snapshot since.
+    /// The cursor has not moved. Continue with [`Feed::load_state`].
+    #[error(
+        "the commands after this cursor are no longer available; call `Feed::load_state`, and replace your copy \
+         of the data with that state"
+    )]
+    Gap,
+    /// The cursor comes from an unrelated cluster.
+    #[error(
+        "the cursor belongs to another cluster; check that the database and the replica directory belong \
+         together, or replace your copy of the data with `Feed::load_state`"
+    )]
+    OtherCluster,
+    /// The replica has stopped.
+    #[error("the replica has stopped; start it again, and create a new feed from the stored cursor")]
+    Stopped,
+    /// One command or output does not match this program's types. The feed continues after it.
+    #[error("an event cannot be decoded: {0}; check that the feed uses the replica's state machine")]
+    Decode(CodecError),
+    /// [`Feed::load_state`] could not read the state, for this reason.
+    #[error("the state cannot be read: {0}")]
+    Read(String),
+}
+
+/// The commands that the cluster has executed successfully, in order, read from your own replica.
+///
+/// Unlike a [subscription](crate::TypedClient::subscribe), a feed also works for a private state
+/// machine, and includes concealed commands. Show your users only the parts that they may see.
+///
+/// The feed delivers a block's events only after the other replicas have confirmed their results.
+/// It therefore waits while too few of them are online, or while this replica is not a member.
+/// Rejected commands, queries and the commands of timers are not included.
+///
+/// Store each event's cursor in the same transaction as its effects. After any crash, a feed from
+/// the stored cursor then misses and repeats nothing.
+///
+/// ```no_run
+/// # use outvote::prelude::*;
+/// # use std::{error::Error, io}; struct Database;
+/// # impl Database {
+/// #     fn cursor(&self) -> io::Result<Cursor> { Ok(Cursor::START) }
+/// #     fn add(&self, _: String, _: Cursor) -> io::Result<()> { Ok(()) }
+/// #     fn replace_all(&self, _: Vec<(u64, String)>, _: Cursor) -> io::Result<()> { Ok(()) } }
+/// use outvote::replica::{Feed, FeedError, NodeHandle};
+///
+/// const MESSAGES: Table<u64, String> = Table::new("messages");
+///
+/// # async fn copy<Chat>(node: &NodeHandle, database: Database) -> Result<(), Box<dyn Error>>
+/// # where Chat: StateMachine<Command = String> {
+/// let mut feed = Feed::<Chat>::new(node, database.cursor()?);
+/// loop {
+///     match feed.next().await {
+///         Ok(event) => database.add(event.command, event.cursor)?,
+///         Err(FeedError::Gap) => {
+///             let messages = feed.load_state(|state| MESSAGES.iter(state).collect()).await?;
+///             database.replace_all(messages, feed.cursor())?;
+///         }
+///         Err(error) => return Err(error.into()),
+///     }
+/// }
+/// # }
+/// ```
+pub struct Feed<M: StateMachine> {
+    blocks: BlockFeed,
+    events: BlockEvents<M::Command, M::Output>,
+    cluster: Digest,
+    /// The first block whose state lies past the obstacle.
+    first_state: Sequence,
+    /// The error that `next` returns until a state is loaded.
+    obstacle: Option<FeedError>,
+}
+
+impl<M: StateMachine> Feed<M> {
+    /// Creates a feed that starts at `from`. Use [`Cursor::START`] for an empty database.
+    #[must_use]
+    pub fn new(node: &NodeHandle, from: Cursor) -> Self {
+        let cluster = node.committee().committee.cluster_id();
+        let mut predecessors = node.handovers().iter().map(|handover| handover.record.committee.cluster_id());
+        // `Cursor::START` lies before the snapshot from which this cluster has started.
+        let is_before_snapshot = predecessors.any(|earlier| from.in_cluster(earlier).is_some());
+        let (cursor, obstacle) = match from.in_cluster(cluster) {
+            _ if is_before_snapshot => (from, Some(FeedError::Gap)),
+            Some(cursor) => (cursor, None),
+            None => (from, Some(FeedError::OtherCluster)),
+        };
+        let events = Self::events_from(cursor);
+        Self { blocks: BlockFeed::new(node), events, cluster, first_state: Sequence(0), obstacle }
+    }
+
+    fn events_from(cursor: Cursor) -> BlockEvents<M::Command, M::Output> {
+        BlockEvents::new(cursor, Codec::from_bytes, M::decode_output)
+    }
+
+    /// Waits for the next event. This method is cancel safe: cancelling it loses no event.
+    ///
+    /// # Errors
+    /// See [`FeedError`]. Only [`FeedError::Decode`] moves the cursor.
+    pub async fn next(&mut self) -> Result<Event<M::Command, M::Output>, FeedError> {
+        loop {
+            if let Some(obstacle) = &self.obstacle {
+                return Err(obstacle.clone());
+            }
+            if let Some(event) = self.events.next_event() {
+                return event.map_err(|error| match error {
+                    SubscriptionError::Decode(error) => FeedError::Decode(error),
+                    _ => FeedError::Decode(CodecError::Truncated),
+                });
+            }
+            let at = self.cursor().block();
+            match self.blocks.block(at).await.map_err(error_of) {
+                Ok(block) => self.events.add_block(block.time, block.operations),
+                Err(FeedError::Gap) => {
+                    self.first_state = at;
+                    self.obstacle = Some(FeedError::Gap);
+                }
+                Err(error) => return Err(error),
+            }
+        }
+    }
+
+    /// Returns the position after everything that this feed has delivered, skipped or loaded.
+    #[must_use]
+    pub const fn cursor(&self) -> Cursor {
+        self.events.cursor()
+    }
+
+    /// Calls `read` with the state after one recent block, which the other replicas have confirmed,
+    /// and moves the feed to the end of that block. Store the result and [`Feed::cursor`] in one
+    /// transaction.
+    ///
+    /// `read` runs on a thread for blocking work, while the replica executes further blocks. It is
+    /// called again with a later state if the replica has to replace its database in the meantime,
+    /// so rely only on the call whose result is returned. This method is cancel safe.
+    ///
+    /// # Errors
+    /// Fails if the replica stops or the state cannot be read. The feed is then unchanged.
+    pub async fn load_state<T: Send + 'static>(
+        &mut self,
+        read: impl Fn(&StateReader<'_>) -> T + Send + Sync + 'static,
+    ) -> Result<T, FeedError> {
+        let at = self.cursor().block();
+        let first = match self.obstacle {
+            Some(_) => self.first_state,
+            None if self.cursor() == Cursor::before(self.cluster, at) => Sequence(at.0.saturating_sub(1)),
+            None => at,
+        };
+        let (block, loaded) = self.blocks.read_state(first, read).await.map_err(error_of)?;
+        self.events = Self::events_from(Cursor::before(self.cluster, block.next()));
+        self.obstacle = None;
+        Ok(loaded)
+    }
+}
+
+impl<M: StateMachine> fmt::Debug for Feed<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Feed").field("cursor", &self.cursor()).finish_non_exhaustive()
+    }
+}
+
+fn error_of(failure: FeedFailure) -> FeedError {
+    match failure {
+        FeedFailure::Gap => FeedError::Gap,
+        FeedFailure::Read(message) => FeedError::Read(message),
+        _ => FeedError::Stopped,
+    }
+}

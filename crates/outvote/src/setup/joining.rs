@@ -1,0 +1,76 @@
+//! Installs a cluster's committee file in a replica directory.
+
+use super::{SetupError, files};
+use outvote_node::{NodeDir, NodeError, atomic_file};
+use outvote_session::CommitteeFile;
+use outvote_types::Member;
+
+/// Makes the replica in `dir` belong to the cluster with this committee file.
+///
+/// A replica that the file lists votes as soon as it starts. Any other one waits until a member
+/// [proposes](crate::replica::NodeHandle::propose_change) to add it. Repeating this call is
+/// harmless, also after the members have changed.
+///
+/// `trusted` are the members whose identities you have from their owners, rather than from the
+/// sender of the file. A dishonest sender could otherwise list its own keys in their place.
+///
+/// # Errors
+/// Fails if the file is invalid, lists a member that is not trusted, or belongs to a demo or to
+/// another cluster than the directory does. The directory is then unchanged.
+pub fn join(
+    dir: &NodeDir,
+    committee: &str,
+    trusted: impl IntoIterator<Item = Member>,
+) -> Result<(), SetupError> {
+    let refused =
+        |reason: String| SetupError::Refused(format!("this replica did not join, because {reason}"));
+    let (file, lineage) = CommitteeFile::parse_with_lineage(committee)
+        .map_err(|error| SetupError::Refused(error.to_string()))?;
+    let keys = dir.keys()?;
+    let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
+    let trusted: Vec<Member> = trusted.into_iter().chain([own]).collect();
+    let members = &file.committee.members;
+    if file.committee.demo {
+        return Err(refused("the cluster is a demo, in which anybody can make a replica lie".into()));
+    }
+    if members.iter().any(|one| *one != own && one.keys().iter().any(|key| own.keys().contains(key))) {
+        return Err(refused(
+            "the cluster knows one of its keys from another replica directory. If that directory is lost, \
+             restore a backup into an empty one, or let the members replace that replica by one with new keys"
+                .into(),
+        ));
+    }
+    if let Some(index) = members.iter().position(|one| !trusted.contains(one)) {
+        return Err(refused(format!(
+            "member {index} of the committee, with the link key {}, is not among the trusted ones. Get that \
+             member's public identity from its owner",
+            members[index].link_key.to_hex()
+        )));
+    }
+    if files::exists(&dir.committee())? {
+        let installed = dir.load_committee()?.committee;
+        if installed.cluster_id() != file.committee.cluster_id() {
+            let root = dir.root().display();
+            return Err(refused(format!(
+                "{root} belongs to another cluster. Create a directory for each cluster"
+            )));
+        }
+        if lineage.committee(installed.epoch()) != Some(&installed) {
+            // The directory knows a later committee.
+            return Ok(());
+        }
+    }
+    let path = dir.committee();
+    Ok(atomic_file::replace(&path, committee.as_bytes(), 0o644)
+        .map_err(|source| NodeError::Write { path, source })?)
+}
+
+/// Returns the text of the latest committee file in `dir`, with the proofs of all membership
+/// changes. A new member passes it to [`join`]. Returns `None` if the replica has not joined yet.
+///
+/// # Errors
+/// Fails if the file cannot be read.
+pub fn committee_text(dir: &NodeDir) -> Result<Option<String>, SetupError> {
+    let has_joined = files::exists(&dir.committee())?;
+    Ok(has_joined.then(|| files::read_committee_text(&dir.present_committee())).transpose()?)
+}

@@ -1,0 +1,53 @@
+//! Found a cluster, join one, back up and restore, from your own program.
+//!
+//! The operator's commands are built on these calls. None of them prints anything or uses the
+//! network, so your program decides how identities and the committee file travel. They block on the
+//! disk, so call them through `spawn_blocking` while a replica runs on the same runtime.
+//!
+//! ```no_run
+//! use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity};
+//! use outvote::{Application, Node, NodeDir};
+//!
+//! # type Done = Result<(), Box<dyn std::error::Error>>;
+//! # fn exchange(_: PublicIdentity) -> Vec<PublicIdentity> { Vec::new() }
+//! # fn run(chat: impl Application) -> Done {
+//! // Every member creates a replica directory, and sends its public identity to the others.
+//! let own = NewReplica::new("ada").name("ada").open_or_create(&chat)?;
+//! let identities: Vec<PublicIdentity> = exchange(own);
+//! // One member founds the cluster, and sends the committee file to the others.
+//! let committee = NewCluster::new(&identities).found(&chat)?;
+//! // Every member joins, and then starts its replica.
+//! let dir = NodeDir::new("ada");
+//! setup::join(&dir, &committee, identities.iter().map(PublicIdentity::member))?;
+//! let node = Node::open(dir, chat)?;
+//! # Ok(()) }
+//! ```
+//!
+//! `docs/reference/setup.md` in the repository also describes how to add a member later.
+
+mod backup;
+mod error;
+mod files;
+mod identity;
+mod joining;
+mod new_cluster;
+mod new_replica;
+mod restoration;
+mod restore;
+mod restore_source;
+
+pub use backup::{BackupSummary, back_up};
+pub use error::SetupError;
+pub use identity::PublicIdentity;
+pub use joining::{committee_text, join};
+pub use new_cluster::NewCluster;
+pub use new_replica::NewReplica;
+pub use restore::Restore;
+
+// The commands ask their user questions between the steps of these calls.
+#[doc(hidden)]
+pub use {
+    backup::{back_up_with, backup_options},
+    restoration::Restoration,
+    restore_source::{OpenedBackup, RestoreSource, is_restored_entry},
+};

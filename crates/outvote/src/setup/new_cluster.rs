@@ -1,0 +1,70 @@
+//! Creates the committee file of a new cluster.
+
+use super::{PublicIdentity, SetupError};
+use crate::cluster::salt;
+use outvote_ledger::{Application, InitialState};
+use outvote_session::{CommitteeFile, MemberEntry};
+use outvote_types::{Mode, Parameters, salt_with_rules_version};
+
+/// The members and settings of a new cluster. [The module](super) has an example.
+#[derive(Clone, Debug)]
+#[must_use = "nothing is created until you call `found`"]
+pub struct NewCluster {
+    members: Vec<PublicIdentity>,
+    mode: Mode,
+    parameters: Parameters,
+}
+
+impl NewCluster {
+    /// Describes a cluster in Byzantine mode, which needs at least four members. They take turns as
+    /// leader in this order.
+    pub fn new(members: &[PublicIdentity]) -> Self {
+        Self { members: members.to_vec(), mode: Mode::Byzantine, parameters: Parameters::default() }
+    }
+
+    /// Sets the fault tolerance mode. A crash-tolerant cluster may start with a single member.
+    pub fn mode(self, mode: Mode) -> Self {
+        Self { mode, ..self }
+    }
+
+    /// Sets the parameters that all members must share, such as the checkpoint interval.
+    pub fn parameters(self, parameters: Parameters) -> Self {
+        Self { parameters, ..self }
+    }
+
+    /// Returns the text of the committee file, which every member passes to [`join`](super::join).
+    /// Each call founds another cluster, so only one member calls this, and only once.
+    ///
+    /// The cluster starts with the newest rules version that all members support.
+    ///
+    /// # Errors
+    /// Fails if the mode needs more members, or if two members share a key or an address.
+    pub fn found(self, application: &dyn Application) -> Result<String, SetupError> {
+        self.found_with(&InitialState::of(application))
+    }
+
+    /// Like `found`, for an application with this initial state.
+    ///
+    /// # Errors
+    /// See [`NewCluster::found`].
+    #[doc(hidden)]
+    pub fn found_with(self, state: &InitialState) -> Result<String, SetupError> {
+        let Self { members, mode, parameters } = self;
+        // G1: every member must be able to run the first block.
+        let rules = members.iter().map(|one| one.rules).min().unwrap_or(1);
+        let salt = state.mark_salt(salt_with_rules_version(salt()?, rules));
+        let entry =
+            |one: &PublicIdentity| MemberEntry { member: one.member(), address: one.learner.address.clone() };
+        let file =
+            CommitteeFile::create_in(mode, members.iter().map(entry).collect(), salt, false, parameters)
+                .map_err(|error| SetupError::Refused(error.to_string()))?;
+        for (index, address) in file.addresses.iter().enumerate() {
+            if file.addresses[..index].iter().any(|earlier| earlier.eq_ignore_ascii_case(address)) {
+                let message = format!("two members have the address {address}; give each replica its own");
+                return Err(SetupError::Refused(message));
+            }
+        }
+        let names: Vec<String> = members.iter().map(|one| one.name().into()).collect();
+        Ok(file.with_http(members.into_iter().map(|one| one.learner.http)).to_toml_with_names(&names))
+    }
+}
