@@ -1,9 +1,10 @@
 //! The confirmed commands of a replica in this process, for the program's own database.
 
 use outvote_node::{BlockFeed, FeedFailure, NodeHandle};
+use outvote_sdk::block_events::BlockEvents;
 use outvote_sdk::client::{Cursor, Event, SubscriptionError};
 use outvote_sdk::codec::{Codec, CodecError};
-use outvote_sdk::{BlockEvents, StateMachine, StateReader};
+use outvote_sdk::{StateMachine, StateReader};
 use outvote_types::{Digest, Sequence};
 use std::fmt;
 

@@ -46,6 +46,8 @@
 
 pub mod application;
 pub mod blobs;
+#[doc(hidden)]
+pub mod block_events;
 pub mod client;
 pub mod codec;
 pub mod committee;
@@ -108,9 +110,6 @@ pub use {
     },
     table::{ReadState, TableList},
 };
-
-#[doc(hidden)]
-pub use typed_client::BlockEvents;
 
 #[cfg(feature = "sandbox")]
 #[doc(hidden)]

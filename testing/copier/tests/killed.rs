@@ -56,7 +56,8 @@ impl Group {
             }
         };
         for dir in &dirs {
-            setup::join(dir, &committee, identities.iter().map(PublicIdentity::member)).unwrap();
+            setup::join(dir, &committee, Mode::Byzantine, identities.iter().map(PublicIdentity::member))
+                .unwrap();
             snapshot.iter().for_each(|snapshot| snapshot.restore(dir).unwrap());
         }
         let mut nodes = Vec::new();

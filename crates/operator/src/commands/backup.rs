@@ -9,7 +9,8 @@ use crate::common::time_format::{format_duration, now_us};
 use crate::file_system::privacy_warning;
 use crate::hooks::Hooks;
 use clap::{Args, Subcommand};
-use outvote::{NodeDir, setup};
+use outvote::NodeDir;
+use outvote::setup::steps::{back_up_with, backup_options};
 use outvote_node::Settings;
 use outvote_node::backup::{self, BackupError, Cause, Record, Summary};
 use serde_json::json;
@@ -85,7 +86,7 @@ impl Backup {
             )));
         }
         let configured = Settings::load(&home.config())?.backup;
-        let mut options = setup::backup_options(&home, configured.as_ref());
+        let mut options = backup_options(&home, configured.as_ref());
         options.allow_readable |= self.allow_readable;
         let dir = self.dir.or_else(|| Some(configured.as_ref()?.dir.clone())).ok_or_else(|| {
             Failure::usage(
@@ -94,7 +95,7 @@ impl Backup {
         })?;
         let is_left_out = options.without_client_keys;
         options.without_client_keys = self.without_client_keys || (is_left_out && !self.with_client_keys);
-        let summary = setup::back_up_with(&home, &dir, options, || hooks.application(&home, None))?;
+        let summary = back_up_with(&home, &dir, options, || hooks.application(&home, None))?;
         if options.without_client_keys && !summary.without_client_keys {
             return Err(Failure::failed(
                 "the backup includes the users' keys, because the running replica has an older version. \

@@ -3,7 +3,7 @@
 use super::{SetupError, files};
 use outvote_node::{NodeDir, NodeError, atomic_file};
 use outvote_session::CommitteeFile;
-use outvote_types::Member;
+use outvote_types::{Member, Mode};
 
 /// Makes the replica in `dir` belong to the cluster with this committee file.
 ///
@@ -11,15 +11,17 @@ use outvote_types::Member;
 /// [proposes](crate::replica::NodeHandle::propose_change) to add it. Repeating this call is
 /// harmless, also after the members have changed.
 ///
-/// `trusted` are the members whose identities you have from their owners, rather than from the
-/// sender of the file. A dishonest sender could otherwise list its own keys in their place.
+/// The sender of the file may be dishonest, so say what you expect. `mode` is the cluster's fault
+/// tolerance mode. `trusted` are the members whose identities you have from their owners, because
+/// the sender could list its own keys in their place.
 ///
 /// # Errors
-/// Fails if the file is invalid, lists a member that is not trusted, or belongs to a demo or to
-/// another cluster than the directory does. The directory is then unchanged.
+/// Fails if the file is invalid, has another mode, lists a member that is not trusted, or belongs
+/// to a demo or to another cluster than the directory does. The directory is then unchanged.
 pub fn join(
     dir: &NodeDir,
     committee: &str,
+    mode: Mode,
     trusted: impl IntoIterator<Item = Member>,
 ) -> Result<(), SetupError> {
     let refused =
@@ -32,6 +34,13 @@ pub fn join(
     let members = &file.committee.members;
     if file.committee.demo {
         return Err(refused("the cluster is a demo, in which anybody can make a replica lie".into()));
+    }
+    if file.committee.mode != mode {
+        let found = file.committee.mode.name();
+        return Err(refused(format!(
+            "the cluster has the mode {found} instead of {}. Ask its founder why",
+            mode.name()
+        )));
     }
     if members.iter().any(|one| *one != own && one.keys().iter().any(|key| own.keys().contains(key))) {
         return Err(refused(

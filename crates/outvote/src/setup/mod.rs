@@ -6,7 +6,7 @@
 //!
 //! ```no_run
 //! use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity};
-//! use outvote::{Application, Node, NodeDir};
+//! use outvote::{Application, Mode, Node, NodeDir};
 //!
 //! # type Done = Result<(), Box<dyn std::error::Error>>;
 //! # fn exchange(_: PublicIdentity) -> Vec<PublicIdentity> { Vec::new() }
@@ -18,12 +18,15 @@
 //! let committee = NewCluster::new(&identities).found(&chat)?;
 //! // Every member joins, and then starts its replica.
 //! let dir = NodeDir::new("ada");
-//! setup::join(&dir, &committee, identities.iter().map(PublicIdentity::member))?;
+//! setup::join(&dir, &committee, Mode::Byzantine, identities.iter().map(PublicIdentity::member))?;
 //! let node = Node::open(dir, chat)?;
 //! # Ok(()) }
 //! ```
 //!
 //! `docs/reference/setup.md` in the repository also describes how to add a member later.
+
+#[doc(hidden)]
+pub mod steps;
 
 mod backup;
 mod error;
@@ -43,11 +46,3 @@ pub use joining::{committee_text, join};
 pub use new_cluster::NewCluster;
 pub use new_replica::NewReplica;
 pub use restore::Restore;
-
-// The commands ask their user questions between the steps of these calls.
-#[doc(hidden)]
-pub use {
-    backup::{back_up_with, backup_options},
-    restoration::Restoration,
-    restore_source::{OpenedBackup, RestoreSource, is_restored_entry},
-};

@@ -3,8 +3,11 @@
 use crate::support::{PATIENCE, until};
 use crate::wire::{connect_to, receive, say};
 use outvote::prelude::*;
-use outvote::replica::{Feed, FeedError};
-use outvote::{Blob, Event, MembershipChangeRequest, Mode};
+use outvote::replica::{ExecutedBlock, Feed, FeedError};
+use outvote::{
+    Blob, BoundedVec, Codec, Domain, Event, KeyPair, MembershipChangeRequest, Mode, Nonce, Operation,
+    RequestBody, sign_request,
+};
 use outvote_types::{ToClient, ToReplica};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -20,6 +23,7 @@ const OWN: ReplicaId = ReplicaId(0);
 pub(crate) struct Notes {
     /// Gives the text `result` another output, and stores something else for the text `state`.
     differs: bool,
+    logic: Option<&'static str>,
 }
 
 impl StateMachine for Notes {
@@ -50,6 +54,10 @@ impl StateMachine for Notes {
         Ok(())
     }
 
+    fn logic(&self) -> Option<Logic> {
+        self.logic.map(Logic::named)
+    }
+
     fn name(&self) -> Option<&str> {
         Some("notes")
     }
@@ -58,7 +66,8 @@ impl StateMachine for Notes {
 async fn start(count: usize, mode: Mode, own_differs: bool) -> (Cluster, TypedClient<Notes>) {
     let started = AtomicUsize::new(0);
     let make = move || {
-        Notes { differs: own_differs && started.fetch_add(1, Ordering::SeqCst) == 0 }.into_application()
+        Notes { differs: own_differs && started.fetch_add(1, Ordering::SeqCst) == 0, logic: None }
+            .into_application()
     };
     let cluster = Cluster::of(count).mode(mode).checkpoint_interval(16).start(make).await.unwrap();
     let client = cluster.client().await.unwrap().typed();
@@ -131,6 +140,63 @@ async fn a_result_that_only_this_replica_computes_is_never_delivered() {
         assert_eq!(next(&mut feed).await.unwrap().output, 3);
         cluster.stop().await;
     }
+}
+
+// R18, E23
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
+async fn a_replica_with_another_named_logic_delivers_nothing_until_it_is_upgraded() {
+    let started = AtomicUsize::new(0);
+    let make = move || {
+        let differs = started.fetch_add(1, Ordering::SeqCst) == 0;
+        Notes { differs, logic: Some(if differs { "old" } else { "new" }) }.into_application()
+    };
+    let mut cluster = Cluster::start(4, make).await.unwrap();
+    let client = cluster.client().await.unwrap().typed::<Notes>();
+    client.execute("result".into()).await.unwrap();
+    let mut waiting = feed(&cluster, Cursor::START);
+    let early = timeout(Duration::from_millis(500), waiting.next()).await;
+    assert!(matches!(early, Err(_) | Ok(Err(FeedError::Gap))), "{early:?}");
+    assert!(timeout(Duration::from_millis(500), waiting.load_state(|_| ())).await.is_err());
+    cluster.stop_replica(OWN).await.unwrap();
+    cluster.start_replica(OWN).await.unwrap();
+    let mut upgraded = feed(&cluster, waiting.cursor());
+    // The replica executes the block from its log, unless it has copied the state in the meantime.
+    match next(&mut upgraded).await {
+        Err(FeedError::Gap) => assert_eq!(load(&mut upgraded).await, ["result"]),
+        event => assert_eq!(event.unwrap().output, 0),
+    }
+    cluster.stop().await;
+}
+
+// R18, E3
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_concealed_command_that_has_waited_for_an_earlier_one_is_delivered_once() {
+    let (cluster, _) = start(1, Mode::Federated, false).await;
+    let key = KeyPair::generate().unwrap();
+    let domain = Domain::clients(&cluster.committee().committee.cluster_id());
+    let (_reader, mut writer) = connect_to(&cluster, OWN).await;
+    let mut blocks = cluster.handle(OWN).unwrap().executed();
+    for (nonce, text) in [(2, "second"), (1, "first")] {
+        let payload = Blob::new(text.to_string().to_bytes().unwrap()).unwrap();
+        let operations = BoundedVec::new(vec![Operation { author: None, query: false, payload }]).unwrap();
+        let body = RequestBody { session: key.public_key(), nonce: Nonce(nonce), operations };
+        assert!(
+            say(
+                &mut writer,
+                &ToReplica::Submit(BoundedVec::truncated(vec![sign_request(&key, &domain, body)]))
+            )
+            .await
+        );
+        let is_own = |block: ExecutedBlock| block.results().any(|result| result.author == key.public_key());
+        while !is_own(timeout(PATIENCE, blocks.next()).await.unwrap().unwrap().unwrap()) {}
+    }
+    let mut feed = feed(&cluster, Cursor::START);
+    for (number, text) in (0..).zip(["first", "second"]) {
+        let event = next(&mut feed).await.unwrap();
+        assert_eq!((event.output, &*event.command), (number, text));
+    }
+    cluster.stop().await;
 }
 
 // R18, C4

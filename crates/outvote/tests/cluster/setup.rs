@@ -31,6 +31,7 @@ struct Group {
     root: TempDir,
     network: MemoryTransport,
     identities: Vec<PublicIdentity>,
+    mode: Mode,
     committee: String,
 }
 
@@ -38,14 +39,19 @@ impl Group {
     fn found(count: u8, mode: Mode) -> Self {
         outvote_testkit::raise_open_file_limit();
         let root = tempfile::tempdir().unwrap();
-        let mut group =
-            Self { root, network: MemoryTransport::new(), identities: Vec::new(), committee: String::new() };
+        let mut group = Self {
+            root,
+            network: MemoryTransport::new(),
+            identities: Vec::new(),
+            mode,
+            committee: String::new(),
+        };
         // The identities travel as text.
         group.identities =
             (0..count).map(|id| group.create(id).unwrap().to_string().parse().unwrap()).collect();
         group.committee = NewCluster::new(&group.identities).mode(mode).found(&notes()).unwrap();
         for id in 0..count {
-            setup::join(&group.dir(id), &group.committee, group.members()).unwrap();
+            setup::join(&group.dir(id), &group.committee, group.mode, group.members()).unwrap();
         }
         group
     }
@@ -115,7 +121,7 @@ async fn four_peers_found_a_cluster_with_their_own_link_keys() {
     assert_eq!(group.identities[1].member().link_key, peer_key(1).public_key());
     // A program repeats both calls at every start.
     assert_eq!(group.create(1).unwrap(), group.identities[1]);
-    setup::join(&group.dir(1), &group.committee, group.members()).unwrap();
+    setup::join(&group.dir(1), &group.committee, group.mode, group.members()).unwrap();
     let nodes = group.start_all().await;
     assert_eq!(nodes[0].handle().machine_names(), ["peer-0", "peer-1", "peer-2", "peer-3"]);
     write(&nodes[0], "hello").await;
@@ -151,19 +157,26 @@ fn unsuitable_names_addresses_identities_and_members_are_refused() {
 
 // H29
 #[test]
-fn a_replica_joins_only_one_cluster_and_only_with_trusted_members() {
+fn a_replica_joins_only_one_cluster_and_only_with_the_expected_mode_and_members() {
     let group = Group::found(3, Mode::Federated);
     let newcomer = group.dir(3);
     group.create(3).unwrap();
-    assert_refused(setup::join(&newcomer, &group.committee, group.members().into_iter().take(2)), "member 2");
-    assert_refused(setup::join(&newcomer, &group.committee[..200], group.members()), "committee file");
+    assert_refused(
+        setup::join(&newcomer, &group.committee, group.mode, group.members().into_iter().take(2)),
+        "member 2",
+    );
+    assert_refused(
+        setup::join(&newcomer, &group.committee[..200], group.mode, group.members()),
+        "committee file",
+    );
+    assert_refused(setup::join(&newcomer, &group.committee, Mode::Byzantine, group.members()), "mode");
     let mut demo = CommitteeFile::parse(&group.committee).unwrap();
     demo.committee.demo = true;
-    assert_refused(setup::join(&newcomer, &demo.to_toml(), group.members()), "demo");
+    assert_refused(setup::join(&newcomer, &demo.to_toml(), group.mode, group.members()), "demo");
     assert_eq!(setup::committee_text(&newcomer).unwrap(), None);
 
     let second = NewCluster::new(&group.identities).mode(Mode::Federated).found(&notes()).unwrap();
-    assert_refused(setup::join(&group.dir(0), &second, group.members()), "another cluster");
+    assert_refused(setup::join(&group.dir(0), &second, group.mode, group.members()), "another cluster");
     assert_eq!(setup::committee_text(&group.dir(0)).unwrap(), Some(group.committee));
 }
 
@@ -173,7 +186,7 @@ async fn a_link_key_that_is_reused_with_an_empty_directory_cannot_vote() {
     let dir = group.dir(3);
     fs::remove_dir_all(dir.root()).unwrap();
     assert_ne!(group.create(3).unwrap().member().consensus_key, group.members()[3].consensus_key);
-    assert_refused(setup::join(&dir, &group.committee, group.members()), "restore a backup");
+    assert_refused(setup::join(&dir, &group.committee, group.mode, group.members()), "restore a backup");
     // Nor does it help to install the committee file by hand.
     fs::write(dir.committee(), &group.committee).unwrap();
     let node =
@@ -190,7 +203,7 @@ async fn a_fifth_peer_joins_a_running_cluster() {
     write(&nodes[0], "early").await;
     let newcomer = group.create(4).unwrap();
     let committee = setup::committee_text(&group.dir(0)).unwrap().unwrap();
-    setup::join(&group.dir(4), &committee, group.members()).unwrap();
+    setup::join(&group.dir(4), &committee, group.mode, group.members()).unwrap();
     nodes.push(group.start(4).await);
     let request =
         MembershipChangeRequest { come: vec![newcomer.learner()], ..MembershipChangeRequest::default() };
@@ -206,7 +219,7 @@ async fn a_fifth_peer_joins_a_running_cluster() {
     assert_eq!(load(&mut feed).await.first().unwrap(), "early");
 
     // The founders' file does not replace the later one.
-    setup::join(&group.dir(0), &group.committee, group.members()).unwrap();
+    setup::join(&group.dir(0), &group.committee, group.mode, group.members()).unwrap();
     let latest = setup::committee_text(&group.dir(0)).unwrap().unwrap();
     assert_eq!(CommitteeFile::parse(&latest).unwrap().committee.members[4], newcomer.member());
     stop(nodes).await;

@@ -14,12 +14,12 @@ use std::str::FromStr;
 #[serde(into = "String", try_from = "String")]
 pub struct Cursor {
     /// The block of the next operation.
-    pub(super) sequence: Sequence,
+    pub(crate) sequence: Sequence,
     /// The position of the next operation within that block.
-    pub(super) position: u32,
+    pub(crate) position: u32,
     /// The first bytes of the cluster's ID, or 0 for any cluster. A cluster that is restored from a
     /// snapshot numbers its blocks from 1 again, so an old cursor would silently skip commands.
-    pub(super) cluster: u64,
+    pub(crate) cluster: u64,
 }
 
 impl Cursor {

@@ -1,7 +1,6 @@
 //! A client that sends a state machine's own types instead of bytes.
 
 mod blobs;
-mod block_events;
 mod cursor;
 mod error;
 mod execute;
@@ -10,7 +9,6 @@ mod results;
 mod subscription;
 mod watch;
 
-pub use block_events::BlockEvents;
 pub use cursor::{Cursor, ParseCursorError};
 pub use error::CallError;
 pub use execute::{PendingCommand, TypedExecution};

@@ -1,7 +1,7 @@
 //! The stream of executed commands.
 
+use crate::block_events::BlockEvents;
 use crate::codec::CodecError;
-use crate::typed_client::block_events::BlockEvents;
 use crate::typed_client::cursor::Cursor;
 use futures_core::Stream;
 use outvote_client::{BlockStream, Client, ClientError, CommittedBlock};

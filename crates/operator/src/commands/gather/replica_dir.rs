@@ -232,7 +232,7 @@ impl ReplicaDir {
         relays::offer_public_relays(options, &self.home)?;
         let founder = PublicIdentity::of(self.identity()?, hooks.newest_rules());
         let text = NewCluster::new(&[founder]).mode(Mode::Federated).found_with(&hooks.initial_state())?;
-        Ok(setup::join(&self.home, &text, [])?)
+        Ok(setup::join(&self.home, &text, Mode::Federated, [])?)
     }
 
     fn token_path(&self) -> PathBuf {
@@ -250,9 +250,9 @@ impl ReplicaDir {
         if Confirmation::load(self.home.root()) == Confirmation::NotRequired {
             Confirmation::require(self.home.root())?;
         }
-        // The owner compares the members' codes later, before this replica consents to anything.
-        let members = CommitteeFile::parse(committee).map_err(Failure::failed)?.committee.members;
-        setup::join(&self.home, committee, members.iter().copied())?;
+        // The owner confirms the members and the mode later, before this replica consents to anything.
+        let present = CommitteeFile::parse(committee).map_err(Failure::failed)?.committee;
+        setup::join(&self.home, committee, present.mode, present.members.iter().copied())?;
         files::replace(&self.token_path(), token.to_text().as_bytes())
     }
 

@@ -2,7 +2,7 @@
 
 use crate::common::failure::Failure;
 use outvote::NodeDir;
-use outvote::setup::is_restored_entry;
+use outvote::setup::steps::is_restored_entry;
 use outvote_directory::ReplicaFile;
 use outvote_node::new_directory::{self, NewDirectory};
 use std::fs;

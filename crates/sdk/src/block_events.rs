@@ -1,8 +1,8 @@
-//! Turns the operations of consecutive blocks into events, and keeps the cursor.
+//! Turns the operations of consecutive blocks into events, and keeps the cursor. This module is
+//! internal.
 
 use crate::codec::CodecError;
-use crate::typed_client::cursor::Cursor;
-use crate::typed_client::subscription::{Event, SubscriptionError};
+use crate::typed_client::{Cursor, Event, SubscriptionError};
 use outvote_application::Answer;
 use outvote_types::client::StreamedOperation;
 use outvote_types::{ResultKind, Sequence, WallTime};

@@ -1,0 +1,6 @@
+//! The steps of the calls, between which the operator's commands ask their user questions. This
+//! module is internal.
+
+pub use super::backup::{back_up_with, backup_options};
+pub use super::restoration::Restoration;
+pub use super::restore_source::{OpenedBackup, RestoreSource, is_restored_entry};
