@@ -120,6 +120,10 @@ impl Endpoint {
             // A panic was reported when it happened.
             let _ = thread.join();
         }
+        // A stream keeps the port in use. If the queue is locked, a listener is emptying it.
+        if let Ok(mut incoming) = self.incoming.try_lock() {
+            while incoming.try_recv().is_ok() {}
+        }
     }
 
     /// Returns the key that this endpoint proves to others.

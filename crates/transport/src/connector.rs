@@ -156,7 +156,7 @@ impl Connector {
             (Network::Overlay(_), Some(key)) => self.open_by_key(key, current, limits).await,
             (Network::Tcp, Some(key)) => {
                 let fallback = overlay::client_fallback().map_err(unreachable)?;
-                open_key(fallback.as_deref(), key, current, true, limits).await
+                open_key(fallback.as_deref(), key, current, false, limits).await
             }
         }
     }
@@ -168,6 +168,6 @@ impl Connector {
         address: &str,
         limits: &Limits,
     ) -> Result<Carrier, TransportError> {
-        open_key(self.overlay(), link_key, address, !self.is_custom(), limits).await
+        open_key(self.overlay(), link_key, address, self.is_custom(), limits).await
     }
 }

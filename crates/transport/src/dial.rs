@@ -27,13 +27,13 @@ const NO_OVERLAY: &str = "a key address needs NAT traversal, which this program 
      package, or build it with `--features overlay`; your own replica or client must also get \
      `NatTraversal` or your own transport through its method `transport`)";
 
-/// Opens a stream to the endpoint `key`. If `address` names a host and `has_hints` is true, that
-/// host is tried besides the relays. The caller must apply a timeout.
+/// Opens a stream to the endpoint `key`. Unless the overlay is an application's transport, a
+/// host in `address` is tried besides the relays. The caller must apply a timeout.
 pub(crate) async fn open_key(
     overlay: Option<&dyn Overlay>,
     key: PublicKey,
     address: &str,
-    has_hints: bool,
+    is_custom: bool,
     limits: &Limits,
 ) -> Result<Carrier, TransportError> {
     let unreachable = |source| TransportError::Unreachable { address: address.into(), source };
@@ -41,12 +41,17 @@ pub(crate) async fn open_key(
         overlay.ok_or_else(|| unreachable(io::Error::new(io::ErrorKind::Unsupported, NO_OVERLAY)))?;
     let opening = async {
         // A relay may still reach a host whose name does not resolve.
-        let hints = if has_hints { resolve(address, limits).await.unwrap_or_default() } else { Vec::new() };
+        let hints = if is_custom { Vec::new() } else { resolve(address, limits).await.unwrap_or_default() };
         overlay.open(key, &hints).await
     };
     // Give up before the caller does, so that the error does not describe a frozen peer.
     let opened = timeout(limits.handshake_timeout.mul_f32(0.9), opening).await;
-    let silent = |_| Err(io::Error::new(io::ErrorKind::TimedOut, "no answer, directly or through a relay"));
+    let reason = if is_custom {
+        "`Transport::open` did not return in time"
+    } else {
+        "no answer, directly or through a relay"
+    };
+    let silent = |_| Err(io::Error::new(io::ErrorKind::TimedOut, reason));
     opened.unwrap_or_else(silent).map(Carrier::Stream).map_err(unreachable)
 }
 

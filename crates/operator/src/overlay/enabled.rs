@@ -166,6 +166,9 @@ impl Endpoint {
             || home.has_key_address();
         let is_bound = is_required || has_key_addresses(&file);
         let endpoint = replica_endpoint(home, node, &keys.link, &file)?;
+        // The routes of released programs connect their clients without naming a transport. This
+        // also drops an earlier endpoint of this process, whose last streams could hold the port.
+        install_for_clients(endpoint.clone());
         if is_bound && let Err(error) = endpoint.bind().await {
             // Another member's key address must not stop this replica, because a liar may announce
             // one.
@@ -174,8 +177,6 @@ impl Endpoint {
             }
             tracing::warn!("members with key addresses are unreachable: {error}");
         }
-        // The routes of released programs connect their clients without naming a transport.
-        install_for_clients(endpoint.clone());
         let config = with_own_relay(node);
         Ok(Self { inner: Some(endpoint), config, is_bound, relay: None, discovery: None, following: None })
     }

@@ -86,3 +86,20 @@ async fn a_port_in_use_is_reported() {
     let error = second.bind().await.unwrap_err().to_string();
     assert!(error.contains(&format!("UDP {address}")) && error.contains("config.toml"), "{error}");
 }
+
+// A successor's founder closes one endpoint, and at once starts another on the same port.
+#[tokio::test]
+async fn closing_frees_the_port_although_streams_wait_to_be_accepted() {
+    let replica = Endpoint::for_replica(&key_pair(1), settings());
+    let addresses = replica.bind().await.unwrap();
+    let client = Endpoint::for_client(settings());
+    let mut streams = Vec::new();
+    for _ in 0..4 {
+        streams.push(client.open(public(1), &addresses).await.unwrap());
+    }
+    // This byte opens all four streams at the other end.
+    streams[3].write_all(&[1]).await.unwrap();
+    drop(replica.accept().await);
+    replica.close();
+    until(|| std::net::UdpSocket::bind(addresses[0]).ok()).await;
+}
