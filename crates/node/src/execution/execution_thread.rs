@@ -5,7 +5,8 @@ use super::fetch_queues::{FetchQueues, PeerFetch};
 use super::lent_views::{Borrower, LendAt, LentViews};
 use super::scheduled_queries::{ScheduledQueries, ScheduledQuery};
 use super::{
-    ExecutionOutputs, LogicWatch, QueryThreads, SlowQueries, Watches, alarms, checkpoint_copy, leftovers,
+    ExecutionOutputs, LogicWatch, QueryThreads, RejectedTimers, SlowQueries, Watches, alarms,
+    checkpoint_copy, leftovers,
 };
 use crate::process::{Activity, Clock, NOT_A_MEMBER, NodeError, ReplyPolicy, SharedStatus};
 use crate::status::is_nearly_used_up;
@@ -136,6 +137,7 @@ pub(crate) struct ExecutionThread {
     pub(crate) query_threads: Option<QueryThreads>,
     pub(crate) lent_views: LentViews,
     pub(crate) slow_queries: SlowQueries,
+    pub(crate) rejected_timers: RejectedTimers,
     pub(crate) ledger: Ledger<LookupCallback>,
     /// The path of `data/`.
     pub(crate) data: PathBuf,
@@ -414,7 +416,9 @@ impl ExecutionThread {
                         "a peer sent a state that the quorum did not sign, so that state was rejected"
                     );
                 }
-                Output::Alarm { sequence, alarm } => alarms::raise(sequence, &alarm),
+                Output::Alarm { sequence, alarm } => {
+                    alarms::raise(sequence, &alarm, &mut self.rejected_timers, self.clock.now());
+                }
             }
         }
     }

@@ -29,6 +29,7 @@ mod watches;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use alarms::RejectedTimers;
 pub(crate) use audit_thread::AuditThread;
 pub(crate) use backend::RedbBackend;
 pub(crate) use execution_thread::{EpochContext, ExecutionJob, ExecutionThread, LookupCallback, with_ledger};

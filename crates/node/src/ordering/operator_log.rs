@@ -85,7 +85,9 @@ pub(crate) fn log_note(note: &Note) {
         Note::Observer { why } => {
             tracing::error!(
                 why,
-                "this replica is an observer: it follows the cluster, but never votes with this key"
+                "this replica is an observer: it follows the cluster, but never votes with this key. \
+                 To vote again it needs new keys: stop it, run the `restore` command, and see \"A replica \
+                 has lost its disk or its log\" in docs/recovery.md"
             )
         }
         // The audit record logs each forgery once.

@@ -2,7 +2,7 @@
 
 use super::epoch_runtime::NodeResources;
 use crate::execution::{
-    ExecutionJob, ExecutionThread, LentViews, LogicWatch, LookupCallback, NoReplica, QueryThreads,
+    ExecutionJob, ExecutionThread, LentViews, LogicWatch, LookupCallback, NoReplica, QueryThreads, RejectedTimers,
     ScheduledQueries, SlowQueries, leftovers,
 };
 use crate::legacy;
@@ -44,6 +44,7 @@ pub(super) fn start_execution(
         query_threads,
         lent_views: LentViews::default(),
         slow_queries: SlowQueries::default(),
+        rejected_timers: RejectedTimers::default(),
         ledger,
         data: resources.logs.data_dir.path().into(),
         clock: resources.clock,

@@ -1,6 +1,7 @@
 //! Runs a faulty application as processes, and follows the remedies that they print.
 
 mod different_states;
+mod log_messages;
 mod named_logic;
 mod random_upgrades;
 mod unfinished_commands;
@@ -84,6 +85,7 @@ impl<const IS_PRIVATE: bool> StateMachine for Fragile<IS_PRIVATE> {
         match command.as_str() {
             "stamp" => STAMPS.insert(state, &(), &self.0),
             "abort later" => _ = state.schedule(context.time, &Order::from("abort")),
+            "rest later" => _ = state.schedule(context.time, &Order::Rest),
             "overflow" | "abort" => {
                 until("the test lets the process end", TIMEOUT, || (!Path::new(HOLD).exists()).then_some(()));
                 if command == "abort" {

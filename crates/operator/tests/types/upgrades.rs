@@ -105,7 +105,7 @@ async fn a_changed_type_is_refused_and_a_migration_by_hand_works() {
     assert_eq!(dump("notes").len(), 20);
     replica.stop().await;
     let refusal = Embedded::open(&home, Broken.into_application()).await.unwrap_err().to_string();
-    assert!(refusal.contains(problem), "{refusal}");
+    assert!(refusal.contains(problem) && refusal.contains("Undo these changes"), "{refusal}");
     assert!(run("broken start", 2).1.contains(problem));
 
     // Reading with the new program does not count as an upgrade, but starting it does.
@@ -113,11 +113,10 @@ async fn a_changed_type_is_refused_and_a_migration_by_hand_works() {
     run("old check-upgrade", 0);
     Embedded::open(&home, Notes.into_application()).await.unwrap().stop().await;
     let refusal = Embedded::open(&home, Old::<false>.into_application()).await.unwrap_err().to_string();
-    assert!(
-        refusal.contains("`Command.Star` was removed") && refusal.contains("how to go back"),
-        "{refusal}"
-    );
-    std::fs::remove_file(home.join("data/types.json")).unwrap();
+    assert!(refusal.contains("`Command.Star` was removed") && !refusal.contains("Undo"), "{refusal}");
+    // The remedy for a rollback names the file to delete, and following it lets the program start.
+    let (_, remedy) = refusal.split_once("stop the replica, delete ").unwrap();
+    std::fs::remove_file(remedy.split_once(", and start it again").unwrap().0).unwrap();
     Embedded::open(&home, Old::<false>.into_application()).await.unwrap().stop().await;
 
     let replica = Embedded::open(&home, Notes.into_application()).await.unwrap();
@@ -134,6 +133,22 @@ async fn a_changed_type_is_refused_and_a_migration_by_hand_works() {
     let keys: Vec<u64> = dump("notes").iter().map(|row| row["key"].as_u64().unwrap()).collect();
     assert_eq!(keys, (1..=20).collect::<Vec<_>>());
     assert!(run("migrated state dump nots", 2).1.contains("notes, notes-2, version"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn dev_explains_a_rollback_without_naming_the_command_testnet() {
+    let directory = tempfile::tempdir().unwrap();
+    let dev = format!("dev --with-parent --port {}", outvote_testkit::free_ports());
+    run(directory.path(), &format!("migrated {dev}"), 0);
+    let (_, refusal) = run(directory.path(), &format!("old {dev}"), 2);
+    assert!(refusal.contains("A newer program has run here"), "{refusal}");
+    assert!(
+        refusal.contains("delete dev-cluster to start afresh") && !refusal.contains("testnet"),
+        "{refusal}"
+    );
+    std::fs::remove_dir_all(directory.path().join("dev-cluster")).unwrap();
+    run(directory.path(), &format!("old {dev}"), 0);
 }
 
 #[test]

@@ -131,6 +131,7 @@ impl TestExecution {
             query_threads: None,
             lent_views: Default::default(),
             slow_queries: Default::default(),
+            rejected_timers: Default::default(),
             ledger,
             data: directory.path().into(),
             clock,

@@ -166,17 +166,42 @@ impl Upgrade {
         if self.problems.is_empty() {
             return Ok(());
         }
+        let remedy = if self.is_rollback() {
+            format!(
+                "A newer program has run here. To go back to this one, stop the replica, delete {}, and \
+                 start it again. Do that only if no command, result or stored value has used the newer \
+                 types, and the cluster has not switched its rules. Otherwise this program cannot read the \
+                 data, so keep the newer types, and undo only the change of behaviour",
+                self.path.display()
+            )
+        } else {
+            "Undo these changes. To change a table's values, raise `RULES` and use `Table::upgrades`. To \
+             change its keys, keep the old table and add one with a new name. To change a command, an \
+             output or an error, append a variant"
+                .into()
+        };
         let message = format!(
             "this program's types do not match the data that the replica has stored, or its clients:\n- {}\n\
-             Undo these changes. To change a table's values, raise `RULES` and use `Table::upgrades`. To \
-             change its keys, keep the old table and add one with a new name. To change a command, an \
-             output or an error, append a variant. See \"Change your types\" in \
-             docs/your-application.md, which also explains how to go back to an older program.\n\
-             To discard the data of a test network instead, delete its directory, and run `testnet` and \
-             `generate typescript` again",
+             {remedy}. See \"Change your types\" in docs/your-application.md.\n\
+             To discard the data of a test cluster instead, delete its directory, and repeat the commands \
+             that created the cluster and its TypeScript module",
             self.problems.join("\n- ")
         );
         Err(NodeError::Config { path: self.path.clone(), line: 0, message })
+    }
+
+    /// Returns true if the recorded program would be a valid upgrade of this one.
+    fn is_rollback(&self) -> bool {
+        let Some(recorded) = &self.old else { return false };
+        let is_upgraded = |(name, own): (&String, &TableShape)| {
+            let theirs = recorded.tables.get(name);
+            theirs
+                .is_some_and(|theirs| own == theirs || table_problems(own, theirs, self.new.rules).is_empty())
+        };
+        *recorded != self.new
+            && self.new.rules <= recorded.rules
+            && interface_problems(&self.new, recorded).is_empty()
+            && self.new.tables.iter().all(is_upgraded)
     }
 
     /// Logs the warnings and records the program's types. Call this before executing any block.
