@@ -38,7 +38,7 @@ pub struct ReadRow {
     pub writers: usize,
     /// `read_latest` compared with etcd's linearizable reads.
     pub latest: ThroughputPair,
-    /// `read` compared with etcd's serializable reads.
+    /// `read_stale` compared with etcd's serializable reads.
     pub agreed: ThroughputPair,
     /// The writes per second of Outvote and etcd during the linearizable reads.
     pub writes_per_s: [Option<Figure>; 2],

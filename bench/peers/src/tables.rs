@@ -167,7 +167,7 @@ pub(crate) fn reads(report: &PeersReport, pair: fn(&ThroughputPair) -> String) -
         "readers",
         "writers",
         "`read_latest` / linearizable",
-        "`read` / serializable",
+        "`read_stale` / serializable",
         "concurrent writes a second",
     ];
     table(&head, report.reads.iter().map(cells))

@@ -12,7 +12,7 @@ pub type CpuShare = Option<u16>;
 pub enum Reads {
     /// Linearizable reads: `read_latest`, and etcd's default.
     Latest,
-    /// Reads that may be slightly stale: `read`, and etcd's serializable reads.
+    /// Reads that may be slightly stale: `read_stale`, and etcd's serializable reads.
     Agreed,
 }
 

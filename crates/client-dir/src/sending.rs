@@ -137,7 +137,7 @@ impl Sender {
     /// Explains why an operation has not been committed, as far as this client can tell.
     async fn delay_reason(&self) -> String {
         let Some(client) = self.client.get() else { return unreachable_reason(&self.dir) };
-        let up = client.links().await.unwrap_or_default().iter().filter(|link| link.up).count();
+        let up = client.connections().await.unwrap_or_default().iter().filter(|link| link.up).count();
         match client.committee().committee.quorum() {
             Ok(quorum) if up < quorum.quorum() => {
                 format!(
@@ -178,8 +178,8 @@ impl Sender {
         // saved.
         let early = timeout(SAVE_AFTER, &mut connecting).await.ok().transpose()?;
         let request = match author {
-            Some(author) => self.outbox.keep_by(author, operation.clone())?,
-            None => self.outbox.keep(operation.clone())?,
+            Some(author) => self.outbox.store_with_author(author, operation.clone())?,
+            None => self.outbox.store(operation.clone())?,
         };
         if early.is_none() && connecting.await.is_err() {
             while self.connected().await.is_err() {

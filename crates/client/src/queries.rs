@@ -25,12 +25,12 @@ impl Client {
     ///
     /// # Errors
     /// Fails if no such response arrives before the deadline.
-    pub async fn query(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
+    pub async fn query_stale(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
         let (via, query) = (self.ordering_session(), self.wire_query(query.into())?);
         self.ask(|responder| Command::Query { via, query, min_sequence: None, responder }).await
     }
 
-    /// Like `query`, but requires a response from block `min_sequence` or later.
+    /// Like `query_stale`, but requires a response from block `min_sequence` or later.
     ///
     /// # Errors
     /// Fails if no such response arrives before the deadline.
@@ -44,8 +44,9 @@ impl Client {
         self.ask(|responder| Command::Query { via, query, min_sequence, responder }).await
     }
 
-    /// Like `query`, but linearizable: the response reflects every result that any client received
-    /// before this call. It needs one more round trip and a reachable quorum, but no block.
+    /// Like `query_stale`, but linearizable: the response reflects every result that any client
+    /// received before this call. It needs one more round trip and a reachable quorum, but no
+    /// block.
     ///
     /// If fewer than a quorum of replicas run a version that supports this, the client needs
     /// [`order_queries`](crate::ClientBuilder::order_queries).
@@ -57,20 +58,20 @@ impl Client {
         self.ask(|responder| Command::QueryLatest { via, query, responder }).await
     }
 
-    /// A cheaper [`Client::query`] for responses that you do not need to prove to a third party.
-    /// The response is equally recent and is verified against as many replicas, but each replica
-    /// signs once for all queries that were sent together. This saves most of the work when many
-    /// queries are in flight. [`QueryResponse::proof`] is empty.
+    /// A cheaper [`Client::query_stale`] for responses that you do not need to prove to a third
+    /// party. The response is equally recent and is verified against as many replicas, but each
+    /// replica signs once for all queries that were sent together. This saves most of the work when
+    /// many queries are in flight. [`QueryResponse::proof`] is empty.
     ///
     /// # Errors
     /// Fails if no such response arrives before the deadline.
-    pub async fn read(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
+    pub async fn read_stale(&self, query: impl Into<Vec<u8>>) -> Result<QueryResponse, ClientError> {
         let (via, query) = (self.ordering_session(), self.wire_query(query.into())?);
         self.ask(|responder| Command::Read { via, query, is_latest: false, responder }).await
     }
 
     /// A cheaper [`Client::query_latest`] for responses that you do not need to prove to a third
-    /// party. See [`Client::read`].
+    /// party. See [`Client::read_stale`].
     ///
     /// # Errors
     /// Fails if no such response arrives before the deadline.

@@ -262,6 +262,7 @@ impl Cluster {
         }
         let replica = &mut self.replicas[index];
         let routes = Arc::clone(&self.routes);
+        #[allow(deprecated, reason = "a test may write the other sections into the configuration file")]
         let mut node = Node::with_boxed(replica.home.clone(), replica.config.clone(), application)
             .routes(move |handle| routes(handle));
         // If listening fails, the node tries to bind the ports itself and reports an error that

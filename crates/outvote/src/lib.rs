@@ -174,10 +174,14 @@ pub use {
     },
     replica::{
         ApiError, AppRoutes, BatchConfig, EvidenceReport, ExecutedBlock, ExecutedBlocks, ExecutedResult,
-        InitialState, Limits, Listeners, LogConfig, LogFormat, Network, NodeConfig, NodeDir, NodeError,
-        NodeHandle, NodeKeys, ReplicaReport, Report, Route, RunningNode, Timeouts, load_committee, schema,
+        InitialState, Listeners, LogConfig, LogFormat, Network, NodeDir, NodeError, NodeHandle, NodeKeys,
+        ReplicaReport, Report, Route, RunningNode, Timeouts, load_committee, schema,
     },
     snapshot::{Consent, Snapshot, SnapshotError, SnapshotWriter},
     table::{ReadState, TableList},
     testing::{ClusterBuilder, ClusterError, Lie},
 };
+
+#[allow(deprecated, reason = "released programs import these names from the root")]
+#[doc(hidden)]
+pub use replica::{Limits, NodeConfig};

@@ -1,17 +1,46 @@
 //! The names under which earlier releases exported these items. They are hidden from the
 //! documentation, and keep working both here and at the crate's root.
+//!
+//! Rust ignores `#[deprecated]` on a re-export, so most of them are type aliases. Enums stay
+//! re-exports without a warning, because a program cannot import variants through an alias.
+
+use crate::committee::Member;
+use crate::{membership, replica, snapshot};
 
 #[doc(no_inline)]
-pub use crate::{
-    client::BlockStream as Follow, client::ClientConfig as Tunables, client::ConnectionState as LinkState,
-    client::QueryResponse as Answered, client::RequestId as Ticket, client::StoredRequest as KeptRequest,
-    client::SubmitResult as Finished, committee::CommitteeChain as Lineage,
-    committee::salt_with_rules_version as marked_salt, membership::ChangeRejection as ChangeRefusal,
-    membership::Learner as Newcomer, membership::LearnerReport as NewcomerReport,
-    membership::MembershipChangeRequest as Wish, membership::PendingChange as OpenChange,
-    membership::learner_code as newcomer_code, proofs::ProvenOperation as Verdict,
-    proofs::ReceiptOutcome as Conclusion, proofs::SignedResponse as SignedAnswer,
-    proofs::SignedResponseError as AnswerError, protocol::MigrationCertificate as Handover,
-    protocol::SequenceOffset as Origin, replica::NodeDir as Home, replica::NodeKeys as HomeKeys,
-    snapshot::SnapshotWriter as Saving,
-};
+pub use {crate::membership::ChangeRejection as ChangeRefusal, outvote_sdk::original_names::*};
+
+/// The original name of [`Learner`](membership::Learner).
+#[deprecated(since = "0.1.5", note = "use `Learner`")]
+pub type Newcomer = membership::Learner;
+
+/// The original name of [`LearnerReport`](membership::LearnerReport).
+#[deprecated(since = "0.1.5", note = "use `LearnerReport`")]
+pub type NewcomerReport = membership::LearnerReport;
+
+/// The original name of [`MembershipChangeRequest`](membership::MembershipChangeRequest).
+#[deprecated(since = "0.1.5", note = "use `MembershipChangeRequest`")]
+pub type Wish = membership::MembershipChangeRequest;
+
+/// The original name of [`PendingChange`](membership::PendingChange).
+#[deprecated(since = "0.1.5", note = "use `PendingChange`")]
+pub type OpenChange = membership::PendingChange;
+
+/// The original name of [`NodeDir`](replica::NodeDir).
+#[deprecated(since = "0.1.5", note = "use `NodeDir`")]
+pub type Home = replica::NodeDir;
+
+/// The original name of [`NodeKeys`](replica::NodeKeys).
+#[deprecated(since = "0.1.5", note = "use `NodeKeys`")]
+pub type HomeKeys = replica::NodeKeys;
+
+/// The original name of [`SnapshotWriter`](snapshot::SnapshotWriter).
+#[deprecated(since = "0.1.5", note = "use `SnapshotWriter`")]
+pub type Saving = snapshot::SnapshotWriter;
+
+/// The original name of [`learner_code`](membership::learner_code).
+#[deprecated(since = "0.1.5", note = "use `learner_code`")]
+#[must_use]
+pub fn newcomer_code(member: &Member) -> String {
+    membership::learner_code(member)
+}

@@ -15,8 +15,16 @@ pub use crate::feed::{Feed, FeedError};
 pub use outvote_ledger::InitialState;
 pub use outvote_node::{
     ApiError, AppRoutes, BackupConfig, BatchConfig, BlobConfig, DiskConfig, EvidenceReport, ExecutedBlock,
-    ExecutedBlocks, ExecutedResult, ForgetAfter, HttpsConfig, HttpsHost, LimitSettings, Limits, Listeners,
-    LogConfig, LogFormat, Network, Node, NodeConfig, NodeDir, NodeError, NodeHandle, NodeKeys, OverlayConfig,
-    PushConfig, RecoveryConfig, ReplicaReport, Report, Route, RunningNode, Settings, Status, Timeouts,
-    load_committee, schema, status,
+    ExecutedBlocks, ExecutedResult, ForgetAfter, HttpsConfig, HttpsHost, LimitSettings, Listeners, LogConfig,
+    LogFormat, Network, Node, NodeDir, NodeError, NodeHandle, NodeKeys, OverlayConfig, PushConfig,
+    RecoveryConfig, ReplicaReport, Report, Route, RunningNode, Settings, Status, Timeouts, load_committee,
+    schema, status,
 };
+
+/// Five of the sections of [`Settings`]. Each of the two types converts to the other with `From`.
+#[deprecated(since = "0.1.5", note = "use `replica::Settings`, which has every section")]
+pub type NodeConfig = outvote_node::NodeConfig;
+
+/// A part of [`LimitSettings`]. Each of the two types converts to the other with `From`.
+#[deprecated(since = "0.1.5", note = "use `replica::LimitSettings`, which has every limit")]
+pub type Limits = outvote_node::Limits;

@@ -1,6 +1,6 @@
 //! Programs that were written for a release compile and run unchanged. Their own tests run them.
 #![allow(dead_code, reason = "some are compiled only, or called in part")]
-#![allow(clippy::all, reason = "they stay as they were")]
+#![allow(deprecated, clippy::all, reason = "they stay as they were")]
 #![allow(unreachable_patterns, reason = "errors may get variants, and have none yet")]
 
 #[rustfmt::skip]

@@ -1,7 +1,7 @@
 //! This released program installs a log subscriber for the whole process, so it runs alone.
 
 #![allow(clippy::disallowed_methods, reason = "a user's program calls the system directly")]
-#![allow(dead_code, clippy::all, reason = "it stays as it was")]
+#![allow(dead_code, deprecated, clippy::all, reason = "it stays as it was")]
 
 #[rustfmt::skip]
 #[path = "../../../testing/released/86cc97e4/programs/machines.rs"]

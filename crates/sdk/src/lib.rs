@@ -40,7 +40,7 @@
 //! let key = Arc::new(KeyFile::load_or_create("user.key", KeyRole::Client)?);
 //! let sum = Client::builder(committee).identity(key).connect().await?.typed::<Sum>();
 //! sum.execute(5).await?;
-//! println!("the total is {}", sum.query(()).await?);
+//! println!("the total is {}", sum.query_latest(()).await?);
 //! # Ok(()) }
 //! ```
 

@@ -170,8 +170,8 @@ pub struct QueryResponse {
     /// time.
     pub ordered: bool,
     /// The signed statements of the replicas that agreed. Empty if the query went through consensus
-    /// or was made with `read` or `read_latest`. [`QueryResponse::signed`] converts them to a proof
-    /// that can be shared.
+    /// or was made with `read_stale` or `read_latest`. [`QueryResponse::signed`] converts them to a
+    /// proof that can be shared.
     pub proof: Vec<Signed<ResponseStatement>>,
 }
 

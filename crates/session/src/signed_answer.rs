@@ -84,8 +84,8 @@ pub enum SignedResponseError {
 }
 
 impl QueryResponse {
-    /// Returns the response as a proof that third parties can verify. Returns `None` for a `read`,
-    /// and for a query that went through consensus, which a client must opt in to.
+    /// Returns the response as a proof that third parties can verify. Returns `None` for a batched
+    /// read, and for a query that went through consensus, which a client must opt in to.
     #[must_use]
     pub fn signed(&self) -> Option<SignedResponse> {
         let mut signatures: Vec<AnswerSignature> = self.proof.iter().map(AnswerSignature::from).collect();

@@ -246,7 +246,7 @@ impl PendingOperation {
         let key = FIRST_OWN_KEY + u64::from(self.owner);
         let query = KvQuery::Get { key: bytes(key) }.encode();
         // Ignore a query that timed out.
-        let Ok(answered) = self.client.query(query).await else { return };
+        let Ok(answered) = self.client.query_stale(query).await else { return };
         let most = counts.asked.load(Ordering::SeqCst);
         match KvAnswer::parse(&answered.answer) {
             Ok(KvAnswer::Value(value)) => {

@@ -64,7 +64,7 @@ async fn execute_as(
         finished = match finished.outcome {
             Outcome::Committed(_) => return Ok(()),
             Outcome::Rejected(reason) => return Err(format!("cannot register {name}: {}", reason.reason)),
-            Outcome::Pending => client.ask_again(finished.ticket).await.map_err(|error| error.to_string())?,
+            Outcome::Pending => client.retry(finished.ticket).await.map_err(|error| error.to_string())?,
         };
     }
 }

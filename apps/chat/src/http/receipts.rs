@@ -76,7 +76,7 @@ pub(crate) async fn receipt(
         return Err(ApiError::new(StatusCode::NOT_FOUND, "earlier-committee", message, hint));
     };
     let client = gateway.client().await?;
-    let asking = client.receipt_of(block, query.position, payloads);
+    let asking = client.receipt_at_with_payloads(block, query.position, payloads);
     // If this replica has executed the block, a missing receipt will not appear later, so use the
     // shorter timeout.
     let me = handle.report().replicas.into_iter().find(|replica| replica.id == handle.me().0);

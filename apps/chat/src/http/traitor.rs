@@ -82,7 +82,7 @@ pub(crate) async fn traitor(
             return Err(liar_limit_error(refusal));
         }
     }
-    client.behave(replica, &request.behaviour).await.map_err(|error| match error {
+    client.set_behaviour(replica, &request.behaviour).await.map_err(|error| match error {
         ClientError::Refused { reason, .. } => {
             ApiError::new(StatusCode::BAD_REQUEST, "refused", reason, HELP)
         }

@@ -24,13 +24,17 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(60);
 /// # Errors
 /// Fails if too few replicas are reachable before the timeout.
 pub async fn connect(committee: &CommitteeFile, tunables: ClientConfig) -> Result<Client, BenchError> {
-    Ok(Client::builder(committee.clone()).tunables(tunables).patience(CONNECT_TIMEOUT).connect().await?)
+    Ok(Client::builder(committee.clone())
+        .tunables(tunables)
+        .connect_timeout(CONNECT_TIMEOUT)
+        .connect()
+        .await?)
 }
 
 /// Waits until every replica can be reached.
 pub(crate) async fn reach_all(client: &Client) -> Result<(), BenchError> {
     let until = Instant::now() + CONNECT_TIMEOUT;
-    while client.links().await?.iter().any(|link| !link.up) {
+    while client.connections().await?.iter().any(|link| !link.up) {
         if Instant::now() > until {
             return Err(BenchError::Cluster("cannot be reached whole: a replica does not answer".into()));
         }
@@ -64,7 +68,7 @@ pub async fn outcome(
     let mut finished = submission.finished().await?;
     while finished.outcome == Outcome::Pending {
         passed();
-        finished = client.ask_again(finished.ticket).await?;
+        finished = client.retry(finished.ticket).await?;
     }
     Ok(finished.outcome)
 }

@@ -116,9 +116,9 @@ impl WrittenKeys {
             let number = drawn % self.keys as u64;
             let answered = match (call.has_proof, call.is_latest) {
                 (true, true) => client.query_latest(query(number)).await?,
-                (true, false) => client.query(query(number)).await?,
+                (true, false) => client.query_stale(query(number)).await?,
                 (false, true) => client.read_latest(query(number)).await?,
-                (false, false) => client.read(query(number)).await?,
+                (false, false) => client.read_stale(query(number)).await?,
             };
             if KvAnswer::parse(&answered.answer)
                 != Ok(KvAnswer::Value(Some(filler(number, self.value_bytes))))

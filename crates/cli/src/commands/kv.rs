@@ -93,7 +93,7 @@ impl Kv {
 impl Get {
     async fn run(self, output: Output) -> Result<(), Failure> {
         let client = connect(&self.home_dir, None).await?;
-        let answered = client.query(KvQuery::Get { key: self.key.clone().into() }.encode()).await?;
+        let answered = client.query_stale(KvQuery::Get { key: self.key.clone().into() }.encode()).await?;
         let KvAnswer::Value(value) = parse(&answered.answer)? else { return Err(wrong_application()) };
         let (shown, sequence) =
             (value.as_deref().map(to_json_value), self.home_dir.origin().number_of(answered.sequence));

@@ -101,7 +101,7 @@ impl Traitor {
         let is_honest = self.behaviour == Behaviour::Honest;
         if is_honest {
             // This comes first, because a mute replica does not report whether it can vote.
-            client.behave(ReplicaId(self.id), self.behaviour.name()).await?;
+            client.set_behaviour(ReplicaId(self.id), self.behaviour.name()).await?;
         }
         let mut replaced = Vec::new();
         if self.can_replace(committee) {
@@ -153,7 +153,7 @@ impl Traitor {
         if let Some(refusal) = self.refusal(client, &cluster_report::gather_with(client).await?) {
             return Err(refused(refusal));
         }
-        Ok(client.behave(ReplicaId(self.id), self.behaviour.name()).await?)
+        Ok(client.set_behaviour(ReplicaId(self.id), self.behaviour.name()).await?)
     }
 }
 

@@ -171,7 +171,7 @@ fn make_honest_with_the_same_keys(demo: &Demo, liar: &Value) {
         let connections = runtime.block_on(client.connections()).unwrap();
         connections.iter().any(|state| state.replica == liar && state.up).then_some(())
     });
-    runtime.block_on(client.behave(liar, "honest")).unwrap();
+    runtime.block_on(client.set_behaviour(liar, "honest")).unwrap();
 }
 
 /// What is said stands at the observer, too.

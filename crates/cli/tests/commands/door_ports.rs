@@ -44,7 +44,7 @@ async fn commit(file: &CommitteeFile, owner: &KeyPair, operation: ChatOperation)
     let client = links.open(session, Some(Nonce(1))).await.unwrap();
     let mut finished = client.submit(Operation { author, ..plain }).await.unwrap();
     while finished.outcome == outvote::Outcome::Pending {
-        finished = client.ask_again(finished.ticket).await.unwrap();
+        finished = client.retry(finished.ticket).await.unwrap();
     }
     assert!(matches!(finished.outcome, outvote::Outcome::Committed(_)), "{finished:?}");
 }
@@ -159,7 +159,7 @@ async fn responses(client: &Client, asked: &[ChatQuestion]) -> Vec<u8> {
     let mut queries = tokio::task::JoinSet::new();
     for query in asked {
         let (client, query) = (client.clone(), query.encode());
-        queries.spawn(async move { encode(&client.query(query).await.unwrap().answer) });
+        queries.spawn(async move { encode(&client.query_stale(query).await.unwrap().answer) });
     }
     queries.join_all().await.concat()
 }
@@ -208,7 +208,8 @@ async fn of_client_ports(committee: CommitteeFile, asked: &[ChatQuestion]) -> Ve
                 vec![ChatOperation::RedeemTicket { name, encryption_key: [0; 32], previous }.encode()];
             if !is_own {
                 // None comes of what is concealed.
-                let receipt = async move { client.receipt_of(sequence, operation.position, guess).await };
+                let receipt =
+                    async move { client.receipt_at_with_payloads(sequence, operation.position, guess).await };
                 receipts.spawn(tokio::time::timeout(Duration::from_secs(1), receipt));
             }
         }

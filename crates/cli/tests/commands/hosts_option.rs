@@ -1,7 +1,8 @@
 //! `outvote testnet --hosts`. `cargo xtask package --check` also runs such a network.
 
 use crate::PROGRAM;
-use outvote::{NodeConfig, NodeDir};
+use outvote::NodeDir;
+use outvote_node::NodeConfig;
 use outvote_testkit::Stage;
 
 #[test]

@@ -1,5 +1,5 @@
 //! The released tutorial compiles unchanged, and opens the replica directories that it wrote.
-#![allow(unused, unreachable_pub, clippy::all, reason = "released programs stay as they were")]
+#![allow(unused, unreachable_pub, deprecated, clippy::all, reason = "released programs stay as they were")]
 
 #[rustfmt::skip]
 #[path = "../../../../testing/released/86cc97e4/tutorial/src/lib.rs"]

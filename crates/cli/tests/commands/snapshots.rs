@@ -301,7 +301,7 @@ async fn another_program_must_save_its_own_snapshot_but_testnet_can_restore_it()
     let made = stage.run(&[&["testnet", "-o", "net", "--from", "saved"], &one[..]].concat());
     assert_eq!(made.code, 0, "{made:?}");
     let notes = Embedded::open(stage.path("net/replica-0"), Notes).await.unwrap();
-    let note = notes.client().await.unwrap().query("").await.unwrap().answer;
+    let note = notes.client().await.unwrap().query_stale("").await.unwrap().answer;
     assert_eq!(note, Answer::done(b"milk".to_vec()));
     notes.stop().await;
 }

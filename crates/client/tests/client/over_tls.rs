@@ -18,7 +18,7 @@ use tokio::task::JoinSet;
 async fn connect(replicas: &Replicas, seed: u8) -> Client {
     let tunables = ClientConfig { deadline_ms: 60_000, query_patience_ms: 60_000, ..ClientConfig::default() };
     let builder = Client::builder(replicas.file.clone()).identity(Arc::new(key(seed))).tunables(tunables);
-    builder.patience(Duration::from_secs(60)).connect().await.unwrap()
+    builder.connect_timeout(Duration::from_secs(60)).connect().await.unwrap()
 }
 
 fn answer_of(outcome: &Outcome) -> outvote_types::Answer {
@@ -68,7 +68,7 @@ async fn a_lying_replica_changes_neither_responses_nor_nonces() {
     let again = connect(&replicas, 1).await;
     let finished = again.submit(operation("four")).await.unwrap();
     assert_eq!(finished.ticket.nonce, Nonce(4), "a later life of the same key goes on where it stood");
-    let answered = again.query(b"what is true?".to_vec()).await.unwrap();
+    let answered = again.query_stale(b"what is true?".to_vec()).await.unwrap();
     assert_eq!(answered.answer, answer("the truth"));
     assert!(answered.sequence >= Sequence(4) && !answered.ordered);
 }
@@ -98,7 +98,7 @@ async fn a_replica_that_sends_malformed_bytes_is_reported_and_changes_nothing() 
     })
     .await;
     let named = until_async("the client reports the malformed message", PATIENCE, async || {
-        let link = client.links().await.unwrap().swap_remove(2);
+        let link = client.connections().await.unwrap().swap_remove(2);
         link.last_error.filter(|error| error.contains("malformed message"))
     })
     .await;
@@ -153,7 +153,7 @@ async fn many_sessions_share_the_connections() {
     assert_eq!(client.submit(operation("x")).await, Err(ClientError::NoIdentity));
     // A client is ready once it reaches one replica.
     until_async("all connections are up", PATIENCE, async || {
-        client.links().await.unwrap().iter().all(|link| link.up).then_some(())
+        client.connections().await.unwrap().iter().all(|link| link.up).then_some(())
     })
     .await;
     let signers = (1..=100).map(|seed| Arc::new(key(seed)) as outvote_client::SessionKey).collect();
@@ -222,14 +222,14 @@ async fn one_replica_can_be_asked_for_its_own_report() {
     let replicas = start(&[1], None);
     let client = Client::builder(replicas.file.clone()).connect().await.unwrap();
     until_async("three connections are up", PATIENCE, async || {
-        (client.links().await.unwrap().iter().filter(|link| link.up).count() >= 3).then_some(())
+        (client.connections().await.unwrap().iter().filter(|link| link.up).count() >= 3).then_some(())
     })
     .await;
     let report = client.inspect(ReplicaId(2), "status").await.unwrap();
     assert_eq!(report, "{\"replica\":2,\"page\":\"status\"}");
     let dead = client.inspect(ReplicaId(1), "status").await;
     assert!(matches!(dead, Err(ClientError::Unreachable { replica: ReplicaId(1), .. })), "{dead:?}");
-    let refused = client.behave(ReplicaId(2), "mute").await.unwrap_err();
+    let refused = client.set_behaviour(ReplicaId(2), "mute").await.unwrap_err();
     assert_eq!(refused.to_string(), "replica 2 refused: this is no demo cluster");
 }
 
@@ -300,7 +300,7 @@ async fn a_busy_client_does_not_pause_while_more_than_one_turn_of_work_is_queued
         let before = waits();
         let started: Vec<_> = (0..200 * 256).map(|_| client.start(vec![operation("x")])).collect();
         // Asked last, so all before it was taken.
-        client.links().await.unwrap();
+        client.connections().await.unwrap();
         fewest = fewest.min(waits() - before);
         drop(started);
     }

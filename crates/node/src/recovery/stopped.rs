@@ -280,11 +280,13 @@ impl StoppedReplica {
     ///
     /// # Errors
     /// Fails whenever that method does.
+    #[deprecated(since = "0.1.5", note = "use `execute_up_to`")]
     pub fn go_on_to(&mut self, id: Digest) -> Result<bool, NodeError> {
         self.execute_up_to(id)
     }
 
     /// The original name of [`is_lock_current`](Self::is_lock_current).
+    #[deprecated(since = "0.1.5", note = "use `is_lock_current`")]
     #[must_use]
     pub const fn is_lock_told(&self) -> bool {
         self.is_lock_current()

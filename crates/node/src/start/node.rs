@@ -66,18 +66,24 @@ impl Node {
     /// Creates a replica from its directory, using `settings` instead of the configuration file.
     #[must_use]
     pub fn with_settings(home: NodeDir, settings: Settings, application: Box<dyn Application>) -> Self {
-        Self { settings: Some(settings.clone()), ..Self::with_boxed(home, settings.into(), application) }
+        Self { settings: Some(settings.clone()), ..Self::of_config(home, settings.into(), application) }
     }
 
     /// Like [`Node::with_settings`], but the sections that `config` lacks still come from the file.
+    #[deprecated(since = "0.1.5", note = "use `Node::with_settings`")]
     #[must_use]
     pub fn with_config(home: NodeDir, config: NodeConfig, application: impl Application) -> Self {
-        Self::with_boxed(home, config, Box::new(application))
+        Self::of_config(home, config, Box::new(application))
     }
 
     /// Like [`Node::with_config`], for an application that is a trait object.
+    #[deprecated(since = "0.1.5", note = "use `Node::with_settings`")]
     #[must_use]
     pub fn with_boxed(home: NodeDir, config: NodeConfig, application: Box<dyn Application>) -> Self {
+        Self::of_config(home, config, application)
+    }
+
+    fn of_config(home: NodeDir, config: NodeConfig, application: Box<dyn Application>) -> Self {
         let routes: MakeRoutes = Box::new(|_| AppRoutes::default());
         Self {
             home,

@@ -42,7 +42,7 @@ pub async fn gather(file: CommitteeFile) -> Result<ClusterStatus, Failure> {
 
 /// Connects to those members of this committee that are reachable, if any is.
 pub(crate) async fn connect(file: CommitteeFile) -> Option<Client> {
-    Client::builder(file).patience(CONNECT_TIMEOUT).follow_changes(false).connect().await.ok()
+    Client::builder(file).connect_timeout(CONNECT_TIMEOUT).follow_changes(false).connect().await.ok()
 }
 
 /// Like `gather`, but uses an existing client's connections.

@@ -3,8 +3,9 @@
 use crate::common::address::is_loopback_address;
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
-use outvote::{CommitteeFile, NodeConfig, NodeDir};
+use outvote::{CommitteeFile, NodeDir};
 use outvote_client_dir::connection;
+use outvote_node::NodeConfig;
 use outvote_node::web_url;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 

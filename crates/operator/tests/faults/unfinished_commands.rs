@@ -84,7 +84,7 @@ fn a_stalled_query_is_reported_and_a_private_author_is_shown_only_to_the_operato
     let client = reading.client().0.typed::<Fragile<true>>();
     let asking = reading.runtime.spawn(async move {
         client.execute("count".into()).await.unwrap();
-        client.query(true).await.is_ok()
+        client.query_latest(true).await.is_ok()
     });
     until("the query runs", TIMEOUT, || reading.path(HANGING).exists().then_some(()));
     asking.abort();

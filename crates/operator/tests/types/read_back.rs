@@ -171,6 +171,6 @@ async fn a_debug_replica_stops_instead_of_disagreeing_with_release_replicas() {
     let release = open(WriteCheck::Off).await.unwrap();
     let client = release.client().await.unwrap().typed::<Careless>();
     client.execute(4).await.unwrap();
-    assert!(client.query(()).await.unwrap());
+    assert!(client.query_latest(()).await.unwrap());
     release.stop().await;
 }

@@ -57,9 +57,9 @@ async fn the_rules_switch_once_the_last_replica_is_upgraded() {
     until_async("the switch", Duration::from_secs(120), has_switched).await;
     until_reported(&cluster, 2, &[]).await;
     for (id, stars) in [(0, 0), (3, 0), (4, 5)] {
-        assert_eq!(new.query(id).await.unwrap(), Note { text: id.to_string(), stars });
+        assert_eq!(new.query_latest(id).await.unwrap(), Note { text: id.to_string(), stars });
     }
-    assert!(matches!(old.query(0).await, Err(CallError::TypesChanged)));
+    assert!(matches!(old.query_latest(0).await, Err(CallError::TypesChanged)));
     assert!(matches!(old.watch(0).next().await, Some(Err(CallError::TypesChanged))));
     assert_eq!(new.watch(4).next().await.unwrap().unwrap().stars, 5);
     // A subscription passes over the switch without an error.

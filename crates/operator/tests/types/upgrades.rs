@@ -101,7 +101,7 @@ async fn a_changed_type_is_refused_and_a_migration_by_hand_works() {
     assert!(refusal.contains(problem) && refusal.contains("add one with a new name"), "{refusal}");
     run("migrated check-upgrade", 0);
     assert!(run("unlisted check-upgrade", 0).1.contains("table `notes` is no longer listed"));
-    replica.client().await.unwrap().typed::<Old<false>>().query(()).await.unwrap();
+    replica.client().await.unwrap().typed::<Old<false>>().query_latest(()).await.unwrap();
     assert_eq!(dump("notes").len(), 20);
     replica.stop().await;
     let refusal = Embedded::open(&home, Broken.into_application()).await.unwrap_err().to_string();
@@ -126,7 +126,10 @@ async fn a_changed_type_is_refused_and_a_migration_by_hand_works() {
     notes.execute(Command::SetVersion(2)).await.unwrap();
     notes.execute(Command::Star(0)).await.unwrap();
     for (id, stars) in [(0, 1), (1, 0)] {
-        assert_eq!(notes.query(id).await.unwrap(), Note { text: format!("outvote status {id}"), stars });
+        assert_eq!(
+            notes.query_latest(id).await.unwrap(),
+            Note { text: format!("outvote status {id}"), stars }
+        );
     }
     replica.stop().await;
     assert_eq!(dump("notes-2"), [json!({"key": 0, "value": {"text": "outvote status 0", "stars": 1}})]);

@@ -74,7 +74,7 @@ async fn expect_in_order(issued: Vec<(String, Execution)>, before: u64) -> Vec<E
 
 fn builder_with(cluster: &Cluster, key: &Arc<KeyPair>, tunables: ClientConfig) -> ClientBuilder {
     let builder = Client::builder(cluster.committee().clone()).tunables(tunables);
-    builder.identity_at(key.clone(), Nonce(1)).patience(Duration::from_secs(120))
+    builder.identity_at(key.clone(), Nonce(1)).connect_timeout(Duration::from_secs(120))
 }
 
 async fn client_with(cluster: &Cluster, key: &Arc<KeyPair>, tunables: ClientConfig) -> Client {
@@ -232,7 +232,7 @@ async fn commands_wait_during_an_outage_and_resume_without_executing_twice() {
     let Err(ExecuteError::TimedOut(pending)) = timed_out else { panic!("{timed_out:?}") };
     // The first response shows that the driver has handled the command, and the second that the
     // command has been signed.
-    client.links().await.unwrap();
+    client.connections().await.unwrap();
     assert_eq!(client.next_nonce().await.unwrap(), Nonce(3));
     // Once this later request has missed its deadline, the batch has missed its own too.
     assert_eq!(client.submit_bytes("submitted").await.unwrap().outcome, Outcome::Pending);
@@ -241,7 +241,7 @@ async fn commands_wait_during_an_outage_and_resume_without_executing_twice() {
     let (cancelled, mut kept) = (issue(&client, "cancelled", 1000), issue(&client, "kept", 300));
     drop(issue(&client, "cancelled", 10));
     kept.extend(issue(&client, "last", 10));
-    client.links().await.unwrap();
+    client.connections().await.unwrap();
     assert_eq!(client.next_nonce().await.unwrap(), Nonce(4));
     drop(cancelled);
 
@@ -253,8 +253,8 @@ async fn commands_wait_during_an_outage_and_resume_without_executing_twice() {
 
     // Cancelling a command that has been sent does not affect the following one.
     let sent = client.execute("sent");
-    client.links().await.unwrap();
-    client.links().await.unwrap();
+    client.connections().await.unwrap();
+    client.connections().await.unwrap();
     drop(sent);
     assert_eq!(next_count(&client).await, 315);
 
@@ -272,7 +272,7 @@ async fn commands_that_trickle_in_form_growing_batches(cluster: &mut Cluster) {
     let mut issued = Vec::new();
     for number in 0..300 {
         issued.extend(issue(&client, &format!("trickle {number}"), 1));
-        client.links().await.unwrap();
+        client.connections().await.unwrap();
     }
     for id in [2, 3] {
         cluster.start_replica(ReplicaId(id)).await.unwrap();

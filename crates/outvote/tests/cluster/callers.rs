@@ -131,8 +131,11 @@ async fn a_stranger_learns_nothing(delay: Duration) {
     let (_, sent) = ada.execute(Command::Send(b, SECRET.into())).with_details().await.unwrap();
     let rejected = ada.execute(Command::Send(a, SECRET.into())).await;
     assert!(matches!(rejected, Err(CallError::Application(text)) if text == SECRET));
-    let (proven, nothing, receipt) =
-        tokio::join!(ben.query_with_proof(Query::With(a)), eve.query(Query::With(a)), ada.receipt(&sent));
+    let (proven, nothing, receipt) = tokio::join!(
+        ben.query_with_proof(Query::With(a)),
+        eve.query_latest(Query::With(a)),
+        ada.receipt(&sent)
+    );
     let (proven, committee) = (proven.unwrap(), &file.committee);
     assert_eq!((proven.response, nothing.unwrap()), (vec![SECRET.to_owned()], vec![]));
     assert!(receipt.unwrap().verify(committee).unwrap().payload.ends_with(SECRET.as_bytes()));
@@ -246,7 +249,7 @@ async fn a_gateway_relays_requests_and_queries_that_nobody_else_can_use() {
         (query[..40].to_vec(), RelayError::Malformed),
     ] {
         assert_eq!(relay.admit(&gateway, &bytes).err(), Some(error));
-        assert!(gateway.query(bytes).await.is_err(), "only an admitted query is forwarded");
+        assert!(gateway.query_stale(bytes).await.is_err(), "only an admitted query is forwarded");
     }
 
     let mut stranger = Stranger { connection: connect_to(&cluster, FIRST).await, author: user.public_key() };

@@ -4,7 +4,8 @@ use crate::support::{
     Counter, PATIENCE, assert_counts, count_up, leader, own, submit, until, until_caught_up,
 };
 use crate::wire::{connect_to, receive, request_of, say};
-use outvote::{Blob, Cluster, CommitteeFile, KeyPair, Node, NodeConfig, NodeDir, Nonce, ReplicaId};
+use outvote::replica::Settings;
+use outvote::{Blob, Cluster, CommitteeFile, KeyPair, Node, NodeDir, Nonce, ReplicaId};
 use outvote_client::MemberEntry;
 use outvote_types::{BoundedVec, ToClient, ToReplica};
 use std::path::{Path, PathBuf};
@@ -318,11 +319,12 @@ async fn swapped_data_directories_are_refused_and_work_again_once_put_back() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_second_process_on_one_replica_directory_is_refused() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
-    let mut config = NodeConfig::default();
+    let mut config = Settings::default();
     config.network.listen = "127.0.0.1:0".parse().unwrap();
     config.network.http = "127.0.0.1:0".parse().unwrap();
     let home = NodeDir::new(cluster.home(LAST).unwrap());
-    let error = Node::with_config(home, config, Counter::default()).start().await.expect_err("in use");
+    let error =
+        Node::with_settings(home, config, Box::new(Counter::default())).start().await.expect_err("in use");
     let text = error.to_string();
     assert!(text.contains("data is in use by process") && text.contains("stop it first"), "{text}");
     assert_eq!(count_up(&cluster.client().await.expect("connected")).await, 1);

@@ -4,7 +4,7 @@
 
 use crate::support::Counter;
 use outvote::replica::{Settings, Status};
-use outvote::{Answer, Client, Embedded, Node, NodeConfig, Outcome};
+use outvote::{Answer, Client, Embedded, Node, Outcome};
 use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -135,9 +135,9 @@ async fn a_port_that_is_taken_is_reported_with_its_setting() {
     let taken = other.local_addr().unwrap();
     for (listen, http, key) in [(any, taken, "network.http"), (taken, any, "network.listen")] {
         let opened = Embedded::open_with(folder.path(), |home| {
-            let mut config = NodeConfig::default();
+            let mut config = Settings::default();
             (config.network.listen, config.network.http) = (listen, http);
-            Ok(Node::with_config(home, config, Counter::default()))
+            Ok(Node::with_settings(home, config, Box::new(Counter::default())))
         });
         let refused = opened.await.unwrap_err().to_string();
         assert!(refused.contains(&taken.to_string()) && refused.contains(key), "{refused}");

@@ -116,7 +116,8 @@ async fn a_single_replica_starts_and_stops_every_lie() {
         let keys = Arc::new(KeyPair::generate().expect("random"));
         let client = Client::builder(cluster.committee().clone()).identity_at(keys, Nonce(1));
         // The replica may send any response, or none.
-        if let Ok(client) = client.tunables(short_deadline()).patience(Duration::from_secs(1)).connect().await
+        if let Ok(client) =
+            client.tunables(short_deadline()).connect_timeout(Duration::from_secs(1)).connect().await
         {
             drop(client.submit_bytes("up").await);
         }

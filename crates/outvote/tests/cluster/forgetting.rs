@@ -54,7 +54,7 @@ async fn ten_times_the_history_takes_no_more_space_once_it_is_forgotten() {
         for (round, row) in rounds.flat_map(|round| (0..LIVE_ROWS).map(move |row| (round, row))) {
             let text = format!("{round}").repeat(60_000);
             client.execute((row, text.clone())).await.unwrap();
-            assert!(client.query(row).await.unwrap() == Some(text));
+            assert!(client.query_latest(row).await.unwrap() == Some(text));
         }
         let last =
             (0..3).map(|id| cluster.handle(ReplicaId(id)).unwrap().last_executed().borrow().0).max().unwrap();

@@ -71,7 +71,7 @@ async fn tasks_share_a_cluster() {
 async fn a_client_with_an_unlimited_timeout_connects() {
     let cluster = Cluster::start(4, Counter::default).await.expect("started");
     let keys = Arc::new(KeyPair::generate().expect("random"));
-    let builder = Client::builder(cluster.committee().clone()).identity(keys).patience(Duration::MAX);
+    let builder = Client::builder(cluster.committee().clone()).identity(keys).connect_timeout(Duration::MAX);
     assert_eq!(count_up(&builder.connect().await.expect("connected")).await, 1);
     cluster.stop().await;
 }

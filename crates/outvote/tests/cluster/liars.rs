@@ -23,7 +23,7 @@ async fn lie(lie: Lie) {
             let views = || (0..4).map(|id| own(&cluster, ReplicaId(id))).collect::<Vec<_>>();
             assert_eq!(counted.ok(), Some(expected), "while {liar} does {lie:?}: {:#?}", views());
         }
-        let answer = client.query("").await.expect("a question is answered");
+        let answer = client.query_stale("").await.expect("a question is answered");
         assert_eq!(count_of(&answer.answer), 6, "while {liar} does {lie:?}");
         if step == 0 {
             assert!(cluster.has_lied(liar, lie).await, "the leader never did {lie:?}");

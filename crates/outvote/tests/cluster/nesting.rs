@@ -24,7 +24,7 @@ async fn format_of_a_burst(client: &Client) -> String {
 async fn client_of(cluster: &Cluster, nests: bool) -> Client {
     let builder = Client::builder(cluster.committee().clone()).nest_requests(nests);
     let builder = builder.identity_at(Arc::new(KeyPair::generate().unwrap()), Nonce(1));
-    builder.patience(Duration::from_secs(120)).connect().await.unwrap()
+    builder.connect_timeout(Duration::from_secs(120)).connect().await.unwrap()
 }
 
 // M15, M17

@@ -37,7 +37,7 @@ fn outbox(folder: &Path) -> Outbox {
 }
 
 async fn links(cluster: &Cluster) -> Client {
-    Client::builder(cluster.committee().clone()).patience(PATIENCE).connect().await.unwrap()
+    Client::builder(cluster.committee().clone()).connect_timeout(PATIENCE).connect().await.unwrap()
 }
 
 async fn assert_journal(client: &Client, expected: &str) {
@@ -60,7 +60,7 @@ async fn the_next_run_executes_stored_and_in_flight_requests_once_and_in_order()
     drop((first, client));
     // Store more requests than the session's window holds, without a network.
     let (second, digits) = (outbox(folder.path()), "0123456789".repeat(7));
-    digits.bytes().for_each(|digit| drop(second.keep([digit]).unwrap()));
+    digits.bytes().for_each(|digit| drop(second.store([digit]).unwrap()));
     for id in [2, 3] {
         cluster.start_replica(ReplicaId(id)).await.unwrap();
     }
@@ -86,7 +86,7 @@ async fn a_request_whose_outcome_was_never_stored_is_not_executed_again() {
     let cluster = Cluster::start(4, || Journal).await.unwrap();
     let (first, client, path) = (outbox(folder.path()), links(&cluster).await, folder.path().join("outbox"));
     first.connect(&client).await.unwrap();
-    let kept = first.keep("a").unwrap();
+    let kept = first.store("a").unwrap();
     let before_the_outcome = fs::read(&path).unwrap();
     kept.deliver(&client).await.unwrap();
     fs::write(&path, before_the_outcome).unwrap();
@@ -137,10 +137,10 @@ async fn tasks_get_their_own_outcomes_and_none_waits_for_one_that_gave_up() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = Cluster::start(4, || Journal).await.unwrap();
     let tunables = outvote::ClientConfig { deadline_ms: 500, ..Default::default() };
-    let client = Client::builder(cluster.committee().clone()).tunables(tunables).patience(PATIENCE);
+    let client = Client::builder(cluster.committee().clone()).tunables(tunables).connect_timeout(PATIENCE);
     let (outbox, client) = (outbox(folder.path()), client.connect().await.unwrap());
     outbox.connect(&client).await.unwrap();
-    let [a, b, c] = ["a", "b", "c"].map(|text| outbox.keep(text).unwrap());
+    let [a, b, c] = ["a", "b", "c"].map(|text| outbox.store(text).unwrap());
     let giving_up = async {
         tokio::time::sleep(Duration::from_millis(100)).await;
         drop(a);
@@ -170,7 +170,7 @@ async fn an_expired_request_is_not_sent_after_reconnecting_and_an_executed_one_k
     for id in 0..4 {
         cluster.stop_replica(ReplicaId(id)).await.unwrap();
     }
-    let (kept, since) = (first.keep("a").unwrap(), SystemTime::now());
+    let (kept, since) = (first.store("a").unwrap(), SystemTime::now());
     let tunnel = async {
         until("it has expired", || since.elapsed().is_ok_and(|age| age > life)).await;
         for id in 0..4 {
@@ -183,7 +183,7 @@ async fn an_expired_request_is_not_sent_after_reconnecting_and_an_executed_one_k
     // The request was executed, but its result never reached the client.
     let late = expiring(Duration::ZERO);
     late.connect(&client).await.unwrap();
-    let (kept, before_the_outcome) = (late.keep("b").unwrap(), fs::read(&path).unwrap());
+    let (kept, before_the_outcome) = (late.store("b").unwrap(), fs::read(&path).unwrap());
     let other = links(&cluster).await;
     outbox(folder.path()).flush(&other).await.unwrap();
     fs::write(&path, before_the_outcome).unwrap();
@@ -202,7 +202,7 @@ fn a_file_of_a_released_program_is_read_and_keeps_its_fields() {
     let released = r#"{"entries":2,"next":4,"settled_s":9,"waiting":[{"id":11,"nonce":4,"since_s":9,"operation":"61"},{"id":12,"nonce":null,"since_s":9,"author":"0102","operation":"62"}]}"#;
     fs::write(folder.path().join("outbox"), released).unwrap();
     let outbox = outbox(folder.path());
-    drop(outbox.keep("c").unwrap());
+    drop(outbox.store("c").unwrap());
     assert_eq!(outbox.waiting().unwrap(), [b"a", b"b", b"c"]);
     let now = fs::read_to_string(folder.path().join("outbox")).unwrap();
     let kept = released.strip_prefix(r#"{"entries":2"#).unwrap().strip_suffix("]}").unwrap();
@@ -213,20 +213,20 @@ fn a_file_of_a_released_program_is_read_and_keeps_its_fields() {
 fn a_file_that_cannot_be_used_is_an_error_and_is_left_as_it_is() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("outbox");
-    drop(outbox(folder.path()).keep("a").unwrap());
+    drop(outbox(folder.path()).store("a").unwrap());
     let stranger = Outbox::new(&path, Arc::new(KeyPair::from_seed([8; 32])));
-    assert!(matches!(stranger.keep("b"), Err(OutboxError::OtherKey { .. })));
-    assert!(matches!(outbox(folder.path()).keep(vec![0; 1 << 20]), Err(OutboxError::Client(_))));
+    assert!(matches!(stranger.store("b"), Err(OutboxError::OtherKey { .. })));
+    assert!(matches!(outbox(folder.path()).store(vec![0; 1 << 20]), Err(OutboxError::Client(_))));
 
     // A directory in place of the temporary file makes each write fail.
     fs::create_dir(folder.path().join("outbox.new")).unwrap();
-    assert!(matches!(outbox(folder.path()).keep("b"), Err(OutboxError::File { doing: "write", .. })));
+    assert!(matches!(outbox(folder.path()).store("b"), Err(OutboxError::File { doing: "write", .. })));
     let lenient = outbox(folder.path()).best_effort();
-    drop(lenient.keep("c").unwrap());
+    drop(lenient.store("c").unwrap());
     assert_eq!(lenient.waiting().unwrap(), [b"a", b"c"]);
     assert_eq!(outbox(folder.path()).waiting().unwrap(), [b"a"]);
 
     fs::write(&path, "{").unwrap();
-    assert!(matches!(outbox(folder.path()).keep("d"), Err(OutboxError::Damaged { .. })));
+    assert!(matches!(outbox(folder.path()).store("d"), Err(OutboxError::Damaged { .. })));
     assert_eq!(fs::read(&path).unwrap(), b"{");
 }

@@ -62,7 +62,7 @@ async fn a_response_is_never_older_than_the_block_that_an_earlier_client_saw() {
     let later = later.connect().await.expect("connected");
     let asking = async {
         loop {
-            if let Ok(answered) = later.query("").await {
+            if let Ok(answered) = later.query_stale("").await {
                 return answered.sequence;
             }
         }

@@ -38,7 +38,8 @@ async fn responses_have_transferable_proofs_under_load_and_with_a_liar() {
     }
     let (reader, mut counts) = (stranger(&cluster).await, vec![0]);
     while counts.len() < 30 {
-        let json = reader.query("count").await.expect("answered").signed().expect("not ordered").to_json();
+        let json =
+            reader.query_stale("count").await.expect("answered").signed().expect("not ordered").to_json();
         let signed = SignedResponse::from_json(&json).expect("its own form");
         let count =
             count_of(&signed.verify(&cluster.committee().committee, b"count").expect("it holds").answer);
@@ -71,7 +72,7 @@ async fn concurrent_reads_see_the_latest_state_despite_a_liar() {
             });
         }
         reads.join_all().await;
-        assert_eq!(count_of(&reader.read("count").await.expect("answered").answer), written);
+        assert_eq!(count_of(&reader.read_stale("count").await.expect("answered").answer), written);
     }
     cluster.stop().await;
 }

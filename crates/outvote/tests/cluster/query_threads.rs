@@ -75,7 +75,7 @@ async fn a_blocked_query_stops_neither_writes_nor_other_queries_nor_a_restart() 
     let (before_writes, _) = ask(false).await.unwrap().unwrap();
     for value in 2..40 {
         client.execute(value).await.unwrap();
-        assert_eq!(client.query(false).await.unwrap(), value);
+        assert_eq!(client.query_latest(false).await.unwrap(), value);
     }
     drop(gate);
     let (sequence, answer) = slow.await.unwrap().unwrap();
@@ -103,7 +103,7 @@ async fn a_watch_misses_no_write_that_happens_while_its_query_runs() {
     for value in [1, 2] {
         let _gate = blocked(&mut gates).await;
         client.execute(value).await.unwrap();
-        assert_eq!(client.query(false).await.unwrap(), value);
+        assert_eq!(client.query_latest(false).await.unwrap(), value);
     }
     drop(blocked(&mut gates).await);
     assert_eq!(news(&mut reader).await, ToClient::Changed { id: 0, known });

@@ -28,7 +28,7 @@ async fn a_cluster_starts_with_the_rules_that_all_support_and_an_older_program_d
     let mut cluster = Cluster::of(4).without(ReplicaId(3)).start(make).await.expect("started");
     let client = cluster.client().await.expect("connected");
     client.submit_bytes("").await.expect("agreed");
-    assert_eq!(client.query("").await.expect("answered").answer, Answer::done(b"5".to_vec()));
+    assert_eq!(client.query_stale("").await.expect("answered").answer, Answer::done(b"5".to_vec()));
     let refusal = cluster.start_replica(ReplicaId(3)).await.expect_err("too old").to_string();
     assert!(refusal.contains("starts with rules version 5") && refusal.contains("up to 4"), "{refusal}");
     cluster.start_replica(ReplicaId(3)).await.expect("upgraded");

@@ -122,7 +122,7 @@ async fn follow_remedies(home: &NodeDir, program: Program) -> Vec<Step> {
                     "{error}"
                 );
                 let replica = Embedded::open(home.root(), ORIGINAL).await.unwrap();
-                replica.client().await.unwrap().query(Vec::new()).await.unwrap();
+                replica.client().await.unwrap().query_stale(Vec::new()).await.unwrap();
                 replica.stop().await;
             }
             other => panic!("{other:?} is the wrong remedy for: {error}"),

@@ -58,7 +58,7 @@ async fn a_users_application_continues_from_a_snapshot() {
     assert_eq!((read.application(), read.last_block()), (String::new(), saved.last_block()));
     Embedded::create_from(&new, &read).unwrap();
     let counter = Embedded::open(&new, Counter::default()).await.unwrap();
-    let answered = counter.client().await.unwrap().query("").await.unwrap();
+    let answered = counter.client().await.unwrap().query_stale("").await.unwrap();
     assert_eq!(count_of(&answered.answer), 3);
 
     // R3: an earlier request is not executed again, and its client does not wait forever.

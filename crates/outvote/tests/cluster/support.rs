@@ -64,7 +64,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 pub(crate) async fn settled(client: &Client, mut finished: SubmitResult) -> SubmitResult {
     let begun = Instant::now();
     while matches!(finished.outcome, Outcome::Pending) && begun.elapsed() < PATIENCE {
-        finished = client.ask_again(finished.ticket).await.expect("known");
+        finished = client.retry(finished.ticket).await.expect("known");
     }
     finished
 }
@@ -74,7 +74,7 @@ pub(crate) async fn settled(client: &Client, mut finished: SubmitResult) -> Subm
 pub(crate) async fn error_of(client: &Client, mut asked: Result<SubmitResult, ClientError>) -> ClientError {
     for _ in 0..20 {
         let Ok(SubmitResult { ticket, outcome: Outcome::Pending }) = asked else { break };
-        asked = client.ask_again(ticket).await;
+        asked = client.retry(ticket).await;
     }
     asked.expect_err("nobody can say what came of it")
 }

@@ -89,7 +89,7 @@ async fn a_timer_fires_on_an_idle_cluster_with_a_replica_cut_off() {
     let mut cluster = Cluster::start(4, || Clock("ada").into_application()).await.unwrap();
     let clock = cluster.client_with_delay(DELAY).await.unwrap().typed::<Clock>();
     let asked = Instant::now();
-    assert_eq!(clock.query(()).await.unwrap(), "ada");
+    assert_eq!(clock.query_latest(()).await.unwrap(), "ada");
     assert!(asked.elapsed() >= 2 * DELAY, "no machine is fast enough to avoid the delay");
 
     let alone = ReplicaId(0);
@@ -103,7 +103,7 @@ async fn a_timer_fires_on_an_idle_cluster_with_a_replica_cut_off() {
 
     cluster.heal();
     until("it has the block that fired the timer", || executed(&cluster, alone) >= fired).await;
-    assert_eq!(clock.query(()).await.unwrap(), "ada!");
+    assert_eq!(clock.query_latest(()).await.unwrap(), "ada!");
     cluster.stop().await;
 }
 

@@ -135,7 +135,7 @@ async fn failures_do_not_affect_the_rest_of_a_batch(board: &TypedClient<Board>) 
         [&Board::malformed(), &Answer::done(Board::encode_output(&2).unwrap())]
     );
     assert_eq!(board.query_stale(post("")).await.unwrap(), 3);
-    let error = board.query(Command::PostAndFail).await;
+    let error = board.query_latest(Command::PostAndFail).await;
     assert!(matches!(error, Err(CallError::Application(BoardError::NotAQuery))), "{error:?}");
 }
 
@@ -147,7 +147,7 @@ async fn receipts_and_proofs_verify_offline(cluster: &Cluster, board: &TypedClie
 
     // A client without an identity never falls back to consensus, so it always gets a proof.
     let reader = Client::builder(cluster.committee().clone()).connect().await.unwrap().typed::<Board>();
-    assert_eq!(reader.query(post("")).await.unwrap(), index + 1);
+    assert_eq!(reader.query_latest(post("")).await.unwrap(), index + 1);
     let proof = reader.query_with_proof(post("")).await.unwrap().proof;
     let verified = ProvenResponse::verify::<Board>(committee, &post(""), proof.clone()).unwrap();
     assert_eq!(verified.response, index + 1);
@@ -159,7 +159,7 @@ async fn a_command_that_timed_out_is_executed_once_when_resumed(
     cluster: &mut Cluster,
     board: &TypedClient<Board>,
 ) {
-    let count = board.query(post("")).await.unwrap();
+    let count = board.query_latest(post("")).await.unwrap();
     for id in [2, 3] {
         cluster.stop_replica(ReplicaId(id)).await.unwrap();
     }
@@ -169,7 +169,7 @@ async fn a_command_that_timed_out_is_executed_once_when_resumed(
         cluster.start_replica(ReplicaId(id)).await.unwrap();
     }
     assert_eq!(pending.resume().timeout(PATIENCE).await.unwrap(), count);
-    assert_eq!(board.query(post("")).await.unwrap(), count + 1);
+    assert_eq!(board.query_latest(post("")).await.unwrap(), count + 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -207,7 +207,7 @@ async fn subscriptions_have_no_gaps_or_duplicates() {
     let resumed: Vec<_> = board.subscribe(stored.parse().unwrap()).take(5).try_collect().await.unwrap();
     assert_eq!(resumed, events[1..]);
     assert_eq!(next(&mut board.subscribe(before_change)).await.unwrap(), events[2]);
-    assert_eq!(board.query(post("")).await.unwrap(), 6);
+    assert_eq!(board.query_latest(post("")).await.unwrap(), 6);
 
     mismatched_types_are_reported(&board).await;
     concealed_commands_are_reported(&cluster, &board, events[5].cursor).await;
@@ -253,7 +253,7 @@ impl StateMachine for Mismatched {
 
 async fn mismatched_types_are_reported(board: &TypedClient<Board>) {
     let client = board.untyped().typed::<Mismatched>();
-    let response = client.query(post("")).await;
+    let response = client.query_latest(post("")).await;
     assert!(matches!(response, Err(CallError::Decode(_))), "{response:?}");
 
     // The subscription continues after each event that it cannot decode.

@@ -80,26 +80,26 @@ impl<M: StateMachine> TypedClient<M> {
     ///
     /// # Errors
     /// Fails if the state machine returns an error, or if too few replicas respond in time.
-    pub async fn query(&self, query: M::Query) -> Result<M::Response, CallError<M>> {
+    pub async fn query_latest(&self, query: M::Query) -> Result<M::Response, CallError<M>> {
         let bytes = encode_query::<M>(&query).map_err(CallError::Encode)?;
         decode_response(&self.client.read_latest(bytes).await?.answer)
     }
 
-    /// Like [`query`](Self::query), but one round trip faster. It sees this client's own completed
-    /// commands, but may miss the most recent commands of other clients.
+    /// Like [`query_latest`](Self::query_latest), but one round trip faster. It sees this client's
+    /// own completed commands, but may miss the most recent commands of other clients.
     ///
     /// # Errors
     /// Fails if the state machine returns an error, or if too few replicas respond in time.
     pub async fn query_stale(&self, query: M::Query) -> Result<M::Response, CallError<M>> {
         let bytes = encode_query::<M>(&query).map_err(CallError::Encode)?;
-        decode_response(&self.client.read(bytes).await?.answer)
+        decode_response(&self.client.read_stale(bytes).await?.answer)
     }
 
-    /// Like [`query`](Self::query), but also returns a proof that anyone can check with
-    /// [`ProvenResponse::verify`], or with [`ProvenResponse::verify_as`] if it names a caller.
+    /// Like [`query_latest`](Self::query_latest), but also returns a proof that anyone can check
+    /// with [`ProvenResponse::verify`], or with [`ProvenResponse::verify_as`] if it names a caller.
     ///
     /// # Errors
-    /// Fails like [`query`](Self::query), or with [`CallError::NoProof`].
+    /// Fails like [`query_latest`](Self::query_latest), or with [`CallError::NoProof`].
     pub async fn query_with_proof(
         &self,
         query: M::Query,
@@ -167,6 +167,16 @@ impl<M: StateMachine> TypedClient<M> {
     #[must_use]
     pub const fn untyped(&self) -> &Client {
         &self.client
+    }
+}
+
+// The block is hidden instead of the method, because the API check skips a hidden method.
+#[doc(hidden)]
+impl<M: StateMachine> TypedClient<M> {
+    /// The original name of [`query_latest`](Self::query_latest).
+    #[deprecated(since = "0.1.5", note = "use `query_latest`, which does the same")]
+    pub async fn query(&self, query: M::Query) -> Result<M::Response, CallError<M>> {
+        self.query_latest(query).await
     }
 }
 

@@ -59,7 +59,10 @@ export type Client<V extends Values = Values> = {
    * the command was stored, this throws `OutcomeUnknownError` and the delivery continues.
    */
   execute(command: V['command'], options?: CallOptions): Promise<V['output']>;
-  /** Reads the state. Without a `signal`, this throws `UnreachableError` after 30 seconds. */
+  /**
+   * @deprecated Use `queryStale` of `ConnectedClient`, which does the same, or `queryLatest` to see
+   * the commands of all clients.
+   */
   query(query: V['query'], options?: CallOptions): Promise<V['response']>;
   /**
    * Reports the current response and then each changed one, until you call the returned function.
@@ -85,7 +88,13 @@ export type ConnectedClient<V extends Values = Values> = {
   /** Reports the result of each pending command, until you call the returned function. */
   onSettled(listener: (settled: Settled<V>) => void): () => void;
   /**
-   * Like `query`, but the response provably reflects every command that anybody had completed
+   * Reads the state. The response provably reflects this client's own completed commands, but may
+   * miss the most recent ones of others. Without a `signal`, this throws `UnreachableError` after
+   * 30 seconds.
+   */
+  queryStale(query: V['query'], options?: CallOptions): Promise<V['response']>;
+  /**
+   * Like `queryStale`, but the response provably reflects every command that anybody had completed
    * before the call. It costs a round of consensus.
    */
   queryLatest(query: V['query'], options?: CallOptions): Promise<V['response']>;

@@ -171,6 +171,10 @@ class Connection implements ByteClient {
   }
 
   query(query: Uint8Array, options?: CallOptions): Promise<Uint8Array> {
+    return this.queryStale(query, options);
+  }
+
+  queryStale(query: Uint8Array, options?: CallOptions): Promise<Uint8Array> {
     return this.#query(query, options, false);
   }
 

@@ -62,6 +62,8 @@ export function withTypes<V extends Values>(app: App<V>, client: ByteClient): Co
   };
   const fail = (error: Error) => Promise.reject(errorOf(error));
   const queryOf = (query: V['query']) => concat(labelOf(app), encode(app, 'query', query));
+  const queryStale: ConnectedClient<V>['queryStale'] = async (query, options) =>
+    resultOf('response', await client.queryStale(queryOf(query), options).catch(fail));
   return {
     publicKey: client.publicKey,
     isKeyPersistent: client.isKeyPersistent,
@@ -78,7 +80,8 @@ export function withTypes<V extends Values>(app: App<V>, client: ByteClient): Co
           'error' in settled ? { error: errorOf(settled.error) } : attempt(() => resultOf('output', settled.output));
         listener({ id: settled.id, command: settled.command && commandOf(settled.command), ...outcome });
       }),
-    query: async (query, options) => resultOf('response', await client.query(queryOf(query), options).catch(fail)),
+    query: queryStale,
+    queryStale,
     queryLatest: async (query, options) => resultOf('response', await client.queryLatest(queryOf(query), options).catch(fail)),
     watch(query, onResponse, onError = console.error) {
       const show = (bytes: Uint8Array) => {

@@ -58,7 +58,7 @@ impl Cluster {
     /// # Errors
     /// Fails if the replicas cannot be reached.
     pub async fn watch(&mut self) -> Result<(), ClusterError> {
-        let builder = Client::builder(self.files.committee.clone()).patience(HEALTHY_TIMEOUT);
+        let builder = Client::builder(self.files.committee.clone()).connect_timeout(HEALTHY_TIMEOUT);
         self.watcher = Some(builder.connect().await?);
         Ok(())
     }
@@ -188,7 +188,7 @@ impl Cluster {
         let (replica, until) =
             (ReplicaId(u16::try_from(id).unwrap_or(u16::MAX)), Instant::now() + NEEDED_REPORT_TIMEOUT);
         loop {
-            match watcher.behave(replica, behaviour).await {
+            match watcher.set_behaviour(replica, behaviour).await {
                 Ok(()) => return Ok(()),
                 Err(error) if Instant::now() > until => return Err(error.into()),
                 Err(_) => tokio::time::sleep(POLL_INTERVAL).await,

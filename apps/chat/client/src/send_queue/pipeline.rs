@@ -109,7 +109,7 @@ impl<'a> Pipeline<'a> {
             }
             let reason = "no response yet (the cluster may be changing its leader)".into();
             self.chat.frontend.notice(&Notice::Retrying { reason });
-            finished = self.client.ask_again(ticket).await;
+            finished = self.client.retry(ticket).await;
         }
         Err(Error::pending("the cluster is not responding; run the same import again later to resume it"))
     }
@@ -151,7 +151,7 @@ pub(super) async fn cancel_pending(chat: &ChatSession, key: Arc<KeyPair>, room: 
             if finished.outcome != Outcome::Pending {
                 break;
             }
-            finished = client.ask_again(finished.ticket).await?;
+            finished = client.retry(finished.ticket).await?;
         }
         if finished.outcome == Outcome::Pending {
             return Err(ClientError::Deadline.into());

@@ -41,7 +41,7 @@ impl ChatSession {
 
     async fn is_connected_to_quorum(&self) -> bool {
         let Ok(client) = self.client().await else { return false };
-        let up = client.links().await.unwrap_or_default().iter().filter(|link| link.up).count();
+        let up = client.connections().await.unwrap_or_default().iter().filter(|link| link.up).count();
         client.committee().committee.quorum().is_ok_and(|sizes| up >= sizes.quorum())
     }
 }

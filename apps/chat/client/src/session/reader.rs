@@ -212,7 +212,7 @@ impl Reader {
             let Some(signed) = self.signed(query, queried_at) else {
                 return query_unsigned(&self.client, query).await;
             };
-            let QueryResponse { answer, sequence, .. } = self.client.query(signed.encode()).await?;
+            let QueryResponse { answer, sequence, .. } = self.client.query_stale(signed.encode()).await?;
             self.responses.note(sequence);
             let code = match ChatAnswer::parse(&answer) {
                 Err(ChatError::Refused { code, .. }) => code,
@@ -264,7 +264,7 @@ impl Reader {
     /// Returns the chat's rules version, which lags until all replicas are upgraded. Version 1 is
     /// recognised by not understanding the query.
     pub(crate) async fn rules(&self) -> Result<u16, Error> {
-        let answered = self.client.query(ChatQuestion::Rules {}.encode()).await?;
+        let answered = self.client.query_stale(ChatQuestion::Rules {}.encode()).await?;
         Ok(match ChatAnswer::parse(&answered.answer) {
             Ok(ChatAnswer::Rules { version, .. }) => version,
             _ => 1,

@@ -13,7 +13,7 @@ pub(crate) async fn query_unsigned(
     client: &Client,
     query: &ChatQuestion,
 ) -> Result<(ChatAnswer, Sequence), Error> {
-    let QueryResponse { answer, sequence, .. } = client.query(query.encode()).await?;
+    let QueryResponse { answer, sequence, .. } = client.query_stale(query.encode()).await?;
     match ChatAnswer::parse(&answer) {
         // A replica that cannot decode this program's query must be running an older version.
         Err(ChatError::Refused { code, .. }) if code == "bad-operation" => Err(upgrade_required()),

@@ -128,7 +128,7 @@ fn not_a_replica() -> CommandError {
 impl<'a> LocalReplicas<'a> {
     async fn open(context: &'a CommandContext) -> Result<Self, CommandError> {
         let client = context.client().await?;
-        let rules = client.query(ChatQuestion::Rules {}.encode()).await?.answer;
+        let rules = client.query_stale(ChatQuestion::Rules {}.encode()).await?.answer;
         // The query has brought the client up to date with any membership change.
         let committee = client.committee().committee.clone();
         let keys = replica_keys(context.folder.path(), &committee);
@@ -145,7 +145,7 @@ impl<'a> LocalReplicas<'a> {
         let now = WallTime(self.context.cluster_now_us().await);
         let sign = |statement| GivenApproval::by(&self.committee, self.keys.first()?, now, statement);
         let query = usage_query(sign).ok_or_else(not_a_replica)?;
-        parse(&self.context.client().await?.query(query.encode()).await?.answer)
+        parse(&self.context.client().await?.query_stale(query.encode()).await?.answer)
     }
 
     /// Submits the approval of each local replica, until the decision has been carried out.

@@ -3,7 +3,7 @@
 #[path = "../../../client/examples/bot.rs"]
 mod example;
 #[rustfmt::skip]
-#[allow(clippy::all, reason = "a released program stays as it was")]
+#[allow(deprecated, clippy::all, reason = "a released program stays as it was")]
 #[path = "../../../../../testing/released/86cc97e4/programs/bot.rs"]
 mod released;
 

@@ -103,7 +103,7 @@ impl Get {
         let client = connect(&self.home_dir, None).await?;
         // Supply the payload from the earlier receipt, because replicas may withhold it from
         // outsiders.
-        let asking = client.receipt_knowing(ticket, operation.index, vec![operation.payload.0.clone()]);
+        let asking = client.receipt_with_payloads(ticket, operation.index, vec![operation.payload.0.clone()]);
         match tokio::time::timeout(OUTCOME_TIMEOUT, asking).await {
             Ok(Ok(receipt)) if receipt.operation.request == operation.request => Ok(receipt),
             Ok(Ok(_)) => Err(Failure::failed(

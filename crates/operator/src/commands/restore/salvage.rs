@@ -6,7 +6,7 @@ use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::{confirm, note};
 use crate::overlay::{key_address, key_in_address};
-use outvote::NodeConfig;
+use outvote_node::NodeConfig;
 use outvote::setup::NewReplica;
 use outvote::setup::steps::OpenedBackup;
 use outvote_client_dir::ClientDir;

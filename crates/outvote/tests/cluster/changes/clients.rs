@@ -37,7 +37,10 @@ async fn a_client_with_the_first_committee_file_continues_after_all_members_are_
     // The former member still hands out proofs.
     let newer = connect().await.unwrap();
     // The client has seen no block yet, so a lagging member could answer a plain query.
-    assert_eq!(newer.query_latest("late").await.unwrap().answer, client.query("late").await.unwrap().answer);
+    assert_eq!(
+        newer.query_latest("late").await.unwrap().answer,
+        client.query_stale("late").await.unwrap().answer
+    );
     assert_eq!(stays.committee(), &first);
 
     // Once that member is gone, the user has to supply a machine's address.

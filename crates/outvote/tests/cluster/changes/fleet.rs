@@ -239,7 +239,8 @@ async fn write(
     written: Arc<AtomicU64>,
 ) -> (Vec<Acknowledged>, Duration) {
     let key = Arc::new(KeyPair::generate().unwrap());
-    let builder = Client::builder(committee).identity_at(key.clone(), Nonce(1)).patience(Duration::MAX);
+    let builder =
+        Client::builder(committee).identity_at(key.clone(), Nonce(1)).connect_timeout(Duration::MAX);
     let (client, mut acknowledged, mut longest) =
         (builder.connect().await.unwrap(), Vec::new(), Duration::ZERO);
     for number in (1..).take_while(|_| goes_on.load(Ordering::SeqCst)) {
@@ -249,7 +250,7 @@ async fn write(
         let answer = loop {
             match finished.outcome {
                 Outcome::Committed(done) => break done.answer().unwrap().clone(),
-                Outcome::Pending => finished = client.ask_again(finished.ticket).await.unwrap(),
+                Outcome::Pending => finished = client.retry(finished.ticket).await.unwrap(),
                 Outcome::Rejected(why) => panic!("rejected: {why:?}"),
             }
         };
