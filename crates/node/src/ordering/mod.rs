@@ -28,3 +28,4 @@ pub(crate) use links::start_links;
 pub(crate) use log_queue::LogQueue;
 pub(crate) use log_thread::{LogJob, LogThread};
 pub(crate) use logs::{Logs, OpenLog, executed_in, last_replayed};
+pub(crate) use operator_log::NEW_KEYS_REMEDY;

@@ -4,6 +4,11 @@ use super::reachability::ReachabilityChange;
 use outvote_replica::Note;
 use outvote_types::ReplicaId;
 
+/// D17: what an operator must do for a member whose key may not vote.
+pub(crate) const NEW_KEYS_REMEDY: &str = "To vote again it needs new keys: stop it, and run the `restore` \
+    command, or call `setup::Restore` in your own program. See \"A replica has lost its disk or its log\" in \
+    docs/recovery.md";
+
 /// Logs that a member has become unreachable, or reachable again.
 pub(crate) fn log_reachability(peer: ReplicaId, presence: ReachabilityChange) {
     match presence {
@@ -86,8 +91,7 @@ pub(crate) fn log_note(note: &Note) {
             tracing::error!(
                 why,
                 "this replica is an observer: it follows the cluster, but never votes with this key. \
-                 To vote again it needs new keys: stop it, run the `restore` command, and see \"A replica \
-                 has lost its disk or its log\" in docs/recovery.md"
+                 {NEW_KEYS_REMEDY}"
             )
         }
         // The audit record logs each forgery once.

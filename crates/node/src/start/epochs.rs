@@ -21,7 +21,7 @@ use crate::directory::{OfflineSince, identity_in, save_current_committee};
 use crate::execution::{ExecutionJob, LookupCallback, with_ledger};
 use crate::http::record_former_members;
 use crate::ordering::{CoreEvent, EpochEvent};
-use crate::ordering::{OpenLog, executed_in};
+use crate::ordering::{NEW_KEYS_REMEDY, OpenLog, executed_in};
 use crate::process::{EvidenceReport, Identity, NodeError, Report};
 use outvote_ledger::{ExecutionError, Ledger};
 use outvote_membership::{
@@ -260,6 +260,9 @@ impl Epochs {
             if let Record::Stable(certificate) | Record::Installed { certificate, .. } = record {
                 self.resources.state.changes.handle(Input::Stable(log.epoch, certificate.clone()));
             }
+        }
+        if !log.may_vote() {
+            tracing::error!("this replica is a member, but cannot vote. {NEW_KEYS_REMEDY}");
         }
         self.take_role(Role::Member, log.may_vote());
         self.resources.start_replica(epoch_runtime, log, events)?;

@@ -2,8 +2,8 @@
 
 use super::epoch_runtime::NodeResources;
 use crate::execution::{
-    ExecutionJob, ExecutionThread, LentViews, LogicWatch, LookupCallback, NoReplica, QueryThreads, RejectedTimers,
-    ScheduledQueries, SlowQueries, leftovers,
+    ExecutionJob, ExecutionThread, LentViews, LogicWatch, LookupCallback, NoReplica, QueryThreads,
+    RejectedTimers, ScheduledQueries, SlowQueries, leftovers,
 };
 use crate::legacy;
 use crate::process::{CommandMonitor, NodeError};

@@ -23,7 +23,7 @@ fn a_replica_whose_data_was_deleted_logs_the_remedy() {
     net.stop(3);
     fs::remove_dir_all(net.path("net/replica-3/data")).unwrap();
     net.start(3, "");
-    net.until_logged(3, "stop it, run the `restore` command");
+    net.until_logged(3, "stop it, and run the `restore` command");
     let section = "A replica has lost its disk or its log";
     net.until_logged(3, section);
     assert!(fs::read_to_string("../../docs/recovery.md").unwrap().contains(&format!("## {section}\n")));
