@@ -6,7 +6,7 @@
 use outvote::prelude::*;
 use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity};
 use outvote::transport::MemoryTransport;
-use outvote::{KeyPair, Node, NodeDir};
+use outvote::{KeyPair, Mode, Node, NodeDir};
 use std::sync::Arc;
 
 const REPLICAS: usize = 4;
@@ -53,7 +53,8 @@ async fn an_embedded_replica_has_a_bounded_number_of_threads() {
     let mut nodes = Vec::new();
     for (path, identity) in paths.iter().zip(&identities) {
         let directory = NodeDir::new(path);
-        setup::join(&directory, &committee, identities.iter().map(PublicIdentity::member)).unwrap();
+        setup::join(&directory, &committee, Mode::Byzantine, identities.iter().map(PublicIdentity::member))
+            .unwrap();
         let node = Node::open(directory, Chat.into_application()).unwrap();
         nodes.push(node.transport(network.for_replica(identity.member().link_key)).start().await.unwrap());
     }

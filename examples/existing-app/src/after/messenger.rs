@@ -8,7 +8,7 @@ use crate::{Result, spawn};
 use iroh::protocol::Router;
 use iroh::{Endpoint, EndpointId, SecretKey};
 use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity};
-use outvote::{KeyPair, Node, NodeDir, RunningNode, prelude::*, replica::Feed};
+use outvote::{KeyPair, Mode, Node, NodeDir, RunningNode, prelude::*, replica::Feed};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::sync::Arc;
@@ -73,7 +73,8 @@ impl Messenger {
         let router = Router::builder(endpoint).accept(network::PROTOCOL, inbox);
         let router = router.accept(transport::PROTOCOL, streams);
         let replica = NodeDir::new(directory.join("replica"));
-        setup::join(&replica, &group.committee, contacts.iter().map(|contact| contact.replica.member()))?;
+        let trusted = contacts.iter().map(|contact| contact.replica.member());
+        setup::join(&replica, &group.committee, Mode::Byzantine, trusted)?;
         let node = Node::open(replica, Chat.into_application())?.transport(transport).start().await?;
         let client = node.handle().client_builder().identity(Arc::new(key)).connect_lazy()?.typed();
         spawn(copy_messages(Feed::new(node.handle(), history.cursor()?), history));

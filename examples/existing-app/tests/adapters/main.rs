@@ -14,7 +14,7 @@ use libp2p_swarm::{Config, Swarm};
 use outvote::prelude::*;
 use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity};
 use outvote::transport::Transport;
-use outvote::{KeyPair, Node, NodeDir, RunningNode};
+use outvote::{KeyPair, Mode, Node, NodeDir, RunningNode};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -95,7 +95,8 @@ async fn commit_with_and_without_the_leader(root: &Path, mut transports: Vec<imp
     let mut nodes = Vec::new();
     for number in 1..=4 {
         let home = NodeDir::new(directory(number));
-        setup::join(&home, &committee, identities.iter().map(PublicIdentity::member)).unwrap();
+        setup::join(&home, &committee, Mode::Byzantine, identities.iter().map(PublicIdentity::member))
+            .unwrap();
         let node = Node::open(home, Sum.into_application()).unwrap().transport(transports.remove(0));
         nodes.push(node.start().await.unwrap());
     }
