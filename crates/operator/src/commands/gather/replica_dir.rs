@@ -250,7 +250,7 @@ impl ReplicaDir {
         if Confirmation::load(self.home.root()) == Confirmation::NotRequired {
             Confirmation::require(self.home.root())?;
         }
-        // The owner confirms the members and the mode later, before this replica consents to anything.
+        // The owner confirms the members and the mode later, before this replica consents.
         let present = CommitteeFile::parse(committee).map_err(Failure::failed)?.committee;
         setup::join(&self.home, committee, present.mode, present.members.iter().copied())?;
         files::replace(&self.token_path(), token.to_text().as_bytes())
