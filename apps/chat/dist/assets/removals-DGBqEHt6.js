@@ -1,1 +1,0 @@
-export{checkRemovals}from"./lazy-ByY15aK2.js";
