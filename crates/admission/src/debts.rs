@@ -250,8 +250,8 @@ impl Debts {
         }
     }
 
-    /// Returns at most `count` debts above `bytes_min`. Those of replicas and of shared budgets come
-    /// first, so that many accounts cannot displace them.
+    /// Returns at most `count` debts above `bytes_min`. Those of replicas and of shared budgets
+    /// come first, so that many accounts cannot displace them.
     fn largest(&self, bytes_min: u64, count: usize) -> impl Iterator<Item = Entry> + use<> {
         let owed = |entry: &Entry| entry.debt.payer.owed_bytes(entry.debt.paid_at, self.now);
         let mut entries: Vec<Entry> =

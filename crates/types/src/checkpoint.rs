@@ -9,8 +9,8 @@ use crate::signing::{Kind, Signable, Signature};
 use crate::vote::is_ascending_quorum;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// E15: the lowest nonce of a tick. No session gets near it, so a tick has the result "too far" (E6).
-/// It changes no state and never reaches the application.
+/// E15: the lowest nonce of a tick. No session gets near it, so a tick has the result "too far"
+/// (E6). It changes no state and never reaches the application.
 pub const FIRST_TICK_NONCE: Nonce = Nonce(1 << 63);
 /// C25: the lowest nonce of a checkpoint request. Older releases take the request for a plain tick.
 pub const FIRST_CHECKPOINT_REQUEST_NONCE: Nonce = Nonce(3 << 62);

@@ -6,8 +6,8 @@ use outvote_types::{PublicKey, WallTime};
 
 /// Adds each operation to a counter and stores each author's latest one. Refuses operations that
 /// start with `no`. The operation `at TIME` schedules a timer, which appends a line to the key
-/// `fired`: the time that was asked for, the agreed time, the block and the position. The author of `no
-/// entry` is a stranger, and the author of `invited` has an account.
+/// `fired`: the time that was asked for, the agreed time, the block and the position. The author of
+/// `no entry` is a stranger, and the author of `invited` has an account.
 pub(crate) struct TestApplication;
 
 /// The number of counters.

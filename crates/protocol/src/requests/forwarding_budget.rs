@@ -49,7 +49,8 @@ pub(crate) struct ForwardingBudget {
     pub(crate) debts: ReplicaDebts,
     /// The forwarded requests that are not committed yet.
     uncommitted: BTreeMap<RequestKey, Reservation>,
-    /// Those that were given up, for example in an earlier view. They reserve nothing, but may still be committed.
+    /// Those that were given up, for example in an earlier view. They reserve nothing, but may
+    /// still be committed.
     abandoned: BTreeMap<RequestKey, Reservation>,
     /// The forwarded requests that are committed, and wait for execution.
     unexecuted: VecDeque<(Sequence, Reservation)>,

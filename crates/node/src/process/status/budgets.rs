@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 /// B1: the maximum number of budgets in a status.
 const BUDGETS_MAX: usize = 32;
-/// The length of a key's prefix. It is enough to find a user whom the operator knows, and reveals no
-/// key of a private application.
+/// The length of a key's prefix. It is enough to find a user whom the operator knows, and reveals
+/// no key of a private application.
 const PREFIX_DIGITS: usize = 8;
 /// H34: a smaller debt does not keep a replica from rejoining automatically.
 const FORGIVABLE_BYTES: u64 = 1 << 20;

@@ -12,7 +12,8 @@ const CHECK_REPLICA: &str = "ask that replica's operator whether it runs the rel
 pub(super) fn examine(report: &ClusterStatus) -> Vec<Finding> {
     let mut witnesses: BTreeMap<(BudgetOwner, &str), Vec<String>> = BTreeMap::new();
     for replica in &report.replicas {
-        // A name comes from a replica that may be lying, so it must not reach the terminal as it is.
+        // A name comes from a replica that may be lying, so it must not reach the terminal as it
+        // is.
         let is_plain = |name: &str| name.len() <= 8 && name.bytes().all(|byte| byte.is_ascii_hexdigit());
         for budget in replica.used_up_budgets.iter().filter(|budget| is_plain(&budget.name)) {
             let known = witnesses.entry((budget.owner, &budget.name)).or_default();
