@@ -138,8 +138,9 @@ impl MembershipMaintenance {
         self.filed = file.clone();
         // A member's own announcement replaces the address that the program has set for it.
         let listed = || file.committee.members.iter().zip(&file.addresses);
+        // A proposed member is not in the file yet, and keeps its address.
         let is_listed =
-            |key: &_, at: &str| listed().any(|(member, address)| member.link_key == *key && address == at);
+            |key: &_, at: &str| listed().all(|(member, address)| member.link_key != *key || address == at);
         resources.state.connector.retain_moved(is_listed);
         let identity = Arc::new(Identity { committee: file, ..Identity::clone(resources.state.identity()) });
         if self.renewals < RENEWALS_MAX {

@@ -112,7 +112,7 @@ fn invalid(failure: Failure) -> io::Error {
 ///
 /// # Errors
 /// Fails if a relay is neither a URL nor `"public"`, or if a relay is given without the feature.
-#[deprecated(note = "pass `NatTraversal::for_client` to `ClientBuilder::transport`")]
+#[deprecated(since = "0.1.5", note = "pass `NatTraversal::for_client` to `ClientBuilder::transport`")]
 pub fn enable_nat_traversal(committee: &CommitteeFile, relays: &[String]) -> io::Result<()> {
     dial_committee(committee, relays).map_err(invalid)
 }

@@ -13,10 +13,11 @@ use outvote_types::{Member, Mode};
 ///
 /// The sender of the file may be dishonest, so say what you expect. `mode` is the cluster's fault
 /// tolerance mode. `trusted` are the members whose identities you have from their owners, because
-/// the sender could list its own keys in their place.
+/// the sender could list its own keys in their place. A new cluster must have all of them, because
+/// its founder could otherwise split the group into two clusters.
 ///
 /// # Errors
-/// Fails if the file is invalid, has another mode, lists a member that is not trusted, or belongs
+/// Fails if the file is invalid, has another mode, lists other members than it should, or belongs
 /// to a demo or to another cluster than the directory does. The directory is then unchanged.
 pub fn join(
     dir: &NodeDir,
@@ -68,6 +69,15 @@ pub fn join(
             // The directory knows a later committee.
             return Ok(());
         }
+    } else if file.committee.epoch().0 == 0
+        && members.contains(&own)
+        && let Some(missing) = trusted.iter().find(|one| !members.contains(one))
+    {
+        return Err(refused(format!(
+            "the new cluster leaves out the trusted member with the link key {}. Ask its founder why, and \
+             trust only the members that the group has agreed on",
+            missing.link_key.to_hex()
+        )));
     }
     let path = dir.committee();
     Ok(atomic_file::replace(&path, committee.as_bytes(), 0o644)

@@ -173,6 +173,10 @@ fn a_replica_joins_only_one_cluster_and_only_with_the_expected_mode_and_members(
     let mut demo = CommitteeFile::parse(&group.committee).unwrap();
     demo.committee.demo = true;
     assert_refused(setup::join(&newcomer, &demo.to_toml(), group.mode, group.members()), "demo");
+    // A founder must not be able to give different parts of the group different clusters.
+    let part = [group.create(3).unwrap(), group.identities[0].clone()];
+    let split = NewCluster::new(&part).mode(group.mode).found(&notes()).unwrap();
+    assert_refused(setup::join(&newcomer, &split, group.mode, group.members()), "leaves out");
     assert_eq!(setup::committee_text(&newcomer).unwrap(), None);
 
     let second = NewCluster::new(&group.identities).mode(Mode::Federated).found(&notes()).unwrap();

@@ -22,6 +22,8 @@ const PIECE_BYTES_MAX: usize = 16 * 1024;
 const LENGTH_BYTES: usize = 2;
 /// This length ends the stream, because not every transport passes on a shutdown.
 const END: u16 = u16::MAX;
+/// How long a stream is left unread after a keepalive. An honest peer sends them seconds apart.
+const KEEPALIVE_PAUSE: Duration = Duration::from_millis(10);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Timing {
@@ -92,6 +94,10 @@ async fn receive(
         let length = timeout(silence, peer.read_u16()).await??;
         if length == END {
             return Ok(());
+        }
+        if length == 0 {
+            // Keepalives never reach TLS, so no other rate limit applies to them.
+            tokio::time::sleep(KEEPALIVE_PAUSE).await;
         }
         let mut missing = usize::from(length);
         if missing > PIECE_BYTES_MAX {

@@ -73,7 +73,8 @@ impl Messenger {
         let router = Router::builder(endpoint).accept(network::PROTOCOL, inbox);
         let router = router.accept(transport::PROTOCOL, streams);
         let replica = NodeDir::new(directory.join("replica"));
-        let trusted = contacts.iter().map(|contact| contact.replica.member());
+        let members = contacts.iter().filter(|contact| friends.contains(&contact.id));
+        let trusted = members.map(|contact| contact.replica.member());
         setup::join(&replica, &group.committee, Mode::Byzantine, trusted)?;
         let node = Node::open(replica, Chat.into_application())?.transport(transport).start().await?;
         let client = node.handle().client_builder().identity(Arc::new(key)).connect_lazy()?.typed();

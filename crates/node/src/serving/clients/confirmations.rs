@@ -16,8 +16,8 @@ impl Lookups {
     ) -> Result<(), NodeError> {
         let state = &self.state;
         // R16: a result root would confirm a stranger's guess at a private result.
-        let is_member =
-            state.identity().committee.committee.keys().any(|key| state.proven_keys.has(id, &key));
+        let members = &state.identity().committee.committee.members;
+        let is_member = members.iter().any(|member| state.proven_keys.has(id, &member.consensus_key));
         let report = match topic {
             // C4, E21: a replica confirms only what it would also tell a client.
             _ if !is_member || !state.policy.may_reply() => ConfirmationReport::default(),

@@ -28,9 +28,10 @@ impl Verdict {
                 Opinion::Different => {}
             }
         }
+        // Fewer than a quorum would let a liar confirm the results of a replica with other logic.
         // Even in crash-tolerant mode, this replica's own logic may be the one that differs.
-        let witnesses = quorum.weak().max(2).min(quorum.n());
-        if same + gone + unknown < quorum.quorum() || same + unknown < witnesses {
+        let witnesses = quorum.quorum().max(2).min(quorum.n());
+        if same + unknown < witnesses {
             Self::Unconfirmable
         } else if same + gone < quorum.quorum() {
             Self::Open
@@ -67,8 +68,10 @@ mod tests {
     #[test]
     fn members_that_lack_a_block_abstain_but_do_not_confirm_it() {
         let byzantine = |peers| verdict(Mode::Byzantine, peers);
-        assert_eq!(byzantine(&[Same, Gone, Unknown]), Verdict::Confirmed);
-        assert_eq!(byzantine(&[Gone, Gone, Unknown]), Verdict::Doubtful);
+        assert_eq!(byzantine(&[Same, Gone, Unknown]), Verdict::Doubtful);
+        assert_eq!(byzantine(&[Same, Gone, Different]), Verdict::Unconfirmable);
+        assert_eq!(byzantine(&[Same, Gone, Same]), Verdict::Confirmed);
+        assert_eq!(byzantine(&[Gone, Gone, Unknown]), Verdict::Unconfirmable);
         assert_eq!(byzantine(&[Gone, Gone, Gone]), Verdict::Unconfirmable);
         let seven = [Same, Gone, Gone, Gone, Gone, Gone];
         assert_eq!(verdict(Mode::Byzantine, &seven), Verdict::Unconfirmable);
