@@ -19,6 +19,8 @@ const UNSTABLE_TRAITS: &[&str] = &["StructuralPartialEq", "TrivialClone"];
 const HIDDEN: &str = "#[doc(hidden)]";
 /// The hidden module that exports renamed items under their released names.
 const ORIGINAL_NAMES: &str = "original_names";
+/// The hidden methods of traits that the listings of releases contain.
+const RELEASED_HIDDEN_METHODS: &[&str] = &["rules_switch", "schema", "set_write_check", "shape_probe"];
 
 /// Lists everything that is reachable from `crates`, and the `items` with their own members. A
 /// missing crate or item contributes no lines, because an earlier release may lack it.
@@ -164,7 +166,10 @@ impl<'a, 'm> Lister<'a, 'm> {
 
     fn trait_definition(&mut self, item: Item<'a>, subject: &str, printer: &Printer<'a, 'm>) {
         let mut members = self.index.children(item, &item.inner()["items"]);
-        for member in &members {
+        let is_listed = |member: &&Item<'_>| {
+            !member.has_attribute(HIDDEN) || RELEASED_HIDDEN_METHODS.contains(&member.name())
+        };
+        for member in members.iter().filter(is_listed) {
             self.member(&format!("{subject}::{}", member.name()), *member, printer);
         }
         members.retain(|member| match member.kind() {

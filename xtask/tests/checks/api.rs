@@ -127,6 +127,13 @@ fn a_hidden_earlier_name_is_still_checked() {
 }
 
 #[test]
+fn a_hidden_method_of_a_trait_promises_none_of_its_types() {
+    let library = "pub trait Link { #[doc(hidden)] fn inner(&self, _: internal::Client) {} }";
+    assert!(listing(&library.replace("#[doc(hidden)]", ""), INTERNAL).contains("Client"));
+    assert!(!listing(library, INTERNAL).contains("Client"));
+}
+
+#[test]
 fn other_hidden_modules_are_not_listed() {
     assert_eq!(listing("#[doc(hidden)] pub mod hooks { pub use internal::Client; }", INTERNAL), "");
     let moved = "mod folder { #[doc(hidden)] pub mod hooks { pub struct Hook; } } pub use folder::hooks;";
