@@ -244,9 +244,13 @@ fn stuck_disk(round: &mut Round) -> NemesisResult<'_> {
         }
         let noticed = noticed?;
         let took = round.wait_until_serving(TIMEOUT).await?;
-        let leader = round.cluster.leader().await?;
-        if leader == victim {
-            return Err(RoundError::failed(format!("replica {victim} leads with a disk that hangs")));
+        // The replica reports its disk a moment before it resigns, and the others serve meanwhile.
+        let deadline = Instant::now() + TIMEOUT;
+        while round.cluster.leader().await? == victim {
+            if Instant::now() > deadline {
+                return Err(RoundError::failed(format!("replica {victim} leads with a disk that hangs")));
+            }
+            round.pause(20).await;
         }
         let handed_over = begun.elapsed();
         drop(tracer);
