@@ -30,7 +30,8 @@ pub enum TransportError {
     /// No connection could be established.
     #[error(
         "cannot reach {address}: {source}; check that the replica is running, that the address is still \
-         correct, and that no firewall blocks the port"
+         correct, and that no firewall blocks the port. With your own transport, check that `open` \
+         knows this replica's link key"
     )]
     Unreachable {
         /// The dialled address.
@@ -104,7 +105,8 @@ pub enum TransportError {
     /// The server does not speak the Outvote protocol.
     #[error(
         "{address} does not speak Outvote's protocol: {why}; check that the port is correct and that the \
-         versions match"
+         versions match. With your own transport, check that the accepting side reads exactly your own \
+         greeting before it passes the stream on"
     )]
     NotOurs {
         /// The dialled address.

@@ -13,7 +13,7 @@ pub(crate) const NEW_KEYS_REMEDY: &str = "To vote again it needs new keys: stop 
 pub(crate) fn log_reachability(peer: ReplicaId, presence: ReachabilityChange) {
     match presence {
         ReachabilityChange::Unlinked => {
-            tracing::warn!(%peer, "a replica is offline: it has stopped or cannot be reached; run the operator command `doctor`");
+            tracing::warn!(%peer, "a replica is offline: it has stopped or cannot be reached; run the operator command `doctor`, or call `NodeHandle::status`");
         }
         ReachabilityChange::Silent => {
             tracing::warn!(%peer, "a replica is unresponsive: it is connected but sends nothing, so its machine may be frozen");

@@ -92,7 +92,8 @@ pub enum NodeError {
     #[error(
         "cannot read {path}: {source}. Install the file from the operator command `committee create` as \
          config/committee.toml on every replica. To join a running cluster, copy that file from any \
-         member. If the operator command `gather` was interrupted, run it again instead"
+         member. If the operator command `gather` was interrupted, run it again instead. A \
+         program calls `setup::join` before it starts its replica"
     )]
     NoCommittee {
         /// The path of the file.

@@ -5,6 +5,7 @@ use crate::legacy::MissedUpgrade;
 use outvote_replica::Replica;
 use outvote_types::client::Hint;
 use outvote_types::{Sequence, View};
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 /// Shared flags that are checked before each reply or response to a client.
@@ -16,6 +17,8 @@ pub(crate) struct ReplyPolicy {
     may_reply: AtomicBool,
     /// R9: the highest sequence number that this replica's COMMIT votes may have reached.
     locked: AtomicU64,
+    /// The first value of `locked`, which comes from the log.
+    locked_at_start: OnceLock<Sequence>,
     view: AtomicU64,
     window_us: AtomicU64,
     pub(crate) missed_upgrade: MissedUpgrade,
@@ -52,6 +55,7 @@ impl ReplyPolicy {
     /// Copies the policy from the replica's current state. C4: any change must apply from the
     /// replica's very next action.
     pub(crate) fn update_from(&self, replica: &Replica) {
+        self.locked_at_start.get_or_init(|| replica.locked());
         // R9: publish the lock before any COMMIT that depends on it is sent, and before the flags
         // that let clients rely on it.
         if self.locked() != replica.locked() {
@@ -77,6 +81,11 @@ impl ReplyPolicy {
     /// has voted COMMIT.
     pub(crate) fn locked(&self) -> Sequence {
         Sequence(self.locked.load(Ordering::SeqCst))
+    }
+
+    /// Returns an upper bound on the blocks that an earlier process may have confirmed to clients.
+    pub(crate) fn locked_at_start(&self) -> Sequence {
+        self.locked_at_start.get().copied().unwrap_or_default()
     }
 
     /// Enables or disables signed replies to clients.

@@ -53,7 +53,8 @@ pub fn join(
     if let Some(index) = members.iter().position(|one| !trusted.contains(one)) {
         return Err(refused(format!(
             "member {index} of the committee, with the link key {}, is not among the trusted ones. Get that \
-             member's public identity from its owner",
+             member's public identity from its owner. If it is your own, from a directory that is lost, use \
+             `setup::Restore`",
             members[index].link_key.to_hex()
         )));
     }
@@ -62,7 +63,8 @@ pub fn join(
         if installed.cluster_id() != file.committee.cluster_id() {
             let root = dir.root().display();
             return Err(refused(format!(
-                "{root} belongs to another cluster. Create a directory for each cluster"
+                "{root} belongs to another cluster. If you have called `found` again, pass the original committee \
+                 from `setup::committee_text`. Otherwise, create a directory for each cluster"
             )));
         }
         if lineage.committee(installed.epoch()) != Some(&installed) {

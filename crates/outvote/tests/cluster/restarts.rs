@@ -221,3 +221,24 @@ async fn a_local_query_does_not_overtake_a_replay_that_is_longer_than_the_execut
     }
     cluster.stop().await;
 }
+
+// E2: the last confirmed block may have to be committed again, and its nonce must count as used.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow"]
+async fn a_new_client_with_the_same_key_can_write_after_all_replicas_have_crashed() {
+    let mut cluster = Cluster::start(4, Counter::default).await.expect("started");
+    let key = std::sync::Arc::new(KeyPair::generate().unwrap());
+    for expected in 1..=6 {
+        let builder = outvote::Client::builder(cluster.committee().clone()).identity(key.clone());
+        let client = builder.connect().await.expect("connected");
+        assert_eq!(count_up(&client).await, expected);
+        drop(client);
+        for id in 0..4 {
+            cluster.kill_replica(ReplicaId(id)).await.expect("killed");
+        }
+        for id in 0..4 {
+            cluster.start_replica(ReplicaId(id)).await.expect("started again");
+        }
+    }
+    cluster.stop().await;
+}

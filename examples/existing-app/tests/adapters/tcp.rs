@@ -21,7 +21,7 @@ impl Transport for TcpTransport {
     type Stream = TcpStream;
 
     async fn open(&self, replica: PublicKey) -> io::Result<TcpStream> {
-        let address = self.addresses.get(&replica).ok_or(io::ErrorKind::NotFound)?;
+        let address = self.addresses.get(&replica).ok_or(io::Error::other("unknown link key"))?;
         let mut stream = TcpStream::connect(address).await?;
         // Without this, the system can hold back each vote for tens of milliseconds.
         stream.set_nodelay(true)?;

@@ -28,6 +28,9 @@ use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
 
+/// How long the lookup of a nonce waits for the blocks that this replica voted for before it
+/// started.
+const RECOVERY_WAIT: std::time::Duration = std::time::Duration::from_secs(5);
 /// The maximum number of frames per write.
 const FRAMES_PER_WRITE: usize = 256;
 /// The maximum number of one connection's queries and lookups in progress. At this limit, reading
@@ -398,7 +401,18 @@ fn session(id: ConnectionId, key: PublicKey, turn: OwnedSemaphorePermit, context
         let message = Box::new(ToClient::Session { session: key, next: session_state.next, sequence });
         let _ = dispatcher.send(DispatcherJob::Send { id, message });
     });
-    let _ = context.ports.execution.send(job);
+    let needed = context.state.policy.locked_at_start();
+    let mut executed = context.state.status.executed();
+    if *executed.borrow() >= needed {
+        return drop(context.ports.execution.send(job));
+    }
+    // After a crash of all replicas, the last confirmed blocks must be committed again. An earlier
+    // answer would give the client a nonce that one of those blocks has used.
+    let execution = context.ports.execution.clone();
+    tokio::spawn(async move {
+        drop(tokio::time::timeout(RECOVERY_WAIT, executed.wait_for(|executed| *executed >= needed)).await);
+        let _ = execution.send(job);
+    });
 }
 
 fn switch(
