@@ -1,6 +1,6 @@
 //! Tests that keys without an account can store only a little, and keep nobody else out (P17).
 
-use crate::support::{PATIENCE, until};
+use crate::support::{PATIENCE, settled, until};
 use crate::wire::{connect_to, receive, say};
 use outvote::application::Account;
 use outvote::{
@@ -138,6 +138,10 @@ async fn a_replica_that_has_copied_the_state_recognises_a_user_by_the_next_comma
     let builder = builder.configure(|config| config.limits.retain_blocks = 4);
     let mut cluster = builder.start(|| OpenClub { forget_after: None }).await.expect("started");
     cluster.stop_replica(ReplicaId(2)).await.unwrap();
+    // The requests below are sent only once, so the cluster must have finished starting.
+    let client = cluster.client().await.expect("connected");
+    settled(&client, client.submit_bytes(INVITATION).await.expect("submitted")).await;
+    drop(client);
     let ada = KeyPair::generate().unwrap();
     let stranger = KeyPair::generate().unwrap();
     assert!(is_admitted_from(&cluster, 0, (&ada, 1), INVITATION).await);
