@@ -256,7 +256,8 @@ pub fn an_honest_follower_forwards_costly_requests() -> Option<String> {
     let are_executed = |world: &World| {
         requests.iter().all(|request| world.machines[0].has_executed(&request.body.session, Nonce(1)))
     };
-    let is_done = attack.world.run_until(5 * SECOND, are_executed);
+    // A request that the leader drops is resent only after half a view timeout (T6).
+    let is_done = attack.world.run_until(240 * MILLISECOND, are_executed);
     attack.nobody_is_suspected().and(require(is_done, || String::from("a query is left"))).err()
 }
 
