@@ -177,7 +177,7 @@ fn counting_forwarded_requests_too_late_is_caught() {
 
 #[test]
 fn taking_junk_from_dropped_blocks_for_free_is_caught() {
-    is_caught_on(Bug::DroppedBlocksFree, budgets::a_liar_leads_with_junk);
+    is_caught_on(Bug::DroppedBlocksFree, budgets::a_liar_leaves_junk_to_the_next_leader);
 }
 
 #[test]

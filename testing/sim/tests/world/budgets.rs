@@ -30,6 +30,12 @@ fn an_overdrawn_leader_gets_no_votes_while_it_is_still_in_office() {
     assert_eq!(a_liar_stays_in_office(), None);
 }
 
+// P21
+#[test]
+fn a_liars_dropped_blocks_count_against_its_own_budget() {
+    assert_eq!(a_liar_leaves_junk_to_the_next_leader(), None);
+}
+
 // P23
 #[test]
 #[ignore = "slow"]

@@ -208,6 +208,22 @@ pub fn a_liar_stays_in_office() -> Option<String> {
     play().err()
 }
 
+/// A liar proposes junk that gets no certificate, so the next leader finds it in dropped blocks
+/// (P7).
+pub fn a_liar_leaves_junk_to_the_next_leader() -> Option<String> {
+    let mut attack = Attack::new(Plan::quiet(102, 4), &[0]);
+    attack.world.rule(None, None, Some(Kind::Prepare), RuleEffect::Drop);
+    attack.propose(0, JUNK, 12);
+    let is_replaced = attack.world.run_until(5 * SECOND, |world| status(world, 1).leader == id(1));
+    attack.world.clear_rules();
+    let mut play = || {
+        require(is_replaced, || String::from("the liar still leads"))?;
+        attack.users_write()?;
+        attack.wastes(0..=2)
+    };
+    play().err()
+}
+
 /// The disks are nearly full, and a lying leader proposes faster than its followers execute.
 pub fn a_liar_outruns_execution() -> Option<String> {
     let mut attack = Attack::new(Plan::quiet(102, 4), &[0]);
