@@ -381,6 +381,6 @@ test('the search finds rooms, people and loaded messages, and jumps to a result'
   await page.goto(`${gateways.url(0)}/#lobby`);
   await expect(title(page)).toHaveText('Lobby');
   await search(page, 'line 48');
-  await page.getByRole('option', { name: 'line 48 in attic' }).click();
+  await page.getByRole('option', { name: 'line 48 Somebody in attic' }).click();
   await expect(page.locator('li.found[data-index="48"]')).toBeFocused();
 });

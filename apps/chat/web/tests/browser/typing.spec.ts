@@ -5,7 +5,18 @@ import { makeCluster } from 'outvote-client/test-support/cluster';
 import { complaints } from '../support/axe.ts';
 import { Gateways } from '../support/gateway.ts';
 import { look } from '../support/look.ts';
-import { closePages, composer, expectNoProblems, lines, openPage, post, register, search, texts } from '../support/page.ts';
+import {
+  closePages,
+  composer,
+  expectNoProblems,
+  forgetProblems,
+  lines,
+  openPage,
+  post,
+  register,
+  search,
+  texts,
+} from '../support/page.ts';
 
 let gateways: Gateways;
 
@@ -41,6 +52,7 @@ async function expectLeftToRight(element: Locator, parts: string[]): Promise<voi
 const names = (page: Page) => page.getByRole('listbox', { name: 'People' }).getByRole('option');
 
 test.beforeEach(async ({ page }) => {
+  forgetProblems();
   gateways = new Gateways(makeCluster('typing'));
   gateways.clockUs = BigInt(Date.now()) * 1_000n;
   await gateways.start();

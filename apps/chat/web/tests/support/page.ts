@@ -50,6 +50,11 @@ export async function expectBlocked(url: string): Promise<void> {
   problems = problems.filter((problem) => !problem.includes(url));
 }
 
+/** Discards what the pages of an earlier test file in this worker have reported. */
+export function forgetProblems(): void {
+  problems = [];
+}
+
 export function expectNoProblems(): void {
   const found = problems;
   problems = [];
