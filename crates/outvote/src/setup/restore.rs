@@ -102,7 +102,7 @@ fn open(path: &Path, target: &NodeDir) -> Result<OpenedBackup, SetupError> {
     Ok(OpenedBackup { backup, has_lost_keys: false })
 }
 
-/// Decides as the command does for an owner who wants to rejoin, whoever is online at the moment.
+/// Decides as the command does for an owner who wants to rejoin, without checking who is online.
 fn plan(restoration: &mut Restoration, dir: &NodeDir) -> Result<Vec<Step>, SetupError> {
     let facts = &mut restoration.facts;
     let reason = loop {
