@@ -10,7 +10,11 @@ mod applied_operations;
 #[doc(hidden)]
 pub mod demo_replacement;
 #[cfg(feature = "routes")]
+mod forwarded;
+#[cfg(feature = "routes")]
 mod http;
+#[cfg(feature = "routes")]
+mod marks;
 #[cfg(feature = "routes")]
 mod public_url;
 #[cfg(feature = "routes")]

@@ -275,6 +275,8 @@ files! {
     AcceptClock = "data/accept-clock", Omitted, Dropped, Kept, Harmless, NoHistory;
     /// The chat's waiting requests. They are signed for one cluster, and their senders have them.
     UnconfirmedRequests = "data/unconfirmed", Omitted, Dropped, Retired, StopsFeature, ByWriter;
+    /// The chat's read marks. They are signed for one cluster, and the other replicas have them.
+    ReadMarks = "data/read-marks", Omitted, Dropped, Retired, Harmless, NoHistory;
 
     /// The time and the place of the last backup.
     LastBackup = "data/backup.json", Omitted, Dropped, Retired, Harmless, NoHistory;

@@ -1,8 +1,8 @@
 //! The chat's implementation of the `Application` trait, which replicas run.
 
 use crate::formats::{
-    Access, ChatOperation, ChatQuestion, NEWEST_RULES, OwnerAnswer, OwnerOperation, Refusal, Rules,
-    USAGE_QUERY, is_name, redaction,
+    Access, ChatOperation, ChatQuestion, NEWEST_RULES, OwnerAnswer, OwnerOperation, Refusal, Rejection,
+    Rules, USAGE_QUERY, UserAnswer, UserOperation, is_name, redaction,
 };
 use crate::keys::NameKind;
 use crate::state::{Records, Writer};
@@ -27,6 +27,15 @@ fn decode_of_owner(bytes: &[u8], records: Records<'_>) -> Option<OwnerOperation>
 
 fn encode_for_owner(outcome: Result<OwnerAnswer, Refusal>) -> Answer {
     outcome.map_or_else(|refusal| Answer::from(&refusal), |answer| Answer::done(encode(&answer)))
+}
+
+/// G3: under earlier rules, these operations are unknown bytes too.
+fn decode_of_user(bytes: &[u8], records: Records<'_>) -> Option<UserOperation> {
+    UserOperation::decode(bytes).ok().filter(|_| records.rules().is_ok_and(Rules::has_polls_and_profiles))
+}
+
+fn encode_for_user(outcome: Result<UserAnswer, Rejection>) -> Answer {
+    outcome.map_or_else(Answer::from, |answer| Answer::done(encode(&answer)))
 }
 
 /// G56: returns true for `SetPush`, even if it is malformed or will be rejected.
@@ -61,6 +70,7 @@ fn is_signed_query(bytes: &[u8]) -> bool {
 pub fn is_personal(payload: &[u8], is_query: bool) -> bool {
     ChatOperation::is_set_push(payload)
         || OwnerOperation::decode(payload).is_ok()
+        || UserOperation::decode(payload).is_ok()
         || if is_query {
             is_signed_query(payload)
         } else {
@@ -112,6 +122,11 @@ impl Application for Chat {
                 &mut Writer(state),
             )));
         }
+        if let Some(operation) = decode_of_user(bytes, records) {
+            state.conceal();
+            let outcome = rules::apply_of_user(context, &operation, &mut Writer(state));
+            return redaction::redact(encode_for_user(outcome));
+        }
         let operation = decode(bytes, records);
         let is_concealed = conceals_all(records)
             || has_push_secrets(bytes, records)
@@ -121,10 +136,9 @@ impl Application for Chat {
             state.conceal();
         }
         let outcome = operation
-            .ok_or(Refusal::BadOperation("operation"))
+            .ok_or_else(|| Refusal::BadOperation("operation").into())
             .and_then(|operation| rules::apply(context, operation, &mut Writer(state)));
-        let answer =
-            outcome.map_or_else(|refusal| Answer::from(&refusal), |answer| Answer::done(answer.encode()));
+        let answer = outcome.map_or_else(Answer::from, |answer| Answer::done(answer.encode()));
         if is_nameless { redaction::redact(answer) } else { answer }
     }
 
@@ -136,6 +150,9 @@ impl Application for Chat {
             && records.rules().is_ok_and(Rules::has_decisions)
         {
             return encode_for_owner(queries::usage(approval, records));
+        }
+        if let Some(outcome) = query.as_ref().ok().and_then(|query| queries::users::answer(query, records)) {
+            return encode_for_user(outcome);
         }
         let outcome = query.and_then(|query| queries::answer(query, records));
         outcome.map_or_else(|refusal| Answer::from(&refusal), |answer| Answer::done(answer.encode()))
@@ -150,6 +167,7 @@ impl Application for Chat {
             return is_signed_query(&operation.payload);
         }
         decode_of_owner(&operation.payload, records).is_some()
+            || decode_of_user(&operation.payload, records).is_some()
             || decode(&operation.payload, records).is_some_and(|operation| is_private(&operation, records))
     }
 

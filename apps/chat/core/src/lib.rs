@@ -59,10 +59,18 @@ pub use formats::{
 };
 pub use rules::{capacity_statement, owner_link_operation, owner_link_statement};
 
-// These are public only for the HTTP routes and the push sender, and have no stable interface.
+// These are public only for our own routes and clients, and have no stable interface.
 #[doc(hidden)]
 pub use formats::unconfirmed::StoreMessage;
 #[doc(hidden)]
+pub use formats::{
+    MAX_PROFILE_PICTURE_BYTES, MAX_PROFILE_PICTURE_PIXELS, Mark, PollChoice, PollContent, PollError, PollTag,
+    ProfileView, UserAnswer, UserOperation, UserQuery, Vote, is_display_name, poll_digest,
+};
+#[doc(hidden)]
 pub use formats::{is_withdrawable, is_withdrawal, withdrawal_index};
 #[doc(hidden)]
-pub use {chat::is_personal, formats::VERIFIER, queries::subscriptions, queries::writers, rules::ChatSwitch};
+pub use {
+    chat::is_personal, formats::VERIFIER, queries::readers, queries::subscriptions, queries::writers,
+    rules::ChatSwitch,
+};

@@ -8,6 +8,7 @@ use super::feed::Notification;
 use crate::applied_operations::{Applied, AppliedOperations};
 use outvote_chat_core::{
     ChatAnswer, ChatOperation, ChatQuestion, Decision, LOBBY, OwnerAnswer, OwnerOperation, Restriction,
+    UserAnswer,
 };
 use outvote_node::{ExecutedBlock, ExecutedRequest, ExecutedResult, NodeHandle};
 use outvote_types::{BoundedVec, PublicKey, Sequence};
@@ -92,6 +93,9 @@ impl Changes {
             changed.news.push(Notification::Membership { room: Arc::from(LOBBY), person, is_in: true });
             let written = changed.rooms.entry(LOBBY.into()).or_default();
             written.count = written.count.saturating_add(1);
+        }
+        if let Ok(UserAnswer::ProfileSet) = UserAnswer::parse(result.answer) {
+            changed.news.push(Notification::Profile(self.person(result.author).await));
         }
         let Ok(operation) = ChatOperation::decode(payload) else { return };
         if matches!(operation, ChatOperation::SetDevices { .. } | ChatOperation::UseRules { .. }) {

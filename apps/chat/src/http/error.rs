@@ -107,10 +107,11 @@ fn from_chat(error: ChatError) -> ApiError {
             let (code, status, hint) = *known.unwrap_or(&OTHER);
             ApiError::new(status, code, message, hint)
         }
-        // This should not happen, because the same program both encodes and decodes the response.
-        ChatError::Foreign(error) => {
-            ApiError::unavailable(error.to_string(), "run the same version everywhere")
-        }
+        // This program has encoded the response, so it is a `UserAnswer` or an `OwnerAnswer`.
+        ChatError::Foreign(_) => ApiError::bad_input(
+            "the response to this query has no JSON form",
+            "send the query to /api/v1/answers, which returns the response's bytes",
+        ),
     }
 }
 

@@ -5,11 +5,13 @@ use super::changes::person_of;
 use super::extract::{QueryString, optional_key};
 use super::feed::{Feed, Listener, Notification, event, evidence_events, status_event};
 use super::stream_timers::StreamTimers;
+use crate::marks::NewMark;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
+use outvote_chat_core::readers::shares_reading;
 pub(super) use outvote_gateway::listener_slots::{Caller, UNBUFFERED, address_of};
 use outvote_node::schema::key;
 use outvote_node::{ApiError, NodeHandle, Report, Route};
@@ -34,8 +36,8 @@ pub(crate) struct EventsQuery {
 
 pub(crate) fn about() -> Route {
     let about = "Server-sent events: `message` has the format of a page of messages, `status` and `evidence` \
-            have the format of /status, `room` signals members-only activity in one of your rooms, and \
-            `alive` follows a second without events";
+            have the format of /status, `room` signals members-only activity in one of your rooms, \
+            `profiles` signals a changed profile, and `alive` follows a second without events";
     Route::text(about, "text/event-stream").query("reader", super::legacy::READER, key()).query(
         "question",
         "a signed query for your rooms; required for events from private rooms, and for all rooms \
@@ -124,9 +126,20 @@ impl StreamState {
             if let (Notification::Reauthenticate, Some(reader)) = (&notification, &self.reader) {
                 self.reader = Some(Reader::of(&self.handle, reader.query.clone()).await.ok()?);
             }
+            if let (Notification::Profile(person), Some(reader)) = (&notification, &mut self.reader)
+                && reader.person == *person
+            {
+                reader.sees_marks = sees_marks(&self.handle, *person).await;
+            }
             if let Notification::Statements(event) = notification {
                 if self.pace.takes_statements() {
                     return Some((Ok(event), self));
+                }
+            } else if let Notification::Mark(new) = notification {
+                // A mark needs no status statements, so it leaves an idle stream idle.
+                if self.reader.as_ref().is_some_and(|reader| reader.may_see(&new)) {
+                    let mark = json!({"mark": hex::encode(new.record.signed())});
+                    return Some((Ok(event("mark", &mark.to_string()).into()), self));
                 }
             } else if let Some(events) = self.events_of(notification) {
                 self.pace.on_event();
@@ -147,6 +160,10 @@ impl StreamState {
                 if hint.is_public || reader.rooms.contains(&*hint.room) =>
             {
                 return Some(event("unconfirmed", "1").into());
+            }
+            (Notification::Profile(_), Some(_)) => {
+                let hint = json!({"sequence": self.handle.last_executed().borrow().0});
+                return Some(event("profiles", &hint.to_string()).into());
             }
             (Notification::Closed(room), Some(reader)) if reader.rooms.contains(&*room) => room,
             (Notification::Membership { room, person, is_in }, Some(reader)) if reader.person == person => {
@@ -173,12 +190,25 @@ struct Reader {
     /// G34: true if the query was accepted by a chat that requires an invitation, which proves that
     /// the listener is a registered user.
     is_invited: bool,
+    /// U32: false if the listener has switched read marks off.
+    sees_marks: bool,
 }
 
 impl Reader {
     async fn of(handle: &NodeHandle, query: Vec<u8>) -> Result<Self, ApiError> {
         let is_invited = is_by_invitation(handle).await;
         let (key, rooms) = reader_of(handle, query.clone()).await?;
-        Ok(Self { query, person: person_of(handle, key).await, rooms, is_invited })
+        let person = person_of(handle, key).await;
+        Ok(Self { query, person, rooms, is_invited, sees_marks: sees_marks(handle, person).await })
     }
+
+    /// U32: returns true if this listener gets the mark.
+    fn may_see(&self, new: &NewMark) -> bool {
+        let mark = &new.record.mark;
+        mark.user == self.person || (new.is_for_members && self.sees_marks && self.rooms.contains(&mark.room))
+    }
+}
+
+async fn sees_marks(handle: &NodeHandle, person: PublicKey) -> bool {
+    handle.read_state(move |state| shares_reading(&person, state)).await.unwrap_or(false)
 }

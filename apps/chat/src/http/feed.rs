@@ -55,6 +55,10 @@ pub(crate) enum Notification {
     Closed(Arc<str>),
     /// A room has a new unconfirmed message or withdrawal, which its readers must fetch themselves.
     Unconfirmed(crate::unconfirmed::Hint),
+    /// A device has sent a read mark.
+    Mark(crate::marks::NewMark),
+    /// This user's profile has changed.
+    Profile(PublicKey),
     /// A user has joined or left a room.
     Membership { room: Arc<str>, person: PublicKey, is_in: bool },
     /// Padding that follows a large event, so that the event occupies several buffer slots.

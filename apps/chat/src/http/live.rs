@@ -21,6 +21,7 @@ use super::gateway::Gateway;
 use super::messages;
 use super::statements::Statements;
 use super::stream_timers::StreamTimers;
+use crate::marks::NewMark;
 use crate::unconfirmed::Hint;
 use axum::extract::State;
 use axum::response::Response;
@@ -51,7 +52,8 @@ const ROOMS_AT_ONCE: usize = 32;
 pub(crate) fn about() -> Route {
     let about = "Verifiable server-sent events: `statements` as in /api/v1/statements twice a second, `entries` \
             of public rooms as in /api/v1/answers, and `evidence`. `room` is a hint to query one of your \
-            private rooms for new entries, and `unconfirmed` is a hint to fetch /api/v1/unconfirmed";
+            private rooms for new entries, and `unconfirmed` is a hint to fetch /api/v1/unconfirmed. \
+            `mark` has a signed read mark, and `profiles` is a hint to query the users' profiles";
     Route::text(about, "text/event-stream")
         .query(
             "question",
@@ -117,6 +119,7 @@ impl Live {
         gateway: &Gateway,
         statements: &Statements,
         hints: broadcast::Receiver<Hint>,
+        marks: broadcast::Receiver<NewMark>,
     ) -> Self {
         let (handle, (listeners, _)) = (&feed.handle, broadcast::channel(EVENTS_KEPT));
         let (notifier, waiting) = mpsc::channel(WAITING_MAX);
@@ -131,7 +134,8 @@ impl Live {
         let others = (
             broadcast_statements(statements.clone(), audience.clone(), latest, Arc::clone(&joined)),
             broadcast_evidence(handle.reports(), audience.clone()),
-            broadcast_hints(hints, audience),
+            broadcast_each(hints, Notification::Unconfirmed, audience.clone()),
+            broadcast_each(marks, Notification::Mark, audience),
         );
         let executed = handle.executed();
         tokio::spawn(async move {
@@ -142,6 +146,7 @@ impl Live {
                 () = others.0 => {}
                 () = others.1 => {}
                 () = others.2 => {}
+                () = others.3 => {}
             }
         });
         tokio::spawn(forward(waiting, listeners.clone()));
@@ -203,11 +208,15 @@ async fn broadcast_evidence(mut reports: watch::Receiver<Report>, audience: Audi
     }
 }
 
-async fn broadcast_hints(mut hints: broadcast::Receiver<Hint>, audience: Audience) {
+async fn broadcast_each<T: Clone>(
+    mut news: broadcast::Receiver<T>,
+    wrap: fn(T) -> Notification,
+    audience: Audience,
+) {
     loop {
-        match hints.recv().await {
-            Ok(hint) => audience.broadcast(Notification::Unconfirmed(hint)).await,
-            // The web app also asks regularly while the quorum is missing.
+        match news.recv().await {
+            Ok(item) => audience.broadcast(wrap(item)).await,
+            // The web app also asks for marks, and for unconfirmed messages while there is no quorum.
             Err(broadcast::error::RecvError::Lagged(_)) => {}
             Err(broadcast::error::RecvError::Closed) => return,
         }

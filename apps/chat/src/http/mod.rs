@@ -16,6 +16,7 @@ mod legacy;
 mod messages;
 
 mod demo_reset;
+mod marks;
 mod receipts;
 mod requests;
 mod seen;
@@ -43,6 +44,8 @@ mod upgrade;
 pub use enrol::register_users;
 pub use owner::owner_link;
 
+use crate::forwarded::Forwarded;
+use crate::marks::Marks;
 use crate::push::{Notifier, PushConfig};
 use crate::unconfirmed::Unconfirmed;
 use answers::Answers;
@@ -78,9 +81,11 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
     let gateway = Gateway::new(handle, timeout);
     let feed = feed::Feed::start(handle);
     let (answers, statements) = (Answers::new(handle, &gateway), Statements::new(handle, &gateway));
-    let waiting = Unconfirmed::start(handle, timeout);
-    let live = live::Live::start(&feed, &gateway, &statements, waiting.hints());
-    store_messages::start(&waiting);
+    let forwarded = Forwarded::start(handle);
+    let waiting = Unconfirmed::start(handle, timeout, forwarded.requests);
+    let read_marks = Marks::start(handle, forwarded.marks);
+    let live = live::Live::start(&feed, &gateway, &statements, waiting.hints(), read_marks.new_marks());
+    store_messages::start(&waiting, &read_marks);
     upgrade::start(handle);
     capacity::start(handle);
     let signed = AppRoutes::new()
@@ -92,7 +97,8 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
         .get("/api/v1/live", live::about(), live::live)
         .with_state(live)
         .merge(attested::routes(&gateway))
-        .merge(unconfirmed::routes(&waiting));
+        .merge(unconfirmed::routes(&waiting))
+        .merge(marks::routes(&read_marks));
     let asking = AppRoutes::new()
         .get("/api/v1/ask", ask::about(), ask::ask)
         .post("/api/v1/ask", ask::about_long(), ask::ask_long)

@@ -1,6 +1,9 @@
-//! U25: offers the store of unconfirmed requests on the client port, for clients without HTTP.
+//! U25: offers the store of unconfirmed requests and the read marks on the client port, for clients
+//! without HTTP.
 
+use super::marks::marks_for;
 use super::unconfirmed::requests_for;
+use crate::marks::Marks;
 use crate::unconfirmed::Unconfirmed;
 use futures_util::StreamExt as _;
 use futures_util::stream::poll_fn;
@@ -15,15 +18,17 @@ const IN_FLIGHT_MAX: usize = 16;
 const LISTED_BYTES_MAX: usize = 1_000_000;
 
 /// Starts the task that responds to the messages. It ends when the node stops.
-pub(super) fn start(unconfirmed: &Arc<Unconfirmed>) {
+pub(super) fn start(unconfirmed: &Arc<Unconfirmed>, marks: &Arc<Marks>) {
+    let marks = Arc::clone(marks);
     let unconfirmed = Arc::clone(unconfirmed);
     let mut messages = unconfirmed.handle().receive_route_messages();
     let mut blocks = unconfirmed.handle().executed();
     tokio::spawn(async move {
         let unconfirmed = &unconfirmed;
+        let marks = &marks;
         let messages = poll_fn(|context| messages.poll_recv(context));
         let responding = messages.for_each_concurrent(IN_FLIGHT_MAX, |(bytes, responder)| async move {
-            if let Some(response) = respond(unconfirmed, &bytes).await {
+            if let Some(response) = respond(unconfirmed, marks, &bytes).await {
                 // Sending fails only if the client has gone.
                 let _ = responder.send(response.to_string().into_bytes());
             }
@@ -35,7 +40,7 @@ pub(super) fn start(unconfirmed: &Arc<Unconfirmed>) {
     });
 }
 
-async fn respond(unconfirmed: &Unconfirmed, bytes: &[u8]) -> Option<Value> {
+async fn respond(unconfirmed: &Unconfirmed, marks: &Marks, bytes: &[u8]) -> Option<Value> {
     Some(match decode(bytes).ok()? {
         StoreMessage::NextNonce(device) => {
             json!({"next_nonce": unconfirmed.handle().next_nonce(device).await?.0})
@@ -50,6 +55,10 @@ async fn respond(unconfirmed: &Unconfirmed, bytes: &[u8]) -> Option<Value> {
                 fits
             });
             json!({"requests": requests})
+        }
+        StoreMessage::StoreMark(signed) => json!({"stored": marks.admit(&signed).await.is_ok()}),
+        StoreMessage::ListMarks { query, room } => {
+            json!({"marks": marks_for(marks, query, room.as_deref()).await.ok()?})
         }
     })
 }

@@ -2,9 +2,9 @@
 
 use super::store::{Record, Refusal, Store};
 use super::subject::Subject;
+use crate::forwarded::{members, to_each_peer};
 use crate::wall_clock::wall;
 use futures_util::FutureExt;
-use futures_util::future::join_all;
 use outvote_chat_core::writers::{account_of, is_public, is_writer};
 use outvote_client::Outcome;
 use outvote_gateway::gateway::Gateway;
@@ -66,7 +66,11 @@ pub(crate) struct Unconfirmed {
 
 impl Unconfirmed {
     /// Loads the stored requests, and starts the tasks, which end when the node stops.
-    pub(crate) fn start(handle: &NodeHandle, timeout: Option<Duration>) -> Arc<Self> {
+    pub(crate) fn start(
+        handle: &NodeHandle,
+        timeout: Option<Duration>,
+        forwarded: mpsc::Receiver<Vec<u8>>,
+    ) -> Arc<Self> {
         let store = Store::open(
             handle.home().join(ReplicaFile::UnconfirmedRequests),
             handle.committee().committee.cluster_id(),
@@ -78,12 +82,13 @@ impl Unconfirmed {
             store: Arc::new(Mutex::new(store)),
             hints: broadcast::Sender::new(HINTS_MAX),
         });
-        let (task, blocks, forwarded) = (Arc::clone(&service), handle.executed(), handle.receive_forwarded());
+        let task = Arc::clone(&service);
+        let blocks = handle.executed();
         tokio::spawn(async move {
             tokio::select! {
                 () = task.follow_blocks(blocks) => {}
                 () = task.receive_forwarded(forwarded) => {}
-                () = task.forward() => {}
+                () = to_each_peer(task.handle(), |peer| task.forward_to(peer)) => {}
                 () = task.submit() => {}
             }
         });
@@ -203,22 +208,7 @@ impl Unconfirmed {
         std::future::pending().await
     }
 
-    fn members(&self) -> impl Iterator<Item = ReplicaId> + use<> {
-        (0..).map(ReplicaId).take(self.handle().committee().committee.members.len())
-    }
-
-    /// U9: forwards the stored requests to each other member of the current committee.
-    async fn forward(&self) {
-        loop {
-            let (epoch, me) = (self.handle().committee().committee.epoch(), self.handle().me());
-            let peers = join_all(self.members().filter(|id| *id != me).map(|peer| self.forward_to(peer)));
-            tokio::select! {
-                () = peers.then(|_| std::future::pending::<()>()) => {}
-                () = self.handle().until_after(epoch) => {}
-            }
-        }
-    }
-
+    /// U9: forwards the stored requests to another member of the current committee.
     async fn forward_to(&self, peer: ReplicaId) {
         let mut pause = RESEND_PAUSE_MIN;
         loop {
@@ -312,7 +302,7 @@ impl Unconfirmed {
     }
 
     fn reaches_quorum(&self) -> bool {
-        let reached = self.members().filter(|id| self.handle().reaches(*id)).count();
+        let reached = members(self.handle()).filter(|id| self.handle().reaches(*id)).count();
         self.handle().committee().committee.quorum().is_ok_and(|sizes| reached >= sizes.quorum())
     }
 }

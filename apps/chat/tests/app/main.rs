@@ -18,12 +18,15 @@ mod disks;
 #[cfg(feature = "routes")]
 mod links;
 #[cfg(feature = "routes")]
+mod marks;
+#[cfg(feature = "routes")]
 mod openapi;
 mod order;
 #[cfg(feature = "routes")]
 mod page;
 #[cfg(feature = "routes")]
 mod page_routes;
+mod poll_vectors;
 #[cfg(feature = "routes")]
 mod push;
 mod rejection_text;

@@ -2,6 +2,7 @@
 //! and no other route exists.
 
 use crate::cluster::{Cluster, Person, Response, submission};
+use crate::marks;
 use outvote_chat::{Access, ChatOperation, ChatQuestion, ReadMark};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -157,7 +158,9 @@ async fn ask(cluster: &Cluster, route: &Served, ada: &mut Person, place: &str) -
             "/api/v1/receipts" => format!("?{place}"),
             // Which rules hold.
             "/api/v1/ask" | "/api/v1/answers" => "?question=08".into(),
-            "/api/v1/unconfirmed" => format!("?question={}", crate::unconfirmed::own_rooms(cluster, ada)),
+            "/api/v1/unconfirmed" | "/api/v1/marks" => {
+                format!("?question={}", crate::unconfirmed::own_rooms(cluster, ada))
+            }
             _ => String::new(),
         };
         return cluster.get(0, &format!("{path}{query}")).await;
@@ -175,6 +178,7 @@ async fn ask(cluster: &Cluster, route: &Served, ada: &mut Person, place: &str) -
         }
         "/api/v1/ask" | "/api/v1/answers" => json!({"question": "08"}),
         "/api/v1/traitor" => json!({"replica": 3, "behaviour": "honest"}),
+        "/api/v1/marks" => json!({"mark": marks::signed(cluster, ada, &marks::mark(ada, "lobby", 1))}),
         "/api/v1/keep-chat" => json!({}),
         "/api/v1/seen" => crate::push::seen_body(cluster, ada, 0, false),
         // These replicas have no `outvote demo` above them that would do it.

@@ -11,6 +11,7 @@ pub(crate) mod redaction;
 mod refusal;
 mod signed_operation;
 pub(crate) mod unconfirmed;
+mod user;
 mod version;
 mod views;
 
@@ -18,6 +19,9 @@ mod views;
 mod blob_attachment;
 mod content;
 mod names;
+mod poll;
+mod profile;
+mod read_mark;
 mod title;
 mod withdrawal;
 
@@ -30,6 +34,7 @@ mod sealed;
 
 pub use {
     answer::*, approval::*, blob_attachment::*, content::*, decision::*, devices::*, invitation::*,
-    invitation_state::*, names::*, operation::*, push_subscription::*, query::*, refusal::*, sealed::*,
-    signed_operation::*, title::*, version::*, views::*, withdrawal::*,
+    invitation_state::*, names::*, operation::*, poll::*, profile::*, push_subscription::*, query::*,
+    read_mark::*, refusal::*, sealed::*, signed_operation::*, title::*, user::*, version::*, views::*,
+    withdrawal::*,
 };

@@ -327,7 +327,16 @@ impl ChatQuestion {
     /// Wraps this query in `Signed`, with a signature by `signer`.
     #[must_use]
     pub fn signed<S: Sign + ?Sized>(&self, signer: &S, clients: &Domain, asked: WallTime) -> Self {
-        let (reader, query) = (signer.public_key(), Blob::new(self.encode()).unwrap_or_default());
+        Self::of_signed_bytes(self.encode(), signer, clients, asked)
+    }
+
+    pub(super) fn of_signed_bytes<S: Sign + ?Sized>(
+        query: Vec<u8>,
+        signer: &S,
+        clients: &Domain,
+        asked: WallTime,
+    ) -> Self {
+        let (reader, query) = (signer.public_key(), Blob::new(query).unwrap_or_default());
         let signature = signer.sign(&Self::signing_bytes(clients, &reader, asked, &query));
         Self::Signed { reader, asked, question: query, signature }
     }

@@ -1,5 +1,5 @@
 //! U25: the messages with which a client without HTTP uses a replica's store of unconfirmed
-//! requests.
+//! requests, and its read marks.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{PublicKey, Request};
@@ -14,4 +14,15 @@ pub enum StoreMessage {
     /// Asks for the messages in the rooms of this signed `MyRooms` query. The response is
     /// `{"requests": [HEX]}`.
     List(Vec<u8>),
+    /// Sends a signed read mark. The response is `{"stored": BOOLEAN}`.
+    StoreMark(Vec<u8>),
+    /// Asks for the marks in a room, or for the caller's own marks. The response is
+    /// `{"marks": [HEX]}`.
+    ListMarks {
+        /// A signed `MyRooms` query.
+        query: Vec<u8>,
+        /// The room.
+        #[borsh(deserialize_with = "outvote_types::bounded::maybe_text")]
+        room: Option<String>,
+    },
 }

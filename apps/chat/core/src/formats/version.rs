@@ -107,6 +107,11 @@ impl Rules {
         self.version >= 10
     }
 
+    /// Returns true if replicas list the votes of polls, and users have profiles.
+    pub(crate) const fn has_polls_and_profiles(self) -> bool {
+        self.version >= 10
+    }
+
     /// Returns true if a room key stays usable when it is old or replaced, until somebody
     /// loses access to the room.
     pub(crate) const fn accepts_old_keys(self) -> bool {

@@ -76,11 +76,13 @@
 //! | key | value |
 //! | --- | --- |
 //! | `W` length(1) room author(32) withdrawal(8) | the index of the text that this withdraws |
+//! | `V`, `F` | see [`users`] |
 //!
 //! New kinds of data get new tags, so existing records never have to move.
 
 pub(crate) mod blobs;
 pub(crate) mod sealing;
+pub(crate) mod users;
 
 use outvote_types::{Digest, PublicKey};
 
@@ -300,6 +302,7 @@ pub(crate) enum QuotaKind {
     ReservedBytes = 24,
     TextBytes = 32,
     ModerationBytes = 33,
+    ProfileChanges = 34,
 }
 
 pub(crate) fn quota(what: QuotaKind, owner: &[u8]) -> Vec<u8> {

@@ -79,7 +79,7 @@ fn check_time(asked: WallTime, state: Records<'_>) -> std::result::Result<(), Re
     if asked.0.saturating_add(SIGNATURE_VALID_US) < now.0 { Err(Refusal::QueryOutdated(now)) } else { Ok(()) }
 }
 
-fn check(
+pub(super) fn check(
     reader: &PublicKey,
     asked: WallTime,
     query: &[u8],

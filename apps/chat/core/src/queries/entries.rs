@@ -48,17 +48,7 @@ impl<'a> EntryReader<'a> {
     }
 
     pub(super) fn read(&mut self, room: &str, index: u64) -> std::result::Result<EntryView, Refusal> {
-        let entry = self.state.entry(room, index)?;
-        Ok(EntryView {
-            index,
-            sequence: entry.message.sequence.0,
-            position: entry.message.position,
-            author: self.name(&entry.message.author)?,
-            key: entry.message.author,
-            time_us: entry.message.time.0,
-            notify: entry.body.notify,
-            content: entry.body.content,
-            hidden: entry.message.deleted,
-        })
+        let state = self.state;
+        state.entry_view((room, index), |author| self.name(author))
     }
 }

@@ -12,12 +12,14 @@ mod identity;
 mod invitations;
 mod members;
 mod people;
+pub mod readers;
 mod rooms;
 mod sealing;
 pub mod subscriptions;
 mod summary;
 mod titles;
 mod usage;
+pub(crate) mod users;
 pub mod writers;
 
 pub(crate) use blobs::blob_access;

@@ -52,10 +52,26 @@ pub(super) fn resolve(
         return Ok((*context, ActingDevice { device: key, signed: None }));
     }
     let acting = ActingDevice { device: key, signed: SignedOperation::of(context, operation, state.0) };
-    let Some(device) = state.read().device(&key)? else { return Ok((*context, acting)) };
+    let person = user_of(context, key, matches!(operation, ChatOperation::SetDevices { .. }), state)?;
+    let context = if is_guest {
+        Context { session: person, ..*context }
+    } else {
+        Context { author: person, ..*context }
+    };
+    Ok((context, acting))
+}
+
+/// Returns the user for whom this key acts, and records that the device was used.
+pub(super) fn user_of(
+    context: &Context,
+    key: PublicKey,
+    signs_device_list: bool,
+    state: &mut Writer<'_, '_>,
+) -> Outcome<PublicKey> {
+    let Some(device) = state.read().device(&key)? else { return Ok(key) };
     match device.standing() {
         DeviceKeyStatus::Device => {}
-        _ if matches!(operation, ChatOperation::SetDevices { .. }) => {}
+        _ if signs_device_list => {}
         _ if injected_bugs::is_on("devices-alone-write") => {}
         DeviceKeyStatus::Code => return Err(Refusal::Device(DeviceRefusal::IsCode)),
         DeviceKeyStatus::Revoked => return Err(Refusal::Device(DeviceRefusal::Revoked)),
@@ -64,10 +80,5 @@ pub(super) fn resolve(
     if context.time.0 >= device.used.0.saturating_add(USE_STEP_US) {
         state.save(&keys::device(&key), &Device { used: context.time, ..device });
     }
-    let context = if is_guest {
-        Context { session: person, ..*context }
-    } else {
-        Context { author: person, ..*context }
-    };
-    Ok((context, acting))
+    Ok(person)
 }

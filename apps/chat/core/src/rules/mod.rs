@@ -8,11 +8,11 @@
 //!
 //! A new operation must belong to a rules version that has not been released yet. If the newest
 //! version has been released, increase `NEWEST_RULES` in `formats/version.rs` and in the web app.
-//! `OwnerOperation` is an example to copy.
+//! `UserOperation` is an example to copy.
 //!
 //! First write the rule in `docs/reference/chat.md`, with the next free number. `ChatOperation` and
 //! `ChatAnswer` are released and cannot grow, so add a variant to a non-exhaustive type such as
-//! `OwnerOperation`, with a number that no other operation has ever had. Do not put a room or a
+//! `UserOperation`, with a number that no other operation has ever had. Do not put a room or a
 //! user in the result, because results are stored in blocks, where anybody can read them.
 //!
 //! Add a file to this directory, and call it from `chat.rs` only under the new version. If the
@@ -55,7 +55,9 @@ mod leave;
 mod mute_and_ban;
 mod offers;
 mod owners;
+mod polls;
 mod post;
+mod profile;
 mod push;
 mod register;
 mod remove;
@@ -81,7 +83,11 @@ pub use owners::{owner_link_operation, owner_link_statement};
 pub(crate) use room::LoadedRoom;
 pub use upgrade::ChatSwitch;
 
-use crate::formats::{ChatAnswer, ChatOperation, ChatOperation as Op, Refusal, RotationHeader, Rules};
+use crate::formats::{
+    ChatAnswer, ChatOperation, ChatOperation as Op, Refusal, Rejection, RotationHeader, Rules, UserAnswer,
+    UserOperation,
+};
+use crate::keys::QuotaKind;
 use crate::state::{MessageBlob, Writer};
 use acting::ActingDevice;
 use outvote_ledger::Context;
@@ -94,25 +100,27 @@ const DAY_US: u64 = 24 * 3600 * 1_000_000;
 type Outcome<T> = std::result::Result<T, Refusal>;
 /// The result of an operation, or the reason for rejecting it.
 type Result = Outcome<ChatAnswer>;
+/// The same for an operation that can also be rejected for a reason of rules version 10.
+type Applied = std::result::Result<ChatAnswer, Rejection>;
 
 /// Applies an operation under the chat's current rules version.
-pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Writer<'_, '_>) -> Result {
+pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Writer<'_, '_>) -> Applied {
     let rules = genesis::begin(context, state)?;
     if let ChatOperation::UseRules { version, registration, approvals } = operation {
-        return upgrade::apply(context, rules, (version, registration), &approvals, state);
+        return Ok(upgrade::apply(context, rules, (version, registration), &approvals, state)?);
     }
     // G3: reject an operation from a newer rules version exactly as an older program would.
     if operation.rules() > rules.version {
-        return Err(Refusal::BadOperation("operation"));
+        return Err(Refusal::BadOperation("operation").into());
     }
     if rules.are_first() {
-        return first::apply(context, operation, state);
+        return Ok(first::apply(context, operation, state)?);
     }
     if let ChatOperation::OpenSeat { key, approval } = operation {
-        return owners::open(context, key, &approval, state);
+        return Ok(owners::open(context, key, &approval, state)?);
     }
     if let ChatOperation::SetCapacity { bytes, approval } = operation {
-        return capacity::apply(context, bytes, &approval, state);
+        return Ok(capacity::apply(context, bytes, &approval, state)?);
     }
     let (context, acting) = &acting::resolve(context, rules, &operation, state)?;
     if !matches!(
@@ -133,14 +141,38 @@ pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Wri
     Ok(answer)
 }
 
+/// Applies an operation on a profile or a poll, under rules version 10 or later.
+pub(crate) fn apply_of_user(
+    context: &Context,
+    operation: &UserOperation,
+    state: &mut Writer<'_, '_>,
+) -> std::result::Result<UserAnswer, Rejection> {
+    let context = &Context { author: acting::user_of(context, context.author, false, state)?, ..*context };
+    presence::check_in(context, state)?;
+    quota::count_operation(context, (QuotaKind::TextBytes, operation.encode().len()), state)?;
+    match operation {
+        UserOperation::SetProfile { display_name, picture, shares_reading } => {
+            let change = profile::Change {
+                display_name: display_name.as_deref(),
+                picture: picture.as_deref(),
+                shares_reading: *shares_reading,
+            };
+            profile::apply(context, &change, state)
+        }
+        UserOperation::CertifyPoll { room, index } => {
+            polls::certify(context, &state.read().load_room(room)?, *index, state.read())
+        }
+    }
+}
+
 fn dispatch(
     context: &Context,
     acting: &ActingDevice,
     rules: Rules,
     operation: ChatOperation,
     state: &mut Writer<'_, '_>,
-) -> Result {
-    match operation {
+) -> Applied {
+    Ok(match operation {
         Op::Register { name } => register::apply(context, &name, state),
         Op::CreateRoom { room, access } => create_room::apply(context, &room, access, state),
         Op::RenameRoom { room, shown } => rename::apply(context, &room, shown, state),
@@ -149,9 +181,9 @@ fn dispatch(
         Op::Leave { room } => leave::apply(context, rules, &room, state),
         Op::Post { room, text } => post::text(context, rules, &room, text, state),
         Op::PostContent { room, notify, content } => {
-            post::content(context, rules, &room, notify.into_inner(), content.into_inner(), state)
+            return post::content(context, rules, &room, notify.into_inner(), content.into_inner(), state);
         }
-        Op::HideMessage { room, index } => delete::apply(context, rules, &room, index, state),
+        Op::HideMessage { room, index } => return delete::apply(context, rules, &room, index, state),
         Op::PutPiece { room, file, size, number, data } => {
             files::put(context, &room, files::Piece { file, size, number, data: &data }, state)
         }
@@ -201,5 +233,5 @@ fn dispatch(
         Op::UseRules { .. } | Op::OpenSeat { .. } | Op::SetCapacity { .. } => {
             Err(Refusal::BadOperation("operation"))
         }
-    }
+    }?)
 }

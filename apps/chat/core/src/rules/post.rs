@@ -3,8 +3,8 @@
 //! Replicas only assign each entry its index. Clients decide how a reaction or an edit affects a
 //! message, in [`crate::view::Timeline`].
 
-use super::{LoadedRoom, Result, edit, sealing, withdraw};
-use crate::formats::{ChatAnswer, Content, FIRST_NOTE, MAX_TEXT_BYTES, Refusal, Rules};
+use super::{Applied, LoadedRoom, Result, edit, polls, sealing, withdraw};
+use crate::formats::{ChatAnswer, Content, FIRST_NOTE, MAX_TEXT_BYTES, PollTag, Refusal, Rules};
 use crate::state::Writer;
 use outvote_ledger::Context;
 use outvote_types::PublicKey;
@@ -23,7 +23,8 @@ pub(super) fn text(
     if text.len() > MAX_TEXT_BYTES {
         return Err(Refusal::TextTooLong(text.len()));
     }
-    content(context, rules, typed, Vec::new(), Content::text(text).encode(), state)
+    let room = state.read().load_room(typed)?;
+    append(context, rules, room, Vec::new(), Content::text(text).encode(), state)
 }
 
 /// G14: appends the content unchanged as the room's next entry, unless it is a system notice.
@@ -34,21 +35,35 @@ pub(super) fn content(
     notify: Vec<PublicKey>,
     content: Vec<u8>,
     state: &mut Writer<'_, '_>,
-) -> Result {
+) -> Applied {
     match content.first() {
-        None => return Err(Refusal::TextEmpty),
+        None => return Err(Refusal::TextEmpty.into()),
         // Only replicas may write system notices.
         Some(kind) if *kind >= FIRST_NOTE => {
-            return Err(Refusal::BadOperation("content"));
+            return Err(Refusal::BadOperation("content").into());
         }
         // G61: a message that announces a blob must come with the blob's approvals.
         Some(_) if rules.has_blobs() && Content::is_blob(&content) => {
-            return Err(Refusal::BadOperation("content"));
+            return Err(Refusal::BadOperation("content").into());
         }
         Some(_) => {}
     }
     let room = state.read().load_room(typed)?;
-    append(context, rules, room, notify, content, state)
+    let edited = Content::edited_index(&content);
+    let is_tagged = PollTag::of(&notify, &content).is_some();
+    let answer = append(context, rules, room, notify, content, state)?;
+    // These checks come last, so that their errors tell an outsider nothing about the room.
+    if let ChatAnswer::Posted { room, index, .. } = &answer
+        && rules.has_polls_and_profiles()
+    {
+        if let Some(edited) = edited {
+            polls::check_edit(room, edited, state.read())?;
+        }
+        if is_tagged {
+            polls::on_posted(context, room, *index, state)?;
+        }
+    }
+    Ok(answer)
 }
 
 /// Appends a user's entry, if the author may write this content in the room.

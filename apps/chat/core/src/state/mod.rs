@@ -7,6 +7,7 @@ mod lobby;
 mod records;
 mod sponsors;
 mod store;
+mod users;
 mod version;
 
-pub(crate) use {blobs::*, devices::*, lobby::*, records::*, sponsors::*, store::*};
+pub(crate) use {blobs::*, devices::*, lobby::*, records::*, sponsors::*, store::*, users::*};

@@ -9,6 +9,7 @@ mod people;
 mod plain_text;
 mod room_list;
 mod stamp;
+mod tally;
 mod timeline;
 
 pub use file_names::file_name;
@@ -22,6 +23,8 @@ pub use plain_text::{UNKNOWN_KIND, VIA};
 pub use room_list::RoomList;
 #[doc(hidden)]
 pub use stamp::{MessageId, Stamp};
+#[doc(hidden)]
+pub use tally::tally;
 pub use timeline::{
     ChangeItem, EDITABLE_US, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline, subject_of,
     targets_another_entry,

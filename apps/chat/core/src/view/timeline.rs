@@ -4,7 +4,8 @@
 use super::MessageId;
 use super::order::{Link, Positions, sort};
 use crate::formats::{
-    Attachment, BlobAttachment, Change, Content, EncryptedMessage, EntryView, Nick, Reported, hex_key,
+    Attachment, BlobAttachment, Change, Content, EncryptedMessage, EntryView, Nick, PollContent, PollTag,
+    Reported, hex_key,
 };
 use outvote_types::PublicKey;
 use serde::{Serialize, Serializer};
@@ -319,7 +320,7 @@ impl Timeline {
         if message.is_deleted {
             return message;
         }
-        message.notify.clone_from(&entry.notify);
+        message.notify = entry.notify.iter().filter(|key| !PollTag::is_tag(key)).copied().collect();
         message.nick = Nick::read(&entry.content).map(|nick| nick.0);
         message.reactions = self.reactions(entry.index);
         match content {
@@ -329,7 +330,10 @@ impl Timeline {
                 let quoted = link.stamp.as_ref().and_then(|stamp| stamp.quoted);
                 message.reply = reply.or_else(|| self.find(quoted?, entry.index));
                 message.reported = Reported::read(&entry.content);
-                self.edit(&mut message, false);
+                // G78: replicas cannot reject an encrypted edit of a poll.
+                if PollContent::read(&entry.notify, &entry.content).is_none() {
+                    self.edit(&mut message, false);
+                }
             }
             Some(Content::File(file)) => {
                 message.text.clone_from(&file.text);
@@ -379,12 +383,13 @@ impl Timeline {
     }
 
     /// G15: collects the reactions to a message. For each user and symbol, the latest entry wins.
-    /// Among equivalent spellings of a symbol, the longest is shown.
+    /// Among equivalent spellings of a symbol, the longest is shown. A vote is not a reaction.
     fn reactions(&self, index: u64) -> Vec<ReactionItem> {
         let mut last: BTreeMap<(String, PublicKey), (u64, &str, bool)> = BTreeMap::new();
         for Line { entry, content, .. } in self.entries_about(index) {
             if let Some(Content::Reaction { symbol, is_on, .. }) = content
                 && symbol.len() <= MAX_SYMBOL_BYTES
+                && PollTag::of(&entry.notify, &entry.content).is_none()
             {
                 last.insert((normalize_symbol(symbol), entry.key), (entry.index, symbol, *is_on));
             }

@@ -277,8 +277,13 @@ impl Person {
 
     /// All of them in one request.
     pub fn sign_all(&mut self, cluster: &Cluster, operations: &[ChatOperation]) -> Request {
+        self.sign_payloads(cluster, operations.iter().map(ChatOperation::encode).collect())
+    }
+
+    /// Like `sign_all`, for encoded operations of any type.
+    pub fn sign_payloads(&mut self, cluster: &Cluster, payloads: Vec<Vec<u8>>) -> Request {
         self.nonce += 1;
-        let payloads = operations.iter().map(|operation| Blob::new(operation.encode()).unwrap());
+        let payloads = payloads.into_iter().map(|payload| Blob::new(payload).unwrap());
         let operations = payloads.map(|payload| Operation { author: None, query: false, payload }).collect();
         let operations = BoundedVec::new(operations).unwrap();
         let body = RequestBody { session: self.public(), nonce: Nonce(self.nonce), operations };

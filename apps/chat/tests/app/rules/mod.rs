@@ -24,6 +24,8 @@ mod invitations;
 mod invitations_served;
 mod joining;
 mod names;
+pub(crate) mod polls;
+pub(crate) mod profiles;
 mod reading;
 mod released;
 mod roles;

@@ -3,7 +3,8 @@
 
 use outvote_chat::{
     Access, Chat, ChatAnswer, ChatError, ChatOperation, ChatQuestion, Content, EntryView, GivenApproval,
-    Invitation, NEWEST_RULES, Opens, Registration, RoomSummary, owner_link_statement, rules_statement,
+    Invitation, NEWEST_RULES, Opens, Registration, RoomSummary, UserAnswer, UserOperation, UserQuery,
+    owner_link_statement, rules_statement,
 };
 use outvote_crypto::{KeyPair, sign_body};
 use outvote_ledger::{Members, Sandbox};
@@ -175,6 +176,15 @@ impl Town {
         self.ask(&query.signed(who, &clients, self.sandbox.context.time))
     }
 
+    pub fn act_as_user(&mut self, who: &KeyPair, operation: &UserOperation) -> Result<UserAnswer, String> {
+        UserAnswer::parse(&self.sandbox.apply(who.public_key(), &operation.encode())).map_err(code_of)
+    }
+
+    pub fn ask_as_user(&self, who: &KeyPair, query: &UserQuery) -> Result<UserAnswer, String> {
+        let signed = query.signed(who, &Members::of(&self.committee).clients, self.sandbox.context.time);
+        UserAnswer::parse(&self.sandbox.query(&signed.encode())).map_err(code_of)
+    }
+
     /// So much later something happens.
     pub fn wait(&mut self, us: u64) {
         self.sandbox.context.time.0 += us;
@@ -265,10 +275,14 @@ pub fn text(text: &str) -> Content {
 }
 
 pub fn code(answer: &Answer) -> Result<ChatAnswer, String> {
-    ChatAnswer::parse(answer).map_err(|error| match error {
+    ChatAnswer::parse(answer).map_err(code_of)
+}
+
+fn code_of(error: ChatError) -> String {
+    match error {
         ChatError::Refused { code, .. } => code,
         ChatError::Foreign(error) => panic!("the chat answers in its own words: {error}"),
-    })
+    }
 }
 
 pub fn refused<T: std::fmt::Debug>(answer: Result<T, String>) -> String {

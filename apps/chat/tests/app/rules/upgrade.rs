@@ -136,6 +136,7 @@ fn operation() -> impl Strategy<Value = Vec<u8>> {
             let approval = GivenApproval::by(&committee(), &member(0), WallTime(1), decision.statement());
             OwnerOperation::Approve { decision, approval: approval.unwrap() }.encode()
         }),
+        1 => name().prop_map(|name| super::profiles::named(&name).encode()),
         18 => known.prop_map(|operation| operation.encode()),
         2 => prop::collection::vec(any::<u8>(), 0..40),
     ]

@@ -7,11 +7,13 @@ mod blobs;
 mod devices;
 mod explain;
 mod sealed;
+mod users;
 
 pub use blobs::BlobRefusal;
 pub use devices::DeviceRefusal;
 pub use explain::explain_rejection;
 pub use sealed::SealRefusal;
+pub(crate) use users::Rejection;
 
 use super::{InvitationState, MAX_FILE_BYTES, MAX_NAME_BYTES, MAX_TEXT_BYTES, Role, quoted};
 use outvote_types::{Answer, PublicKey, WallTime};

@@ -11,5 +11,6 @@ mod history;
 mod key_requests;
 mod limits;
 mod model;
+mod polls_and_profiles;
 mod replicas;
 mod vectors;

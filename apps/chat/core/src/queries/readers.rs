@@ -1,0 +1,39 @@
+//! Looks up who may send and see a read mark, in a replica's own state. A corrupt record counts as
+//! missing.
+
+use super::subscriptions::user_of;
+use crate::formats::Mark;
+use crate::state::Records;
+use outvote_ledger::StateReader;
+use outvote_types::PublicKey;
+
+/// U30: returns true if the mark's device is a current device of the mark's user.
+#[must_use]
+pub fn is_by_device(mark: &Mark, state: &StateReader<'_>) -> bool {
+    user_of(&mark.device, state) == Some(mark.user)
+}
+
+/// U30: returns true if the mark's user may read its room.
+#[must_use]
+pub fn is_by_reader(mark: &Mark, state: &StateReader<'_>) -> bool {
+    let records = Records(*state);
+    let room = records.room(&mark.room);
+    room.and_then(|room| records.check_access(&mark.room, &room, Some(&mark.user))).is_ok()
+}
+
+/// U32: returns true if the user has read marks switched on.
+#[must_use]
+pub fn shares_reading(user: &PublicKey, state: &StateReader<'_>) -> bool {
+    let records = Records(*state);
+    records.rules().is_ok_and(|rules| rules.has_polls_and_profiles())
+        && records.profile(user).is_ok_and(|profile| profile.is_none_or(|profile| profile.shares_reading))
+}
+
+/// U32: returns true if the user takes part in the read marks of this room.
+#[must_use]
+pub fn shares_in(user: &PublicKey, room: &str, state: &StateReader<'_>) -> bool {
+    let records = Records(*state);
+    records.room(room).is_ok()
+        && matches!(records.member(room, user), Ok(Some(_)))
+        && shares_reading(user, state)
+}

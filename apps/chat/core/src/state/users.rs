@@ -1,0 +1,65 @@
+//! The records of polls and profiles.
+
+use super::Records;
+use crate::formats::{EntryView, ProfileView, Refusal, Rejection};
+use crate::keys::users as keys;
+use borsh::{BorshDeserialize, BorshSerialize};
+use outvote_types::{Digest, PublicKey, WallTime};
+
+/// The public part of a poll.
+#[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
+pub(crate) struct StoredPoll {
+    /// The deadline, or 0.
+    pub(crate) deadline: WallTime,
+    /// The number of choices, if the poll is unencrypted.
+    pub(crate) choices: Option<u8>,
+    pub(crate) votes: u64,
+    /// The digest of the poll and its votes so far.
+    pub(crate) digest: Digest,
+}
+
+impl StoredPoll {
+    pub(crate) fn is_closed(&self, now: WallTime) -> bool {
+        self.deadline.0 != 0 && now >= self.deadline
+    }
+}
+
+impl Records<'_> {
+    pub(crate) fn find_poll(&self, room: &str, index: u64) -> Result<Option<StoredPoll>, Refusal> {
+        self.load(&keys::poll(room, index))
+    }
+
+    pub(crate) fn poll(&self, room: &str, index: u64) -> Result<StoredPoll, Rejection> {
+        self.find_poll(room, index)?.ok_or(Rejection::NoSuchPoll)
+    }
+
+    /// Returns an entry as clients get it. `name_of` looks up its author's name.
+    pub(crate) fn entry_view(
+        &self,
+        (room, index): (&str, u64),
+        name_of: impl FnOnce(&PublicKey) -> Result<String, Refusal>,
+    ) -> Result<EntryView, Refusal> {
+        let entry = self.entry(room, index)?;
+        Ok(EntryView {
+            index,
+            sequence: entry.message.sequence.0,
+            position: entry.message.position,
+            author: name_of(&entry.message.author)?,
+            key: entry.message.author,
+            time_us: entry.message.time.0,
+            notify: entry.body.notify,
+            content: entry.body.content,
+            hidden: entry.message.deleted,
+        })
+    }
+
+    pub(crate) fn newest_revision(&self) -> Result<u64, Refusal> {
+        Ok(self.load(&keys::newest_revision())?.unwrap_or(0))
+    }
+
+    /// Returns a user's profile, unless the user has never changed it.
+    pub(crate) fn profile(&self, person: &PublicKey) -> Result<Option<ProfileView>, Refusal> {
+        let revision = self.load(&keys::revision_of(person))?;
+        revision.map(|revision| self.load(&keys::profile(revision))?.ok_or(Refusal::StateDamaged)).transpose()
+    }
+}

@@ -1,0 +1,10 @@
+//! The read marks that a replica keeps outside the log. `docs/reference/read-marks.md` specifies
+//! them.
+
+mod forwarding;
+mod rate_limit;
+mod service;
+mod store;
+
+pub(crate) use forwarding::FORWARDED_PREFIX;
+pub(crate) use service::{Marks, NewMark, Refusal};
