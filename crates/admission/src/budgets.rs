@@ -10,7 +10,7 @@ use crate::reservations::Reservations;
 use crate::scarce_space::ScarceSpace;
 use outvote_application::Account;
 use outvote_types::checkpoint::FIRST_TICK_NONCE;
-use outvote_types::disk_budget::{QUERY_BYTES, stored_bytes};
+use outvote_types::disk_budget::QUERY_BYTES;
 use outvote_types::limits::NONCE_WINDOW;
 use outvote_types::{Digest, Instant, Nonce, PublicKey, WallTime};
 use outvote_util::bounds::RecentMap;
@@ -203,7 +203,7 @@ impl Budgets {
             rest = rest.min(self.rest_bytes(now, payer.early(), is_strict)?);
         }
         let responses = if request.has_query && !self.are_queries_free(payer) { QUERY_BYTES } else { 0 };
-        let bytes = stored_bytes(request.bytes, request.operations) + responses;
+        let bytes = request.stored_bytes() + responses;
         let may_be_replay = executed.since(request.nonce) >= NONCE_WINDOW
             || (lead != 1 && self.unfinished.get(&(request.session, request.nonce)).is_some());
         let (payer, rest) = if may_be_replay {

@@ -134,7 +134,7 @@ impl Debts {
     pub fn charge(&mut self, outcome: &Outcome, assignment: Assignment, share_bytes: u64) -> Charge {
         self.is_strict |= assignment.is_declared_stranger;
         let Outcome { digest, request, fate, .. } = *outcome;
-        let bytes = stored_bytes(request.bytes, request.operations);
+        let bytes = request.stored_bytes();
         // Without accounts, an honest reader cannot be told from an attacker.
         let are_queries_free = !self.is_strict && !matches!(assignment.payer, Payer::Named(_));
         let is_final = fate.is_final();

@@ -59,6 +59,7 @@ pub fn to_replica() -> Vec<ToReplica> {
         },
         ToReplica::UnwatchQuery { id: 1 },
         ToReplica::Forwarded(blob(b"request")),
+        ToReplica::RouteMessage(blob(b"list")),
     ]
 }
 

@@ -122,6 +122,12 @@ impl Changes {
         for (room, person, is_in) in memberships(&answer, by) {
             changed.news.push(Notification::Membership { room: Arc::from(room), person, is_in });
         }
+        // G83: a ban from the lobby clears the user's profile.
+        if let ChatAnswer::Restricted { room, person, what: Restriction::Ban, until_us: 1.. } = &answer
+            && room == LOBBY
+        {
+            changed.news.push(Notification::Profile(*person));
+        }
         if let ChatOperation::Admit { room, person, .. } = &operation {
             changed.news.push(Notification::Membership {
                 room: Arc::from(room.as_str()),

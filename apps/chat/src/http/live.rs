@@ -216,7 +216,7 @@ async fn broadcast_each<T: Clone>(
     loop {
         match news.recv().await {
             Ok(item) => audience.broadcast(wrap(item)).await,
-            // The web app also asks for marks, and for unconfirmed messages while there is no quorum.
+            // The web app also fetches marks and unconfirmed messages by itself.
             Err(broadcast::error::RecvError::Lagged(_)) => {}
             Err(broadcast::error::RecvError::Closed) => return,
         }

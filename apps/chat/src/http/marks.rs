@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 
-/// B1: the number of marks that are checked and stored at once.
+/// B1: the number of requests that are handled at once.
 const IN_FLIGHT_MAX: usize = 16;
 
 #[derive(Clone)]
@@ -46,10 +46,12 @@ struct MarksQuery {
 
 /// `GET /api/v1/marks?question=HEX&room=NAME`
 async fn show(
-    State(Service { marks, .. }): State<Service>,
+    State(Service { marks, places }): State<Service>,
     QueryString(query): QueryString<MarksQuery>,
 ) -> Result<axum::Json<Value>, ApiError> {
-    let marks = marks_for(&marks, bytes(&query.question)?, query.room.as_deref()).await?;
+    let question = bytes(&query.question)?;
+    let listing = async move { marks_for(&marks, question, query.room.as_deref()).await };
+    let marks = with_slot(&places, listing).await?;
     Ok(axum::Json(json!({"marks": marks})))
 }
 
@@ -111,7 +113,7 @@ fn error_of(refusal: Refusal) -> ApiError {
         Refusal::Busy => ApiError::new(
             StatusCode::TOO_MANY_REQUESTS,
             "busy",
-            "this replica has received too many marks from your account",
+            "this replica has received too many marks from you",
             "try again in ten seconds",
         ),
         Refusal::Unavailable => ApiError::unavailable(

@@ -4,17 +4,24 @@ use super::service::Marks;
 use crate::forwarded::to_each_peer;
 use outvote_types::{Blob, ReplicaId};
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 /// Distinguishes a mark from the other messages that replicas forward.
 pub(crate) const FORWARDED_PREFIX: &[u8] = b"outvote read mark";
 /// How often to check whether a peer is reachable, which causes no traffic.
 const REACH_POLL: Duration = Duration::from_secs(1);
-/// A connection is closed after this time without a mark.
-const IDLE: Duration = Duration::from_secs(20);
+/// A connection is closed after this time, and opened again for the next mark.
+const CONNECTION_TIME: Duration = Duration::from_secs(20);
+/// A connection stays open for this long after a mark, so that closing it does not lose the mark.
+const QUIET: Duration = Duration::from_secs(2);
 /// The pause after a broken connection. It doubles, because an old release breaks every one.
 const RETRY_PAUSE_MIN: Duration = Duration::from_millis(250);
 const RETRY_PAUSE_MAX: Duration = Duration::from_secs(60);
+
+/// A peer that returns refuses the marks of new rooms and devices until it has caught up. It
+/// therefore gets all marks again after each of these times.
+const RESEND_AFTER: [Duration; 3] =
+    [Duration::from_secs(15), Duration::from_secs(120), Duration::from_secs(1_800)];
 
 /// Forwards marks until the node stops.
 pub(super) async fn forward(marks: &Marks) {
@@ -26,9 +33,17 @@ async fn forward_to(marks: &Marks, peer: ReplicaId) {
     // `None` means that the peer may lack any mark.
     let mut sent = None;
     let mut pause = RETRY_PAUSE_MIN;
+    let mut reached_at = Instant::now();
+    let mut resent = 0;
     loop {
+        if RESEND_AFTER.get(resent).is_some_and(|after| reached_at.elapsed() >= *after) {
+            resent += 1;
+            sent = None;
+        }
         if !marks.handle().reaches(peer) {
             sent = None;
+            reached_at = Instant::now();
+            resent = 0;
             pause = RETRY_PAUSE_MIN;
             sleep(REACH_POLL).await;
             continue;
@@ -58,11 +73,12 @@ fn unsent(marks: &Marks, sent: Option<u64>) -> (Vec<Vec<u8>>, u64) {
     (records.map(|record| [FORWARDED_PREFIX, &record.signed()].concat()).collect(), end)
 }
 
-/// Sends marks until none has come for a while. Returns the position after the last one, or `None`
+/// Sends marks for a while. Returns the position after the last one, or `None`
 /// if the connection fails.
 async fn run_connection(marks: &Marks, peer: ReplicaId, mut sent: Option<u64>) -> Option<u64> {
     let mut connection = marks.handle().forward_to(peer).await?;
     let mut changes = marks.changes();
+    let close_at = Instant::now() + CONNECTION_TIME;
     loop {
         let (messages, end) = unsent(marks, sent);
         for message in messages {
@@ -72,7 +88,7 @@ async fn run_connection(marks: &Marks, peer: ReplicaId, mut sent: Option<u64>) -
         tokio::select! {
             changed = changes.changed() => changed.ok()?,
             () = connection.closed() => return None,
-            () = sleep(IDLE) => return sent,
+            () = sleep_until(close_at.max(Instant::now() + QUIET)) => return sent,
         }
     }
 }

@@ -5,9 +5,8 @@ use super::rate_limit::RateLimit;
 use super::store::{Record, Store};
 use crate::wall_clock::wall;
 use outvote_chat_core::Mark;
-use outvote_chat_core::readers::{is_by_device, is_by_reader, shares_in};
+use outvote_chat_core::readers::{group_of, is_by_device, is_by_reader, shares_in};
 use outvote_chat_core::subscriptions::user_of;
-use outvote_chat_core::writers::account_of;
 use outvote_node::{NodeHandle, ReplicaFile};
 use outvote_types::{Digest, Domain, PublicKey, Signature};
 use outvote_util::fs;
@@ -117,14 +116,18 @@ impl Marks {
         if mark.time.0 > wall().0.saturating_add(AHEAD_US_MAX) {
             return Err(Refusal::WrongTime);
         }
+        // A replayed mark costs no lookup.
+        if !self.lock().0.is_new(&mark) {
+            return Ok(());
+        }
         let lookup = self.handle.read_state(move |state| {
-            let account = account_of(&mark.device, state).filter(|_| is_by_device(&mark, state));
-            let account = account.ok_or(Refusal::NotADevice)?;
+            let group = group_of(&mark.user, state).filter(|_| is_by_device(&mark, state));
+            let group = group.ok_or(Refusal::NotADevice)?;
             if !is_by_reader(&mark, state) {
                 return Err(Refusal::NoSuchRoom);
             }
             let is_for_members = mark.is_shared && shares_in(&mark.user, &mark.room, state);
-            let record = Arc::new(Record { mark, signature, account, is_from_client });
+            let record = Arc::new(Record { mark, signature, group, is_from_client });
             Ok(NewMark { record, is_for_members })
         });
         self.insert(lookup.await.ok_or(Refusal::Unavailable)??)
@@ -133,11 +136,11 @@ impl Marks {
     fn insert(&self, new: NewMark) -> Result<(), Refusal> {
         let mut guard = self.lock();
         let (store, limit) = &mut *guard;
-        // A replayed mark does not count, so nobody can use up another account's allowance.
+        // A replayed mark does not count, so nobody can use up another user's allowance.
         if !store.is_new(&new.record.mark) {
             return Ok(());
         }
-        let is_within_limit = limit.admit(Instant::now(), new.record.account);
+        let is_within_limit = limit.admit(Instant::now(), new.record.mark.user, new.record.group);
         // A peer may send all of its marks at once. They are stored, but not all are announced.
         if !is_within_limit && new.record.is_from_client {
             return Err(Refusal::Busy);
@@ -155,14 +158,18 @@ impl Marks {
     /// U32: returns the signed marks that the user of this device may see in a room, or that
     /// user's own marks in all rooms.
     pub(crate) async fn shown_to(&self, device: PublicKey, room: Option<&str>) -> Option<Vec<Vec<u8>>> {
-        let caller =
-            self.handle.read_state(move |state| user_of(&device, state).zip(account_of(&device, state)));
-        let Some((user, account)) = caller.await? else { return Some(Vec::new()) };
+        let caller = self.handle.read_state(move |state| {
+            let user = user_of(&device, state)?;
+            Some((user, group_of(&user, state)?))
+        });
+        let Some((user, group)) = caller.await? else { return Some(Vec::new()) };
         let mut records = match room {
             Some(room) => self.lock().0.in_room(room),
-            None => self.lock().0.of_account(&account),
+            None => self.lock().0.of_group(&group),
         };
         records.retain(|record| record.mark.user == user || (room.is_some() && record.mark.is_shared));
+        // The lookups below run between blocks, so their number must be small.
+        records.truncate(LISTED_MAX);
         let room = room.map(str::to_owned);
         let listing = self.handle.read_state(move |state| {
             let sees_others = room.is_some_and(|room| shares_in(&user, &room, state));
@@ -171,7 +178,7 @@ impl Marks {
                     && is_by_device(mark, state)
             };
             let shown = records.iter().filter(|record| is_shown(&record.mark));
-            shown.take(LISTED_MAX).map(|record| record.signed()).collect()
+            shown.map(|record| record.signed()).collect()
         });
         listing.await
     }

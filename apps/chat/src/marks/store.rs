@@ -15,7 +15,8 @@ const FORMAT: [u8; 16] = *b"outvote-marks/1\n";
 pub(crate) struct Record {
     pub(crate) mark: Mark,
     pub(super) signature: Signature,
-    pub(super) account: PublicKey,
+    /// The users who share their limits with the mark's user.
+    pub(super) group: Digest,
     /// False if another replica has sent it, and so has sent it to the others too.
     #[borsh(skip)]
     pub(super) is_from_client: bool,
@@ -37,7 +38,7 @@ pub(super) struct Store {
     /// The marks by their position in the order of arrival.
     records: BTreeMap<u64, Arc<Record>>,
     by_name: BTreeMap<(String, PublicKey), u64>,
-    by_account: BTreeMap<PublicKey, BTreeSet<u64>>,
+    by_group: BTreeMap<Digest, BTreeSet<u64>>,
     next_order: u64,
 }
 
@@ -68,7 +69,7 @@ impl Store {
             self.remove(order);
         }
         self.by_name.insert(record.name(), self.next_order);
-        self.by_account.entry(record.account).or_default().insert(self.next_order);
+        self.by_group.entry(record.group).or_default().insert(self.next_order);
         self.records.insert(self.next_order, record);
         self.next_order += 1;
     }
@@ -78,16 +79,16 @@ impl Store {
         if self.records.len() < MARKS_MAX {
             return None;
         }
-        self.by_account.values().max_by_key(|orders| orders.len())?.first().copied()
+        self.by_group.values().max_by_key(|orders| orders.len())?.first().copied()
     }
 
     fn remove(&mut self, order: u64) {
         let Some(record) = self.records.remove(&order) else { return };
         self.by_name.remove(&record.name());
-        let orders = self.by_account.entry(record.account).or_default();
+        let orders = self.by_group.entry(record.group).or_default();
         orders.remove(&order);
         if orders.is_empty() {
-            self.by_account.remove(&record.account);
+            self.by_group.remove(&record.group);
         }
     }
 
@@ -102,9 +103,9 @@ impl Store {
         self.latest_first(&self.by_name.range(names).map(|(_, order)| *order).collect())
     }
 
-    /// Returns an account's marks, the last to arrive first.
-    pub(super) fn of_account(&self, account: &PublicKey) -> Vec<Arc<Record>> {
-        self.by_account.get(account).map_or_else(Vec::new, |orders| self.latest_first(orders))
+    /// Returns a group's marks, the last to arrive first.
+    pub(super) fn of_group(&self, group: &Digest) -> Vec<Arc<Record>> {
+        self.by_group.get(group).map_or_else(Vec::new, |orders| self.latest_first(orders))
     }
 
     fn latest_first(&self, orders: &BTreeSet<u64>) -> Vec<Arc<Record>> {
@@ -129,12 +130,17 @@ mod tests {
             is_shared: true,
             is_typing: false,
         };
-        Arc::new(Record { mark, signature: Signature([user; 64]), account: key, is_from_client: true })
+        Arc::new(Record {
+            mark,
+            signature: Signature([user; 64]),
+            group: Digest(key.0),
+            is_from_client: true,
+        })
     }
 
     // U30
     #[test]
-    fn an_account_that_fills_the_store_loses_only_its_own_oldest_marks() {
+    fn a_group_that_fills_the_store_loses_only_its_own_oldest_marks() {
         let mut store = Store::default();
         store.insert(record(1, "lobby", 1));
         for room in 0..MARKS_MAX + 5 {

@@ -123,10 +123,18 @@ fn the_timeline_shows_a_poll_without_its_edits_votes_or_tag() {
             .all(|end| PollContent::read(&opened.notify, &opened.content[..end]).is_none())
     );
     let edit = entry(9, 1, &Content::Edit { index: 5, text: "Who pays?".into() });
+    let disguised = entry(11, 1, &Content::Edit { index: 10, text: "rude words".into() });
+    let disguised = EntryView { notify: vec![Vote { poll: 5, choice: None }.tag()], ..disguised };
     let mut timeline = Timeline::default();
-    [opened, edit].into_iter().chain(votes(&[(2, Some(0))])).for_each(|entry| timeline.take(entry));
-    let [Item::Message(message)] = &timeline.items().collect::<Vec<_>>()[..] else { panic!() };
+    [opened, edit, entry(10, 1, &Content::text("hello")), disguised]
+        .into_iter()
+        .chain(votes(&[(2, Some(0))]))
+        .for_each(|entry| timeline.take(entry));
+    let [Item::Message(message), Item::Message(other)] = &timeline.items().collect::<Vec<_>>()[..] else {
+        panic!()
+    };
     assert_eq!((&message.text, message.reactions.len(), message.notify.len()), (&poll.text(), 0, 0));
+    assert_eq!(other.text, "hello");
 }
 
 // G83, U28, U33

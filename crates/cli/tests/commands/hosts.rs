@@ -93,6 +93,8 @@ impl Host {
         command
             .env("HOME", directory)
             .env("PATH", format!("{}/.cargo/bin:{SYSTEM_PATH}", directory.display()));
+        // By default, a replica refuses files if the test machine has less than 2 GiB free.
+        command.env("OUTVOTE_BLOBS__MIN_FREE", "0 KiB");
         let mut shell = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let statuses = BufReader::new(shell.stdout.take().unwrap());
         Self { directory: directory.into(), shell, statuses }

@@ -34,6 +34,7 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
             ToReplica::Blob(_) | ToReplica::Seen(_) => 2,
             ToReplica::Introduce { .. } | ToReplica::WatchQuery { .. } | ToReplica::UnwatchQuery { .. } => 3,
             ToReplica::Forwarded(_) => 4,
+            ToReplica::RouteMessage(_) => 5,
             _ => 0,
         };
         (addition, chosen(0, encode(&message)))

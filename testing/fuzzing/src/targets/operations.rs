@@ -2,18 +2,28 @@
 
 use super::{choice, chosen};
 use crate::canonical::read;
-use outvote_chat::{Access, ChatOperation, ChatQuestion};
+use outvote_chat::{
+    Access, ChatOperation, ChatQuestion, Mark, PollChoice, PollContent, UserOperation, UserQuery, Vote,
+};
 use outvote_kv::{KvOperation, KvQuery};
-use outvote_types::PublicKey;
+use outvote_types::{Blob, PublicKey, WallTime, encode};
 
 const ADA: PublicKey = PublicKey([1; 32]);
 
 pub(crate) fn run(input: &[u8]) {
-    match choice(input, 4) {
+    match choice(input, 8) {
         Some((0, bytes)) => drop(read::<ChatOperation>(bytes)),
         Some((1, bytes)) => drop(read::<ChatQuestion>(bytes)),
         Some((2, bytes)) => drop(read::<KvOperation>(bytes)),
-        Some((_, bytes)) => drop(read::<KvQuery>(bytes)),
+        Some((3, bytes)) => drop(read::<KvQuery>(bytes)),
+        Some((4, bytes)) => drop(read::<UserOperation>(bytes)),
+        Some((5, bytes)) => drop(read::<UserQuery>(bytes)),
+        Some((6, bytes)) => drop(read::<Mark>(bytes)),
+        Some((_, bytes)) => {
+            let Some((tag, content)) = bytes.split_first_chunk() else { return };
+            let notify = [PublicKey(*tag)];
+            let _ = (PollContent::read(&notify, content), Vote::read(&notify, content));
+        }
         None => {}
     }
 }
@@ -62,11 +72,44 @@ pub(super) fn kv_query() -> Vec<u8> {
     KvQuery::Get { key: b"key".to_vec() }.encode()
 }
 
+/// Samples of the formats for profiles, read marks and polls, each with its decoder's number.
+fn user_samples() -> Vec<Vec<u8>> {
+    let profile = UserOperation::SetProfile {
+        display_name: Some("Ada L.".into()),
+        picture: Blob::new(vec![0xff, 0xd8, 0xff]),
+        shares_reading: Some(false),
+    };
+    let mark = Mark {
+        device: ADA,
+        user: ADA,
+        room: "lobby".into(),
+        time: WallTime(1),
+        next: 2,
+        waiting: Some(3),
+        is_shared: true,
+        is_typing: false,
+    };
+    let vote = Vote { poll: 1, choice: Some(1) };
+    let mut samples = vec![
+        chosen(4, profile.encode()),
+        chosen(5, UserQuery::Poll { room: "lobby".into(), index: 1, after: 2 }.encode()),
+        chosen(6, encode(&mark)),
+        chosen(7, [&vote.tag().0[..], &vote.encode()].concat()),
+    ];
+    let choices =
+        [("car", 2), ("train", 0)].map(|(label, places)| PollChoice { label: label.into(), places });
+    if let Ok(poll) = PollContent::new("How?".into(), choices.into(), Some(WallTime(9))) {
+        samples.push(chosen(7, [&poll.tag().0[..], &poll.encode(WallTime(1), [2; 16])].concat()));
+    }
+    samples
+}
+
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
     let with = |choice: u8, all: Vec<Vec<u8>>| all.into_iter().map(move |bytes| chosen(choice, bytes));
     with(0, chat_operations())
         .chain(with(1, chat_queries()))
         .chain(with(2, kv_operations()))
         .chain(with(3, vec![kv_query()]))
+        .chain(user_samples())
         .collect()
 }

@@ -246,6 +246,12 @@ impl PollTag {
         }
     }
 
+    /// Returns true if a list of users to notify starts with a vote tag, whatever the content is.
+    #[must_use]
+    pub fn is_of_vote(notify: &[PublicKey]) -> bool {
+        notify.first().is_some_and(|key| key.0.starts_with(VOTE_PREFIX))
+    }
+
     /// Returns true if this key in a list of users to notify is a tag, and so names nobody.
     #[must_use]
     pub fn is_tag(key: &PublicKey) -> bool {

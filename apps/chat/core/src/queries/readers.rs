@@ -5,12 +5,18 @@ use super::subscriptions::user_of;
 use crate::formats::Mark;
 use crate::state::Records;
 use outvote_ledger::StateReader;
-use outvote_types::PublicKey;
+use outvote_types::{Digest, PublicKey};
 
 /// U30: returns true if the mark's device is a current device of the mark's user.
 #[must_use]
 pub fn is_by_device(mark: &Mark, state: &StateReader<'_>) -> bool {
     user_of(&mark.device, state) == Some(mark.user)
+}
+
+/// G65: returns the group with which a user shares limits. An account's first user is alone.
+#[must_use]
+pub fn group_of(user: &PublicKey, state: &StateReader<'_>) -> Option<Digest> {
+    Some(Digest::of(&Records(*state).quota_owner(user).ok()?))
 }
 
 /// U30: returns true if the mark's user may read its room.

@@ -149,7 +149,7 @@ pub(crate) fn apply_of_user(
 ) -> std::result::Result<UserAnswer, Rejection> {
     let context = &Context { author: acting::user_of(context, context.author, false, state)?, ..*context };
     presence::check_in(context, state)?;
-    quota::count_operation(context, (QuotaKind::TextBytes, operation.encode().len()), state)?;
+    let size = operation.encode().len();
     match operation {
         UserOperation::SetProfile { display_name, picture, shares_reading } => {
             let change = profile::Change {
@@ -157,9 +157,13 @@ pub(crate) fn apply_of_user(
                 picture: picture.as_deref(),
                 shares_reading: *shares_reading,
             };
+            // G72: a user without quota for text can still take something back.
+            let what = if change.adds_content() { QuotaKind::TextBytes } else { QuotaKind::ModerationBytes };
+            quota::count_operation(context, (what, size), state)?;
             profile::apply(context, &change, state)
         }
         UserOperation::CertifyPoll { room, index } => {
+            quota::count_operation(context, (QuotaKind::TextBytes, size), state)?;
             polls::certify(context, &state.read().load_room(room)?, *index, state.read())
         }
     }

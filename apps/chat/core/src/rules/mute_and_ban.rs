@@ -1,8 +1,8 @@
 //! Mutes or bans a user temporarily. The `rights` module decides who may do so, and enforces both
 //! restrictions.
 
-use super::{Result, invitations};
-use crate::formats::{Change, ChatAnswer, Refusal, Restriction, Rules};
+use super::{Result, invitations, profile};
+use crate::formats::{Change, ChatAnswer, LOBBY, Refusal, Restriction, Rules};
 use crate::keys;
 use crate::state::Writer;
 use outvote_ledger::Context;
@@ -43,6 +43,9 @@ pub(super) fn apply(
         // G23: invalidate all links, as after a removal. Otherwise the banned user could rejoin
         // through a link under a new name.
         invitations::end(&room.name, |_| true, state)?;
+    }
+    if is_banned && room.name == LOBBY && rules.has_polls_and_profiles() {
+        profile::clear(&person, state)?;
     }
     room.note(context, person, (change, until), state)?;
     Ok(ChatAnswer::Restricted { room: room.name, person, what, until_us: until.0 })

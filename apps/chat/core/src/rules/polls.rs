@@ -56,7 +56,7 @@ fn check_poll(
     Ok(u8::try_from(poll.choices().len()).ok())
 }
 
-/// G77: a vote must be in time. It cannot be deleted, so it must have no room for other content.
+/// G77: a vote must be in time. It cannot be deleted, so its content is limited.
 fn check_vote(
     context: &Context,
     poll: &StoredPoll,
@@ -96,7 +96,7 @@ pub(super) fn check_edit(room: &str, edited: u64, state: Records<'_>) -> Checked
     if state.find_poll(room, edited)?.is_some() { Err(Rejection::PollIsFinal) } else { Ok(()) }
 }
 
-/// G78: rejects the deletion of a vote, and ends a poll that is being deleted.
+/// G78: rejects the deletion of an existing poll's vote, and ends a poll that is being deleted.
 pub(super) fn on_deleting(
     room: &str,
     index: u64,
@@ -105,7 +105,10 @@ pub(super) fn on_deleting(
 ) -> Checked<()> {
     match PollTag::of(&entry.body.notify, &entry.body.content) {
         // An entry from before rules version 10 may have a tag, but is not listed.
-        Some(PollTag::Vote { poll }) if state.0.get(&keys::vote(room, poll, index)).is_some() => {
+        Some(PollTag::Vote { poll })
+            if state.read().find_poll(room, poll)?.is_some()
+                && state.0.get(&keys::vote(room, poll, index)).is_some() =>
+        {
             return Err(Rejection::VoteIsFinal);
         }
         Some(PollTag::Poll { .. }) => state.0.delete(&keys::poll(room, index)),

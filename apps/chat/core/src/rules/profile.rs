@@ -1,14 +1,14 @@
 //! Changes a user's display name, picture or switch for read marks.
 
-use super::quota;
+use super::{Outcome, quota};
 use crate::formats::{
-    MAX_PROFILE_PICTURE_BYTES, ProfileView, Refusal, Rejection, UserAnswer, composed, is_display_name,
+    LOBBY, MAX_PROFILE_PICTURE_BYTES, ProfileView, Refusal, Rejection, UserAnswer, composed, is_display_name,
     is_profile_picture,
 };
 use crate::keys::{NameKind, QuotaKind, users as keys};
 use crate::state::{Records, Writer};
 use outvote_ledger::Context;
-use outvote_types::Digest;
+use outvote_types::{Digest, PublicKey};
 
 /// Every client downloads each new picture.
 const CHANGES_A_DAY: u64 = 20;
@@ -20,31 +20,34 @@ pub(super) struct Change<'a> {
     pub(super) shares_reading: Option<bool>,
 }
 
-/// G83, G84: applies the change, and moves the profile to the next revision.
+impl Change<'_> {
+    /// Returns true if the change sets a display name or a picture.
+    pub(super) fn adds_content(&self) -> bool {
+        self.display_name.is_some_and(|name| !name.is_empty())
+            || self.picture.is_some_and(|bytes| !bytes.is_empty())
+    }
+}
+
+/// G83: applies a user's own change. A user can always take something back, so only a change that
+/// shows others more is limited. An unchanged profile keeps its revision.
 pub(super) fn apply(
     context: &Context,
     change: &Change<'_>,
     state: &mut Writer<'_, '_>,
 ) -> Result<UserAnswer, Rejection> {
     let key = context.author;
-    let name = state.read().name_of(&key)?;
-    let mut profile = state.read().profile(&key)?.unwrap_or(ProfileView {
-        revision: 0,
-        key,
-        name,
-        display_name: String::new(),
-        picture: None,
-        shares_reading: true,
-    });
+    let before = load(&key, state.read())?;
+    let mut profile = before.clone();
+    let banned_until = state.read().limits(LOBBY, &key)?.banned_until;
+    if change.adds_content() && banned_until > context.time {
+        return Err(Refusal::Banned(LOBBY.into(), banned_until).into());
+    }
     if let Some(typed) = change.display_name {
         profile.display_name = checked_name(typed, &profile.name, state.read())?;
     }
     match change.picture {
         None => {}
-        Some([]) => {
-            profile.picture = None;
-            state.0.delete(&keys::picture(&key));
-        }
+        Some([]) => profile.picture = None,
         Some(bytes) if bytes.len() <= MAX_PROFILE_PICTURE_BYTES && is_profile_picture(bytes) => {
             profile.picture = Some(Digest::of(bytes));
             state.0.put(&keys::picture(&key), bytes);
@@ -52,18 +55,45 @@ pub(super) fn apply(
         Some(_) => return Err(Rejection::BadPicture),
     }
     profile.shares_reading = change.shares_reading.unwrap_or(profile.shares_reading);
-    // A user can always take something back.
-    if change.display_name.is_some_and(|name| !name.is_empty())
-        || change.picture.is_some_and(|bytes| !bytes.is_empty())
-    {
+    if change.adds_content() || (profile.shares_reading && !before.shares_reading) {
         quota::count(context, (QuotaKind::ProfileChanges, &key.0), (1, CHANGES_A_DAY), state)?;
     }
-    state.0.delete(&keys::profile(profile.revision));
+    store(&before, profile, state)?;
+    Ok(UserAnswer::ProfileSet)
+}
+
+/// G83: removes the display name and the picture of a user who is banned from the lobby.
+pub(super) fn clear(person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
+    let before = load(person, state.read())?;
+    store(&before, ProfileView { display_name: String::new(), picture: None, ..before.clone() }, state)
+}
+
+fn load(person: &PublicKey, state: Records<'_>) -> Outcome<ProfileView> {
+    let name = state.name_of(person)?;
+    Ok(state.profile(person)?.unwrap_or(ProfileView {
+        revision: 0,
+        key: *person,
+        name,
+        display_name: String::new(),
+        picture: None,
+        shares_reading: true,
+    }))
+}
+
+/// G84: moves a profile that has changed to the next revision.
+fn store(before: &ProfileView, mut profile: ProfileView, state: &mut Writer<'_, '_>) -> Outcome<()> {
+    if profile == *before {
+        return Ok(());
+    }
+    if profile.picture.is_none() {
+        state.0.delete(&keys::picture(&profile.key));
+    }
+    state.0.delete(&keys::profile(before.revision));
     profile.revision = state.read().newest_revision()?.checked_add(1).ok_or(Refusal::StateDamaged)?;
     state.save(&keys::newest_revision(), &profile.revision);
-    state.save(&keys::revision_of(&key), &profile.revision);
+    state.save(&keys::revision_of(&profile.key), &profile.revision);
     state.save(&keys::profile(profile.revision), &profile);
-    Ok(UserAnswer::ProfileSet)
+    Ok(())
 }
 
 /// Returns the display name as it is stored.

@@ -203,7 +203,9 @@ impl Timeline {
             return;
         }
         let content = if entry.hidden { None } else { Content::read(&entry.content) };
-        if let Some(about) = content.as_ref().and_then(subject) {
+        // G78: an entry with a vote's tag cannot be deleted, so it is never an edit or a reaction.
+        let is_vote = PollTag::is_of_vote(&entry.notify);
+        if let Some(about) = content.as_ref().and_then(subject).filter(|_| !is_vote) {
             self.about.entry(about).or_default().insert(index);
         }
         let link = Link::new(index, &entry.key, if entry.hidden { &[] } else { &entry.content });
@@ -383,13 +385,12 @@ impl Timeline {
     }
 
     /// G15: collects the reactions to a message. For each user and symbol, the latest entry wins.
-    /// Among equivalent spellings of a symbol, the longest is shown. A vote is not a reaction.
+    /// Among equivalent spellings of a symbol, the longest is shown.
     fn reactions(&self, index: u64) -> Vec<ReactionItem> {
         let mut last: BTreeMap<(String, PublicKey), (u64, &str, bool)> = BTreeMap::new();
         for Line { entry, content, .. } in self.entries_about(index) {
             if let Some(Content::Reaction { symbol, is_on, .. }) = content
                 && symbol.len() <= MAX_SYMBOL_BYTES
-                && PollTag::of(&entry.notify, &entry.content).is_none()
             {
                 last.insert((normalize_symbol(symbol), entry.key), (entry.index, symbol, *is_on));
             }

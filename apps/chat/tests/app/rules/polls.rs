@@ -145,6 +145,7 @@ fn nobody_deletes_a_vote_or_edits_a_poll_and_deleting_the_poll_leaves_a_notice()
     assert_eq!(Content::read(&notice.content), Some(Content::Hidden { index: poll.1 }));
     assert_eq!(refused(listed(&town, 3, poll, 0)), "no-such-poll");
     assert_eq!(refused(vote(&mut town, 3, poll, 0)), "no-such-poll");
+    town.hide(&person(2), "lobby", poll.1 + 1).unwrap();
 }
 
 // G12, G13, G77

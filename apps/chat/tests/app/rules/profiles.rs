@@ -1,8 +1,8 @@
 //! Tests display names and profile pictures.
 
 use super::town::{DAY_US, Town, person, refused};
-use outvote_chat::{ProfileView, UserAnswer, UserOperation, UserQuery};
-use outvote_types::{Blob, Digest};
+use outvote_chat::{ChatOperation, ProfileView, Restriction, UserAnswer, UserOperation, UserQuery};
+use outvote_types::{Blob, Digest, WallTime};
 
 pub(crate) fn named(name: &str) -> UserOperation {
     UserOperation::SetProfile { display_name: Some(name.into()), picture: None, shares_reading: None }
@@ -97,6 +97,28 @@ fn after_the_daily_limit_a_user_can_still_remove_things_and_switch_read_marks_of
     }
     town.wait(DAY_US);
     town.act_as_user(&person(1), &named("Ada")).unwrap();
+}
+
+// G83, G84
+#[test]
+fn a_ban_from_the_lobby_clears_a_profile_and_an_unchanged_profile_keeps_its_revision() {
+    let mut town = Town::new();
+    for operation in [named("Rude words"), pictured(&jpeg(9)), named("Rude words"), sharing(true)] {
+        town.act_as_user(&person(2), &operation).unwrap();
+    }
+    assert_eq!(profiles(&town, 0)[0].revision, 2);
+    let ben = person(2).public_key();
+    let until = WallTime(town.sandbox.context.time.0 + DAY_US);
+    let ban = ChatOperation::Restrict { room: "lobby".into(), person: ben, what: Restriction::Ban, until };
+    town.act(&person(1), &ban).unwrap();
+    let cleared = profiles(&town, 2).pop().unwrap();
+    assert_eq!((cleared.display_name.as_str(), cleared.picture), ("", None));
+    let picture = town.ask_as_user(&person(3), &UserQuery::Picture { person: ben });
+    assert_eq!(picture, Ok(UserAnswer::Picture { bytes: Vec::new() }));
+    assert_eq!(refused(town.act_as_user(&person(2), &named("Rude words"))), "banned");
+    town.act_as_user(&person(2), &sharing(false)).unwrap();
+    town.wait(DAY_US);
+    town.act_as_user(&person(2), &named("Sorry")).unwrap();
 }
 
 // G3
