@@ -134,7 +134,7 @@ pub const ROWS: &[Row] = &[
     scenario("StuckTransferKept", "waiting_forever_for_a_stuck_transfer_is_caught"),
     test("SilentPeerAwaitedAgain", "sim", "world", "past_seeds::a_state_transfer_waits_only_once_for_a_silent_peer"),
     test("SilenceForgiven", "ledger", "ledger", "transfers::a_peer_that_falls_silent_is_asked_only_once_after_starting_over"),
-    test("AmbiguousGoneForgotten", "sim", "world", "past_seeds::a_state_transfer_does_not_wait_after_an_ambiguous_refusal"),
+    test("AmbiguousGoneForgotten", "replica", "replica", "fetched_state::an_ambiguous_gone_response_repeats_the_state_request"),
     scenario("SnapshotDiesWithProcess", "a_snapshot_that_dies_with_its_process_is_caught"),
     campaign("HeldNotReleased", 60),
     scenario("OnlyLeaderTicks", "a_timer_that_depends_on_the_leader_is_caught"),

@@ -137,7 +137,7 @@ impl StreamState {
                 }
             } else if let Notification::Mark(new) = notification {
                 // A mark needs no status statements, so it leaves an idle stream idle.
-                if self.reader.as_ref().is_some_and(|reader| reader.may_see(&new)) {
+                if self.reader.as_ref().is_some_and(|reader| reader.may_see(&new, self.pace.is_idle())) {
                     let mark = json!({"mark": hex::encode(new.record.signed())});
                     return Some((Ok(event("mark", &mark.to_string()).into()), self));
                 }
@@ -202,10 +202,11 @@ impl Reader {
         Ok(Self { query, person, rooms, is_invited, sees_marks: sees_marks(handle, person).await })
     }
 
-    /// U32: returns true if this listener gets the mark.
-    fn may_see(&self, new: &NewMark) -> bool {
+    /// U32: returns true if this listener gets the mark. A hidden tab needs only its user's own.
+    fn may_see(&self, new: &NewMark, is_idle: bool) -> bool {
         let mark = &new.record.mark;
-        mark.user == self.person || (new.is_for_members && self.sees_marks && self.rooms.contains(&mark.room))
+        mark.user == self.person
+            || (!is_idle && new.is_for_members && self.sees_marks && self.rooms.contains(&mark.room))
     }
 }
 

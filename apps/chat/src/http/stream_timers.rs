@@ -30,6 +30,10 @@ impl StreamTimers {
         if self.is_idle { IDLE_STATEMENTS_EVERY + AWAKE_FOR } else { ALIVE_EVERY }
     }
 
+    pub(super) const fn is_idle(&self) -> bool {
+        self.is_idle
+    }
+
     pub(super) fn on_event(&mut self) {
         self.awake_until = Instant::now() + AWAKE_FOR;
     }

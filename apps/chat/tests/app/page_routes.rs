@@ -10,12 +10,13 @@ use std::path::Path;
 const STREAMS: [(&str, [&str; 2]); 1] = [("/api/v1/live", ["/api/v1/answers", "/api/v1/statements"])];
 
 /// The routes without a signature, and why no replica can deceive the web app with them.
-const UNSIGNED: [(&str, &str); 12] = [
+const UNSIGNED: [(&str, &str); 13] = [
     ("/api/v1/blobs/{id}/manifest", "the blob's ID in a verified message contains its digest"),
     ("/api/v1/blobs/{id}/{chunk}", "the manifest contains each chunk's digest"),
     ("/api/v1/blobs/{id}/pieces", "it returns no data, and only verified approvals end an upload"),
     ("/api/v1/blobs/{id}/status", "approvals are verified, and false progress only causes another upload"),
     ("/api/v1/cluster", "the committee is pinned, and names and addresses need a signed profile"),
+    ("/api/v1/marks", "each mark has its device's signature, so a replica can only withhold one"),
     ("/api/v1/seen", "a false report changes no message, and causes at most one new subscription a day"),
     (
         "/api/v1/unconfirmed",

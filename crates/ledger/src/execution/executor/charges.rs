@@ -79,11 +79,16 @@ impl Executor {
         let header = &block.header.body;
         let sequence = header.sequence;
         let requests = block.batches.iter().flat_map(|batch| batch.requests.iter());
-        let ordered: BTreeMap<Digest, &Request> = requests.map(|one| (one.digest(), one)).collect();
+        let mut ordered: Vec<(Digest, &Request)> = requests.map(|one| (one.digest(), one)).collect();
+        ordered.sort_by_key(|(digest, _)| *digest);
+        let last_copy_of = |wanted: Digest| {
+            let (digest, request) = ordered[..ordered.partition_point(|(one, _)| *one <= wanted)].last()?;
+            (*digest == wanted).then_some(*request)
+        };
         // The results of one request are adjacent.
         let outcomes: Vec<Outcome> = results
             .chunk_by(|_, next| next.leaf.index > 0)
-            .map(|results| self.outcome_of(results, ordered.get(&results[0].leaf.request).copied(), sequence))
+            .map(|results| self.outcome_of(results, last_copy_of(results[0].leaf.request), sequence))
             .collect();
         let is_useful =
             self.charges.has_fired_timer || outcomes.iter().any(|outcome| outcome.fate == Fate::Succeeded);
@@ -96,7 +101,7 @@ impl Executor {
         let mut overdraft_bytes = if is_needless { BLOCK_BYTES } else { 0 };
         let mut executed = Vec::with_capacity(outcomes.len());
         for outcome in &outcomes {
-            let original = ordered.get(&outcome.digest).copied();
+            let original = last_copy_of(outcome.digest);
             let charge = self.charge(outcome, original, BLOCK_BYTES / outcomes.len() as u64)?;
             overdraft_bytes += charge.overdraft_bytes;
             // Only the first copy counts, because a lying leader may have added others.

@@ -56,9 +56,12 @@ pub fn pause(world: &mut World, replicas: &[usize], us: u64) {
 /// Each follower in turn stands still for `pause_us`.
 pub fn followers_pause_in_turn(trust: Mode, replicas: usize, pause_us: u64) -> Option<String> {
     let mut world = working(Plan { trust, ..Plan::quiet(23, replicas) }, 10);
-    for follower in 1..replicas {
-        pause(&mut world, &[follower], pause_us);
-        world.run_for(100 * MILLISECOND);
+    // The first event after a pause depends on when the pause begins, so the gaps vary.
+    for gap_ms in [100, 113, 131, 157] {
+        for follower in 1..replicas {
+            pause(&mut world, &[follower], pause_us);
+            world.run_for(gap_ms * MILLISECOND);
+        }
     }
     any_suspicion(&world)
 }

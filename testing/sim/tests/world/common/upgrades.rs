@@ -86,10 +86,14 @@ pub fn all_stop_at_once() -> Option<String> {
 /// Replica 3 asks for the new logic alone, and then stops. The others must keep theirs.
 pub fn one_replica_declares_another_logic() -> Option<String> {
     let mut world = founded(Plan { liars: vec![(id(3), Behaviour::Honest)], ..plan(4) });
-    roll(&mut world, &[3]);
-    crash(&mut world, 3);
     let has_switched =
         |world: &World| (0..3).any(|index| world.logic_position(index).unwrap().active != Some(OLD.name()));
+    world.install(&[id(3)], NEW);
+    // A wrong switch would not last, because the others then declare their logic again.
+    if world.run_until(2 * SECOND, has_switched) {
+        return Some("the logic has switched".into());
+    }
+    crash(&mut world, 3);
     completes(&mut world, 3).or_else(|| has_switched(&world).then(|| "the logic has switched".into()))
 }
 
