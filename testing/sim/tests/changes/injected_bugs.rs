@@ -4,6 +4,7 @@
 #[allow(dead_code, reason = "only some scenarios are used here")]
 #[path = "final_state.rs"]
 mod final_state;
+#[allow(dead_code, reason = "only some scenarios are used here")]
 #[path = "first_checkpoint.rs"]
 mod first_checkpoint;
 #[path = "former_members.rs"]
