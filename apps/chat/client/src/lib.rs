@@ -40,6 +40,8 @@
 // Each module uses only those that are declared above it.
 mod error;
 mod notice;
+#[doc(hidden)]
+pub mod picture;
 
 mod store;
 

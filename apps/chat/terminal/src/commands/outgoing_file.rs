@@ -4,6 +4,7 @@ use super::{picture, video};
 use imagesize::{Compression, ImageType};
 use outvote_chat::view::file_name;
 use outvote_chat::{Attachment, MAX_BLOB_FILE_BYTES, is_shown_as_picture};
+use outvote_chat_client::picture::strip_metadata;
 use outvote_types::Digest;
 use std::fs::File;
 use std::io::{self, Cursor, Read, Seek};
@@ -74,7 +75,7 @@ impl OutgoingFile {
     /// Returns a message for the user if the file cannot be read or is too large.
     pub fn open(path: &Path, is_original: bool) -> Result<Self, String> {
         let (mut bytes, mut file) = open(path)?;
-        let picture = picture::strip_metadata(&bytes);
+        let picture = strip_metadata(&bytes);
         let is_on_its_side = picture.as_ref().is_some_and(|picture| picture.is_on_its_side);
         let mut warning = None;
         match picture {
