@@ -57,6 +57,7 @@ pub mod devices;
 
 mod client;
 
-pub use client::{ChatClient, DeviceInfo, Event, Events, Message, Room};
+pub use client::{ChatClient, DeviceInfo, Event, Events, Message, Room, VoteEvent};
 pub use error::{Error, ErrorKind, Remedy};
 pub use notice::Notice;
+pub use rooms::{ChoiceResult, NewPoll, PollResult, Profile, ProfileChange};

@@ -30,3 +30,4 @@ mod cli;
 pub use commands::{FileWarning, OutgoingFile, Source};
 
 pub use cli::{Chat, check_link_matches, set_up_dir};
+pub use commands::SavedPoll;

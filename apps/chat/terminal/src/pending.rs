@@ -3,7 +3,7 @@
 use crate::error::CommandError;
 use outvote::Outcome;
 use outvote_chat::terminal::{escape, escape_name};
-use outvote_chat::{ChatAnswer, ChatOperation, Content, Opens};
+use outvote_chat::{ChatAnswer, ChatOperation, Content, Opens, PollTag, UserOperation};
 use outvote_crypto::shell::shell_word;
 
 /// How many characters of a message are quoted to identify it.
@@ -59,7 +59,17 @@ fn describe_sent(description: &str, answer: Option<ChatAnswer>) -> String {
 }
 
 fn describe_operation(operation: &[u8]) -> String {
+    match UserOperation::decode(operation) {
+        Ok(UserOperation::SetProfile { .. }) => return "your change to your profile".into(),
+        Ok(UserOperation::CertifyPoll { index, .. }) => return format!("your request to certify poll {index}"),
+        _ => {}
+    }
     match ChatOperation::decode(operation) {
+        Ok(ChatOperation::PostContent { room, notify, content })
+            if matches!(PollTag::of(&notify, &content), Some(PollTag::Vote { .. })) =>
+        {
+            format!("your vote in {}", escape_name(&room))
+        }
         Ok(ChatOperation::Post { room, text }) => {
             format!("{} in {}", quote_start(&text), escape_name(&room))
         }

@@ -11,7 +11,8 @@ use clap::Subcommand;
 /// The subcommands of `outvote receipt`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Receipt {
-    /// Verifies a receipt offline. Exits with code 0 if it is valid, and 1 otherwise.
+    /// Verifies a receipt or a poll's saved result offline. Exits with code 0 if it is valid, and 1
+    /// otherwise.
     Verify(verify::Verify),
     /// Fetches an operation's receipt by block and position, which `chat history --output json`
     /// shows.

@@ -30,7 +30,7 @@ use std::sync::{Arc, PoisonError};
 /// stops when the last clone, [`Message`] and [`Events`] is dropped.
 #[derive(Clone)]
 pub struct ChatClient {
-    handle: Arc<Handle>,
+    pub(super) handle: Arc<Handle>,
 }
 
 /// A room that the user is in.
@@ -195,16 +195,19 @@ impl ChatClient {
     pub async fn history(&self, room: &str, limit: usize) -> Result<Vec<Message>, Error> {
         let session = &self.handle.session;
         let room = session.resolve_room(room).await?;
-        let latest = session.reader().await?.latest_messages(&room, None, limit as u64).await;
+        let reader = session.reader().await?;
+        let latest = reader.latest_messages(&room, None, limit as u64).await;
         let (timeline, ..) = latest.map_err(|error| self.handle.with_room_names(error))?;
         let as_message = |item| match item {
-            Item::Message(item) if !item.is_deleted && !item.is_unknown => {
-                Some(Message::from_history(Arc::clone(&self.handle), room.clone(), *item))
-            }
+            Item::Message(item) if !item.is_deleted && !item.is_unknown => Some(item),
             _ => None,
         };
-        let mut messages: Vec<_> = timeline.items().rev().filter_map(as_message).take(limit).collect();
-        messages.reverse();
+        let items: Vec<_> = timeline.items().rev().filter_map(as_message).take(limit).collect();
+        let mut messages = Vec::new();
+        for item in items.into_iter().rev() {
+            let is_poll = reader.poll_of(&room, &item).await?.is_some();
+            messages.push(Message::from_history(Arc::clone(&self.handle), room.clone(), *item, is_poll));
+        }
         Ok(messages)
     }
 
@@ -223,7 +226,8 @@ impl ChatClient {
         Device::for_session(session).await?.accept_room(&session.resolve_room(room).await?).await
     }
 
-    /// Returns the stream of incoming messages, which continues where the previous run stopped.
+    /// Returns the stream of incoming messages and votes, which continues where the previous run
+    /// stopped.
     ///
     /// A user can have only one stream per directory at a time. A second one returns an error.
     #[must_use]

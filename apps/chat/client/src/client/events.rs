@@ -3,13 +3,14 @@
 use super::activity::Activity;
 use super::handle::Handle;
 use super::message::Message;
+use super::polls::VoteEvent;
 use crate::e2ee::Device;
 use crate::error::Error;
 use crate::notice::Notice;
 use crate::session::{ChatSession, Reader};
 use crate::store::{EventCursor, RoomCursor};
 use outvote_chat_core::view::{Item, MessageItem, Timeline};
-use outvote_chat_core::{EntryView, MAX_PAGE, RoomSummary};
+use outvote_chat_core::{EntryView, MAX_PAGE, PollContent, RoomSummary, Vote};
 use outvote_client_dir::identities::EVENTS;
 use outvote_client_dir::moves::last_shared_block;
 use outvote_types::{Digest, PublicKey};
@@ -28,8 +29,10 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Event {
-    /// Another user posted a message.
+    /// Another user posted a message, which may be a [poll](Message::is_poll).
     Message(Message),
+    /// Another user voted in a poll, or retracted a vote.
+    Vote(VoteEvent),
 }
 
 /// The events of all rooms that the user is in. See
@@ -78,7 +81,14 @@ struct Fetched {
 }
 
 enum Action {
-    Deliver(Box<MessageItem>),
+    Deliver {
+        item: Box<MessageItem>,
+        is_poll: bool,
+    },
+    DeliverVote {
+        poll: u64,
+        voter: String,
+    },
     /// The message's key has not arrived yet.
     Defer,
     Skip,
@@ -151,10 +161,16 @@ impl Events {
             let position = cursor.rooms.entry(room.clone()).or_default();
             let next_before = position.next;
             match action {
-                Action::Deliver(item) => {
+                Action::Deliver { item, is_poll } => {
                     self.in_progress = Some((room.clone(), index));
-                    let message = Message::from_event(Arc::clone(&self.handle), room, *item);
+                    let message = Message::from_event(Arc::clone(&self.handle), room, *item, is_poll);
                     return Ok(Progress::Event(Box::new(Event::Message(message))));
+                }
+                Action::DeliverVote { poll, voter } => {
+                    let room_id = session.room_names().unambiguous_id(&room);
+                    self.in_progress = Some((room, index));
+                    let vote = VoteEvent { room_id, index, poll, voter };
+                    return Ok(Progress::Event(Box::new(Event::Vote(vote))));
                 }
                 Action::Skip => position.mark_handled(index),
                 Action::Defer if position.defer(index) => {}
@@ -255,7 +271,7 @@ async fn poll_room(
         let action = match entry.key == me {
             true => Action::Skip,
             false if awaits_key => Action::Defer,
-            false => as_message(entry).map_or(Action::Skip, Action::Deliver),
+            false => action_for(entry),
         };
         Fetched { room: room.into(), index, action }
     };
@@ -293,6 +309,14 @@ async fn rewind_after_move(
     }
     (position.cluster, position.origin) = (cluster.to_hex(), Some(origin));
     Ok(())
+}
+
+fn action_for(entry: EntryView) -> Action {
+    if let Some(vote) = Vote::read(&entry.notify, &entry.content) {
+        return Action::DeliverVote { poll: vote.poll, voter: entry.author };
+    }
+    let is_poll = PollContent::read(&entry.notify, &entry.content).is_some();
+    as_message(entry).map_or(Action::Skip, |item| Action::Deliver { item, is_poll })
 }
 
 fn as_message(entry: EntryView) -> Option<Box<MessageItem>> {

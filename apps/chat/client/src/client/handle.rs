@@ -45,7 +45,10 @@ impl Handle {
                     sleep(RESUME_DELAY).await;
                 }
             };
-            background.maintain_keys_during(resume).await
+            tokio::select! {
+                never = background.maintain_keys_during(resume) => never,
+                never = background.send_marks_forever() => never,
+            }
         });
         Self { session, notices, task: task.abort_handle() }
     }

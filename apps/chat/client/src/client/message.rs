@@ -2,6 +2,7 @@
 
 use super::handle::Handle;
 use crate::error::{Error, ErrorKind};
+use crate::rooms::poll_text;
 use crate::store::ReplyId;
 use outvote_chat_core::view::MessageItem;
 use std::collections::BTreeSet;
@@ -17,6 +18,7 @@ pub struct Message {
     room: String,
     room_id: String,
     item: MessageItem,
+    is_poll: bool,
     /// For a message from the event stream, the numbers that make its replies idempotent.
     replies: Option<Mutex<ReplyNumbers>>,
 }
@@ -40,13 +42,13 @@ impl ReplyNumbers {
 }
 
 impl Message {
-    pub(super) fn from_history(handle: Arc<Handle>, room: String, item: MessageItem) -> Self {
+    pub(super) fn from_history(handle: Arc<Handle>, room: String, item: MessageItem, is_poll: bool) -> Self {
         let room_id = handle.session.room_names().unambiguous_id(&room);
-        Self { handle, room, room_id, item, replies: None }
+        Self { handle, room, room_id, item, is_poll, replies: None }
     }
 
-    pub(super) fn from_event(handle: Arc<Handle>, room: String, item: MessageItem) -> Self {
-        Self { replies: Some(Mutex::default()), ..Self::from_history(handle, room, item) }
+    pub(super) fn from_event(handle: Arc<Handle>, room: String, item: MessageItem, is_poll: bool) -> Self {
+        Self { replies: Some(Mutex::default()), ..Self::from_history(handle, room, item, is_poll) }
     }
 
     /// Returns the [ID](crate::Room::id) of the message's room, which
@@ -68,10 +70,17 @@ impl Message {
         &self.item.author
     }
 
-    /// Returns the text, or the caption of a file.
+    /// Returns the text, the caption of a file, or the question and the choices of a poll.
     #[must_use]
     pub fn text(&self) -> &str {
-        &self.item.text
+        poll_text(&self.item.text).filter(|_| self.is_poll).unwrap_or(&self.item.text)
+    }
+
+    /// Returns true if the message is a poll. Pass its room ID and index to
+    /// [`ChatClient::poll`](crate::ChatClient::poll) for the choices and the result.
+    #[must_use]
+    pub const fn is_poll(&self) -> bool {
+        self.is_poll
     }
 
     /// Returns the time at which the replicas committed the message.

@@ -9,8 +9,8 @@ use outvote_chat_core::sealed::{
     DecryptedMessage, EncryptedMessage, MessageSecret, SEALED_NOTE, TitleEntry, is_random_name,
 };
 use outvote_chat_core::view::targets_another_entry;
-use outvote_chat_core::{EntryView, FIRST_NOTE, RoomSummary};
-use outvote_types::{PublicKey, Sequence};
+use outvote_chat_core::{EntryView, FIRST_NOTE, PollTag, RoomSummary, Vote};
+use outvote_types::{Digest, PublicKey, Sequence, encode};
 use std::collections::BTreeSet;
 
 /// Placeholder content that clients do not display: a reaction without a target message.
@@ -69,12 +69,11 @@ impl Device {
         messages.any(lacks_key)
     }
 
-    /// Returns true if a stored entry is a message that this user is entitled to read, but whose
-    /// key has not reached this device or has not been verified yet.
+    /// Returns true if a stored entry is a message or a vote that this user is entitled to read,
+    /// but whose key has not reached this device or has not been verified yet.
     pub(crate) fn awaits_key(&self, room: &str, stored: &EntryView) -> bool {
-        let Some(message) =
-            EncryptedMessage::read(&stored.content).filter(|_| !targets_another_entry(stored))
-        else {
+        let is_event = !targets_another_entry(stored) || PollTag::of(&stored.notify, &stored.content).is_some();
+        let Some(message) = EncryptedMessage::read(&stored.content).filter(|_| is_event) else {
             return false;
         };
         let first_key = self.keyring.room(room, |data| data.progress.first_key);
@@ -131,7 +130,12 @@ impl Device {
         let since = self.keyring.room(room, |data| data.since).filter(|_| !is_random_name(room)).unwrap_or(0);
         for ((entry, opened), is_valid) in entries.iter_mut().zip(opened).zip(validity) {
             let is_note = entry.content.first().is_some_and(|kind| *kind >= FIRST_NOTE);
+            let is_tagged = matches!(PollTag::of(&entry.notify, &entry.content), Some(PollTag::Vote { .. }));
             match opened.filter(|_| is_valid) {
+                // G78: nobody can delete an entry with a vote tag, so it is a vote or nothing.
+                Some(opened) if is_tagged && Vote::read(&entry.notify, &opened.content).is_none() => {
+                    entry.content = HIDDEN_CONTENT.into();
+                }
                 Some(opened) => entry.content = self.extract_title(room, entry, opened.content)?,
                 // Nobody signs a deleted message, so only its kind is kept.
                 None if entry.hidden => entry.content.truncate(1),
@@ -178,7 +182,9 @@ impl Device {
         let is_valid = |(entry, signer): (&EntryView, Option<_>)| {
             let is_verified = signer.is_some_and(|signer| !unverified.contains(&signer));
             EncryptedMessage::read(&entry.content).filter(|_| is_verified).is_some_and(|message| {
-                let first = context.salts.entry(message.salt).or_insert(entry.index);
+                // Salts are public, so a member could otherwise hide somebody else's message.
+                let subject = Digest::of(&encode(&(room, entry.key, message.salt)));
+                let first = context.salts.entry(subject).or_insert(entry.index);
                 *first = entry.index.min(*first);
                 *first == entry.index
             })

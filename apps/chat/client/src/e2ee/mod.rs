@@ -7,8 +7,8 @@
 // Everything that a session reads passes through `decrypt`. `device_lists` and `rotations` verify
 // the device lists and rosters that replicas report, and `encrypt` chooses or rotates a room's key.
 // `maintenance` renews this device's encryption key, and uses `key_sharing` to send room keys to
-// devices that lack them. `notebook` synchronises the user's devices, and `pins` tells a new device
-// what the others have verified.
+// devices that lack them. `notebook` and `own_marks` synchronise the user's devices, and `pins`
+// tells a new device what the others have verified.
 mod admission;
 mod decrypt;
 mod device;
@@ -18,12 +18,14 @@ mod invitation;
 mod key_sharing;
 mod maintenance;
 mod notebook;
+mod own_marks;
 mod pins;
 mod room_names;
 mod rotations;
 mod signed_lists;
 mod unconfirmed;
 mod verified_names;
+mod votes;
 
 pub use crate::store::Keyring;
 pub(crate) use decrypt::HIDDEN_CONTENT;

@@ -1,6 +1,8 @@
-//! Synchronises read positions, notification levels and drafts between a user's devices. They are
-//! sent as encrypted notes in the notebook, which is the user's direct message room with
-//! themselves.
+//! Synchronises notification levels and drafts between a user's devices. They are sent as encrypted
+//! notes in the notebook, which is the user's direct message room with themselves.
+//!
+//! Earlier clients also write read positions there. This client applies those notes, but sends its
+//! own positions as read marks.
 
 use super::device::Device;
 use crate::error::Error;
@@ -84,11 +86,15 @@ impl Preferences {
 }
 
 impl ChatSession {
-    /// Brings all encrypted rooms up to date, and applies the notes from the user's other devices.
+    /// Brings all encrypted rooms up to date, and applies the notes and the read marks of the
+    /// user's other devices.
     pub async fn sync_from_other_devices(&self) -> Result<(), Error> {
         let Some(device) = Device::of(&self.reader().await?) else { return Ok(()) };
         device.sync_rooms().await?;
-        device.read_notes(self).await
+        device.read_notes(self).await?;
+        // Without the marks, only the unread counts are too high.
+        let _ = device.adopt_own_marks(self).await;
+        Ok(())
     }
 }
 
@@ -135,7 +141,7 @@ impl Device {
         self.post_encrypted(session, &self.prepare_key(session, &room).await?, content).await
     }
 
-    /// Returns the local changes that are not in the notebook yet.
+    /// Returns the local changes that the user's other devices have not been sent yet.
     fn unsynced(&self, preferences: &Preferences) -> Vec<Note> {
         let mut notes = preferences.notes();
         self.keyring
@@ -185,21 +191,46 @@ impl Device {
         Ok(())
     }
 
-    /// Reads the notebook, and then writes the local changes to it if the user has another device.
+    /// Reads the notebook, and then sends the local changes if the user has another device.
     pub(crate) async fn exchange_notes(&self, session: &ChatSession) -> Result<(), Error> {
         self.read_notes(session).await?;
-        let (me, mut notes) = (self.person().await?, self.unsynced(&Preferences::of(session)?));
-        if notes.is_empty() || self.lists(&me).listed().filter(|(_, known)| !known.is_code).count() < 2 {
+        let unsynced = self.unsynced(&Preferences::of(session)?);
+        if unsynced.is_empty() || !self.has_other_device().await? {
             return Ok(());
         }
+        let mut notes = Vec::new();
+        let mut positions = Vec::new();
+        for note in unsynced {
+            match note {
+                Note::Read { room, next } => positions.push(ReadMark { room, next }),
+                note => notes.push(note),
+            }
+        }
+        // Marks need no quorum, so they do not wait for the notes.
+        let (sent, written) = tokio::join!(self.sync_positions(positions), self.write_notes(session, notes));
+        sent.and(written)
+    }
+
+    async fn sync_positions(&self, positions: Vec<ReadMark>) -> Result<(), Error> {
+        if positions.is_empty() {
+            return Ok(());
+        }
+        let sent = self.send_missing_marks(positions).await?.into_iter();
+        self.record_synced(&sent.map(|ReadMark { room, next }| Note::Read { room, next }).collect::<Vec<_>>())
+    }
+
+    fn record_synced(&self, notes: &[Note]) -> Result<(), Error> {
+        self.keyring
+            .update(|data| data.synced_notes.extend(notes.iter().map(|note| (subject(note), Hex::of(note)))))
+    }
+
+    async fn write_notes(&self, session: &ChatSession, mut notes: Vec<Note>) -> Result<(), Error> {
         while !notes.is_empty() {
             let fits = |count: &usize| Note::line(&notes[..*count]).len() <= MAX_SEALED_CONTENT_BYTES;
             let count = (2..=notes.len()).take_while(fits).last().unwrap_or(1);
             let message: Vec<Note> = notes.drain(..count).collect();
             self.post_to_notebook(session, &Note::line(&message)).await?;
-            self.keyring.update(|data| {
-                data.synced_notes.extend(message.iter().map(|note| (subject(note), Hex::of(note))))
-            })?;
+            self.record_synced(&message)?;
         }
         Ok(())
     }

@@ -11,8 +11,13 @@ mod join;
 mod list;
 mod measured_file;
 mod mentions;
+mod new_poll;
 mod pages;
+mod poll_result;
+mod polls;
+mod profiles;
 mod read;
+mod readers;
 mod resolve;
 mod successor;
 mod unconfirmed;
@@ -26,3 +31,12 @@ pub use list::merge_rooms;
 pub use pages::{Page, Pages};
 pub use successor::{accept_successor, check_has_quorum, consent_needed, describe_signer, find_successor};
 pub use upload::Progress;
+
+// The crate's root exports the types that bots need. The rest is for the command-line client.
+#[doc(hidden)]
+pub use {
+    new_poll::NewPoll,
+    poll_result::{ChoiceResult, PollResult, poll_text},
+    profiles::{Profile, ProfileChange, picture_too_large},
+    readers::RoomMarks,
+};

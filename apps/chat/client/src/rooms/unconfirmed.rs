@@ -3,11 +3,12 @@
 use crate::e2ee::Device;
 use crate::error::Error;
 use crate::session::{ChatSession, StoredMessage, unexpected_response};
-use outvote_chat_core::view::{Link, Stamp, conversation_order};
+use outvote_chat_core::view::{Link, MessageId, Stamp, conversation_order};
 use outvote_chat_core::{ChatAnswer, ChatQuestion, Content, EntryView};
 use outvote_client_dir::clock::now_us;
 use outvote_types::{BoundedVec, PublicKey};
 use std::collections::BTreeMap;
+use std::sync::PoisonError;
 use std::time::Duration;
 
 /// U14: a message that a running quorum has not executed within this time is hidden.
@@ -34,7 +35,7 @@ impl ChatSession {
         }
         let stored = self.stored_messages(&roll_call).await?.into_iter();
         for (name, messages) in stored.filter(|(name, _)| room.is_none_or(|room| room == name)) {
-            match device.check_unconfirmed(&name, messages).await {
+            match device.check_unconfirmed(self, &name, messages).await {
                 Ok(entries) if entries.is_empty() => {}
                 Ok(entries) => drop(found.insert(name, in_order(entries))),
                 Err(error) if error.is_retryable() => return Err(error),
@@ -49,6 +50,7 @@ impl ChatSession {
 impl Device {
     async fn check_unconfirmed(
         &self,
+        session: &ChatSession,
         room: &str,
         messages: Vec<StoredMessage>,
     ) -> Result<Vec<EntryView>, Error> {
@@ -58,7 +60,7 @@ impl Device {
         }
         let mut writers = BTreeMap::new();
         let mut entries = Vec::new();
-        for StoredMessage { device, notify, content } in messages {
+        for StoredMessage { device, notify, content, withdrawal_index } in messages {
             let writer = match writers.get(&device) {
                 Some(known) => Option::clone(known),
                 None => self.writer(room, &device).await?,
@@ -72,6 +74,8 @@ impl Device {
             let is_text = |content: &Vec<u8>| matches!(Content::read(content), Some(Content::Text { .. }));
             let Some(content) = content.filter(is_text) else { continue };
             let time_us = Stamp::read(&content).map_or(u64::MAX, |stamp| stamp.written.0).min(now_us());
+            let mut indices = session.withdrawal_indices.lock().unwrap_or_else(PoisonError::into_inner);
+            indices.insert(MessageId::of(&key, &content), withdrawal_index);
             entries.push(EntryView {
                 index: 0,
                 sequence: 0,

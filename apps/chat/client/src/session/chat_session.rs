@@ -1,12 +1,15 @@
 //! A chat session: the user, the directory and the connections to the replicas.
 
 use super::frontend::Frontend;
+use super::mark_sender::MarkSender;
+use super::profile_cache::Profiles;
 use super::quorum::RollCall;
 use super::reader::{DecryptionContext, Reader};
 use crate::error::{Error, ErrorKind, Remedy};
 use crate::store::{Keyring, RoomNames};
 use outvote_chat_core::Invitation;
 use outvote_chat_core::devices::Chain;
+use outvote_chat_core::view::MessageId;
 use outvote_client::Client;
 use outvote_client_dir::clock::{cluster_now_us, now_us};
 use outvote_client_dir::connection::connect;
@@ -14,15 +17,19 @@ use outvote_client_dir::identities::{DEVICES, Identities, Identity, KEYRING, OUT
 use outvote_client_dir::sending::Sender;
 use outvote_client_dir::{ClientDir, files};
 use outvote_crypto::KeyPair;
-use outvote_types::{Digest, PublicKey, decode};
+use outvote_types::{Digest, PublicKey, WallTime, decode};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Instant;
 use tokio::sync::OnceCell;
 
 /// The number of the last device list that the user reviewed on this device, and the time of that
 /// review.
 pub(crate) type LastReview = (u32, u64);
+
+/// U35: for each room and device, the time of its latest mark, and when that mark first arrived.
+type MarksSeen = BTreeMap<(String, PublicKey), (WallTime, Instant)>;
 
 /// A user's chat session. All of its requests and queries share one set of connections, which it
 /// opens when they are first needed.
@@ -35,6 +42,7 @@ pub struct ChatSession {
     pub(super) sender: OnceLock<Arc<Sender>>,
     keyring: OnceLock<Arc<Keyring>>,
     decryption: Arc<Mutex<DecryptionContext>>,
+    profile_cache: Arc<tokio::sync::Mutex<Profiles>>,
     /// The keys that names resolved to. Rejections mention keys, which are translated back into
     /// these names.
     pub(crate) resolved_names: Mutex<BTreeMap<PublicKey, String>>,
@@ -46,6 +54,10 @@ pub struct ChatSession {
     /// concurrent renewals.
     pub(crate) key_renewal: tokio::sync::Mutex<()>,
     pub(super) last_roll_call: tokio::sync::Mutex<RollCall>,
+    pub(super) marks: MarkSender,
+    pub(crate) marks_seen: Mutex<MarksSeen>,
+    /// The withdrawal indices of the unconfirmed messages that this session has returned.
+    pub(crate) withdrawal_indices: Mutex<BTreeMap<MessageId, u64>>,
 }
 
 impl ChatSession {
@@ -60,11 +72,15 @@ impl ChatSession {
             sender: OnceLock::new(),
             keyring: OnceLock::new(),
             decryption: Arc::default(),
+            profile_cache: Arc::default(),
             resolved_names: Mutex::default(),
             rosters_verified: OnceCell::new(),
             unresolved_rooms: Mutex::default(),
             key_renewal: tokio::sync::Mutex::new(()),
             last_roll_call: tokio::sync::Mutex::default(),
+            marks: MarkSender::default(),
+            marks_seen: Mutex::default(),
+            withdrawal_indices: Mutex::default(),
         }
     }
 
@@ -100,6 +116,7 @@ impl ChatSession {
         let mut reader = self.bare_reader(me.map(|(_, keys)| keys)).await?;
         reader.clusters = self.clusters()?.into();
         (reader.keyring, reader.decryption) = (self.keyring()?, Arc::clone(&self.decryption));
+        reader.profile_cache = Arc::clone(&self.profile_cache);
         if reader.keys.is_none() && reader.is_invitation_only().await? {
             let committee = &reader.client.committee().committee;
             reader.replica_key = self.frontend.replica_key(&self.dir, committee).map(Arc::new);

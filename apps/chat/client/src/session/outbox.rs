@@ -182,7 +182,7 @@ impl ChatSession {
 
     /// Replaces the keys in a rejection with the names that they were resolved from, and adds the
     /// remedy for a request that is still queued.
-    fn explain(&self, error: Error) -> Error {
+    pub(super) fn explain(&self, error: Error) -> Error {
         let Some(sender) = self.sender.get() else { return error };
         if error.is_queued() {
             let (directory, user) = (self.dir.path().into(), sender.name().into());

@@ -88,7 +88,8 @@ impl Reader {
     }
 
     /// Returns a room's summary, without its unread count.
-    pub(crate) async fn summary(&self, room: &str) -> Result<RoomSummary, Error> {
+    #[doc(hidden)]
+    pub async fn summary(&self, room: &str) -> Result<RoomSummary, Error> {
         let mark = ReadMark { room: room.into(), next: u64::MAX };
         match self.query(&ChatQuestion::Summary { mark }).await?.0 {
             ChatAnswer::Summary { summary } => Ok(*summary),

@@ -2,11 +2,12 @@
 //! member's signature.
 
 use super::frontend::Frontend;
+use super::profile_cache::Profiles;
 use super::responses::{
-    INVITATION_NEEDED, invitation_required, parse_answer, query_unsigned, unexpected_response,
+    INVITATION_NEEDED, invitation_required, parse_answer, query_unsigned, too_busy, unexpected_response,
     upgrade_required,
 };
-use crate::error::{Error, ErrorKind};
+use crate::error::Error;
 use crate::notice::Notice;
 use crate::store::{Keyring, RoomNames};
 use outvote_chat_core::devices::OwnDevices;
@@ -26,16 +27,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// How many times a query is sent while the replicas cannot agree on a response.
-const MAX_ATTEMPTS: usize = 20;
+pub(super) const MAX_ATTEMPTS: usize = 20;
 /// The delay between those attempts.
-const QUERY_RETRY_DELAY: Duration = Duration::from_millis(100);
+pub(super) const QUERY_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// The state that a session accumulates while decrypting.
 #[derive(Default)]
 pub(crate) struct DecryptionContext {
-    /// The lowest index of a valid entry with each salt. A later entry with the same salt is a
-    /// replay.
-    pub(crate) salts: BTreeMap<[u8; 32], u64>,
+    /// The lowest index of a valid entry for each digest of a room, an author and a salt. A later
+    /// entry with the same three is a replay.
+    pub(crate) salts: BTreeMap<Digest, u64>,
     /// The subjects of the notices that have already been reported.
     reported: BTreeSet<String>,
     /// The rooms in which the replicas have shown a false name.
@@ -58,10 +59,11 @@ pub struct Reader {
     pub(crate) first_unread: Arc<Mutex<BTreeMap<String, u64>>>,
     /// The IDs of this cluster and of the earlier clusters whose state it took over.
     pub(crate) clusters: Arc<[Digest]>,
-    clients: Domain,
+    pub(super) profile_cache: Arc<tokio::sync::Mutex<Profiles>>,
+    pub(super) clients: Domain,
     origin: SequenceOffset,
     dir: ClientDir,
-    responses: Arc<seen::ResponseRecord>,
+    pub(super) responses: Arc<seen::ResponseRecord>,
 }
 
 impl Reader {
@@ -82,6 +84,7 @@ impl Reader {
             frontend,
             first_unread: Arc::default(),
             clusters,
+            profile_cache: Arc::default(),
             clients,
             origin: dir.origin(),
             dir: dir.clone(),
@@ -234,10 +237,7 @@ impl Reader {
         // The replicas never responded at the same block. An unsigned query can be ordered through
         // consensus instead, but only in a chat that is open to everybody.
         if self.is_invitation_only().await? {
-            return Err(Error::new(
-                ErrorKind::Unavailable,
-                "the replicas are too busy to agree on a response to this query. Try again",
-            ));
+            return Err(too_busy());
         }
         query_unsigned(&self.client, query).await
     }
@@ -254,7 +254,7 @@ impl Reader {
         Ok(self.signed(query, queried_at).as_ref().unwrap_or(query).encode())
     }
 
-    async fn time(&self) -> Result<WallTime, Error> {
+    pub(super) async fn time(&self) -> Result<WallTime, Error> {
         match query_unsigned(&self.client, &ChatQuestion::Rules {}).await? {
             (ChatAnswer::Rules { time_us, .. }, _) => Ok(WallTime(time_us)),
             _ => Err(unexpected_response()),

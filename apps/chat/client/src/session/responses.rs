@@ -59,10 +59,22 @@ pub(crate) fn complete_outcome(by: &PublicKey, operation: &[u8], outcome: &mut O
 
 /// Decodes a response, and converts a refusal into an error.
 pub(crate) fn parse_answer(answer: &Answer) -> Result<ChatAnswer, Error> {
-    ChatAnswer::parse(answer).map_err(|error| match error {
+    ChatAnswer::parse(answer).map_err(chat_error)
+}
+
+pub(super) fn chat_error(error: ChatError) -> Error {
+    match error {
         ChatError::Refused { code, message } => Error::rejected(&code, &message),
         foreign @ ChatError::Foreign(_) => Error::new(ErrorKind::UnexpectedResponse, foreign),
-    })
+    }
+}
+
+/// Returns the error for a signed query to which the replicas never responded at the same block.
+pub(super) fn too_busy() -> Error {
+    Error::new(
+        ErrorKind::Unavailable,
+        "the replicas are too busy to agree on a response to this query. Try again",
+    )
 }
 
 /// Returns the error for an unexpected response, whose type does not match the request.

@@ -3,7 +3,7 @@
 use super::chat_session::ChatSession;
 use super::quorum::RollCall;
 use crate::error::Error;
-use outvote_chat_core::{ChatOperation, ChatQuestion, StoreMessage, VERIFIER};
+use outvote_chat_core::{ChatOperation, ChatQuestion, StoreMessage, VERIFIER, withdrawal_index};
 use outvote_crypto::{Check, Verify as _};
 use outvote_types::{BoundedVec, Digest, Domain, PublicKey, Request, decode, encode};
 use serde::Deserialize;
@@ -15,6 +15,8 @@ pub(crate) struct StoredMessage {
     pub(crate) notify: Vec<PublicKey>,
     /// The content, which may be encrypted.
     pub(crate) content: Vec<u8>,
+    /// The number by which a withdrawal or a read mark names the message.
+    pub(crate) withdrawal_index: u64,
 }
 
 #[derive(Deserialize)]
@@ -75,8 +77,13 @@ fn read_message(request: &Request, clients: &Domain) -> Option<(String, StoredMe
     else {
         return None;
     };
-    let device = request.body.session;
-    Some((room, StoredMessage { device, notify: notify.into_inner(), content: content.into_inner() }))
+    let message = StoredMessage {
+        device: request.body.session,
+        notify: notify.into_inner(),
+        content: content.into_inner(),
+        withdrawal_index: withdrawal_index(&operation.payload),
+    };
+    Some((room, message))
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 //! against `tests/alike-names.json` and `tests/tagged-names.json`.
 
 use super::timeline::{ChangeItem, Item, MessageItem};
-use crate::formats::{PersonName, RoomSummary};
+use crate::formats::{PersonName, RoomSummary, is_display_name};
 use crate::terminal::escape_name;
 use outvote_text::is_unseen;
 use outvote_types::PublicKey;
@@ -52,12 +52,62 @@ const BEFORE_TAG: &str = " \u{b7} ";
 pub struct People {
     /// The users' keys, grouped by the `skeleton` their names.
     by_skeleton: BTreeMap<String, BTreeSet<PublicKey>>,
+    /// Each user's display name, and its `skeleton`.
+    display_names: BTreeMap<PublicKey, (String, String)>,
 }
 
 impl People {
     /// Records a user's key and name.
     pub fn note(&mut self, key: PublicKey, name: &str) {
         self.by_skeleton.entry(skeleton(name)).or_default().insert(key);
+    }
+
+    /// Records a user's display name. An empty or invalid one removes it.
+    #[doc(hidden)]
+    pub fn note_display_name(&mut self, key: PublicKey, display_name: &str) {
+        if is_display_name(display_name) {
+            self.display_names.insert(key, (display_name.into(), skeleton(display_name)));
+        } else {
+            self.display_names.remove(&key);
+        }
+    }
+
+    /// Replaces all display names with those that `newer` has, and records its users.
+    #[doc(hidden)]
+    pub fn update_from(&mut self, newer: Self) {
+        for (skeleton, keys) in newer.by_skeleton {
+            self.by_skeleton.entry(skeleton).or_default().extend(keys);
+        }
+        self.display_names = newer.display_names;
+    }
+
+    /// Returns a user's display name, which is not escaped.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn display_name(&self, key: &PublicKey) -> Option<&str> {
+        self.display_names.get(key).map(|(name, _)| name.as_str())
+    }
+
+    /// G85: returns the name to show before a user's unique name, which is not escaped. A unique
+    /// name that looks like somebody else's display name is repeated, as in `Tom (@Tom)`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn leading_name<'a>(&'a self, key: &PublicKey, name: &'a str) -> Option<&'a str> {
+        self.display_name(key).or_else(|| {
+            let reduced = skeleton(name);
+            self.display_names.values().any(|(_, other)| *other == reduced).then_some(name)
+        })
+    }
+
+    /// G85: returns both of a user's names, as in `Tom Miller (@tom)`, or only the unique one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn full_name(&self, key: &PublicKey, name: &str) -> String {
+        let unique = self.shown(key, name);
+        match self.leading_name(key, name) {
+            Some(leading) => format!("{} (@{unique})", escape_name(leading)),
+            None => unique,
+        }
     }
 
     /// Records every user who appears in a room's summary.
@@ -70,37 +120,40 @@ impl People {
         }
     }
 
-    /// Returns a user's display name. A name that resembles another user's gets a prefix of the key
-    /// appended, as in `Ben · 7f3a`. The prefix extends to the first digit in which the keys
-    /// differ, because an attacker can generate a key with a matching start.
+    /// Returns a user's unique name for display. A name that resembles another user's gets a prefix
+    /// of the key appended, as in `Ben · 7f3a`. The prefix extends to the first digit in which the
+    /// keys differ, because an attacker can generate a key with a matching start.
     #[must_use]
     pub fn shown(&self, key: &PublicKey, name: &str) -> String {
         let name_shown = escape_name(name);
         let digits = key.to_hex();
-        let others = self.by_skeleton.get(&skeleton(name)).into_iter().flatten().filter(|item| *item != key);
+        let reduced = skeleton(name);
+        let others = self.by_skeleton.get(&reduced).into_iter().flatten().filter(|item| *item != key);
+        // G85: a unique name with an at sign could pose as another user's pair of names.
+        let is_like_pair = reduced.contains('@');
         let in_common = others.map(|other| {
             let both = digits.bytes().zip(other.to_hex().into_bytes());
             both.take_while(|(item, other)| item == other).count()
         });
         let in_common = in_common.max();
-        if in_common.is_some() || split_tag(&name.nfkc().collect::<String>()).is_some() {
+        if in_common.is_some() || is_like_pair || split_tag(&name.nfkc().collect::<String>()).is_some() {
             let length = in_common.map_or(TAG_DIGITS, |common| TAG_DIGITS.max(common + 1));
             return format!("{name_shown}{BEFORE_TAG}{}", &digits[..length]);
         }
         name_shown.into_owned()
     }
 
-    /// Replaces the user names in a timeline item with their display names.
+    /// Replaces the user names in a timeline item with their full names.
     #[must_use]
     pub fn name_in(&self, item: Item) -> Item {
         match item {
             Item::Message(message) => {
-                let author = self.shown(&message.key, &message.author);
+                let author = self.full_name(&message.key, &message.author);
                 Item::Message(Box::new(MessageItem { author, ..*message }))
             }
             Item::Change(change) => {
-                let author = self.shown(&change.key, &change.author);
-                let name = self.shown(&change.person, &change.name);
+                let author = self.full_name(&change.key, &change.author);
+                let name = self.full_name(&change.person, &change.name);
                 Item::Change(ChangeItem { author, name, ..change })
             }
         }
@@ -125,7 +178,7 @@ pub fn skeleton(name: &str) -> String {
     skeleton_of_name
 }
 
-/// Splits a display name such as `Ben · 7f3a` into the name and the key prefix.
+/// Splits a tagged name such as `Ben · 7f3a` into the name and the key prefix.
 #[must_use]
 pub fn split_tag(shown: &str) -> Option<(&str, &str)> {
     let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');

@@ -1,7 +1,7 @@
 //! The `outvote chat` subcommands and their dispatch.
 
 use super::{
-    encryption, export, fetch, history, invitations, members, messages, notify, owners, register, rename,
+    encryption, export, fetch, history, invitations, members, messages, notify, owners, polls, profile, read_marks, register, rename,
     report, roles, rooms, send, show, tail,
 };
 use crate::context::CommandContext;
@@ -17,6 +17,7 @@ use std::pin::Pin;
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     Register(register::Register),
+    Profile(profile::Profile),
     Devices(Devices),
     Recover(Recover),
     Rooms(rooms::Rooms),
@@ -39,6 +40,11 @@ pub(crate) enum Command {
     Edit(messages::Edit),
     Delete(messages::Delete),
     Direct(messages::Direct),
+    Read(read_marks::Read),
+    Readers(read_marks::Readers),
+    Poll(polls::Poll),
+    Vote(polls::Vote),
+    Result(polls::ShowResult),
     Report(report::Report),
     Role(roles::Role),
     Mute(roles::Mute),
@@ -73,6 +79,7 @@ impl Command {
     fn begin(self, context: &CommandContext) -> RunningCommand<'_> {
         match self {
             Self::Register(command) => Box::pin(command.run(context)),
+            Self::Profile(command) => Box::pin(command.run(context)),
             Self::Devices(command) => Box::pin(command.run(context)),
             Self::Recover(command) => Box::pin(command.run(context)),
             Self::Rooms(command) => Box::pin(command.run(context)),
@@ -93,6 +100,11 @@ impl Command {
             Self::Edit(command) => Box::pin(command.run(context)),
             Self::Delete(command) => Box::pin(command.run(context)),
             Self::Direct(command) => Box::pin(command.run(context)),
+            Self::Read(command) => Box::pin(command.run(context)),
+            Self::Readers(command) => Box::pin(command.run(context)),
+            Self::Poll(command) => Box::pin(command.run(context)),
+            Self::Vote(command) => Box::pin(command.run(context)),
+            Self::Result(command) => Box::pin(command.run(context)),
             Self::Report(command) => Box::pin(command.run(context)),
             Self::Role(command) => Box::pin(command.run(context)),
             Self::Mute(command) => Box::pin(command.run(context)),

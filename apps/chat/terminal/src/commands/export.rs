@@ -2,7 +2,7 @@
 
 use super::fetch::free_name;
 use crate::context::CommandContext;
-use crate::display::{DisplayedMessage, Transcript};
+use crate::display::{DisplayedMessage, ShownItem, Transcript};
 use crate::error::CommandError;
 use crate::old_receipts::OldReceipts;
 use crate::output::{CommandOutput, counted};
@@ -68,8 +68,9 @@ impl Export {
         while let Some(Page { stored, entries, items, .. }) = pages.next().await? {
             let names = context.room_names();
             for item in items {
+                let item = ShownItem::load(&reader, &room, item).await;
                 text.append(&format!("{}\n", transcript.format_item(&item)))?;
-                let Some(message) = DisplayedMessage::of(&room, item) else { continue };
+                let Some(message) = DisplayedMessage::with_details(&room, item, transcript.people()) else { continue };
                 let mut value = message.to_json(&names)?;
                 let Ok(at) = entries.binary_search_by_key(&message.index, |entry| entry.index) else {
                     continue;

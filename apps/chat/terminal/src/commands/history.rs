@@ -1,7 +1,7 @@
 //! `outvote chat history`: prints a room's messages, one page at a time.
 
 use crate::context::CommandContext;
-use crate::display::{DisplayedMessage, Transcript, items_of};
+use crate::display::{DisplayedMessage, ShownItem, Transcript, items_of};
 use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::terminal::escape_lines;
@@ -47,7 +47,7 @@ impl History {
             }
         };
         let mut pages = Pages::latest(&reader, &room, before, self.limit).await?;
-        let mut transcript = Transcript::with_people(reader.known_people());
+        let mut transcript = Transcript::with_people(reader.people_with_profiles().await);
         pages.authors.iter().for_each(|(key, name)| transcript.record_name(*key, name));
         let (mut pending, between, ending) = match output {
             Output::Text => (String::new(), "\n", "\n"),
@@ -71,9 +71,10 @@ impl History {
             let names = context.room_names();
             items.iter().for_each(|item| transcript.record_author(item));
             for item in items {
+                let item = ShownItem::load(&reader, &room, item).await;
                 let text = match output {
                     Output::Text => escape_lines(&transcript.format_item(&item), 0),
-                    Output::Json => match DisplayedMessage::of(&room, item) {
+                    Output::Json => match DisplayedMessage::with_details(&room, item, transcript.people()) {
                         Some(message) => output::json(&message.to_json(&names)?)?,
                         None => continue,
                     },

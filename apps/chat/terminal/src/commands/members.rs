@@ -56,7 +56,7 @@ impl Members {
                 people.push(PersonInRoom { key, name, role: Role::Member, since_us: 0, muted_until_us: 0 });
             }
         }
-        let mut known = context.reader().await?.known_people();
+        let mut known = context.reader().await?.people_with_profiles().await;
         people.iter().for_each(|one| known.note(one.key, &one.name));
         banned.iter().for_each(|one| known.note(one.key, &one.name));
         let is_timed = !banned.is_empty() || people.iter().any(|one| one.muted_until_us > 0);
@@ -91,7 +91,7 @@ fn format_member(one: &PersonInRoom, known: &People, now_us: u64) -> String {
         0 => String::new(),
         left => format!(", muted for another {}", format_duration(left)),
     };
-    format!("{}{role}{muted}  {}", known.shown(&one.key, &one.name), one.key.to_hex())
+    format!("{}{role}{muted}  {}", known.full_name(&one.key, &one.name), one.key.to_hex())
 }
 
 impl Remove {

@@ -2,13 +2,13 @@
 
 use super::text;
 use crate::context::CommandContext;
-use crate::display::{format_messages, shown_messages};
+use crate::display::{DisplayedMessage, ShownItem, Transcript, latest_items};
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::terminal::escape_name;
-use outvote_chat::view::{EDITABLE_US, MAX_SYMBOL_BYTES};
-use outvote_chat::{ChatAnswer, ChatOperation, Content, EntryView, MAX_PAGE};
+use outvote_chat::view::{EDITABLE_US, Item, MAX_SYMBOL_BYTES};
+use outvote_chat::{ChatAnswer, ChatOperation, Content, EntryView, MAX_PAGE, PollContent};
 use outvote_chat_client::e2ee::Device;
 use outvote_operator::common::output::note;
 use outvote_operator::common::time_format::DAY_US;
@@ -175,7 +175,12 @@ impl Edit {
                 "message {index} was written by {author}, and only its author can edit it"
             )));
         }
-        // G16: they also ignore a late edit.
+        // G78: replicas cannot reject an encrypted edit of a poll, but clients ignore it.
+        if old.as_ref().is_some_and(|entry| PollContent::read(&entry.notify, &entry.content).is_some()) {
+            let reason = "a poll cannot be edited: delete it and open a new one";
+            return Err(CommandError::with_code("poll-is-final", reason));
+        }
+        // G16: clients also ignore a late edit.
         if let Some(entry) = &old
             && context.cluster_now_us().await > entry.time_us.saturating_add(EDITABLE_US)
         {
@@ -277,12 +282,22 @@ impl Direct {
                 format!("sent: direct message to {}", escape_name(&self.person)),
             );
         }
-        let timeline = context.reader().await?.latest_messages(&room, None, DIRECT_SHOWN).await?.0;
-        let messages = shown_messages(&timeline, &room, DIRECT_SHOWN);
+        let reader = context.reader().await?;
+        let timeline = reader.latest_messages(&room, None, DIRECT_SHOWN).await?.0;
+        let mut transcript = Transcript::with_people(reader.people_with_profiles().await);
+        let mut lines = Vec::new();
+        let mut messages = Vec::new();
+        for item in latest_items(&timeline, DIRECT_SHOWN) {
+            if matches!(item, Item::Message(_)) {
+                let item = ShownItem::load(&reader, &room, item).await;
+                lines.push(transcript.format_item(&item));
+                messages.extend(DisplayedMessage::with_details(&room, item, transcript.people()));
+            }
+        }
         let summary = if messages.is_empty() {
             format!("no messages yet. Send one with `outvote chat direct {} TEXT`", self.person)
         } else {
-            format_messages(&messages)
+            lines.join("\n")
         };
         Ok(CommandOutput::new(json!({"room": room, "messages": messages}), summary))
     }

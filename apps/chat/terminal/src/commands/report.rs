@@ -17,6 +17,7 @@ use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, PersonName, ReadMark, Reported,
 };
 use outvote_chat_client::e2ee::Device;
+use outvote_chat_client::rooms::poll_text;
 use outvote_chat_client::session::{Reader, unexpected_response};
 use outvote_types::{Blob, BoundedVec};
 use serde_json::json;
@@ -56,7 +57,8 @@ impl Report {
                 escape_name(&typed)
             )));
         }
-        let quote: String = message.describe().chars().take(QUOTED).collect();
+        let described = message.describe();
+        let quote: String = poll_text(&described).unwrap_or(&described).chars().take(QUOTED).collect();
         let author = escape_name(&message.author);
         let secret = reader.secret(&room, &reader.stored_entry(&room, index).await?);
         let mut text =

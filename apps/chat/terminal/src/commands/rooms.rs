@@ -9,7 +9,7 @@ use clap::Args;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{People, RoomList};
 use outvote_chat::{
-    Access, ChatAnswer, ChatOperation, ChatQuestion, Content, Refusal, RoomSummary, RoomView, Title,
+    Access, ChatAnswer, ChatOperation, ChatQuestion, Content, PollTag, Refusal, RoomSummary, RoomView, Title,
     composed, is_name,
 };
 use outvote_chat_client::e2ee::Device;
@@ -73,7 +73,12 @@ impl Rooms {
         let reader = context.reader().await?;
         context.sync_from_other_devices().await?;
         let marks = context.read_marks()?;
-        let (listed, own) = (reader.visible_rooms().await?, reader.joined_rooms(&marks).await?);
+        let listed = reader.visible_rooms().await?;
+        let mut own = reader.joined_rooms(&marks).await?;
+        // A poll's tag mentions nobody.
+        for latest in own.iter_mut().filter_map(|room| room.latest.as_mut()) {
+            latest.notify.retain(|key| !PollTag::is_tag(key));
+        }
         let titles = reader.titles(listed.iter().map(|view| view.room.clone()).collect()).await?;
         let mut value = json!({"rooms": in_json(&listed, &own, &titles)?});
         for room in value["rooms"].as_array_mut().into_iter().flatten() {
@@ -81,7 +86,8 @@ impl Rooms {
         }
         let mut rooms = RoomList::new(reader.person().await?.unwrap_or_default(), marks);
         rooms.replace(merge_rooms(listed, own));
-        Ok(CommandOutput::new(value, format_rooms(context, &rooms.rooms(), &titles, reader.known_people())))
+        let people = reader.people_with_profiles().await;
+        Ok(CommandOutput::new(value, format_rooms(context, &rooms.rooms(), &titles, people)))
     }
 }
 
@@ -164,7 +170,7 @@ fn latest(room: &RoomSummary, people: &People) -> String {
     let line = text.lines().next().unwrap_or_default();
     let shown: String = line.chars().take(LATEST_CHARACTERS).collect();
     let rest = if shown.len() < text.len() { "..." } else { "" };
-    format!("  {}: {}{rest}", people.shown(&entry.key, &entry.author), escape(&shown))
+    format!("  {}: {}{rest}", people.full_name(&entry.key, &entry.author), escape(&shown))
 }
 
 impl Create {

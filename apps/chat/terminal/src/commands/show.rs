@@ -3,7 +3,7 @@
 use super::messages::MessageArgs;
 use super::report;
 use crate::context::CommandContext;
-use crate::display::DisplayedMessage;
+use crate::display::{DisplayedMessage, ShownItem, note_voters, result_lines};
 use crate::error::CommandError;
 use crate::old_receipts::OldReceipts;
 use crate::output::CommandOutput;
@@ -78,9 +78,11 @@ impl Show {
             names.insert(entry.key, entry.author.clone());
             timeline.take(entry);
         }
-        let Some(message) = timeline.item(index).and_then(|item| DisplayedMessage::of(&room, item)) else {
-            return Err(unexpected_response().into());
-        };
+        let item = ShownItem::load(&reader, &room, timeline.item(index).ok_or_else(unexpected_response)?).await;
+        let mut people = reader.people_with_profiles().await;
+        item.poll.iter().for_each(|poll| note_voters(poll, &mut people));
+        let result = item.poll.as_ref().map(|poll| result_lines(poll, &people)).unwrap_or_default();
+        let message = DisplayedMessage::with_details(&room, item, &people).ok_or_else(unexpected_response)?;
         for key in &message.notify {
             if !names.contains_key(key)
                 && let (ChatAnswer::Identity { identity }, _) =
@@ -91,9 +93,10 @@ impl Show {
         }
         let mut details = format_details(
             &message,
-            (reader.known_people(), &names),
+            (people, &names),
             quote_parent(&reader, &room, &message).await,
         );
+        details.extend(result.iter().map(|line| format!("\n{line}")));
         details.extend(proof.map(|proof| format!("\n{proof}")));
         let mut value = serde_json::to_value(&message).map_err(CommandError::failed)?;
         value["complete"] = skipped.is_empty().into();
@@ -156,7 +159,7 @@ async fn quote_parent(reader: &Reader, room: &str, message: &DisplayedMessage) -
     let index = message.reply?;
     let mut timeline = Timeline::default();
     timeline.take(reader.entry(room, index).await.ok()?);
-    match timeline.item(index)? {
+    match ShownItem::load(reader, room, timeline.item(index)?).await.item {
         Item::Message(answered) => Some(answered.quoted()),
         Item::Change(_) => None,
     }
@@ -169,13 +172,13 @@ fn format_details(
 ) -> String {
     names.iter().for_each(|(key, name)| people.note(*key, name));
     let names_of = |keys: &[PublicKey]| {
-        let names = keys.iter().filter_map(|key| Some(people.shown(key, names.get(key)?)));
+        let names = keys.iter().filter_map(|key| Some(people.full_name(key, names.get(key)?)));
         names.collect::<Vec<_>>().join(", ")
     };
     let text = |text: &str| escape_lines(text, INDENT);
     let time = LogTime::of_agreed(message.time_us);
     let mut lines = vec![
-        format!("#{} by {}, {time} UTC", message.index, people.shown(&message.key, &message.author)),
+        format!("#{} by {}, {time} UTC", message.index, people.full_name(&message.key, &message.author)),
         format!("  {}", text(&message.text_with_file_name())),
     ];
     lines.extend(

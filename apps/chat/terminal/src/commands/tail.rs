@@ -1,11 +1,11 @@
 //! `outvote chat tail`: prints a room's messages as they arrive.
 
 use crate::context::CommandContext;
-use crate::display::{DisplayedMessage, Transcript, changed_items, items_of, latest_items};
+use crate::display::{DisplayedMessage, ShownItem, Transcript, changed_items, items_of, latest_items};
 use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::MAX_PAGE;
-use outvote_chat::view::{Item, MessageId};
+use outvote_chat::view::MessageId;
 use outvote_operator::common::output;
 use outvote_operator::common::output::Output;
 use outvote_operator::process::StopSignal;
@@ -24,6 +24,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 ///
 /// With --output json, each message is printed as one JSON object per line. Otherwise, a message
 /// that waits for more replicas is printed at once, and again with its number when it is confirmed.
+/// A poll is printed again with its result whenever votes arrive.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat tail lobby")]
 pub(crate) struct Tail {
@@ -47,9 +48,9 @@ impl Tail {
         let room = context.resolve_room(&self.room).await?;
         let (mut timeline, mut next, _) = reader.latest_messages(&room, None, self.limit.max(1)).await?;
         let (mut transcript, called) =
-            (Transcript::with_people(reader.known_people()), context.room_names().of(&room));
+            (Transcript::with_people(reader.people_with_profiles().await), context.room_names().of(&room));
         for item in latest_items(&timeline, self.limit) {
-            if !show(output, &called, item, &mut transcript)? {
+            if !show(output, &called, ShownItem::load(&reader, &room, item).await, &mut transcript)? {
                 return Ok(());
             }
         }
@@ -69,8 +70,9 @@ impl Tail {
                 Ok((entries, ..)) => {
                     is_offline = false;
                     next = entries.last().map_or(next, |entry| entry.index + 1);
+                    reader.note_profiles(transcript.people()).await;
                     for item in changed_items(&mut timeline, entries) {
-                        if !show(output, &called, item, &mut transcript)? {
+                        if !show(output, &called, ShownItem::load(&reader, &room, item).await, &mut transcript)? {
                             return Ok(());
                         }
                     }
@@ -94,7 +96,7 @@ impl Tail {
                     let mut entries = rooms.remove(&room).unwrap_or_default();
                     entries.retain(|entry| shown_waiting.insert(MessageId::of(&entry.key, &entry.content)));
                     for item in items_of(entries) {
-                        if !show(output, &called, item, &mut transcript)? {
+                        if !show(output, &called, ShownItem::load(&reader, &room, item).await, &mut transcript)? {
                             return Ok(());
                         }
                     }
@@ -107,10 +109,10 @@ impl Tail {
 
 /// Prints one timeline item. JSON output includes only messages. Returns false if standard output
 /// was closed.
-fn show(output: Output, room: &str, item: Item, transcript: &mut Transcript) -> Result<bool, CommandError> {
+fn show(output: Output, room: &str, item: ShownItem, transcript: &mut Transcript) -> Result<bool, CommandError> {
     let text = match output {
         Output::Text => transcript.format_item(&item),
-        Output::Json => match DisplayedMessage::of(room, item) {
+        Output::Json => match DisplayedMessage::with_details(room, item, transcript.people()) {
             Some(message) => output::json(&message)?,
             None => return Ok(true),
         },

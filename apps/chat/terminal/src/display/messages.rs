@@ -1,9 +1,9 @@
 //! Prepares messages for display, using the chat's `Timeline`.
 
-use super::transcript::Transcript;
+use super::polls::{ShownItem, poll_json};
 use crate::error::CommandError;
 use outvote_chat::EntryView;
-use outvote_chat::view::{Item, MessageItem, Timeline, subject_of};
+use outvote_chat::view::{Item, MessageItem, People, Timeline, subject_of};
 use outvote_chat_client::rooms::RoomNames;
 use serde::Serialize;
 use serde_json::Value;
@@ -17,6 +17,11 @@ pub(crate) struct DisplayedMessage {
     room: String,
     edited: bool,
     deleted: bool,
+    /// The author's display name. G85: `author` is always the unique name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    display_name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    poll: Option<Value>,
     #[serde(flatten)]
     message: MessageItem,
 }
@@ -32,7 +37,14 @@ impl DisplayedMessage {
     pub(crate) fn of(room: &str, item: Item) -> Option<Self> {
         let Item::Message(message) = item else { return None };
         let (edited, deleted) = (message.is_edited, message.is_deleted);
-        Some(Self { room: room.into(), edited, deleted, message: *message })
+        Some(Self { room: room.into(), edited, deleted, display_name: None, poll: None, message: *message })
+    }
+
+    /// Like `of`, but with a poll's result and the author's display name.
+    pub(crate) fn with_details(room: &str, shown: ShownItem, people: &People) -> Option<Self> {
+        let message = Self::of(room, shown.item)?;
+        let display_name = people.display_name(&message.key).map(String::from);
+        Some(Self { display_name, poll: shown.poll.as_ref().map(poll_json), ..message })
     }
 
     /// The message as JSON, with the title of an encrypted room in place of its id.
@@ -59,12 +71,6 @@ pub(crate) const fn is_confirmed(message: &MessageItem) -> bool {
 /// Returns the items of entries that nothing else refers to, such as unconfirmed ones.
 pub(crate) fn items_of(entries: Vec<EntryView>) -> Vec<Item> {
     changed_items(&mut Timeline::default(), entries)
-}
-
-/// Formats messages as a transcript.
-pub(crate) fn format_messages(messages: &[DisplayedMessage]) -> String {
-    let mut transcript = Transcript::default();
-    messages.iter().map(|message| transcript.format_message(message)).collect::<Vec<_>>().join("\n")
 }
 
 /// Adds new entries to the timeline, and returns the items that they created or changed.

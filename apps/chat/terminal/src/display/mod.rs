@@ -1,12 +1,14 @@
 //! Formats rooms and messages as text and JSON.
 
 mod messages;
+mod polls;
 mod rooms;
 mod transcript;
 
 pub(crate) use messages::{
-    DisplayedMessage, UNCONFIRMED, changed_items, format_messages, is_confirmed, items_of, latest_items,
+    DisplayedMessage, UNCONFIRMED, changed_items, is_confirmed, items_of, latest_items,
     shown_messages,
 };
+pub(crate) use polls::{ShownItem, format_poll, list_names, note_voters, poll_json, result_lines};
 pub(crate) use rooms::room_title;
 pub(crate) use transcript::{Transcript, clock, day, day_line, describe_change};

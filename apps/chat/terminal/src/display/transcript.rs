@@ -1,6 +1,7 @@
 //! Formats messages as text.
 
 use super::messages::{UNCONFIRMED, is_confirmed};
+use super::polls::{ShownItem, note_voters, poll_heading, result_lines};
 use crate::parsers::{ANNOTATION_PREFIX, agreed_heading, log_heading};
 use outvote_chat::import::{LogTime, read_stamp};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
@@ -69,8 +70,26 @@ impl Transcript {
         }
     }
 
-    /// Formats the next item, which is a message or a membership change.
-    pub(crate) fn format_item(&mut self, item: &Item) -> String {
+    /// Returns the known users, so that their display names can be read or updated.
+    pub(crate) const fn people(&mut self) -> &mut People {
+        &mut self.people
+    }
+
+    /// Formats the next item, which is a message, a poll or a membership change.
+    pub(crate) fn format_item(&mut self, ShownItem { item, poll }: &ShownItem) -> String {
+        let (Item::Message(message), Some(poll)) = (item, poll) else { return self.format_plain(item) };
+        note_voters(poll, &mut self.people);
+        // The result lists the choices. A file repeats them, because `chat import` skips the result.
+        let text = if self.is_numbered { poll_heading(poll) } else { message.text.clone() };
+        let mut text = self.format_plain(&Item::Message(Box::new(MessageItem { text, ..*message.clone() })));
+        // A message's own lines are indented further, so they cannot pose as a result.
+        for line in result_lines(poll, &self.people) {
+            text.push_str(&format!("\n{ANNOTATION_PREFIX}{line}"));
+        }
+        text
+    }
+
+    fn format_plain(&mut self, item: &Item) -> String {
         self.record_author(item);
         // Names in files are not tagged, because `chat import` reads them.
         let named = self.is_numbered.then(|| self.people.name_in(item.clone()));
@@ -83,7 +102,7 @@ impl Transcript {
     }
 
     /// Formats the next message, escaping anything that could move the cursor.
-    pub(crate) fn format_message(&mut self, message: &MessageItem) -> String {
+    fn format_message(&mut self, message: &MessageItem) -> String {
         if is_in_future(message.time_us) && !std::mem::replace(&mut self.is_explained, true) {
             // Warn on stderr, so that the transcript's format stays unchanged.
             note("some messages are dated in the future. Run `outvote status` to see why");
@@ -100,7 +119,7 @@ impl Transcript {
         };
         // Escape `: ` in names. Otherwise a name could pose as a shorter name followed by that
         // user's message.
-        let author = escape_name(&message.speaker()).replace(": ", "\\u{3a} ");
+        let author = self.speaker(message).replace(": ", "\\u{3a} ");
         let has_number = self.is_numbered && is_confirmed(message);
         let number = if has_number { format!("#{} ", message.index) } else { String::new() };
         let head = format!("{number}{:02}:{:02} {author}: ", time.hour, time.minute);
@@ -123,6 +142,20 @@ impl Transcript {
             return text;
         }
         format!("{}\n{text}", self.heading.insert(heading))
+    }
+
+    /// Returns the escaped sender. At a terminal, the message already has its author's full name.
+    fn speaker(&self, message: &MessageItem) -> String {
+        let speaker = escape_name(&message.speaker()).into_owned();
+        if self.is_numbered {
+            return speaker;
+        }
+        // G85: a file has no tags, so an escape keeps a name from posing as a pair of names.
+        let speaker = speaker.replace("(@", "(\\u{40}");
+        match self.people.leading_name(&message.key, &message.author).filter(|_| message.nick.is_none()) {
+            Some(leading) => format!("{} (@{speaker})", escape_name(leading)),
+            None => speaker,
+        }
     }
 
     /// Returns a message's text. At a terminal, a reply also quotes the message that it answers.

@@ -2,12 +2,14 @@
 //!
 //! `state` holds the model. `keyboard` updates it and the text field (`input`), and `view` draws it
 //! using `rows`. `notices` sends notifications while the terminal has no focus, and `worker` talks
-//! to the cluster in the background.
+//! to the cluster in the background, with `marks` for read marks and `polls` for results.
 
 mod input;
 mod keyboard;
+mod marks;
 mod notices;
 mod paste;
+mod polls;
 mod rows;
 mod slash_commands;
 mod state;
@@ -20,6 +22,7 @@ use crate::devices::warn_during;
 use crate::error::{CommandError, queued_hint};
 use clap::Args;
 use keyboard::Action;
+use marks::OwnMarks;
 use notices::Notices;
 use outvote_chat::view::Outgoing;
 use outvote_operator::common::output::{line, note, redirect_notes};
@@ -112,6 +115,7 @@ impl Tui {
             ));
         }
         context.save_read_marks(&state.rooms.marks())?;
+        let _ = timeout(EXIT_TIMEOUT, context.send_marks(true)).await;
         if state.drafts(&drafts) != drafts {
             context.save_drafts(&state.drafts(&drafts))?;
         }
@@ -147,10 +151,14 @@ async fn event_loop(
     mut stop: StopSignal,
 ) -> Result<(), CommandError> {
     let mut keys = listen();
+    let mut own_marks = OwnMarks::default();
     loop {
+        let waiting = state.room.as_ref().and_then(|room| state.unconfirmed.last(room));
+        state.last_withdrawal_index = waiting.and_then(|entry| worker.context.withdrawal_index_of(entry));
         terminal.draw(|frame| view::draw(frame, state)).map_err(CommandError::failed)?;
         notices.notify(state, &worker.context);
         worker.mark_read(state.rooms.marks());
+        own_marks.update(state, &worker.context);
         if let (Some(before), Some(room)) = (state.next_page_end(), &state.room) {
             worker.load_earlier(room.clone(), before);
         }
@@ -174,6 +182,7 @@ async fn event_loop(
             () = stop.recv() => break,
         }
     }
+    own_marks.stop_typing(&worker.context);
     // Wait briefly for messages that are still being sent, because exiting closes the connections.
     let end = Instant::now() + EXIT_TIMEOUT;
     while state.outbox.messages().iter().any(Outgoing::is_sending)

@@ -5,6 +5,7 @@ use super::state::{Notification, State};
 use crate::context::CommandContext;
 use outvote_chat::Content;
 use outvote_chat::terminal::{escape, escape_name};
+use outvote_chat_client::rooms::poll_text;
 use outvote_chat_client::session::{NotifyLevel, NotifyLevels};
 use outvote_operator::common::home_dir::is_set;
 use ratatui::crossterm::event::{DisableFocusChange, EnableFocusChange};
@@ -81,7 +82,8 @@ fn is_wanted(new_events: &Notification, levels: &NotifyLevels) -> bool {
 
 fn notification_text(Notification { title, is_direct, entry, .. }: &Notification) -> String {
     let Some(entry) = entry else { return format!("an edited message in {title} mentions you") };
-    let text: String = Content::as_text(&entry.content).chars().take(SHOWN).collect();
+    let text = Content::as_text(&entry.content);
+    let text: String = poll_text(&text).unwrap_or(&text).chars().take(SHOWN).collect();
     let room = if *is_direct { String::new() } else { format!(" in {title}") };
     format!("{}{room}: {}", escape_name(&entry.author), escape(&text))
 }

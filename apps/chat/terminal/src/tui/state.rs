@@ -3,10 +3,11 @@
 use super::input::Input;
 use super::unconfirmed::Unconfirmed;
 use super::worker::Update;
-use crate::display::room_title;
+use crate::display::{note_voters, room_title};
 use outvote_chat::view::{Outbox, People, RoomList, Timeline};
-use outvote_chat::{EntryView, MAX_TEXT_BYTES, ReadMark, RoomSummary, composed};
-use outvote_chat_client::rooms::RoomNames;
+use outvote_chat::{EntryView, MAX_TEXT_BYTES, PollContent, ReadMark, RoomSummary, composed};
+use outvote_chat_client::PollResult;
+use outvote_chat_client::rooms::{RoomMarks, RoomNames};
 use outvote_chat_client::session::NotifyLevel;
 use outvote_operator::common::cluster_status::ClusterStatus;
 use outvote_types::PublicKey;
@@ -52,6 +53,12 @@ pub(super) struct State {
     pub(super) room: Option<String>,
     pub(super) timeline: Timeline,
     pub(super) unconfirmed: Unconfirmed,
+    /// The withdrawal index of the current room's last unconfirmed message.
+    pub(super) last_withdrawal_index: Option<u64>,
+    /// The current room's polls by index, each with its result once that has arrived.
+    pub(super) polls: BTreeMap<u64, Option<PollResult>>,
+    /// The read marks of the current room's other members.
+    pub(super) marks: RoomMarks,
     pub(super) outbox: Outbox,
     pub(super) status: ClusterStatus,
     pub(super) input: Input,
@@ -97,6 +104,9 @@ impl State {
             room,
             timeline: Timeline::default(),
             unconfirmed: Unconfirmed::default(),
+            last_withdrawal_index: None,
+            polls: BTreeMap::new(),
+            marks: RoomMarks::default(),
             outbox: Outbox::default(),
             status: ClusterStatus::default(),
             input: Input::default(),
@@ -152,6 +162,9 @@ impl State {
                     {
                         self.queue_notification(&summary, &entry, entry.notify.contains(&self.key));
                     }
+                    if PollContent::read(&entry.notify, &entry.content).is_some() {
+                        self.polls.entry(entry.index).or_default();
+                    }
                     self.unconfirmed.confirm(&entry);
                     self.rooms.take(&room, &entry);
                     self.timeline.take(entry);
@@ -159,8 +172,13 @@ impl State {
                 self.mark_read();
                 self.remove_delivered();
             }
-            // Ignore entries for a room that is no longer on screen.
-            Update::Entries { .. } => {}
+            Update::Poll { room, index, result } if self.room.as_ref() == Some(&room) => {
+                self.take_poll(index, result)
+            }
+            Update::Marks { room, marks } if self.room.as_ref() == Some(&room) => self.marks = marks,
+            // Ignore updates for a room that is no longer on screen.
+            Update::Entries { .. } | Update::Poll { .. } | Update::Marks { .. } => {}
+            Update::Profiles(people) => self.people.update_from(people),
             Update::Unconfirmed(rooms) => self.take_unconfirmed(rooms),
             Update::Status(status) => self.status = status,
             Update::Delivery { id, sending } => {
@@ -185,6 +203,12 @@ impl State {
             }
         }
         None
+    }
+
+    fn take_poll(&mut self, index: u64, result: Option<PollResult>) {
+        let Some(result) = result else { return drop(self.polls.remove(&index)) };
+        note_voters(&result, &mut self.people);
+        self.polls.insert(index, Some(result));
     }
 
     fn take_unconfirmed(&mut self, rooms: BTreeMap<String, Vec<EntryView>>) {
@@ -286,10 +310,14 @@ impl State {
         self.has_focus.unwrap_or_else(|| self.typed_at.is_some_and(|at| at.elapsed() < WATCHED_AFTER_KEY))
     }
 
-    /// Marks the current room as read, if its end is on screen and the terminal has not lost the
-    /// focus.
+    /// Returns true if the room's end is on screen, and the terminal has not lost the focus.
+    pub(super) fn is_end_visible(&self) -> bool {
+        self.back == 0 && self.has_focus != Some(false)
+    }
+
+    /// Marks the current room as read, if its end is visible.
     pub(super) fn mark_read(&mut self) {
-        if let (Some(room), 0, true) = (&self.room, self.back, self.has_focus != Some(false)) {
+        if let Some(room) = self.room.as_ref().filter(|_| self.is_end_visible()) {
             self.rooms.read(room);
             self.unconfirmed.mark_read(room);
         }
@@ -326,6 +354,8 @@ impl State {
     pub(super) fn enter(&mut self, room: &str) {
         if self.room.as_deref() != Some(room) {
             self.timeline = Timeline::default();
+            self.polls.clear();
+            self.marks = RoomMarks::default();
             self.poll_error = None;
             (self.back, self.drawn, self.requested_before) = (0, 0, u64::MAX);
             // Each room has its own draft, so that a text is not sent to the wrong room.

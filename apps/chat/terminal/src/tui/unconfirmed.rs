@@ -44,6 +44,10 @@ impl Unconfirmed {
         self.rooms.get(room).into_iter().flatten().filter(|entry| !self.confirmed.contains(&id_of(entry)))
     }
 
+    pub(super) fn last(&self, room: &str) -> Option<&EntryView> {
+        self.of_room(room).last()
+    }
+
     pub(super) fn items(&self, room: &str) -> Vec<Item> {
         items_of(self.of_room(room).cloned().collect())
     }

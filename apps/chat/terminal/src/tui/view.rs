@@ -2,12 +2,14 @@
 //! terminal.
 
 use super::input::Input;
+use super::marks::mark_lines;
 use super::rows::wrap_rows;
 use super::state::State;
-use crate::display::{UNCONFIRMED, clock, day, day_line, describe_change, is_confirmed, room_title};
+use crate::display::{UNCONFIRMED, clock, day, day_line, describe_change, is_confirmed, result_lines, room_title};
 use outvote_chat::import::LogTime;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{DeliveryStatus, Item, MessageItem, Outgoing};
+use outvote_chat_client::rooms::poll_text;
 use outvote_operator::common::cluster_status::MemberStatus;
 use outvote_operator::common::time_format::is_in_future;
 use ratatui::Frame;
@@ -29,6 +31,8 @@ const CURSOR: char = '\u{258f}';
 /// The indentation of a message's continuation lines, so that none can pose as the start of another
 /// message.
 const INDENT: &str = "           ";
+const RESULT_PREFIX: &str = "         ~ ";
+const RESULT_STYLE: Style = Style::new().fg(Color::Green);
 const ENCRYPTED: &str = "end-to-end encrypted";
 const GREY: Style = Style::new().fg(Color::DarkGray);
 /// The style of text that mentions the user.
@@ -181,7 +185,7 @@ fn rows_back(state: &State, width: usize) -> impl Iterator<Item = (u64, Vec<Line
     let unconfirmed = state.room.iter().flat_map(|room| state.unconfirmed.items(room));
     let mut items = state.timeline.items().chain(unconfirmed).rev().peekable();
     std::iter::from_fn(move || {
-        let item = state.people.name_in(items.next()?);
+        let item = for_display(items.next()?, state);
         let today = day(time_of(&item));
         let mut lines = match &item {
             Item::Message(message) => message_lines(message, state),
@@ -199,6 +203,22 @@ fn rows_back(state: &State, width: usize) -> impl Iterator<Item = (u64, Vec<Line
     })
 }
 
+/// Gives an item its users' full names, and reduces a poll's text to its question.
+fn for_display(item: Item, state: &State) -> Item {
+    let mut item = state.people.name_in(item);
+    if let Item::Message(message) = &mut item
+        && let Some(text) = poll_text(&message.text)
+    {
+        match state.polls.get(&message.index) {
+            Some(Some(_)) => message.text = text.lines().next().unwrap_or_default().into(),
+            // G80: this is an ordinary text.
+            None if is_confirmed(message) => {}
+            _ => message.text = text.into(),
+        }
+    }
+    item
+}
+
 fn time_of(item: &Item) -> u64 {
     match item {
         Item::Message(message) => message.time_us,
@@ -210,7 +230,7 @@ fn time_of(item: &Item) -> u64 {
 fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
     // If the original message is quoted, the text needs no reply marker.
     let answered = message.reply.and_then(|index| state.timeline.item(index));
-    let answered = answered.map(|item| state.people.name_in(item));
+    let answered = answered.map(|item| for_display(item, state));
     let reply = message.reply.filter(|_| answered.is_none());
     let mut lines = text(&MessageItem { reply, ..message.clone() }.describe());
     if let Some(first) = lines.first_mut() {
@@ -233,6 +253,12 @@ fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
             let size = file.size.div_ceil(1000);
             last.push_span(Span::styled(format!(" {size} KB: /save {} downloads it", message.index), GREY));
         }
+    }
+    if let Some(Some(poll)) = state.polls.get(&message.index).filter(|_| !message.is_deleted) {
+        let hint = (!poll.has_ended).then(|| format!("/vote {} NUMBER casts your vote, which is not secret", poll.index));
+        // A text has no colour and is indented further, so it cannot pose as a result.
+        let result = result_lines(poll, &state.people).into_iter().chain(hint);
+        lines.extend(result.map(|line| Line::styled(format!("{RESULT_PREFIX}{line}"), RESULT_STYLE)));
     }
     if let Some(Item::Message(answered)) = answered {
         lines.insert(0, Line::styled(format!("{INDENT} to {}", answered.quoted()), GREY));
@@ -276,7 +302,7 @@ fn outgoing(outgoing: &Outgoing) -> Vec<Line<'static>> {
 
 /// Returns the hints, errors and notices that are shown below the messages.
 fn status_lines(state: &State) -> Vec<Line<'static>> {
-    let mut lines = Vec::new();
+    let mut lines: Vec<_> = mark_lines(state).into_iter().map(|line| Line::styled(line, GREY)).collect();
     if state.has_no_room() {
         lines.push(Line::raw("no rooms yet: type a name for one and press Enter"));
     }

@@ -1,13 +1,16 @@
 //! The interface's background tasks, which poll the current room, the room list and the replicas'
 //! status, and send messages.
 
+use super::marks::follow_marks;
+use super::polls::DuePolls;
 use super::slash_commands;
 use crate::context::{CommandContext, Listener};
 use crate::error::CommandError;
-use outvote_chat::view::DeliveryStatus;
+use outvote_chat::view::{DeliveryStatus, People};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, EntryView, MAX_PAGE, ReadMark, RoomSummary};
+use outvote_chat_client::PollResult;
 use outvote_chat_client::e2ee::Device;
-use outvote_chat_client::rooms::RoomNames;
+use outvote_chat_client::rooms::{RoomMarks, RoomNames};
 use outvote_chat_client::session::{Reader, check_name};
 use outvote_operator::common::cluster_report;
 use outvote_operator::common::cluster_status::ClusterStatus;
@@ -43,6 +46,24 @@ pub(super) enum Update {
         /// The decrypted entries.
         entries: Vec<EntryView>,
     },
+    /// The current result of a poll.
+    Poll {
+        /// The poll's room.
+        room: String,
+        /// The index of the poll's message.
+        index: u64,
+        /// The result, or `None` if the message is an ordinary text.
+        result: Option<PollResult>,
+    },
+    /// The read marks of a room's other members.
+    Marks {
+        /// The room that the marks belong to.
+        room: String,
+        /// The verified marks.
+        marks: RoomMarks,
+    },
+    /// The users who have a profile, with their display names.
+    Profiles(People),
     /// The messages that wait for the quorum, by room.
     Unconfirmed(BTreeMap<String, Vec<EntryView>>),
     /// The cluster's status report, as used by `outvote status`.
@@ -111,6 +132,7 @@ impl Worker {
     ) -> Self {
         let (room, shown_room) = watch::channel(first);
         let (marks, read) = watch::channel(Vec::new());
+        tokio::spawn(follow_marks(Arc::clone(&context), shown_room.clone(), updates.clone()));
         tokio::spawn(follow(reader.clone(), shown_room, updates.clone()));
         tokio::spawn(gather(reader.clone(), context.folder.machine_names(), read, updates.clone()));
         tokio::spawn(follow_unconfirmed(Arc::clone(&context), updates.clone()));
@@ -123,7 +145,10 @@ impl Worker {
                     tokio::time::sleep(STATUS_INTERVAL).await;
                 }
             };
-            maintenance_context.maintain_keys_during(resume).await
+            tokio::select! {
+                never = maintenance_context.maintain_keys_during(resume) => never,
+                never = maintenance_context.send_marks_forever() => never,
+            }
         });
         Self { context, reader, room, marks, updates }
     }
@@ -142,12 +167,17 @@ impl Worker {
     pub(super) fn load_earlier(&self, room: String, before: u64) {
         let (reader, updates) = (self.reader.clone(), self.updates.clone());
         tokio::spawn(async move {
+            let mut polls = DuePolls::default();
             let update = match reader.entries(&room, (Some(before), None), MAX_PAGE).await {
-                Ok((entries, ..)) => Update::Entries { room, entries },
+                Ok((entries, ..)) => {
+                    polls.note(&entries);
+                    Update::Entries { room: room.clone(), entries }
+                }
                 Err(failure) => Update::refused(failure),
             };
             // Sending fails only if the interface has already closed.
             let _ = updates.send(update).await;
+            polls.fetch(&reader, &room, &updates).await;
         });
     }
 
@@ -229,6 +259,7 @@ async fn follow(
 ) {
     // `next` is the index after the last entry that was fetched.
     let (mut next, mut keys) = (None, 0);
+    let mut polls = DuePolls::default();
     loop {
         let room = shown_room.borrow().clone();
         if let Some(room) = room {
@@ -241,13 +272,15 @@ async fn follow(
             let update = match reader.entries(&room, (None, after), MAX_PAGE).await {
                 Ok((entries, next_index, _)) => {
                     next = entries.last().map(|entry| entry.index + 1).or(next).or(Some(next_index));
-                    Update::Entries { room, entries }
+                    polls.note(&entries);
+                    Update::Entries { room: room.clone(), entries }
                 }
                 Err(failure) => Update::PollError(reader.room_names().replace_in_text(&failure.to_string())),
             };
             if updates.send(update).await.is_err() {
                 return;
             }
+            polls.fetch(&reader, &room, &updates).await;
         }
         tokio::select! {
             biased;
@@ -258,6 +291,7 @@ async fn follow(
                 // Reload from scratch on every room switch, even for a room that the user only just
                 // left.
                 next = None;
+                polls = DuePolls::default();
             }
             () = tokio::time::sleep(POLL_INTERVAL) => {}
         }
@@ -298,6 +332,7 @@ async fn gather(
                 return;
             }
         }
+        let _ = updates.send(Update::Profiles(reader.people_with_profiles().await)).await;
         tokio::time::sleep(STATUS_INTERVAL.saturating_sub(started.elapsed())).await;
     }
 }

@@ -95,7 +95,7 @@ impl Get {
     /// Fetches the receipt for the final outcome of the request in an earlier receipt.
     async fn outcome_of(&self, earlier: &Path) -> Result<Receipt, Failure> {
         let checked = verify::check(earlier, &lineage_at(&self.home_dir.committee_path()?)?)?;
-        let (known, ..) = checked.map_err(|reason| {
+        let verify::Checked { receipt: known, .. } = checked.map_err(|reason| {
             Failure::failed(format!("{} is not a valid receipt: {reason}", earlier.display()))
         })?;
         let operation = &known.operation;

@@ -9,6 +9,7 @@ use outvote::{ProvenOperation, Receipt, ReceiptError, ReceiptOutcome, Sequence};
 use outvote_chat::sealed::{EncryptedMessage, MessageSecret};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content};
+use outvote_chat_terminal::SavedPoll;
 use outvote_crypto::CommitteeChain;
 use outvote_crypto::shell::shell_word;
 use outvote_operator::proof_file;
@@ -21,7 +22,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote receipt verify morning.json --committee committee.toml")]
 pub(crate) struct Verify {
-    /// The receipt file.
+    /// The receipt file, or a poll's result that `outvote chat result --save` has written.
     file: PathBuf,
     /// The committee file of the cluster that issued the receipt. Get this file from somebody you
     /// trust.
@@ -43,7 +44,7 @@ impl Verify {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
         let known = lineage_at(&self.committee)?;
         match check(&self.file, &known)? {
-            Ok((receipt, verdict, saved_secret)) => {
+            Ok(Checked { receipt, verdict, saved_secret, poll }) => {
                 let mode = receipt.mode_in(&known);
                 let trust_assumption = trust_assumption(mode);
                 let mut report = to_json_value(&verdict);
@@ -55,7 +56,12 @@ impl Verify {
                 let caveat = former_members_caveat(&known, verdict.ordered);
                 report["caveat"] = caveat.as_str().into();
                 let trust = format!("{trust_assumption}\n{caveat}");
-                output.print(&report, |_| to_text((&verdict, message), number, &trust, &self.file))
+                let mut text = to_text((&verdict, message), number, &trust, &self.file);
+                if let Some((value, result)) = poll {
+                    report["poll"] = value;
+                    text.push_str(&result);
+                }
+                output.print(&report, |_| text)
             }
             Err(reason) => {
                 if output == Output::Json {
@@ -96,24 +102,42 @@ fn former_members_caveat(known: &CommitteeChain, block: Sequence) -> String {
     }
 }
 
-/// A receipt, what it proves, and the secret of its encrypted message if the file has one.
-type Checked = (Receipt, ProvenOperation, Option<MessageSecret>);
+/// A verified receipt.
+pub(super) struct Checked {
+    pub(super) receipt: Receipt,
+    /// What the receipt proves.
+    verdict: ProvenOperation,
+    /// The secret of its encrypted message, if the file has one.
+    saved_secret: Option<MessageSecret>,
+    /// The result as JSON and as text, if the file is a poll's.
+    poll: Option<(Value, String)>,
+}
 
 /// Verifies the receipt in a file. The inner error says why it proves nothing.
 pub(super) fn check(file: &Path, known: &CommitteeChain) -> Result<Result<Checked, String>, Failure> {
     let text = files::read_proof(file, MAX_RECEIPT_CHARACTERS)?;
-    let text = proof_file::unwrap_lines(&text);
-    let (text, digits) = proof_file::without_secret(&text);
+    Ok(check_text(&proof_file::unwrap_lines(&text), known))
+}
+
+/// G79: a poll's result is a receipt with the entries that it certifies.
+fn check_text(text: &str, known: &CommitteeChain) -> Result<Checked, String> {
+    let Some(saved) = SavedPoll::read(text)? else { return check_receipt(text, known) };
+    let checked = check_receipt(&saved.receipt(), known)?;
+    Ok(Checked { poll: Some(saved.check(&checked.verdict)?), ..checked })
+}
+
+fn check_receipt(text: &str, known: &CommitteeChain) -> Result<Checked, String> {
+    let (text, digits) = proof_file::without_secret(text);
     let Ok(saved_secret) = digits.as_deref().map(secret).transpose() else {
-        return Ok(Err(
+        return Err(
             "its `secret` is not 64 hexadecimal digits. Ask for the file again, as an attachment".into(),
-        ));
+        );
     };
     let checked = Receipt::from_json(&text).and_then(|receipt| {
         let verdict = receipt.verify_in(known)?;
-        Ok((receipt, verdict, saved_secret))
+        Ok(Checked { receipt, verdict, saved_secret, poll: None })
     });
-    Ok(checked.map_err(|error| match error {
+    checked.map_err(|error| match error {
         ReceiptError::NotAReceipt(_) => match proof_file::identify_file(&text) {
             Some(what) if what != proof_file::IS_RECEIPT => what.into(),
             _ => format!(
@@ -122,7 +146,7 @@ pub(super) fn check(file: &Path, known: &CommitteeChain) -> Result<Result<Checke
             ),
         },
         error => error.to_string(),
-    }))
+    })
 }
 
 /// Converts a verified operation to JSON. After a move to a new cluster, a block has two numbers.

@@ -1,0 +1,143 @@
+//! U28: turns a user's reading and typing into at most one mark a second for each room.
+
+use super::chat_session::{ChatSession, no_identity};
+use super::reader::Reader;
+use crate::error::Error;
+use outvote_chat_core::{Mark, ReadMark};
+use outvote_client_dir::clock::now_us;
+use outvote_types::WallTime;
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep};
+
+/// The shortest time between two marks for one room.
+const MARK_INTERVAL: Duration = Duration::from_secs(1);
+/// The pause after no replica has responded.
+const RETRY_DELAY: Duration = Duration::from_secs(10);
+
+/// What a user has done in a room since the last mark.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Reading {
+    /// The index of the first unread entry. A mark never moves the position back.
+    pub next: u64,
+    /// The withdrawal index of the last unconfirmed message that the user has seen.
+    pub waiting: Option<u64>,
+    /// True while the user is typing.
+    pub is_typing: bool,
+}
+
+/// A session's unsent and sent marks.
+#[derive(Default)]
+pub(super) struct MarkSender {
+    unsent: Mutex<BTreeMap<String, Reading>>,
+    has_unsent: Notify,
+    /// Each room's last accepted mark, and when a mark was last sent for the room. The lock is
+    /// held while marks are sent.
+    sent: tokio::sync::Mutex<BTreeMap<String, (Option<Mark>, Instant)>>,
+}
+
+impl MarkSender {
+    fn unsent(&self) -> MutexGuard<'_, BTreeMap<String, Reading>> {
+        self.unsent.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// U28: returns the time for a mark that follows `previous`.
+pub(crate) fn time_after(previous: Option<&Mark>) -> WallTime {
+    WallTime(now_us().max(previous.map_or(0, |mark| mark.time.0.saturating_add(1))))
+}
+
+impl ChatSession {
+    /// Records what the next mark for a room will say. `room` must be spelled as replicas store it.
+    #[doc(hidden)]
+    pub fn queue_mark(&self, room: &str, reading: Reading) {
+        let mut unsent = self.marks.unsent();
+        let queued = unsent.entry(room.into()).or_default();
+        *queued = Reading { next: queued.next.max(reading.next), ..reading };
+        self.marks.has_unsent.notify_one();
+    }
+
+    /// Sends the queued marks as they come. A long-running client should run this in a task.
+    #[doc(hidden)]
+    pub async fn send_marks_forever(&self) -> Infallible {
+        loop {
+            if self.marks.unsent().is_empty() {
+                self.marks.has_unsent.notified().await;
+            }
+            let pause = if self.send_marks(false).await.is_ok() { MARK_INTERVAL } else { RETRY_DELAY };
+            sleep(pause).await;
+        }
+    }
+
+    /// Saves the queued read positions on this device, and sends their marks. A room's mark stays
+    /// queued after a failure, or if it comes too soon and `is_last` is false.
+    #[doc(hidden)]
+    pub async fn send_marks(&self, is_last: bool) -> Result<(), Error> {
+        let mut sent = self.marks.sent.lock().await;
+        let mut due = self.marks.unsent().clone();
+        due.retain(|room, _| is_last || sent.get(room).is_none_or(|(_, at)| at.elapsed() >= MARK_INTERVAL));
+        if due.is_empty() {
+            return Ok(());
+        }
+        let positions = self.advance_read_marks(due.iter().map(|(room, reading)| (room, reading.next)))?;
+        let reader = self.reader().await?;
+        let device = reader.key().ok_or_else(no_identity)?;
+        let user = self.person().await?;
+        let is_shared = reader.may_share_marks(&user).await?;
+        for (room, reading) in due {
+            let previous = match sent.get(&room) {
+                Some((mark, _)) => mark.clone(),
+                None => reader.latest_own_mark(&room).await?,
+            };
+            let mark = Mark {
+                device,
+                user,
+                room: room.clone(),
+                time: time_after(previous.as_ref()),
+                next: positions.get(&room).copied().unwrap_or(0),
+                waiting: reading.waiting.or(previous.as_ref().and_then(|mark| mark.waiting)),
+                is_shared,
+                // U29: a mark that is not shared never says that the user is typing.
+                is_typing: is_shared && reading.is_typing,
+            };
+            sent.insert(room.clone(), (previous, Instant::now()));
+            // A refused mark is not repeated, because the user may have lost access to the room.
+            // Nor is its time remembered, which may come from a clock that was wrong.
+            if reader.store_marks(std::slice::from_ref(&mark)).await? {
+                sent.insert(room.clone(), (Some(mark), Instant::now()));
+            }
+            self.marks.unsent().retain(|other, queued| *other != room || *queued != reading);
+        }
+        Ok(())
+    }
+
+    /// Moves the stored read positions forward to these, and returns all stored positions.
+    pub(crate) fn advance_read_marks<'a>(
+        &self,
+        positions: impl Iterator<Item = (&'a String, u64)>,
+    ) -> Result<BTreeMap<String, u64>, Error> {
+        let mut stored: BTreeMap<_, _> =
+            self.read_marks()?.into_iter().map(|mark| (mark.room, mark.next)).collect();
+        let ahead: Vec<_> =
+            positions.filter(|(room, next)| *next > stored.get(*room).copied().unwrap_or(0)).collect();
+        if !ahead.is_empty() {
+            stored.extend(ahead.into_iter().map(|(room, next)| (room.clone(), next)));
+            let marks = stored.iter().map(|(room, next)| ReadMark { room: room.clone(), next: *next });
+            self.save_read_marks(&marks.collect::<Vec<_>>())?;
+        }
+        Ok(stored)
+    }
+}
+
+impl Reader {
+    /// Returns the last mark that an earlier process on this device has sent for a room.
+    async fn latest_own_mark(&self, room: &str) -> Result<Option<Mark>, Error> {
+        let marks = self.list_marks(None).await?.into_iter();
+        let own = marks.filter(|mark| Some(mark.device) == self.key() && mark.room == room);
+        Ok(own.max_by_key(|mark| mark.time))
+    }
+}

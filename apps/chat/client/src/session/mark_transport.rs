@@ -1,0 +1,127 @@
+//! Sends read marks to the replicas and lists them, over the client port (U25).
+
+use super::reader::Reader;
+use crate::error::{Error, ErrorKind};
+use outvote_chat_core::{ChatQuestion, Mark, StoreMessage};
+use outvote_client::send_route_messages;
+use outvote_types::{BoundedVec, Domain, encode};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout_at};
+
+/// How long the first `f + 1` replicas may take to respond.
+const TIMEOUT: Duration = Duration::from_secs(3);
+/// How much longer the other replicas get, which may be asleep.
+const GRACE: Duration = Duration::from_millis(50);
+/// An honest replica lists no more marks, and each costs a signature check.
+const LISTED_MAX: usize = 1024;
+
+#[derive(Deserialize)]
+struct Stored {
+    stored: bool,
+}
+
+#[derive(Deserialize)]
+struct Listing {
+    marks: Vec<String>,
+}
+
+impl Reader {
+    /// Signs marks and sends them to all replicas. Returns true if one reports storing them all.
+    pub(crate) async fn store_marks(&self, marks: &[Mark]) -> Result<bool, Error> {
+        let Some(keys) = &self.keys else { return Ok(false) };
+        let messages: Vec<_> =
+            marks.iter().map(|mark| StoreMessage::StoreMark(mark.sign(&**keys, &self.clients))).collect();
+        let responses = self.ask_mark_stores::<Stored>(&messages).await?;
+        Ok(responses.iter().any(|responses| responses.iter().all(|response| response.stored)))
+    }
+
+    /// Returns the validly signed marks that any replica lists for a room, or the user's own marks
+    /// in all rooms. U33: the caller must still check each mark's device and user.
+    pub(crate) async fn list_marks(&self, room: Option<&str>) -> Result<Vec<Mark>, Error> {
+        let query = ChatQuestion::MyRooms { seen: BoundedVec::default(), limit: 1 };
+        let query = self.encode_signed(&query).await?;
+        let message = StoreMessage::ListMarks { query, room: room.map(Into::into) };
+        let listings = self.ask_mark_stores::<Listing>(&[message]).await?;
+        Ok(signed_marks(listings.into_iter().flatten(), room, &self.clients))
+    }
+
+    /// Asks all replicas, and returns soon after `f + 1` have responded. One of those is honest,
+    /// so a liar cannot withhold a mark, and sleeping replicas cause no delay.
+    async fn ask_mark_stores<T: DeserializeOwned>(
+        &self,
+        messages: &[StoreMessage],
+    ) -> Result<Vec<Vec<T>>, Error> {
+        let sizes = self.client.committee().committee.quorum().map_err(|_| no_response())?;
+        let mut asking = JoinSet::new();
+        for replica in sizes.members() {
+            let file = self.client.committee().clone();
+            let messages: Vec<Vec<u8>> = messages.iter().map(encode).collect();
+            asking.spawn(async move { send_route_messages(&file, replica, &messages).await });
+        }
+        let mut end = Instant::now() + TIMEOUT;
+        let mut found = Vec::new();
+        while let Ok(Some(finished)) = timeout_at(end, asking.join_next()).await {
+            // A replica of an earlier release closes the connection.
+            let Ok(Some(responses)) = finished else { continue };
+            let parsed = responses.iter().map(|json| serde_json::from_slice(json).ok());
+            found.extend(parsed.collect::<Option<Vec<T>>>());
+            if found.len() >= sizes.weak() {
+                end = end.min(Instant::now() + GRACE);
+            }
+        }
+        if found.is_empty() { Err(no_response()) } else { Ok(found) }
+    }
+}
+
+fn no_response() -> Error {
+    Error::new(
+        ErrorKind::Unavailable,
+        "no replica responded about read marks. They may be offline, or run an older version of Outvote",
+    )
+}
+
+/// U33: returns each mark once, if its device signed it for this cluster and this room.
+fn signed_marks(listings: impl Iterator<Item = Listing>, room: Option<&str>, clients: &Domain) -> Vec<Mark> {
+    let listed: BTreeSet<String> =
+        listings.flat_map(|listing| listing.marks.into_iter().take(LISTED_MAX)).collect();
+    let marks = listed.iter().filter_map(|signed| Mark::verify(&hex::decode(signed).ok()?, clients));
+    marks.filter(|mark| room.is_none_or(|room| room == mark.room)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Listing, signed_marks};
+    use outvote_chat_core::Mark;
+    use outvote_crypto::KeyPair;
+    use outvote_types::{Digest, Domain, WallTime};
+
+    // U33
+    #[test]
+    fn a_liar_can_neither_withhold_a_mark_nor_add_one_that_its_device_did_not_sign_for_the_room() {
+        let device = KeyPair::from_seed([1; 32]);
+        let clients = Domain::clients(&Digest::ZERO);
+        let genuine = Mark {
+            device: device.public_key(),
+            user: device.public_key(),
+            room: "lobby".into(),
+            time: WallTime(1),
+            next: 3,
+            waiting: None,
+            is_shared: true,
+            is_typing: false,
+        };
+        let further = Mark { next: 9, ..genuine.clone() };
+        let lies = [
+            further.sign(&KeyPair::from_seed([2; 32]), &clients),
+            further.sign(&device, &Domain::clients(&Digest::of(b"another"))),
+            Mark { room: "kitchen".into(), ..further.clone() }.sign(&device, &clients),
+        ];
+        let liar = Listing { marks: lies.iter().map(hex::encode).chain(["junk".into()]).collect() };
+        let honest = Listing { marks: vec![hex::encode(genuine.sign(&device, &clients))] };
+        assert_eq!(signed_marks([liar, honest].into_iter(), Some("lobby"), &clients), [genuine]);
+    }
+}
