@@ -61,7 +61,9 @@ fn describe_sent(description: &str, answer: Option<ChatAnswer>) -> String {
 fn describe_operation(operation: &[u8]) -> String {
     match UserOperation::decode(operation) {
         Ok(UserOperation::SetProfile { .. }) => return "your change to your profile".into(),
-        Ok(UserOperation::CertifyPoll { index, .. }) => return format!("your request to certify poll {index}"),
+        Ok(UserOperation::CertifyPoll { index, .. }) => {
+            return format!("your request to certify poll {index}");
+        }
         _ => {}
     }
     match ChatOperation::decode(operation) {

@@ -72,7 +72,8 @@ impl Device {
     /// Returns true if a stored entry is a message or a vote that this user is entitled to read,
     /// but whose key has not reached this device or has not been verified yet.
     pub(crate) fn awaits_key(&self, room: &str, stored: &EntryView) -> bool {
-        let is_event = !targets_another_entry(stored) || PollTag::of(&stored.notify, &stored.content).is_some();
+        let is_event =
+            !targets_another_entry(stored) || PollTag::of(&stored.notify, &stored.content).is_some();
         let Some(message) = EncryptedMessage::read(&stored.content).filter(|_| is_event) else {
             return false;
         };

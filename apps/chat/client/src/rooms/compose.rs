@@ -3,8 +3,11 @@
 use super::mentions::mentioned_in;
 use crate::error::Error;
 use crate::session::{ChatSession, unexpected_response};
+use outvote_chat_core::sealed::primitives;
+use outvote_chat_core::view::{MessageId, Stamp};
 use outvote_chat_core::{ChatAnswer, ChatOperation, Content, direct_name};
-use outvote_types::{Blob, BoundedVec, PublicKey};
+use outvote_client_dir::clock::now_us;
+use outvote_types::{Blob, BoundedVec, PublicKey, WallTime};
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -35,6 +38,20 @@ impl ChatSession {
         let content = Blob::new(bytes)
             .ok_or_else(|| Error::invalid_input("the message is too long. Send it in parts"))?;
         Ok(ChatOperation::PostContent { room, notify, content })
+    }
+
+    /// U16: builds the operation that replies to an unconfirmed message, which has no index yet.
+    #[doc(hidden)]
+    pub async fn compose_quote(
+        &self,
+        room: String,
+        text: String,
+        quoted: MessageId,
+    ) -> Result<ChatOperation, Error> {
+        let mut stamp = Stamp::new(WallTime(now_us()), primitives::random(), &[quoted]);
+        stamp.quoted = Some(quoted);
+        let content = Content::text(text);
+        self.compose_encoded(room, &content, stamp.behind(&content)).await
     }
 
     /// Builds the operation that posts plain text. This also works under rules version 1, which has

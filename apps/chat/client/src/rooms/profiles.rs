@@ -158,7 +158,9 @@ fn prepared_picture(file: &[u8]) -> Result<Vec<u8>, Error> {
     }
     let picture = strip_metadata(file).filter(|picture| imagesize::blob_size(&picture.bytes).is_ok());
     let picture = picture.ok_or_else(|| {
-        Error::invalid_input("the picture is not an intact JPEG, PNG or WebP file. Convert it to one of those")
+        Error::invalid_input(
+            "the picture is not an intact JPEG, PNG or WebP file. Convert it to one of those",
+        )
     })?;
     let fits = picture.bytes.len() <= MAX_PROFILE_PICTURE_BYTES && has_allowed_size(&picture.bytes);
     if fits { Ok(picture.bytes) } else { Err(picture_too_large()) }
@@ -166,7 +168,8 @@ fn prepared_picture(file: &[u8]) -> Result<Vec<u8>, Error> {
 
 fn has_allowed_size(picture: &[u8]) -> bool {
     let allowed = 1..=MAX_PROFILE_PICTURE_PIXELS as usize;
-    imagesize::blob_size(picture).is_ok_and(|size| allowed.contains(&size.width) && allowed.contains(&size.height))
+    imagesize::blob_size(picture)
+        .is_ok_and(|size| allowed.contains(&size.width) && allowed.contains(&size.height))
 }
 
 /// Returns the error for a profile picture with too many bytes or pixels.

@@ -48,8 +48,11 @@ pub(super) fn text_of(
         ChatOperation::Post { room, text } => Some((room, BoundedVec::default(), Content::text(text))),
         ChatOperation::PostContent { room, notify, content } => {
             // A stamp would replace further fields, such as those of a report.
-            let is_plain =
-                |read: &Content| matches!(read, Content::Text { .. }) && read.encode() == **content;
+            let quote = Stamp::read(content).filter(|stamp| stamp.quoted.is_some());
+            let is_plain = |read: &Content| {
+                let plain = quote.as_ref().map_or_else(|| read.encode(), |stamp| stamp.behind(read));
+                matches!(read, Content::Text { .. }) && plain == **content
+            };
             Some((room, notify.clone(), Content::read(content).filter(is_plain)?))
         }
         _ => None,
@@ -158,7 +161,11 @@ impl ChatSession {
         let seen = self.unconfirmed_entries(Some(room)).await?.remove(room).unwrap_or_default();
         let seen: Vec<MessageId> =
             seen.iter().map(|entry| MessageId::of(&entry.key, &entry.content)).collect();
-        let content = Stamp::new(WallTime(now_us()), primitives::random(), &seen).behind(&text);
+        let mut stamp = Stamp::new(WallTime(now_us()), primitives::random(), &seen);
+        if let ChatOperation::PostContent { content, .. } = &operation {
+            stamp.quoted = Stamp::read(content).and_then(|earlier| earlier.quoted);
+        }
+        let content = stamp.behind(&text);
         let (_, sequence) = device.reader.query(&ChatQuestion::Room { room: room.into() }).await?;
         let content = match device.key_state_for_writing(self, room).await? {
             Some(state) => device.encrypt_without_rotating(&state, rules, &content),

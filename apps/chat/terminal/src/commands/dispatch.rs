@@ -1,8 +1,8 @@
 //! The `outvote chat` subcommands and their dispatch.
 
 use super::{
-    encryption, export, fetch, history, invitations, members, messages, notify, owners, polls, profile, read_marks, register, rename,
-    report, roles, rooms, send, show, tail,
+    encryption, export, fetch, history, invitations, members, messages, notify, owners, polls, profile,
+    read_marks, register, rename, report, roles, rooms, send, show, tail,
 };
 use crate::context::CommandContext;
 use crate::devices::{Devices, Recover};

@@ -70,7 +70,9 @@ impl Export {
             for item in items {
                 let item = ShownItem::load(&reader, &room, item).await;
                 text.append(&format!("{}\n", transcript.format_item(&item)))?;
-                let Some(message) = DisplayedMessage::with_details(&room, item, transcript.people()) else { continue };
+                let Some(message) = DisplayedMessage::with_details(&room, item, transcript.people()) else {
+                    continue;
+                };
                 let mut value = message.to_json(&names)?;
                 let Ok(at) = entries.binary_search_by_key(&message.index, |entry| entry.index) else {
                     continue;

@@ -57,7 +57,9 @@ enum Deadline {
 /// Your last vote before the deadline counts, from any of your devices. Votes are not secret, and
 /// somebody with two user names votes twice.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote chat vote lobby 12 2\n         outvote chat vote lobby 12 --retract")]
+#[command(
+    after_help = "Example: outvote chat vote lobby 12 2\n         outvote chat vote lobby 12 --retract"
+)]
 pub(crate) struct Vote {
     #[command(flatten)]
     poll: MessageArgs,
@@ -82,7 +84,8 @@ pub(crate) struct ShowResult {
 }
 
 fn places(text: &str) -> Result<(usize, u16), String> {
-    let parsed = text.split_once('=').and_then(|(choice, places)| choice.parse().ok().zip(places.parse().ok()));
+    let parsed =
+        text.split_once('=').and_then(|(choice, places)| choice.parse().ok().zip(places.parse().ok()));
     parsed.ok_or_else(|| "expected a choice's number and 1 to 1,000 places, such as 1=3".into())
 }
 
@@ -124,11 +127,13 @@ impl Poll {
                 "--places names choice {number}, but the poll has {count} choices, which count from 1"
             )));
         }
-        let add = |poll: NewPoll, (number, label): (usize, &String)| {
-            match self.places.iter().rfind(|(limited, _)| *limited == number) {
-                Some((_, places)) => poll.limited_choice(label, *places),
-                None => poll.choice(label),
-            }
+        let add = |poll: NewPoll, (number, label): (usize, &String)| match self
+            .places
+            .iter()
+            .rfind(|(limited, _)| *limited == number)
+        {
+            Some((_, places)) => poll.limited_choice(label, *places),
+            None => poll.choice(label),
         };
         Ok((1..).zip(&self.choices).fold(NewPoll::new(&self.question), add))
     }
@@ -146,7 +151,8 @@ impl Vote {
         let Some(at) = choice else {
             return CommandOutput::of(&answer, format!("you have no vote in poll {index} any more"));
         };
-        let mut output = CommandOutput::of(&answer, format!("you voted for {}. {}", at + 1, escape(labels[at])))?;
+        let mut output =
+            CommandOutput::of(&answer, format!("you voted for {}. {}", at + 1, escape(labels[at])))?;
         // G82: only the agreed order shows who got a place. The vote stands even if this fails.
         if poll.choices[at].places.is_some()
             && let Ok(PollResult { choices, .. }) = context.reader().await?.poll(&room, index).await
@@ -155,7 +161,9 @@ impl Vote {
             let has_place = choice.voters.iter().any(|voter| voter.key == me);
             output.value["has_place"] = has_place.into();
             match choice.waiting.iter().position(|voter| voter.key == me) {
-                Some(ahead) => output.text.push_str(&format!("\nyou are number {} on its waiting list", ahead + 1)),
+                Some(ahead) => {
+                    output.text.push_str(&format!("\nyou are number {} on its waiting list", ahead + 1))
+                }
                 None if has_place => output.text.push_str("\nyou have a place"),
                 None => {}
             }
@@ -169,7 +177,8 @@ fn find_choice(labels: &[&str], typed: &str) -> Result<usize, CommandError> {
     let number = typed.strip_prefix('#').unwrap_or(typed).parse::<usize>().ok();
     let numbered = number.and_then(|number| number.checked_sub(1)).filter(|at| *at < labels.len());
     let exact = labels.iter().position(|label| *label == typed);
-    let named = exact.or_else(|| labels.iter().position(|label| label.to_lowercase() == typed.to_lowercase()));
+    let named =
+        exact.or_else(|| labels.iter().position(|label| label.to_lowercase() == typed.to_lowercase()));
     match (numbered, named) {
         (Some(numbered), Some(named)) if numbered != named && !typed.starts_with('#') => {
             Err(CommandError::usage(format!(

@@ -22,8 +22,10 @@ const AUDIENCE: &str = "every user of this chat and every replica's operator can
 /// Profiles are not encrypted: every user of the chat and every replica's operator can see them.
 /// Your unique name never changes, and is shown beside your display name.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote chat profile --display-name 'Ada Lovelace' --picture ada.jpg\n         \
-    outvote chat profile ben --save-picture ben.jpg")]
+#[command(
+    after_help = "Example: outvote chat profile --display-name 'Ada Lovelace' --picture ada.jpg\n         \
+    outvote chat profile ben --save-picture ben.jpg"
+)]
 pub(crate) struct Profile {
     /// The user whose profile to show. Defaults to you.
     #[arg(
@@ -75,7 +77,9 @@ impl Profile {
         if let Some(file) = &self.save_picture {
             let bytes = reader.picture(&key).await?.ok_or_else(|| {
                 let name = escape_name(&profile.name);
-                CommandError::failed(format!("nothing was saved, because {name} has no picture that can be shown"))
+                CommandError::failed(format!(
+                    "nothing was saved, because {name} has no picture that can be shown"
+                ))
             })?;
             files::replace(file, &bytes)?;
             picture = format!("saved in {}", file.display());
@@ -115,9 +119,9 @@ impl Profile {
 
 fn read_picture(path: &Path) -> Result<Vec<u8>, CommandError> {
     let mut bytes = Vec::new();
-    File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)).map_err(|error| {
-        CommandError::usage(format!("cannot read {}: {error}. Check the path", path.display()))
-    })?;
+    File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)).map_err(
+        |error| CommandError::usage(format!("cannot read {}: {error}. Check the path", path.display())),
+    )?;
     match bytes.len() as u64 {
         // No bytes would remove the picture.
         0 => Err(CommandError::usage(format!("{} is empty. Choose a picture", path.display()))),

@@ -72,13 +72,18 @@ impl SavedPoll {
         let entries = entries.collect::<Option<Vec<_>>>().ok_or("one of its entries is malformed")?;
         let (poll, votes) = entries.split_first().ok_or("it has no entries")?;
         if room != self.room || index != poll.index {
-            return Err(format!("its receipt is for another poll: message {index} of {}", escape_name(&room)));
+            return Err(format!(
+                "its receipt is for another poll: message {index} of {}",
+                escape_name(&room)
+            ));
         }
         if entries.iter().any(|entry| EncryptedMessage::is_kind_of(&entry.content)) {
             return Err("it has encrypted entries, which cannot be counted without the room's keys".into());
         }
         if entries.iter().fold(None, |earlier, entry| Some(poll_digest(earlier, entry))) != Some(digest) {
-            return Err("its entries are not the certified ones: one was removed, added, moved or altered".into());
+            return Err(
+                "its entries are not the certified ones: one was removed, added, moved or altered".into()
+            );
         }
         let result = PollResult::count(poll, votes, true).ok_or("its first entry is not a valid poll")?;
         let mut value = poll_json(&result);

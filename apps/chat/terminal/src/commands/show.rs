@@ -78,7 +78,8 @@ impl Show {
             names.insert(entry.key, entry.author.clone());
             timeline.take(entry);
         }
-        let item = ShownItem::load(&reader, &room, timeline.item(index).ok_or_else(unexpected_response)?).await;
+        let item =
+            ShownItem::load(&reader, &room, timeline.item(index).ok_or_else(unexpected_response)?).await;
         let mut people = reader.people_with_profiles().await;
         item.poll.iter().for_each(|poll| note_voters(poll, &mut people));
         let result = item.poll.as_ref().map(|poll| result_lines(poll, &people)).unwrap_or_default();
@@ -91,11 +92,8 @@ impl Show {
                 names.insert(*key, identity.name);
             }
         }
-        let mut details = format_details(
-            &message,
-            (people, &names),
-            quote_parent(&reader, &room, &message).await,
-        );
+        let mut details =
+            format_details(&message, (people, &names), quote_parent(&reader, &room, &message).await);
         details.extend(result.iter().map(|line| format!("\n{line}")));
         details.extend(proof.map(|proof| format!("\n{proof}")));
         let mut value = serde_json::to_value(&message).map_err(CommandError::failed)?;

@@ -72,7 +72,12 @@ impl Tail {
                     next = entries.last().map_or(next, |entry| entry.index + 1);
                     reader.note_profiles(transcript.people()).await;
                     for item in changed_items(&mut timeline, entries) {
-                        if !show(output, &called, ShownItem::load(&reader, &room, item).await, &mut transcript)? {
+                        if !show(
+                            output,
+                            &called,
+                            ShownItem::load(&reader, &room, item).await,
+                            &mut transcript,
+                        )? {
                             return Ok(());
                         }
                     }
@@ -109,7 +114,12 @@ impl Tail {
 
 /// Prints one timeline item. JSON output includes only messages. Returns false if standard output
 /// was closed.
-fn show(output: Output, room: &str, item: ShownItem, transcript: &mut Transcript) -> Result<bool, CommandError> {
+fn show(
+    output: Output,
+    room: &str,
+    item: ShownItem,
+    transcript: &mut Transcript,
+) -> Result<bool, CommandError> {
     let text = match output {
         Output::Text => transcript.format_item(&item),
         Output::Json => match DisplayedMessage::with_details(room, item, transcript.people()) {

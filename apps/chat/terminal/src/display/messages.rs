@@ -3,7 +3,7 @@
 use super::polls::{ShownItem, poll_json};
 use crate::error::CommandError;
 use outvote_chat::EntryView;
-use outvote_chat::view::{Item, MessageItem, People, Timeline, subject_of};
+use outvote_chat::view::{Item, MessageItem, NAME_REACH, People, Timeline, subject_of};
 use outvote_chat_client::rooms::RoomNames;
 use serde::Serialize;
 use serde_json::Value;
@@ -55,6 +55,9 @@ impl DisplayedMessage {
         {
             fields.retain(|field, _| !["index", "sequence", "position"].contains(&field.as_str()));
         }
+        if replies_to_unconfirmed(self) {
+            value["reply"] = Value::Null;
+        }
         names.replace_in_json(&mut value);
         Ok(value)
     }
@@ -66,6 +69,11 @@ pub(crate) const UNCONFIRMED: &str = "(not confirmed yet)";
 /// Returns false for a message that is in no block yet, and therefore has no number.
 pub(crate) const fn is_confirmed(message: &MessageItem) -> bool {
     message.sequence > 0
+}
+
+/// Returns true if a message replies to an unconfirmed one, whose index only gives its order.
+pub(super) fn replies_to_unconfirmed(message: &MessageItem) -> bool {
+    !is_confirmed(message) && message.reply.is_some_and(|index| index.abs_diff(message.index) <= NAME_REACH)
 }
 
 /// Returns the items of entries that nothing else refers to, such as unconfirmed ones.

@@ -6,8 +6,7 @@ mod rooms;
 mod transcript;
 
 pub(crate) use messages::{
-    DisplayedMessage, UNCONFIRMED, changed_items, is_confirmed, items_of, latest_items,
-    shown_messages,
+    DisplayedMessage, UNCONFIRMED, changed_items, is_confirmed, items_of, latest_items, shown_messages,
 };
 pub(crate) use polls::{ShownItem, format_poll, list_names, note_voters, poll_json, result_lines};
 pub(crate) use rooms::room_title;

@@ -29,7 +29,9 @@ impl ShownItem {
                 // G80: this is an ordinary text.
                 Ok(None) => return Self { item, poll: None },
                 Ok(result) => poll = result,
-                Err(error) => note(&format!("the votes of poll {} could not be loaded: {error}", message.index)),
+                Err(error) => {
+                    note(&format!("the votes of poll {} could not be loaded: {error}", message.index))
+                }
             }
         }
         message.text = text;
@@ -67,7 +69,10 @@ pub(crate) fn result_lines(poll: &PollResult, people: &People) -> Vec<String> {
         lines.push("the count is incomplete, because this device lacks the key for some votes".into());
     }
     if !poll.unverified.is_empty() {
-        lines.push(format!("could not be read or verified: votes of {}", list_names(&poll.unverified, people)));
+        lines.push(format!(
+            "could not be read or verified: votes of {}",
+            list_names(&poll.unverified, people)
+        ));
     }
     lines
 }
@@ -98,9 +103,7 @@ pub(crate) fn format_poll(poll: &PollResult, mut people: People) -> String {
 }
 
 pub(crate) fn poll_json(poll: &PollResult) -> Value {
-    let choice = |choice: &ChoiceResult| {
-        json!({"label": choice.label, "places": choice.places, "voters": choice.voters, "waiting": choice.waiting})
-    };
+    let choice = |choice: &ChoiceResult| json!({"label": choice.label, "places": choice.places, "voters": choice.voters, "waiting": choice.waiting});
     json!({
         "index": poll.index,
         "author": poll.author.name,

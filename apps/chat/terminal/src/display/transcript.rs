@@ -1,6 +1,6 @@
 //! Formats messages as text.
 
-use super::messages::{UNCONFIRMED, is_confirmed};
+use super::messages::{UNCONFIRMED, is_confirmed, replies_to_unconfirmed};
 use super::polls::{ShownItem, note_voters, poll_heading, result_lines};
 use crate::parsers::{ANNOTATION_PREFIX, agreed_heading, log_heading};
 use outvote_chat::import::{LogTime, read_stamp};
@@ -125,7 +125,11 @@ impl Transcript {
         let head = format!("{number}{:02}:{:02} {author}: ", time.hour, time.minute);
         let indent = head.chars().count();
         let mut text = head + &escape_lines(text, indent);
-        let remarks = message.annotations();
+        let remarks = if replies_to_unconfirmed(message) {
+            "(to a waiting message)".into()
+        } else {
+            message.annotations()
+        };
         if !self.is_numbered && !remarks.is_empty() {
             // Put remarks on their own line. After the text, they would be imported as part of the
             // message.

@@ -1,8 +1,12 @@
 //! Handles key, paste and focus events.
 
-use super::state::State;
+use super::state::{Notice, State};
+use outvote_chat::view::MessageId;
 use ratatui::crossterm::event::{Event, KeyCode, KeyEventKind, KeyModifiers};
 use std::time::Instant;
+
+/// The slash command that replies to a message without a number.
+const QUOTE: &str = "/quote ";
 
 /// An action that an event requests from the main loop.
 pub(super) enum Action {
@@ -22,6 +26,8 @@ pub(super) enum Action {
         room: String,
         /// The message text.
         text: String,
+        /// The unconfirmed message to which this one replies.
+        quoted: Option<MessageId>,
     },
 }
 
@@ -57,11 +63,14 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Action> {
         // Alt-Enter and Ctrl-J insert a line break, as in most programs.
         KeyCode::Enter if key.modifiers.contains(KeyModifiers::ALT) => state.input.push('\n'),
         KeyCode::Char('j') if with_control => state.input.push('\n'),
+        KeyCode::Enter if state.input.text().starts_with(QUOTE) => return quote(state),
         KeyCode::Enter if is_command(state.input.text()) => {
             return Some(Action::RunCommand(state.input.take().split_off(1)));
         }
         KeyCode::Enter if state.has_no_room() => return state.take_room_name().map(Action::Create),
-        KeyCode::Enter => return state.submit().map(|(id, room, text)| Action::Send { id, room, text }),
+        KeyCode::Enter => {
+            return state.submit().map(|(id, room, text)| Action::Send { id, room, text, quoted: None });
+        }
         KeyCode::PageUp => state.back += state.page,
         KeyCode::PageDown => state.back = state.back.saturating_sub(state.page),
         KeyCode::Backspace => state.input.backspace(),
@@ -85,6 +94,20 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Action> {
 fn is_command(input: &str) -> bool {
     let word = input.strip_prefix('/').and_then(|line| line.split_whitespace().next());
     !input.contains('\n') && word.is_some_and(|word| !word.contains('/')) || input == "/"
+}
+
+/// U16: sends the typed text as a reply to the last waiting message of another user.
+fn quote(state: &mut State) -> Option<Action> {
+    let room = state.room.clone()?;
+    let Some(quoted) = state.unconfirmed.last_of_others(&room, &state.key) else {
+        let text = "no message of another user is waiting. Answer a confirmed one with /reply MESSAGE TEXT";
+        state.notice = Some(Notice { text: text.into(), is_error: true });
+        return None;
+    };
+    let text = Some(state.input.text()[QUOTE.len()..].to_owned()).filter(|text| !text.trim().is_empty())?;
+    state.input.take();
+    state.back = 0;
+    Some(Action::Send { id: state.outbox.add(&room, &text), room, text, quoted: Some(quoted) })
 }
 
 fn switch_room(state: &mut State, step: isize) -> Option<Action> {

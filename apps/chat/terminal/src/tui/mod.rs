@@ -170,7 +170,7 @@ async fn event_loop(
                     Some(Action::ShowRoom(room)) => worker.show_room(room),
                     Some(Action::Create(room)) => worker.create(room),
                     Some(Action::RunCommand(line)) => worker.run_slash_command(line, state.room.clone(), state.title()),
-                    Some(Action::Send { id, room, text }) => worker.send(id, room, text),
+                    Some(Action::Send { id, room, text, quoted }) => worker.send(id, room, text, quoted),
                     None => {}
                 }
             }

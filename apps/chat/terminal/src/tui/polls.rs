@@ -26,7 +26,8 @@ impl DuePolls {
     /// G81: fetches the results that are due. A poll is due again at its deadline, or at once after
     /// a failure, which polling the room reports.
     pub(super) async fn fetch(&mut self, reader: &Reader, room: &str, updates: &mpsc::Sender<Update>) {
-        let due: Vec<u64> = self.0.iter().filter(|(_, at)| **at <= now_us()).map(|(index, _)| *index).collect();
+        let due: Vec<u64> =
+            self.0.iter().filter(|(_, at)| **at <= now_us()).map(|(index, _)| *index).collect();
         for index in due {
             let Ok(result) = reader.poll_if_any(room, index).await else { return };
             match result.as_ref().filter(|poll| !poll.has_ended).and_then(|poll| poll.deadline_us()) {

@@ -11,6 +11,8 @@ use outvote_operator::common::text_arguments::arguments_before_text;
 /// options.
 const FILE: &str = "file";
 const FILE_USAGE: &str = "/file PATH [TEXT]";
+/// `keyboard` handles `/quote`, because only the screen knows which message is meant.
+const QUOTE_USAGE: &str = "/quote TEXT";
 /// Aliases, each with the command that it stands for.
 const ALIASES: [(&str, &str); 3] = [(FILE, "send"), ("save", "fetch"), ("dm", "direct")];
 /// Commands that are unavailable as slash commands, because they do not fit on one line or the
@@ -120,6 +122,9 @@ fn help_text(command: &clap::Command) -> String {
 
 /// Returns the help for one command, or else the list of all commands.
 fn explain(grammar: &clap::Command, typed: &str, about: &str) -> String {
+    if typed == "quote" || about.trim_start_matches('/') == "quote" {
+        return format!("{QUOTE_USAGE}: Replies to another user's last message that is not confirmed yet");
+    }
     let head = match typed {
         "" | "help" | "?" => match about.trim_start_matches('/') {
             FILE => return format!("{FILE_USAGE}: Sends a file or picture of up to 100 MiB"),
@@ -133,7 +138,7 @@ fn explain(grammar: &clap::Command, typed: &str, about: &str) -> String {
         other => format!("there is no command /{}. The commands are:", escape(other)),
     };
     let commands = grammar.get_subcommands().filter(|command| !SHELL_ONLY.contains(&command.get_name()));
-    let usages = std::iter::once(FILE_USAGE.into()).chain(commands.map(usage));
+    let usages = [FILE_USAGE.into(), QUOTE_USAGE.into()].into_iter().chain(commands.map(usage));
     // Use non-breaking spaces, so that no usage is wrapped in the middle.
     let usages: Vec<String> = usages.map(|usage| usage.replace(' ', "\u{a0}")).collect();
     format!("{head}\n{}", usages.join("   "))

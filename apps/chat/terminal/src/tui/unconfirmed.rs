@@ -48,6 +48,11 @@ impl Unconfirmed {
         self.of_room(room).last()
     }
 
+    /// Returns the ID of another user's last message in a room.
+    pub(super) fn last_of_others(&self, room: &str, me: &PublicKey) -> Option<MessageId> {
+        self.of_room(room).filter(|entry| entry.key != *me).last().map(id_of)
+    }
+
     pub(super) fn items(&self, room: &str) -> Vec<Item> {
         items_of(self.of_room(room).cloned().collect())
     }

@@ -5,7 +5,9 @@ use super::input::Input;
 use super::marks::mark_lines;
 use super::rows::wrap_rows;
 use super::state::State;
-use crate::display::{UNCONFIRMED, clock, day, day_line, describe_change, is_confirmed, result_lines, room_title};
+use crate::display::{
+    UNCONFIRMED, clock, day, day_line, describe_change, is_confirmed, result_lines, room_title,
+};
 use outvote_chat::import::LogTime;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{DeliveryStatus, Item, MessageItem, Outgoing};
@@ -229,7 +231,9 @@ fn time_of(item: &Item) -> u64 {
 /// Formats a message, preceded by a quote of the message that it replies to.
 fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
     // If the original message is quoted, the text needs no reply marker.
-    let answered = message.reply.and_then(|index| state.timeline.item(index));
+    let waiting =
+        |index| state.unconfirmed.items(state.room.as_ref()?).into_iter().find(|item| item.index() == index);
+    let answered = message.reply.and_then(|index| state.timeline.item(index).or_else(|| waiting(index)));
     let answered = answered.map(|item| for_display(item, state));
     let reply = message.reply.filter(|_| answered.is_none());
     let mut lines = text(&MessageItem { reply, ..message.clone() }.describe());
@@ -255,7 +259,8 @@ fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
         }
     }
     if let Some(Some(poll)) = state.polls.get(&message.index).filter(|_| !message.is_deleted) {
-        let hint = (!poll.has_ended).then(|| format!("/vote {} NUMBER casts your vote, which is not secret", poll.index));
+        let hint = (!poll.has_ended)
+            .then(|| format!("/vote {} NUMBER casts your vote, which is not secret", poll.index));
         // A text has no colour and is indented further, so it cannot pose as a result.
         let result = result_lines(poll, &state.people).into_iter().chain(hint);
         lines.extend(result.map(|line| Line::styled(format!("{RESULT_PREFIX}{line}"), RESULT_STYLE)));

@@ -6,7 +6,7 @@ use super::polls::DuePolls;
 use super::slash_commands;
 use crate::context::{CommandContext, Listener};
 use crate::error::CommandError;
-use outvote_chat::view::{DeliveryStatus, People};
+use outvote_chat::view::{DeliveryStatus, MessageId, People};
 use outvote_chat::{Access, ChatAnswer, ChatOperation, EntryView, MAX_PAGE, ReadMark, RoomSummary};
 use outvote_chat_client::PollResult;
 use outvote_chat_client::e2ee::Device;
@@ -225,11 +225,14 @@ impl Worker {
     }
 
     /// Sends a message. Its delivery status arrives as an `Update::Delivery`.
-    pub(super) fn send(&self, id: u64, room: String, text: String) {
+    pub(super) fn send(&self, id: u64, room: String, text: String, quoted: Option<MessageId>) {
         let (context, updates) = (Arc::clone(&self.context), self.updates.clone());
         tokio::spawn(async move {
-            let operation = context.compose_text(room, text).await;
-            let mut submitted = pin!(context.send_without_deadline(&operation));
+            let composed = match quoted {
+                Some(quoted) => context.compose_quote(room, text, quoted).await,
+                None => Ok(context.compose_text(room, text).await),
+            };
+            let mut submitted = pin!(async { context.send_without_deadline(&composed?).await });
             let finished = match timeout(PROMPT, &mut submitted).await {
                 Ok(finished) => finished,
                 Err(_) => {

@@ -32,7 +32,8 @@ fn of_ten_users_exactly_one_gets_the_last_place_whatever_a_replica_does() {
     let demo = Demo::start(PROGRAM, &[]);
     demo.register(&USERS[..1]);
     demo.done(&["chat", "join", "lobby"]);
-    let short = demo.json(&["chat", "poll", "lobby", "Soup?", "Yes", "No", "--closes", "3s"])["index"].to_string();
+    let short =
+        demo.json(&["chat", "poll", "lobby", "Soup?", "Yes", "No", "--closes", "3s"])["index"].to_string();
     demo.register(&USERS[1..]);
     earlier_rules_refuse_polls_and_profiles(&demo);
     save(&demo, &short, "before.json");
@@ -91,7 +92,8 @@ fn earlier_rules_refuse_polls_and_profiles(demo: &Demo) {
             *version = 9;
         }
     });
-    for command in [&["poll", "lobby", "Soup?", "Yes", "No"][..], &["profile", "--display-name", "Kimberly"]] {
+    for command in [&["poll", "lobby", "Soup?", "Yes", "No"][..], &["profile", "--display-name", "Kimberly"]]
+    {
         let refused = replicas.run("kim", command);
         assert!(refused.code == 3 && refused.err.contains("not yet available"), "{refused:?}");
     }

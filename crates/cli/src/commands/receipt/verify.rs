@@ -130,7 +130,7 @@ fn check_receipt(text: &str, known: &CommitteeChain) -> Result<Checked, String> 
     let (text, digits) = proof_file::without_secret(text);
     let Ok(saved_secret) = digits.as_deref().map(secret).transpose() else {
         return Err(
-            "its `secret` is not 64 hexadecimal digits. Ask for the file again, as an attachment".into(),
+            "its `secret` is not 64 hexadecimal digits. Ask for the file again, as an attachment".into()
         );
     };
     let checked = Receipt::from_json(&text).and_then(|receipt| {

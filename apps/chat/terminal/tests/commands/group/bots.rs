@@ -15,7 +15,8 @@ async fn next(events: &mut Events) -> Event {
 pub(super) fn a_bot_uses_all_three_features(group: &Group) {
     let link = group.json(ADA, &["invite", "plans"])["link"].as_str().unwrap().to_owned();
     group.settled_block();
-    let bot = group.runtime.block_on(ChatClient::open_or_join(group.stage.path("bot"), &link, "clerk")).unwrap();
+    let bot =
+        group.runtime.block_on(ChatClient::open_or_join(group.stage.path("bot"), &link, "clerk")).unwrap();
     group.settled_block();
     let ben = group.client(BEN);
     let index = group.runtime.block_on(async {
@@ -23,7 +24,10 @@ pub(super) fn a_bot_uses_all_three_features(group: &Group) {
         let index = ben.open_poll("plans", &NewPoll::new("Tea?").choice("Yes").choice("No")).await.unwrap();
         ben.vote("plans", index, 1).await.unwrap();
         let Event::Message(poll) = next(&mut events).await else { panic!("the poll is not the first event") };
-        assert!(poll.is_poll() && poll.index() == index && poll.text() == "📊 Tea?\n1. Yes\n2. No", "{poll:?}");
+        assert!(
+            poll.is_poll() && poll.index() == index && poll.text() == "📊 Tea?\n1. Yes\n2. No",
+            "{poll:?}"
+        );
         let Event::Vote(vote) = next(&mut events).await else { panic!("the vote is not the second event") };
         assert_eq!((&*vote.room_id, vote.poll, &*vote.voter), (poll.room_id(), index, "ben"));
         assert_eq!(bot.vote("plans", index, 2).await.unwrap_err().kind(), ErrorKind::InvalidInput);

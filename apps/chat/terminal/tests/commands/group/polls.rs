@@ -24,7 +24,8 @@ pub(super) fn the_last_vote_counts_from_any_device(group: &Group) {
     let folder = group.stage.path("exported");
     group.text(ADA, &["export", "plans", "-o", folder.to_str().unwrap()]);
     let exported = fs::read_to_string(folder.join("messages.txt")).unwrap();
-    for text in [exported, group.text(ADA, &["history", "plans"]), group.text(ADA, &["show", "plans", poll])] {
+    for text in [exported, group.text(ADA, &["history", "plans"]), group.text(ADA, &["show", "plans", poll])]
+    {
         assert!(text.contains("1. [1 of 1 place] Car: cy\n") && !text.contains("Update your app"), "{text}");
     }
     let history = group.json(ADA, &["history", "plans", "--limit", "1"]);
@@ -69,5 +70,8 @@ pub(super) fn only_a_real_poll_is_shown_as_one(group: &Group) {
     let text = "📊 Real?\n1. Yes\n2. No\nUpdate your app to vote.";
     group.text(BEN, &["send", "kitchen", text]);
     let history = group.json(ADA, &["history", "kitchen", "--limit", "1"]);
-    assert!(history["messages"][0]["text"] == text && history["messages"][0].get("poll").is_none(), "{history}");
+    assert!(
+        history["messages"][0]["text"] == text && history["messages"][0].get("poll").is_none(),
+        "{history}"
+    );
 }

@@ -26,7 +26,8 @@ pub(super) fn both_names_are_shown_and_nobody_poses_as_a_friend(group: &Group) {
         group.text(("net", name), &["send", "kitchen", "no, me"]);
     }
     let history = group.text(BEN, &["history", "kitchen", "--limit", "3"]);
-    let lines: Vec<&str> = history.lines().filter(|line| !line.starts_with("---")).map(|line| &line[6..]).collect();
+    let lines: Vec<&str> =
+        history.lines().filter(|line| !line.starts_with("---")).map(|line| &line[6..]).collect();
     let expected = [
         "Ada\\u{3a} Lovelace (@ada): it is me",
         "Ada\\u{3a} Lovelace (@Ada\\u{3a} Lovelace): no, me",

@@ -75,7 +75,7 @@ pub(super) fn reading_a_thousand_messages_on_two_devices_adds_no_block(group: &G
     assert_eq!(group.settled_block(), block);
 }
 
-// U26, U31, U34
+// U16, U26, U31, U34
 pub(super) fn marks_work_while_two_replicas_sleep(group: &Group) {
     let message = &group.post(BEN, &["send", "kitchen", "good night"]);
     let output = group.stage.path("tail.txt");
@@ -91,9 +91,12 @@ pub(super) fn marks_work_while_two_replicas_sleep(group: &Group) {
     group.text(PHONE, &["read", "kitchen"]);
     until_is(&["ada"], || readers(group, BEN, "kitchen", message));
 
-    let mut send = group.stage.command(&["chat", "send", "kitchen", "awake?", "--home", "net", "--as", "ben"]);
+    let mut send =
+        group.stage.command(&["chat", "send", "kitchen", "awake?", "--home", "net", "--as", "ben"]);
     let _send = KillOnDrop(send.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
-    until("the tail shows the waiting message", PATIENCE, || is_printed("ben: awake?\n  ~ (not confirmed yet)"));
+    until("the tail shows the waiting message", PATIENCE, || {
+        is_printed("ben: awake?\n  ~ (not confirmed yet)")
+    });
     let [ada, cy] = ["ada", "cy"].map(|name| {
         let arguments = ["chat", "tui", "--home", "net", "--as", name, "--room", "kitchen"];
         Terminal::start(&group.stage, Some((30, 140)), &arguments)
@@ -101,13 +104,18 @@ pub(super) fn marks_work_while_two_replicas_sleep(group: &Group) {
     ada.until_screen("the reader of the waiting message", |shown| {
         shown.contains("awake? (not confirmed yet)") && shown.contains("read by cy")
     });
+    ada.type_in("/quote yes\r");
+    cy.until_screen("the quote", |shown| {
+        shown.contains("to ben: awake?") && shown.contains("ada yes (not confirmed yet)")
+    });
     drop((ada, cy));
 
     // The marks still count after the confirmation, although their devices are off.
     pids.iter().for_each(|pid| signal(*pid, "CONT"));
     let confirmed = until("the message is confirmed", PATIENCE, || {
-        let last = group.json(CY, &["history", "kitchen", "--limit", "1"])["messages"][0].clone();
-        (last["text"] == "awake?").then(|| last["index"].to_string())
+        let last = group.json(CY, &["history", "kitchen", "--limit", "2"])["messages"].clone();
+        let is_answered = last[0]["text"] == "awake?" && last[1]["reply"] == last[0]["index"];
+        is_answered.then(|| last[0]["index"].to_string())
     });
     until("Cy is listed as a reader", PATIENCE, || {
         readers(group, BEN, "kitchen", &confirmed).contains(&"cy".into()).then_some(())

@@ -56,7 +56,9 @@ pub(super) fn the_result_verifies_and_no_forgery_does(group: &Group, poll: &str)
     };
     let uncertified = "not the certified ones";
     is_rejected(uncertified, &|forged| drop(forged["entries"].as_array_mut().unwrap().pop()));
-    is_rejected(uncertified, &|forged| forged["entries"].as_array_mut().unwrap().push(file["entries"][1].clone()));
+    is_rejected(uncertified, &|forged| {
+        forged["entries"].as_array_mut().unwrap().push(file["entries"][1].clone())
+    });
     is_rejected(uncertified, &|forged| forged["entries"].as_array_mut().unwrap().swap(1, 2));
     is_rejected(uncertified, &|forged| alter(&mut forged["entries"][1], |vote| vote.author = "cy".into()));
     is_rejected(uncertified, &|forged| {

@@ -25,7 +25,10 @@ pub(super) fn the_full_screen_view_shows_polls_readers_and_typists(group: &Group
         // Typing ends unless it is announced again.
         group.runtime.block_on(ben.set_typing("plans", true)).unwrap();
         let shown = terminal.shown();
-        ["read by Benjamin (@ben)", "typing: Benjamin (@ben)"].iter().all(|line| shown.contains(line)).then_some(())
+        ["read by Benjamin (@ben)", "typing: Benjamin (@ben)"]
+            .iter()
+            .all(|line| shown.contains(line))
+            .then_some(())
     });
     let last = group.post(BEN, &["send", "plans", "bye"]).parse().unwrap();
     until_is(&["cy"], || {
