@@ -2,10 +2,10 @@
 
 use super::lying::LyingReplicas;
 use crate::PROGRAM;
-use outvote::load_committee;
 use outvote_chat::{ChatAnswer, demo_replacement};
 use outvote_chat_client::{ChatClient, NewPoll, PollResult};
 use outvote_node::Behaviour;
+use outvote_operator::common::home_dir::HomeDir;
 use outvote_testkit::{Demo, PATIENCE, until};
 use tokio::runtime::Runtime;
 use tokio::task::JoinSet;
@@ -70,15 +70,16 @@ fn save(demo: &Demo, poll: &str, file: &str) {
 
 // G79
 fn saved_results_verify_across_a_membership_change(demo: &Demo, poll: &str) {
-    let committee = || load_committee(&demo.stage.path("demo/committee.toml")).unwrap().committee;
+    let committee = || HomeDir { home: demo.stage.path("demo") }.committee().unwrap().committee;
     // Usually the demo has already replaced the replica that equivocated.
     if committee().epoch().0 == 0 {
         demo_replacement::request(&demo.stage.path("demo"), &committee().members[3].consensus_key).unwrap();
         until("the replica is replaced", PATIENCE, || (committee().epoch().0 > 0).then_some(()));
     }
     save(demo, poll, "after.json");
+    demo.done(&["committee", "fetch", "-o", "current.toml"]);
     for file in ["before.json", "after.json"] {
-        let checked = demo.stage.done(&["receipt", "verify", file, "--committee", "demo/committee.toml"]).out;
+        let checked = demo.stage.done(&["receipt", "verify", file, "--committee", "current.toml"]).out;
         assert!(checked.contains("Soup?") && checked.contains("the result is final"), "{checked}");
         assert_eq!(checked.contains("epoch 0 has been replaced"), file == "before.json", "{checked}");
     }

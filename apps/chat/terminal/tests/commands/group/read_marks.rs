@@ -108,6 +108,9 @@ pub(super) fn marks_work_while_two_replicas_sleep(group: &Group) {
     cy.until_screen("the quote", |shown| {
         shown.contains("to ben: awake?") && shown.contains("ada yes (not confirmed yet)")
     });
+    ada.until_screen("the reader of the quote", |shown| {
+        shown.contains("ada yes (not confirmed yet)") && shown.contains("read by cy")
+    });
     drop((ada, cy));
 
     // The marks still count after the confirmation, although their devices are off.
@@ -115,7 +118,7 @@ pub(super) fn marks_work_while_two_replicas_sleep(group: &Group) {
     let confirmed = until("the message is confirmed", PATIENCE, || {
         let last = group.json(CY, &["history", "kitchen", "--limit", "2"])["messages"].clone();
         let is_answered = last[0]["text"] == "awake?" && last[1]["reply"] == last[0]["index"];
-        is_answered.then(|| last[0]["index"].to_string())
+        is_answered.then(|| last[1]["index"].to_string())
     });
     until("Cy is listed as a reader", PATIENCE, || {
         readers(group, BEN, "kitchen", &confirmed).contains(&"cy".into()).then_some(())
