@@ -60,4 +60,6 @@ mod client;
 pub use client::{ChatClient, DeviceInfo, Event, Events, Message, Room, VoteEvent};
 pub use error::{Error, ErrorKind, Remedy};
 pub use notice::Notice;
-pub use rooms::{ChoiceResult, NewPoll, PollResult, Profile, ProfileChange};
+pub use rooms::new_poll::NewPoll;
+pub use rooms::poll_result::{ChoiceResult, PollResult};
+pub use rooms::profiles::{Profile, ProfileChange};

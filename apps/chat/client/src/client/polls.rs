@@ -2,7 +2,8 @@
 
 use super::chat_client::ChatClient;
 use crate::error::Error;
-use crate::rooms::{NewPoll, PollResult};
+use crate::rooms::new_poll::NewPoll;
+use crate::rooms::poll_result::PollResult;
 use outvote_chat_core::ChatOperation;
 
 /// Tells that another user has voted, or has retracted a vote. [`ChatClient::poll`] returns the

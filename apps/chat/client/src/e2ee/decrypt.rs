@@ -11,7 +11,7 @@ use outvote_chat_core::sealed::{
 use outvote_chat_core::view::targets_another_entry;
 use outvote_chat_core::{EntryView, FIRST_NOTE, PollTag, RoomSummary, Vote};
 use outvote_types::{Digest, PublicKey, Sequence, encode};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Placeholder content that clients do not display: a reaction without a target message.
 pub(crate) const HIDDEN_CONTENT: [u8; 1] = [2];
@@ -183,11 +183,7 @@ impl Device {
         let is_valid = |(entry, signer): (&EntryView, Option<_>)| {
             let is_verified = signer.is_some_and(|signer| !unverified.contains(&signer));
             EncryptedMessage::read(&entry.content).filter(|_| is_verified).is_some_and(|message| {
-                // Salts are public, so a member could otherwise hide somebody else's message.
-                let subject = Digest::of(&encode(&(room, entry.key, message.salt)));
-                let first = context.salts.entry(subject).or_insert(entry.index);
-                *first = entry.index.min(*first);
-                *first == entry.index
+                is_first_use(&mut context.salts, (room, &entry.key, &message.salt), entry.index)
             })
         };
         Ok(entries.iter().zip(signed).map(is_valid).collect())
@@ -246,6 +242,18 @@ impl Device {
     }
 }
 
+/// K10: returns true unless an earlier entry has the same room, author and salt. Salts are public,
+/// so comparing only those would let a member hide somebody else's message.
+fn is_first_use(
+    salts: &mut BTreeMap<Digest, u64>,
+    subject: (&str, &PublicKey, &[u8; 32]),
+    index: u64,
+) -> bool {
+    let first = salts.entry(Digest::of(&encode(&subject))).or_insert(index);
+    *first = index.min(*first);
+    *first == index
+}
+
 impl Reader {
     /// Fetches and decrypts a page of entries. `place` is the query's `before` and `after`. Also
     /// returns the index of the room's next entry, and the block at which the replicas responded.
@@ -270,5 +278,21 @@ impl Reader {
     /// Returns the secret that decrypts only this entry, if the entry is encrypted.
     pub fn secret(&self, room: &str, stored: &EntryView) -> Option<MessageSecret> {
         Device::of(self)?.secret(room, &EncryptedMessage::read(&stored.content)?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // K10
+    #[test]
+    fn only_the_same_author_can_replay_a_salt_and_only_in_the_same_room() {
+        let [ada, eve] = [1, 2].map(|byte| PublicKey([byte; 32]));
+        let mut salts = BTreeMap::new();
+        let mut is_first = |room, author, index| is_first_use(&mut salts, (room, author, &[7; 32]), index);
+        assert!(is_first("plans", &eve, 1) && is_first("attic", &ada, 2));
+        assert!(is_first("plans", &ada, 5) && is_first("plans", &ada, 5));
+        assert!(!is_first("plans", &ada, 6));
     }
 }

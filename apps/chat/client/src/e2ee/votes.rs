@@ -5,8 +5,8 @@
 
 use super::device::Device;
 use outvote_chat_core::EntryView;
-use outvote_chat_core::sealed::EncryptedMessage;
-use outvote_types::PublicKey;
+use outvote_chat_core::sealed::{EncryptedMessage, MessageSecret};
+use outvote_types::{Digest, PublicKey};
 use std::collections::BTreeSet;
 
 /// The voters whose votes this device could not check completely.
@@ -24,26 +24,85 @@ impl Device {
     pub(crate) fn open_votes(&self, room: &str, stored: &[EntryView], votes: &mut [EntryView]) -> Doubts {
         let checked = self.checked(room);
         let chains = self.chains();
-        let mut salts = BTreeSet::new();
-        let mut doubts = Doubts::default();
-        for (stored, vote) in stored.iter().zip(votes) {
-            let Some(message) = EncryptedMessage::read(&stored.content) else { continue };
-            vote.content.clear();
-            if !salts.insert((stored.key, message.salt)) {
-                continue;
-            }
-            let Some(secret) = self.secret(room, &message) else {
-                doubts.unread.insert(stored.key);
-                continue;
-            };
-            let Some(opened) = message.open(&secret) else { continue };
-            let number = checked.number_of(&message.rotation);
-            if !number.is_some_and(|number| checked.vouches(number, &stored.key, &opened.device, &chains)) {
-                doubts.unverified.insert(stored.key);
-            }
-            vote.content = opened.content;
-            vote.notify.clone_from(&stored.notify);
+        let is_verified = |rotation: &Digest, user: &PublicKey, device: &PublicKey| {
+            checked.number_of(rotation).is_some_and(|number| checked.vouches(number, user, device, &chains))
+        };
+        open_votes(stored, votes, |message| self.secret(room, message), is_verified)
+    }
+}
+
+fn open_votes(
+    stored: &[EntryView],
+    votes: &mut [EntryView],
+    secret_of: impl Fn(&EncryptedMessage<'_>) -> Option<MessageSecret>,
+    is_verified: impl Fn(&Digest, &PublicKey, &PublicKey) -> bool,
+) -> Doubts {
+    let mut salts = BTreeSet::new();
+    let mut doubts = Doubts::default();
+    for (stored, vote) in stored.iter().zip(votes) {
+        let Some(message) = EncryptedMessage::read(&stored.content) else { continue };
+        vote.content.clear();
+        if !salts.insert((stored.key, message.salt)) {
+            continue;
         }
-        doubts
+        let Some(secret) = secret_of(&message) else {
+            doubts.unread.insert(stored.key);
+            continue;
+        };
+        let Some(opened) = message.open(&secret) else { continue };
+        if !is_verified(&message.rotation, &stored.key, &opened.device) {
+            doubts.unverified.insert(stored.key);
+        }
+        vote.content = opened.content;
+        vote.notify.clone_from(&stored.notify);
+    }
+    doubts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use outvote_chat_core::Vote;
+    use outvote_chat_core::sealed::RoomKey;
+    use outvote_crypto::KeyPair;
+
+    // G81
+    #[test]
+    fn a_vote_counts_unless_its_key_is_missing_or_its_own_author_used_its_salt_before() {
+        let key = RoomKey::generate();
+        let [ada, ben, stranger] = [1, 2, 3].map(|seed| KeyPair::from_seed([seed; 32]));
+        let missing = Digest::of(b"a rotation whose key has not arrived");
+        let vote = |user: &KeyPair, device: &KeyPair, rotation: Digest, salt: u8, choice: u8| {
+            let vote = Vote { poll: 0, choice: Some(choice) };
+            EntryView {
+                index: 1,
+                sequence: 1,
+                position: 0,
+                author: String::new(),
+                key: user.public_key(),
+                time_us: 0,
+                notify: vec![vote.tag()],
+                content: key.seal_with_salt(&rotation, device, &vote.encode(), [salt; 32]).unwrap(),
+                hidden: false,
+            }
+        };
+        let stored = [
+            vote(&ada, &ada, Digest::ZERO, 1, 0),
+            vote(&ben, &ben, Digest::ZERO, 1, 1),
+            vote(&ada, &ada, Digest::ZERO, 1, 2),
+            vote(&ada, &ada, missing, 2, 3),
+            vote(&ben, &stranger, Digest::ZERO, 3, 4),
+        ];
+        let mut votes = stored.clone();
+        let doubts = open_votes(
+            &stored,
+            &mut votes,
+            |message| (message.rotation != missing).then(|| key.secret_of(message)),
+            |_, user, device| user == device,
+        );
+        let choices = votes.map(|vote| Vote::read(&vote.notify, &vote.content).and_then(|vote| vote.choice));
+        assert_eq!(choices, [Some(0), Some(1), None, None, Some(4)]);
+        assert_eq!(doubts.unread, [ada.public_key()].into());
+        assert_eq!(doubts.unverified, [ben.public_key()].into());
     }
 }

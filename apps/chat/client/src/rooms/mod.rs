@@ -11,11 +11,11 @@ mod join;
 mod list;
 mod measured_file;
 mod mentions;
-mod new_poll;
+pub(crate) mod new_poll;
 mod pages;
-mod poll_result;
+pub(crate) mod poll_result;
 mod polls;
-mod profiles;
+pub(crate) mod profiles;
 mod read;
 mod readers;
 mod resolve;
@@ -32,11 +32,6 @@ pub use pages::{Page, Pages};
 pub use successor::{accept_successor, check_has_quorum, consent_needed, describe_signer, find_successor};
 pub use upload::Progress;
 
-// The crate's root exports the types that bots need. The rest is for the command-line client.
+// These are public only for the command-line client.
 #[doc(hidden)]
-pub use {
-    new_poll::NewPoll,
-    poll_result::{ChoiceResult, PollResult, poll_text},
-    profiles::{Profile, ProfileChange, picture_too_large},
-    readers::RoomMarks,
-};
+pub use {poll_result::poll_text, profiles::picture_too_large, readers::RoomMarks};

@@ -103,7 +103,10 @@ pub(crate) fn format_poll(poll: &PollResult, mut people: People) -> String {
 }
 
 pub(crate) fn poll_json(poll: &PollResult) -> Value {
-    let choice = |choice: &ChoiceResult| json!({"label": choice.label, "places": choice.places, "voters": choice.voters, "waiting": choice.waiting});
+    let choice = |choice: &ChoiceResult| {
+        let ChoiceResult { label, places, voters, waiting, .. } = choice;
+        json!({"label": label, "places": places, "voters": voters, "waiting": waiting})
+    };
     json!({
         "index": poll.index,
         "author": poll.author.name,

@@ -79,7 +79,7 @@ impl Transcript {
     pub(crate) fn format_item(&mut self, ShownItem { item, poll }: &ShownItem) -> String {
         let (Item::Message(message), Some(poll)) = (item, poll) else { return self.format_plain(item) };
         note_voters(poll, &mut self.people);
-        // The result lists the choices. A file repeats them, because `chat import` skips the result.
+        // The result lists the choices. A file repeats them, because an import skips the result.
         let text = if self.is_numbered { poll_heading(poll) } else { message.text.clone() };
         let mut text = self.format_plain(&Item::Message(Box::new(MessageItem { text, ..*message.clone() })));
         // A message's own lines are indented further, so they cannot pose as a result.

@@ -329,13 +329,16 @@ async fn gather(
             Ok(Update::Rooms { rooms, names: reader.room_names(), encrypted })
         };
         let new_events = [listing.await, status.map(Update::Status).map_err(CommandError::from)];
+        let has_responded = new_events[0].is_ok();
         for update in new_events {
             let update = update.unwrap_or_else(|failure| Update::PollError(failure.to_string()));
             if updates.send(update).await.is_err() {
                 return;
             }
         }
-        let _ = updates.send(Update::Profiles(reader.people_with_profiles().await)).await;
+        if has_responded {
+            let _ = updates.send(Update::Profiles(reader.people_with_profiles().await)).await;
+        }
         tokio::time::sleep(STATUS_INTERVAL.saturating_sub(started.elapsed())).await;
     }
 }

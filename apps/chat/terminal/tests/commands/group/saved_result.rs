@@ -14,13 +14,12 @@ const OPEN_FOR: Duration = Duration::from_secs(12);
 
 pub(super) fn open_a_short_poll(group: &Group) -> String {
     let [ada, ben] = [ADA, BEN].map(|user| group.client(user));
-    group.runtime.block_on(async {
-        let poll = NewPoll::new("Soup?").choice("Yes").choice("No").deadline(SystemTime::now() + OPEN_FOR);
-        let index = ada.open_poll("kitchen", &poll).await.unwrap();
-        ada.vote("kitchen", index, 0).await.unwrap();
-        ben.vote("kitchen", index, 1).await.unwrap();
-        index.to_string()
-    })
+    let poll = NewPoll::new("Soup?").choice("Yes").choice("No").deadline(SystemTime::now() + OPEN_FOR);
+    let index = group.runtime.block_on(ada.open_poll("kitchen", &poll)).unwrap();
+    group.runtime.block_on(ada.vote("kitchen", index, 0)).unwrap();
+    until("Ben sees the poll", PATIENCE, || group.runtime.block_on(ben.poll("kitchen", index)).ok());
+    group.runtime.block_on(ben.vote("kitchen", index, 1)).unwrap();
+    index.to_string()
 }
 
 fn verify(group: &Group, file: &Value, output: &str) -> Ended {

@@ -30,7 +30,7 @@ pub(super) fn the_full_screen_view_shows_polls_readers_and_typists(group: &Group
             .all(|line| shown.contains(line))
             .then_some(())
     });
-    let last = group.post(BEN, &["send", "plans", "bye"]).parse().unwrap();
+    let last = group.runtime.block_on(ben.send("plans", "bye")).unwrap();
     until_is(&["cy"], || {
         terminal.type_in("a");
         group.runtime.block_on(ben.typists("plans")).unwrap()
