@@ -7,6 +7,7 @@
 mod input;
 mod keyboard;
 mod marks;
+mod new_messages;
 mod notices;
 mod paste;
 mod polls;

@@ -49,7 +49,7 @@ pub(super) struct State {
     pub(super) key: PublicKey,
     pub(super) rooms: RoomList,
     /// True once the first room list has arrived.
-    is_listed: bool,
+    pub(super) is_listed: bool,
     pub(super) room: Option<String>,
     pub(super) timeline: Timeline,
     pub(super) unconfirmed: Unconfirmed,
@@ -74,7 +74,7 @@ pub(super) struct State {
     /// The rooms that this device knows to be end-to-end encrypted.
     pub(super) encrypted: BTreeSet<String>,
     /// For each room, the index after the last entry that was considered for a notification.
-    notified_up_to: BTreeMap<String, u64>,
+    pub(super) notified_up_to: BTreeMap<String, u64>,
     /// The new messages that `Notices` has not processed yet.
     pub(super) new_events: Vec<Notification>,
     /// An invitation link created in this session. It is printed on exit, because it cannot be
@@ -226,66 +226,8 @@ impl State {
         self.timeline.span().map_or(0, |(_, last)| last + 1)
     }
 
-    fn summary_of(&self, room: &str) -> Option<&RoomSummary> {
+    pub(super) fn summary_of(&self, room: &str) -> Option<&RoomSummary> {
         self.rooms.room(room)
-    }
-
-    /// Queues a notification for an entry, unless it was seen before or is the user's own.
-    fn queue_notification(&mut self, room: &RoomSummary, entry: &EntryView, is_to_me: bool) {
-        let notified_up_to = self.notified_up_to.entry(room.room.clone()).or_default();
-        if entry.index < *notified_up_to {
-            return;
-        }
-        *notified_up_to = entry.index + 1;
-        if self.unconfirmed.confirm(entry) {
-            return;
-        }
-        // An edit notifies only the users whom it mentions.
-        if (entry.is_message() || entry.notify.contains(&self.key)) && !entry.hidden && entry.key != self.key
-        {
-            self.push_notification(room, Some(entry), is_to_me);
-        }
-    }
-
-    fn push_notification(&mut self, room: &RoomSummary, entry: Option<&EntryView>, is_to_me: bool) {
-        let (title, is_direct) = (room_title(room, &self.people, &self.names), room.direct.is_some());
-        let (default_level, entry) = (NotifyLevel::default_for(room), entry.cloned());
-        self.new_events.push(Notification {
-            room: room.room.clone(),
-            title,
-            is_direct,
-            default_level,
-            is_to_me,
-            entry,
-        });
-    }
-
-    /// Queues notifications for the activity that a new room list shows.
-    fn compare(&mut self, rooms: &[RoomSummary]) {
-        for room in rooms {
-            let notified_up_to = self.notified_up_to.get(&room.room).copied();
-            if notified_up_to.is_some() && self.room.as_ref() == Some(&room.room) {
-                // The current room's entries arrive individually through `Update::Entries`.
-                continue;
-            }
-            // In a newly listed room, only direct messages trigger a notification.
-            if let Some(notified_up_to) =
-                notified_up_to.or((self.is_listed && room.direct.is_some()).then_some(0))
-            {
-                let is_named = room.mentions > self.summary_of(&room.room).map_or(0, |known| known.mentions);
-                match &room.latest {
-                    Some(latest) if latest.index >= notified_up_to => {
-                        self.queue_notification(room, latest, is_named || latest.notify.contains(&self.key));
-                    }
-                    _ if is_named && room.next_index > notified_up_to => {
-                        self.push_notification(room, None, true)
-                    }
-                    _ => {}
-                }
-            }
-            let notified_up_to = self.notified_up_to.entry(room.room.clone()).or_default();
-            *notified_up_to = (*notified_up_to).max(room.next_index);
-        }
     }
 
     /// Returns the total number of unread messages in all rooms.
