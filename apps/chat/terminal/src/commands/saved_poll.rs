@@ -1,7 +1,7 @@
 //! The file with the result of a closed poll, which anybody can check offline (G79).
 
 use crate::display::{format_poll, poll_json};
-use outvote::{ProvenOperation, ReceiptOutcome};
+use outvote::{ProvenOperation, Receipt, ReceiptOutcome};
 use outvote_chat::sealed::EncryptedMessage;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::People;
@@ -22,6 +22,13 @@ pub struct SavedPoll {
     /// The poll and then its votes, in hexadecimal.
     entries: Vec<String>,
     receipt: Value,
+}
+
+/// Parses only a file's receipt, and rejects its repeated fields, which a `Value` would hide.
+#[derive(Deserialize)]
+struct StrictReceipt {
+    #[serde(rename = "receipt")]
+    _receipt: Receipt,
 }
 
 impl SavedPoll {
@@ -45,9 +52,12 @@ impl SavedPoll {
             return Ok(None);
         }
         // The text is parsed again, because a `Value` would hide a repeated field.
-        serde_json::from_str(text).map(Some).map_err(|error| {
-            format!("it is a poll's result, but it is malformed: {error}. Ask for the file again")
-        })
+        serde_json::from_str::<StrictReceipt>(text)
+            .and_then(|_| serde_json::from_str(text))
+            .map(Some)
+            .map_err(|error| {
+                format!("it is a poll's result, but it is malformed: {error}. Ask for the file again")
+            })
     }
 
     /// Returns the JSON of the receipt, which the caller must verify.

@@ -23,7 +23,12 @@ impl State {
         }
     }
 
-    pub(super) fn push_notification(&mut self, room: &RoomSummary, entry: Option<&EntryView>, is_to_me: bool) {
+    pub(super) fn push_notification(
+        &mut self,
+        room: &RoomSummary,
+        entry: Option<&EntryView>,
+        is_to_me: bool,
+    ) {
         let (title, is_direct) = (room_title(room, &self.people, &self.names), room.direct.is_some());
         let (default_level, entry) = (NotifyLevel::default_for(room), entry.cloned());
         self.new_events.push(Notification {
