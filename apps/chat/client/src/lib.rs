@@ -40,6 +40,8 @@
 // Each module uses only those that are declared above it.
 mod error;
 mod notice;
+#[doc(hidden)]
+pub mod picture;
 
 mod store;
 
@@ -55,6 +57,9 @@ pub mod devices;
 
 mod client;
 
-pub use client::{ChatClient, DeviceInfo, Event, Events, Message, Room};
+pub use client::{ChatClient, DeviceInfo, Event, Events, Message, Room, VoteEvent};
 pub use error::{Error, ErrorKind, Remedy};
 pub use notice::Notice;
+pub use rooms::new_poll::NewPoll;
+pub use rooms::poll_result::{ChoiceResult, PollResult};
+pub use rooms::profiles::{Profile, ProfileChange};

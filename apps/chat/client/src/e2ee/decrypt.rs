@@ -9,9 +9,9 @@ use outvote_chat_core::sealed::{
     DecryptedMessage, EncryptedMessage, MessageSecret, SEALED_NOTE, TitleEntry, is_random_name,
 };
 use outvote_chat_core::view::targets_another_entry;
-use outvote_chat_core::{EntryView, FIRST_NOTE, RoomSummary};
-use outvote_types::{PublicKey, Sequence};
-use std::collections::BTreeSet;
+use outvote_chat_core::{EntryView, FIRST_NOTE, PollTag, RoomSummary, Vote};
+use outvote_types::{Digest, PublicKey, Sequence, encode};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Placeholder content that clients do not display: a reaction without a target message.
 pub(crate) const HIDDEN_CONTENT: [u8; 1] = [2];
@@ -69,12 +69,12 @@ impl Device {
         messages.any(lacks_key)
     }
 
-    /// Returns true if a stored entry is a message that this user is entitled to read, but whose
-    /// key has not reached this device or has not been verified yet.
+    /// Returns true if a stored entry is a message or a vote that this user is entitled to read,
+    /// but whose key has not reached this device or has not been verified yet.
     pub(crate) fn awaits_key(&self, room: &str, stored: &EntryView) -> bool {
-        let Some(message) =
-            EncryptedMessage::read(&stored.content).filter(|_| !targets_another_entry(stored))
-        else {
+        let is_event =
+            !targets_another_entry(stored) || PollTag::of(&stored.notify, &stored.content).is_some();
+        let Some(message) = EncryptedMessage::read(&stored.content).filter(|_| is_event) else {
             return false;
         };
         let first_key = self.keyring.room(room, |data| data.progress.first_key);
@@ -131,7 +131,12 @@ impl Device {
         let since = self.keyring.room(room, |data| data.since).filter(|_| !is_random_name(room)).unwrap_or(0);
         for ((entry, opened), is_valid) in entries.iter_mut().zip(opened).zip(validity) {
             let is_note = entry.content.first().is_some_and(|kind| *kind >= FIRST_NOTE);
+            let is_tagged = matches!(PollTag::of(&entry.notify, &entry.content), Some(PollTag::Vote { .. }));
             match opened.filter(|_| is_valid) {
+                // G78: nobody can delete an entry with a vote tag, so it is a vote or nothing.
+                Some(opened) if is_tagged && Vote::read(&entry.notify, &opened.content).is_none() => {
+                    entry.content = HIDDEN_CONTENT.into();
+                }
                 Some(opened) => entry.content = self.extract_title(room, entry, opened.content)?,
                 // Nobody signs a deleted message, so only its kind is kept.
                 None if entry.hidden => entry.content.truncate(1),
@@ -178,9 +183,7 @@ impl Device {
         let is_valid = |(entry, signer): (&EntryView, Option<_>)| {
             let is_verified = signer.is_some_and(|signer| !unverified.contains(&signer));
             EncryptedMessage::read(&entry.content).filter(|_| is_verified).is_some_and(|message| {
-                let first = context.salts.entry(message.salt).or_insert(entry.index);
-                *first = entry.index.min(*first);
-                *first == entry.index
+                is_first_use(&mut context.salts, (room, &entry.key, &message.salt), entry.index)
             })
         };
         Ok(entries.iter().zip(signed).map(is_valid).collect())
@@ -239,6 +242,18 @@ impl Device {
     }
 }
 
+/// K10: returns true unless an earlier entry has the same room, author and salt. Salts are public,
+/// so comparing only those would let a member hide somebody else's message.
+fn is_first_use(
+    salts: &mut BTreeMap<Digest, u64>,
+    subject: (&str, &PublicKey, &[u8; 32]),
+    index: u64,
+) -> bool {
+    let first = salts.entry(Digest::of(&encode(&subject))).or_insert(index);
+    *first = index.min(*first);
+    *first == index
+}
+
 impl Reader {
     /// Fetches and decrypts a page of entries. `place` is the query's `before` and `after`. Also
     /// returns the index of the room's next entry, and the block at which the replicas responded.
@@ -263,5 +278,21 @@ impl Reader {
     /// Returns the secret that decrypts only this entry, if the entry is encrypted.
     pub fn secret(&self, room: &str, stored: &EntryView) -> Option<MessageSecret> {
         Device::of(self)?.secret(room, &EncryptedMessage::read(&stored.content)?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // K10
+    #[test]
+    fn only_the_same_author_can_replay_a_salt_and_only_in_the_same_room() {
+        let [ada, eve] = [1, 2].map(|byte| PublicKey([byte; 32]));
+        let mut salts = BTreeMap::new();
+        let mut is_first = |room, author, index| is_first_use(&mut salts, (room, author, &[7; 32]), index);
+        assert!(is_first("plans", &eve, 1) && is_first("attic", &ada, 2));
+        assert!(is_first("plans", &ada, 5) && is_first("plans", &ada, 5));
+        assert!(!is_first("plans", &ada, 6));
     }
 }

@@ -11,7 +11,7 @@ use crate::session::{ChatSession, RollCall};
 use crate::store::{Attempt, QueueDir, QueuedOperation};
 use outvote_chat_core::sealed::primitives;
 use outvote_chat_core::view::{MessageId, Stamp};
-use outvote_chat_core::{ChatOperation, ChatQuestion, Content, MAX_NOTIFIED, StoreMessage};
+use outvote_chat_core::{ChatOperation, ChatQuestion, Content, MAX_NOTIFIED, StoreMessage, UserOperation};
 use outvote_client_dir::Error as DirError;
 use outvote_client_dir::clock::now_us;
 use outvote_types::{Blob, BoundedVec, Digest, Nonce, PublicKey, Request, WallTime};
@@ -48,8 +48,11 @@ pub(super) fn text_of(
         ChatOperation::Post { room, text } => Some((room, BoundedVec::default(), Content::text(text))),
         ChatOperation::PostContent { room, notify, content } => {
             // A stamp would replace further fields, such as those of a report.
-            let is_plain =
-                |read: &Content| matches!(read, Content::Text { .. }) && read.encode() == **content;
+            let quote = Stamp::read(content).filter(|stamp| stamp.quoted.is_some());
+            let is_plain = |read: &Content| {
+                let plain = quote.as_ref().map_or_else(|| read.encode(), |stamp| stamp.behind(read));
+                matches!(read, Content::Text { .. }) && plain == **content
+            };
             Some((room, notify.clone(), Content::read(content).filter(is_plain)?))
         }
         _ => None,
@@ -68,7 +71,7 @@ fn may_precede_text(operation: &[u8]) -> bool {
             | RequestKeys { .. }
             | ShareKeys { .. }
             | SetEncryptionKey { .. })
-    )
+    ) || UserOperation::decode(operation).is_ok()
 }
 
 impl ChatSession {
@@ -158,7 +161,11 @@ impl ChatSession {
         let seen = self.unconfirmed_entries(Some(room)).await?.remove(room).unwrap_or_default();
         let seen: Vec<MessageId> =
             seen.iter().map(|entry| MessageId::of(&entry.key, &entry.content)).collect();
-        let content = Stamp::new(WallTime(now_us()), primitives::random(), &seen).behind(&text);
+        let mut stamp = Stamp::new(WallTime(now_us()), primitives::random(), &seen);
+        if let ChatOperation::PostContent { content, .. } = &operation {
+            stamp.quoted = Stamp::read(content).and_then(|earlier| earlier.quoted);
+        }
+        let content = stamp.behind(&text);
         let (_, sequence) = device.reader.query(&ChatQuestion::Room { room: room.into() }).await?;
         let content = match device.key_state_for_writing(self, room).await? {
             Some(state) => device.encrypt_without_rotating(&state, rules, &content),
