@@ -30,6 +30,10 @@ function project(names: string[], browser: string | undefined) {
 // Where `chrt` is missing, this call fails and the tests run under the default policy.
 spawnSync('chrt', ['--batch', '--pid', '0', String(process.pid)]);
 
+// Replicas refuse files when less than 2 GiB of the disk is free, and a CI machine may have less.
+// The replicas that the tests start inherit this setting.
+process.env['OUTVOTE_BLOBS__MIN_FREE'] ??= '0 KiB';
+
 // Playwright raises this limit to 200, and maps every frame of every error to its source. It
 // creates an error for each message to the browser.
 Error.stackTraceLimit = 15;

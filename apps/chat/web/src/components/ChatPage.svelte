@@ -78,6 +78,15 @@
     }
   });
   $effect(() => {
+    const { parts } = lazy;
+    if (parts !== null && chat.name !== null && chat.hasDevices) {
+      untrack(() => {
+        chat.userProfiles ??= new parts.UserProfiles(chat);
+        chat.readMarks ??= new parts.ReadMarks(chat);
+      });
+    }
+  });
+  $effect(() => {
     void navigator.setAppBadge?.(chat.isOutside ? 0 : badge).catch(() => undefined);
   });
   $effect(() => {

@@ -4,10 +4,11 @@
   import { mentionsIn } from '../lib/chat/markup.ts';
   import { AT, partialMention } from '../lib/chat/mentions.ts';
   import type { Person } from '../lib/chat/rooms.ts';
+  import { POLL_RULES } from '../lib/chat/source.ts';
   import { isTouchDevice, leadTo } from '../lib/browser/fields.ts';
   import { prefersPastedText, formatSize } from '../lib/media/files.ts';
   import { directionOf } from '../lib/text/direction.ts';
-  import { startingWith } from '../lib/text/search.ts';
+  import { hasWordStartingWith, startingWith } from '../lib/text/search.ts';
   import { sendDraft, sendFiles } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { lazy } from '../state/lazy.svelte.ts';
@@ -15,6 +16,7 @@
   import { Upload } from '../state/upload.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
+  import PersonName from './PersonName.svelte';
   import Quoted from './Quoted.svelte';
 
   const chat = getChat();
@@ -51,7 +53,11 @@
   });
   /** A name that was typed in full comes first, so that Enter never turns it into a longer one. */
   let names = $derived.by(() => {
-    const found = asked === undefined || chat.version === 1 ? [] : startingWith(mentionable, asked);
+    if (asked === undefined || chat.version === 1) {
+      return [];
+    }
+    const byDisplayName = mentionable.filter(({ key }) => hasWordStartingWith(chat.people.displayNameOf(key), asked));
+    const found = [...new Set([...startingWith(mentionable, asked), ...byDisplayName])];
     const offered = found.filter(({ key, name }) => key !== chat.me || name.toLowerCase() === asked?.toLowerCase());
     return offered.every(({ name }) => name === asked) ? [] : offered.slice(0, MAX_NAMES);
   });
@@ -83,6 +89,13 @@
       const item = room.entries.item(index);
       return item?.kind === 'message' && item.isDeleted;
     });
+  });
+
+  // U28: typing ends when the text is sent or cleared.
+  $effect(() => {
+    if (composer.text === '') {
+      chat.readMarks?.setTyping(null);
+    }
   });
 
   export function focus() {
@@ -146,6 +159,7 @@
     typed = { text: currentTarget.value, caret: currentTarget.selectionEnd };
     chosen = 0;
     view.isTyping = true;
+    chat.readMarks?.setTyping(canSend && composer.editing === null && typed.text !== '' ? room.name : null);
   }
 
   /** Closes the list of names if the caret has left the place where the user was typing. */
@@ -164,7 +178,7 @@
 
   function editLatest() {
     const item = room.entries.recent.findLast((one) => one.kind === 'message' && one.key === chat.me && !one.isDeleted);
-    if (item?.kind === 'message' && chat.version > 1) {
+    if (item?.kind === 'message' && item.poll === undefined && chat.version > 1) {
       composer.change(item.index, item.text);
     }
   }
@@ -250,7 +264,7 @@
         <!-- Keyboard users choose an option from the text field. -->
         <!-- svelte-ignore a11y_click_events_have_key_events -->
         <div role="option" id="name-{at}" tabindex="-1" aria-selected={at === chosen} onclick={() => take(name)}>
-          <bdi>{chat.people.shown(key, name)}</bdi>
+          <PersonName {key} claimed={name} />
         </div>
       {/each}
     </div>
@@ -319,6 +333,18 @@
   >
     <Icon name="smile" />
   </button>
+  {#if chat.version >= POLL_RULES && composer.editing === null}
+    <!-- On a phone, the text needs this button's space. -->
+    <button
+      type="button"
+      class={['icon', { desk: composer.text !== '' }]}
+      aria-label="Create a poll"
+      disabled={!canSend}
+      onclick={() => (view.dialog = { kind: 'new-poll', room: room.name, onsend })}
+    >
+      <Icon name="poll" />
+    </button>
+  {/if}
   {#if chat.blobs.isSupported && lazy.parts !== null}<lazy.parts.VoiceRecorder {room} {canSend} {onsend} />{/if}
   <!-- The text field keeps the focus, so that a phone's keyboard stays open. -->
   <button

@@ -12,6 +12,7 @@
   import Icon from './Icon.svelte';
   import StatusIcon from './StatusIcon.svelte';
   import Messages from './Messages.svelte';
+  import PersonName from './PersonName.svelte';
   import StatusLine from './StatusLine.svelte';
 
   const chat = getChat();
@@ -47,6 +48,7 @@
           ? 'Public room'
           : `${plural(info.members, 'person', 'people')}, private room`,
   );
+  let typing = $derived(chat.readMarks?.typingIn(room.name) ?? []);
   let canSend = $derived(silenced === null && !room.isClosed);
   /** A user who loses access keeps the text field, with its focus and draft, but cannot send. */
   let hasComposer = $derived(canSend || room.composer.text !== '');
@@ -74,13 +76,19 @@
     <div class="title">
       <h1>
         <button onclick={() => (view.panel === 'details' ? view.close() : view.open('details'))}>
-          <bdi class="cut">{title}</bdi><span class="sr">, room details</span><span class="phone">
+          {#if info?.direct}<span class="cut"><PersonName key={info.direct.key} claimed={info.direct.name} /></span>{:else}<bdi
+              class="cut"
+            >
+              {title}
+            </bdi>{/if}<span class="sr">, room details</span><span class="phone">
             <Icon name="next" small />
           </span>
         </button>
       </h1>
       <p class="cut">
-        {#if isEncrypted}<Icon name="lock" />End-to-end encrypted{:else}{about}{/if}
+        {#if isEncrypted}<Icon name="lock" />{/if}{#if typing.length > 0 && lazy.parts !== null}<lazy.parts.Typing
+            people={typing}
+          />{:else}{isEncrypted ? 'End-to-end encrypted' : about}{/if}
       </p>
     </div>
     {#if view.panel === null && !room.isClosed && !info?.direct}<button

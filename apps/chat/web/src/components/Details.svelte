@@ -17,6 +17,7 @@
   import { view } from '../state/view.svelte.ts';
   import Choice from './Choice.svelte';
   import Avatar from './Avatar.svelte';
+  import PersonName from './PersonName.svelte';
   import Icon from './Icon.svelte';
   import JumpTo from './JumpTo.svelte';
   import NotificationHelp from './NotificationHelp.svelte';
@@ -73,8 +74,16 @@
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div class="scroll" tabindex="0" role="region" aria-label={title}>
     <div class="card">
-      <Avatar name={title} kind={isGroup ? 'room' : 'person'} size="l" appearance={chat.rooms.appearances.of(room.name)} />
-      <h2><bdi>{title}</bdi></h2>
+      <Avatar
+        name={title}
+        person={info?.direct?.key}
+        kind={isGroup ? 'room' : 'person'}
+        size="l"
+        appearance={chat.rooms.appearances.of(room.name)}
+      />
+      <h2>
+        {#if info?.direct}<PersonName key={info.direct.key} claimed={info.direct.name} />{:else}<bdi>{title}</bdi>{/if}
+      </h2>
       <p class="t13 dim">
         {info?.access === 'public'
           ? 'Public room. Everybody in this chat can read and write.'
@@ -134,7 +143,7 @@
           {@const { key, name } = person}
           <li>
             <button onclick={() => (view.dialog = key === me ? { kind: 'profile' } : { kind: 'person', room: room.name, key })}>
-              <Avatar {name} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key, name)}</bdi></span>
+              <Avatar {name} person={key} size="s" /><span class="grow cut"><PersonName {key} claimed={name} /></span>
               <span class="tag">{tag(person)}</span>
             </button>
           </li>

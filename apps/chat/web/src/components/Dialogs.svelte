@@ -26,6 +26,8 @@
   import NewRoom from './NewRoom.svelte';
   import NotificationHelp from './NotificationHelp.svelte';
   import Person from './Person.svelte';
+  import NewPoll from './polls/NewPoll.svelte';
+  import Votes from './polls/Votes.svelte';
   import Profile from './Profile.svelte';
   import Proof from './Proof.svelte';
   import Reactors from './Reactors.svelte';
@@ -33,7 +35,9 @@
   import Rename from './Rename.svelte';
   import Report from './Report.svelte';
   import Search from './Search.svelte';
+  import EditProfile from './user-profiles/EditProfile.svelte';
   import '../styles/lazy.css';
+  import '../styles/polls.css';
 
   const chat = getChat();
 
@@ -86,6 +90,12 @@
     <NewDirectMessage />
   {:else if dialog?.kind === 'profile'}
     <Profile />
+  {:else if dialog?.kind === 'edit-profile' && chat.userProfiles !== null}
+    <EditProfile profiles={chat.userProfiles} />
+  {:else if dialog?.kind === 'new-poll'}
+    <NewPoll room={dialog.room} onsend={dialog.onsend} />
+  {:else if dialog?.kind === 'votes' && room !== undefined}
+    <Votes {room} index={dialog.index} poll={item?.kind === 'message' ? item.poll : undefined} />
   {:else if dialog?.kind === 'add-device'}
     <AddDevice />
   {:else if dialog?.kind === 'move'}

@@ -1,9 +1,12 @@
 <script lang="ts">
   import { copy } from '../lib/browser/copy.ts';
+  import { LOBBY } from '../lib/chat/rooms.ts';
+  import { POLL_RULES } from '../lib/chat/source.ts';
   import { escapeName } from '../lib/text/escape.ts';
   import { baseUrl, isLocal } from 'outvote-client/browser';
   import { sentence } from '../lib/text/english.ts';
   import { getChat } from '../state/context.ts';
+  import { lazy } from '../state/lazy.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
@@ -20,6 +23,7 @@
   /** Whether anyone can join with only the room's URL, without an invitation. */
   let isPublic = $derived(info?.access === 'public' && !chat.isInviteOnly);
   let hasLink = $derived(isPublic || (chat.version > 2 && (info?.role ?? 'member') !== 'member'));
+  let offersPoll = $derived(chat.committee.demo && room.name === LOBBY && chat.version >= POLL_RULES);
   let isCopied = $state(false);
   let isLocalLink = $state(false);
   const invite = () => (view.dialog = { kind: 'invite', room: room.name });
@@ -66,6 +70,7 @@
           ? 'Messages from before you joined are hidden. You will see new ones. Say hello.'
           : 'Nobody has written here yet. Say hello, or invite a friend.'}
       </p>
+      {#if offersPoll && lazy.parts !== null}<lazy.parts.DemoPoll {room} />{/if}
       {#if hasLink}
         <button class="btn" onclick={copyInvitation}>
           <Icon name={isCopied ? 'check' : 'copy'} />{isCopied ? 'Copied' : 'Copy the invitation'}

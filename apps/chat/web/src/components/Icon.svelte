@@ -9,6 +9,7 @@
     more: 'M4.5 10h.01M10 10h.01M15.5 10h.01',
     picture:
       'M5 4h10a2 2 0 0 1 2 2v8a2 2 0 0 1-2 2H5a2 2 0 0 1-2-2V6a2 2 0 0 1 2-2ZM3.4 14.6l4-3.6 3 2.6 2.8-2.8 3.6 3.4M7.5 8v.1',
+    poll: 'M4 5h8M4 10h12M4 15h5',
     send: 'M10 16V4.5M5 9.2l5-4.9 5 4.9',
     check: 'm4.5 10.5 3.8 3.8L15.5 6',
     clock: 'M10 17a7 7 0 1 0 0-14 7 7 0 0 0 0 14ZM10 6.2v4l2.6 1.6',
@@ -47,5 +48,5 @@
 </script>
 
 <svg class={['i', { s: small }]} viewBox="0 0 20 20" aria-hidden="true">
-  <path d={PATHS[name]} stroke-width={name === 'more' ? 2.8 : undefined} />
+  <path d={PATHS[name]} stroke-width={name === 'more' || name === 'poll' ? 2.8 : undefined} />
 </svg>

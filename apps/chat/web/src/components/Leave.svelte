@@ -12,6 +12,7 @@
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import Avatar from './Avatar.svelte';
+  import PersonName from './PersonName.svelte';
 
   const chat = getChat();
 
@@ -55,7 +56,7 @@
             {@const { key, name } = person}
             <div class="whole">
               <label class="act">
-                <Avatar {name} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key, name)}</bdi></span>
+                <Avatar {name} person={key} size="s" /><span class="grow cut"><PersonName {key} claimed={name} /></span>
                 {#if successorWarning(person) !== ''}<span class="t13 dim">{successorWarning(person)}</span>{/if}
                 <input type="radio" name="heir" checked={key === successor} onchange={() => (picked = key)} />
               </label>

@@ -77,7 +77,7 @@
         <Icon name="info" />Info
       </button>
     </li>
-    {#if isNew && isOwn && clusterNowMs() - item.timeUs / 1_000 < DAY_MS}
+    {#if isNew && isOwn && item.poll === undefined && clusterNowMs() - item.timeUs / 1_000 < DAY_MS}
       <li>
         <button class="grow" onclick={() => then(() => room.composer.change(item.index, item.text))}>
           <Icon name="pen" />Edit

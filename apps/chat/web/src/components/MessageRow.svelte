@@ -2,6 +2,7 @@
   import type { Row } from '../lib/chat/albums.ts';
   import { isPlain } from '../lib/chat/markup.ts';
   import { provisionalIndex } from '../lib/chat/order.ts';
+  import { POLL_RULES } from '../lib/chat/source.ts';
   import { systemMessageOf } from '../lib/chat/system-messages.ts';
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { escapeName } from '../lib/text/escape.ts';
@@ -18,6 +19,7 @@
   import Avatar from './Avatar.svelte';
   import Icon from './Icon.svelte';
   import MessageText from './MessageText.svelte';
+  import PersonName from './PersonName.svelte';
   import Quoted from './Quoted.svelte';
   import Reactions from './Reactions.svelte';
 
@@ -85,9 +87,16 @@
    * path.
    */
   function isBare(message: MessageItem): boolean {
-    const { text, file, reported, isDeleted, isUnknown, isEdited } = message;
+    const { text, file, poll, reported, isDeleted, isUnknown, isEdited } = message;
     return (
-      !isDeleted && !isUnknown && !isEdited && quoteOf(message) === null && file === null && reported === null && isPlain(text)
+      !isDeleted &&
+      !isUnknown &&
+      !isEdited &&
+      quoteOf(message) === null &&
+      file === null &&
+      poll === undefined &&
+      reported === null &&
+      isPlain(text)
     );
   }
 </script>
@@ -132,6 +141,12 @@
       <p class="gone">Waiting for this message. It appears when somebody who has read it is online.</p>
     {:else if message.isUnknown}
       <p class="gone">This message needs a newer version of the app.</p>
+    {:else if message.poll !== undefined && chat.version >= POLL_RULES && lazy.parts !== null}
+      {#if waiting === null}
+        <lazy.parts.PollCard {room} item={message} poll={message.poll} isStop={isActive} />
+      {:else}
+        <lazy.parts.WaitingPoll poll={message.poll} />
+      {/if}
     {:else}
       {#if item.album !== undefined && lazy.parts !== null}
         <lazy.parts.Album {room} photos={item.album} isStop={isActive} />
@@ -211,11 +226,13 @@
     {:else if place.isJoined}
       <div class="body"><span class="sr">{ariaLabel()}</span>{@render body(item)}{@render marks(item)}</div>
     {:else}
-      <button class="who" tabindex="-1" aria-hidden="true" onclick={meet}><Avatar name={nick ?? name} /></button>
+      <button class="who" tabindex="-1" aria-hidden="true" onclick={meet}>
+        <Avatar name={nick ?? name} person={nick === undefined ? item.key : undefined} />
+      </button>
       <div class="body">
         <div class="by">
           <button class="who" tabindex={isActive ? 0 : -1} onclick={meet}>
-            {#if nick === undefined}<b><bdi>{shown}</bdi></b>{:else}<bdi>{escapeName(nick)}</bdi>
+            {#if nick === undefined}<b><PersonName key={item.key} claimed={item.author} /></b>{:else}<bdi>{escapeName(nick)}</bdi>
               <span class="t12 dim">imported by <b><bdi>{shown}</bdi></b></span>{/if}
           </button><time datetime={machineTime(item.timeUs)}>
             {item.originalTimeUs !== null

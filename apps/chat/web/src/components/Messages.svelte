@@ -51,6 +51,7 @@
   const visibleRows = new VisibleRows(chat.people);
   let recent = $derived(withoutWithdrawn(room.entries.recent));
   let pending = $derived(room.hasLater ? [] : chat.unconfirmed.rowsOf(room));
+  let readers = $derived(chat.readMarks?.readersByRow(room, items, pending));
   /** The last messages, by a key that their confirmation does not change (U18). */
   let newest = $derived.by(() => {
     const keyOf = (row: Item | WaitingRow) => {
@@ -372,6 +373,11 @@
   }
 </script>
 
+{#snippet readBy(index: number)}
+  {@const people = readers?.get(index)}
+  {#if people !== undefined && lazy.parts !== null}<lazy.parts.ReadFaces {people} />{/if}
+{/snippet}
+
 <svelte:document bind:visibilityState={visibility} />
 
 <!-- Focusable, so that keyboard users can scroll. Arrow keys move between messages. -->
@@ -418,6 +424,7 @@
             isLatestOwn={holds(item, latestOwn)}
             ongo={go}
           />
+          {@render readBy(item.index)}
         </li>
       {/each}
       {#if viewport.below > 0}<li aria-hidden="true" style:height="{viewport.below}px"></li>{/if}
@@ -434,6 +441,7 @@
         >
           {#if pulled?.isEnough}<span class="answers"><Icon name="reply" /></span>{/if}
           <MessageRow {room} {item} {items} isFirstNew={false} isActive={item.index === active} isLatestOwn={false} ongo={go} />
+          {@render readBy(item.index)}
         </li>
       {/each}
       {#if !room.hasLater && lazy.parts !== null}<lazy.parts.Uploads {room} {uploads} /><lazy.parts.WaitingFor

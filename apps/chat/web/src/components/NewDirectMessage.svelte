@@ -6,6 +6,7 @@
   import { askForPeople, peopleFinder } from '../state/people-finder.ts';
   import { view } from '../state/view.svelte.ts';
   import Avatar from './Avatar.svelte';
+  import PersonName from './PersonName.svelte';
   import Dialog from './Dialog.svelte';
 
   const chat = getChat();
@@ -17,7 +18,12 @@
   let wanted = $derived(typed.trim());
   let people = $derived(
     chat.people.all
-      .filter(({ key, name }) => key !== chat.me && !blocked.has(key) && folded(name).includes(folded(wanted)))
+      .filter(
+        ({ key, name }) =>
+          key !== chat.me &&
+          !blocked.has(key) &&
+          [name, chat.people.displayNameOf(key)].some((one) => folded(one).includes(folded(wanted))),
+      )
       .sort((a, b) => a.name.localeCompare(b.name))
       .slice(0, MAX_PEOPLE),
   );
@@ -51,7 +57,7 @@
       {#each people as { key, name } (key)}
         <li class="whole">
           <button class="act" onclick={() => write(key)}>
-            <Avatar {name} size="s" /><bdi>{chat.people.shown(key, name)}</bdi>
+            <Avatar {name} person={key} size="s" /><PersonName {key} claimed={name} />
           </button>
         </li>
       {/each}

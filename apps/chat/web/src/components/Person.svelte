@@ -17,6 +17,7 @@
   import Choice from './Choice.svelte';
   import Dialog from './Dialog.svelte';
   import Avatar from './Avatar.svelte';
+  import PersonName from './PersonName.svelte';
 
   const chat = getChat();
 
@@ -129,8 +130,11 @@
 <Dialog {title} {step}>
   {#if step === 'first'}
     <div class="person">
-      <Avatar name={chat.people.nameOf(key) || name} size="l" />
-      <p class="grow t13 dim">{about}</p>
+      <Avatar name={chat.people.nameOf(key) || name} person={key} size="l" />
+      <div class="grow">
+        {#if chat.people.displayNameOf(key) !== ''}<b><PersonName {key} /></b>{/if}
+        <p class="t13 dim">{about}</p>
+      </div>
     </div>
     <ul class="rows">
       {#if hasRoles && !info?.direct}<Choice icon="chat" label="Write to {name}" onclick={write} />{/if}

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { USER_PROFILE_RULES } from '../lib/chat/source.ts';
   import { OVERRIDE_AFTER_US, wasListedLongEnough } from '../lib/devices/list-rules.ts';
   import { escapeName } from '../lib/text/escape.ts';
   import { storageEvictingBrowser } from '../lib/browser/home-screen.ts';
@@ -13,6 +14,8 @@
   import Dialog from './Dialog.svelte';
   import Avatar from './Avatar.svelte';
   import Icon from './Icon.svelte';
+  import PersonName from './PersonName.svelte';
+  import ProfileRows from './user-profiles/ProfileRows.svelte';
 
   const chat = getChat();
 
@@ -45,9 +48,11 @@
 
 {#snippet profile()}
   <div class="person">
-    <Avatar {name} size="l" />
+    <Avatar {name} person={chat.me} size="l" />
     <div class="grow">
-      <b data-testid="own-name"><bdi>{escapeName(name)}</bdi></b>
+      <b data-testid="own-name">
+        {#if chat.people.displayNameOf(chat.me) === ''}<bdi>{escapeName(name)}</bdi>{:else}<PersonName key={chat.me} />{/if}
+      </b>
       <p class="t13 dim">
         Only {chat.hasDevices ? 'your own devices' : 'this browser'} can write as <bdi>{escapeName(name)}</bdi>.
       </p>
@@ -60,6 +65,7 @@
   {:else if storageEvictingBrowser(navigator) !== null}
     <p class="t13"><SafariHint /></p>
   {/if}
+  {#if chat.version >= USER_PROFILE_RULES && chat.userProfiles !== null}<ProfileRows profiles={chat.userProfiles} />{/if}
   {#if chat.hasDevices}<DeviceRows />{/if}
   <ul class="rows">
     {#if chat.hasDevices}

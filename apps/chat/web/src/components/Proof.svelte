@@ -6,6 +6,7 @@
   import type { Room } from '../state/room.svelte.ts';
   import Dialog from './Dialog.svelte';
   import MessageText from './MessageText.svelte';
+  import ReadBy from './read-marks/ReadBy.svelte';
   import Signatures from './Signatures.svelte';
 
   const chat = getChat();
@@ -36,6 +37,7 @@
           By <bdi>{author}</bdi>{item.isEdited ? '. This is the original text, which was edited later.' : ''}
         </figcaption>{/if}
     </figure>
+    <ReadBy room={room.name} {item} />
   {/if}
   {#if check?.kind === 'checked'}
     <Signatures

@@ -8,6 +8,7 @@
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import Avatar from './Avatar.svelte';
+  import PersonName from './PersonName.svelte';
 
   const chat = getChat();
 
@@ -30,13 +31,13 @@
   <ul class="rows long">
     {#if isMine}
       <li>
-        <Avatar name={chat.name ?? ''} size="s" /><span class="grow">You</span>
+        <Avatar name={chat.name ?? ''} person={chat.me} size="s" /><span class="grow">You</span>
         <button class="btn small" onclick={change}>Remove yours</button>
       </li>
     {/if}
     {#each others.slice(0, MAX_NAMED) as key (key)}
       <li>
-        <Avatar name={chat.people.nameOf(key)} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key) || '…'}</bdi></span>
+        <Avatar name={chat.people.nameOf(key)} person={key} size="s" /><span class="grow cut"><PersonName {key} /></span>
       </li>
     {/each}
     {#if others.length > MAX_NAMED}<li class="dim">And {others.length - MAX_NAMED} more.</li>{/if}

@@ -16,6 +16,7 @@
   import { view } from '../state/view.svelte.ts';
   import LazySignedInNotice from './devices/LazySignedInNotice.svelte';
   import Avatar from './Avatar.svelte';
+  import PersonName from './PersonName.svelte';
   import Icon from './Icon.svelte';
   import OfflineLabel from './OfflineLabel.svelte';
   import StatusIcon from './StatusIcon.svelte';
@@ -96,7 +97,7 @@
       <StatusIcon marks={['agrees', 'agrees', 'lies', 'agrees']} size={18} isLogo />Outvote
     </svelte:element>
     <button class="icon" aria-label="Your profile, {escapeName(name)}" onclick={() => (view.dialog = { kind: 'profile' })}>
-      <Avatar {name} size="s" />
+      <Avatar {name} person={chat.me} size="s" />
     </button>
   </header>
   <button class="find" onclick={() => (view.dialog = { kind: 'search' })}>
@@ -118,13 +119,14 @@
           >
             <Avatar
               name={shownTitle(chat, room)}
+              person={room.direct?.key}
               kind={room.direct === null ? 'room' : 'person'}
               appearance={rooms.appearances.of(room.name)}
             />
             <b class="cut">
-              {#if chat.encryption.mustBeEncrypted(room.name)}<Icon name="lock" />{/if}<bdi>
-                {shownTitle(chat, room)}
-              </bdi>
+              {#if chat.encryption.mustBeEncrypted(room.name)}<Icon name="lock" />{/if}{#if room.direct === null}<bdi>
+                  {shownTitle(chat, room)}
+                </bdi>{:else}<PersonName key={room.direct.key} claimed={room.direct.name} />{/if}
             </b>
             {#if room.latest === null && (!isEmpty(room) || room.createdUs === 0)}
               <span></span>

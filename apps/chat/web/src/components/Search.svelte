@@ -21,6 +21,7 @@
   import Avatar from './Avatar.svelte';
   import Icon from './Icon.svelte';
   import JumpTo from './JumpTo.svelte';
+  import PersonName from './PersonName.svelte';
 
   const chat = getChat();
 
@@ -29,6 +30,8 @@
     group: string;
     name: string;
     kind: 'room' | 'person';
+    /** The user who was found, or who wrote the message. */
+    person?: string | undefined;
     appearance?: Appearance | undefined;
     text: string;
     about: string;
@@ -45,7 +48,7 @@
 
   let rooms = $derived(
     chat.rooms.list
-      .filter((room) => fits(shownTitle(chat, room)))
+      .filter((room) => fits(shownTitle(chat, room)) || fits(chat.people.displayNameOf(room.direct?.key ?? '')))
       .slice(0, MAX_ROOMS_FOUND)
       .map((room): Hit => {
         const about = room.direct === null ? plural(room.members, 'person', 'people') : 'Direct message';
@@ -54,6 +57,7 @@
           group: 'Rooms and people',
           name: shownTitle(chat, room),
           kind: room.direct === null ? 'room' : 'person',
+          person: room.direct?.key,
           appearance: chat.rooms.appearances.of(room.name),
           text: shownTitle(chat, room),
           about,
@@ -65,13 +69,19 @@
     searched === '' || chat.version === 1
       ? []
       : chat.people.all
-          .filter(({ key, name }) => key !== chat.me && fits(name) && !chat.rooms.list.some((room) => room.direct?.key === key))
+          .filter(
+            ({ key, name }) =>
+              key !== chat.me &&
+              (fits(name) || fits(chat.people.displayNameOf(key))) &&
+              !chat.rooms.list.some((room) => room.direct?.key === key),
+          )
           .slice(0, MAX_PEOPLE)
           .map(({ key, name }): Hit => ({
             id: `person ${key}`,
             group: 'Rooms and people',
             name,
             kind: 'person',
+            person: key,
             text: chat.people.shown(key, name),
             about: 'Write a message',
             go: () => write(key),
@@ -101,6 +111,7 @@
         group: 'Messages',
         name: nick ?? (chat.people.nameOf(key) || author),
         kind: 'person',
+        person: nick === undefined ? key : undefined,
         text: label,
         about,
         go: () => chat.goTo(room, index),
@@ -244,9 +255,13 @@
       <!-- Keyboard users choose a result from the search field. -->
       <!-- svelte-ignore a11y_click_events_have_key_events -->
       <div role="option" id="hit-{at}" tabindex="-1" aria-selected={at === chosen} onclick={() => take(hit)}>
-        <Avatar name={hit.name} kind={hit.kind} appearance={hit.appearance} />
+        <Avatar name={hit.name} person={hit.person} kind={hit.kind} appearance={hit.appearance} />
         <div class="grow">
-          <div class="cut" dir={directionOf(hit.text)}>{before}<mark>{found}</mark>{behind}</div>
+          {#if hit.group !== 'Messages' && hit.person !== undefined && chat.people.displayNameOf(hit.person) !== ''}
+            <div class="cut"><PersonName key={hit.person} claimed={hit.name} /></div>
+          {:else}
+            <div class="cut" dir={directionOf(hit.text)}>{before}<mark>{found}</mark>{behind}</div>
+          {/if}
           <div class="t13 dim cut">{hit.about}</div>
         </div>
         {#if at === chosen}<kbd class="desk">Enter</kbd>{/if}

@@ -52,6 +52,13 @@ export { DeviceSync } from '../state/devices/sync.ts';
 export { default as ApprovalPrompt } from './machines/ApprovalPrompt.svelte';
 export { default as FounderNotice } from './machines/FounderNotice.svelte';
 export { default as ServerDown } from './machines/ServerDown.svelte';
+export { default as DemoPoll } from './polls/DemoPoll.svelte';
+export { default as PollCard } from './polls/PollCard.svelte';
+export { default as WaitingPoll } from './polls/WaitingPoll.svelte';
+export { default as ReadFaces } from './read-marks/ReadFaces.svelte';
+export { default as Typing } from './read-marks/Typing.svelte';
+export { ReadMarks } from '../state/read-marks/read-marks.ts';
+export { UserProfiles } from '../state/user-profiles/user-profiles.svelte.ts';
 // These are imported on demand. Fetching them now keeps them available if the server fails.
 export { statusChanges } from '../lib/status/status-changes.ts';
 export * as audit from 'outvote-client/audit';

@@ -48,7 +48,8 @@ function stamped(chat: Chat, room: Room, text: Text): Text {
   return { ...text, reply, writtenUs, names: { salt, after, quoted } };
 }
 
-function write(
+/** Posts an entry. A text gets its stamp first. */
+export function write(
   chat: Chat,
   room: Room,
   content: Parameters<typeof encodeContent>[0],

@@ -46,12 +46,14 @@ import { Notifier } from './notifier.ts';
 import type { OfflineCopy } from './offline-copy.ts';
 import { People } from '../lib/chat/people.ts';
 import type { Push } from './push.svelte.ts';
+import type { ReadMarks } from './read-marks/read-marks.ts';
 import { Reading } from './reading.svelte.ts';
 import { Rooms } from './rooms.svelte.ts';
 import { EncryptedRooms } from './encryption/encrypted-rooms.svelte.ts';
 import { ChatSender } from './sender.ts';
 import type { OutgoingRequest, OutgoingState } from './outgoing-request.ts';
 import { Unconfirmed } from './unconfirmed/unconfirmed.svelte.ts';
+import type { UserProfiles } from './user-profiles/user-profiles.svelte.ts';
 import { view } from './view.svelte.ts';
 
 /** The maximum number of user names that are searched for lookalikes. */
@@ -96,6 +98,10 @@ export class Chat {
   readonly notifier = new Notifier(this, this.notifications);
   /** Set once it has been loaded, in a chat that supports push notifications. */
   push = $state.raw<Push | null>(null);
+  /** The users' display names and pictures. Set once the user has a name and the code is loaded. */
+  userProfiles = $state.raw<UserProfiles | null>(null);
+  /** Set together with `userProfiles`. */
+  readMarks = $state.raw<ReadMarks | null>(null);
   /** Whether the demo was reset since this browser's last visit. */
   readonly wasReset: boolean;
   /** Whether the user has just registered and should be able to start typing immediately. */

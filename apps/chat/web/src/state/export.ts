@@ -10,6 +10,8 @@ import type { FileReference } from '../lib/chat/content.ts';
 import { messageJson, transcript } from '../lib/chat/export-format.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import { saveBytes } from '../lib/browser/save.ts';
+import { type ExportedPoll, exportPoll } from '../lib/polls/export.ts';
+import { clusterNowMs } from '../lib/status/cluster-clock.ts';
 import { list, plural } from '../lib/text/english.ts';
 import { crc32, zip, type ZipEntry } from '../lib/encoding/zip.ts';
 import type { Chat } from './chat.svelte.ts';
@@ -43,26 +45,45 @@ export async function exportRoom(chat: Chat, name: string, title: string, onProg
     files.push(...(await Promise.all(some.flatMap((item) => fileOf(chat, room, item, saved)))));
     receipts.push(...(await Promise.all(some.map(({ index }) => receiptOf(room, index)))));
   }
+  const polls = new Map<number, ExportedPoll>();
+  const results: (ExportedPoll | null)[] = [];
+  for (const item of undeleted) {
+    if (item.poll !== undefined) {
+      const result = await exportPoll(chat.source, name, item, item.poll, clusterNowMs() * 1_000).catch(() => null);
+      results.push(result);
+      if (result !== null) {
+        polls.set(item.index, result);
+      }
+    }
+  }
   const asSaved = (item: MessageItem) => ({
     ...item,
     file: item.file && { ...item.file, file: saved.get(item.index) ?? item.file.file },
   });
   // `outvote chat import` creates an encrypted room unless the export says that it was public.
   const access = chat.rooms.info(name)?.access === 'public' && !chat.encryption.isRoomEncrypted(name) ? 'public' : 'invite-only';
-  const json = { access, messages: messages.map((item) => messageJson(name, asSaved(item), room.entries.at(item.index)?.entry)) };
+  const json = {
+    access,
+    messages: messages.map((item) => messageJson(name, asSaved(item), room.entries.at(item.index)?.entry, polls.get(item.index))),
+  };
   const entries = [
-    { name: 'messages.txt', content: transcript(items) },
+    { name: 'messages.txt', content: transcript(items, polls) },
     { name: 'messages.json', content: `${JSON.stringify(json, null, 2)}\n` },
     // Remove duplicates, because several messages can refer to the same file.
     ...new Map([...files, ...receipts].flatMap((entry) => (entry === null ? [] : [[entry.name, entry] as const]))).values(),
   ];
   saveBytes(zip(entries), `${title.replace(/[^\p{L}\p{M}\p{N} ._-]/gu, '_')}.zip`, 'application/zip');
   const locked = messages.filter(({ index }) => room.entries.at(index)?.entry.locked !== undefined).map(() => null);
-  const missing = [...leftOut(locked, 'message'), ...leftOut(files, 'file'), ...leftOut(receipts, 'receipt')];
+  const missing = [
+    ...leftOut(locked, 'message'),
+    ...leftOut(files, 'file'),
+    ...leftOut(receipts, 'receipt'),
+    ...leftOut(results, 'poll result'),
+  ];
   return missing.length === 0 ? '' : `Saved without ${list(missing)}, which could not be loaded or decrypted yet.`;
 }
 
-function leftOut(entries: readonly (ZipEntry | null)[], what: string): string[] {
+function leftOut(entries: readonly (object | null)[], what: string): string[] {
   const count = entries.filter((entry) => entry === null).length;
   return count === 0 ? [] : [plural(count, what)];
 }

@@ -6,7 +6,7 @@
 
 import { SharedStream } from 'outvote-client/browser';
 import type { Origin, QueryClient } from 'outvote-client/core';
-import { areEqual, count, field, formatJson, type Json, parseJson, toHex } from 'outvote-client/encoding';
+import { areEqual, count, field, formatJson, type Json, parseJson, textIn, toHex } from 'outvote-client/encoding';
 import { committeeIn } from 'outvote-client/verify';
 import { NEWEST_RULES } from '../lib/chat/source.ts';
 import { Events, type News, type ServerEvent } from '../lib/client/events.ts';
@@ -184,7 +184,15 @@ export class Live {
 
   #onEvent(news: News): void {
     const { cluster, replicas, sender } = this.#chat;
-    if ('data' in news) {
+    if (news.kind === 'mark') {
+      // Marks have their own queue, and do not wake an idle tab.
+      this.#chat.readMarks?.receive(textIn(field(parsed(news.data), 'mark')));
+      return;
+    } else if (news.kind === 'profiles') {
+      this.#queryClient.hint(news.origin, count(field(parsed(news.data), 'sequence')) ?? 0);
+      this.#chat.userProfiles?.hint();
+      return;
+    } else if ('data' in news) {
       this.#lastEvent.atMs = performance.now();
       (news.kind === 'statements' ? this.#statementEvents : this.#news).add(news);
       return;
@@ -295,6 +303,10 @@ export class Live {
       void unconfirmed.inbox?.settle();
     }
     unconfirmed.follow();
+    this.#chat.readMarks?.follow(this.#connections, this.#isIdle);
+    if (!this.#isIdle) {
+      this.#chat.userProfiles?.follow(this.#connections);
+    }
     if (unconfirmed.isPolled && this.#isDue('unconfirmed', this.#isIdle ? IDLE_POLL_MS : OFFLINE_MS)) {
       unconfirmed.refresh();
     }

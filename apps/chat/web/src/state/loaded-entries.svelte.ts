@@ -1,8 +1,9 @@
 /** The verified entries that are loaded for one room, and the rows that are displayed for them. */
 
-import type { Entry } from '../lib/chat/entries.ts';
+import { type Entry, replayKey } from '../lib/chat/entries.ts';
 import { NAME_REACH } from '../lib/chat/order.ts';
 import { type Item, Timeline } from '../lib/chat/timeline.ts';
+import { votedPoll } from '../lib/polls/format.ts';
 import { startOf } from '../lib/browser/rows.ts';
 import type { Checked } from '../lib/client/receipts.ts';
 
@@ -37,10 +38,10 @@ export class LoadedEntries {
   #timeline = new Timeline();
   readonly #byIndex = new Map<number, LoadedEntry>();
   /**
-   * K10: an encrypted message that appears twice counts once. This maps each message's secret to
-   * its lowest index.
+   * K10: an encrypted message that appears twice counts once. This maps each message's `replayKey`
+   * to its lowest index.
    */
-  readonly #bySecret = new Map<string, number>();
+  readonly #firstCopies = new Map<string, number>();
 
   /** The first index of the displayed range. */
   get start(): number {
@@ -82,7 +83,7 @@ export class LoadedEntries {
   /** Discards all entries, and starts a new loaded range at this index. */
   beginAt(index: number): void {
     this.#byIndex.clear();
-    this.#bySecret.clear();
+    this.#firstCopies.clear();
     this.#timeline = new Timeline();
     [this.first, this.newest, this.window] = [index, index - 1, null];
   }
@@ -109,9 +110,11 @@ export class LoadedEntries {
       if (check !== undefined) {
         line.check = check;
       }
-      const first = entry.secret === undefined ? undefined : this.#bySecret.get(entry.secret);
-      if (entry.secret !== undefined && entry.index < (first ?? Infinity)) {
-        this.#bySecret.set(entry.secret, entry.index);
+      // G81: only the poll's own list decides whether a vote is a copy.
+      const copy = votedPoll(entry) === null ? replayKey(entry) : undefined;
+      const first = copy === undefined ? undefined : this.#firstCopies.get(copy);
+      if (copy !== undefined && entry.index < (first ?? Infinity)) {
+        this.#firstCopies.set(copy, entry.index);
         this.#timeline.drop(first ?? -1);
       }
       if (entry.index <= (first ?? Infinity)) {
@@ -149,7 +152,7 @@ export class LoadedEntries {
   #forgetBelow(end: number): void {
     for (const [index, { entry }] of this.#byIndex) {
       if (index < end) {
-        this.#bySecret.delete(entry.secret ?? '');
+        this.#firstCopies.delete(replayKey(entry) ?? '');
         this.#byIndex.delete(index);
         this.#timeline.drop(index);
       }

@@ -1,15 +1,27 @@
 /** Tracks the user's read position in each room, as known to this browser. */
 
 import type { RoomInfo } from '../lib/chat/rooms.ts';
+import { readSetting, saveSetting } from '../lib/storage/settings.ts';
 import { saveReadPositions, loadReadPositions, type ReadPositions } from '../lib/chat/read-positions.ts';
 
 export class Reading {
   readonly #cluster: string;
   #seen = $state.raw<ReadPositions>(new Map());
+  /** The positions that the first visit has set, in the rooms that the user has not looked at. */
+  #assumed: Map<string, number>;
 
   constructor(cluster: string) {
     this.#cluster = cluster;
     this.#seen = loadReadPositions(cluster, localStorage) ?? new Map();
+    this.#assumed = this.#loadAssumed();
+  }
+
+  get #assumedPlace(): string {
+    return `outvote.assumed-read.${this.#cluster}`;
+  }
+
+  #loadAssumed(): Map<string, number> {
+    return new Map(readSetting(this.#assumedPlace) as [string, number][] | null);
   }
 
   /**
@@ -17,18 +29,22 @@ export class Reading {
    * listed rooms as read.
    */
   take(rooms: readonly RoomInfo[]): void {
-    const begin = () =>
-      saveReadPositions(
-        this.#cluster,
-        localStorage,
-        rooms.map(({ name, nextIndex }) => [name, nextIndex]),
-      );
+    const begin = () => {
+      this.#assumed = new Map(rooms.map(({ name, nextIndex }) => [name, nextIndex]));
+      saveSetting(this.#assumedPlace, [...this.#assumed]);
+      return saveReadPositions(this.#cluster, localStorage, this.#assumed);
+    };
     this.#seen = loadReadPositions(this.#cluster, localStorage) ?? begin();
   }
 
   /** Returns the index after the last entry that the user has seen. */
   next(room: string): number {
     return this.#seen.get(room) ?? 0;
+  }
+
+  /** U28: like `next`, but 0 if only the first visit has marked the room as read. */
+  seenNext(room: string): number {
+    return this.next(room) === this.#assumed.get(room) ? 0 : this.next(room);
   }
 
   /** Returns true if the room has a stored read position. */
@@ -51,6 +67,10 @@ export class Reading {
 
   /** Marks all entries below this index as read. */
   markRead(room: string, nextIndex: number): void {
+    if (nextIndex >= (this.#assumed.get(room) ?? Infinity)) {
+      this.#assumed.delete(room);
+      saveSetting(this.#assumedPlace, [...this.#assumed]);
+    }
     if (this.newIn(room, nextIndex) > 0) {
       this.#seen = saveReadPositions(this.#cluster, localStorage, [[room, nextIndex]]);
     }

@@ -6,6 +6,7 @@ import type { Entry } from '../lib/chat/entries.ts';
 import { countsAsNew, isStandalone, withLaterChanges, withNewerEntries, withoutLatest, withText } from '../lib/chat/previews.ts';
 import { latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
 import type { ChatSource } from '../lib/chat/source.ts';
+import { readPoll } from '../lib/polls/format.ts';
 import { coalesced } from 'outvote-client/browser';
 import { Appearances } from './appearances.svelte.ts';
 import type { Reading } from './reading.svelte.ts';
@@ -329,7 +330,8 @@ export class Rooms {
       content.kind === 'edit' &&
       content.index === latest?.index &&
       entry.key === latest.key &&
-      decodeContent(latest.content).kind === 'text';
+      decodeContent(latest.content).kind === 'text' &&
+      readPoll(latest) === null;
     return {
       ...room,
       nextIndex: entry.index + 1,

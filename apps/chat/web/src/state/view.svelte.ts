@@ -6,11 +6,24 @@
 import type { MessageAddress } from '../lib/chat/content.ts';
 
 export type Dialog =
-  | { kind: 'search' | 'new-room' | 'direct' | 'profile' | 'machines' | 'notices' | 'add-device' | 'move' | 'recovery' }
+  | {
+      kind:
+        | 'search'
+        | 'new-room'
+        | 'direct'
+        | 'profile'
+        | 'edit-profile'
+        | 'machines'
+        | 'notices'
+        | 'add-device'
+        | 'move'
+        | 'recovery';
+    }
   | { kind: 'remove-device'; key: string }
   | { kind: 'invite' | 'leave' | 'rename'; room: string }
+  | { kind: 'new-poll'; room: string; onsend: () => void }
   | { kind: 'person'; room: string; key: string }
-  | { kind: 'proof' | 'actions' | 'react' | 'first-text' | 'picture' | 'video' | 'report'; room: string; index: number }
+  | { kind: 'proof' | 'actions' | 'react' | 'first-text' | 'picture' | 'video' | 'report' | 'votes'; room: string; index: number }
   | { kind: 'reactors'; room: string; index: number; symbol: string }
   | { kind: 'replace'; leave: number }
   | { kind: 'change'; id: string }

@@ -28,6 +28,7 @@ const QUERIES = [
   'devices',
   'my devices',
   'seals',
+  'user profiles',
   ...SELDOM,
 ];
 const ROUTES = [...QUERIES, 'statements', 'live statements', 'live entries', 'receipts', 'submit', 'blobs'];
@@ -37,6 +38,8 @@ const UNSIGNED = ['cluster', 'heard'];
 const ATTESTED = ['profiles', 'nonces'];
 /** These are asked only if a message is slow to be confirmed. `night.spec.ts` has their lies. */
 const UNCONFIRMED = ['unconfirmed', 'users of keys'];
+/** A mark is signed by its reader's device. `friends.spec.ts` lies about marks and polls. */
+const MARKS = ['marks'];
 
 /** Lies of the page's own replica. The others wait with the truth until the page has met each. */
 class Liar {
@@ -189,6 +192,8 @@ test('no lie on any route is ever shown, and the liar alone is named', async ({ 
   }
   // A route that is added to the page gets its lies here.
   expect(
-    [...proxies.routes].filter((route) => ![...ROUTES, 'live', ...UNSIGNED, ...ATTESTED, ...UNCONFIRMED].includes(route)),
+    [...proxies.routes].filter(
+      (route) => ![...ROUTES, 'live', ...UNSIGNED, ...ATTESTED, ...UNCONFIRMED, ...MARKS].includes(route),
+    ),
   ).toEqual([]);
 });

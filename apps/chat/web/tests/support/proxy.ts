@@ -13,6 +13,9 @@ import { freePorts } from './ports.ts';
 import { allReplicas } from './sealed.ts';
 import { attest } from './signed.ts';
 
+/** A demo, or other replicas whose directories are in `home`. */
+type Reachable = Pick<Demo, 'url' | 'home'>;
+
 const ALL = [0, 1, 2, 3];
 /** The chat's queries by their numbers. */
 const QUERIES: Record<number, string> = {
@@ -39,6 +42,9 @@ const QUERIES: Record<number, string> = {
   28: 'key requests',
   31: 'blob',
   32: 'storage',
+  229: 'user profiles',
+  230: 'picture',
+  231: 'poll',
 };
 /** Digits of a signed query before the query in it: its number, who, when, and a length. */
 const SIGNED_HEAD = 2 * (1 + 32 + 8 + 4);
@@ -68,13 +74,13 @@ export class Proxies {
   onListen: (replica: number) => void = () => undefined;
   /** Every route that a page asked for, but for its own files. */
   readonly routes = new Set<string>();
-  readonly #demo: Demo;
+  readonly #demo: Reachable;
   readonly #port: number;
   #signers: Promise<TestCluster> | undefined;
   readonly #servers: Server[];
   readonly #streams = new Map<ServerResponse, number>();
 
-  private constructor(demo: Demo, port: number) {
+  private constructor(demo: Reachable, port: number) {
     [this.#demo, this.#port] = [demo, port];
     this.#servers = ALL.map((id) =>
       createServer((request, response) => {
@@ -85,7 +91,7 @@ export class Proxies {
     );
   }
 
-  static async start(demo: Demo): Promise<Proxies> {
+  static async start(demo: Reachable): Promise<Proxies> {
     const proxies = new Proxies(demo, await freePorts());
     const listen = (server: Server, id: number) =>
       new Promise<void>((resolve) => server.listen(proxies.#port + id, '127.0.0.1', resolve));

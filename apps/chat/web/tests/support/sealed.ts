@@ -39,7 +39,7 @@ export function foundIn(demo: Pick<Demo, 'home'>, wanted: readonly (string | Buf
 }
 
 /** The committee with its secrets: all replicas lie together, in what the test signs. */
-export async function allReplicas(demo: Demo): Promise<TestCluster> {
+export async function allReplicas(demo: Pick<Demo, 'url' | 'home'>): Promise<TestCluster> {
   const committee = await committeeAt(demo.url(0));
   const texts = replicaFiles(demo).flatMap(({ bytes }) => (bytes.length < 1_024 ? String(bytes) : []));
   const secretOf = (key: Uint8Array) =>

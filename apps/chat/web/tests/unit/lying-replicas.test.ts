@@ -5,6 +5,7 @@ import test from 'node:test';
 import * as ed25519 from '@noble/ed25519';
 import type { QueryClient } from 'outvote-client/core';
 import { bytesOf, toHex, Writer } from 'outvote-client/encoding';
+import { contentOfText, encodeContent } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import type { RoomInfo } from '../../src/lib/chat/rooms.ts';
 import { ChatSource } from '../../src/lib/chat/source.ts';
@@ -14,8 +15,11 @@ import { directRoom, NO_ID, rosterDigest, rotationBytes, rotationId } from '../.
 import { Keyring } from '../../src/lib/encryption/keyring.ts';
 import { seal } from '../../src/lib/encryption/message.ts';
 import { unsealed } from '../../src/lib/encryption/roster.ts';
+import { voteTag } from '../../src/lib/polls/format.ts';
+import { encodeVote } from '../../src/lib/polls/tally.ts';
 import type { Chat } from '../../src/state/chat.svelte.ts';
 import { freshness } from '../../src/state/encrypted-send-queue.ts';
+import { LoadedEntries } from '../../src/state/loaded-entries.svelte.ts';
 import { People } from '../../src/lib/chat/people.ts';
 import { findInvitee } from '../../src/state/encryption/inviting.ts';
 import type { EncryptedRoom } from '../../src/lib/encryption/room.ts';
@@ -103,6 +107,55 @@ test('K10: no plain line counts behind a sealed one, wherever replicas put the f
   };
   assert.deepEqual(await shown([1, toHex(hello)], [2, line], [3, toHex(hello)]), [1, 2]);
   assert.deepEqual(await shown([1, toHex(hello)], [4, toHex(hello)]), [1]);
+});
+
+/** Decrypts entries that Bob's device has encrypted, all with the same salt. */
+async function decrypted(...written: { key: string; content: Uint8Array; notify?: string[] }[]): Promise<Entry[]> {
+  const name = directRoom(alice, bob);
+  const id = '09'.repeat(32);
+  const roomKey = new Uint8Array(32).fill(8);
+  const rooms = visit();
+  rooms.marks.set(name);
+  rooms.devices.isDeviceOf = (person) => Promise.resolve(person !== mallory);
+  const rotations = [{ id, person: bob, commitment: '', index: 0, timeUs: 0 }];
+  const checked = { ...unsealed(name), rotations, sat: new Map([alice, bob, mallory].map((key) => [key, [[1, 0]]])) };
+  Object.assign(rooms.room(name), { checked, keys: new Map([[id, roomKey]]), seal: { firstKey: 1 } });
+  const encrypt = async ({ key, content, notify = [] }: (typeof written)[number], index: number): Promise<Entry> => {
+    const line = toHex(await seal(roomKey, bytesOf(id), signer, content, new Uint8Array(32)));
+    return { room: name, index, sequence: 0, position: 0, author: '', key, timeUs: 0, notify, content: line, isHidden: false };
+  };
+  return (await rooms.open(name, { entries: await Promise.all(written.map(encrypt)), nextIndex: written.length })).entries;
+}
+
+test('K10: a copy of a message is hidden, but somebody else’s use of its salt hides nothing', async () => {
+  const loaded = new LoadedEntries();
+  const genuine = { key: bob, content: contentOfText('genuine') };
+  loaded.add(await decrypted({ key: alice, content: contentOfText('same salt') }, genuine, genuine));
+  loaded.show();
+  assert.deepEqual(
+    loaded.items.map(({ index }) => index),
+    [0, 1],
+  );
+});
+
+test('G78, G81: an entry with a vote tag is a vote or nothing, and a vote from an unlisted device is marked', async () => {
+  const vote = encodeVote({ poll: 5, choice: 1 });
+  const notify = [voteTag(5)];
+  const entries = await decrypted(
+    { key: bob, content: vote, notify },
+    { key: mallory, content: vote, notify },
+    { key: mallory, content: vote },
+    { key: bob, content: encodeContent({ kind: 'edit', index: 4, text: 'cannot be deleted' }), notify },
+  );
+  assert.deepEqual(
+    entries.map(({ content, isUnverified }) => [content, isUnverified]),
+    [
+      [toHex(vote), undefined],
+      [toHex(vote), true],
+      ['ff', undefined],
+      ['ff', undefined],
+    ],
+  );
 });
 
 test('K4: a page that was just loaded writes under no key that a struck-off device has', async () => {

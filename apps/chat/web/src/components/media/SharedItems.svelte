@@ -68,6 +68,7 @@
               <label class="act">
                 <Avatar
                   name={title}
+                  person={room.direct?.key}
                   size="s"
                   kind={room.direct === null ? 'room' : 'person'}
                   appearance={chat.rooms.appearances.of(room.name)}

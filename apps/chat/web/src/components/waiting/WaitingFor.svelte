@@ -18,7 +18,7 @@
   );
 
   /**
-   * Returns true for an edit, a reaction or a deletion in this room, which has no row of its own.
+   * Returns true for an edit, a reaction, a vote or a deletion in this room, which has no row.
    */
   function isChange(operation: Uint8Array): boolean {
     const written = decodeWritten(operation);
@@ -36,7 +36,7 @@
 {#if names !== '' && (hasRows || hasChanges)}
   <li class="note awaited">
     <span role="status">
-      Confirmation is waiting for {names}.{hasChanges ? ' Your edits, reactions and deletions will appear then.' : ''}
+      Confirmation is waiting for {names}.{hasChanges ? ' Your edits, reactions, votes and deletions will appear then.' : ''}
     </span>
   </li>
 {/if}

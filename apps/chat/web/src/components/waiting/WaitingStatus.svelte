@@ -80,7 +80,7 @@
   {one.state.kind === 'lost' ? 'Not confirmed' : 'Not sent'}: {escapeName(reasonOf(one))}.
   {#if room.isClosed}
     <button class="link" onclick={async () => (isCopied = await copy(row.text))}>{isCopied ? 'Copied' : 'Copy'}</button>
-  {:else}
+  {:else if row.poll === undefined}
     <button class="link" onclick={edit}>Edit</button>
   {/if}
   <button class="link" onclick={dismiss}>Remove</button>

@@ -22,10 +22,14 @@ export type Text = {
   /** U5: when the author wrote the text, by the author's own account. */
   writtenUs?: number;
   names?: Names;
+  /** The poll as it was written. Only `readPoll` decides whether it counts as one (G80). */
+  poll?: Poll;
 };
+/** A choice with 0 `places` is unlimited, and a poll whose `deadlineUs` is 0 never closes. */
+export type Poll = { question: string; choices: readonly { label: string; places: number }[]; deadlineUs: number };
 /** U16: the IDs of the unconfirmed messages that a text follows, and of the one that it quotes. */
 export type Names = { salt: string; after: readonly string[]; quoted: string | null };
-export type File = Omit<Text, 'kind' | 'reported' | 'secret' | 'writtenUs' | 'names'> & {
+export type File = Omit<Text, 'kind' | 'reported' | 'secret' | 'writtenUs' | 'names' | 'poll'> & {
   kind: 'file';
   /** The SHA-256 digest of the whole file, or its blob ID if `blob` is set. */
   file: string;
@@ -68,6 +72,7 @@ export const FIRST_NOTE = 128;
 /** The kind of the system note that marks where a room's encryption begins. */
 export const SEALING = 132;
 export const MESSAGE_ID_BYTES = 16;
+export const MAX_CHOICES = 12;
 const MAX_NAMED = 8;
 const MAX_NICK_BYTES = 64;
 const MAX_BYTES = 64 * 1024;
@@ -105,12 +110,19 @@ function nick(reader: Reader): string | undefined {
 const id = (reader: Reader) => toHex(reader.fixed(MESSAGE_ID_BYTES));
 const names = (reader: Reader): Names => ({ salt: id(reader), after: reader.list(MAX_NAMED, id), quoted: reader.option(id) });
 
+const poll = (reader: Reader): Poll => ({
+  question: text(reader),
+  choices: reader.list(MAX_CHOICES, () => ({ label: text(reader), places: reader.u16() })),
+  deadlineUs: number(reader),
+});
+
 const TEXT_FIELDS = {
   reported: (reader: Reader) => reader.option(place),
   nick,
   secret: (reader: Reader) => reader.option(key) ?? undefined,
   writtenUs: (reader: Reader) => reader.option(number) ?? undefined,
   names: (reader: Reader) => reader.option(names) ?? undefined,
+  poll: (reader: Reader) => reader.option(poll) ?? undefined,
 };
 const FILE_FIELDS = { key: (reader: Reader) => reader.option(key) ?? undefined, nick };
 
@@ -217,6 +229,14 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
         id(writer.u8(1), names.salt).u32(names.after.length);
         names.after.forEach((hex) => id(writer, hex));
         writer.option(names.quoted, id);
+        if (content.poll !== undefined) {
+          const { question, choices, deadlineUs } = content.poll;
+          writer
+            .u8(1)
+            .string(question)
+            .list(choices, (to, { label, places }) => to.string(label).u16(places));
+          index(writer, deadlineUs);
+        }
       }
       return writer.bytes();
     }

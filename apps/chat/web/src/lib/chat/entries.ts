@@ -20,9 +20,19 @@ export type Entry = {
   isHidden: boolean;
   /** For a decrypted entry, the secret that decrypts this entry and no other. */
   secret?: string;
+  /** For a decrypted entry, the salt that its author chose. */
+  salt?: string;
+  /** G81: set for a decrypted vote whose signing device is not known to be its author's. */
+  isUnverified?: true;
   /** The encrypted content, set while this device lacks the key to decrypt it. */
   locked?: string;
 };
+
+/**
+ * K10: returns what a decrypted entry shares with its copies in a room. The author is part of it,
+ * because salts are public, and a member could otherwise hide a message by reusing its salt.
+ */
+export const replayKey = ({ key, salt }: Entry) => (salt === undefined ? undefined : key + salt);
 
 const MAX_ROOM_BYTES = 1024;
 

@@ -3,6 +3,7 @@
  * reads.
  */
 
+import { type ExportedPoll, resultAnnotations } from '../polls/export.ts';
 import { escapeName } from '../text/escape.ts';
 import { machineTime } from '../text/times.ts';
 import type { File } from './content.ts';
@@ -16,6 +17,7 @@ export function messageJson(
   room: string,
   item: MessageItem,
   place: Pick<Entry, 'sequence' | 'position' | 'secret'> | undefined,
+  poll?: ExportedPoll,
 ): object {
   const { index, author, key, text, reply, reported, file, reactions, notify } = item;
   return {
@@ -45,6 +47,7 @@ export function messageJson(
       width: file.width,
       height: file.height,
     },
+    ...(poll !== undefined && { poll }),
     reactions,
     notify,
     is_unknown: item.isUnknown,
@@ -61,9 +64,9 @@ const escaped = (text: string) => text.replace(CONTROL, (sign) => `\\u{${sign.ch
 
 /**
  * Returns the text of `messages.txt`. Times are in UTC, except that imported messages keep their
- * original times.
+ * original times. `polls` has the polls' results by index.
  */
-export function transcript(items: readonly Item[]): string {
+export function transcript(items: readonly Item[], polls?: ReadonlyMap<number, ExportedPoll>): string {
   let heading = '';
   const lines = items.flatMap((item) => {
     const originalTimeUs = item.kind === 'message' ? item.originalTimeUs : null;
@@ -76,19 +79,20 @@ export function transcript(items: readonly Item[]): string {
     const body = escaped(textOf(item).replaceAll('\r\n', '\n')).replaceAll('\n', `\n${' '.repeat(Array.from(head).length)}`);
     const before = heading;
     heading = `--- ${day}${originalTimeUs === null ? ' (UTC)' : ', from a log'} ---`;
-    return [...(heading === before ? [] : [heading]), head + body, ...annotationsOf(item)];
+    return [...(heading === before ? [] : [heading]), head + body, ...annotationsOf(item, polls?.get(item.index))];
   });
   return `${lines.join('\n')}\n`;
 }
 
 /**
- * Formats the reply, edit and reaction annotations on a separate line, so that an import does not
- * mistake them for message text.
+ * Formats the reply, edit, poll and reaction annotations on a separate line, so that an import does
+ * not mistake them for message text.
  */
-function annotationsOf({ reply, isEdited, reactions }: MessageItem): string[] {
+function annotationsOf({ reply, isEdited, reactions }: MessageItem, poll?: ExportedPoll): string[] {
   const annotations = [
     ...(reply === null ? [] : [`(to message ${reply})`]),
     ...(isEdited ? ['(edited)'] : []),
+    ...(poll === undefined ? [] : resultAnnotations(poll)),
     ...reactions.map(({ symbol, keys }) => `[${escaped(symbol).replaceAll('\n', '\\n')} ${keys.length}]`),
   ];
   return annotations.length === 0 ? [] : [`  ~ ${annotations.join(' ')}`];

@@ -19,6 +19,8 @@ export type PushRecord = {
   payload: Uint8Array;
   levels: readonly { room: string; level: number }[];
 };
+/** G83: an absent field stays unchanged, and an empty one is removed. */
+export type ProfileChange = { displayName?: string; picture?: Uint8Array; sharesReading?: boolean };
 export type Operation =
   | { kind: 'register'; name: string }
   | EncryptionOperation
@@ -53,7 +55,8 @@ export type Operation =
   /** Replaces or removes this device's push subscription. */
   | { kind: 'set-push'; record: PushRecord | null }
   | { kind: 'open-direct'; person: Uint8Array }
-  | { kind: 'hide-message'; room: string; index: number }
+  | ({ kind: 'set-profile' } & ProfileChange)
+  | { kind: 'hide-message' | 'certify-poll'; room: string; index: number }
   | { kind: 'post-content'; room: string; notify: readonly string[]; content: Uint8Array }
   | { kind: 'reserve-blob'; room: string; digest: Uint8Array; size: number }
   | { kind: 'post-blob'; room: string; notify: readonly string[]; content: Uint8Array; blob: ApprovedBlob }
@@ -94,6 +97,8 @@ export const NUMBERS: Record<Operation['kind'], number> = {
   'rename-room': 27,
   'reserve-blob': 30,
   'post-blob': 31,
+  'set-profile': 227,
+  'certify-poll': 228,
 };
 export const ROLES: readonly Role[] = ['member', 'moderator', 'owner'];
 const MAX_BYTES = 64 * 1024;
@@ -131,6 +136,12 @@ export function encodeOperation(operation: Operation): Uint8Array {
       return writer.option(operation.record, writePushRecord).bytes();
     case 'open-direct':
       return writer.fixed(operation.person, 32).bytes();
+    case 'set-profile':
+      return writer
+        .option(operation.displayName ?? null, (to, name) => to.string(name))
+        .option(operation.picture ?? null, (to, picture) => to.blob(picture))
+        .option(operation.sharesReading ?? null, (to, isOn) => to.bool(isOn))
+        .bytes();
     case 'create-ticket': {
       const { key, room, uses, untilUs, label, previous = NONE, firstKey = 0 } = operation;
       return writer
@@ -159,6 +170,7 @@ export function encodeOperation(operation: Operation): Uint8Array {
       writer.string(operation.text);
       break;
     case 'hide-message':
+    case 'certify-poll':
       writer.u64(BigInt(operation.index));
       break;
     case 'post-content':

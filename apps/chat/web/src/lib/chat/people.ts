@@ -16,7 +16,7 @@ const UNVERIFIED = '(unverified)';
  * Cached values derived from a name: its escaped form, its lookalike form, and whether it seems to
  * have a key tag.
  */
-type DisplayName = { escaped: string; skeleton: string; isTagged: boolean };
+type NameForms = { escaped: string; skeleton: string; isTagged: boolean };
 
 export class People {
   readonly #names = new Map<string, string>();
@@ -27,7 +27,11 @@ export class People {
   readonly #asked = new Set<string>();
   /** The keys of users with lookalike names, grouped by the result of `skeletonOf`. */
   readonly #bySkeleton = new Map<string, readonly string[]>();
-  readonly #displayNames = new Map<string, DisplayName>();
+  readonly #forms = new Map<string, NameForms>();
+  /** The display names from the users' profiles, by key. */
+  #displayNames = new Map<string, string>();
+  /** The keys of the users with a display name, grouped by the skeleton of that name. */
+  #byDisplaySkeleton = new Map<string, readonly string[]>();
   readonly #source: Pick<ChatSource, 'nameOf' | 'keyOf'>;
   /**
    * Replaced whenever a name changes, to trigger reactive updates. Every row reads names, and
@@ -111,26 +115,65 @@ export class People {
   }
 
   /**
-   * Returns a user's display name. `claimed` is the author name in their entry. A name that could
-   * be confused with another user's gets a key prefix appended.
+   * Returns a user's name for a line of plain text, which has no room for a display name. `claimed`
+   * is the author name in their entry.
    */
   shown(key: string, claimed = ''): string {
+    const unique = this.uniqueName(key, claimed);
+    const repeated = this.#repeatedName(key, claimed);
+    return repeated === '' ? unique : `${repeated} (@${unique})`;
+  }
+
+  /** G85: returns the name that stands before the unique name, or `''` if there is none. */
+  leadingName(key: string, claimed = ''): string {
+    return this.displayNameOf(key) || this.#repeatedName(key, claimed);
+  }
+
+  /** G85: a unique name that looks like somebody else's display name is shown as `Tom (@Tom)`. */
+  #repeatedName(key: string, claimed: string): string {
+    const { escaped, skeleton } = this.#skeleton(this.nameOf(key) || this.corrected(key, claimed));
+    return this.#byDisplaySkeleton.get(skeleton)?.some((other) => other !== key) ? escaped : '';
+  }
+
+  /**
+   * Returns a user's escaped unique name. It gets a key prefix if it could be confused with another
+   * unique name, or (G85) if it has an at sign and so could pose as a pair of names.
+   */
+  uniqueName(key: string, claimed = ''): string {
     const name = this.nameOf(key) || this.corrected(key, claimed);
     if (name === '') {
       return '';
     }
     const { escaped, skeleton, isTagged } = this.#skeleton(name);
     const others = (this.#bySkeleton.get(skeleton) ?? []).filter((other) => other !== key);
-    return isTagged || others.length > 0 ? tagged(escaped, key, others) : escaped;
+    return isTagged || skeleton.includes('@') || others.length > 0 ? tagged(escaped, key, others) : escaped;
   }
 
-  #skeleton(name: string): DisplayName {
-    const skeleton = this.#displayNames.get(name) ?? {
+  /** Replaces all display names. An empty one means that the user has none. */
+  setDisplayNames(profiles: readonly { key: string; displayName: string }[]): void {
+    this.#displayNames = new Map();
+    this.#byDisplaySkeleton = new Map();
+    for (const { key, displayName } of profiles.filter((profile) => profile.displayName !== '')) {
+      const { escaped, skeleton } = this.#skeleton(displayName);
+      this.#displayNames.set(key, escaped);
+      this.#byDisplaySkeleton.set(skeleton, [...(this.#byDisplaySkeleton.get(skeleton) ?? []), key]);
+    }
+    this.#news.value = {};
+  }
+
+  /** Returns a user's escaped display name, or `''`. G85: show it only next to `uniqueName`. */
+  displayNameOf(key: string): string {
+    void this.#news.value;
+    return this.#displayNames.get(key) ?? '';
+  }
+
+  #skeleton(name: string): NameForms {
+    const skeleton = this.#forms.get(name) ?? {
       escaped: escapeName(name),
       skeleton: skeletonOf(name),
       isTagged: hasTagSuffix(name),
     };
-    this.#displayNames.set(name, skeleton);
+    this.#forms.set(name, skeleton);
     return skeleton;
   }
 

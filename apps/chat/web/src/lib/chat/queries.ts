@@ -28,6 +28,9 @@ export type Query =
   | { kind: 'offer'; key: Uint8Array }
   | { kind: 'titles' | 'seals'; rooms: readonly string[] }
   | { kind: 'hosts' }
+  | { kind: 'user-profiles'; after: number }
+  | { kind: 'picture'; person: string }
+  | { kind: 'poll'; room: string; index: number; after: number }
   | { kind: 'roster' | 'key-requests'; room: string }
   | { kind: 'rotations' | 'shared-keys'; room: string; after: number; reader: string };
 
@@ -120,6 +123,12 @@ export function encodeQuery(query: Query): Uint8Array {
         .bytes();
     case 'hosts':
       return Uint8Array.of(19);
+    case 'user-profiles':
+      return place(new Writer().u8(229), query.after).bytes();
+    case 'picture':
+      return person(new Writer().u8(230), key(query.person)).bytes();
+    case 'poll':
+      return place(place(new Writer().u8(231).string(query.room), query.index), query.after).bytes();
     case 'roster':
     case 'key-requests':
       return new Writer()

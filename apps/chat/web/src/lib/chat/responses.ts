@@ -53,7 +53,7 @@ export function read<T>(answer: Uint8Array, forms: Record<number, (reader: Reade
 const place = (reader: Reader) => ({ index: number(reader), sequence: number(reader), position: reader.u32() });
 const writer = (reader: Reader) => ({ author: text(reader), key: key(reader), timeUs: number(reader) });
 
-function entry(reader: Reader, room: string): Entry {
+export function readEntry(reader: Reader, room: string): Entry {
   const head = { room, ...place(reader), ...writer(reader) };
   return { ...head, notify: reader.list(LIMITS, key), content: toHex(reader.blob(LIMITS)), isHidden: reader.bool() };
 }
@@ -67,11 +67,11 @@ function message(reader: Reader, room: string): Entry {
 }
 
 export function readEntries(answer: Uint8Array, room: string): EntryPage {
-  const page = (one: typeof entry) => (reader: Reader) => ({
+  const page = (one: typeof readEntry) => (reader: Reader) => ({
     entries: reader.list(LIMITS, () => one(reader, room)),
     nextIndex: number(reader),
   });
-  return read(answer, { 131: page(message), 136: page(entry) });
+  return read(answer, { 131: page(message), 136: page(readEntry) });
 }
 
 /** Decodes the description of a room that is the same for all users. */
@@ -103,7 +103,7 @@ function summary(reader: Reader): RoomInfo {
     ...sizes,
     owner: owners[0]?.key ?? null,
     moderators: [...owners, ...moderators].map((one) => one.key),
-    latest: reader.option(() => entry(reader, head.name)),
+    latest: reader.option(() => readEntry(reader, head.name)),
     unread: reader.u32(),
     mentions: reader.u32(),
   };

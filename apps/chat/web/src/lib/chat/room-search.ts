@@ -3,7 +3,7 @@
 import { folded } from '../text/search.ts';
 import { changeLogOf, MAX_PAGE, readSpan, targetOf } from './change-log.ts';
 import { decodeContent } from './content.ts';
-import type { Entry } from './entries.ts';
+import { type Entry, replayKey } from './entries.ts';
 import type { ChatSource } from './source.ts';
 import { type MessageItem, Timeline } from './timeline.ts';
 
@@ -56,7 +56,7 @@ export class RoomSearch {
   readonly #timeline = new Timeline();
   /** The target of each edit, and the earliest index at which each encrypted edit appears. */
   readonly #edited = new Map<number, number>();
-  readonly #editBySecret = new Map<string, number>();
+  readonly #firstEdits = new Map<string, number>();
   /** One copy of each author's key and name, which every entry would otherwise repeat. */
   readonly #strings = new Map<string, string>();
 
@@ -150,13 +150,14 @@ export class RoomSearch {
 
   /** K10: an encrypted edit that appears twice counts at its first position only. */
   #takeEdit(edit: Entry): void {
-    const first = edit.secret === undefined ? undefined : this.#editBySecret.get(edit.secret);
+    const copy = replayKey(edit);
+    const first = copy === undefined ? undefined : this.#firstEdits.get(copy);
     if (edit.index < (first ?? Infinity)) {
       this.#timeline.drop(first ?? -1);
       this.#timeline.take(edit);
       this.#edited.set(edit.index, targetOf(edit) ?? -1);
-      if (edit.secret !== undefined) {
-        this.#editBySecret.set(edit.secret, edit.index);
+      if (copy !== undefined) {
+        this.#firstEdits.set(copy, edit.index);
       }
     }
   }

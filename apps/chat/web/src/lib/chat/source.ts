@@ -19,6 +19,10 @@ import type { IssuedInvitation } from './issued-invitations.ts';
 export const NEWEST_RULES = 10;
 /** G50: from this rules version on, a room key that is old or replaced stays usable. */
 export const OLD_KEY_RULES = 10;
+/** The rules version that introduced polls. */
+export const POLL_RULES = 10;
+/** The rules version that introduced users' profiles, and with them shared read marks (U29). */
+export const USER_PROFILE_RULES = 10;
 /** The rules version that introduced access control and multiple devices. */
 const ACCESS_CONTROL_RULES = 5;
 /** The rules version that introduced blobs. */

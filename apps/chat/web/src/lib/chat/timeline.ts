@@ -4,6 +4,7 @@
  * mirrors the command-line client's `Timeline` and uses the same test vectors.
  */
 
+import { isTag, pollSummary, readPoll, votedPoll } from '../polls/format.ts';
 import { bareEmoji } from '../text/emoji-comparison.ts';
 import {
   type Changed,
@@ -13,6 +14,7 @@ import {
   FIRST_NOTE,
   type MessageAddress,
   type Names,
+  type Poll,
   type Text,
 } from './content.ts';
 import type { Entry } from './entries.ts';
@@ -50,6 +52,10 @@ export type MessageItem = {
   /** U17: if the message has moved down, the highest index among the rows above it. */
   below?: number;
   file: File | null;
+  /** Set for a valid poll, whose `text` is then its question and its choices. */
+  poll?: Poll;
+  /** For a poll, the index of the newest entry with its vote tag that has been loaded. */
+  lastVote?: number | undefined;
   reactions: readonly Reaction[];
   notify: readonly string[];
   /** The message that this message reports to a moderator. */
@@ -84,6 +90,8 @@ export class Timeline {
   /** The indexes of the texts with each ID. A text is hashed only once an ID is looked up. */
   readonly #byId = new Map<string, number[]>();
   readonly #unhashed = new Set<number>();
+  /** The index of each poll's newest vote. */
+  readonly #lastVotes = new Map<number, number>();
 
   take(entry: Entry): void {
     const known = this.#known.get(entry.index);
@@ -91,6 +99,13 @@ export class Timeline {
       return;
     }
     this.drop(entry.index);
+    const poll = votedPoll(entry);
+    if (poll !== null) {
+      // G81: a vote is not a reaction, and is counted only from the response to the `Poll` query.
+      this.#lastVotes.set(poll, Math.max(entry.index, this.#lastVotes.get(poll) ?? 0));
+      this.#changed.add(poll);
+      return;
+    }
     const content = entry.isHidden ? contentOfHidden(entry.content) : decodeContent(entry.content);
     const one = { entry, content };
     this.#known.set(entry.index, one);
@@ -250,15 +265,19 @@ export class Timeline {
     const effects = this.#effectsOn(index);
     const hidden = effects.find(({ content }) => content.kind === 'hidden');
     const isDeleted = entry.isHidden || hidden !== undefined;
+    const poll = readPoll(entry, body);
+    // G78: a poll cannot be edited.
     const edits = effects.filter(
       (one) =>
+        poll === null &&
         one.content.kind === 'edit' &&
         one.entry.key === key &&
         one.entry.timeUs - timeUs <= EDIT_US &&
         (one.content.text !== '' || body.kind === 'file'),
     );
     const edit = edits.at(-1);
-    const text = edit?.content.kind === 'edit' ? edit.content.text : body.text;
+    const firstText = poll === null ? body.text : pollSummary(poll);
+    const text = edit?.content.kind === 'edit' ? edit.content.text : firstText;
     const writtenUs = (body.kind === 'text' && !isDeleted ? body.writtenUs : undefined) ?? timeUs;
     const quoted = isDeleted || body.reply !== null ? null : (this.#naming.get(index)?.quoted ?? null);
     return {
@@ -271,15 +290,18 @@ export class Timeline {
       ...(body.nick !== undefined && !isDeleted && { nick: body.nick }),
       ...(timeUs - writtenUs > DELAYED_US && { writtenUs }),
       text: isDeleted ? '' : text,
-      firstText: isDeleted ? '' : body.text,
+      firstText: isDeleted ? '' : firstText,
       isEdited: !isDeleted && edit !== undefined,
       isDeleted,
       deletedBy: hidden?.entry.author ?? null,
       reply: isDeleted ? null : quoted === null ? body.reply : (this.find(quoted, index) ?? null),
       ...(quoted !== null && { quoted }),
       file: body.kind === 'file' && !isDeleted ? body : null,
+      ...(poll !== null && !isDeleted && { poll, lastVote: this.#lastVotes.get(index) }),
       reactions: isDeleted ? [] : reactions(effects),
-      notify: isDeleted ? [] : [...new Set([...notify, ...edits.flatMap((one) => one.entry.notify)])],
+      notify: isDeleted
+        ? []
+        : [...new Set([...notify, ...edits.flatMap((one) => one.entry.notify)])].filter((one) => !isTag(one)),
       reported: body.kind === 'text' && !isDeleted ? (body.reported ?? null) : null,
       isUnknown: false,
     };

@@ -1,5 +1,6 @@
 /** The titles, icons and message previews shown in the room list. */
 
+import { withoutChoices } from '../polls/format.ts';
 import { withIsolatedMentions } from '../text/direction.ts';
 import { escapeName } from '../text/escape.ts';
 import type { Content, File } from './content.ts';
@@ -54,8 +55,8 @@ export function iconTextOf(name: string, sign = ''): string {
 }
 
 /**
- * Returns the author's display name. An imported nickname is always followed by the real author,
- * who could have made it up.
+ * Returns the name to show for a message. An imported nickname is always followed by the real
+ * author, who could have made it up.
  */
 export function senderNameOf({ nick }: { nick?: string }, author: string): string {
   return nick === undefined ? author : `${nick} (via ${author})`;
@@ -81,7 +82,7 @@ export function previewOf(content: Content, author: string): string {
       if (content.kind === 'text' && content.reported) {
         return `${person || 'They'} reported a message`;
       }
-      return `${person === '' ? '' : `${person}: `}${withIsolatedMentions(content.text.slice(0, MAX_CHARACTERS).replace(/\s+/g, ' '))}`;
+      return `${person === '' ? '' : `${person}: `}${withIsolatedMentions(withoutChoices(content.text).slice(0, MAX_CHARACTERS).replace(/\s+/g, ' '))}`;
     case 'file': {
       const what = describeFile(content);
       return person === '' ? `Sent ${what}` : `${person} sent ${what}`;

@@ -28,7 +28,7 @@ export const MAX_EVENTS = 100;
 /** A replica that sends more events of one kind per second than this is disconnected. */
 const FLOOD = 20 * MAX_EVENTS;
 
-const KINDS = ['statements', 'entries', 'room', 'evidence', 'unconfirmed'] as const;
+const KINDS = ['statements', 'entries', 'room', 'evidence', 'unconfirmed', 'mark', 'profiles'] as const;
 
 export type ServerEvent = { kind: (typeof KINDS)[number]; data: string; origin: Origin };
 /** An event from the stream, or a notice that the connection to `origin` was opened or lost. */

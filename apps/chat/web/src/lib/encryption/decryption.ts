@@ -4,6 +4,7 @@ import { bytesOf, toHex, Writer } from 'outvote-client/encoding';
 import { decodeContent, FIRST_NOTE, SEALED, SEALED_ASIDE, SEALING } from '../chat/content.ts';
 import type { Entry } from '../chat/entries.ts';
 import { hasRandomName } from '../chat/rooms.ts';
+import { votedPoll } from '../polls/format.ts';
 import { open, readEncrypted, secretOf } from './message.ts';
 import { listIn } from './roster.ts';
 import { readTitle, shownOf } from './title.ts';
@@ -24,12 +25,15 @@ const atOnce = () => (globalThis.crypto.subtle === undefined ? 3 : 40);
 const NOTHING = 'ff';
 /** The content kind of a system note about a member. */
 const CHANGED = FIRST_NOTE + 1;
+const REACTION = 2;
 
 /** What decryption needs besides the room. */
 type Context = Pick<RoomDecryptor, 'marks' | 'noteReport'> & { devices: Pick<Devices, 'isDeviceOf'> };
 
 const kindOf = ({ content }: Entry) => Number.parseInt(content.slice(0, 2) || '0', 16);
 const idOf = ({ content }: Entry) => content.slice(2, 66);
+/** Returns the salt of an entry that is still encrypted. */
+export const saltOf = ({ content }: Entry) => content.slice(66, 130);
 const isSealedLine = (entry: Entry) => [SEALED, SEALED_ASIDE].includes(kindOf(entry));
 const numbersOf = ({ checked }: EncryptedRoom) => new Map(checked.rotations.map(({ id }, at) => [id, at + 1]));
 const ignored = (entry: Entry): Entry => ({ ...entry, content: NOTHING, isHidden: false });
@@ -124,7 +128,8 @@ async function openOne(encryption: Context, room: EncryptedRoom, entry: Entry, n
   }
   const line = readEncrypted(bytesOf(entry.content));
   const list = number === undefined ? null : listIn(room.checked, number, entry.key);
-  if (line === null || number === undefined || list === null) {
+  const isVote = votedPoll(entry) !== null;
+  if (line === null || number === undefined || (list === null && !isVote)) {
     return ignored(entry);
   }
   const key = room.keys.get(idOf(entry));
@@ -133,8 +138,17 @@ async function openOne(encryption: Context, room: EncryptedRoom, entry: Entry, n
   if (opened === null && key === undefined) {
     return { ...(number < room.firstKey ? ignored(entry) : entry), locked: entry.content };
   }
+  if (opened === null || secret === undefined) {
+    return ignored(entry);
+  }
+  const decrypted = { ...entry, secret: toHex(secret), salt: saltOf(entry) };
   // K10: the signing device must be on the author's device list.
-  if (opened === null || secret === undefined || !(await encryption.devices.isDeviceOf(entry.key, list, toHex(opened.device)))) {
+  const isVerified = list !== null && (await encryption.devices.isDeviceOf(entry.key, list, toHex(opened.device)));
+  if (isVote && opened.content[0] === REACTION) {
+    // G81: the vote counts either way, or linking the device later would change a closed result.
+    return { ...decrypted, content: toHex(opened.content), ...(!isVerified && { isUnverified: true }) };
+  } else if (isVote || !isVerified) {
+    // G78: an entry with a vote tag cannot be deleted, so it must not act as anything else.
     return ignored(entry);
   }
   const title = readTitle(opened.content);
@@ -146,5 +160,5 @@ async function openOne(encryption: Context, room: EncryptedRoom, entry: Entry, n
   if (decoded?.kind === 'text' && decoded.reported && decoded.secret !== undefined) {
     encryption.noteReport(decoded.reported, bytesOf(decoded.secret));
   }
-  return { ...entry, content, secret: toHex(secret) };
+  return { ...decrypted, content };
 }

@@ -21,6 +21,9 @@ export type Drawn = { bytes: Uint8Array; media: string; width: number; height: n
 /** A picture's initial scale factor and its byte budget. */
 export type Allowance = { scale: number; maxBytes: number };
 
+/** The part of a picture that is kept. */
+export type Region = { x: number; y: number; width: number; height: number };
+
 /** Returns the allowance of a reduced copy. */
 export function allowance(width: number, height: number): Allowance {
   const [long, short] = [Math.max(width, height), Math.min(width, height)];
@@ -65,21 +68,23 @@ function encoded({ canvas }: CanvasRenderingContext2D, media: string): Promise<B
 
 /**
  * Re-encodes a picture or a video's current frame, or returns `null` if it stays too large.
- * `isPhoto` means that the picture has no transparency.
+ * `isPhoto` means that the picture has no transparency. `region` crops it.
  */
 export async function redrawn(
   picture: ImageBitmap | HTMLVideoElement,
   isPhoto: boolean,
   limit = allowance,
+  region?: Region,
 ): Promise<Drawn | null> {
   // Safari cannot encode WebP. There, PNG keeps drawings sharp and transparent, and JPEG is the
   // smaller fallback.
   const hasWebp = (await encoded(sheet(1, 1), 'image/webp'))?.type === 'image/webp';
   const formats = hasWebp ? ['image/webp'] : isPhoto ? ['image/jpeg'] : ['image/png', 'image/jpeg'];
-  const { scale, maxBytes } = limit(picture.width, picture.height);
+  const kept = region ?? picture;
+  const { scale, maxBytes } = limit(kept.width, kept.height);
   for (let step = 0; step < MAX_STEPS; step += 1) {
     const scaled = (side: number) => Math.max(1, Math.round(side * scale * 0.8 ** step));
-    const [width, height] = [scaled(picture.width), scaled(picture.height)];
+    const [width, height] = [scaled(kept.width), scaled(kept.height)];
     for (const format of formats) {
       const context = sheet(width, height);
       if (format === 'image/jpeg') {
@@ -88,7 +93,11 @@ export async function redrawn(
         context.fillRect(0, 0, width, height);
       }
       context.imageSmoothingQuality = 'high';
-      context.drawImage(picture, 0, 0, width, height);
+      if (region === undefined) {
+        context.drawImage(picture, 0, 0, width, height);
+      } else {
+        context.drawImage(picture, region.x, region.y, region.width, region.height, 0, 0, width, height);
+      }
       const blob = await encoded(context, format);
       // Release the canvas now, because phones have little canvas memory and free it late.
       context.canvas.width = 0;

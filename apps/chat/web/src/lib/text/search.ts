@@ -52,6 +52,10 @@ export function findIn(text: string, query: string): { start: number; end: numbe
   return null;
 }
 
+/** Returns true if a word of the name starts with `typed`. */
+export const hasWordStartingWith = (name: string, typed: string) =>
+  name !== '' && ` ${folded(name)}`.includes(` ${folded(typed)}`);
+
 /** Returns the people whose names start with `typed`. A name that was typed in full comes first. */
 export function startingWith<T extends { name: string }>(people: readonly T[], typed: string): T[] {
   const start = folded(typed);

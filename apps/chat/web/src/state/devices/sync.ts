@@ -1,7 +1,10 @@
 /**
- * Synchronises read positions, notification preferences and drafts between the user's devices. They
- * are sent as encrypted messages in the user's direct message room with themselves (the
- * "notebook"). Local changes that have not been sent yet are never overwritten.
+ * Synchronises notification preferences and drafts between the user's devices. They are sent as
+ * encrypted messages in the user's direct message room with themselves (the "notebook"). Local
+ * changes that have not been sent yet are never overwritten.
+ *
+ * Read positions travel as read marks (U34), which cost no block. A device with an earlier release
+ * still writes them as notes, so those are read here.
  */
 
 import { linesOf, type Note, notesIn } from '../../lib/devices/notes.ts';
@@ -147,14 +150,11 @@ export class DeviceSync {
 
   /** Returns the notes that the other devices have not received, or every note if `all` is set. */
   #unpublished(all = false): Note[] {
-    const { rooms, encryption } = this.#chat;
     const published = this.#load();
-    return rooms.list.flatMap(({ name: room }): Note[] => {
-      const [next, level, draft] = [rooms.reading.next(room), levelIn(room), readDraft(room, draftStore())];
-      // Skip the notebook's own read position, because every update would move it again.
-      const isFurther = room !== encryption.notebook && next > (all ? 0 : valueOf(published, 'read', room));
+    return this.#chat.rooms.list.flatMap(({ name: room }): Note[] => {
+      const level = levelIn(room);
+      const draft = readDraft(room, draftStore());
       return [
-        ...(isFurther ? [{ kind: 'read', room, next } as const] : []),
         ...(level !== valueOf(published, 'preference', room) || (all && level > 0)
           ? [{ kind: 'preference', room, level } as const]
           : []),

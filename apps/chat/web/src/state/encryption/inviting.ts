@@ -134,7 +134,7 @@ export async function findInvitee(chat: Chat, typed: string): Promise<{ key: str
   const unverifiedKey = isExact ? null : await people.keyOf(wanted);
   if (unverifiedKey !== null && unverifiedKey !== key) {
     people.noteName(unverifiedKey, wanted);
-    return `Do you mean “${people.shown(key)}”, whom you know, or “${people.shown(unverifiedKey)}”? Type one of these names.`;
+    return `Do you mean “${people.uniqueName(key)}”, whom you know, or “${people.uniqueName(unverifiedKey)}”? Type one of these names.`;
   }
   // Rosters have the name as it was registered, which may be another Unicode form of the typed one.
   const registered = people.verifiedName(key) ?? (await chat.source.nameOf(key));

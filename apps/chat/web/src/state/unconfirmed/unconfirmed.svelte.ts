@@ -7,7 +7,7 @@ import { coalesced } from 'outvote-client/browser';
 import { toHex } from 'outvote-client/encoding';
 import { TITLE } from '../../lib/chat/content.ts';
 import { notShownYet } from '../../lib/chat/local-echo.ts';
-import { decoded, isExclusion, NUMBERS } from '../../lib/chat/operations.ts';
+import { decoded, decodeWritten, isExclusion, NUMBERS } from '../../lib/chat/operations.ts';
 import { isProvisional, NAME_REACH, provisionalIndex } from '../../lib/chat/order.ts';
 import type { Item } from '../../lib/chat/timeline.ts';
 import { directRoom } from '../../lib/encryption/digests.ts';
@@ -76,8 +76,9 @@ export class Unconfirmed {
       .filter(({ key }) => key === me)
       .map(({ index }) => ({ index, content: entries.at(index)?.entry.content ?? '' }));
     const own = notShownYet(outgoing, confirmed).map((one) => {
-      const message = { room: name, key: me, timeUs: one.sentAtMs * 1_000, notify: [], content: one.content };
-      const row = this.#ownRows.get(one) ?? waitingRow(message, one, one);
+      const message = { room: name, key: me, timeUs: one.sentAtMs * 1_000, content: one.content };
+      const row =
+        this.#ownRows.get(one) ?? waitingRow({ ...message, notify: decodeWritten(one.payload)?.notify ?? [] }, one, one);
       this.#ownRows.set(one, row);
       return row;
     });

@@ -1,0 +1,111 @@
+<script lang="ts">
+  import { tick } from 'svelte';
+  import { MAX_CHOICES } from '../../lib/chat/content.ts';
+  import { pollFrom, TOO_MANY_CHOICES } from '../../lib/polls/form.ts';
+  import { MIN_CHOICES } from '../../lib/polls/format.ts';
+  import { clusterNowMs } from '../../lib/status/cluster-clock.ts';
+  import { getChat } from '../../state/context.ts';
+  import { sendPoll } from '../../state/polls/sending.ts';
+  import { view } from '../../state/view.svelte.ts';
+  import Dialog from '../Dialog.svelte';
+  import Icon from '../Icon.svelte';
+
+  const chat = getChat();
+
+  let { room, onsend }: { room: string; onsend: () => void } = $props();
+  const emptyChoice = () => ({ label: '', places: '' });
+  let question = $state('');
+  let choices = $state([emptyChoice(), emptyChoice()]);
+  let deadline = $state('');
+  let errorText = $state('');
+  let list = $state<HTMLElement | null>(null);
+  let deadlineField = $state<HTMLInputElement | null>(null);
+
+  async function focusChoice(at: number) {
+    await tick();
+    list?.querySelectorAll('li')[at]?.querySelector('input')?.focus();
+  }
+
+  function add() {
+    errorText = choices.length < MAX_CHOICES ? '' : TOO_MANY_CHOICES;
+    if (errorText === '') {
+      choices.push(emptyChoice());
+      void focusChoice(choices.length - 1);
+    }
+  }
+
+  function remove(at: number) {
+    choices.splice(at, 1);
+    errorText = '';
+    void focusChoice(Math.min(at, choices.length - 1));
+  }
+
+  function send(event: SubmitEvent) {
+    event.preventDefault();
+    // A date without a time has an empty value, which would open a poll without a deadline.
+    const poll = deadlineField?.validity.badInput
+      ? 'The deadline is incomplete. Give both a date and a time, or neither.'
+      : pollFrom({ question, choices, deadline }, clusterNowMs());
+    if (typeof poll === 'string') {
+      errorText = poll;
+    } else {
+      onsend();
+      sendPoll(chat, chat.rooms.room(room), poll);
+      view.dismiss();
+    }
+  }
+</script>
+
+<Dialog title="New poll">
+  <form onsubmit={send} style:display="contents" novalidate>
+    <div>
+      <label class="name" for="poll-question">Question</label>
+      <input class="field" id="poll-question" dir="auto" bind:value={question} autocomplete="off" data-first />
+    </div>
+    <fieldset class="new-choices">
+      <legend>Choices</legend>
+      <ol bind:this={list}>
+        {#each choices as choice, at (choice)}
+          <li>
+            <input
+              class="field"
+              dir="auto"
+              aria-label="Choice {at + 1}"
+              placeholder="Choice {at + 1}"
+              bind:value={choice.label}
+              autocomplete="off"
+            />
+            <input
+              class="field places"
+              inputmode="numeric"
+              aria-label="Places for choice {at + 1}"
+              placeholder="Places"
+              bind:value={choice.places}
+              autocomplete="off"
+            />
+            {#if choices.length > MIN_CHOICES}
+              <button type="button" class="icon" aria-label="Remove choice {at + 1}" onclick={() => remove(at)}>
+                <Icon name="x" />
+              </button>
+            {/if}
+          </li>
+        {/each}
+      </ol>
+      <p class="t13 dim">Places are optional. The first voters get them, and later ones join a waiting list.</p>
+      <button type="button" class="btn small" onclick={add}><Icon name="plus" small />Add a choice</button>
+    </fieldset>
+    <div>
+      <label class="name" for="poll-deadline">Deadline (optional)</label>
+      <input class="field" id="poll-deadline" type="datetime-local" bind:this={deadlineField} bind:value={deadline} />
+    </div>
+    <p class="t13 dim">
+      Votes are not secret: everybody in this room sees who chose what. Somebody with two user names can vote twice. You cannot
+      edit the poll after sending it.
+    </p>
+    {#if errorText !== ''}<p role="alert">{errorText}</p>{/if}
+    <div class="ends">
+      <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>
+      <button class="btn main">Send the poll</button>
+    </div>
+  </form>
+</Dialog>

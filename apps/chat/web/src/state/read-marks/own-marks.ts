@@ -1,0 +1,142 @@
+/** U28, U29, U34: sends this device's marks, and takes over those of the user's other devices. */
+
+import type { RoomInfo } from '../../lib/chat/rooms.ts';
+import { USER_PROFILE_RULES } from '../../lib/chat/source.ts';
+import { type ReadMark, signMark } from '../../lib/read-marks/format.ts';
+import { isMarkDue, type MarkTable } from '../../lib/read-marks/table.ts';
+import type { MarkTransport } from '../../lib/read-marks/transport.ts';
+import { clusterNowMs } from '../../lib/status/cluster-clock.ts';
+import type { Chat } from '../chat.svelte.ts';
+import { withdrawalOf } from './rows.ts';
+
+/** U28: the shortest pause between two marks, and the interval of marks while the user types. */
+const PAUSE_MS = 1_000;
+const TYPING_MS = 4_000;
+/** The pause before a room's mark is sent again doubles with each failure, up to this limit. */
+const MAX_RETRY_MS = 5 * 60_000;
+
+export class OwnMarks {
+  readonly #chat: Chat;
+  readonly #table: MarkTable;
+  readonly #transport: MarkTransport;
+  /** The user's last keystroke in a message that has not been sent or cleared since. */
+  #keystroke: { room: string; atMs: number } | null = null;
+  /** When this tab last said that the user is typing, by room. */
+  readonly #typingSentMs = new Map<string, number>();
+  #nextSendMs = 0;
+  readonly #failures = new Map<string, { pauseMs: number; untilMs: number }>();
+  /** The furthest position that was taken over from another device, by room. */
+  readonly #adopted = new Map<string, number>();
+
+  constructor(chat: Chat, table: MarkTable, transport: MarkTransport) {
+    this.#chat = chat;
+    this.#table = table;
+    this.#transport = transport;
+  }
+
+  setTyping(room: string | null): void {
+    this.#keystroke = room === null ? null : { room, atMs: performance.now() };
+  }
+
+  #marksIn(room: string): ReadMark[] {
+    return this.#table.marksIn(room).filter(({ user }) => user === this.#chat.me);
+  }
+
+  /** U34: marks as read what the user has read elsewhere, but nothing beyond the end of a room. */
+  adopt(): void {
+    const { announced, device, notifier, rooms, unconfirmed } = this.#chat;
+    for (const { name, nextIndex } of rooms.list) {
+      const marks = this.#marksIn(name).filter((mark) => mark.device !== device);
+      const next = Math.min(nextIndex, Math.max(0, ...marks.map((mark) => mark.next)));
+      if (next > (this.#adopted.get(name) ?? 0)) {
+        const isPartlyRead = next > rooms.reading.next(name) && next < nextIndex;
+        this.#adopted.set(name, next);
+        rooms.readElsewhere(name, next);
+        if (isPartlyRead) {
+          // The replicas count the messages that remain unread.
+          void rooms.refresh();
+        }
+      }
+      const rows = marks.some(({ waiting }) => waiting !== null) ? (unconfirmed.inbox?.rowsOf(name, []) ?? []) : [];
+      const last = rows.findLastIndex((row) => marks.some(({ waiting }) => waiting === withdrawalOf(row)));
+      if (
+        announced.add(
+          name,
+          rows.slice(0, last + 1).map(({ index }) => index),
+          true,
+        )
+      ) {
+        void notifier.follow();
+      }
+    }
+  }
+
+  /** Sends the most urgent mark, if one is due and the pause since the last one has passed. */
+  sendNext(): void {
+    const { rooms, source, userProfiles } = this.#chat;
+    // U29: a mark must say whether it is shared, which depends on the user's profile.
+    const isConsentKnown = source.version < USER_PROFILE_RULES || userProfiles?.revision != null;
+    const nowMs = performance.now();
+    if (!isConsentKnown || nowMs < this.#nextSendMs || rooms.savedMs !== null) {
+      return;
+    }
+    const current = rooms.info(rooms.current?.name ?? '');
+    for (const room of current === undefined ? rooms.list : [current, ...rooms.list]) {
+      const mark = nowMs < (this.#failures.get(room.name)?.untilMs ?? 0) ? null : this.#dueIn(room, nowMs);
+      if (mark !== null) {
+        void this.#send(mark);
+        return;
+      }
+    }
+  }
+
+  #dueIn({ name: room, role }: RoomInfo, nowMs: number): ReadMark | null {
+    const { announced, device, me, rooms, unconfirmed, userProfiles } = this.#chat;
+    const known = this.#marksIn(room);
+    // U32: somebody who has not joined a room stays unseen there.
+    const isShared = role !== null && userProfiles?.sharesReading(me) === true;
+    const isTyping = isShared && this.#keystroke?.room === room && nowMs - this.#keystroke.atMs < TYPING_MS;
+    const seen = unconfirmed.inbox?.rowsOf(room, []).findLast(({ index, key }) => key !== me && announced.isRead(index));
+    const wanted = { device, next: rooms.reading.seenNext(room), waiting: (seen && withdrawalOf(seen)) ?? null, isShared };
+    const typingSentMs = this.#typingSentMs.get(room);
+    const isTypingDue = isTyping ? nowMs - (typingSentMs ?? -Infinity) >= TYPING_MS : typingSentMs !== undefined;
+    if (!isTypingDue && !isMarkDue(wanted, known)) {
+      return null;
+    }
+    // Only an accepted mark is known, so a clock that was once far ahead blocks nothing.
+    const previousUs = known.find((mark) => mark.device === device)?.timeUs ?? 0;
+    return { ...wanted, user: me, room, timeUs: Math.max(Math.round(clusterNowMs()) * 1_000, previousUs + 1), isTyping };
+  }
+
+  async #send(mark: ReadMark): Promise<void> {
+    const { key, committee } = this.#chat;
+    const startMs = performance.now();
+    this.#nextSendMs = Infinity;
+    const isStored = await signMark(mark, key, committee.clientDomain).then(
+      (signed) => this.#transport.send(signed),
+      () => false,
+    );
+    this.#nextSendMs = startMs + PAUSE_MS;
+    if (isStored) {
+      this.#failures.delete(mark.room);
+      this.#table.take(mark, clusterNowMs());
+      void (mark.isTyping ? this.#typingSentMs.set(mark.room, startMs) : this.#typingSentMs.delete(mark.room));
+    } else {
+      const pauseMs = Math.min(2 * (this.#failures.get(mark.room)?.pauseMs ?? PAUSE_MS), MAX_RETRY_MS);
+      this.#failures.set(mark.room, { pauseMs, untilMs: performance.now() + pauseMs });
+    }
+  }
+
+  /**
+   * Takes the user's marks as a replica has just listed them. U28: a mark of this device that is
+   * missing there is forgotten, so that it is sent again. `sinceUs` is when the list was requested.
+   */
+  reconcile(listed: readonly ReadMark[], sinceUs: number): void {
+    const { device, rooms } = this.#chat;
+    const isListed = (mark: ReadMark) =>
+      listed.some((one) => one.device === device && one.room === mark.room && one.timeUs >= mark.timeUs);
+    const own = rooms.list.flatMap(({ name }) => this.#marksIn(name)).filter((mark) => mark.device === device);
+    own.filter((mark) => mark.timeUs < sinceUs && !isListed(mark)).forEach((mark) => this.#table.drop(mark));
+    this.#failures.clear();
+  }
+}

@@ -1,0 +1,133 @@
+/** G83, G84: follows all users' profiles, and changes the user's own. */
+
+import { coalesced } from 'outvote-client/browser';
+import { NUMBERS, type ProfileChange } from '../../lib/chat/operations.ts';
+import { MAX_ROOMS, USER_PROFILE_RULES } from '../../lib/chat/source.ts';
+import { readSetting, saveSetting } from '../../lib/storage/settings.ts';
+import { displayNameProblem } from '../../lib/user-profiles/display-name.ts';
+import { readUserProfiles, type UserProfile } from '../../lib/user-profiles/format.ts';
+import { failureMessage } from '../actions.ts';
+import { blocked } from '../blocked.svelte.ts';
+import type { Chat } from '../chat.svelte.ts';
+import { ProfilePictures } from './pictures.ts';
+
+/** The pause between two queries that hints or failures cause. */
+const HINTED_MS = 1_000;
+/** While blocks arrive, profiles are also queried this often, because a hint may be withheld. */
+const UNHINTED_MS = 30_000;
+
+const BANNED = 'You are banned from the lobby, so you cannot set a display name or a picture.';
+
+export class UserProfiles {
+  /** The revision up to which the profiles are known, or `null` before the first response. */
+  revision = $state<number | null>(null);
+  readonly #chat: Chat;
+  readonly #pictures: ProfilePictures;
+  #byUser = $state.raw<ReadonlyMap<string, UserProfile>>(new Map());
+  /** True from the moment the user switches read marks off until their profile says so. */
+  #isSwitchingOff = $state(false);
+  #isHinted = true;
+  #asked = { atMs: -Infinity, mark: -1, connection: -1 };
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+    this.#pictures = new ProfilePictures(chat);
+    const readSwitch = () => (this.#isSwitchingOff = readSetting(this.#switchPlace) === true);
+    readSwitch();
+    addEventListener('storage', readSwitch);
+  }
+
+  get #switchPlace(): string {
+    return this.#chat.devices.place('read-marks-off');
+  }
+
+  get own(): UserProfile | undefined {
+    return this.#byUser.get(this.#chat.me);
+  }
+
+  /** U29: returns true if the user has read marks switched on, as far as this device knows. */
+  sharesReading(user: string): boolean {
+    const isOffHere = user === this.#chat.me && this.#isSwitchingOff;
+    return this.revision !== null && !isOffHere && this.#byUser.get(user)?.sharesReading !== false;
+  }
+
+  /** Returns the URL of a user's picture, unless they have none or are blocked. */
+  pictureOf(user: string): string | undefined {
+    const digest = this.#byUser.get(user)?.picture ?? null;
+    return digest === null || blocked.has(user) ? undefined : this.#pictures.urlOf(user, digest);
+  }
+
+  hint(): void {
+    this.#isHinted = true;
+  }
+
+  /** Called regularly, except in an idle tab. `connection` changes whenever the stream reopens. */
+  follow(connection: number): void {
+    const { mark, version } = this.#chat.source;
+    const sinceMs = performance.now() - this.#asked.atMs;
+    const isBehind = mark > this.#asked.mark && (sinceMs >= UNHINTED_MS || connection !== this.#asked.connection);
+    if (version >= USER_PROFILE_RULES && sinceMs >= HINTED_MS && (this.#isHinted || isBehind)) {
+      this.#isHinted = false;
+      this.#asked = { atMs: performance.now(), mark, connection };
+      this.#refresh().catch(() => this.hint());
+    }
+  }
+
+  readonly #refresh = coalesced(async () => {
+    const { people, sender, source } = this.#chat;
+    const changed: UserProfile[] = [];
+    let after = this.revision ?? 0;
+    for (let isMore = true; isMore;) {
+      const { profiles, newest } = readUserProfiles(await source.ask({ kind: 'user-profiles', after }));
+      const last = profiles.at(-1)?.revision ?? after;
+      changed.push(...profiles);
+      isMore = last > after && last < newest;
+      after = last;
+    }
+    if (changed.length > 0) {
+      this.#byUser = new Map([...this.#byUser, ...changed.map((profile) => [profile.key, profile] as const)]);
+      // K13: `noteName` never replaces a verified name.
+      changed.forEach(({ key, name }) => people.noteName(key, name));
+      people.setDisplayNames([...this.#byUser.values()]);
+    }
+    this.revision = after;
+    const isChanging = sender.waiting.some(({ isOpen, payload }) => isOpen && payload[0] === NUMBERS['set-profile']);
+    if (this.#isSwitchingOff && this.own?.sharesReading === false && !isChanging) {
+      this.#setSwitchingOff(false);
+    }
+  });
+
+  #setSwitchingOff(isOff: boolean): void {
+    this.#isSwitchingOff = isOff;
+    saveSetting(this.#switchPlace, isOff);
+  }
+
+  /** G85: returns a sentence that explains why the user cannot have this display name, or `''`. */
+  async checkDisplayName(name: string): Promise<string> {
+    const { me, people, source } = this.#chat;
+    try {
+      const [directory] = await Promise.all([source.directory('', MAX_ROOMS), this.#refresh()]);
+      const displayNames = [...this.#byUser.values()].map(({ key, displayName }) => ({ key, name: displayName }));
+      const taken = [...directory, ...people.all, ...displayNames].filter(({ key }) => key !== me);
+      return displayNameProblem(
+        name,
+        taken.map((other) => other.name),
+      );
+    } catch {
+      return 'The name could not be compared with other people’s names. Check your connection and try again.';
+    }
+  }
+
+  /** Changes the user's profile. Returns an error message, or `''` on success. */
+  async change(change: ProfileChange): Promise<string> {
+    if (change.sharesReading !== undefined) {
+      this.#setSwitchingOff(!change.sharesReading);
+    }
+    const end = await this.#chat.sender.send({ kind: 'set-profile', ...change }).end;
+    if (end.kind === 'agreed') {
+      this.#chat.reached(end.verdict);
+      await this.#refresh().catch(() => this.hint());
+    }
+    return end.kind === 'rejected' && end.code === 'banned' ? BANNED : failureMessage(end);
+  }
+}

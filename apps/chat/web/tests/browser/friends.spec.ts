@@ -1,0 +1,522 @@
+/**
+ * Read marks, profiles and polls on four real replicas outside the demo. The tests share the chat
+ * and its browsers, and each continues where the one before it ended.
+ */
+
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Browser, expect, type Page, type Request, test } from '@playwright/test';
+import { toHex, Writer } from 'outvote-client/encoding';
+import { encodeContent } from '../../src/lib/chat/content.ts';
+import { pollTag, pollText } from '../../src/lib/polls/format.ts';
+import { decodeMark, type ReadMark, signMark } from '../../src/lib/read-marks/format.ts';
+import { run } from '../support/application.ts';
+import { Client, committeeAt } from '../support/client.ts';
+import type { ReplicaStatus } from '../support/demo.ts';
+import { hideTab } from '../support/hidden.ts';
+import { expectCaught } from '../support/lies.ts';
+import { look } from '../support/look.ts';
+import {
+  closePages,
+  composer,
+  createRoom,
+  expectAnswers,
+  expectNoProblems,
+  lines,
+  openPage,
+  openRoom,
+  post,
+  register,
+  search,
+  title,
+} from '../support/page.ts';
+import { fromCamera, PLACE } from '../support/pictures.ts';
+import { card, choice, expectCounts, fillPoll, sendPoll, vote } from '../support/polls.ts';
+import { PrivateCluster } from '../support/private.ts';
+import { Busy, Proxies, truthful } from '../support/proxy.ts';
+import { foundIn } from '../support/sealed.ts';
+
+const PHONE = { width: 390, height: 844 };
+const ROOM = 'Lake trip';
+const LIFT = 'Who needs a lift?';
+const SUPPER = 'What is for supper?';
+
+let cluster: PrivateCluster;
+let proxies: Proxies;
+/** Mia has a laptop and a phone. Tom reaches the replicas through proxies. */
+let mia: Page;
+let phone: Page;
+let tom: Page;
+/** The name of the encrypted room. */
+let encrypted: string;
+
+const ada = (...words: string[]) => cluster.run('chat', ...words, '--home', cluster.home(0));
+const lobbyLink = async (url: string) => `${url}/${new URL((await ada('invite', 'lobby')).split('\n')[0] ?? '').hash}`;
+const press = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true }).click();
+const alertOf = (page: Page) => page.getByRole('dialog').getByRole('alert');
+const typing = (page: Page) => page.getByTestId('typing');
+const readers = (page: Page, text: string) => page.locator('li[data-row]', { hasText: text }).locator('.read-faces');
+const row = (page: Page, room: string) => page.locator('.room-row', { hasText: room });
+const replicas = () => ({ url: (id: number) => cluster.url(id), home: join(cluster.folder, 'first') });
+
+async function visit(browser: Browser, url: string, viewport = { width: 1_280, height: 844 }): Promise<Page> {
+  const page = await (await browser.newContext({ viewport })).newPage();
+  await openPage(page, url);
+  return page;
+}
+
+async function linkToRoom(page: Page): Promise<string> {
+  await press(page, 'Invite');
+  const field = page.getByRole('textbox', { name: 'Link' });
+  await expect(field).toHaveValue(/#/);
+  const { hash } = new URL(await field.inputValue());
+  await page.keyboard.press('Escape');
+  return hash;
+}
+
+async function showInfo(page: Page, text: string): Promise<void> {
+  await lines(page, text).focus();
+  await page.keyboard.press('i');
+}
+
+test.describe.configure({ mode: 'serial' });
+
+test.beforeAll(async ({ browser }) => {
+  cluster = await PrivateCluster.start();
+  proxies = await Proxies.start(replicas());
+  await ada('register', 'Ada');
+  mia = await visit(browser, await lobbyLink(cluster.url(0)));
+  await register(mia, 'Mia');
+  await press(mia, /^Your profile/);
+  await press(mia, 'Link a new device');
+  await expect(mia.locator('.signs')).toHaveText(/^\w{12}$/);
+  phone = await visit(browser, `${cluster.url(1)}/#device=${await mia.locator('.signs').textContent()}`, PHONE);
+  await press(mia, 'Yes, the same number');
+  await expect(phone.getByRole('button', { name: 'Your profile, Mia' })).toBeVisible();
+  await expect(mia.getByRole('dialog', { name: 'Your profile' })).toBeVisible();
+  await mia.keyboard.press('Escape');
+  await createRoom(mia, ROOM, 'invite-only');
+  encrypted = new URL(mia.url()).hash.slice(1);
+  tom = await visit(browser, `${proxies.url(0)}/${await linkToRoom(mia)}`, PHONE);
+  await register(tom, 'Tom');
+  await post(tom, 'I am in');
+});
+
+test.afterEach(() => expectNoProblems());
+
+test.afterAll(async ({ browser }) => {
+  await closePages(browser);
+  proxies.stop();
+  await cluster.stop();
+});
+
+// U28, U32, U34, U35
+test('members of an encrypted room see who types and who has read, on any device', async () => {
+  await expect(readers(tom, 'I am in')).toHaveAttribute('title', 'Read by Mia');
+  await composer(mia).fill('Shall we');
+  await expect(typing(tom)).toHaveText('Mia is typing …');
+  await look(tom, 'typing');
+  await composer(mia).fill('');
+  await expect(typing(tom)).toBeHidden();
+
+  await hideTab(mia);
+  await post(tom, 'When do we leave?');
+  await expect(row(mia, ROOM).locator('.count')).toHaveText('1 unread');
+  await expect(readers(tom, 'I am in')).toBeVisible();
+  const before = await lines(tom, 'When do we leave?').boundingBox();
+  await row(phone, ROOM).click();
+  await expect(readers(tom, 'When do we leave?')).toHaveAttribute('title', 'Read by Mia');
+  expect(await lines(tom, 'When do we leave?').boundingBox()).toEqual(before);
+  await expect(tom.locator('.read-faces')).toHaveCount(1);
+  await expect(row(mia, ROOM).locator('.count')).toHaveCount(0);
+  await hideTab(mia, false);
+
+  await showInfo(tom, 'When do we leave?');
+  await expect(tom.getByRole('region', { name: 'Read by' }).getByRole('listitem')).toHaveText([/Mia/]);
+  await expect(tom.getByRole('button', { name: 'Save the proof' })).toBeVisible();
+  await look(tom, 'read-by');
+  await tom.keyboard.press('Escape');
+});
+
+// G83 to G86
+test('a display name and a picture are shown with the unique name, and odd ones are refused', async () => {
+  await press(mia, /^Your profile/);
+  await press(mia, 'Name and picture');
+  const choose = (name: string, mimeType: string, buffer: Buffer) =>
+    mia.locator('dialog input[type=file]').setInputFiles({ name, mimeType, buffer });
+  await choose('notes.jpg', 'image/jpeg', Buffer.from('not a picture'));
+  await expect(alertOf(mia)).toContainText('This file is not a picture.');
+  const huge = test.info().outputPath('huge.jpg');
+  await writeFile(huge, Buffer.alloc(31_000_000));
+  await mia.locator('dialog input[type=file]').setInputFiles(huge);
+  await expect(alertOf(mia)).toContainText('This file is too large (31.0 MB).');
+  for (const [name, error] of [
+    ['Т0m', 'This looks like “Tom”'],
+    ['Mia (@Ada)', 'cannot contain an at sign'],
+  ] as const) {
+    await mia.getByLabel('Display name').fill(name);
+    await press(mia, 'Save');
+    await expect(alertOf(mia)).toContainText(error);
+  }
+  await choose('me.jpg', 'image/jpeg', fromCamera(await mia.screenshot({ type: 'jpeg' })));
+  await expect(mia.getByAltText('Your new profile')).toBeVisible();
+  await mia.getByLabel('Display name').fill('Maria Magdalena Wolkenstein of the Northern Lakes');
+  await press(mia, 'Save');
+  await expect(mia.getByTestId('own-name')).toContainText('(@Mia)');
+  await mia.keyboard.press('Escape');
+  await post(mia, 'At nine');
+
+  const author = lines(tom, 'At nine');
+  await expect(author.locator('.by')).toContainText(/Maria Magdalena.*\(@Mia\)/s);
+  await expect(author.locator('.unique')).toBeInViewport({ ratio: 1 });
+  await expect(author.locator('.face img')).toHaveJSProperty('naturalWidth', 256);
+  await expect(lines(phone, 'At nine')).toBeVisible();
+  await look(tom, 'faces');
+  expect(foundIn(replicas(), ['Wolkenstein', PLACE])).toEqual(['Wolkenstein']);
+
+  await composer(tom).pressSequentially('@wolk');
+  await expect(tom.getByRole('option')).toContainText('(@Mia)');
+  await look(tom, 'mention');
+  await composer(tom).press('Tab');
+  await expect(composer(tom)).toHaveValue('@Mia ');
+  await composer(tom).fill('');
+  await search(tom, 'magdalena');
+  await expect(tom.getByRole('option').first()).toContainText('(@Mia)');
+  await look(tom, 'search');
+  await tom.getByRole('option').first().click();
+  await expect(tom.locator('h1 .unique')).toBeInViewport({ ratio: 1 });
+  await look(tom, 'direct');
+  await press(tom, /^Back to the rooms/);
+  await expect(row(tom, 'Magdalena').locator('.unique')).toBeInViewport({ ratio: 1 });
+  await expect(row(tom, 'Magdalena').locator('.face img')).toBeVisible();
+  await look(tom, 'rooms');
+  await row(tom, ROOM).click();
+
+  await phone.goBack();
+  await press(phone, /^Your profile/);
+  await expect(phone.getByRole('dialog').locator('.face img')).toBeVisible();
+  await look(phone, 'profile');
+  await press(phone, 'Name and picture');
+  await phone.getByLabel('Display name').fill('Mia Berg');
+  await look(phone, 'edit-profile');
+  await press(phone, 'Save');
+  await expect(author.locator('.by')).toContainText(/Mia Berg\s*\(@Mia\)/);
+  await expect(author.locator('.face img')).toBeVisible();
+  await phone.keyboard.press('Escape');
+  await row(phone, ROOM).click();
+
+  await author.locator('.by .who').click();
+  await look(tom, 'person');
+  await press(tom, /^Block Mia/);
+  await expect(tom.locator('.face img')).toHaveCount(0);
+  await lines(tom, 'Hidden: you blocked').last().getByRole('button', { name: 'Show' }).click();
+  await expect(author.locator('.face')).toHaveText('M');
+  await author.locator('.by .who').click();
+  await press(tom, /^Unblock Mia/);
+  await expect(author.locator('.face img')).toBeVisible();
+});
+
+// G76, G80
+test('a poll that cannot be opened gets an error that says why', async () => {
+  const expectError = async (error: string) => {
+    await press(tom, 'Send the poll');
+    await expect(alertOf(tom)).toContainText(error);
+  };
+  await fillPoll(tom, { question: '', choices: ['Yes', ''] });
+  await expectError('The poll needs a question.');
+  await tom.getByLabel('Question').fill('Shall we swim?');
+  await expectError('at least two choices');
+  await tom.getByLabel('Choice 2', { exact: true }).fill('No');
+  await tom.getByLabel('Deadline').fill('2020-01-01T12:00');
+  await expectError('The deadline is in the past.');
+  await tom.getByLabel('Deadline').fill(`${new Date().getFullYear() + 2}-06-01T12:00`);
+  await expectError('more than a year away');
+  await look(tom, 'new-poll');
+  for (let count = 2; count <= 12; count += 1) {
+    await press(tom, 'Add a choice');
+  }
+  await expect(alertOf(tom)).toHaveText('A poll can have at most 12 choices.');
+  await expect(tom.getByLabel(/^Choice \d+$/)).toHaveCount(12);
+  await press(tom, 'Cancel');
+});
+
+// G77, G78, G81, G82
+test('an encrypted poll gives its place in the agreed order, and counts a user’s last vote', async () => {
+  await sendPoll(mia, { question: LIFT, choices: [['Ada’s car', 1], 'The train'] });
+  await vote(card(mia, LIFT), 'Ada’s car');
+  await vote(card(tom, LIFT), 'Ada’s car');
+  await expect(card(tom, LIFT).getByRole('status')).toHaveText('You are number 1 on the waiting list.');
+  await expect(choice(card(phone, LIFT), 'Ada’s car')).toContainText(/1 of 1 place: You\s+1 waiting/);
+  await look(tom, 'poll');
+  await look(phone, 'poll-own');
+  await press(tom, 'Show the votes');
+  await expect(tom.getByRole('dialog').locator('section').first()).toContainText(/2 votes.*@Mia.*Waiting list.*Tom/s);
+  await look(tom, 'votes');
+  await tom.keyboard.press('Escape');
+
+  await vote(card(phone, LIFT), 'The train');
+  await expectCounts(card(mia, LIFT), [1, 1]);
+  await expect(card(tom, LIFT).getByRole('status')).toHaveText('You have a place.');
+  await press(mia, 'Retract my vote');
+  await expectCounts(card(tom, LIFT), [1, 0]);
+  await expect(mia.locator('.marks')).toHaveCount(0);
+  await expect(row(mia, ROOM).locator('p')).toHaveText(`You: 📊 ${LIFT}`);
+  await lines(mia, LIFT).focus();
+  await mia.keyboard.press('Enter');
+  await expect(mia.getByRole('dialog').getByRole('button', { name: 'Delete' })).toBeVisible();
+  await expect(mia.getByRole('dialog').getByRole('button', { name: 'Edit' })).toHaveCount(0);
+  await mia.getByRole('dialog').getByRole('button', { name: 'Reply' }).click();
+  await post(mia, 'Please vote');
+  await expect(lines(tom, 'Please vote').locator('.quote')).toContainText(LIFT);
+  await expect(tom.locator('body')).not.toContainText('Update your app');
+  expect(foundIn(replicas(), [LIFT, 'The train'])).toEqual([]);
+
+  await title(mia).click();
+  const [download] = await Promise.all([mia.waitForEvent('download'), press(mia, 'Export messages and files')]);
+  const archive = await readFile(await download.path(), 'utf8');
+  expect(archive).toContain('~ (votes so far) [choice 1: Tom] [choice 2: no votes]');
+  expect(archive).not.toContain('Update your app');
+  await title(mia).click();
+});
+
+// G81, U33, U35
+test('a gateway that hides a vote, replays an old count or forges a mark is not believed', async () => {
+  const isPoll = (route: string, replica: number) => route === 'poll' && replica === 0;
+  let stale = '';
+  proxies.filter = ({ route, replica, text }) => {
+    stale = isPoll(route, replica) ? text : stale;
+    return [text];
+  };
+  await vote(card(mia, LIFT), 'The train');
+  await expectCounts(card(tom, LIFT), [1, 1]);
+  expect(stale).not.toBe('');
+
+  // Each lie is the only response that Tom gets, until he has refused it.
+  const expectRefused = async (lie: (text: string) => string, act: () => Promise<void>, before: number[], after: number[]) => {
+    proxies.filter = ({ route, replica, text }) => {
+      if (route === 'poll' && replica !== 0) {
+        throw new Busy();
+      }
+      return [route === 'poll' ? lie(text) : text];
+    };
+    await act();
+    await expect(card(tom, LIFT).getByRole('status')).toContainText('The votes cannot be verified');
+    await expectCounts(card(tom, LIFT), before);
+    proxies.filter = truthful;
+    await tom.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
+    await expectCounts(card(tom, LIFT), after);
+  };
+  await expectRefused(
+    () => stale,
+    () => vote(card(mia, LIFT), 'Ada’s car'),
+    [1, 1],
+    [2, 0],
+  );
+  // The response ends with the number of all votes and the flag for a closed poll.
+  const withFewerVotes = (text: string) =>
+    text.replace(/("answer": ?"\w+)\w{16}(00")/, `$1${toHex(new Writer().u64(0n).bytes())}$2`);
+  await expectRefused(withFewerVotes, () => vote(card(mia, LIFT), 'The train'), [2, 0], [1, 1]);
+
+  await expectCaught(tom, 0);
+
+  const genuine: string[] = [];
+  proxies.filter = ({ route, text }) => {
+    const signed = route === 'live mark' ? (JSON.parse(text) as { mark: string }).mark : '';
+    genuine.push(...(decodeMark(signed)?.isTyping ? [signed] : []));
+    return [text];
+  };
+  await composer(mia).fill('never sent');
+  await expect(typing(tom)).toBeVisible();
+  await composer(mia).fill('');
+  await expect(typing(tom)).toBeHidden();
+  await Promise.all([hideTab(mia), hideTab(phone)]);
+  await post(tom, 'Has anybody read this?');
+
+  const [replayed = ''] = genuine;
+  const mark = decodeMark(replayed) as ReadMark;
+  const { clientDomain } = await committeeAt(cluster.url(0));
+  const { signer } = await Client.register(cluster.url(0), 'Eve', await lobbyLink(cluster.url(0)));
+  const eve = toHex(signer.publicKey);
+  const claim = { ...mark, next: 1_000, timeUs: Date.now() * 1_000 };
+  const forged = [
+    replayed,
+    // Mia's signature under another position, Eve's device as Mia's, and Eve, who is no member.
+    (await signMark(claim, signer, clientDomain)).slice(0, -128) + replayed.slice(-128),
+    await signMark({ ...claim, device: eve }, signer, clientDomain),
+    await signMark({ ...claim, device: eve, user: eve }, signer, clientDomain),
+  ];
+  const shown = await tom.evaluateHandle(() => {
+    const seen = new Set<string>();
+    const note = () => document.querySelectorAll('[data-testid=typing]').forEach(({ textContent }) => seen.add(textContent));
+    new MutationObserver(note).observe(document.body, { subtree: true, childList: true });
+    return seen;
+  });
+  [0, 1, 2, 3].forEach((id) =>
+    proxies.send(
+      id,
+      'mark',
+      forged.map((one) => JSON.stringify({ mark: one })),
+    ),
+  );
+  // Marks are checked in order, so the forged ones are done with when this genuine one is shown.
+  await hideTab(mia, false);
+  await expect(readers(tom, 'Has anybody read this?')).toHaveAttribute('title', 'Read by Mia');
+  expect(await shown.evaluate((seen) => [...seen])).toEqual([]);
+  await hideTab(mia);
+  await post(tom, 'And this?');
+  await expect(readers(tom, 'Has anybody read this?')).toBeVisible();
+  await expect(readers(tom, 'And this?')).toHaveCount(0);
+  await Promise.all([hideTab(mia, false), hideTab(phone, false)]);
+  proxies.filter = truthful;
+});
+
+// U29, U34, U35
+test('at night, marks and typing work, a poll waits, and switching marks off takes effect at once', async () => {
+  [2, 3].forEach((id) => cluster.signal(id, 'SIGSTOP'));
+  await composer(tom).fill('Good night');
+  await expect(typing(mia)).toHaveText('Tom is typing …');
+  await composer(tom).press('Enter');
+  await expect(mia.locator('[data-unconfirmed=waiting]')).toContainText('Good night');
+  await expect(readers(tom, 'Good night')).toHaveAttribute('title', 'Read by Mia');
+  await sendPoll(mia, { question: 'Breakfast?', choices: ['Tea', 'Coffee'] });
+  await expect(tom.locator('[data-unconfirmed=waiting] .poll')).toContainText('Voting starts when the poll is confirmed.');
+  await expect(readers(mia, 'Breakfast?')).toHaveAttribute('title', 'Read by Tom');
+  await look(tom, 'night');
+  await choice(card(tom, LIFT), 'The train').click();
+  await expect(card(tom, LIFT).getByRole('status')).toHaveText('Your vote counts once it is confirmed.');
+  await expectCounts(card(tom, LIFT), [1, 1]);
+  await look(tom, 'poll-pending');
+
+  // Tom leaves before the morning, so only his mark from the night says that he has read the poll.
+  await hideTab(tom);
+  await press(mia, /^Your profile/);
+  await mia.getByRole('switch').uncheck();
+  await expect(mia.locator('.read-faces')).toHaveCount(0);
+  await mia.keyboard.press('Escape');
+  [2, 3].forEach((id) => cluster.signal(id, 'SIGCONT'));
+  await expectAnswers(mia);
+  await press(mia, /^Your profile/);
+  await expect(mia.getByRole('switch')).not.toBeChecked();
+  await expect(card(phone, 'Breakfast?')).toBeVisible();
+  await expect(phone.locator('.read-faces')).toHaveCount(0);
+  await mia.getByRole('switch').check();
+  await mia.keyboard.press('Escape');
+  await expect(lines(phone, 'Breakfast?').locator('.read-faces')).toHaveAttribute('title', 'Read by Tom');
+  await expectCounts(card(mia, LIFT), [0, 2]);
+  await hideTab(tom, false);
+});
+
+// G77, G79
+test('a vote after the deadline is refused, and the saved result is verified offline', async () => {
+  await Promise.all([openRoom(mia, 'lobby'), openRoom(tom, 'lobby')]);
+  const kim = await Client.register(cluster.url(0), 'Kim', await lobbyLink(cluster.url(0)));
+  // The dialog takes whole minutes, so another client opens a poll that ends sooner.
+  const deadlineUs = (Date.now() + 10_000) * 1_000;
+  const poll = { question: SUPPER, choices: ['Soup', 'Fish'].map((label) => ({ label, places: 0 })), deadlineUs };
+  const stamp = { writtenUs: Date.now() * 1_000, names: { salt: '00'.repeat(16), after: [], quoted: null } };
+  const content = encodeContent({ kind: 'text', text: pollText(poll), reply: null, originalTimeUs: null, ...stamp, poll });
+  let release = (): void => undefined;
+  const held = new Promise<void>((resolve) => (release = resolve));
+  await tom.route(/\/(submit|unconfirmed)$/, async (route) => held.then(() => route.fallback()));
+  await kim.act({ kind: 'post-content', room: 'lobby', notify: [pollTag(poll)], content });
+  await Promise.all([vote(card(mia, SUPPER), 'Fish'), choice(card(tom, SUPPER), 'Soup').click()]);
+
+  await expect(card(tom, SUPPER)).toContainText('Ended today');
+  await expect(card(tom, SUPPER)).not.toContainText('final');
+  await expect(card(tom, SUPPER).getByRole('status')).toHaveText('Your vote counts once it is confirmed.');
+  release();
+  await expect(card(tom, SUPPER).getByRole('status')).toHaveText('The deadline has passed, so your vote was not counted.');
+  await expect(card(tom, SUPPER)).toContainText('The result is final.');
+  await expectCounts(card(tom, SUPPER), [0, 1]);
+  await look(tom, 'poll-closed');
+  await choice(card(mia, SUPPER), 'Soup').dispatchEvent('click');
+  await expect(card(mia, SUPPER).getByRole('status')).toContainText('The deadline has passed');
+
+  const [download] = await Promise.all([mia.waitForEvent('download'), press(mia, 'Save the result')]);
+  const saved = test.info().outputPath('result.json');
+  await download.saveAs(saved);
+  expect(JSON.parse(await readFile(saved, 'utf8'))).toMatchObject({
+    format: 'outvote-poll/1',
+    room: 'lobby',
+    entries: { length: 2 },
+  });
+  const report = await cluster.run('receipt', 'verify', saved, '--committee', join(cluster.home(0), 'config/committee.toml'));
+  expect(report).toMatch(/What is for supper\?.*Fish.*Mia/s);
+});
+
+// G83
+test('a display name and a picture can be removed', async () => {
+  await openRoom(tom, encrypted);
+  await expect(tom.locator('.log .named')).not.toHaveCount(0);
+  await press(mia, /^Your profile/);
+  await press(mia, 'Name and picture');
+  await press(mia, 'Remove the picture');
+  await mia.getByLabel('Display name').fill('');
+  await press(mia, 'Save');
+  await expect(mia.getByTestId('own-name')).toHaveText('Mia');
+  await expect(tom.locator('.named, .face img')).toHaveCount(0);
+  await mia.keyboard.press('Escape');
+});
+
+test('the web app of 79c5a023 reads polls, votes and stamped texts in both kinds of room', async ({ browser }) => {
+  const folder = test.info().outputPath('released');
+  await mkdir(folder, { recursive: true });
+  await run('tar', ['-xzf', 'tests/support/web-app-79c5a023.tgz', '-C', folder], '.');
+  await openRoom(mia, encrypted);
+  const released = await (await browser.newContext()).newPage();
+  await released.route(/:\d+\/(assets\/.*)?$/, (route) => {
+    const { pathname } = new URL(route.request().url());
+    return route.fulfill({ path: folder + (pathname === '/' ? '/index.html' : pathname) });
+  });
+  await openPage(released, `${cluster.url(2)}/${await linkToRoom(mia)}`);
+  await expect(released.locator('script[src$="index-KXzJiGgx.js"]')).toHaveCount(1);
+  await register(released, 'Ola');
+  await post(released, 'Hello from the old app');
+
+  for (const room of [encrypted, 'lobby']) {
+    await Promise.all([openRoom(mia, room), openRoom(released, room)]);
+    await sendPoll(mia, { question: `Swim in ${room}?`, choices: [['Yes', 3], 'No'] });
+    await vote(card(mia, `Swim in ${room}?`), 'Yes');
+    await post(mia, `After the poll in ${room}`);
+    await expect(lines(released, `After the poll in ${room}`)).toBeVisible();
+    const poll = lines(released, `Swim in ${room}?`);
+    await expect(poll).toContainText(/1\. Yes \(places: 3\)\s+2\. No\s+Update your app to vote\./);
+    await expect(poll.locator('.marks')).toContainText(/🗳️\s*1/);
+  }
+  await released.context().close();
+});
+
+// U28, U34
+test('reading a thousand messages on two devices adds no block', async () => {
+  await Promise.all([openRoom(mia, encrypted), tom.context().close(), phone.evaluate(() => (location.hash = ''))]);
+  const log = test.info().outputPath('log.txt');
+  await writeFile(log, Array.from({ length: 1_000 }, (_, at) => `[2024-01-01 12:00:00] <kim> line ${at}\n`).join(''));
+  await ada('import', log, '--room', 'lobby', '--yes');
+  for (const device of [mia, phone]) {
+    await expect(row(device, 'Lobby')).toContainText('line 999');
+    await expect(row(device, 'Lobby').locator('.count')).toBeVisible();
+    await expectAnswers(device);
+  }
+  const submitted: string[] = [];
+  const note = (request: Request) => /\/(submit|unconfirmed)$/.test(request.url()) && submitted.push(request.url());
+  [mia, phone].forEach((device) => device.on('request', note));
+  const height = async () =>
+    ((await (await fetch(`${cluster.url(0)}/status`)).json()) as { replicas: ReplicaStatus[] }).replicas[0]?.committed;
+  const before = await height();
+  expect(before).toBeGreaterThan(0);
+
+  await row(mia, 'Lobby').click();
+  await press(mia, /^\d+ new$/);
+  await expect(lines(mia, 'line 999')).toBeInViewport();
+  await expect(row(phone, 'Lobby').locator('.count')).toHaveCount(0);
+  await row(phone, 'Lobby').click();
+  await expect(lines(phone, 'line 999')).toBeVisible();
+  await expect(phone.locator('.log .new')).toHaveCount(0);
+  // Leaving a tab makes it write its notes at once.
+  for (const device of [mia, phone]) {
+    await hideTab(device);
+    await expectAnswers(device);
+  }
+  expect(submitted).toEqual([]);
+  expect(await height()).toBe(before);
+});
