@@ -27,7 +27,7 @@ export class MarkTransport {
     return (await this.#first((origin) => this.#replicas.post(origin, PATH, { mark }, TIMEOUT_MS))) !== null;
   }
 
-  /** Returns the unverified marks in a room, or the user's own in all rooms. `null` is a failure. */
+  /** Returns a room's unverified marks, or the user's own in all rooms. `null` is a failure. */
   list(ownRooms: string, room?: string): Promise<string[] | null> {
     const path = `${PATH}?question=${ownRooms}${room === undefined ? '' : `&room=${encodeURIComponent(room)}`}`;
     return this.#first(async (origin) =>
