@@ -59,6 +59,11 @@ export type Preparing = {
   /** Returns the bytes to send. Every error except `UnsendableError` causes a retry. */
   prepare(payload: Uint8Array, lane: string): Promise<Uint8Array>;
   /**
+   * Returns true if `prepare` must know of this pending request. If another tab has made it, this
+   * tab first adds it to its own `waiting`.
+   */
+  dependsOn?(pending: Uint8Array, lane: string): boolean;
+  /**
    * Returns true if `prepared` would return to the queue whenever the `earlier` bytes do. It then
    * need not wait for their outcome, once they are handed over.
    */

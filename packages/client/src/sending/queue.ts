@@ -209,7 +209,7 @@ export class SendQueue<S extends Submission> {
     }
     return 'signBatch' in queue
       ? sent.length === 0 && queue.signBatch(letters, now, this.#outbox, this.#post)
-      : this.#prepare(letter, queue, sent);
+      : this.#prepare(letter, queue, sent, now);
   }
 
   /**
@@ -223,7 +223,12 @@ export class SendQueue<S extends Submission> {
     );
   }
 
-  async #prepare(letter: QueuedMessage, policy: Preparing, sent: SentMessage[]): Promise<boolean> {
+  async #prepare(letter: QueuedMessage, policy: Preparing, sent: SentMessage[], now: QueuedMessages): Promise<boolean> {
+    for (const { nonce, payload } of now.entries) {
+      if (payload !== null && nonce >= now.next && policy.dependsOn?.(payload, letter.room) === true) {
+        await this.#post.takeUp(nonce, nonce + 1);
+      }
+    }
     try {
       const prepared = await policy.prepare(letter.payload, letter.room);
       const sharesFate = (earlier: Uint8Array) => policy.sharesFate?.(prepared, earlier) === true;

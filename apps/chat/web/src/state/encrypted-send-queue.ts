@@ -49,7 +49,9 @@ export type Connection = {
   isNotebook(room: string): boolean;
   /** Throws unless a replica responds. */
   check(): Promise<unknown>;
-  /** U3: waits for this tab's requests that create the room or take somebody's access to it. */
+  /** U3: returns true if this request creates the room or takes somebody's access to it. */
+  precedes(request: Uint8Array, room: string): boolean;
+  /** Waits for all such requests that this tab knows of. */
   exclusions(room: string): Promise<unknown>;
 };
 
@@ -74,6 +76,7 @@ export function encryptingQueue(encryptor: Encryptor, connection?: Connection): 
     // Synchronised drafts would use up the nonces that messages need while the quorum is missing.
     sharesFate: (prepared, earlier) =>
       !connection?.isNotebook(decodeWritten(prepared)?.room ?? '') && roomKeyOf(prepared) === roomKeyOf(earlier),
+    dependsOn: (pending, lane) => connection?.precedes(pending, lane) === true,
     async prepare(payload, lane) {
       const written = decodeWritten(payload);
       if (written === null) {

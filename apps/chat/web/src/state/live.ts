@@ -303,10 +303,11 @@ export class Live {
       void unconfirmed.inbox?.settle();
     }
     unconfirmed.follow();
-    this.#chat.readMarks?.follow(this.#connections, this.#isIdle);
+    // U29: a mark waits for the query of the profiles that this may start.
     if (!this.#isIdle) {
       this.#chat.userProfiles?.follow(this.#connections);
     }
+    this.#chat.readMarks?.follow(this.#connections, this.#isIdle);
     if (unconfirmed.isPolled && this.#isDue('unconfirmed', this.#isIdle ? IDLE_POLL_MS : OFFLINE_MS)) {
       unconfirmed.refresh();
     }

@@ -13,15 +13,16 @@ export class Reading {
   constructor(cluster: string) {
     this.#cluster = cluster;
     this.#seen = loadReadPositions(cluster, localStorage) ?? new Map();
-    this.#assumed = this.#loadAssumed();
+    // Release 79c5a023 did not record which of its positions a first visit had set.
+    const stored = readSetting(this.#assumedPlace) as [string, number][] | null;
+    this.#assumed = new Map(stored ?? this.#seen);
+    if (stored === null) {
+      saveSetting(this.#assumedPlace, [...this.#assumed]);
+    }
   }
 
   get #assumedPlace(): string {
     return `outvote.assumed-read.${this.#cluster}`;
-  }
-
-  #loadAssumed(): Map<string, number> {
-    return new Map(readSetting(this.#assumedPlace) as [string, number][] | null);
   }
 
   /**

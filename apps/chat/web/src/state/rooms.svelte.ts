@@ -6,7 +6,7 @@ import type { Entry } from '../lib/chat/entries.ts';
 import { countsAsNew, isStandalone, withLaterChanges, withNewerEntries, withoutLatest, withText } from '../lib/chat/previews.ts';
 import { latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
 import type { ChatSource } from '../lib/chat/source.ts';
-import { readPoll } from '../lib/polls/format.ts';
+import { isTaggedEdit, readPoll } from '../lib/polls/format.ts';
 import { coalesced } from 'outvote-client/browser';
 import { Appearances } from './appearances.svelte.ts';
 import type { Reading } from './reading.svelte.ts';
@@ -328,6 +328,7 @@ export class Rooms {
     const { latest } = room;
     const isChanged =
       content.kind === 'edit' &&
+      !isTaggedEdit(entry) &&
       content.index === latest?.index &&
       entry.key === latest.key &&
       decodeContent(latest.content).kind === 'text' &&

@@ -4,7 +4,7 @@ import { decodeContent } from '../lib/chat/content.ts';
 import { messageId, provisionalIndex } from '../lib/chat/order.ts';
 import type { RoomInfo } from '../lib/chat/rooms.ts';
 import { Checks } from '../lib/chat/unconfirmed-checks.ts';
-import { fetchUnconfirmed, readUnconfirmed, type UnconfirmedRequest } from '../lib/chat/unconfirmed-request.ts';
+import { fetchUnconfirmed, readUnconfirmed, type UnconfirmedRequest, worthChecking } from '../lib/chat/unconfirmed-request.ts';
 import type { Session } from './session.ts';
 
 /** The number of the latest messages that are checked, because a push has little time. */
@@ -47,5 +47,5 @@ export async function findUnconfirmed(session: Session): Promise<Unconfirmed[]> 
     return [{ room, index: provisionalIndex(messageId({ key, content })), key, notify, content, withdrawal }];
   };
   const standing = requests.filter(({ room, withdrawalId }) => !withdrawn.has(withdrawalId) && session.rooms.info(room));
-  return (await Promise.all(standing.slice(-MAX_CHECKED).map(check))).flat();
+  return (await Promise.all(worthChecking(standing, session.me, MAX_CHECKED).map(check))).flat();
 }

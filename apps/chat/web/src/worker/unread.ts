@@ -10,6 +10,10 @@ import { type Appearance, latestFirst, type RoomInfo } from '../lib/chat/rooms.t
 import { MAX_ROOMS, MAX_SEEN } from '../lib/chat/source.ts';
 import { previewOf, shownTitle } from '../lib/chat/titles.ts';
 import { notesIn } from '../lib/devices/notes.ts';
+import { MarkChecks } from '../lib/read-marks/checks.ts';
+import { decodeMark } from '../lib/read-marks/format.ts';
+import { MarkTransport } from '../lib/read-marks/transport.ts';
+import { readUserProfiles } from '../lib/user-profiles/format.ts';
 import { Announced } from '../lib/notifications/announced.ts';
 import { NotificationPreferences } from '../lib/notifications/preferences.ts';
 import { laterOf, type SharedState } from '../lib/push/shared-state.ts';
@@ -43,8 +47,23 @@ async function listRooms({ source }: Session, seen: ReadPositions): Promise<Room
   return latestFirst(readRooms(await source.ask({ kind: 'my-rooms', seen: [...seen], limit: MAX_ROOMS })).rooms);
 }
 
-/** Applies what the user has read on other devices since the page was last open. */
-async function readElsewhere({ encryption, rooms }: Session, state: SharedState): Promise<void> {
+/** U34: applies what the user has read on other devices since the page was last open. */
+async function adoptMarks(session: Session, state: SharedState): Promise<void> {
+  const { me, replicas, rooms, source } = session;
+  const checks = new MarkChecks(session);
+  const known = loadReadPositions(state.cluster, localStorage);
+  const listed = await new MarkTransport(() => replicas.responsive).list(await source.ownRooms());
+  for (const signed of listed ?? []) {
+    const mark = decodeMark(signed);
+    const next = Math.min(mark?.next ?? 0, rooms.info(mark?.room ?? '')?.nextIndex ?? 0);
+    if (mark?.user === me && next > (known?.get(mark.room) ?? 0) && (await checks.isGenuine(mark, signed))) {
+      saveReadPositions(state.cluster, localStorage, [[mark.room, next]]);
+    }
+  }
+}
+
+/** Does the same for devices with an earlier release, which write notes instead of marks. */
+async function adoptNotes({ encryption, rooms }: Session, state: SharedState): Promise<void> {
   if ((rooms.info(encryption.notebook)?.nextIndex ?? 0) > state.lastNote + 1) {
     const { contents, last } = await encryption.notes(state.lastNote);
     const read = contents.flatMap(notesIn).flatMap((note) => (note.kind === 'read' ? [[note.room, note.next] as const] : []));
@@ -59,7 +78,7 @@ async function unreadRooms(session: Session, state: SharedState): Promise<{ room
   const sent = new Map([...load()].slice(-MAX_SEEN));
   session.rooms.list = await listRooms(session, sent);
   // Without the other devices' read positions, a message is at worst announced needlessly.
-  await readElsewhere(session, state).catch(() => undefined);
+  await Promise.allSettled([adoptMarks(session, state), adoptNotes(session, state)]);
   const read = load();
   const behind = session.rooms.list.filter(({ name, nextIndex }) => nextIndex > (read.get(name) ?? 0));
   const positions = new Map(behind.slice(0, MAX_SEEN).map(({ name }) => [name, read.get(name) ?? 0]));
@@ -84,6 +103,11 @@ async function latestWanted({ source, people, me }: Session, isWanted: (entry: E
   entries.forEach(({ key, author }) => people.noteName(key, author));
   const at = entries.findLastIndex((entry) => entry.key !== me && !entry.isHidden && countsAsNew(entry, me) && isWanted(entry));
   return withLaterChanges({ ...room, latest: entries[at] ?? null }, entries.slice(at)).latest;
+}
+
+/** G85: a sender's unique name must not pass for somebody else's display name. */
+async function loadDisplayNames({ people, source }: Session): Promise<void> {
+  people.setDisplayNames(readUserProfiles(await source.ask({ kind: 'user-profiles', after: 0 })).profiles);
 }
 
 export async function findUnread(session: Session, state: SharedState): Promise<Unread> {
@@ -111,6 +135,7 @@ export async function findUnread(session: Session, state: SharedState): Promise<
   const [titles, found] = await Promise.all([
     plain.length === 0 ? new Map<string, Appearance>() : source.titles(plain.map(({ name }) => name)),
     Promise.allSettled(due.map((room) => latestWanted(session, isNews(room), room, firstNew(room)))),
+    due.length + waiting.length > 0 && loadDisplayNames(session).catch(() => undefined),
   ]);
   const appearances = { of: (room: string) => encryption.marks.of(room)?.title ?? titles.get(room) };
   const loaded = due.flatMap((room, at) => (found[at]?.status === 'fulfilled' ? { room, entry: found[at].value } : []));

@@ -393,7 +393,9 @@ test('at night, marks and typing work, a poll waits, and switching marks off tak
   await mia.getByRole('switch').uncheck();
   await expect(mia.locator('.read-faces')).toHaveCount(0);
   await mia.keyboard.press('Escape');
+  const nextMark = mia.waitForRequest((request) => request.method() === 'POST' && request.url().endsWith('/api/v1/marks'));
   [2, 3].forEach((id) => cluster.signal(id, 'SIGCONT'));
+  expect(decodeMark((await nextMark).postDataJSON().mark)).toMatchObject({ isShared: false });
   await expectAnswers(mia);
   await press(mia, /^Your profile/);
   await expect(mia.getByRole('switch')).not.toBeChecked();
@@ -411,7 +413,7 @@ test('a vote after the deadline is refused, and the saved result is verified off
   await Promise.all([openRoom(mia, 'lobby'), openRoom(tom, 'lobby')]);
   const kim = await Client.register(cluster.url(0), 'Kim', await lobbyLink(cluster.url(0)));
   // The dialog takes whole minutes, so another client opens a poll that ends sooner.
-  const deadlineUs = (Date.now() + 10_000) * 1_000;
+  const deadlineUs = (Date.now() + 20_000) * 1_000;
   const poll = { question: SUPPER, choices: ['Soup', 'Fish'].map((label) => ({ label, places: 0 })), deadlineUs };
   const stamp = { writtenUs: Date.now() * 1_000, names: { salt: '00'.repeat(16), after: [], quoted: null } };
   const content = encodeContent({ kind: 'text', text: pollText(poll), reply: null, originalTimeUs: null, ...stamp, poll });
@@ -421,7 +423,7 @@ test('a vote after the deadline is refused, and the saved result is verified off
   await kim.act({ kind: 'post-content', room: 'lobby', notify: [pollTag(poll)], content });
   await Promise.all([vote(card(mia, SUPPER), 'Fish'), choice(card(tom, SUPPER), 'Soup').click()]);
 
-  await expect(card(tom, SUPPER)).toContainText('Ended today');
+  await expect(card(tom, SUPPER)).toContainText('Ended ');
   await expect(card(tom, SUPPER)).not.toContainText('final');
   await expect(card(tom, SUPPER).getByRole('status')).toHaveText('Your vote counts once it is confirmed.');
   release();

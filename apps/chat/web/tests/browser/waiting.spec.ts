@@ -5,7 +5,7 @@
 import { expect, type Page } from '@playwright/test';
 import { hideTab, noteNotifications } from '../support/hidden.ts';
 import { look } from '../support/look.ts';
-import { expectAnswers, lines, openRoom, post, register, texts, waiting, write } from '../support/page.ts';
+import { createRoom, expectAnswers, lines, openPage, openRoom, post, register, texts, waiting, write } from '../support/page.ts';
 import { test } from '../support/private.ts';
 
 const PHONE = { viewport: { width: 390, height: 844 } };
@@ -166,4 +166,36 @@ test('a waiting message is announced once, is quoted, and keeps its place in a r
     await openRoom(noor, 'lobby');
     await expect(texts(noor)).toHaveText([...talk, 'Good morning']);
   });
+});
+
+// U15
+test('a message from an earlier night does not block its encrypted room', async ({ cluster, visit }) => {
+  const ada = (...words: string[]) => cluster.run('chat', ...words, '--home', cluster.home(0));
+  const signalSleepers = (signal: NodeJS.Signals) => [2, 3].forEach((id) => cluster.signal(id, signal));
+  await ada('register', 'Ada');
+  const mia = await visit(`${cluster.url(0)}/${new URL((await ada('invite', 'lobby')).split('\n')[0] ?? '').hash}`);
+  await register(mia, 'Mia');
+  await createRoom(mia, 'Garden', 'invite-only');
+  await post(mia, 'by day');
+  const address = mia.url();
+
+  signalSleepers('SIGSTOP');
+  await write(mia, 'a mistake');
+  await expect(waiting(mia)).toContainText('Handed to a machine');
+  await waiting(mia).getByRole('button', { name: 'Delete' }).click();
+  await openRoom(mia, 'lobby');
+  await write(mia, 'good night');
+  await expect(waiting(mia)).toContainText('Handed to a machine');
+  await mia.close();
+  signalSleepers('SIGCONT');
+  await expect.poll(() => ada('history', 'lobby')).toMatch(/Mia: good night\s*$/);
+  await ada('send', 'lobby', 'good morning');
+
+  signalSleepers('SIGSTOP');
+  const again = await mia.context().newPage();
+  await openPage(again, address);
+  await write(again, 'the second night');
+  await expect(waiting(again)).toHaveText([/the second night.*Handed to a machine/s]);
+  signalSleepers('SIGCONT');
+  await expect(lines(again, 'the second night')).toBeVisible();
 });

@@ -10,9 +10,9 @@ import { fromHex, toHex } from 'outvote-client/encoding';
 import { Outbox } from 'outvote-client/test-support/protocol';
 import { digest } from 'outvote-client/verify';
 import { contentOfText } from '../../src/lib/chat/content.ts';
-import { encodeOperation } from '../../src/lib/chat/operations.ts';
+import { encodeOperation, isExclusion } from '../../src/lib/chat/operations.ts';
 import type { Cluster } from '../../src/state/cluster.svelte.ts';
-import { encryptingQueue, type Encryptor } from '../../src/state/encrypted-send-queue.ts';
+import { type Connection, encryptingQueue, type Encryptor } from '../../src/state/encrypted-send-queue.ts';
 import { ChatSender } from '../../src/state/sender.ts';
 import { makeCluster, makeReceipt } from 'outvote-client/test-support/cluster';
 import { keyOf, PAYLOAD_AT, until } from '../support/sender.ts';
@@ -32,14 +32,14 @@ function answerTo(request: string): string {
   return body[32] === 1 ? `{"outcome":"rejected","receipt":${receipt}}` : '{"outcome":"pending"}';
 }
 
-async function tabs(seed: number, seal: Encryptor['seal']) {
+async function tabs(seed: number, seal: Encryptor['seal'], connection?: Connection) {
   const key = { ...keyOf(seed), isNew: true };
   const replicas = new Replicas([{ id: 0, url: 'http://127.0.0.1:4000' }], (_, { body }) =>
     Promise.resolve(new Response(answerTo((JSON.parse(String(body)) as { request: string }).request))),
   );
   const encryptor = { mayBeEncrypted: () => true, isUrgent: () => false, isCurrent: () => Promise.resolve(true), seal };
   const client = new CoreClient({ key, trust: new Trust(replicas, cluster.committee) });
-  const tab = new ChatSender(client, {} as Cluster, { queue: encryptingQueue(encryptor) });
+  const tab = new ChatSender(client, {} as Cluster, { queue: encryptingQueue(encryptor, connection) });
   await tab.resume();
   return { tab, other: new Outbox(`${toHex(cluster.committee.cluster)}/${toHex(key.publicKey)}`) };
 }
@@ -74,4 +74,25 @@ test('a closed tab’s letter that comes back is sealed anew by a tab that never
   tab.send({ ...LETTER, room: 'hut' });
   await until(() => sealed.length === 2);
   assert.deepEqual(sealed, ['hut', 'plans']);
+});
+
+// U3
+test('a letter is not encrypted before its tab knows of a removal that another tab has sent', async () => {
+  const known: Uint8Array[][] = [];
+  const { tab, other } = await tabs(33, () => assert.fail('the letter was encrypted'), {
+    mustWait: () => false,
+    isNotebook: () => false,
+    check: () => Promise.resolve(),
+    precedes: isExclusion,
+    exclusions: (room) => {
+      known.push(tab.waiting.map(({ payload }) => payload).filter((payload) => isExclusion(payload, room)));
+      return new Promise(() => undefined);
+    },
+  });
+  const removal = encodeOperation({ kind: 'remove', room: LETTER.room, member: new Uint8Array(32) });
+  await other.advance(2);
+  await other.reserve(0, removal);
+  tab.send(LETTER);
+  await until(() => known.length > 0);
+  assert.deepEqual(known, [[removal]]);
 });

@@ -163,3 +163,12 @@ test('G76, G80: the form explains each fault, and skips empty rows', () => {
     deadlineUs: Date.parse('2027-01-02T12:00') * 1_000,
   });
 });
+
+test('G78: an edit with a vote tag changes no message', () => {
+  const timeline = new Timeline();
+  const content = toHex(encodeContent({ kind: 'text', text: 'hello', reply: null, originalTimeUs: null }));
+  const edit = toHex(encodeContent({ kind: 'edit', index: 5, text: 'rude words' }));
+  timeline.take({ ...opened, notify: [], content });
+  timeline.take({ ...opened, index: 6, notify: [voteTag(1)], content: edit });
+  assert.equal((timeline.item(5) as MessageItem).text, 'hello');
+});

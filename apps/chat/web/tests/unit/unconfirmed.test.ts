@@ -9,7 +9,7 @@ import { signRequest } from 'outvote-client/test-support/protocol';
 import { contentOfText } from '../../src/lib/chat/content.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { type CheckContext, Checks } from '../../src/lib/chat/unconfirmed-checks.ts';
-import { readUnconfirmed, type UnconfirmedRequest } from '../../src/lib/chat/unconfirmed-request.ts';
+import { readUnconfirmed, type UnconfirmedRequest, worthChecking } from '../../src/lib/chat/unconfirmed-request.ts';
 import { withdrawalIndex } from '../../src/lib/chat/withdrawal.ts';
 import { DeviceChain } from '../../src/lib/devices/lists.ts';
 import { awaitedMachines } from '../../src/lib/status/awaited-machines.ts';
@@ -98,4 +98,12 @@ test('the missing machines are named, with how many of them are needed', () => {
       (id) => `Machine ${id}`,
     );
   assert.deepEqual([3, 2, 1].map(awaited), ['', 'machine 2 or machine 3', 'two of machine 1, machine 2 and machine 3']);
+});
+
+// U19
+test('a busy room hides neither a quiet room nor a mention from a push', () => {
+  const direct = { room: '@direct', notify: [] };
+  const mention = { room: 'lobby', notify: [ADA] };
+  const chatter = Array.from({ length: 60 }, () => ({ room: 'lobby', notify: [] }));
+  assert.deepEqual(worthChecking([direct, mention, ...chatter], ADA, 50), [direct, mention, ...chatter.slice(10)]);
 });

@@ -4,7 +4,7 @@
  * mirrors the command-line client's `Timeline` and uses the same test vectors.
  */
 
-import { isTag, pollSummary, readPoll, votedPoll } from '../polls/format.ts';
+import { isTag, isTaggedEdit, pollSummary, readPoll, votedPoll } from '../polls/format.ts';
 import { bareEmoji } from '../text/emoji-comparison.ts';
 import {
   type Changed,
@@ -104,6 +104,8 @@ export class Timeline {
       // G81: a vote is not a reaction, and is counted only from the response to the `Poll` query.
       this.#lastVotes.set(poll, Math.max(entry.index, this.#lastVotes.get(poll) ?? 0));
       this.#changed.add(poll);
+      return;
+    } else if (isTaggedEdit(entry)) {
       return;
     }
     const content = entry.isHidden ? contentOfHidden(entry.content) : decodeContent(entry.content);

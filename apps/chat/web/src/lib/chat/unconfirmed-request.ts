@@ -73,3 +73,16 @@ export async function readUnconfirmed(hex: string, clientDomain: Uint8Array): Pr
       : null,
   );
 }
+
+/**
+ * U19: returns the latest requests, and the latest mention of `me` and other message in each room.
+ * An acknowledgement covers all earlier messages, so a busy room must not hide a quiet one.
+ */
+export function worthChecking<T extends Pick<UnconfirmedRequest, 'room' | 'notify'>>(
+  requests: readonly T[],
+  me: string,
+  latest: number,
+): T[] {
+  const last = new Set(new Map(requests.map((one) => [`${one.notify.includes(me)} ${one.room}`, one])).values());
+  return requests.filter((one, at) => at >= requests.length - latest || last.has(one));
+}

@@ -44,6 +44,13 @@ export class Announced {
     return this.#messages.value.some((one) => one.room === room);
   }
 
+  /** Lets a message be announced again, unless the user has read it. */
+  forgetUnread(index: number): void {
+    this.reload();
+    this.#messages.value = this.#messages.value.filter((one) => one.index !== index || one.isRead);
+    saveSetting(this.#place, this.#messages.value);
+  }
+
   /** Records messages as announced, or as read. Returns false if that changes nothing. */
   add(room: string, indexes: readonly number[], isRead = false): boolean {
     const isNew = (index: number) => !(isRead ? this.isRead(index) : this.has(index));

@@ -36,6 +36,9 @@ export function votedPoll(entry: Tagged): number | null {
   return /^0[25]/.test(entry.content) ? numberIn(entry.notify, VOTE_PREFIX) : null;
 }
 
+/** G78: returns true for an edit with a vote tag, which no client applies. */
+export const isTaggedEdit = (entry: Tagged) => entry.content.startsWith('01') && numberIn(entry.notify, VOTE_PREFIX) !== null;
+
 /** Returns true if the text is not blank, has no control characters and is short enough. */
 export function isLine(text: string, maxBytes: number): boolean {
   return utf8(text).length <= maxBytes && !/\p{Cc}/u.test(text) && /\P{White_Space}/u.test(text);

@@ -1,7 +1,8 @@
-/** U28, U29, U34: sends this device's marks, and takes over those of the user's other devices. */
+/** U28, U29, U34: sends this device's marks, and adopts those of the user's other devices. */
 
 import type { RoomInfo } from '../../lib/chat/rooms.ts';
 import { USER_PROFILE_RULES } from '../../lib/chat/source.ts';
+import type { MarkChecks } from '../../lib/read-marks/checks.ts';
 import { type ReadMark, signMark } from '../../lib/read-marks/format.ts';
 import { isMarkDue, type MarkTable } from '../../lib/read-marks/table.ts';
 import type { MarkTransport } from '../../lib/read-marks/transport.ts';
@@ -19,19 +20,21 @@ export class OwnMarks {
   readonly #chat: Chat;
   readonly #table: MarkTable;
   readonly #transport: MarkTransport;
+  readonly #checks: Pick<MarkChecks, 'isRevoked'>;
   /** The user's last keystroke in a message that has not been sent or cleared since. */
   #keystroke: { room: string; atMs: number } | null = null;
   /** When this tab last said that the user is typing, by room. */
   readonly #typingSentMs = new Map<string, number>();
   #nextSendMs = 0;
   readonly #failures = new Map<string, { pauseMs: number; untilMs: number }>();
-  /** The furthest position that was taken over from another device, by room. */
+  /** The furthest position that was adopted from another device, by room. */
   readonly #adopted = new Map<string, number>();
 
-  constructor(chat: Chat, table: MarkTable, transport: MarkTransport) {
+  constructor(chat: Chat, table: MarkTable, transport: MarkTransport, checks: Pick<MarkChecks, 'isRevoked'>) {
     this.#chat = chat;
     this.#table = table;
     this.#transport = transport;
+    this.#checks = checks;
   }
 
   setTyping(room: string | null): void {
@@ -39,7 +42,7 @@ export class OwnMarks {
   }
 
   #marksIn(room: string): ReadMark[] {
-    return this.#table.marksIn(room).filter(({ user }) => user === this.#chat.me);
+    return this.#table.marksIn(room).filter((mark) => mark.user === this.#chat.me && !this.#checks.isRevoked(mark));
   }
 
   /** U34: marks as read what the user has read elsewhere, but nothing beyond the end of a room. */
@@ -75,7 +78,7 @@ export class OwnMarks {
   sendNext(): void {
     const { rooms, source, userProfiles } = this.#chat;
     // U29: a mark must say whether it is shared, which depends on the user's profile.
-    const isConsentKnown = source.version < USER_PROFILE_RULES || userProfiles?.revision != null;
+    const isConsentKnown = source.version < USER_PROFILE_RULES || userProfiles?.isCurrent === true;
     const nowMs = performance.now();
     if (!isConsentKnown || nowMs < this.#nextSendMs || rooms.savedMs !== null) {
       return;

@@ -45,7 +45,7 @@ export class ReadMarks {
     this.#transport = new MarkTransport(() => replicas.order().sort((a, b) => isStreaming(b) - isStreaming(a)));
     this.#checks = new MarkChecks(chat);
     this.#confirmations = new Confirmations(chat.source);
-    this.#own = new OwnMarks(chat, this.#table, this.#transport);
+    this.#own = new OwnMarks(chat, this.#table, this.#transport, this.#checks);
   }
 
   /** Takes an unverified mark from the event stream. */

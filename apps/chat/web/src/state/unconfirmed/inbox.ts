@@ -180,6 +180,12 @@ export class Inbox {
       other.request === request && other.state !== 'deleted' ? { ...other, state, row: inState(row, state) } : other,
     );
     this.#chat.notifier.withdraw(request.room, row.index);
+    if (state === 'rejected') {
+      // U18: the author may send it again, which is news if the user has not read it.
+      this.#chat.announced.forgetUnread(row.index);
+      // U14: no moderator can delete this text, so it does not stay either.
+      setTimeout(() => this.dismiss(row), OVERDUE_MS);
+    }
   }
 
   /** Asks every replica, because any one of them may withhold a message or a withdrawal. */
@@ -199,7 +205,7 @@ export class Inbox {
   async #fetch(origin: Origin, known: Map<string, UnconfirmedRequest | null>): Promise<void> {
     const { replicas, source, committee, client, device } = this.#chat;
     const listed = await fetchUnconfirmed(replicas, origin, await source.ownRooms());
-    const taken: Promise<void>[] = [];
+    const taken: Promise<boolean>[] = [];
     [...known.keys()].filter((hex) => !listed.includes(hex)).forEach((hex) => known.delete(hex));
     for (const hex of listed) {
       const request = known.has(hex) ? (known.get(hex) ?? null) : await readUnconfirmed(hex, committee.clientDomain);
@@ -220,12 +226,18 @@ export class Inbox {
       } else if (request.content === null) {
         this.#withdraw(origin, request.withdrawalId);
       } else if (!blocked.has(user)) {
-        taken.push(this.#take(request, user).catch(() => undefined));
+        taken.push(
+          this.#take(request, user).then(
+            () => true,
+            () => false,
+          ),
+        );
       }
     }
-    await Promise.all(taken);
+    // An acknowledgement covers all earlier messages, so none of them may have failed to load.
+    const isComplete = (await Promise.all(taken)).every(Boolean);
     const last = this.#messages.value.toSorted((a, b) => this.#arrivalOf(a.request) - this.#arrivalOf(b.request)).at(-1);
-    if (last !== undefined) {
+    if (last !== undefined && isComplete) {
       this.#chat.push?.acknowledgeUnconfirmed(last.request.withdrawal);
     }
   }
@@ -260,6 +272,10 @@ export class Inbox {
     const { room, notify } = request;
     const timeUs = Math.min(text.writtenUs ?? Infinity, clusterNowMs() * 1_000);
     const row = waitingRow({ room, key, timeUs, notify, content }, request, null);
+    // An author can find two texts with one provisional index, and so redirect a quote.
+    if (this.#messages.value.some((one) => one.row.index === row.index && one.row.waiting.id !== row.waiting.id)) {
+      return;
+    }
     // A rejected message may return under a new room key.
     const others = this.#messages.value.filter((one) => one.state !== 'rejected' || one.key !== key || one.content !== content);
     const all = [...others, { request, key, content, row, from, shownAtMs: performance.now(), state: 'waiting' as const }];

@@ -10,6 +10,7 @@ import { notShownYet } from '../../lib/chat/local-echo.ts';
 import { decoded, decodeWritten, isExclusion, NUMBERS } from '../../lib/chat/operations.ts';
 import { isProvisional, NAME_REACH, provisionalIndex } from '../../lib/chat/order.ts';
 import type { Item } from '../../lib/chat/timeline.ts';
+import { signedNonce } from '../../lib/client/nonces.ts';
 import { directRoom } from '../../lib/encryption/digests.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { encryptingQueue, type Encryptor, freshness } from '../encrypted-send-queue.ts';
@@ -38,6 +39,8 @@ export class Unconfirmed {
   /** The requests that no replica has stored, although some were reachable. */
   readonly #unstored = new WeakSet<OutgoingRequest>();
   readonly #ownRows = new WeakMap<OutgoingRequest, WaitingRow>();
+  /** This device's next nonce according to the replicas, and the block for which it was asked. */
+  #executed = { below: 0, block: -1 };
 
   constructor(chat: Chat) {
     this.#chat = chat;
@@ -100,6 +103,10 @@ export class Unconfirmed {
     if (one.room === null || one.decoded.kind !== 'text' || (this.#unstored.has(one) && !one.isHandedOver)) {
       return false;
     }
+    // An executed request needs no quorum for its receipt, and blocks its room until it has one.
+    if ((one.nonce ?? Infinity) < this.#executed.below) {
+      return false;
+    }
     // A text from an earlier visit is resumed before the app knows whether the quorum is missing.
     const { freshStatements, committee } = this.#chat;
     const isUnknown = one.isHandedOver && freshStatements.length < committee.quorum;
@@ -114,11 +121,24 @@ export class Unconfirmed {
     return loaded?.recent.find(({ key, index }) => key === me && isIt(index))?.index;
   }
 
+  /** Learns which held requests were executed while the app was closed. */
+  readonly #findExecuted = coalesced(async () => {
+    const { committee, device, replicas, source } = this.#chat;
+    const block = source.mark;
+    if (block !== this.#executed.block) {
+      const below = await signedNonce(replicas, committee, device, block);
+      this.#executed = below === null ? this.#executed : { below, block };
+    }
+  });
+
   /** Called regularly. Submits the texts whose turn has come, and lists the rooms that wait. */
   follow(): void {
     const { me, rooms, sender } = this.#chat;
     if (sender.waiting.some((one) => one.isOpen && one.isHeld && !this.#mustWait(one))) {
       sender.retryNow();
+    }
+    if (this.lacksQuorum && !this.isOffline && sender.waiting.some((one) => one.isOpen && one.isHeld)) {
+      void this.#findExecuted();
     }
     for (const request of this.lacksQuorum ? sender.waiting : []) {
       const partner = request.isOpen ? partnerIn(request.payload) : null;
@@ -149,6 +169,7 @@ export class Unconfirmed {
           !navigator.onLine || this.isOffline || chat.sender.waiting.some((one) => one.room === room && one.isQueued),
         isNotebook: (room) => room === chat.encryption.notebook,
         check: () => replicas.first((origin) => replicas.getFrom(origin, '/api/v1/statements')),
+        precedes,
         exclusions: (room) => Promise.all(chat.sender.waiting.map(({ payload, end }) => precedes(payload, room) && end)),
       }),
       transport: (one) => {

@@ -27,6 +27,7 @@ export class UserProfiles {
   /** True from the moment the user switches read marks off until their profile says so. */
   #isSwitchingOff = $state(false);
   #isHinted = true;
+  #isAsking = false;
   #asked = { atMs: -Infinity, mark: -1, connection: -1 };
 
   constructor(chat: Chat) {
@@ -43,6 +44,11 @@ export class UserProfiles {
 
   get own(): UserProfile | undefined {
     return this.#byUser.get(this.#chat.me);
+  }
+
+  /** False while the profiles may have changed, for example in a tab that was idle. */
+  get isCurrent(): boolean {
+    return this.revision !== null && !this.#isHinted && !this.#isAsking;
   }
 
   /** U29: returns true if the user has read marks switched on, as far as this device knows. */
@@ -69,7 +75,10 @@ export class UserProfiles {
     if (version >= USER_PROFILE_RULES && sinceMs >= HINTED_MS && (this.#isHinted || isBehind)) {
       this.#isHinted = false;
       this.#asked = { atMs: performance.now(), mark, connection };
-      this.#refresh().catch(() => this.hint());
+      this.#isAsking = true;
+      void this.#refresh()
+        .catch(() => this.hint())
+        .finally(() => (this.#isAsking = false));
     }
   }
 
@@ -127,6 +136,9 @@ export class UserProfiles {
     if (end.kind === 'agreed') {
       this.#chat.reached(end.verdict);
       await this.#refresh().catch(() => this.hint());
+    } else if (change.sharesReading === false) {
+      // The switch must not look off while the user's other devices keep sharing.
+      this.#setSwitchingOff(false);
     }
     return end.kind === 'rejected' && end.code === 'banned' ? BANNED : failureMessage(end);
   }

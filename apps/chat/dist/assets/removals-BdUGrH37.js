@@ -1,0 +1,1 @@
+export{checkRemovals}from"./lazy-B8wDYAfN.js";
