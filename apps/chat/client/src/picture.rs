@@ -8,6 +8,8 @@ pub const JPEG: &[u8] = b"\xff\xd8";
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 /// The prefix of Exif data in a JPEG, and sometimes in a WebP.
 const EXIF: &[u8] = b"Exif\0\0";
+/// The length of a JFIF segment's data before its thumbnail.
+const JFIF_HEADER_BYTES: usize = 12;
 const ORIENTATION: u16 = 0x0112;
 const UPRIGHT: u8 = 1;
 /// Exif orientations from this value upwards swap width and height.
@@ -111,7 +113,12 @@ fn jpeg(bytes: &[u8]) -> Option<Stripped> {
                 }
             }
             // Keep only the application segments that define the colours.
-            0xe0 if data.starts_with(b"JFIF\0") => kept.extend(segment),
+            0xe0 if data.starts_with(b"JFIF\0") => {
+                // The header ends with a thumbnail, whose width and height become zero.
+                if let Some(header) = data.get(..JFIF_HEADER_BYTES) {
+                    kept.extend([b"\xff\xe0\0\x10", header, &[0, 0]].concat());
+                }
+            }
             0xe2 if data.starts_with(b"ICC_PROFILE\0") => kept.extend(segment),
             0xee if data.starts_with(b"Adobe") => kept.extend(segment),
             0xe1 if has_marker(data, &[b"GPano:", b"GDepth:", b"FLIR\0"]) => {
@@ -208,4 +215,18 @@ fn exif_with_orientation(orientation: u8) -> Option<Vec<u8>> {
     let head: &[u8] = b"MM\0*\0\0\0\x08\0\x01";
     let field = [&ORIENTATION.to_be_bytes()[..], &[0, 3, 0, 0, 0, 1, 0, orientation, 0, 0]].concat();
     (orientation != UPRIGHT).then(|| [head, &field, &[0; 4]].concat())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::strip_metadata;
+
+    // G86
+    #[test]
+    fn a_jpeg_loses_its_jfif_and_jfxx_thumbnails() {
+        let jfif = b"\xff\xd8\xff\xe0\0\x13JFIF\0\x01\x02\0\0\x01\0\x01\x01\x01RGB";
+        let jfxx = b"\xff\xe0\0\x0dJFXX\0\x13\x01\x01RGB\xff\xd9";
+        let stripped = strip_metadata(&[&jfif[..], jfxx].concat()).unwrap();
+        assert_eq!(stripped.bytes, b"\xff\xd8\xff\xe0\0\x10JFIF\0\x01\x02\0\0\x01\0\x01\0\0\xff\xd9");
+    }
 }

@@ -56,10 +56,12 @@ impl Chat {
         if let AnyCommand::Simple(Command::Join(JoinRoom { room })) = &self.command {
             runtime.block_on(prepare_join(&mut user_options.home, room))?;
         }
-        let context = CommandContext::from(user_options);
+        let context = CommandContext::from(user_options).with_output(output);
         let command = match self.command {
             AnyCommand::Simple(command) => command,
-            AnyCommand::Tui(command) => return runtime.block_on(command.run(context)),
+            AnyCommand::Tui(command) => {
+                return runtime.block_on(command.run(context.with_output(Output::Text)));
+            }
         };
         let done = match command {
             Command::History(command) => runtime.block_on(command.run(&context, output)),

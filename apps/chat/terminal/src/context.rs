@@ -6,17 +6,19 @@ use crate::pending::{describe_outbox_outcome, describe_queue_outcome};
 use clap::Args;
 use indicatif::ProgressFinish;
 use outvote::{Committee, KeyPair, NodeDir, Outcome};
+use outvote_chat::view::People;
 use outvote_chat::{ChatAnswer, ChatOperation, EntryView};
 use outvote_chat_client::rooms::{Progress, RoomNames};
-use outvote_chat_client::session::{ChatSession, Frontend};
+use outvote_chat_client::session::{ChatSession, Frontend, Reader};
 use outvote_chat_client::{Error, Notice};
 use outvote_client_dir::ClientDir;
 use outvote_operator::common::home_dir::{HomeDir, default_client_home};
-use outvote_operator::common::output::note;
+use outvote_operator::common::output::{Output, note};
 use outvote_operator::common::progress::bar;
 use outvote_operator::common::sending::with_timeout;
 use outvote_operator::common::web_address;
 use std::collections::BTreeMap;
+use std::io::{IsTerminal as _, stdout};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
@@ -51,6 +53,8 @@ pub(crate) struct CommandContext {
     pub(crate) folder: HomeDir,
     /// True if the user did not specify a directory.
     is_folder_assumed: bool,
+    /// The format in which the result is printed.
+    output: Output,
     frontend: Arc<TerminalFrontend>,
 }
 
@@ -70,11 +74,40 @@ impl Deref for CommandContext {
     }
 }
 
+async fn people(reader: &Reader, needs_profiles: bool) -> People {
+    if needs_profiles { reader.people_with_profiles().await } else { reader.known_people() }
+}
+
 impl CommandContext {
     pub(crate) fn new(folder: HomeDir, name: Option<String>) -> Self {
         let frontend = Arc::new(TerminalFrontend::default());
         let session = ChatSession::new(folder.dir(), name, frontend.clone());
-        Self { session, folder, is_folder_assumed: false, frontend }
+        Self { session, folder, is_folder_assumed: false, output: Output::Text, frontend }
+    }
+
+    /// Sets the format of the result, which decides whether display names are fetched.
+    pub(crate) fn with_output(self, output: Output) -> Self {
+        Self { output, ..self }
+    }
+
+    /// Returns true if messages have display names, which they do in JSON and at a terminal.
+    pub(crate) fn shows_authors_display_names(&self) -> bool {
+        self.output == Output::Json || stdout().is_terminal()
+    }
+
+    /// Returns the known users for a command that prints messages.
+    pub(crate) async fn people_for_messages(&self, reader: &Reader) -> People {
+        people(reader, self.shows_authors_display_names()).await
+    }
+
+    /// Returns the known users for a command that prints display names only at a terminal.
+    pub(crate) async fn people_for_listing(&self, reader: &Reader) -> People {
+        people(reader, self.output == Output::Text && stdout().is_terminal()).await
+    }
+
+    /// Returns the known users for a command whose text has display names even if it is piped.
+    pub(crate) async fn people_for_text(&self, reader: &Reader) -> People {
+        people(reader, self.output == Output::Text).await
     }
 
     /// Returns the directory for a command that may create keys. Fails if the directory has no

@@ -13,8 +13,9 @@ use crate::rooms::{
 };
 use crate::session::ChatSession;
 use outvote_chat_core::view::Item;
-use outvote_chat_core::{Invitation, RoomSummary};
+use outvote_chat_core::{EntryView, Invitation, PollContent, RoomSummary};
 use outvote_client_dir::ClientDir;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::path::Path;
 use std::sync::{Arc, PoisonError};
@@ -196,7 +197,11 @@ impl ChatClient {
         let session = &self.handle.session;
         let room = session.resolve_room(room).await?;
         let reader = session.reader().await?;
-        let latest = reader.latest_messages(&room, None, limit as u64).await;
+        let mut polls = BTreeSet::new();
+        let note_poll = |entry: &EntryView| {
+            polls.extend(PollContent::read(&entry.notify, &entry.content).map(|_| entry.index));
+        };
+        let latest = reader.inspect_latest_messages(&room, None, limit as u64, note_poll).await;
         let (timeline, ..) = latest.map_err(|error| self.handle.with_room_names(error))?;
         let as_message = |item| match item {
             Item::Message(item) if !item.is_deleted && !item.is_unknown => Some(item),
@@ -205,7 +210,7 @@ impl ChatClient {
         let items: Vec<_> = timeline.items().rev().filter_map(as_message).take(limit).collect();
         let mut messages = Vec::new();
         for item in items.into_iter().rev() {
-            let is_poll = reader.poll_of(&room, &item).await?.is_some();
+            let is_poll = polls.contains(&item.index);
             messages.push(Message::from_history(Arc::clone(&self.handle), room.clone(), *item, is_poll));
         }
         Ok(messages)

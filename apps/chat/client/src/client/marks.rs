@@ -10,8 +10,8 @@ impl ChatClient {
     /// also ends the user's typing. Without this call or [`ChatClient::set_typing`], nobody learns
     /// what the user has read.
     ///
-    /// A read mark costs no block. If it follows another within a second, or if no replica takes
-    /// it, the background task sends it later.
+    /// A read mark costs no block. If it follows another within a second, or if no replica
+    /// responds, the background task sends it later. A mark that the replicas refuse is dropped.
     ///
     /// # Errors
     /// Fails if the user cannot read the room, or if too few replicas respond.

@@ -1,8 +1,8 @@
 //! Synchronises read positions between a user's devices through read marks, which cost no block.
 
 use super::device::Device;
-use crate::error::Error;
-use crate::session::{ChatSession, time_after};
+use crate::error::{Error, ErrorKind};
+use crate::session::{ChatSession, has_plausible_time, time_after};
 use outvote_chat_core::{Mark, ReadMark};
 use std::collections::BTreeMap;
 
@@ -60,9 +60,9 @@ impl Device {
     ) -> Result<Vec<ReadMark>, Error> {
         positions.truncate(SENT_AT_ONCE_MAX);
         let user = self.person().await?;
-        let listed = self.own_marks().await?;
+        let mut listed = self.own_marks().await?;
+        listed.retain(has_plausible_time);
         let known = furthest(&listed);
-        let may_share = self.reader.may_share_marks(&user).await?;
         let mark_of = |ReadMark { room, next }: &ReadMark| {
             let own = listed.iter().filter(|mark| mark.device == self.key() && mark.room == *room);
             let previous = own.max_by_key(|mark| mark.time);
@@ -75,14 +75,26 @@ impl Device {
                 waiting: None,
                 // A new device counts every room as read, and a bot's position is its own business.
                 // So the mark is shared only if it replaces one that was.
-                is_shared: may_share && previous.is_some_and(|mark| mark.is_shared),
+                is_shared: previous.is_some_and(|mark| mark.is_shared),
                 is_typing: false,
             }
         };
         let is_missing = |one: &&ReadMark| one.next > known.get(&one.room).copied().unwrap_or(0);
-        let missing: Vec<Mark> = positions.iter().filter(is_missing).map(mark_of).collect();
-        if !missing.is_empty() {
-            self.reader.store_marks(&missing).await?;
+        let mut missing: Vec<Mark> = positions.iter().filter(is_missing).map(mark_of).collect();
+        if missing.is_empty() {
+            return Ok(positions);
+        }
+        if missing.iter().any(|mark| mark.is_shared) {
+            // Without the profile, the marks wait for the next command.
+            let Ok(may_share) = self.reader.may_share_marks(&user).await else { return Ok(Vec::new()) };
+            missing.iter_mut().for_each(|mark| mark.is_shared &= may_share);
+        }
+        for (mark, is_stored) in missing.iter().zip(self.reader.store_marks(&missing).await?) {
+            // Every later command would repeat the mark for a room that the user cannot read.
+            let is_unreadable = |error: Error| error.kind() == ErrorKind::Rejected;
+            if !is_stored && !self.reader.summary(&mark.room).await.is_err_and(is_unreadable) {
+                positions.retain(|position| position.room != mark.room);
+            }
         }
         Ok(positions)
     }

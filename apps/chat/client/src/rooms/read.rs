@@ -14,8 +14,19 @@ impl Reader {
     pub async fn latest_messages(
         &self,
         room: &str,
+        before: Option<u64>,
+        limit: u64,
+    ) -> Result<(Timeline, u64, Sequence), Error> {
+        self.inspect_latest_messages(room, before, limit, |_| {}).await
+    }
+
+    /// Like [`Reader::latest_messages`], but also passes each decrypted entry to `inspect`.
+    pub(crate) async fn inspect_latest_messages(
+        &self,
+        room: &str,
         mut before: Option<u64>,
         limit: u64,
+        mut inspect: impl FnMut(&EntryView),
     ) -> Result<(Timeline, u64, Sequence), Error> {
         let (mut timeline, mut newest, mut found) = (Timeline::default(), None, 0);
         loop {
@@ -23,6 +34,7 @@ impl Reader {
             let newest = *newest.get_or_insert((next_index, sequence));
             let first = entries.first().map(|entry| entry.index);
             found += entries.iter().filter(|entry| entry.is_message()).count() as u64;
+            entries.iter().for_each(&mut inspect);
             entries.into_iter().for_each(|entry| timeline.take(entry));
             match first {
                 Some(first) if first > 0 && found < limit => before = Some(first),

@@ -8,6 +8,7 @@ use outvote_chat_core::{EntryView, MAX_PAGE, Mark, PersonName, withdrawal_index}
 use outvote_client_dir::clock::now_us;
 use outvote_types::{PublicKey, WallTime};
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::{ControlFlow, Range};
 use std::sync::PoisonError;
 use std::time::{Duration, Instant};
 
@@ -15,6 +16,8 @@ use std::time::{Duration, Instant};
 const TYPING_LIFETIME: Duration = Duration::from_secs(6);
 /// U35: a mark whose time is further from this device's clock shows no typing.
 const TYPING_SKEW_US_MAX: u64 = 60_000_000;
+/// How many searches for confirmed messages a session remembers.
+const SEARCHES_MAX: usize = 4096;
 
 /// How far the other members of a room have read, and who is typing.
 #[doc(hidden)]
@@ -87,8 +90,49 @@ impl ChatSession {
             position.typing_until = position.typing_until.max(typing_until);
         }
         let mut positions: Vec<Position> = positions.into_values().collect();
-        find_confirmed(reader, &summary.room, summary.next_index, &mut positions).await?;
+        for position in &mut positions {
+            for waiting in position.read_early.clone() {
+                let unread = position.next..summary.next_index;
+                position
+                    .read_early
+                    .extend(self.confirmed_index(reader, &summary.room, waiting, unread).await?);
+            }
+        }
         Ok(RoomMarks { is_visible: true, positions })
+    }
+
+    /// U34: returns the index that the message with the withdrawal index `waiting` has got, if it
+    /// is on the first page of `unread`. Repeating a search fetches only new entries.
+    pub(crate) async fn confirmed_index(
+        &self,
+        reader: &Reader,
+        room: &str,
+        waiting: u64,
+        unread: Range<u64>,
+    ) -> Result<Option<u64>, Error> {
+        let searches = || self.confirmed_indices.lock().unwrap_or_else(PoisonError::into_inner);
+        let key = (room.to_owned(), waiting, unread.start);
+        let known = searches().get(&key).copied();
+        let start = match known {
+            Some(ControlFlow::Break(index)) => return Ok(Some(index)),
+            Some(ControlFlow::Continue(start)) => start,
+            None => unread.start,
+        };
+        if start >= unread.end.min(unread.start.saturating_add(MAX_PAGE.into())) {
+            return Ok(None);
+        }
+        let (entries, ..) =
+            reader.stored_entries(room, (None, Some(start.wrapping_sub(1))), MAX_PAGE).await?;
+        let is_named =
+            |entry: &&EntryView| entry.payloads(room).iter().any(|one| withdrawal_index(one) == waiting);
+        let found = entries.iter().find(is_named).map(|entry| entry.index);
+        let end = entries.last().map_or(start, |entry| entry.index + 1);
+        let mut searches = searches();
+        if searches.len() >= SEARCHES_MAX {
+            searches.clear();
+        }
+        searches.insert(key, found.map_or(ControlFlow::Continue(end), ControlFlow::Break));
+        Ok(found)
     }
 
     /// Returns the withdrawal index of an entry that `unconfirmed_entries` has returned.
@@ -120,26 +164,6 @@ fn typing_until(mark: &Mark, newest: &mut (WallTime, Instant), now_us: u64) -> O
     }
     let is_current = mark.time == newest.0 && mark.time.0.abs_diff(now_us) <= TYPING_SKEW_US_MAX;
     (mark.is_typing && is_current).then(|| newest.1 + TYPING_LIFETIME)
-}
-
-/// U34: adds the indices of the messages that were read before their confirmation. They are
-/// searched for on the page after the reader's position.
-async fn find_confirmed(
-    reader: &Reader,
-    room: &str,
-    end: u64,
-    positions: &mut [Position],
-) -> Result<(), Error> {
-    for position in positions.iter_mut().filter(|one| one.next < end && !one.read_early.is_empty()) {
-        let after = Some(position.next.wrapping_sub(1));
-        for entry in reader.stored_entries(room, (None, after), MAX_PAGE).await?.0 {
-            let is_named = |payload: &Vec<u8>| position.read_early.contains(&withdrawal_index(payload));
-            if entry.payloads(room).iter().any(is_named) {
-                position.read_early.insert(entry.index);
-            }
-        }
-    }
-    Ok(())
 }
 
 #[cfg(test)]

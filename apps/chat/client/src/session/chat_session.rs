@@ -19,6 +19,7 @@ use outvote_client_dir::{ClientDir, files};
 use outvote_crypto::KeyPair;
 use outvote_types::{Digest, PublicKey, WallTime, decode};
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Instant;
@@ -30,6 +31,10 @@ pub(crate) type LastReview = (u32, u64);
 
 /// U35: for each room and device, the time of its latest mark, and when that mark first arrived.
 type MarksSeen = BTreeMap<(String, PublicKey), (WallTime, Instant)>;
+
+/// U34: for a room, a withdrawal index and the start of a search, the index that the message has
+/// got, or else the index at which the search continues.
+type ConfirmedIndices = BTreeMap<(String, u64, u64), ControlFlow<u64, u64>>;
 
 /// A user's chat session. All of its requests and queries share one set of connections, which it
 /// opens when they are first needed.
@@ -56,6 +61,7 @@ pub struct ChatSession {
     pub(super) last_roll_call: tokio::sync::Mutex<RollCall>,
     pub(super) marks: MarkSender,
     pub(crate) marks_seen: Mutex<MarksSeen>,
+    pub(crate) confirmed_indices: Mutex<ConfirmedIndices>,
     /// The withdrawal indices of the unconfirmed messages that this session has returned.
     pub(crate) withdrawal_indices: Mutex<BTreeMap<MessageId, u64>>,
 }
@@ -80,6 +86,7 @@ impl ChatSession {
             last_roll_call: tokio::sync::Mutex::default(),
             marks: MarkSender::default(),
             marks_seen: Mutex::default(),
+            confirmed_indices: Mutex::default(),
             withdrawal_indices: Mutex::default(),
         }
     }

@@ -2,7 +2,7 @@
 
 use super::chat_session::{ChatSession, no_identity};
 use super::reader::Reader;
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use outvote_chat_core::{Mark, ReadMark};
 use outvote_client_dir::clock::now_us;
 use outvote_types::WallTime;
@@ -17,6 +17,8 @@ use tokio::time::{Instant, sleep};
 const MARK_INTERVAL: Duration = Duration::from_secs(1);
 /// The pause after no replica has responded.
 const RETRY_DELAY: Duration = Duration::from_secs(10);
+/// U30: how far a mark's time can be ahead of a replica's clock.
+const AHEAD_US_MAX: u64 = 24 * 60 * 60 * 1_000_000;
 
 /// What a user has done in a room since the last mark.
 #[doc(hidden)]
@@ -46,6 +48,12 @@ impl MarkSender {
     }
 }
 
+/// U30: returns false for a mark that honest replicas refuse because of its time. A liar can keep
+/// listing such a mark, and a mark that followed it would be refused too.
+pub(crate) fn has_plausible_time(mark: &Mark) -> bool {
+    mark.time.0 <= now_us().saturating_add(AHEAD_US_MAX)
+}
+
 /// U28: returns the time for a mark that follows `previous`.
 pub(crate) fn time_after(previous: Option<&Mark>) -> WallTime {
     WallTime(now_us().max(previous.map_or(0, |mark| mark.time.0.saturating_add(1))))
@@ -68,13 +76,18 @@ impl ChatSession {
             if self.marks.unsent().is_empty() {
                 self.marks.has_unsent.notified().await;
             }
-            let pause = if self.send_marks(false).await.is_ok() { MARK_INTERVAL } else { RETRY_DELAY };
+            let pause = match self.send_marks(false).await {
+                // One room's refusal does not delay the marks of the others.
+                Err(error) if error.kind() != ErrorKind::Rejected => RETRY_DELAY,
+                _ => MARK_INTERVAL,
+            };
             sleep(pause).await;
         }
     }
 
     /// Saves the queued read positions on this device, and sends their marks. A room's mark stays
-    /// queued after a failure, or if it comes too soon and `is_last` is false.
+    /// queued after a failure, or if it comes too soon and `is_last` is false. A mark that the
+    /// replicas refuse is dropped, and causes an error once the other marks have been sent.
     #[doc(hidden)]
     pub async fn send_marks(&self, is_last: bool) -> Result<(), Error> {
         let mut sent = self.marks.sent.lock().await;
@@ -88,18 +101,24 @@ impl ChatSession {
         let device = reader.key().ok_or_else(no_identity)?;
         let user = self.person().await?;
         let is_shared = reader.may_share_marks(&user).await?;
+        let mut is_refused = false;
         for (room, reading) in due {
             let previous = match sent.get(&room) {
-                Some((mark, _)) => mark.clone(),
+                Some((mark, _)) => mark.clone().filter(has_plausible_time),
                 None => reader.latest_own_mark(&room).await?,
+            };
+            let next = positions.get(&room).copied().unwrap_or(0);
+            let waiting = match (reading.waiting, &previous) {
+                (None, Some(previous)) => self.waiting_beyond(&reader, previous, next).await,
+                (waiting, _) => waiting,
             };
             let mark = Mark {
                 device,
                 user,
                 room: room.clone(),
                 time: time_after(previous.as_ref()),
-                next: positions.get(&room).copied().unwrap_or(0),
-                waiting: reading.waiting.or(previous.as_ref().and_then(|mark| mark.waiting)),
+                next,
+                waiting,
                 is_shared,
                 // U29: a mark that is not shared never says that the user is typing.
                 is_typing: is_shared && reading.is_typing,
@@ -107,12 +126,31 @@ impl ChatSession {
             sent.insert(room.clone(), (previous, Instant::now()));
             // A refused mark is not repeated, because the user may have lost access to the room.
             // Nor is its time remembered, which may come from a clock that was wrong.
-            if reader.store_marks(std::slice::from_ref(&mark)).await? {
+            if reader.store_marks(std::slice::from_ref(&mark)).await? == [true] {
                 sent.insert(room.clone(), (Some(mark), Instant::now()));
+            } else {
+                is_refused = true;
             }
             self.marks.unsent().retain(|other, queued| *other != room || *queued != reading);
         }
+        if is_refused {
+            return Err(Error::refused(
+                "the replicas refused the read mark, so only this device knows the position. Check this \
+                 device's clock, and try again in ten seconds",
+            ));
+        }
         Ok(())
+    }
+
+    /// Returns the `waiting` of the previous mark, unless the position `next` has passed it.
+    async fn waiting_beyond(&self, reader: &Reader, previous: &Mark, next: u64) -> Option<u64> {
+        let waiting = previous.waiting?;
+        if next <= previous.next {
+            return Some(waiting);
+        }
+        // A message that was withdrawn is not found either, so it is not named forever.
+        let found = self.confirmed_index(reader, &previous.room, waiting, next..u64::MAX).await;
+        (!matches!(found, Ok(None))).then_some(waiting)
     }
 
     /// Moves the stored read positions forward to these, and returns all stored positions.
@@ -136,8 +174,31 @@ impl ChatSession {
 impl Reader {
     /// Returns the last mark that an earlier process on this device has sent for a room.
     async fn latest_own_mark(&self, room: &str) -> Result<Option<Mark>, Error> {
-        let marks = self.list_marks(None).await?.into_iter();
+        let marks = self.list_marks(None).await?.into_iter().filter(has_plausible_time);
         let own = marks.filter(|mark| Some(mark.device) == self.key() && mark.room == room);
         Ok(own.max_by_key(|mark| mark.time))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use outvote_types::PublicKey;
+
+    // U30
+    #[test]
+    fn a_mark_from_over_a_day_ahead_is_not_followed() {
+        let ahead_by = |time_us| Mark {
+            device: PublicKey([1; 32]),
+            user: PublicKey([1; 32]),
+            room: "lobby".into(),
+            time: WallTime(now_us() + time_us),
+            next: 3,
+            waiting: None,
+            is_shared: true,
+            is_typing: false,
+        };
+        assert!(has_plausible_time(&ahead_by(AHEAD_US_MAX / 2)));
+        assert!(!has_plausible_time(&ahead_by(AHEAD_US_MAX * 2)));
     }
 }

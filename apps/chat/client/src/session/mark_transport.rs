@@ -30,13 +30,14 @@ struct Listing {
 }
 
 impl Reader {
-    /// Signs marks and sends them to all replicas. Returns true if one reports storing them all.
-    pub(crate) async fn store_marks(&self, marks: &[Mark]) -> Result<bool, Error> {
-        let Some(keys) = &self.keys else { return Ok(false) };
+    /// Signs marks and sends them to all replicas. Returns for each mark whether a replica
+    /// reports storing it.
+    pub(crate) async fn store_marks(&self, marks: &[Mark]) -> Result<Vec<bool>, Error> {
+        let Some(keys) = &self.keys else { return Ok(vec![false; marks.len()]) };
         let messages: Vec<_> =
             marks.iter().map(|mark| StoreMessage::StoreMark(mark.sign(&**keys, &self.clients))).collect();
         let responses = self.ask_mark_stores::<Stored>(&messages).await?;
-        Ok(responses.iter().any(|responses| responses.iter().all(|response| response.stored)))
+        Ok(stored_by_any(&responses, marks.len()))
     }
 
     /// Returns the validly signed marks that any replica lists for a room, or the user's own marks
@@ -50,7 +51,7 @@ impl Reader {
     }
 
     /// Asks all replicas, and returns soon after `f + 1` have responded. One of those is honest,
-    /// so a liar cannot withhold a mark, and sleeping replicas cause no delay.
+    /// and sleeping replicas cause no delay. After `TIMEOUT`, a single response is enough.
     async fn ask_mark_stores<T: DeserializeOwned>(
         &self,
         messages: &[StoreMessage],
@@ -77,6 +78,12 @@ impl Reader {
     }
 }
 
+fn stored_by_any(replicas: &[Vec<Stored>], count: usize) -> Vec<bool> {
+    let is_stored =
+        |at| replicas.iter().any(|responses| responses.get(at).is_some_and(|one: &Stored| one.stored));
+    (0..count).map(is_stored).collect()
+}
+
 fn no_response() -> Error {
     Error::new(
         ErrorKind::Unavailable,
@@ -94,10 +101,17 @@ fn signed_marks(listings: impl Iterator<Item = Listing>, room: Option<&str>, cli
 
 #[cfg(test)]
 mod tests {
-    use super::{Listing, signed_marks};
+    use super::{Listing, Stored, signed_marks, stored_by_any};
     use outvote_chat_core::Mark;
     use outvote_crypto::KeyPair;
     use outvote_types::{Digest, Domain, WallTime};
+
+    #[test]
+    fn a_mark_that_every_replica_refuses_is_not_stored() {
+        let replicas = [[true, false, false], [false, false, true]];
+        let replicas = replicas.map(|replica| Vec::from(replica.map(|stored| Stored { stored })));
+        assert_eq!(stored_by_any(&replicas, 3), [true, false, true]);
+    }
 
     // U33
     #[test]

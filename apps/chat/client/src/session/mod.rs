@@ -56,7 +56,7 @@ pub(crate) use freshness::DualInstant;
 pub use frontend::Frontend;
 #[doc(hidden)]
 pub use mark_sender::Reading;
-pub(crate) use mark_sender::time_after;
+pub(crate) use mark_sender::{has_plausible_time, time_after};
 pub use outbox::Sent;
 pub(crate) use profile_cache::Profiles;
 pub(crate) use quorum::RollCall;

@@ -90,9 +90,7 @@ impl People {
 
     /// G85: returns the name to show before a user's unique name, which is not escaped. A unique
     /// name that looks like somebody else's display name is repeated, as in `Tom (@Tom)`.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn leading_name<'a>(&'a self, key: &PublicKey, name: &'a str) -> Option<&'a str> {
+    fn leading_name<'a>(&'a self, key: &PublicKey, name: &'a str) -> Option<&'a str> {
         self.display_name(key).or_else(|| {
             let reduced = skeleton(name);
             self.display_names.values().any(|(_, other)| *other == reduced).then_some(name)
@@ -103,7 +101,8 @@ impl People {
     #[doc(hidden)]
     #[must_use]
     pub fn full_name(&self, key: &PublicKey, name: &str) -> String {
-        let unique = self.shown(key, name);
+        // A unique name with an at sign could pose as another user's pair of names.
+        let unique = self.tagged(key, name, skeleton(name).contains('@'));
         match self.leading_name(key, name) {
             Some(leading) => format!("{} (@{unique})", escape_name(leading)),
             None => unique,
@@ -125,12 +124,13 @@ impl People {
     /// keys differ, because an attacker can generate a key with a matching start.
     #[must_use]
     pub fn shown(&self, key: &PublicKey, name: &str) -> String {
+        self.tagged(key, name, false)
+    }
+
+    fn tagged(&self, key: &PublicKey, name: &str, is_like_pair: bool) -> String {
         let name_shown = escape_name(name);
         let digits = key.to_hex();
-        let reduced = skeleton(name);
-        let others = self.by_skeleton.get(&reduced).into_iter().flatten().filter(|item| *item != key);
-        // G85: a unique name with an at sign could pose as another user's pair of names.
-        let is_like_pair = reduced.contains('@');
+        let others = self.by_skeleton.get(&skeleton(name)).into_iter().flatten().filter(|item| *item != key);
         let in_common = others.map(|other| {
             let both = digits.bytes().zip(other.to_hex().into_bytes());
             both.take_while(|(item, other)| item == other).count()

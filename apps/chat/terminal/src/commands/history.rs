@@ -47,7 +47,7 @@ impl History {
             }
         };
         let mut pages = Pages::latest(&reader, &room, before, self.limit).await?;
-        let mut transcript = Transcript::with_people(reader.people_with_profiles().await);
+        let mut transcript = Transcript::with_people(context.people_for_messages(&reader).await);
         pages.authors.iter().for_each(|(key, name)| transcript.record_name(*key, name));
         let (mut pending, between, ending) = match output {
             Output::Text => (String::new(), "\n", "\n"),

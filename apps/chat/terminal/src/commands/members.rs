@@ -2,6 +2,7 @@
 
 use super::access;
 use crate::context::CommandContext;
+use crate::display::name_for_stdout;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
@@ -56,7 +57,7 @@ impl Members {
                 people.push(PersonInRoom { key, name, role: Role::Member, since_us: 0, muted_until_us: 0 });
             }
         }
-        let mut known = context.reader().await?.people_with_profiles().await;
+        let mut known = context.people_for_listing(&context.reader().await?).await;
         people.iter().for_each(|one| known.note(one.key, &one.name));
         banned.iter().for_each(|one| known.note(one.key, &one.name));
         let is_timed = !banned.is_empty() || people.iter().any(|one| one.muted_until_us > 0);
@@ -91,7 +92,7 @@ fn format_member(one: &PersonInRoom, known: &People, now_us: u64) -> String {
         0 => String::new(),
         left => format!(", muted for another {}", format_duration(left)),
     };
-    format!("{}{role}{muted}  {}", known.full_name(&one.key, &one.name), one.key.to_hex())
+    format!("{}{role}{muted}  {}", name_for_stdout(known, &one.key, &one.name), one.key.to_hex())
 }
 
 impl Remove {

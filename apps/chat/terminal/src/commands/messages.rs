@@ -284,7 +284,7 @@ impl Direct {
         }
         let reader = context.reader().await?;
         let timeline = reader.latest_messages(&room, None, DIRECT_SHOWN).await?.0;
-        let mut transcript = Transcript::with_people(reader.people_with_profiles().await);
+        let mut transcript = Transcript::with_people(context.people_for_messages(&reader).await);
         let mut lines = Vec::new();
         let mut messages = Vec::new();
         for item in latest_items(&timeline, DIRECT_SHOWN) {

@@ -219,6 +219,6 @@ impl ShowResult {
         let poll = reader.poll(&room, index).await?;
         let mut value = poll_json(&poll);
         value["room"] = room.into();
-        Ok(CommandOutput::new(value, format_poll(&poll, reader.people_with_profiles().await) + &saved))
+        Ok(CommandOutput::new(value, format_poll(&poll, context.people_for_text(&reader).await) + &saved))
     }
 }

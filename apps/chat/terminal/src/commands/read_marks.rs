@@ -52,7 +52,7 @@ impl Readers {
         let marks = context.room_marks(&room).await?;
         let readers = marks.readers(index, &message.key);
         let typists = marks.typists();
-        let mut people = reader.people_with_profiles().await;
+        let mut people = context.people_for_text(&reader).await;
         readers.iter().chain(&typists).for_each(|user| people.note(user.key, &user.name));
         let mut text = if !marks.is_visible {
             "you see read marks only in rooms that you have joined, and only while yours are switched on \

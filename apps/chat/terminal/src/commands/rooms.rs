@@ -2,7 +2,7 @@
 
 use super::{access, invitations, rename};
 use crate::context::CommandContext;
-use crate::display::room_title;
+use crate::display::{name_for_stdout, room_title};
 use crate::error::CommandError;
 use crate::output::{CommandOutput, counted};
 use clap::Args;
@@ -86,7 +86,7 @@ impl Rooms {
         }
         let mut rooms = RoomList::new(reader.person().await?.unwrap_or_default(), marks);
         rooms.replace(merge_rooms(listed, own));
-        let people = reader.people_with_profiles().await;
+        let people = context.people_for_listing(&reader).await;
         Ok(CommandOutput::new(value, format_rooms(context, &rooms.rooms(), &titles, people)))
     }
 }
@@ -170,7 +170,7 @@ fn latest(room: &RoomSummary, people: &People) -> String {
     let line = text.lines().next().unwrap_or_default();
     let shown: String = line.chars().take(LATEST_CHARACTERS).collect();
     let rest = if shown.len() < text.len() { "..." } else { "" };
-    format!("  {}: {}{rest}", people.full_name(&entry.key, &entry.author), escape(&shown))
+    format!("  {}: {}{rest}", name_for_stdout(people, &entry.key, &entry.author), escape(&shown))
 }
 
 impl Create {

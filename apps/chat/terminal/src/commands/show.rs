@@ -3,7 +3,7 @@
 use super::messages::MessageArgs;
 use super::report;
 use crate::context::CommandContext;
-use crate::display::{DisplayedMessage, ShownItem, note_voters, result_lines};
+use crate::display::{DisplayedMessage, ShownItem, name_for_stdout, note_voters, result_lines};
 use crate::error::CommandError;
 use crate::old_receipts::OldReceipts;
 use crate::output::CommandOutput;
@@ -80,7 +80,7 @@ impl Show {
         }
         let item =
             ShownItem::load(&reader, &room, timeline.item(index).ok_or_else(unexpected_response)?).await;
-        let mut people = reader.people_with_profiles().await;
+        let mut people = context.people_for_messages(&reader).await;
         item.poll.iter().for_each(|poll| note_voters(poll, &mut people));
         let result = item.poll.as_ref().map(|poll| result_lines(poll, &people)).unwrap_or_default();
         let message = DisplayedMessage::with_details(&room, item, &people).ok_or_else(unexpected_response)?;
@@ -170,13 +170,17 @@ fn format_details(
 ) -> String {
     names.iter().for_each(|(key, name)| people.note(*key, name));
     let names_of = |keys: &[PublicKey]| {
-        let names = keys.iter().filter_map(|key| Some(people.full_name(key, names.get(key)?)));
+        let names = keys.iter().filter_map(|key| Some(name_for_stdout(&people, key, names.get(key)?)));
         names.collect::<Vec<_>>().join(", ")
     };
     let text = |text: &str| escape_lines(text, INDENT);
     let time = LogTime::of_agreed(message.time_us);
     let mut lines = vec![
-        format!("#{} by {}, {time} UTC", message.index, people.full_name(&message.key, &message.author)),
+        format!(
+            "#{} by {}, {time} UTC",
+            message.index,
+            name_for_stdout(&people, &message.key, &message.author)
+        ),
         format!("  {}", text(&message.text_with_file_name())),
     ];
     lines.extend(

@@ -47,8 +47,10 @@ impl Tail {
         let reader = context.reader().await?;
         let room = context.resolve_room(&self.room).await?;
         let (mut timeline, mut next, _) = reader.latest_messages(&room, None, self.limit.max(1)).await?;
-        let (mut transcript, called) =
-            (Transcript::with_people(reader.people_with_profiles().await), context.room_names().of(&room));
+        let (mut transcript, called) = (
+            Transcript::with_people(context.people_for_messages(&reader).await),
+            context.room_names().of(&room),
+        );
         for item in latest_items(&timeline, self.limit) {
             if !show(output, &called, ShownItem::load(&reader, &room, item).await, &mut transcript)? {
                 return Ok(());
@@ -70,7 +72,9 @@ impl Tail {
                 Ok((entries, ..)) => {
                     is_offline = false;
                     next = entries.last().map_or(next, |entry| entry.index + 1);
-                    reader.note_profiles(transcript.people()).await;
+                    if !entries.is_empty() && context.shows_authors_display_names() {
+                        reader.note_profiles(transcript.people()).await;
+                    }
                     for item in changed_items(&mut timeline, entries) {
                         if !show(
                             output,

@@ -1,8 +1,8 @@
 //! Formats polls and their results.
 
 use super::messages::is_confirmed;
+use super::names::{list_names, listed_name};
 use crate::output::counted;
-use outvote_chat::PersonName;
 use outvote_chat::terminal::escape;
 use outvote_chat::view::{Item, People};
 use outvote_chat_client::rooms::poll_text;
@@ -42,11 +42,6 @@ impl ShownItem {
 /// Formats a poll's question like the first line of its message.
 pub(super) fn poll_heading(poll: &PollResult) -> String {
     format!("\u{1f4ca} {}", poll.question)
-}
-
-/// Formats a list of users, with look-alike names told apart.
-pub(crate) fn list_names(users: &[PersonName], people: &People) -> String {
-    users.iter().map(|user| people.full_name(&user.key, &user.name)).collect::<Vec<_>>().join(", ")
 }
 
 /// Records everybody whom a result names.
@@ -97,7 +92,7 @@ fn choice_line(number: usize, choice: &ChoiceResult, people: &People) -> String 
 /// Formats a poll with its question and its result.
 pub(crate) fn format_poll(poll: &PollResult, mut people: People) -> String {
     note_voters(poll, &mut people);
-    let author = people.full_name(&poll.author.key, &poll.author.name);
+    let author = listed_name(&people, &poll.author.key, &poll.author.name);
     let heading = format!("#{} {author}: {}", poll.index, escape(&poll_heading(poll)));
     [vec![heading], result_lines(poll, &people)].concat().join("\n  ")
 }

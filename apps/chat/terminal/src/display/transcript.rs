@@ -1,6 +1,7 @@
 //! Formats messages as text.
 
 use super::messages::{UNCONFIRMED, is_confirmed, replies_to_unconfirmed};
+use super::names::quote_with_name;
 use super::polls::{ShownItem, note_voters, poll_heading, result_lines};
 use crate::parsers::{ANNOTATION_PREFIX, agreed_heading, log_heading};
 use outvote_chat::import::{LogTime, read_stamp};
@@ -119,7 +120,7 @@ impl Transcript {
         };
         // Escape `: ` in names. Otherwise a name could pose as a shorter name followed by that
         // user's message.
-        let author = self.speaker(message).replace(": ", "\\u{3a} ");
+        let author = escape_name(&message.speaker()).replace(": ", "\\u{3a} ");
         let has_number = self.is_numbered && is_confirmed(message);
         let number = if has_number { format!("#{} ", message.index) } else { String::new() };
         let head = format!("{number}{:02}:{:02} {author}: ", time.hour, time.minute);
@@ -148,20 +149,6 @@ impl Transcript {
         format!("{}\n{text}", self.heading.insert(heading))
     }
 
-    /// Returns the escaped sender. At a terminal, the message already has its author's full name.
-    fn speaker(&self, message: &MessageItem) -> String {
-        let speaker = escape_name(&message.speaker()).into_owned();
-        if self.is_numbered {
-            return speaker;
-        }
-        // G85: a file has no tags, so an escape keeps a name from posing as a pair of names.
-        let speaker = speaker.replace("(@", "(\\u{40}");
-        match self.people.leading_name(&message.key, &message.author).filter(|_| message.nick.is_none()) {
-            Some(leading) => format!("{} (@{speaker})", escape_name(leading)),
-            None => speaker,
-        }
-    }
-
     /// Returns a message's text. At a terminal, a reply also quotes the message that it answers.
     fn message_text(&mut self, message: &MessageItem) -> String {
         if !self.is_numbered {
@@ -177,7 +164,7 @@ impl Transcript {
             }
             None => message.describe(),
         };
-        self.quotes.insert(message.index, message.quoted());
+        self.quotes.insert(message.index, quote_with_name(message));
         while self.quotes.len() > QUOTES_MAX {
             self.quotes.pop_first();
         }

@@ -67,9 +67,6 @@ impl TranscriptMessage {
     pub(super) fn read(line: &str, number: u64) -> Option<Self> {
         let (time, rest) = LogTime::read(without_number(line))?;
         let (name, text) = rest.strip_prefix(' ')?.split_once(": ")?;
-        // G85: in `Tom Miller (@tom)`, only the unique name identifies the author.
-        let pair = name.strip_suffix(')').and_then(|pair| pair.split_once(" (@"));
-        let name = pair.map_or(name, |(_, unique)| unique);
         let indent = line.chars().count() - text.chars().count();
         Some(Self { time, name: unescape(name), text: text.into(), line: number, indent, gaps: 0 })
     }

@@ -52,6 +52,8 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Action> {
     };
     state.notice = None;
     state.typed_at = Some(Instant::now());
+    // A key press shows that the user has seen the screen.
+    state.mark_read();
     let with_control = super::paste::has_control(key);
     match key.code {
         KeyCode::Esc => return Some(Action::Quit),

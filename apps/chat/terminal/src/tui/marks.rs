@@ -35,9 +35,9 @@ impl OwnMarks {
             self.last = None;
         }
         let mut reading = self.last.as_ref().map(|(_, reading, _)| *reading).unwrap_or_default();
-        if state.is_end_visible() {
+        if state.is_end_seen() {
             reading.next = state.next();
-            reading.waiting = state.last_withdrawal_index.or(reading.waiting);
+            reading.waiting = state.last_withdrawal_index;
         }
         let text = state.input.text();
         let is_message = !text.is_empty() && !text.starts_with('/');
@@ -103,4 +103,20 @@ fn last_readers(state: &State) -> Option<Vec<PersonName>> {
         Item::Message(message) => Some(state.marks.readers(index, &message.key)),
         Item::Change(_) => None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use outvote_types::PublicKey;
+
+    #[test]
+    fn without_focus_reports_only_a_recent_key_press_counts_as_reading() {
+        let mut state = State::new("ada".into(), PublicKey([1; 32]), Vec::new(), Some("lobby".into()));
+        assert!(!state.is_end_seen());
+        state.typed_at = Some(Instant::now());
+        assert!(state.is_end_seen());
+        state.has_focus = Some(false);
+        assert!(!state.is_end_seen());
+    }
 }

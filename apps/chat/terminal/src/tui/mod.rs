@@ -115,7 +115,7 @@ impl Tui {
                 queued_hint(context.folder.path(), &user_name, context.chosen_name().is_none())
             ));
         }
-        context.save_read_marks(&state.rooms.marks())?;
+        context.save_read_marks(&state.seen_marks())?;
         let _ = timeout(EXIT_TIMEOUT, context.send_marks(true)).await;
         if state.drafts(&drafts) != drafts {
             context.save_drafts(&state.drafts(&drafts))?;
@@ -183,6 +183,7 @@ async fn event_loop(
             () = stop.recv() => break,
         }
     }
+    own_marks.update(state, &worker.context);
     own_marks.stop_typing(&worker.context);
     // Wait briefly for messages that are still being sent, because exiting closes the connections.
     let end = Instant::now() + EXIT_TIMEOUT;

@@ -69,6 +69,8 @@ pub(super) struct State {
     pub(super) has_focus: Option<bool>,
     /// When the last key was pressed.
     pub(super) typed_at: Option<Instant>,
+    /// The user's position in each room in which later messages were shown while they were away.
+    unseen_from: BTreeMap<String, u64>,
     pub(super) people: People,
     pub(super) names: RoomNames,
     /// The rooms that this device knows to be end-to-end encrypted.
@@ -113,6 +115,7 @@ impl State {
             drafts: BTreeMap::new(),
             has_focus: None,
             typed_at: None,
+            unseen_from: BTreeMap::new(),
             people: People::default(),
             names: RoomNames::default(),
             encrypted: BTreeSet::new(),
@@ -253,13 +256,34 @@ impl State {
     }
 
     /// Returns true if the room's end is on screen, and the terminal has not lost the focus.
-    pub(super) fn is_end_visible(&self) -> bool {
+    fn is_end_visible(&self) -> bool {
         self.back == 0 && self.has_focus != Some(false)
+    }
+
+    /// Returns true if the room's end is on screen, and the user is watching it.
+    pub(super) fn is_end_seen(&self) -> bool {
+        self.is_end_visible() && self.is_watched()
+    }
+
+    /// Returns the positions to save and share, which exclude the messages that nobody has seen.
+    pub(super) fn seen_marks(&self) -> Vec<ReadMark> {
+        let seen = |ReadMark { room, next }| {
+            let next = self.unseen_from.get(&room).copied().unwrap_or(next);
+            ReadMark { room, next }
+        };
+        self.rooms.marks().into_iter().map(seen).collect()
     }
 
     /// Marks the current room as read, if its end is visible.
     pub(super) fn mark_read(&mut self) {
         if let Some(room) = self.room.as_ref().filter(|_| self.is_end_visible()) {
+            if self.is_watched() {
+                self.unseen_from.remove(room);
+            } else if !self.unseen_from.contains_key(room)
+                && let Some(mark) = self.rooms.marks().into_iter().find(|mark| mark.room == *room)
+            {
+                self.unseen_from.insert(mark.room, mark.next);
+            }
             self.rooms.read(room);
             self.unconfirmed.mark_read(room);
         }

@@ -6,7 +6,8 @@ use super::marks::mark_lines;
 use super::rows::wrap_rows;
 use super::state::State;
 use crate::display::{
-    UNCONFIRMED, clock, day, day_line, describe_change, is_confirmed, result_lines, room_title,
+    UNCONFIRMED, clock, day, day_line, describe_change, is_confirmed, quote_with_name, result_lines,
+    room_title,
 };
 use outvote_chat::import::LogTime;
 use outvote_chat::terminal::{escape, escape_name};
@@ -266,7 +267,7 @@ fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
         lines.extend(result.map(|line| Line::styled(format!("{RESULT_PREFIX}{line}"), RESULT_STYLE)));
     }
     if let Some(Item::Message(answered)) = answered {
-        lines.insert(0, Line::styled(format!("{INDENT} to {}", answered.quoted()), GREY));
+        lines.insert(0, Line::styled(format!("{INDENT} to {}", quote_with_name(&answered)), GREY));
     }
     lines
 }

@@ -12,6 +12,7 @@ use crate::PROGRAM;
 use outvote_chat_client::ChatClient;
 use outvote_testkit::{Ended, PATIENCE, Running, Stage, all_reach_each_other, until};
 use serde_json::Value;
+use std::time::Instant;
 use tokio::runtime::Runtime;
 
 /// A client directory, and the user who acts in it.
@@ -78,6 +79,7 @@ fn names(users: &Value) -> Vec<&str> {
 #[cfg_attr(windows, ignore = "needs a host with Unix")]
 #[cfg_attr(not(windows), ignore = "slow")]
 fn a_group_uses_polls_profiles_and_read_marks_from_several_devices() {
+    let started = Instant::now();
     let group = Group { stage: Stage::with_testnet(PROGRAM, "net"), runtime: Runtime::new().unwrap() };
     let _replicas = [0, 1, 2, 3].map(|id| Running::start(&group.stage, &format!("net/replica-{id}")));
     all_reach_each_other(&group.stage, "net");
@@ -97,7 +99,7 @@ fn a_group_uses_polls_profiles_and_read_marks_from_several_devices() {
     assert_eq!(recovered.code, 0, "{recovered:?}");
     group.settled_block();
 
-    let closing = saved_result::open_a_short_poll(&group);
+    let closing = saved_result::open_a_poll_with_a_deadline(&group, started.elapsed());
     polls::the_last_vote_counts_from_any_device(&group);
     polls::odd_input_gets_a_clear_error(&group);
     polls::only_a_real_poll_is_shown_as_one(&group);
@@ -106,7 +108,7 @@ fn a_group_uses_polls_profiles_and_read_marks_from_several_devices() {
     read_marks::only_members_who_share_their_marks_see_each_other(&group);
     bots::a_bot_uses_all_three_features(&group);
     screen::the_full_screen_view_shows_polls_readers_and_typists(&group);
-    saved_result::the_result_verifies_and_no_forgery_does(&group, &closing);
     read_marks::reading_a_thousand_messages_on_two_devices_adds_no_block(&group);
     read_marks::marks_work_while_two_replicas_sleep(&group);
+    saved_result::the_result_verifies_and_no_forgery_does(&group, &closing);
 }

@@ -28,12 +28,11 @@ pub(super) fn both_names_are_shown_and_nobody_poses_as_a_friend(group: &Group) {
     let history = group.text(BEN, &["history", "kitchen", "--limit", "3"]);
     let lines: Vec<&str> =
         history.lines().filter(|line| !line.starts_with("---")).map(|line| &line[6..]).collect();
-    let expected = [
-        "Ada\\u{3a} Lovelace (@ada): it is me",
-        "Ada\\u{3a} Lovelace (@Ada\\u{3a} Lovelace): no, me",
-        "Ada (\\u{40}ada): no, me",
-    ];
-    assert_eq!(lines, expected);
+    // Piped output has only unique names, without a tag or an escape for the at sign.
+    assert_eq!(lines, ["ada: it is me", "Ada\\u{3a} Lovelace: no, me", "Ada (@ada): no, me"]);
+    assert!(group.text(BEN, &["rooms"]).contains("  Ada (@ada): no, me"));
+    let members = group.text(BEN, &["members", "plans"]);
+    assert!(members.contains("ada") && !members.contains("Lovelace"), "{members}");
     assert!(group.text(BEN, &["profile", "Ada (@ada)"]).starts_with("Ada (@ada) \u{b7} "));
     let message = &group.json(BEN, &["history", "kitchen", "--limit", "3"])["messages"][0];
     assert_eq!([&message["author"], &message["display_name"]], ["ada", "Ada: Lovelace"]);

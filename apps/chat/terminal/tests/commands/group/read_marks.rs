@@ -44,6 +44,10 @@ pub(super) fn reading_a_thousand_messages_on_two_devices_adds_no_block(group: &G
     let log: String = (0..1000).map(|number| format!("[10:00] <ben> message {number}\n")).collect();
     fs::write(group.stage.path("2026-12-14.log"), log).unwrap();
     group.text(BEN, &["import", "2026-12-14.log", "--room", "plans"]);
+    group.text(BEN, &["create", "garden"]);
+    group.text(ADA, &["join", "garden"]);
+    let first = &group.post(BEN, &["send", "garden", "the roses are out"]);
+    let second = group.post(BEN, &["send", "garden", "and the tulips"]).parse().unwrap();
     // The devices first finish their key maintenance, which does add blocks.
     let block = until("the devices have nothing left to write", PATIENCE, || {
         let before = group.settled_block();
@@ -52,13 +56,12 @@ pub(super) fn reading_a_thousand_messages_on_two_devices_adds_no_block(group: &G
     });
 
     let laptop = group.client(ADA);
-    let last = group.runtime.block_on(async {
+    group.runtime.block_on(async {
         let messages = laptop.history("plans", 1000).await.unwrap();
         assert_eq!(messages.len(), 1000);
         for message in messages.iter().step_by(50) {
             laptop.mark_read("plans", message.index()).await.unwrap();
         }
-        messages[999].index()
     });
     until_is(&49, || unread(group, PHONE, "plans"));
     drop(laptop);
@@ -66,10 +69,12 @@ pub(super) fn reading_a_thousand_messages_on_two_devices_adds_no_block(group: &G
     // A program that only saves its position still tells the other device, but nobody else.
     let home = HomeDir { home: group.stage.path(PHONE.0) };
     let phone = ChatSession::new(home.dir(), Some("ada".into()), Arc::new(Silent));
-    let room = group.runtime.block_on(phone.resolve_room("plans")).unwrap();
-    phone.save_read_marks(&[ReadMark { room, next: last }]).unwrap();
+    phone.save_read_marks(&[ReadMark { room: "garden".into(), next: second }]).unwrap();
     group.runtime.block_on(phone.maintain_keys());
-    until_is(&1, || unread(group, ADA, "plans"));
+    until_is(&1, || unread(group, ADA, "garden"));
+    assert!(readers(group, BEN, "garden", first).is_empty());
+    group.text(ADA, &["read", "garden"]);
+    until_is(&["ada"], || readers(group, BEN, "garden", first));
     group.text(ADA, &["read", "plans"]);
     until_is(&0, || unread(group, PHONE, "plans"));
     assert_eq!(group.settled_block(), block);
@@ -101,6 +106,9 @@ pub(super) fn marks_work_while_two_replicas_sleep(group: &Group) {
         let arguments = ["chat", "tui", "--home", "net", "--as", name, "--room", "kitchen"];
         Terminal::start(&group.stage, Some((30, 140)), &arguments)
     });
+    // A terminal shares marks only while somebody watches it, so Cy's reports the focus.
+    cy.until_shown("awake?");
+    cy.type_in("\u{1b}[I");
     ada.until_screen("the reader of the waiting message", |shown| {
         shown.contains("awake? (not confirmed yet)") && shown.contains("read by cy")
     });

@@ -9,12 +9,14 @@ use serde_json::Value;
 use std::fs;
 use std::time::{Duration, SystemTime};
 
-/// The two votes must be confirmed within this time. The other parts of the test run meanwhile.
-const OPEN_FOR: Duration = Duration::from_secs(12);
+/// The other parts of the test take about ten times as long as its setup. The poll stays open for
+/// most of that time, so a slow machine gets longer to vote, and a fast one does not wait.
+const OPEN_FOR_SETUPS: u32 = 8;
 
-pub(super) fn open_a_short_poll(group: &Group) -> String {
+pub(super) fn open_a_poll_with_a_deadline(group: &Group, setup: Duration) -> String {
+    let deadline = SystemTime::now() + setup * OPEN_FOR_SETUPS;
     let [ada, ben] = [ADA, BEN].map(|user| group.client(user));
-    let poll = NewPoll::new("Soup?").choice("Yes").choice("No").deadline(SystemTime::now() + OPEN_FOR);
+    let poll = NewPoll::new("Soup?").choice("Yes").choice("No").deadline(deadline);
     let index = group.runtime.block_on(ada.open_poll("kitchen", &poll)).unwrap();
     group.runtime.block_on(ada.vote("kitchen", index, 0)).unwrap();
     until("Ben sees the poll", PATIENCE, || group.runtime.block_on(ben.poll("kitchen", index)).ok());

@@ -35,7 +35,11 @@ pub(super) fn the_full_screen_view_shows_polls_readers_and_typists(group: &Group
         terminal.type_in("a");
         group.runtime.block_on(ben.typists("plans")).unwrap()
     });
-    until_is(&["cy"], || group.runtime.block_on(ben.readers("plans", last)).unwrap());
+    until_is(&["cy"], || {
+        // This terminal reports no focus, so only a key press shows that Cy is watching.
+        terminal.type_in("a");
+        group.runtime.block_on(ben.readers("plans", last)).unwrap()
+    });
     terminal.type_in("\u{15}\u{3}");
     assert_eq!(terminal.ended(), Some(0));
     group.text(BEN, &["profile", "--remove-display-name"]);
