@@ -2,8 +2,7 @@
 
 use super::chat_client::ChatClient;
 use crate::error::Error;
-use crate::rooms::new_poll::NewPoll;
-use crate::rooms::poll_result::PollResult;
+use crate::{NewPoll, PollResult};
 use outvote_chat_core::ChatOperation;
 
 /// Tells that another user has voted, or has retracted a vote. [`ChatClient::poll`] returns the

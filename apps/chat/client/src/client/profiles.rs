@@ -2,7 +2,7 @@
 
 use super::chat_client::ChatClient;
 use crate::error::Error;
-use crate::rooms::profiles::{Profile, ProfileChange};
+use crate::{Profile, ProfileChange};
 
 impl ChatClient {
     /// Returns the profile of the user with this unique name.

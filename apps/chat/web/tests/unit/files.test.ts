@@ -112,3 +112,10 @@ test('a chat without blobs also warns about a video with a GPS track', async () 
   };
   assert.deepEqual([await warns('gpmd'), await warns('avc1')], [true, false]);
 });
+
+test('a JPEG loses the thumbnail in its JFIF header', () => {
+  const header = [0x4a, 0x46, 0x49, 0x46, 0, 1, 1, 0, 0, 1, 0, 1];
+  const jpeg = (thumbnail: number[]) =>
+    new Uint8Array([0xff, 0xd8, 0xff, 0xe0, 0, 14 + thumbnail.length, ...header, ...thumbnail, 0xff, 0xd9]);
+  assert.deepEqual(stripped(jpeg([1, 1, 7, 8, 9]))?.bytes, jpeg([0, 0]));
+});

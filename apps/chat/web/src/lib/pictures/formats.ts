@@ -101,7 +101,10 @@ function bareJpeg(bytes: Uint8Array, view: DataView): Bare {
       end += 1;
     }
     const [segment, name] = [bytes.subarray(at, end), wordAt(bytes, at + 4)];
-    if (marker < 0xffe0 || ['JFIF', 'ICC_', 'Adob'].includes(name)) {
+    if (marker === 0xffe0 && name === 'JFIF' && segment.length > 18) {
+      // The bytes after the pixel density are a thumbnail, which may show the uncropped picture.
+      parts.push(new Uint8Array([0xff, 0xe0, 0, 16, ...segment.subarray(4, 16), 0, 0]));
+    } else if (marker < 0xffe0 || ['JFIF', 'ICC_', 'Adob'].includes(name)) {
       parts.push(segment);
     } else if (name === 'Exif') {
       parts.push(orientationOnly(segment.subarray(4), '\xff\xe1\0\x22Exif\0\0'));
