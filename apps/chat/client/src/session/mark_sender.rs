@@ -23,6 +23,7 @@ const AHEAD_US_MAX: u64 = 24 * 60 * 60 * 1_000_000;
 /// What a user has done in a room since the last mark.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Reading {
     /// The index of the first unread entry. A mark never moves the position back.
     pub next: u64,

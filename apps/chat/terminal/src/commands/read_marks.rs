@@ -36,7 +36,9 @@ impl Read {
         context.device_key()?;
         let room = context.resolve_room(&self.room).await?;
         let summary = context.reader().await?.summary(&room).await?;
-        context.queue_mark(&summary.room, Reading { next: summary.next_index, ..Reading::default() });
+        let mut reading = Reading::default();
+        reading.next = summary.next_index;
+        context.queue_mark(&summary.room, reading);
         context.send_marks(true).await?;
         let text = format!("{} is marked as read", escape_name(&self.room));
         Ok(CommandOutput::new(json!({"room": summary.room, "next_index": summary.next_index}), text))

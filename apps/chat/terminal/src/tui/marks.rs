@@ -55,7 +55,9 @@ impl OwnMarks {
     /// Queues a mark that ends the user's typing, if the last one announced it.
     pub(super) fn stop_typing(&self, context: &CommandContext) {
         if let Some((room, reading, _)) = self.last.as_ref().filter(|(_, reading, _)| reading.is_typing) {
-            context.queue_mark(room, Reading { is_typing: false, ..*reading });
+            let mut reading = *reading;
+            reading.is_typing = false;
+            context.queue_mark(room, reading);
         }
     }
 }
