@@ -26,8 +26,8 @@ pub(super) const STOP: &str = "stop";
 pub(super) const FIGURES: &str = "figures";
 
 const STEADY_WRITES_PER_SECOND: f64 = 30.0;
-/// More than two checkpoint intervals.
-const HISTORY_BLOCKS: usize = 2200;
+/// C2: a replica discards its first blocks only at its third checkpoint.
+const HISTORY_BLOCKS: usize = 3200;
 const HISTORY_MESSAGE_BYTES: usize = 2048;
 const BENCHMARK_WRITERS: usize = 256;
 const BENCHMARK_MESSAGE_BYTES: usize = 256;
