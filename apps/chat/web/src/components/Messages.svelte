@@ -444,10 +444,10 @@
           {@render readBy(item.index)}
         </li>
       {/each}
-      {#if !room.hasLater && lazy.parts !== null}<lazy.parts.Uploads {room} {uploads} /><lazy.parts.WaitingFor
+      {#if !room.hasLater && lazy.parts !== null}<lazy.parts.Uploads {room} {uploads} /><lazy.parts.FailedChanges
           {room}
-          hasRows={pending.length + uploads.length > 0}
-        />{/if}
+          ongo={go}
+        /><lazy.parts.WaitingFor {room} hasRows={pending.length + uploads.length > 0} />{/if}
     </ol>
   {/if}
 </div>

@@ -47,7 +47,7 @@
       return `Draft: ${draft.slice(0, 80)}`;
     }
     const failed = [
-      ...chat.sender.waiting.filter((one) => one.isOver),
+      ...chat.sender.waiting.filter((one) => one.isOver).map((one) => one.change ?? one),
       ...chat.blobs.uploads.filter((one) => one.state === 'failed'),
     ];
     if (failed.some((one) => one.room === room.name)) {

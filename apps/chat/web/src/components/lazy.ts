@@ -52,6 +52,7 @@ export { DeviceSync } from '../state/devices/sync.ts';
 export { default as ApprovalPrompt } from './machines/ApprovalPrompt.svelte';
 export { default as FounderNotice } from './machines/FounderNotice.svelte';
 export { default as ServerDown } from './machines/ServerDown.svelte';
+export { default as FailedChanges } from './waiting/FailedChanges.svelte';
 export { default as DemoPoll } from './polls/DemoPoll.svelte';
 export { default as PollCard } from './polls/PollCard.svelte';
 export { default as WaitingPoll } from './polls/WaitingPoll.svelte';

@@ -6,6 +6,7 @@ import { toHex } from 'outvote-client/encoding';
 import { digest } from 'outvote-client/verify';
 import { type Content, decodeContent } from '../lib/chat/content.ts';
 import { decodeWritten } from '../lib/chat/operations.ts';
+import { votedPoll } from '../lib/polls/format.ts';
 import { scoped } from '../lib/storage/scope.ts';
 import { readSetting, saveSetting } from '../lib/storage/settings.ts';
 
@@ -22,12 +23,27 @@ function messageIn(payload: Uint8Array): { room: string; content: string } | nul
   return written !== null && isMessage ? { room: written.room, content } : null;
 }
 
+/** An entry that has no row of its own, because it changes the message at `index`. */
+export type Change = { kind: 'edit' | 'reaction' | 'vote'; room: string; index: number };
+
+function changeIn(payload: Uint8Array): Change | null {
+  const written = decodeWritten(payload);
+  const content = written === null ? '' : toHex(written.content);
+  const decoded = decodeContent(content);
+  if (written === null || (decoded.kind !== 'edit' && decoded.kind !== 'reaction')) {
+    return null;
+  }
+  const isVote = votedPoll({ notify: written.notify, content }) !== null;
+  return { kind: isVote ? 'vote' : decoded.kind, room: written.room, index: decoded.index };
+}
+
 export class OutgoingRequest extends Submission {
   /** The room of the message, or `null` if the request is not a message. */
   readonly room: string | null;
   /** The message's content in hexadecimal. */
   readonly content: string;
   readonly decoded: Content;
+  readonly change: Change | null;
   /**
    * The index of the room's newest displayed entry at the time of sending. For a post from an
    * earlier visit, it is -1 if the time of writing makes the content unique, and otherwise `null`.
@@ -44,6 +60,7 @@ export class OutgoingRequest extends Submission {
     this.room = message?.room ?? null;
     this.content = message?.content ?? '';
     this.decoded = decodeContent(this.content);
+    this.change = changeIn(payload);
     this.after = after ?? ('writtenUs' in this.decoded ? -1 : null);
   }
 

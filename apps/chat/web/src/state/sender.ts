@@ -16,6 +16,9 @@ const RETRY_MS = [3_000, 6_000, 12_000, 30_000, 60_000] as const;
 /** U6: how often to ask for the receipt of a request whose nonce is already used. */
 const RECEIPT_ATTEMPTS = 4;
 
+/** After these rejections the room is no longer listed, so nothing in it could be dismissed. */
+const LOST_ROOM = ['not-a-member', 'no-such-room'];
+
 export type SenderSettings = Pick<
   SenderOptions<OutgoingRequest>,
   'key' | 'queue' | 'previousCluster' | 'onAgreed' | 'handOver' | 'transport'
@@ -44,9 +47,7 @@ export class ChatSender {
       retryMs: RETRY_MS,
       nextNonce,
       restore: (payload) => new OutgoingRequest(payload),
-      // The failures of other operations are reported by their callers.
-      keepsFailure: (request, { kind }) =>
-        request.room !== null && (kind === 'lost' ? options.indexOf?.(request) === undefined : !request.isWithdrawn),
+      keepsFailure: (request, end) => this.#keepsFailure(request, end),
       record: (outcome, request) => this.#deleteIfWithdrawn(outcome, request),
       isLost: async (request) => {
         if (this.waiting.some(({ nonce, isHeld }) => isHeld && nonce === Number(request.nonce))) {
@@ -59,6 +60,15 @@ export class ChatSender {
         return count >= RECEIPT_ATTEMPTS;
       },
     });
+  }
+
+  /** The failures of operations other than messages and changes are reported by their callers. */
+  #keepsFailure(request: OutgoingRequest, end: OutgoingState): boolean {
+    if (request.change !== null) {
+      // The room shows whether a change without a receipt has arrived.
+      return end.kind === 'rejected' ? !LOST_ROOM.includes(end.code) : end.kind === 'unsent';
+    }
+    return request.room !== null && (end.kind === 'lost' ? this.#options.indexOf?.(request) === undefined : !request.isWithdrawn);
   }
 
   /** The requests that are not committed yet. Failed posts stay until they are dismissed. */

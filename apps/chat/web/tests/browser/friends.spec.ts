@@ -408,6 +408,25 @@ test('at night, marks and typing work, a poll waits, and switching marks off tak
   await hideTab(tom, false);
 });
 
+// U29
+test('a device that has switched read marks off follows another that switches them on again', async () => {
+  // The laptop never sees the profile that says "off".
+  let release = (): void => undefined;
+  const held = new Promise<void>((resolve) => (release = resolve));
+  await mia.route(/\/answers/, async (route) => held.then(() => route.fallback()));
+  await press(mia, /^Your profile/);
+  await mia.getByRole('switch').uncheck();
+  await press(phone, /^Back to the rooms/);
+  await press(phone, /^Your profile/);
+  await expect(phone.getByRole('switch')).not.toBeChecked();
+  await phone.getByRole('switch').check();
+  await expect.poll(() => ada('profile', 'Mia')).toContain('read marks: on');
+  release();
+  await expect(mia.getByRole('switch')).toBeChecked();
+  await Promise.all([mia.keyboard.press('Escape'), phone.keyboard.press('Escape')]);
+  await row(phone, ROOM).click();
+});
+
 // G77, G79
 test('a vote after the deadline is refused, and the saved result is verified offline', async () => {
   await Promise.all([openRoom(mia, 'lobby'), openRoom(tom, 'lobby')]);
@@ -431,6 +450,20 @@ test('a vote after the deadline is refused, and the saved result is verified off
   await expect(card(tom, SUPPER)).toContainText('The result is final.');
   await expectCounts(card(tom, SUPPER), [0, 1]);
   await look(tom, 'poll-closed');
+
+  // The failure is also reported to a user who returns later, and opens another room first.
+  await openRoom(tom, encrypted);
+  await tom.reload();
+  await press(tom, /^Back to the rooms/);
+  await expect(row(tom, 'Lobby').locator('p')).toHaveText('Not sent');
+  await row(tom, 'Lobby').click();
+  const failure = tom.getByTestId('failed-change');
+  await expect(failure.getByRole('status')).toHaveText('Your vote was not counted: the poll’s deadline had passed.');
+  await expect(failure).toBeInViewport({ ratio: 1 });
+  await look(tom, 'failed-vote');
+  await press(tom, 'Dismiss');
+  await expect(failure).toHaveCount(0);
+
   await choice(card(mia, SUPPER), 'Soup').dispatchEvent('click');
   await expect(card(mia, SUPPER).getByRole('status')).toContainText('The deadline has passed');
 

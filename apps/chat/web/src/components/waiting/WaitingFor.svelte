@@ -1,10 +1,9 @@
 <script lang="ts">
-  import { toHex } from 'outvote-client/encoding';
-  import { decodeContent } from '../../lib/chat/content.ts';
-  import { decoded, decodeWritten, NUMBERS } from '../../lib/chat/operations.ts';
+  import { decoded, NUMBERS } from '../../lib/chat/operations.ts';
   import { LIMITS } from '../../lib/chat/responses.ts';
   import { awaitedMachines } from '../../lib/status/awaited-machines.ts';
   import { getChat } from '../../state/context.ts';
+  import type { OutgoingRequest } from '../../state/outgoing-request.ts';
   import type { Room } from '../../state/room.svelte.ts';
 
   const chat = getChat();
@@ -20,17 +19,16 @@
   /**
    * Returns true for an edit, a reaction, a vote or a deletion in this room, which has no row.
    */
-  function isChange(operation: Uint8Array): boolean {
-    const written = decodeWritten(operation);
-    if (written !== null) {
-      return written.room === room.name && ['edit', 'reaction'].includes(decodeContent(toHex(written.content)).kind);
+  function isChange({ change, payload }: OutgoingRequest): boolean {
+    if (change !== null) {
+      return change.room === room.name;
     }
-    const deleted = decoded(operation, (number, reader) =>
+    const deleted = decoded(payload, (number, reader) =>
       number === NUMBERS['hide-message'] ? { name: reader.string(LIMITS), index: reader.u64() } : null,
     );
     return deleted?.name === room.name && deleted.index <= room.entries.newest;
   }
-  let hasChanges = $derived(names !== '' && chat.sender.waiting.some(({ isOpen, payload }) => isOpen && isChange(payload)));
+  let hasChanges = $derived(names !== '' && chat.sender.waiting.some((one) => one.isOpen && isChange(one)));
 </script>
 
 {#if names !== '' && (hasRows || hasChanges)}

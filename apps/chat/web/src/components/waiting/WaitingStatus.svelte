@@ -6,6 +6,7 @@
   import { WITHDRAWAL_RULES, withdrawalIndex } from '../../lib/chat/withdrawal.ts';
   import { escapeName } from '../../lib/text/escape.ts';
   import { getChat } from '../../state/context.ts';
+  import { reasonOf } from '../../state/failure-reasons.ts';
   import type { OutgoingRequest } from '../../state/outgoing-request.ts';
   import type { Room } from '../../state/room.svelte.ts';
   import type { WaitingRow } from '../../state/unconfirmed/waiting-row.ts';
@@ -23,14 +24,6 @@
   let isCopied = $state(false);
 
   const DISK_FULL = new HttpError(507, 'disk-full').message;
-  const REASONS: Record<string, string> = {
-    'not-a-member': 'you are no longer in this room',
-    'no-such-room': 'there is no such room any more',
-    muted: 'a moderator has muted or banned you in this room',
-    banned: 'a moderator has muted or banned you in this room',
-  };
-  const reasonOf = ({ state }: OutgoingRequest) =>
-    (state.kind === 'rejected' ? REASONS[state.code] : undefined) ?? ('reason' in state ? state.reason : '');
 
   function statusOf(one: OutgoingRequest): string {
     const reason = reasonOf(one);

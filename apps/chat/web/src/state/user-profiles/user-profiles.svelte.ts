@@ -24,8 +24,11 @@ export class UserProfiles {
   readonly #chat: Chat;
   readonly #pictures: ProfilePictures;
   #byUser = $state.raw<ReadonlyMap<string, UserProfile>>(new Map());
-  /** True from the moment the user switches read marks off until their profile says so. */
-  #isSwitchingOff = $state(false);
+  /**
+   * The revision of the user's profile when they switched read marks off, until a later profile
+   * arrives. That one may say "on" again, because another device can have changed it since.
+   */
+  #switchedOffAt = $state<number | null>(null);
   #isHinted = true;
   #isAsking = false;
   #asked = { atMs: -Infinity, mark: -1, connection: -1 };
@@ -33,7 +36,10 @@ export class UserProfiles {
   constructor(chat: Chat) {
     this.#chat = chat;
     this.#pictures = new ProfilePictures(chat);
-    const readSwitch = () => (this.#isSwitchingOff = readSetting(this.#switchPlace) === true);
+    const readSwitch = () => {
+      const stored = readSetting(this.#switchPlace);
+      this.#switchedOffAt = typeof stored === 'number' ? stored : null;
+    };
     readSwitch();
     addEventListener('storage', readSwitch);
   }
@@ -53,7 +59,7 @@ export class UserProfiles {
 
   /** U29: returns true if the user has read marks switched on, as far as this device knows. */
   sharesReading(user: string): boolean {
-    const isOffHere = user === this.#chat.me && this.#isSwitchingOff;
+    const isOffHere = user === this.#chat.me && this.#switchedOffAt !== null;
     return this.revision !== null && !isOffHere && this.#byUser.get(user)?.sharesReading !== false;
   }
 
@@ -101,14 +107,14 @@ export class UserProfiles {
     }
     this.revision = after;
     const isChanging = sender.waiting.some(({ isOpen, payload }) => isOpen && payload[0] === NUMBERS['set-profile']);
-    if (this.#isSwitchingOff && this.own?.sharesReading === false && !isChanging) {
+    if ((this.own?.revision ?? 0) > (this.#switchedOffAt ?? Infinity) && !isChanging) {
       this.#setSwitchingOff(false);
     }
   });
 
   #setSwitchingOff(isOff: boolean): void {
-    this.#isSwitchingOff = isOff;
-    saveSetting(this.#switchPlace, isOff);
+    this.#switchedOffAt = isOff ? (this.own?.revision ?? 0) : null;
+    saveSetting(this.#switchPlace, this.#switchedOffAt);
   }
 
   /** G85: returns a sentence that explains why the user cannot have this display name, or `''`. */
