@@ -57,6 +57,15 @@ pub mod devices;
 
 mod client;
 
+/// The parts that only the command-line client uses. They can change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::rooms::poll_result::poll_text;
+    pub use crate::rooms::profiles::picture_too_large;
+    pub use crate::rooms::readers::RoomMarks;
+    pub use crate::session::mark_sender::Reading;
+}
+
 pub use client::{ChatClient, DeviceInfo, Event, Events, Message, Room, VoteEvent};
 pub use error::{Error, ErrorKind, Remedy};
 pub use notice::Notice;

@@ -17,7 +17,7 @@ pub(crate) mod poll_result;
 mod polls;
 pub(crate) mod profiles;
 mod read;
-mod readers;
+pub(crate) mod readers;
 mod resolve;
 mod successor;
 mod unconfirmed;
@@ -31,7 +31,3 @@ pub use list::merge_rooms;
 pub use pages::{Page, Pages};
 pub use successor::{accept_successor, check_has_quorum, consent_needed, describe_signer, find_successor};
 pub use upload::Progress;
-
-// These are public only for the command-line client.
-#[doc(hidden)]
-pub use {poll_result::poll_text, profiles::picture_too_large, readers::RoomMarks};

@@ -34,7 +34,7 @@ mod blobs;
 mod chat_session;
 mod freshness;
 mod frontend;
-mod mark_sender;
+pub(crate) mod mark_sender;
 mod mark_transport;
 mod outage;
 mod outbox;
@@ -54,8 +54,6 @@ pub use chat_session::{ChatSession, check_name};
 pub(crate) use chat_session::{LastReview, no_identity};
 pub(crate) use freshness::DualInstant;
 pub use frontend::Frontend;
-#[doc(hidden)]
-pub use mark_sender::Reading;
 pub(crate) use mark_sender::{has_plausible_time, time_after};
 pub use outbox::Sent;
 pub(crate) use profile_cache::Profiles;

@@ -6,7 +6,7 @@ use crate::output::CommandOutput;
 use clap::{Args, ValueEnum};
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::ProfileChange;
-use outvote_chat_client::rooms::picture_too_large;
+use outvote_chat_client::internal::picture_too_large;
 use outvote_operator::common::files;
 use serde_json::json;
 use std::fs::File;

@@ -7,7 +7,7 @@ use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::terminal::escape_name;
-use outvote_chat_client::session::Reading;
+use outvote_chat_client::internal::Reading;
 use serde_json::json;
 
 /// Marks a room as read, for its members and for your other devices.

@@ -17,7 +17,7 @@ use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, PersonName, ReadMark, Reported,
 };
 use outvote_chat_client::e2ee::Device;
-use outvote_chat_client::rooms::poll_text;
+use outvote_chat_client::internal::poll_text;
 use outvote_chat_client::session::{Reader, unexpected_response};
 use outvote_types::{Blob, BoundedVec};
 use serde_json::json;

@@ -5,7 +5,7 @@ use super::names::{list_names, listed_name};
 use crate::output::counted;
 use outvote_chat::terminal::escape;
 use outvote_chat::view::{Item, People};
-use outvote_chat_client::rooms::poll_text;
+use outvote_chat_client::internal::poll_text;
 use outvote_chat_client::session::Reader;
 use outvote_chat_client::{ChoiceResult, PollResult};
 use outvote_operator::common::output::note;

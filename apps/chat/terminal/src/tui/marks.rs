@@ -6,7 +6,7 @@ use crate::context::CommandContext;
 use crate::display::list_names;
 use outvote_chat::PersonName;
 use outvote_chat::view::Item;
-use outvote_chat_client::session::Reading;
+use outvote_chat_client::internal::Reading;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, watch};

@@ -5,7 +5,7 @@ use super::state::{Notification, State};
 use crate::context::CommandContext;
 use outvote_chat::Content;
 use outvote_chat::terminal::{escape, escape_name};
-use outvote_chat_client::rooms::poll_text;
+use outvote_chat_client::internal::poll_text;
 use outvote_chat_client::session::{NotifyLevel, NotifyLevels};
 use outvote_operator::common::home_dir::is_set;
 use ratatui::crossterm::event::{DisableFocusChange, EnableFocusChange};

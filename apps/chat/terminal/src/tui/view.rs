@@ -12,7 +12,7 @@ use crate::display::{
 use outvote_chat::import::LogTime;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{DeliveryStatus, Item, MessageItem, Outgoing};
-use outvote_chat_client::rooms::poll_text;
+use outvote_chat_client::internal::poll_text;
 use outvote_operator::common::cluster_status::MemberStatus;
 use outvote_operator::common::time_format::is_in_future;
 use ratatui::Frame;
