@@ -73,7 +73,7 @@ pub(super) fn check_recorded(
 
 /// Shows the warning of `check_recorded` in a command without a log, such as `snapshot save`.
 pub(crate) fn warn_without_log(home: &Path) {
-    if !tracing::dispatcher::has_been_set() {
+    if tracing::dispatcher::get_default(tracing::Dispatch::is::<tracing::subscriber::NoSubscriber>) {
         // The terminal may be closed.
         let _ = writeln!(std::io::stderr(), "warning: {}: {WARNING}", home.display());
     }

@@ -21,6 +21,8 @@ use serde_json::json;
 use std::io::{IsTerminal as _, Read as _};
 use std::net::SocketAddr;
 use std::path::Path;
+use tracing::Dispatch;
+use tracing::subscriber::NoSubscriber;
 
 /// The file descriptors needed besides client connections when all limits are reached: HTTP, peers,
 /// handshakes, log and database.
@@ -270,7 +272,8 @@ fn network_threads() -> usize {
 
 /// Installs a `tracing` subscriber, unless the program has already installed its own.
 pub(crate) fn start_logging(log: &LogConfig) -> Result<Option<FlushGuard>, Failure> {
-    if tracing::dispatcher::has_been_set() {
+    // `has_been_set` is true also after an overlay endpoint has had a subscriber for its own thread.
+    if !tracing::dispatcher::get_default(Dispatch::is::<NoSubscriber>) {
         return Ok(None);
     }
     let filter = log_filter::parse(log).map_err(Failure::usage)?;
