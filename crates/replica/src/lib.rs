@@ -43,7 +43,7 @@ pub use intake::{
     INLINE_CHECKS, MAX_JOBS_PER_PEER, MAX_OPENED_BYTES_PER_PEER, MAX_OPENED_PER_PEER,
     MAX_WAITING_BYTES_PER_PEER, MAX_WAITING_FRAMES_PER_PEER,
 };
-pub use outgoing::URGENT_RELAY_BYTES;
+pub use outgoing::{URGENT_RELAY_BYTES, is_perishable};
 pub use outvote_protocol::{
     Config, InProgress, Justification, Note, Recipients, Record, Recovered, Space, StartupFacts, StartupStep,
     Status, Suspicion, Tunables, Voting, VotingState, WriteId, closing, entry, may_vote,

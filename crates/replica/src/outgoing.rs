@@ -2,6 +2,7 @@
 //! them, sends them and loops them back.
 
 use crate::action::Action;
+use crate::counters::MessageType;
 use crate::gate::{GateDecision, Outgoing};
 use crate::replica::{Replica, StepTime, ignore};
 use outvote_crypto::Checker;
@@ -171,4 +172,26 @@ fn expected_bytes(message: &Message) -> usize {
 /// transfer.
 const fn is_urgent(message: &Message, bytes: usize) -> bool {
     message.is_urgent() || matches!(message, Message::Relay(_)) && bytes <= URGENT_RELAY_BYTES
+}
+
+/// V25: returns true if a frame must not wait in a queue for a later connection. A peer counts a
+/// SUSPECT from its arrival, when its sender may have withdrawn it long ago.
+#[must_use]
+pub fn is_perishable(frame: &[u8]) -> bool {
+    frame.first() == Some(&(MessageType::Suspect as u8))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use outvote_types::{ReplicaId, Signature, Signed, Suspect, TimeoutCertificate, View};
+
+    #[test]
+    fn a_suspicion_is_perishable_but_its_certificate_is_not() {
+        let body = Suspect { view: View(1), replica: ReplicaId(2) };
+        let suspect = Message::Suspect(Signed { body, signature: Signature([0; 64]) });
+        let timeout = Message::Timeout(TimeoutCertificate { view: View(1), votes: BoundedVec::default() });
+        assert!(is_perishable(&encode(&suspect)));
+        assert!(!is_perishable(&encode(&timeout)));
+    }
 }

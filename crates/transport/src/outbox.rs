@@ -9,9 +9,22 @@ use std::collections::VecDeque;
 /// The overhead counted for each queued frame, on both sides, so that empty frames are limited too.
 pub(crate) const FRAME_COST_BYTES: usize = 64;
 
+#[derive(Debug)]
+struct Queued {
+    frame: Arc<[u8]>,
+    /// Whether the frame is meant only for the current connection.
+    is_perishable: bool,
+}
+
+impl Queued {
+    fn cost(&self) -> usize {
+        self.frame.len() + FRAME_COST_BYTES
+    }
+}
+
 #[derive(Debug, Default)]
 struct Queue {
-    frames: VecDeque<Arc<[u8]>>,
+    frames: VecDeque<Queued>,
     bytes: usize,
     connected: bool,
 }
@@ -42,12 +55,22 @@ impl Outbox {
 
     /// Queues a frame without blocking, and drops the oldest frames if the queue is over its limit.
     pub fn push(&self, frame: Arc<[u8]>) {
+        self.enqueue(Queued { frame, is_perishable: false });
+    }
+
+    /// Queues a frame that would mislead the peer if it waited for a later connection. It is
+    /// dropped when the connection changes.
+    pub fn push_perishable(&self, frame: Arc<[u8]>) {
+        self.enqueue(Queued { frame, is_perishable: true });
+    }
+
+    fn enqueue(&self, queued: Queued) {
         if injected_bugs::is_on(Bug::FrameAnnouncedEarly) {
             self.wake.notify_one();
         }
         let mut queue = self.lock();
-        queue.bytes += frame.len() + FRAME_COST_BYTES;
-        queue.frames.push_back(frame);
+        queue.bytes += queued.cost();
+        queue.frames.push_back(queued);
         self.shed(&mut queue);
         drop(queue);
         if !injected_bugs::is_on(Bug::FrameAnnouncedEarly) {
@@ -60,15 +83,18 @@ impl Outbox {
         while queue.bytes > bound {
             let dropped = queue.frames.pop_front();
             let Some(oldest) = dropped else { break };
-            queue.bytes -= oldest.len() + FRAME_COST_BYTES;
+            queue.bytes -= oldest.cost();
             self.dropped.fetch_add(1, Ordering::Relaxed);
         }
     }
 
-    /// Sets whether the connection is up, which selects the byte limit.
+    /// Records that a connection has opened or closed. This selects the byte limit, and drops the
+    /// perishable frames.
     pub fn set_connected(&self, connected: bool) {
         let mut queue = self.lock();
         queue.connected = connected;
+        queue.frames.retain(|queued| !queued.is_perishable);
+        queue.bytes = queue.frames.iter().map(Queued::cost).sum();
         self.shed(&mut queue);
     }
 
@@ -80,14 +106,14 @@ impl Outbox {
             {
                 let mut queue = self.lock();
                 let mut taken = 0;
-                while let Some(frame) = queue.frames.front() {
+                while let Some(Queued { frame, .. }) = queue.frames.front() {
                     if taken > 0 && taken + frame.len() > bytes_max {
                         break;
                     }
                     taken += frame.len();
-                    let Some(frame) = queue.frames.pop_front() else { break };
-                    queue.bytes -= frame.len() + FRAME_COST_BYTES;
-                    frames.push(frame);
+                    let Some(queued) = queue.frames.pop_front() else { break };
+                    queue.bytes -= queued.cost();
+                    frames.push(queued.frame);
                 }
                 if !queue.frames.is_empty() && !injected_bugs::is_on(Bug::WakeNotPassedOn) {
                     // Pass the notification on. While one connection replaces another, both take

@@ -2,6 +2,7 @@
 
 use crate::hello::Class;
 use crate::links::Shared;
+use crate::outbox::Outbox;
 use crate::overlay::{Overlay, Path, RelayState};
 use outvote_types::ReplicaId;
 use std::sync::Arc;
@@ -38,10 +39,23 @@ impl PeerSender {
     /// Queues a frame for one peer. Does nothing if `to` is this replica or is not in the
     /// committee.
     pub fn send(&self, to: ReplicaId, urgent: bool, frame: Arc<[u8]>) {
-        if to != self.shared.me && to.index() < self.shared.members() {
-            let class = if urgent { Class::Urgent } else { Class::Bulk };
-            self.shared.outbox(to, class).push(frame);
+        if let Some(outbox) = self.outbox(to, if urgent { Class::Urgent } else { Class::Bulk }) {
+            outbox.push(frame);
         }
+    }
+
+    /// Queues an urgent frame for one peer, or for all if `to` is `None`. Unlike other frames, it
+    /// never waits for a later connection.
+    pub fn send_perishable(&self, to: Option<ReplicaId>, frame: &Arc<[u8]>) {
+        let members = (0..).map(ReplicaId).take(self.shared.members());
+        let recipients = members.filter(|id| to.is_none_or(|to| to == *id));
+        for outbox in recipients.filter_map(|id| self.outbox(id, Class::Urgent)) {
+            outbox.push_perishable(frame.clone());
+        }
+    }
+
+    fn outbox(&self, to: ReplicaId, class: Class) -> Option<&Outbox> {
+        (to != self.shared.me && to.index() < self.shared.members()).then(|| self.shared.outbox(to, class))
     }
 
     /// Queues a frame for all other replicas without copying it.

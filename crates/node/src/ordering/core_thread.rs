@@ -16,7 +16,7 @@ use outvote_admission::Load;
 use outvote_crypto::Scheme;
 use outvote_ledger::Input;
 use outvote_replica::{
-    Action, Config, Event, InProgress, Note, Recipients, Recovered, Replica, Space, Tunables,
+    Action, Config, Event, InProgress, Note, Recipients, Recovered, Replica, Space, Tunables, is_perishable,
 };
 use outvote_transport::PeerSender;
 use outvote_types::{Fetch, Instant, Quorum, ReplicaId, Sequence, ToLedger};
@@ -432,6 +432,10 @@ impl CoreThread {
             Action::Send { to, urgent, frame } => {
                 out.has_urgent |= urgent;
                 match to {
+                    Recipients::Others if is_perishable(&frame) => out.links.send_perishable(None, &frame),
+                    Recipients::One(peer) if is_perishable(&frame) => {
+                        out.links.send_perishable(Some(peer), &frame)
+                    }
                     Recipients::Others => out.links.send_to_others(urgent, &frame),
                     Recipients::One(peer) => out.links.send(peer, urgent, frame),
                     Recipients::Myself => {}

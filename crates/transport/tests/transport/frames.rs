@@ -150,6 +150,25 @@ async fn a_stream_that_ends_inside_a_frame_is_an_error_and_between_frames_is_not
     }
 }
 
+#[tokio::test]
+async fn a_perishable_frame_never_waits_for_a_later_connection() {
+    let outbox = Outbox::new(10_000, 10_000);
+    outbox.push_perishable(Arc::from(*b"before the first connection"));
+    outbox.push(Arc::from(*b"lasting"));
+    outbox.set_connected(true);
+    outbox.push_perishable(Arc::from(*b"for a connection that is replaced"));
+    outbox.set_connected(true);
+    outbox.push_perishable(Arc::from(*b"for a connection that closes"));
+    outbox.set_connected(false);
+    outbox.push_perishable(Arc::from(*b"between two connections"));
+    outbox.set_connected(true);
+    outbox.push_perishable(Arc::from(*b"fresh"));
+    let mut frames = Vec::new();
+    outbox.take(10_000, &mut frames).await;
+    assert_eq!(frames, [Arc::from(&b"lasting"[..]), Arc::from(&b"fresh"[..])]);
+    assert_eq!(outbox.bytes(), 0);
+}
+
 // Faults: F-N09
 #[tokio::test]
 async fn an_outbox_drops_its_oldest_frames_and_never_outgrows_its_bound() {

@@ -107,6 +107,22 @@ impl Friends {
         self.internet.run(name, "kill -KILL $replica; wait $replica; true");
     }
 
+    /// Freezes the leader until each of these followers has voted to replace it.
+    pub(super) fn freeze_until_suspected(&mut self, leader: &str, followers: &[&str]) {
+        const VOTE: &str = "voting to replace the leader";
+        let before: Vec<_> = followers.iter().map(|name| (*name, self.count_logged(name, VOTE))).collect();
+        self.internet.run(leader, "kill -STOP $replica");
+        timed(&format!("{followers:?} suspect {leader}"), || {
+            before.iter().all(|(name, count)| self.count_logged(name, VOTE) > *count).then_some(())
+        });
+        self.internet.run(leader, "kill -CONT $replica");
+    }
+
+    /// Returns how often a replica has logged this text.
+    pub(super) fn count_logged(&mut self, name: &str, text: &str) -> usize {
+        self.internet.host(name).background_output().matches(text).count()
+    }
+
     pub(super) fn event(&mut self, name: &str, kind: &str) -> Option<Value> {
         self.internet.run(name, "kill -0 $replica");
         let output = self.internet.host(name).background_output();

@@ -54,6 +54,10 @@ fn four_homes_connect_directly_even_through_double_nat_and_survive_a_liar_and_lo
     recovery::back_up_under_load(&mut friends);
     friends.kill("ada");
     friends.until_messages_commit();
+    // Ben's process has used the overlay to join, before it had a log.
+    timed("ben has logged that ada is offline", || {
+        (friends.count_logged("ben", "a replica is offline") > 0).then_some(())
+    });
     friends.start_lying_founder();
     friends.until_caught_lying("ada");
     friends.until_load_commits(10);
@@ -151,18 +155,22 @@ fn a_distant_relay_keeps_the_leader_even_during_a_state_transfer() {
     let Some(mut internet) = internet(&["vde_switch", "wirefilter"]) else { return };
     NAMES.iter().for_each(|name| internet.add_home(name, INTERNET, Nat::Symmetric));
     // Replicas discard old blocks, so that a returning one must fetch the state.
-    NAMES.iter().for_each(|name| drop(internet.run(name, "export OUTVOTE_LIMITS__RETAIN_BLOCKS=1024")));
+    let settings = "export OUTVOTE_LIMITS__RETAIN_BLOCKS=1024 OUTVOTE_LOG__LEVEL=warn,outvote_node=info";
+    NAMES.iter().for_each(|name| drop(internet.run(name, settings)));
     let mut friends = gather_with_one_relay(internet);
     friends.kill("cy");
     friends.internet.run(WRITER, &Role::LongHistory.command());
     // A round trip between two replicas crosses the relay's link four times.
     friends.internet.delay("relay", 38);
     friends.until_messages_commit();
+    // V25: these suspicions are long withdrawn when Cy returns, so they must not reach it then.
+    friends.freeze_until_suspected("ada", &["ben", "dee"]);
+    friends.until_messages_commit();
     let view = friends.view();
     friends.until_load_commits(600);
     friends.start("cy", "start");
     timed("cy has fetched the state", || {
-        friends.internet.host("cy").background_output().contains("installed the fetched state").then_some(())
+        (friends.count_logged("cy", "installed the fetched state") > 0).then_some(())
     });
     friends.until_caught_up("cy");
     friends.until_paths("relay", &ALL_PAIRS);
