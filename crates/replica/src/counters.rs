@@ -1,8 +1,9 @@
-//! Statistics for tests. The replica's behaviour never depends on them.
+//! Statistics for tests. The replica's behaviour never depends on their values.
 
 use outvote_types::Message;
 
-/// The type of a message between replicas, used as a key for counters.
+/// The type of a message between replicas, used as a key for counters. The variants have the order
+/// of `Message`'s, so each one's number is the first byte of its frames.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[expect(missing_docs, reason = "each counter counts the message of the same name")]
 pub enum MessageType {

@@ -86,6 +86,28 @@ fn a_queue_that_is_too_small_counts_every_frame_that_it_drops() {
     });
 }
 
+#[test]
+fn dropping_a_perishable_frame_never_loses_the_next_frame() {
+    explore(|| {
+        let outbox = Arc::new(Outbox::new(1 << 20, 1 << 20));
+        let sending = {
+            let outbox = Arc::clone(&outbox);
+            sync::thread::spawn(move || {
+                outbox.push_perishable(frame(0, 0));
+                outbox.push(frame(0, 1));
+            })
+        };
+        outbox.set_connected(true);
+        let mut taken = Vec::new();
+        while taken.last() != Some(&(0, 1)) {
+            taken.extend(future::block_on(take(&outbox, 1)));
+        }
+        sending.join().unwrap();
+        assert!(taken == [(0, 1)] || taken == [(0, 0), (0, 1)], "{taken:?}");
+        assert_eq!((outbox.bytes(), outbox.dropped()), (0, 0));
+    });
+}
+
 /// A new connection takes over while the old one, which has not noticed that it is closed, still
 /// waits for frames.
 // Faults: F-P12

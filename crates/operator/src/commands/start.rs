@@ -272,7 +272,8 @@ fn network_threads() -> usize {
 
 /// Installs a `tracing` subscriber, unless the program has already installed its own.
 pub(crate) fn start_logging(log: &LogConfig) -> Result<Option<FlushGuard>, Failure> {
-    // `has_been_set` is true also after an overlay endpoint has had a subscriber for its own thread.
+    // This is true also after an overlay endpoint has had a subscriber for its own thread only.
+    let may_have_own = tracing::dispatcher::has_been_set();
     if !tracing::dispatcher::get_default(Dispatch::is::<NoSubscriber>) {
         return Ok(None);
     }
@@ -287,6 +288,9 @@ pub(crate) fn start_logging(log: &LogConfig) -> Result<Option<FlushGuard>, Failu
         LogFormat::Text => builder.try_init(),
         LogFormat::Json => builder.json().try_init(),
     };
-    installed.map_err(|error| Failure::failed(format!("cannot start logging: {error}")))?;
-    Ok(Some(flushed))
+    match installed {
+        // The program may have installed `NoSubscriber` to silence the log.
+        Err(error) if !may_have_own => Err(Failure::failed(format!("cannot start logging: {error}"))),
+        _ => Ok(Some(flushed)),
+    }
 }
