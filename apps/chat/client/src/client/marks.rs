@@ -2,7 +2,7 @@
 
 use super::chat_client::ChatClient;
 use crate::error::Error;
-use crate::session::mark_sender::Reading;
+use crate::internal::Reading;
 use outvote_chat_core::{PersonName, RoomSummary};
 
 impl ChatClient {

@@ -2,7 +2,7 @@
 
 use super::handle::Handle;
 use crate::error::{Error, ErrorKind};
-use crate::rooms::poll_result::poll_text;
+use crate::internal::poll_text;
 use crate::store::ReplyId;
 use outvote_chat_core::view::MessageItem;
 use std::collections::BTreeSet;
