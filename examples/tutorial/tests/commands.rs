@@ -4,6 +4,7 @@
 
 mod forgetting;
 mod liar;
+mod released;
 mod rules;
 
 use my_chat::chat::{self, Chat};

@@ -49,6 +49,11 @@ pub(crate) fn sixth_release() -> PathBuf {
     Path::new(RELEASED).join("79c5a023")
 }
 
+/// The first release with polls, profiles, read marks and named logic.
+pub(crate) fn seventh_release() -> PathBuf {
+    Path::new(RELEASED).join("bbc8af1b")
+}
+
 /// The folders of the releases that have this file.
 pub(crate) fn releases_with(file: &str) -> Vec<PathBuf> {
     let found: Vec<PathBuf> = releases().into_iter().filter(|release| release.join(file).exists()).collect();
@@ -56,14 +61,21 @@ pub(crate) fn releases_with(file: &str) -> Vec<PathBuf> {
     found
 }
 
+/// The release's archive of this name, if it has one.
+pub(crate) fn archive(release: &Path, name: &str) -> Option<PathBuf> {
+    let archives = ["tgz", "tar.xz"].map(|ending| release.join(name).with_extension(ending));
+    archives.into_iter().find(|archive| archive.exists())
+}
+
 /// A stage whose folder `demo` holds the release's cluster of this name.
 pub(crate) fn unpacked(release: &Path, name: &str) -> Stage {
     let stage = Stage::new(PROGRAM);
-    let archives = ["tgz", "tar.xz"].map(|ending| release.join(name).with_extension(ending));
-    let archive = archives.iter().find(|archive| archive.exists()).unwrap();
-    let unpacking = Command::new("tar").arg("xf").arg(archive).current_dir(stage.folder.path()).status();
+    let archive = archive(release, name).unwrap();
+    let unpacking = Command::new("tar").arg("xf").arg(&archive).current_dir(stage.folder.path()).status();
     assert!(unpacking.unwrap().success(), "`tar` needs `gzip` and `xz` for {archive:?}");
-    fs::rename(stage.path(name), stage.path("demo")).unwrap();
+    // The archive of a browser's profile has its replicas in the folder `first`.
+    let folder = [name, "first"].map(|name| stage.path(name)).into_iter().find(|path| path.exists());
+    fs::rename(folder.unwrap(), stage.path("demo")).unwrap();
     stage
 }
 
@@ -134,10 +146,13 @@ fn writes(demo: &Demo, person: &str) {
 /// Waits until every replica uses the newest rules, which the replicas approve by themselves.
 pub(crate) fn wait_for_newest_rules(demo: &Demo) {
     for port in (demo.port..).take(demo.all_are_there().len()) {
-        until("the newest rules", PATIENCE, || {
-            (get(port, "/api/v1/rules")["version"] == NEWEST_RULES).then_some(())
-        });
+        wait_for_rules(port, NEWEST_RULES);
     }
+}
+
+/// Waits until the replica with this HTTP port uses this rules version.
+pub(crate) fn wait_for_rules(port: u16, version: u16) {
+    until("the rules version", PATIENCE, || (get(port, "/api/v1/rules")["version"] == version).then_some(()));
 }
 
 #[test]
@@ -150,7 +165,9 @@ fn a_released_demo_opens_intact_and_its_users_can_continue() {
         rooms_are_as_before(&demo, &release);
         writes(&demo, "ada");
         writes(&demo, "ben");
-        routes_are_there(&demo, &read(release.join("openapi.json")));
+        if release.join("openapi.json").exists() {
+            routes_are_there(&demo, &read(release.join("openapi.json")));
+        }
         assert_eq!(demo.stop(), Some(0));
     }
 }
@@ -207,7 +224,7 @@ fn a_released_link_admits_a_user_to_an_encrypted_room() {
     let Some(library) = clock_library() else {
         return cannot_be_done_here("a_released_link_admits_a_user_to_an_encrypted_room", "libfaketime");
     };
-    for release in [fifth_release(), sixth_release()] {
+    for release in [fifth_release(), sixth_release(), seventh_release()] {
         let circle = read(release.join("expected/circle.json"));
         let mut stage = unpacked(&release, "demo");
         set_clock_back(&mut stage, &library, circle["messages"][0]["time_us"].as_i64().unwrap());
@@ -300,7 +317,7 @@ fn released_commands_and_flags_still_exist() {
 /// Checks the flags of the released commands that are selected.
 pub(crate) fn assert_commands_exist(is_selected: fn(&str) -> bool) {
     let stage = Stage::new(PROGRAM);
-    for release in releases() {
+    for release in releases_with("commands.txt") {
         let text = fs::read_to_string(release.join("commands.txt")).unwrap();
         assert!(text.lines().count() > 10);
         for line in text.lines() {

@@ -38,7 +38,7 @@ impl Application for Watched {
 /// Each released cluster with its last block and state root, as a released
 /// `outvote snapshot save` prints them. The root covers the chat's rows and each session's last
 /// response.
-const STATES: [(&str, &str, u64, &str); 11] = [
+const STATES: [(&str, &str, u64, &str); 18] = [
     ("c9325465", "demo", 17, "edf0b652674f5dc9a60df0eed0cdea8d82509f87d05b9c721c2b46b12924052e"),
     ("23a3914d", "demo", 36, "03c3a92aa7e4bfd835ff7d15529c90edd686f03a6b43b1699977ee244f99d2c5"),
     ("23a3914d", "federated", 8, "c15746ac4e0372a0eb3487479bb6f73fdbd6902e7829d19dbba03ec3937839ed"),
@@ -50,6 +50,13 @@ const STATES: [(&str, &str, u64, &str); 11] = [
     ("6005dc19", "federated", 4, "10edf6f03c85d0244029b2f6945a7240a2a5d4d78b810bd6732939de922cbbef"),
     ("79c5a023", "demo", 35, "597e79630ce27cadc1a5aa7877719e37c3edd1f8851a46574a449c5c85f2e65f"),
     ("79c5a023", "federated", 4, "31da0d75192d9d0bd1cda5b29346eb928f6b4f53b2b838f4e210923035e43ef4"),
+    ("6005dc19", "browser", 19, "465fd9a77de2bf992e57f7d29a45cc09e3c08f4b02d9a64bc5ba21ed82327ca6"),
+    ("79c5a023", "browser", 18, "a8b645f01aca3a10d230cd600dc761680aa7b4f889dfdd081363f95f935131fc"),
+    ("bbc8af1b", "demo", 37, "b52cd8288c5d8daf05169418171de995a3d6386054478becb5bb3f753b525636"),
+    ("bbc8af1b", "federated", 4, "b7cffa82efcb464cbd019eded13670ff6f378d9dce55cf2a60a4e97d908ab027"),
+    ("bbc8af1b", "polls", 42, "e4cd0fda3c89c3b78e616d45b963a21164f8209791f4f9eba43775e0a9702fcd"),
+    ("bbc8af1b", "old-rules", 29, "cd61d0d7bd9be46c9ee3d6c4540d570cf1867a490fa6d24de743bdb50ed3b2b1"),
+    ("bbc8af1b", "browser-polls", 30, "54cd525e4adcfaf75cd4e0b82c19b19a8182c5b823597983b142fd2445c76db8"),
 ];
 
 /// Without its state a replica executes its whole log: the last block, the root, and the

@@ -2,8 +2,8 @@
 //! directories, although it cannot replay the log from the first block.
 
 use crate::released::{read, releases_with};
-use crate::released_network::{HOMES, prints, start, unpacked_on_free_ports};
-use outvote_testkit::{Stage, all_reach_each_other, files_containing, until_is};
+use crate::released_network::{HOMES, both_rooms_work, prints, start, unpacked_on_free_ports};
+use outvote_testkit::{Stage, all_reach_each_other, files_containing};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -52,13 +52,7 @@ fn released_replicas_that_erased_their_history_keep_their_state_and_pass_it_on()
         replicas.remove(3).stop();
         fs::remove_dir_all(stage.path(HOMES[3]).join("data")).unwrap();
         replicas.push(start(&stage, HOMES[3]));
-        for room in ["lobby", "plans"] {
-            stage.done(&["chat", "send", room, "after the upgrade", "--home", ADA]);
-            until_is(&"after the upgrade", || {
-                stage.json(&["chat", "history", room, "--limit", "1", "--home", BEN])["messages"][0]["text"]
-                    .clone()
-            });
-        }
+        both_rooms_work(&stage);
         all_reach_each_other(&stage, "demo");
         for replica in replicas {
             replica.stop();

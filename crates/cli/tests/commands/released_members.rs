@@ -1,7 +1,7 @@
 //! Tests that a cluster with the data of an earlier release starts, and can then change its
 //! membership.
 
-use crate::released::{fifth_release, releases, second_release, sixth_release, unpacked};
+use crate::released::{archive, releases, unpacked};
 use outvote::{
     Application, CommitteeFile, Learner, Listeners, Member, MembershipChangeRequest, Node, NodeDir,
     ReplicaId, RunningNode,
@@ -83,16 +83,28 @@ async fn replace_one(folder: &Path) {
     }
 }
 
+/// The archives that hold a chat whose replicas can move to other ports.
+const CHATS: [&str; 9] = [
+    "demo",
+    "federated",
+    "browser",
+    "browser-polls",
+    "forgotten",
+    "killed",
+    "old-rules",
+    "polls",
+    "unconfirmed",
+];
+
+/// The new member has no data, and must reach the state of the stored replicas.
 #[test]
 #[ignore = "slow"]
 fn a_released_cluster_replaces_a_member() {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-    let stored = releases()
-        .into_iter()
-        .map(|release| (release, "demo"))
-        .chain([second_release(), fifth_release(), sixth_release()].map(|release| (release, "federated")));
-    for (release, name) in stored {
-        let stage = unpacked(&release, name);
-        runtime.block_on(replace_one(&stage.path("demo")));
+    for release in releases() {
+        for name in CHATS.into_iter().filter(|name| archive(&release, name).is_some()) {
+            let stage = unpacked(&release, name);
+            runtime.block_on(replace_one(&stage.path("demo")));
+        }
     }
 }

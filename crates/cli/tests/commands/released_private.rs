@@ -8,6 +8,7 @@ use crate::hosts::{Host, Network};
 use crate::released::{holds, read, releases_with, unpacked};
 use outvote_chat::Chat;
 use outvote_testkit::{PATIENCE, cannot_be_done_here, until};
+use serde_json::Value;
 use std::fs;
 use std::path::Path;
 
@@ -35,14 +36,19 @@ fn a_released_encrypted_room_opens_with_its_keys_and_with_the_recovery_code() {
     }
 }
 
-fn unpack(host: &mut Host, archive: &Path) {
+pub(crate) fn unpack(host: &mut Host, archive: &Path) {
     // Fresh file times keep the client within its 180 days for following membership changes.
     host.run(&format!("tar xmf '{}' --no-same-owner", archive.display()));
 }
 
 /// Runs the program in the background with these arguments.
-fn spawn(host: &mut Host, arguments: &str) {
+pub(crate) fn spawn(host: &mut Host, arguments: &str) {
     host.run(&format!("('{PROGRAM}' {arguments} >>~/.background-output 2>&1 &)"));
+}
+
+fn status(host: &mut Host) -> Value {
+    host.run(&format!("'{PROGRAM}' status --home private/dee --output json >status.json"));
+    read(host.directory.join("status.json"))
 }
 
 /// Starts the replicas of these directories, and waits until they respond.
@@ -51,8 +57,7 @@ fn start(host: &mut Host, homes: &[&str]) {
         spawn(host, &format!("start --home private/{home}"));
     }
     until("the replicas respond", PATIENCE, || {
-        host.run(&format!("'{PROGRAM}' status --home private/dee --output json >status.json"));
-        let status = read(host.directory.join("status.json"));
+        let status = status(host);
         let responding = status["replicas"].as_array()?.iter().filter(|one| one["reachable"] == true).count();
         (responding == homes.len()).then_some(())
     });
@@ -66,6 +71,8 @@ fn fetches_the_large_file(host: &mut Host, release: &Path, home: &str) {
 
 fn opens(host: &mut Host, release: &Path) {
     unpack(host, &release.join("private.tgz"));
+    // This replica must get everything from its peers, across the membership change.
+    host.run("rm -r private/replica-2/data");
     start(host, &["replica-0", "replica-1", "replica-2", "dee"]);
     reads_the_room(host, release, "private/replica-0");
     if release.join(LARGE_DIGEST).exists() {
@@ -78,6 +85,12 @@ fn opens(host: &mut Host, release: &Path) {
     host.run(&format!("'{PROGRAM}' chat recover --home new < code.txt"));
     reads_the_room(host, release, "new");
     host.run(&format!("'{PROGRAM}' chat send plans 'after the upgrade' --home new"));
+    until("the replica without data has the state of its peers", PATIENCE, || {
+        let replicas = status(host)["replicas"].as_array()?.clone();
+        let state = |one: &Value| (one["state_digest"].clone(), one["state_digest_at"].clone());
+        let is_level = |one: &Value| one["state_digest"] != "" && state(one) == state(&replicas[0]);
+        replicas.iter().all(is_level).then_some(())
+    });
 }
 
 #[test]

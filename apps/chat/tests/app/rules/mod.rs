@@ -28,6 +28,7 @@ pub(crate) mod polls;
 pub(crate) mod profiles;
 mod reading;
 mod released;
+mod released_features;
 mod roles;
 pub(crate) mod sealed;
 mod sponsors;

@@ -1,12 +1,12 @@
 //! Checks that released rules never change. Seeded random operations and queries run against each
 //! rules version, and the responses and the state must have the digests that the release produced.
+//! This file has versions 1 to 3, and `released_features.rs` has the later ones.
 
-use super::town::{DAY_US, approval_of, committee, person, use_rules_of};
-use super::upgrade::{NEW, Program, SHOW, with_members};
+use super::town::{DAY_US, Town, approval_of, committee, person, use_rules_of};
 use outvote_chat::{
     Access, ChatOperation, ChatQuestion, Content, Opens, ReadMark, Restriction, Role, direct_name,
 };
-use outvote_ledger::{Answer, Members, Sandbox};
+use outvote_ledger::{Answer, Members};
 use outvote_types::{Blob, BoundedVec, Digest, PublicKey, WallTime, encode};
 use std::collections::BTreeSet;
 
@@ -22,51 +22,61 @@ const OPERATIONS: usize = 700;
 const PEOPLE: u64 = 5;
 
 /// Draws that are the same on every machine, with every version of every crate.
-struct Draws(Digest);
+pub(super) struct Draws(Digest);
 
 impl Draws {
-    fn below(&mut self, end: u64) -> u64 {
+    pub(super) fn below(&mut self, end: u64) -> u64 {
         self.0 = Digest::of(&self.0.0);
         u64::from_le_bytes(self.0.0[..8].try_into().unwrap()) % end
     }
 
-    fn one_of<T: Copy>(&mut self, all: &[T]) -> T {
+    pub(super) fn one_of<T: Copy>(&mut self, all: &[T]) -> T {
         all[usize::try_from(self.below(all.len() as u64)).unwrap()]
     }
 
-    fn number(&mut self, end: u64) -> u8 {
+    pub(super) fn number(&mut self, end: u64) -> u8 {
         u8::try_from(self.below(end)).unwrap()
     }
 }
 
-struct Run {
-    chat: Sandbox<Program>,
-    draws: Draws,
-    people: Vec<PublicKey>,
+pub(super) struct Run {
+    pub(super) town: Town,
+    pub(super) draws: Draws,
+    pub(super) people: Vec<PublicKey>,
 }
 
 impl Run {
-    fn person(&mut self) -> PublicKey {
+    pub(super) fn new(town: Town, seed: u64) -> Self {
+        let people = (1..=PEOPLE).map(|number| person(u8::try_from(number).unwrap()).public_key()).collect();
+        Self { town, draws: Draws(Digest::of(&seed.to_le_bytes())), people }
+    }
+
+    /// Returns all rows of the state.
+    pub(super) fn rows(&self) -> Answer {
+        Answer::done(self.town.sandbox.read(|state| encode(&state.prefix(&[], 100_000))))
+    }
+
+    pub(super) fn person(&mut self) -> PublicKey {
         self.draws.one_of(&self.people)
     }
 
-    fn link(&mut self) -> PublicKey {
+    pub(super) fn link(&mut self) -> PublicKey {
         PublicKey([self.draws.number(40); 32])
     }
 
-    fn name(&mut self) -> String {
+    pub(super) fn name(&mut self) -> String {
         self.draws.one_of(&["ada", "ben", "cy", "dee", "eve", "fay", "e\u{301}", "é", ""]).into()
     }
 
-    fn room(&mut self) -> String {
+    pub(super) fn room(&mut self) -> String {
         match self.draws.one_of(&["attic", "attic", "attic", "attic", "lobby", "e\u{301}", "é", "@"]) {
             "@" => direct_name(&self.person(), &self.people[0]),
             room => room.into(),
         }
     }
 
-    fn until(&mut self) -> WallTime {
-        WallTime(self.chat.context.time.0 + self.draws.one_of(&[0, 5, DAY_US, 50 * DAY_US]))
+    pub(super) fn until(&mut self) -> WallTime {
+        WallTime(self.town.sandbox.context.time.0 + self.draws.one_of(&[0, 5, DAY_US, 50 * DAY_US]))
     }
 
     fn content(&mut self) -> Vec<u8> {
@@ -79,7 +89,7 @@ impl Run {
         }
     }
 
-    fn operation(&mut self) -> ChatOperation {
+    pub(super) fn operation(&mut self) -> ChatOperation {
         let (room, person, file) = (self.room(), self.person(), Digest([self.draws.number(2); 32]));
         match self.draws.below(24) {
             0 => ChatOperation::Register { name: self.name() },
@@ -131,7 +141,7 @@ impl Run {
         }
     }
 
-    fn query(&mut self) -> ChatQuestion {
+    pub(super) fn query(&mut self) -> ChatQuestion {
         let (room, reader) = (self.room(), Some(self.person()));
         let query = match self.draws.below(10) {
             0 => ChatQuestion::Rooms { as_key: reader, after: None, limit: 0 },
@@ -162,17 +172,18 @@ impl Run {
         let mut said = Vec::new();
         for step in 0..OPERATIONS {
             if self.draws.below(12) == 0 {
-                self.chat.context.time.0 += self.draws.one_of(&[61_000_000, DAY_US, 8 * DAY_US, 32 * DAY_US]);
+                self.town.sandbox.context.time.0 +=
+                    self.draws.one_of(&[61_000_000, DAY_US, 8 * DAY_US, 32 * DAY_US]);
             }
             let (session, operation) = (self.person(), self.operation());
             let is_by_link = matches!(operation, ChatOperation::RedeemTicket { .. });
             let (author, bytes) = (if is_by_link { self.link() } else { session }, operation.encode());
-            let answer = self.chat.apply_in(session, author, &bytes);
+            let answer = self.town.sandbox.apply_in(session, author, &bytes);
             done.extend(matches!(answer, Answer::Done(_)).then_some(bytes[0]));
             said.extend(encode(&answer));
             if step % 10 == 9 {
                 let query = self.query().encode();
-                said.extend(encode(&[self.chat.query(&query), self.chat.query(SHOW)]));
+                said.extend(encode(&[self.town.sandbox.query(&query), self.rows()]));
                 said = Digest::of(&said).0.to_vec();
             }
         }
@@ -186,11 +197,10 @@ fn released_rules_produce_unchanged_results_and_state() {
     let mut said = RELEASED.map(|_| Vec::new());
     let mut done = BTreeSet::new();
     for seed in 0..CHATS {
-        let people = (1..=PEOPLE).map(|number| person(u8::try_from(number).unwrap()).public_key()).collect();
-        let mut run = Run { chat: with_members(NEW), draws: Draws(Digest::of(&seed.to_le_bytes())), people };
+        let mut run = Run::new(Town::before(), seed);
         for (version, said) in (1..).zip(&mut said) {
             let approvals = (0..4).map(|id| approval_of(version, id, WallTime(0))).collect();
-            let begun = run.chat.apply(run.people[0], &use_rules_of(version, approvals).encode());
+            let begun = run.town.sandbox.apply(run.people[0], &use_rules_of(version, approvals).encode());
             assert_eq!(matches!(begun, Answer::Done(_)), version > 1);
             // Some chats are still empty when newer rules begin.
             if u64::from(version) > seed % 3 {

@@ -19,7 +19,7 @@ export const releasedFolder = (commit: string) => resolve('../../../testing/rele
 /** The options of `testnet` for a single replica. */
 export const ALONE = ['--mode', 'federated', '--replicas', '1'];
 /** The first port of the released replica directories. */
-const RELEASED_PORT = 15_400;
+export const RELEASED_PORT = 15_400;
 
 export const run = async (program: string, words: string[], cwd: string) =>
   (await promisify(execFile)(program, words, { cwd })).stdout;
@@ -43,16 +43,22 @@ export class ApplicationCluster {
     });
   }
 
-  /** Opens the released replica directories and their page, and changes only their ports. */
-  static openReleased(commit: string, program: string): Promise<ApplicationCluster> {
-    return ApplicationCluster.#launch(program, async (cluster) => {
-      await run('tar', ['-xzf', join(releasedFolder(commit), 'typed.tgz'), '--strip-components=1'], cluster.folder);
+  /**
+   * Starts today's tutorial on the replica directories of a release's `client.tar.xz`. They listen
+   * on free ports, but the committee keeps the stored HTTP addresses for the stored browser profile.
+   */
+  static openReleased(commit: string): Promise<ApplicationCluster> {
+    return ApplicationCluster.#launch('my-chat', async (cluster) => {
+      await run('tar', ['-xf', join(releasedFolder(commit), 'client.tar.xz')], cluster.folder);
       const homes = [0, 1, 2, 3].map((id) => `net/replica-${id}`);
-      const settings = homes.flatMap((home) => [`${home}/config/config.toml`, `${home}/config/committee.toml`]);
       const moved = (port: string) => String(Number(port) - RELEASED_PORT + cluster.#port);
-      for (const path of ['read.js', ...settings].map((name) => cluster.path(name))) {
-        await writeFile(path, (await readFile(path, 'utf8')).replace(/(?<=127\.0\.0\.1:)\d+/g, moved));
+      const movePorts = async (path: string, ports: RegExp) =>
+        writeFile(path, (await readFile(path, 'utf8')).replace(ports, moved));
+      for (const home of homes) {
+        await movePorts(cluster.path(`${home}/config/config.toml`), /(?<=127\.0\.0\.1:)\d+/g);
+        await movePorts(cluster.path(`${home}/config/committee.toml`), /(?<=address = "127\.0\.0\.1:)\d+/g);
       }
+      await cluster.#writePage();
       return homes;
     });
   }

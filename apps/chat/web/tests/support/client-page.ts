@@ -9,7 +9,11 @@ export const note = (to: string, text: string) => ({ Send: { to, text, seconds: 
 export const textsIn = (response: unknown) => (response as { text: string }[]).map(({ text }) => text).reverse();
 
 /** Loads an empty page from the first replica, and connects in it. */
-export async function connectIn(page: Page, cluster: ApplicationCluster, options: Partial<Package.ConnectBytesOptions> = {}) {
+export async function connectIn(
+  page: Page,
+  cluster: Pick<ApplicationCluster, 'url'>,
+  options: Partial<Package.ConnectBytesOptions> = {},
+) {
   await page.goto(`${cluster.url(0)}/empty.html`);
   const client = await page.evaluateHandle(async (options) => {
     const [library, types] = await Promise.all(['outvote-client', 'types'].map((name) => import(`/${name}.js`)));

@@ -97,7 +97,7 @@ pub(super) fn den_in(mut town: Town) -> (Town, [Device; 3]) {
 #[derive(Clone)]
 pub(crate) struct Device {
     pub(super) seed: [u8; 32],
-    pub(super) key: PublicKey,
+    pub(crate) key: PublicKey,
     pub(super) person: PublicKey,
     pub(super) room: String,
     /// The chat's, which is not the first one once it has moved.
@@ -136,7 +136,7 @@ impl Device {
         KeyPair::from_seed(self.seed)
     }
 
-    pub(super) fn sign(&self, operation: &ChatOperation) -> SignedOperation {
+    pub(crate) fn sign(&self, operation: &ChatOperation) -> SignedOperation {
         sign_for(self.cluster, &self.keys(), self.key, operation)
     }
 
@@ -163,7 +163,7 @@ impl Device {
     }
 
     /// Lists another device, or a recovery code.
-    pub(super) fn list(&mut self, town: &mut Town, seed: [u8; 32], is_code: bool) -> Done<Self> {
+    pub(crate) fn list(&mut self, town: &mut Town, seed: [u8; 32], is_code: bool) -> Done<Self> {
         let mut new = Self { person: self.person, ..Self::first(&KeyPair::from_seed(seed), &self.room) };
         new.secrets.push(new.next_secret());
         let encryption_key = new.secrets[0].encryption_key();
@@ -176,7 +176,7 @@ impl Device {
         Ok(new)
     }
 
-    pub(super) fn strike_off(&mut self, town: &mut Town, lost: PublicKey) -> Done {
+    pub(crate) fn strike_off(&mut self, town: &mut Town, lost: PublicKey) -> Done {
         self.fetch(town, &[self.person])?;
         let chain = &self.chains[&self.person];
         let list = chain.next(|key, known| known.struck.is_none() && *key != lost, Vec::new(), Vec::new());
@@ -236,7 +236,7 @@ impl Device {
     }
 
     /// Takes all rotations, and the keys that were wrapped for it.
-    pub(super) fn catch_up(&mut self, town: &Town) -> Done {
+    pub(crate) fn catch_up(&mut self, town: &Town) -> Done {
         for rotation in self.rotations(town, self.checked.number(), self.key)? {
             self.check(town, |device| device.checked.take(&rotation, &device.chains))?;
             let (number, id) = (self.checked.number(), self.checked.id());
@@ -265,7 +265,7 @@ impl Device {
         RoomKey::from_secret(drawn(&self.key.to_hex(), !town.sandbox.context.sequence.0))
     }
 
-    pub(super) fn rotation(&mut self, town: &Town) -> Done<ChatOperation> {
+    pub(crate) fn rotation(&mut self, town: &Town) -> Done<ChatOperation> {
         Ok(self.plan(town)?.rotate(&self.keys(), &self.room_key(town)).unwrap().1)
     }
 
@@ -285,7 +285,7 @@ impl Device {
     }
 
     /// A content under the newest key that it has, however old that is.
-    pub(super) fn line(&self, content: &Content, notify: &[PublicKey]) -> Option<ChatOperation> {
+    pub(crate) fn line(&self, content: &Content, notify: &[PublicKey]) -> Option<ChatOperation> {
         let (number, key) = self.room_keys.last_key_value()?;
         let sealed = key.seal(&self.checked.key(*number)?.id, &self.keys(), &content.encode())?;
         let (room, notify) = (self.room.clone(), BoundedVec::truncated(notify.to_vec()));
@@ -319,7 +319,7 @@ impl Device {
         self.open(&self.contents(town))
     }
 
-    pub(super) fn admission(
+    pub(crate) fn admission(
         &mut self,
         town: &Town,
         person: PublicKey,
@@ -362,7 +362,7 @@ impl Device {
         sign(link, self.key, &ChatOperation::RedeemTicket { name, encryption_key: [0; 32], previous })
     }
 
-    pub(super) fn come_by(&self, town: &mut Town, link: &KeyPair) -> Done {
+    pub(crate) fn come_by(&self, town: &mut Town, link: &KeyPair) -> Done {
         // A link that is over is told nothing.
         let id = seals(town, link, &[&self.room])
             .unwrap_or_default()
