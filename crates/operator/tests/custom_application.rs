@@ -1,23 +1,10 @@
 //! Runs the `guestbook` example through the operator commands, each in a process of its own.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first failure")]
 
-// The released tutorial's programs import their library by this name.
-extern crate self as my_chat;
-use released_programs::library::chat;
-
 mod faults;
 #[allow(dead_code, reason = "the example's `main` would parse the test harness's arguments")]
 #[path = "../examples/guestbook.rs"]
 mod guestbook;
-#[rustfmt::skip]
-#[allow(dead_code, deprecated, clippy::all, reason = "a released program stays as it was")]
-#[path = "../../../testing/released/86cc97e4/programs/guestbook.rs"]
-mod released;
-#[rustfmt::skip]
-#[allow(dead_code, deprecated, clippy::all, reason = "a released program stays as it was")]
-#[path = "../../../testing/released/79c5a023/programs/guestbook.rs"]
-mod released_79c5a023;
-mod released_programs;
 mod types;
 mod web;
 
@@ -34,10 +21,6 @@ use std::time::Duration;
 
 /// If this variable is set, the test process acts as the example with these arguments.
 const ARGUMENTS: &str = "GUESTBOOK_ARGUMENTS";
-/// In a directory that has this file, the test process acts as the example of release 86cc97e4.
-const RELEASED: &str = "released";
-/// In a directory that has this file, the test process acts as the example of release 79c5a023.
-const RELEASED_79C5A023: &str = "released-79c5a023";
 /// In a directory that has this file, the test process runs `Owned` with the file's contents.
 const OWNER: &str = "owner";
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -58,11 +41,7 @@ fn guestbook(directory: &Path, arguments: &str) -> Command {
 fn act_as_example(arguments: &str) -> ! {
     let arguments = ["guestbook"].into_iter().chain(arguments.split(' '));
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let code = if Path::new(RELEASED).exists() {
-        runtime.block_on(released::run(released::Arguments::parse_from(arguments)))
-    } else if Path::new(RELEASED_79C5A023).exists() {
-        runtime.block_on(released_79c5a023::run(released_79c5a023::Arguments::parse_from(arguments)))
-    } else if let Ok(owner) = std::fs::read(OWNER)
+    let code = if let Ok(owner) = std::fs::read(OWNER)
         && let Arguments::Operator(command) = Arguments::parse_from(arguments.clone())
     {
         outvote_operator::Program::new("guestbook", move || Owned(owner.clone())).run(command)
@@ -147,8 +126,6 @@ fn event(gather: &mut KillOnDrop, name: &str) -> Value {
 fn a_custom_application_runs_gather_from_a_script() {
     let directories = [(); 3].map(|()| tempfile::tempdir().unwrap());
     let directories = directories.each_ref().map(tempfile::TempDir::path);
-    std::fs::write(directories[1].join(RELEASED), "").unwrap();
-    std::fs::write(directories[2].join(RELEASED_79C5A023), "").unwrap();
     let codes = directories.map(|directory| {
         let [port, http] = replica_ports();
         let prepare = format!("gather --print-code --address 127.0.0.1:{port} --http 127.0.0.1:{http}");

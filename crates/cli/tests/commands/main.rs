@@ -5,10 +5,6 @@
 #![allow(clippy::disallowed_methods, reason = "tests change files as other programs do")]
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test stops at the first surprise")]
 
-// The released tutorial's programs import their library by this name.
-extern crate self as my_chat;
-use released_tutorial::library::{Chat, Command};
-
 mod advise;
 mod arguments;
 mod backups;

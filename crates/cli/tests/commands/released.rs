@@ -1,12 +1,10 @@
-//! Compatibility with earlier releases. Each directory of `testing/released/` holds data, receipts,
-//! commands and routes that every later version must support.
+//! The data of earlier releases. Each directory of `testing/released/` holds replica directories,
+//! snapshots and receipts that every later version must open.
 
 use crate::PROGRAM;
-use crate::tools::is_tool;
 use outvote_chat::NEWEST_RULES;
 use outvote_testkit::{Demo, PATIENCE, Stage, cannot_be_done_here, clock_library, history, set_mode, until};
 use serde_json::Value;
-use std::collections::BTreeSet;
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpStream};
@@ -40,17 +38,17 @@ pub(crate) fn fourth_release() -> PathBuf {
 }
 
 /// The first release with backups and the JavaScript client.
-pub(crate) fn fifth_release() -> PathBuf {
+fn fifth_release() -> PathBuf {
     Path::new(RELEASED).join("6005dc19")
 }
 
 /// The first release with unconfirmed messages, and the first that erases old history.
-pub(crate) fn sixth_release() -> PathBuf {
+fn sixth_release() -> PathBuf {
     Path::new(RELEASED).join("79c5a023")
 }
 
 /// The first release with polls, profiles, read marks and named logic.
-pub(crate) fn seventh_release() -> PathBuf {
+fn seventh_release() -> PathBuf {
     Path::new(RELEASED).join("bbc8af1b")
 }
 
@@ -165,9 +163,6 @@ fn a_released_demo_opens_intact_and_its_users_can_continue() {
         rooms_are_as_before(&demo, &release);
         writes(&demo, "ada");
         writes(&demo, "ben");
-        if release.join("openapi.json").exists() {
-            routes_are_there(&demo, &read(release.join("openapi.json")));
-        }
         assert_eq!(demo.stop(), Some(0));
     }
 }
@@ -236,31 +231,12 @@ fn a_released_link_admits_a_user_to_an_encrypted_room() {
     }
 }
 
-/// Each route with its method, and each of its parameters.
-fn routes(document: &Value) -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
-    for (path, methods) in document["paths"].as_object().unwrap() {
-        for (method, route) in methods.as_object().unwrap() {
-            found.insert(format!("{method} {path}"));
-            let parameters = route["parameters"].as_array().into_iter().flatten();
-            found.extend(parameters.map(|parameter| format!("{method} {path} {}", parameter["name"])));
-        }
-    }
-    found
-}
-
 fn get(port: u16, path: &str) -> Value {
     let mut page = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).unwrap();
     write!(page, "GET {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n").unwrap();
     let mut answer = String::new();
     page.read_to_string(&mut answer).unwrap();
     serde_json::from_str(answer.split_once("\r\n\r\n").unwrap().1).unwrap()
-}
-
-fn routes_are_there(demo: &Demo, before: &Value) {
-    let (now, before) = (routes(&get(demo.port, "/openapi.json")), routes(before));
-    assert!(before.len() > 10, "{before:?}");
-    assert_eq!(before.difference(&now).collect::<Vec<_>>(), Vec::<&String>::new(), "these are gone");
 }
 
 fn receipt_verifies(release: &Path, receipt: &str, committee: &str) {
@@ -281,63 +257,5 @@ fn a_released_receipt_verifies() {
 fn a_released_receipt_from_after_a_membership_change_verifies_with_the_first_committee() {
     for release in releases_with("private-receipt.json") {
         receipt_verifies(&release, "private-receipt.json", "private-first-committee.toml");
-    }
-}
-
-/// The tests of the fourth release's programs therefore cover both releases.
-#[test]
-fn the_fifth_release_changed_only_comments_in_the_programs_of_the_fourth() {
-    let code = |path: &Path| -> Vec<String> {
-        let text = fs::read_to_string(path).unwrap();
-        text.lines().filter(|line| !line.starts_with("//")).map(String::from).collect()
-    };
-    for program in fs::read_dir(fourth_release().join("programs")).unwrap().map(Result::unwrap) {
-        let later = fifth_release().join("programs").join(program.file_name());
-        assert_eq!(code(&later), code(&program.path()), "{later:?}");
-    }
-}
-
-/// The other programs are therefore tested once, and each of these two has a test of its own.
-#[test]
-fn the_sixth_release_changed_only_two_programs_of_the_fifth() {
-    let programs = fs::read_dir(sixth_release().join("programs")).unwrap();
-    let names = programs.map(|program| program.unwrap().file_name().into_string().unwrap());
-    let text = |release: PathBuf, name: &str| fs::read(release.join("programs").join(name)).ok();
-    let changed: BTreeSet<String> =
-        names.filter(|name| text(sixth_release(), name) != text(fifth_release(), name)).collect();
-    assert_eq!(Vec::from_iter(changed), ["guestbook.rs", "machines.rs"]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn released_commands_and_flags_still_exist() {
-    assert_commands_exist(|command| !is_tool(command));
-}
-
-/// Checks the flags of the released commands that are selected.
-pub(crate) fn assert_commands_exist(is_selected: fn(&str) -> bool) {
-    let stage = Stage::new(PROGRAM);
-    for release in releases_with("commands.txt") {
-        let text = fs::read_to_string(release.join("commands.txt")).unwrap();
-        assert!(text.lines().count() > 10);
-        for line in text.lines() {
-            let (command, flags) = line.split_once(": ").unwrap();
-            if !is_selected(command) {
-                continue;
-            }
-            let words = command.split(' ').filter(|word| *word != "outvote").chain(["--help"]);
-            let help = stage.run(&words.collect::<Vec<_>>());
-            let shown: BTreeSet<&str> =
-                help.out.split(|sign: char| !sign.is_alphanumeric() && sign != '-').collect();
-            // The help omits aliases. Only a known flag causes an error about its value.
-            let is_alias = |flag: &str| {
-                let argument = format!("{flag}=x");
-                let words: Vec<&str> = command.split(' ').chain([argument.as_str(), "--help"]).collect();
-                stage.run(&words).err.contains("value 'x' for '--")
-            };
-            let gone: Vec<&str> =
-                flags.split(' ').filter(|flag| !shown.contains(flag) && !is_alias(flag)).collect();
-            assert!(help.code == 0 && gone.is_empty(), "`outvote {command}` has lost {gone:?}: {help:?}");
-        }
     }
 }

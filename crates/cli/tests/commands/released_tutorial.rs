@@ -1,22 +1,11 @@
-//! The released tutorial compiles unchanged, and opens the replica directories that it wrote.
-#![allow(unused, unreachable_pub, deprecated, clippy::all, reason = "released programs stay as they were")]
+//! The tutorial of 86cc97e4, ported to today's library, opens the replica directories that it
+//! wrote. The tests of `examples/tutorial` open those of later tutorials.
 
-#[rustfmt::skip]
-#[path = "../../../../testing/released/86cc97e4/tutorial/src/lib.rs"]
-pub(crate) mod library;
-#[rustfmt::skip]
-#[path = "../../../../testing/released/86cc97e4/tutorial/src/main.rs"]
-mod program;
-#[rustfmt::skip]
-#[path = "../../../../testing/released/86cc97e4/tutorial/src/bin/first_steps.rs"]
-mod first_steps;
-#[rustfmt::skip]
-#[path = "../../../../testing/released/86cc97e4/tutorial/liar.rs"]
-mod liar;
+mod chat;
 
 use crate::released::{fourth_release, unpacked};
 use crate::released_members::start_on_free_ports;
-use library::{Chat, Command};
+use chat::{Chat, Command};
 use outvote::keys::{KeyFile, KeyRole};
 use outvote::prelude::*;
 use std::sync::Arc;
@@ -29,7 +18,7 @@ async fn the_released_tutorial_reads_and_extends_its_stored_tables() {
     let ada = Client::builder(committee).identity(Arc::new(key)).connect().await.unwrap().typed::<Chat>();
 
     ada.execute(Command::Send { room: "lobby".into(), text: "after the upgrade".into() }).await.unwrap();
-    let lobby = ada.query("lobby".into()).await.unwrap();
+    let lobby = ada.query_latest("lobby".into()).await.unwrap();
     assert_eq!(
         lobby.iter().map(ToString::to_string).collect::<Vec<_>>(),
         ["[lobby 1] ada: typed and stored", "[lobby 2] ada: after the upgrade"]

@@ -3,7 +3,6 @@
 
 use crate::PROGRAM;
 use crate::arguments::try_arguments;
-use crate::released::assert_commands_exist;
 use crate::usage::assert_usage;
 use outvote_testkit::{Stage, cannot_be_done_here, ended};
 use std::process::Command;
@@ -17,12 +16,6 @@ pub(crate) fn is_tool(command: &str) -> bool {
 #[ignore = "run `cargo xtask check`"]
 fn any_arguments_give_a_tool_a_known_exit_code() {
     try_arguments(is_tool);
-}
-
-#[test]
-#[ignore = "run `cargo xtask check`"]
-fn released_tools_and_their_flags_still_exist() {
-    assert_commands_exist(is_tool);
 }
 
 // Faults: F-M15

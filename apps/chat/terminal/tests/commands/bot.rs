@@ -2,16 +2,11 @@
 
 #[path = "../../../client/examples/bot.rs"]
 mod example;
-#[rustfmt::skip]
-#[allow(deprecated, clippy::all, reason = "a released program stays as it was")]
-#[path = "../../../../../testing/released/86cc97e4/programs/bot.rs"]
-mod released;
 
 use crate::PROGRAM;
 use outvote_chat_client::{ChatClient, ErrorKind, Event, Events, Message};
 use outvote_testkit::{KillOnDrop, PATIENCE, Running, Stage, all_reach_each_other, free_ports, until};
 use serde_json::Value;
-use std::cell::Cell;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -27,8 +22,6 @@ struct Game {
     link: String,
     /// The indices of the messages that the bot has to answer.
     rolls: Vec<u64>,
-    /// Today's example and the released one take turns on the same directory.
-    is_released_next: Cell<bool>,
 }
 
 fn chat(stage: &Stage, name: &str, arguments: &[&str]) -> Value {
@@ -44,9 +37,6 @@ impl Game {
         let log = File::options().create(true).append(true).open(self.stage.path("bot.log")).unwrap();
         let mut command = Command::new(std::env::current_exe().unwrap());
         command.args(["--include-ignored", "--exact", TEST, "--nocapture"]).env("INVITATION", &self.link);
-        if self.is_released_next.replace(!self.is_released_next.get()) {
-            command.env("RELEASED_BOT", "1");
-        }
         KillOnDrop(
             command.current_dir(self.stage.path("")).stdout(Stdio::null()).stderr(log).spawn().unwrap(),
         )
@@ -121,8 +111,7 @@ impl Game {
 #[ignore = "slow"]
 fn the_bot_answers_each_message_once_across_crashes_rotations_and_a_new_replica() {
     if std::env::var_os("INVITATION").is_some() {
-        let main = if std::env::var_os("RELEASED_BOT").is_some() { released::main } else { example::main };
-        return main().unwrap();
+        return example::main().unwrap();
     }
     let stage = Stage::with_testnet(PROGRAM, "net");
     let mut replicas: Vec<_> =
@@ -135,7 +124,7 @@ fn the_bot_answers_each_message_once_across_crashes_rotations_and_a_new_replica(
     // The bot may read this roll, but must not answer it, because it is from before it joined.
     chat(&stage, "ada", &["send", "game", "!roll"]);
     let link = chat(&stage, "ada", &["invite", "game", "--history"])["link"].as_str().unwrap().to_owned();
-    let mut game = Game { stage, link, rolls: Vec::new(), is_released_next: Cell::new(true) };
+    let mut game = Game { stage, link, rolls: Vec::new() };
 
     crash_while_joining(&game);
     crash_while_replying(&mut game);

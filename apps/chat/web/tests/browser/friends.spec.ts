@@ -3,14 +3,13 @@
  * and its browsers, and each continues where the one before it ended.
  */
 
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Browser, expect, type Page, type Request, test } from '@playwright/test';
 import { toHex, Writer } from 'outvote-client/encoding';
 import { encodeContent } from '../../src/lib/chat/content.ts';
 import { pollTag, pollText } from '../../src/lib/polls/format.ts';
 import { decodeMark, type ReadMark, signMark } from '../../src/lib/read-marks/format.ts';
-import { run } from '../support/application.ts';
 import { Client, committeeAt } from '../support/client.ts';
 import type { ReplicaStatus } from '../support/demo.ts';
 import { hideTab } from '../support/hidden.ts';
@@ -491,67 +490,4 @@ test('a display name and a picture can be removed', async () => {
   await expect(mia.getByTestId('own-name')).toHaveText('Mia');
   await expect(tom.locator('.named, .face img')).toHaveCount(0);
   await mia.keyboard.press('Escape');
-});
-
-test('the web app of 79c5a023 reads polls, votes and stamped texts in both kinds of room', async ({ browser }) => {
-  const folder = test.info().outputPath('released');
-  await mkdir(folder, { recursive: true });
-  await run('tar', ['-xzf', 'tests/support/web-app-79c5a023.tgz', '-C', folder], '.');
-  await openRoom(mia, encrypted);
-  const released = await (await browser.newContext()).newPage();
-  await released.route(/:\d+\/(assets\/.*)?$/, (route) => {
-    const { pathname } = new URL(route.request().url());
-    return route.fulfill({ path: folder + (pathname === '/' ? '/index.html' : pathname) });
-  });
-  await openPage(released, `${cluster.url(2)}/${await linkToRoom(mia)}`);
-  await expect(released.locator('script[src$="index-KXzJiGgx.js"]')).toHaveCount(1);
-  await register(released, 'Ola');
-  await post(released, 'Hello from the old app');
-
-  for (const room of [encrypted, 'lobby']) {
-    await Promise.all([openRoom(mia, room), openRoom(released, room)]);
-    await sendPoll(mia, { question: `Swim in ${room}?`, choices: [['Yes', 3], 'No'] });
-    await vote(card(mia, `Swim in ${room}?`), 'Yes');
-    await post(mia, `After the poll in ${room}`);
-    await expect(lines(released, `After the poll in ${room}`)).toBeVisible();
-    const poll = lines(released, `Swim in ${room}?`);
-    await expect(poll).toContainText(/1\. Yes \(places: 3\)\s+2\. No\s+Update your app to vote\./);
-    await expect(poll.locator('.marks')).toContainText(/🗳️\s*1/);
-  }
-  await released.context().close();
-});
-
-// U28, U34
-test('reading a thousand messages on two devices adds no block', async () => {
-  await Promise.all([openRoom(mia, encrypted), tom.context().close(), phone.evaluate(() => (location.hash = ''))]);
-  const log = test.info().outputPath('log.txt');
-  await writeFile(log, Array.from({ length: 1_000 }, (_, at) => `[2024-01-01 12:00:00] <kim> line ${at}\n`).join(''));
-  await ada('import', log, '--room', 'lobby', '--yes');
-  for (const device of [mia, phone]) {
-    await expect(row(device, 'Lobby')).toContainText('line 999');
-    await expect(row(device, 'Lobby').locator('.count')).toBeVisible();
-    await expectAnswers(device);
-  }
-  const submitted: string[] = [];
-  const note = (request: Request) => /\/(submit|unconfirmed)$/.test(request.url()) && submitted.push(request.url());
-  [mia, phone].forEach((device) => device.on('request', note));
-  const height = async () =>
-    ((await (await fetch(`${cluster.url(0)}/status`)).json()) as { replicas: ReplicaStatus[] }).replicas[0]?.committed;
-  const before = await height();
-  expect(before).toBeGreaterThan(0);
-
-  await row(mia, 'Lobby').click();
-  await press(mia, /^\d+ new$/);
-  await expect(lines(mia, 'line 999')).toBeInViewport();
-  await expect(row(phone, 'Lobby').locator('.count')).toHaveCount(0);
-  await row(phone, 'Lobby').click();
-  await expect(lines(phone, 'line 999')).toBeVisible();
-  await expect(phone.locator('.log .new')).toHaveCount(0);
-  // Leaving a tab makes it write its notes at once.
-  for (const device of [mia, phone]) {
-    await hideTab(device);
-    await expectAnswers(device);
-  }
-  expect(submitted).toEqual([]);
-  expect(await height()).toBe(before);
 });

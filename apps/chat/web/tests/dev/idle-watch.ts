@@ -1,13 +1,12 @@
 /**
- * Counts the HTTP bytes of one idle watch in Chromium, with the released JavaScript client and with
- * the current one. The tutorial's program `my-chat` must be next to `$OUTVOTE_BINARY`.
+ * Counts the HTTP bytes of one idle watch in Chromium. The tutorial's program `my-chat` must
+ * be next to `$OUTVOTE_BINARY`.
  */
 
-import { mkdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chromium } from '@playwright/test';
 import type * as Package from 'outvote-client';
-import { ApplicationCluster, releasedFolder, run } from '../support/application.ts';
+import { ApplicationCluster } from '../support/application.ts';
 import { fullBrowser, launchOptionsFor } from '../support/chromium.ts';
 import { note } from '../support/client-page.ts';
 import { distantGateway } from '../support/distant-gateway.ts';
@@ -21,21 +20,20 @@ const DAY_MS = 86_400_000;
 const browser = await chromium.launch(launchOptionsFor(fullBrowser));
 const cluster = await ApplicationCluster.start('my-chat');
 
-/** `folder` is the path of the client and its types on the page's server. */
-async function measure(name: string, folder: string): Promise<void> {
+async function measure(name: string): Promise<void> {
   const proxies = await Promise.all([0, 1, 2, 3].map((id) => distantGateway(cluster.url(id), 0)));
   // The page's content security policy does not list the proxies.
   const page = await browser.newPage({ bypassCSP: true });
   await page.goto(`${cluster.url(0)}/empty.html`);
   const commands = [{ Join: name }, ...Array.from({ length: 50 }, () => note(name, 'x'.repeat(250)))];
-  const paths = [`${folder}/outvote-client.js`, `${folder}/types.js`, '/types.js'];
+  const paths = ['/outvote-client.js', '/types.js'];
   // This is a string because the compiler would rewrite `import`.
-  const modules = await page.evaluateHandle<[typeof Package, { app: Package.App }, { cluster: string }]>(
+  const modules = await page.evaluateHandle<[typeof Package, { app: Package.App; cluster: string }]>(
     `Promise.all(${JSON.stringify(paths)}.map((path) => import(path)))`,
   );
   await modules.evaluate(
     async (modules, { name, commands, gateways }) => {
-      const [library, { app }, { cluster }] = modules;
+      const [library, { app, cluster }] = modules;
       const client = await library.connect({ app, cluster, gateways });
       await Promise.all(commands.map((command) => client.execute(command)));
       await new Promise((resolve, reject) => client.watch(name, resolve, reject));
@@ -47,20 +45,12 @@ async function measure(name: string, folder: string): Promise<void> {
   await sleep(MEASURED_MS);
   const text = proxies.map(({ traffic }) => traffic.sent + traffic.received).join('');
   const [bytes, requests] = [text.length, text.split(' /api/v1/').length - 1];
-  console.log(
-    `${name} client: ${requests} requests and ${bytes} bytes, or ${((bytes * DAY_MS) / MEASURED_MS / 1e6).toFixed(1)} MB a day`,
-  );
+  console.log(`${requests} requests and ${bytes} bytes, or ${((bytes * DAY_MS) / MEASURED_MS / 1e6).toFixed(1)} MB a day`);
   proxies.forEach((proxy) => proxy.close());
 }
 
 try {
-  await mkdir(cluster.path('web/released'));
-  await run(
-    'tar',
-    ['-xzf', `${releasedFolder('6005dc19')}/typed.tgz`, '--strip-components=2', 'typed/web'],
-    cluster.path('web/released'),
-  );
-  await Promise.all([measure('released', '/released'), measure('current', '')]);
+  await measure('ada');
 } finally {
   await Promise.all([browser.close(), cluster.stop()]);
 }
