@@ -1,7 +1,6 @@
 //! Parses the `cargo xtask` command line and runs the chosen command.
 
 use crate::acme;
-use crate::api;
 use crate::bugs::{self, Selection};
 use crate::changes::Changes;
 use crate::command_tests::{ROOM_SEEDS, files, rooms};
@@ -14,7 +13,6 @@ use crate::nightly::{self, growth, peers, torture};
 use crate::package;
 use crate::platforms;
 use crate::proof;
-use crate::report::Report;
 use crate::runner::{Steps, list, print, run};
 use crate::schedules;
 use crate::tree::Tree;
@@ -37,8 +35,6 @@ cargo xtask check --beside FILE
                                run what CI needs besides --early and `cargo test`, and share the machine with
                                `cargo test` until FILE is removed
 cargo xtask check --list       list the steps
-cargo xtask api --list [DIR]   print the public API of this checkout, or of the rustdoc JSON files in DIR
-cargo xtask api --check DIR    compare the rustdoc JSON files in DIR with the released API
 cargo xtask crates [DIR]       build every published crate, and test the project in DIR (default: examples/tutorial)
                                outside the checkout, against the packages and against a git URL
 cargo xtask package            build archives, Debian packages and container images in target/artifacts:
@@ -82,10 +78,6 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["check", "--only", names] => check(Steps::Only(names), None),
         ["check", "--skip", names] => check(Steps::Except(names), None),
         ["check", "--beside", marker] => check(Steps::Remaining, Some(marker.as_ref())),
-        ["api", "--list", directory @ ..] if directory.len() < 2 => {
-            api::print(&Tree::own(), directory.first().copied(), &mut io::stdout().lock()).map(|()| true)
-        }
-        ["api", "--check", directory] => timed("api", || api::check(&Tree::own(), directory.as_ref())),
         ["crates", project @ ..] if project.len() < 2 => {
             let project = project.first().unwrap_or(&"examples/tutorial");
             crates::verify(&Tree::own(), project, &mut io::stdout().lock()).map(|()| true)
@@ -156,13 +148,6 @@ fn help(out: &mut impl Write) -> io::Result<()> {
     nightly::ALL
         .iter()
         .try_for_each(|command| writeln!(out, "cargo xtask {:<18} {}", command.name, command.about))
-}
-
-/// Runs one check and prints its result like a CI step.
-fn timed(name: &str, check: impl FnOnce() -> Report) -> io::Result<bool> {
-    let (start, report) = (Instant::now(), check());
-    print(&mut io::stdout().lock(), name, &report, start.elapsed().as_secs_f64())?;
-    Ok(report.is_good())
 }
 
 fn inject_bugs(selection: Selection<'_>, out: &mut impl Write) -> io::Result<bool> {

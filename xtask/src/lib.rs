@@ -5,7 +5,6 @@
 //! [`Report`]. [`run`] prints one line per step, and then the totals.
 
 mod acme;
-pub mod api;
 pub mod bugs;
 mod changes;
 mod cli;

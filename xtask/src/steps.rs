@@ -2,7 +2,7 @@
 //! compilers can use the CPU while tests wait.
 
 mod cached_build;
-pub(crate) mod clippy;
+mod clippy;
 mod examples;
 mod faults;
 mod format;
@@ -25,7 +25,7 @@ mod web_app;
 use crate::report::Report;
 use crate::tiers::{ACME, FILES, NAT, UPGRADE};
 use crate::tree::Tree;
-use crate::{acme, api, command_tests, crates, nat, platforms, proof, upgrade};
+use crate::{acme, command_tests, crates, nat, platforms, proof, upgrade};
 use std::io;
 
 /// One step of the checks.
@@ -83,7 +83,7 @@ pub(crate) const TESTS: &[&str] = &[README, "slow", "units", "examples", "tests"
 
 /// The long steps that only compute, and have no timeout that a busy machine could miss. They call
 /// `use_idle_time`, and run while the real-time tests wait.
-const BACKGROUND: &[&str] = &["proof", "windows", "injection", "clippy", "api", "mistakes"];
+const BACKGROUND: &[&str] = &["proof", "windows", "injection", "clippy", "mistakes"];
 
 impl Step {
     /// Returns the steps that must finish first. Most tests run in real time. Next to a compiler of
@@ -173,7 +173,6 @@ pub(crate) const ALL: &[Step] = &[
         clippy::run,
         &["injection"],
     ),
-    ci("api", "the released API is unchanged, and new public types can grow", api::run, &["clippy"]),
     release(
         "mistakes",
         "the tests detect every injected bug, and operations stay within their cost limits",
@@ -192,7 +191,7 @@ pub(crate) const ALL: &[Step] = &[
         NAT.command,
         "replicas find each other behind every simulated kind of home router",
         |tree| of_command(nat::run(tree, "")),
-        &["measuring", "mistakes", "api", "proof", "windows"],
+        &["measuring", "mistakes", "clippy", "proof", "windows"],
     ),
     release(
         FILES.command,

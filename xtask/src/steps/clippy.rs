@@ -1,13 +1,10 @@
 //! Runs `cargo clippy` on every target of every crate, and on the packaged build, which lacks the
-//! `demo` feature. It also runs `cargo doc`, whose JSON output the API check reads.
+//! `demo` feature. It also runs `cargo doc`.
 
 use crate::priority::use_idle_time;
 use crate::process::{capture, low_priority_cargo, output};
 use crate::report::Report;
 use crate::tree::Tree;
-use std::fs;
-use std::path::PathBuf;
-use std::sync::OnceLock;
 
 /// The release profile reuses the macros and C libraries that were built for the tests.
 const WORKSPACE: &[&str] = &["--quiet", "--workspace", "--release"];
@@ -36,17 +33,10 @@ fn lint(tree: &Tree, selection: &str) -> Result<Vec<String>, String> {
     finished.stdout_or(&format!("`cargo {}` failed", arguments.join(" "))).map(|_| warnings)
 }
 
-/// Checks the documentation, and returns a directory with rustdoc's JSON for every library. This
-/// step and the API check share a single run.
-pub(crate) fn document(tree: &Tree) -> Result<PathBuf, String> {
-    static DOCUMENTED: OnceLock<Result<PathBuf, String>> = OnceLock::new();
-    let run = || {
-        let directory = tree.target().join("doc");
-        // Files of an earlier run could stand for crates that no longer exist.
-        let _ = fs::remove_dir_all(&directory);
-        let mut command = low_priority_cargo(tree, &[&["doc", "--no-deps", "--lib"], WORKSPACE].concat());
-        command.env("RUSTDOC", tree.path("xtask/scripts/rustdoc-json")).env("RUSTDOCFLAGS", "-D warnings");
-        output(&mut command, "`cargo doc --document-private-items` reported problems").map(|_| directory)
-    };
-    DOCUMENTED.get_or_init(run).clone()
+/// Checks the documentation of every library, including that of private items.
+fn document(tree: &Tree) -> Result<(), String> {
+    let arguments = [&["doc", "--no-deps", "--lib", "--document-private-items"], WORKSPACE].concat();
+    let mut command = low_priority_cargo(tree, &arguments);
+    command.env("RUSTDOCFLAGS", "-D warnings");
+    output(&mut command, "`cargo doc --document-private-items` reported problems").map(drop)
 }

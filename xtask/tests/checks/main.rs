@@ -2,7 +2,6 @@
 //! time.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
-mod api;
 mod bugs;
 mod changes;
 mod crates;
