@@ -3,7 +3,7 @@
 
 use crate::answer::KvAnswer;
 use crate::operation::{KvOperation, KvQuery};
-use outvote_sdk::{Codec, CodecError};
+use outvote_sdk::codec::{Codec, CodecError};
 use outvote_types::codec::{decode, encode_into};
 
 macro_rules! borsh_codec {

@@ -2,7 +2,8 @@
 
 use crate::answer::KvAnswer;
 use crate::operation::{KvOperation, KvQuery, borrow_put};
-use outvote_sdk::{Answer, Application, Codec, CodecError, Context, StateMachine, StateReader, StateWriter};
+use outvote_sdk::codec::{Codec, CodecError};
+use outvote_sdk::{Answer, Application, Context, StateMachine, StateReader, StateWriter};
 use outvote_types::encode;
 
 /// The name that is recorded in each replica's directory.

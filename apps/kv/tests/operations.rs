@@ -2,7 +2,8 @@
 #![allow(clippy::unwrap_used)]
 
 use outvote_kv::{Kv, KvAnswer, KvError, KvOperation, KvQuery};
-use outvote_sdk::{Answer, Application, Context, Sandbox, StateReader, StateWriter};
+use outvote_sdk::application::Sandbox;
+use outvote_sdk::{Answer, Application, Context, StateReader, StateWriter};
 use outvote_types::PublicKey;
 
 struct Store(Sandbox<Kv>);

@@ -2,7 +2,9 @@
 
 use crate::application::App;
 use clap::Args;
-use outvote::{Application, Member, Network, Node, NodeDir, NodeHandle};
+use outvote::committee::Member;
+use outvote::replica::Network;
+use outvote::{Application, Node, NodeDir, NodeHandle};
 use outvote_chat::terminal::escape_name;
 use outvote_node::ReplicaFile;
 use outvote_operator::commands::Commands;

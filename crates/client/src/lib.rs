@@ -38,8 +38,6 @@ mod watch;
 mod blobs;
 mod outbox;
 
-mod aliases;
-
 pub use batching::{ExecuteError, Executed, Execution, PendingExecution};
 pub use blobs::{BlobDownload, BlobError, BlobOptions, BlobUpload};
 pub use block_stream::BlockStream;
@@ -65,12 +63,3 @@ pub use relay::{Relay, RelayError};
 pub use route_messages::send_route_messages;
 pub use submission::{Submission, SubmitResult};
 pub use watch::{Watch, WatchError};
-
-// Programs written for earlier releases use these names.
-#[doc(hidden)]
-pub use self::{
-    BlockStream as Follow, ClientConfig as Tunables, ConnectionState as LinkState,
-    ProvenOperation as Verdict, QueryResponse as Answered, ReceiptOutcome as Conclusion, RequestId as Ticket,
-    SignedResponse as SignedAnswer, SignedResponseError as AnswerError, StoredRequest as KeptRequest,
-    SubmitResult as Finished,
-};

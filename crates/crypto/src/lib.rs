@@ -52,7 +52,3 @@ pub use requests::{PendingRequests, RequestChecker};
 pub use scheme::{Check, Ed25519, Scheme, Sign, Verify};
 pub use sign::{sign_author, sign_author_salted, sign_body, sign_nested_request, sign_request};
 pub use verify::Verifier;
-
-// Programs written for earlier releases use this name.
-#[doc(hidden)]
-pub use CommitteeChain as Lineage;

@@ -35,9 +35,6 @@ const SIGNERS_MAX: usize = 512;
 /// The number of valid signatures, each verified alone, after which a key counts as a frequent
 /// signer. Preparing a key costs about one verification, so strangers must not get it for free.
 const FREQUENT_AFTER: u8 = 8;
-/// Always zero, because the verifier keeps no precomputed tables. Kept for backward compatibility.
-#[doc(hidden)]
-pub const COMBS_MAX: usize = 0;
 
 /// Verifies signatures and caches decompressed public keys. It is thread-safe, and a process should
 /// share one instance.

@@ -50,11 +50,3 @@ pub use state::{
 };
 pub use steps::{BackupBase, Input, Ledger, LedgerConfig, LogicPosition, LookupResult, Output, ReadyQuery};
 pub use transfer::{Transfer, TransferOutput};
-
-// Former module paths, kept for backward compatibility.
-#[doc(hidden)]
-pub use {
-    execution::{executor, sandbox, session},
-    state::{backend, checkpoint, hash_memo, lthash},
-    steps as ledger,
-};

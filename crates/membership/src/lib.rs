@@ -46,10 +46,3 @@ pub use rejoining::{RejoiningRecord, replacement_time};
 pub use report::{ChangeReport, ForkReport, LearnerReport};
 pub use signing::{Learner, MembershipChangeRequest, Proposal};
 pub use state::{Forged, Fork, LedgerStatus, MembershipState};
-
-// Programs written for earlier releases use these names.
-#[doc(hidden)]
-pub use self::{
-    ChangeRejection as ChangeRefusal, Learner as Newcomer, LearnerReport as NewcomerReport,
-    MembershipChangeRequest as Wish, learner_code as newcomer_code,
-};

@@ -92,11 +92,4 @@ pub use serving::{Attestation, BlobConfig, PushConfig, Subject};
 pub use serving::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, NodeHandle, clocks};
 pub use start::{Listeners, Node, RunningNode};
 
-// Programs written for earlier releases use these names.
-#[doc(hidden)]
-pub use self::{
-    ChangeRejection as ChangeRefusal, Learner as Newcomer, LearnerReport as NewcomerReport,
-    MembershipChangeRequest as Wish, NodeDir as Home, NodeKeys as HomeKeys, learner_code as newcomer_code,
-};
-
 pub use outvote_storage::DataDir;

@@ -219,7 +219,7 @@ fn claps_checks_are_compiled_in() {
 
 #[test]
 fn the_errors_that_a_program_prints_itself_do_not_name_the_outvote_program() {
-    use outvote::ClientError::{Deadline, NoProofs, NotReady, TooFewReachable};
+    use outvote::client::ClientError::{Deadline, NoProofs, NotReady, TooFewReachable};
     let unreachable = TooFewReachable { reached: 0, needed: 1, details: String::new() };
     let mut errors = [Deadline, NoProofs, NotReady, unreachable].map(|error| error.to_string()).to_vec();
     errors.push(outvote::read_committee("missing.toml").unwrap_err().to_string());

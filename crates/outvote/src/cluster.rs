@@ -295,7 +295,7 @@ impl Cluster {
 
     /// Starts an additional replica with the current committee file. The replica does not vote
     /// until a membership change adds it. Returns its number, and the description to put in a
-    /// [`MembershipChangeRequest`](crate::MembershipChangeRequest).
+    /// [`MembershipChangeRequest`](crate::membership::MembershipChangeRequest).
     ///
     /// # Errors
     /// Fails if ports, keys or temporary files cannot be created.

@@ -112,8 +112,6 @@
 //! `examples/machines.rs` runs one replica per machine, and `examples/counter.rs` works with bytes.
 
 pub mod membership;
-#[doc(hidden)]
-pub mod original_names;
 pub mod prelude;
 pub mod replica;
 pub mod setup;
@@ -131,57 +129,16 @@ pub use outvote_sdk::{
 
 #[doc(inline)]
 pub use {
-    application::{Application, Context, StateMachine, StateReader, StateWriter},
-    client::{CallError, Client, ClientExt, TypedClient},
-    committee::CommitteeFile,
-    keys::{KeyPair, PublicKey},
+    application::{Answer, Application, Context, StateMachine, StateReader, StateWriter},
+    client::{CallError, Client, ClientExt, Cursor, TypedClient},
+    committee::{CommitteeFile, Mode, read_committee},
+    keys::{KeyFile, KeyPair, KeyRole, PublicKey},
     proofs::Receipt,
-    replica::{Embedded, Node},
+    protocol::Digest,
+    replica::{
+        AppRoutes, Embedded, Node, NodeDir, NodeError, NodeHandle, Route, RunningNode, load_committee,
+    },
+    snapshot::Snapshot,
     table::Table,
     testing::Cluster,
 };
-
-// These items can also be imported from the root, but are documented only in their modules.
-#[doc(hidden)]
-pub use {
-    application::{Answer, Sandbox, StateWriterExt, TimerId, TypedApplication, TypedSandbox},
-    client::{
-        BlockStream, ClientBuilder, ClientConfig, ClientError, Committed, CommittedBlock, ConnectionState,
-        Cursor, Event, ExecuteError, Executed, Execution, OperationResult, Outbox, OutboxError, OutboxEvent,
-        Outcome, ParseCursorError, PendingCommand, PendingExecution, QueryResponse, Rejected, Relay,
-        RelayError, RequestId, StoredRequest, Submission, SubmitError, SubmitResult, Subscription,
-        SubscriptionError, TypedExecution, TypedWatch, Watch, WatchError,
-    },
-    codec::{Codec, CodecError},
-    committee::{
-        Committee, CommitteeChain, CommitteeFileError, Epoch, LatestCommittee, Member, MemberEntry, Mode,
-        Parameters, ReadCommitteeError, ReplicaId, read_committee, salt_with_rules_version,
-    },
-    keys::{KeyFile, KeyFileError, KeyRole, SessionKey, Sign, Signature, sign_author, sign_request},
-    membership::{
-        Change, ChangeError, ChangeRejection, ChangeReport, ForkReport, Learner, LearnerReport,
-        MembershipChangeRequest, Operator, PendingChange, Proposal, learner_code,
-    },
-    original_names::*,
-    proofs::{
-        Challenge, ProvenOperation, ProvenResponse, ReceiptError, ReceiptOutcome, SignedResponse,
-        SignedResponseError, SignedStatement, StatusStatement,
-    },
-    protocol::{
-        Author, Blob, BoundedVec, DecodeError, Digest, Domain, Header, MigrationCertificate, Nonce,
-        Operation, Request, RequestBody, ResultKind, Sequence, SequenceOffset, StreamedOperation, View,
-        WallTime, decode, encode,
-    },
-    replica::{
-        ApiError, AppRoutes, BatchConfig, EvidenceReport, ExecutedBlock, ExecutedBlocks, ExecutedResult,
-        InitialState, Listeners, LogConfig, LogFormat, Network, NodeDir, NodeError, NodeHandle, NodeKeys,
-        ReplicaReport, Report, Route, RunningNode, Timeouts, load_committee, schema,
-    },
-    snapshot::{Consent, Snapshot, SnapshotError, SnapshotWriter},
-    table::{ReadState, TableList},
-    testing::{ClusterBuilder, ClusterError, Lie},
-};
-
-#[allow(deprecated, reason = "released programs import these names from the root")]
-#[doc(hidden)]
-pub use replica::{Limits, NodeConfig};

@@ -4,7 +4,7 @@
 //!
 //! ```no_run
 //! # use outvote::prelude::*;
-//! # async fn run(cluster: Cluster) -> Result<(), outvote::ClusterError> {
+//! # async fn run(cluster: Cluster) -> Result<(), outvote::testing::ClusterError> {
 //! cluster.start_lying(ReplicaId(0), Lie::CorruptAnswers)?;
 //! // Execute commands here, and check that their results are correct.
 //! assert!(cluster.has_lied(ReplicaId(0), Lie::CorruptAnswers).await);

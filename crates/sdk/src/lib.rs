@@ -52,8 +52,6 @@ pub mod client;
 pub mod codec;
 pub mod committee;
 pub mod keys;
-#[doc(hidden)]
-pub mod original_names;
 pub mod prelude;
 pub mod proofs;
 pub mod protocol;
@@ -73,44 +71,11 @@ mod typed_client;
 
 #[doc(inline)]
 pub use {
-    application::{Application, Context, StateMachine, StateReader, StateWriter},
-    client::{CallError, Client, ClientExt, TypedClient},
-    committee::CommitteeFile,
-    keys::{KeyPair, PublicKey},
+    application::{Answer, Application, Context, StateMachine, StateReader, StateWriter},
+    client::{CallError, Client, ClientExt, Cursor, TypedClient},
+    committee::{CommitteeFile, Mode, read_committee},
+    keys::{KeyFile, KeyPair, KeyRole, PublicKey},
     proofs::Receipt,
+    protocol::Digest,
     table::Table,
 };
-
-// These items can also be imported from the root, but are documented only in their modules.
-#[doc(hidden)]
-pub use {
-    application::{Answer, StateWriterExt, TimerId, TypedApplication},
-    client::{
-        BlockStream, ClientBuilder, ClientConfig, ClientError, Committed, CommittedBlock, ConnectionState,
-        Cursor, Event, ExecuteError, Executed, Execution, OperationResult, Outbox, OutboxError, OutboxEvent,
-        Outcome, ParseCursorError, PendingCommand, PendingExecution, QueryResponse, Rejected, Relay,
-        RelayError, RequestId, StoredRequest, Submission, SubmitError, SubmitResult, Subscription,
-        SubscriptionError, TypedExecution, TypedWatch, Watch, WatchError,
-    },
-    codec::{Codec, CodecError},
-    committee::{
-        Committee, CommitteeChain, CommitteeFileError, Epoch, LatestCommittee, Member, MemberEntry, Mode,
-        Parameters, ReadCommitteeError, ReplicaId, read_committee, salt_with_rules_version,
-    },
-    keys::{KeyFile, KeyFileError, KeyRole, SessionKey, Sign, Signature, sign_author, sign_request},
-    original_names::*,
-    proofs::{
-        Challenge, ProvenOperation, ProvenResponse, ReceiptError, ReceiptOutcome, SignedResponse,
-        SignedResponseError, SignedStatement, StatusStatement,
-    },
-    protocol::{
-        Author, Blob, BoundedVec, DecodeError, Digest, Domain, Header, MigrationCertificate, Nonce,
-        Operation, Request, RequestBody, ResultKind, Sequence, SequenceOffset, StreamedOperation, View,
-        WallTime, decode, encode,
-    },
-    table::{ReadState, TableList},
-};
-
-#[cfg(feature = "sandbox")]
-#[doc(hidden)]
-pub use application::{Sandbox, TypedSandbox};

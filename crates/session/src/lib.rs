@@ -73,11 +73,3 @@ pub use signed_answer::{
 pub use subscriber_output::{CommittedBlock, SubscriberOutput};
 pub use tunables::ClientConfig;
 pub use verifier::{ReplyVerifier, SharedVerify};
-
-// Programs written for earlier releases use these names.
-#[doc(hidden)]
-pub use self::{
-    ClientConfig as Tunables, ProvenOperation as Verdict, QueryResponse as Answered,
-    ReceiptOutcome as Conclusion, RequestId as Ticket, SignedResponse as SignedAnswer,
-    SignedResponseError as AnswerError,
-};

@@ -88,10 +88,3 @@ pub use status_statement::{Challenge, StatusStatement};
 pub use verified::Verified;
 pub use view_change::{NewView, NewViewBody, Suspect, TimeoutCertificate, ViewChange, ViewChangeHead};
 pub use vote::{Certificate, Phase, Vote};
-
-// Programs written for earlier releases use these names.
-#[doc(hidden)]
-pub use self::{
-    MigrationCertificate as Handover, ResponseStatement as QueryResponse, SequenceOffset as Origin,
-    salt_with_rules_version as marked_salt,
-};

@@ -192,7 +192,3 @@ pub enum CopyResponse {
     /// The replica cannot serve the request at the moment, or does not serve this requester.
     Refused,
 }
-
-// Programs written for earlier releases use this name.
-#[doc(hidden)]
-pub use PendingChange as OpenChange;

@@ -2,10 +2,11 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+use outvote::committee::{MemberEntry, Parameters};
 use outvote::prelude::*;
 use outvote::replica::{Node, NodeDir, RunningNode};
 use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity};
-use outvote::{KeyPair, MemberEntry, Mode, Parameters, Snapshot};
+use outvote::{KeyPair, Mode, Snapshot};
 use outvote_copier::{Database, Diary, Row};
 use outvote_testkit::{KillOnDrop, LINKS_ABOVE, free_ports, until_async};
 use std::collections::BTreeMap;

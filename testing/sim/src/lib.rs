@@ -81,6 +81,3 @@ pub use plan::{FORGETTING_SEEDS, Fault, Network, Plan, Step, Trap};
 pub use shrink::{Reduction, shrink};
 pub use upgrades::UPGRADE_SEEDS;
 pub use world::World;
-// The released name of this item.
-#[doc(hidden)]
-pub use RuleEffect as Verdict;

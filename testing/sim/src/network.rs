@@ -123,10 +123,6 @@ pub enum RuleEffect {
     DropFirst,
 }
 
-// The released name of this item.
-#[doc(hidden)]
-pub use RuleEffect as Verdict;
-
 /// A rule that drops or holds matching messages.
 #[derive(Clone, Copy, Debug)]
 pub struct Rule {

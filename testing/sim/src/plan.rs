@@ -111,9 +111,6 @@ pub struct Plan {
     pub torn_writes: bool,
     /// Whether any sectors of an interrupted write may survive, and not only the first ones.
     pub scattered_writes: bool,
-    /// Has no effect, because every seed uses the production log.
-    #[doc(hidden)]
-    pub shipped_log: bool,
     /// The region of each replica, if they are far apart. See [`crate::network::ZONES_US`].
     pub zones: Vec<usize>,
     /// The maximum number of messages held on a clogged link. The oldest are dropped.
@@ -173,7 +170,6 @@ impl Plan {
             real_signatures: false,
             torn_writes: true,
             scattered_writes: false,
-            shipped_log: true,
             zones: Vec::new(),
             clog_max: 16,
             waits_for_absent: false,

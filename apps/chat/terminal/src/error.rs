@@ -1,7 +1,7 @@
 //! The error type of the chat's commands. It gives the chat client's errors their exit codes, and
 //! adds advice that names commands and flags.
 
-use outvote::ClientError;
+use outvote::client::ClientError;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::rooms::RoomNames;
 use outvote_chat_client::{Error, ErrorKind, Remedy};

@@ -1,6 +1,7 @@
 //! Fetches the receipts of stored messages, whose blocks the replicas may have forgotten.
 
-use outvote::{Client, ClientError, Receipt};
+use outvote::client::ClientError;
+use outvote::{Client, Receipt};
 use outvote_types::Sequence;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -2,7 +2,7 @@
 
 use crate::cluster::{Cluster, Person, submission};
 use crate::served::{create, post, register};
-use outvote::{Learner, MembershipChangeRequest};
+use outvote::membership::{Learner, MembershipChangeRequest};
 use outvote_chat::{Access, NEWEST_RULES};
 use outvote_types::ReplicaId;
 use serde_json::json;

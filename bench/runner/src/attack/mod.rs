@@ -29,6 +29,3 @@ pub(crate) use honest_load::HonestLoad;
 
 pub use campaign::{Plan, run};
 pub use report::{AttackReport, GoalResult, RowReport};
-// The released name of this item.
-#[doc(hidden)]
-pub use GoalResult as Verdict;

@@ -2,7 +2,10 @@
 
 use super::applications::{BytesChat, TypedChat};
 use crate::error::BenchError;
-use outvote::{Application, Cluster, ClusterError, ReplicaId, ReplicaReport, StateMachine as _};
+use outvote::committee::ReplicaId;
+use outvote::replica::ReplicaReport;
+use outvote::testing::ClusterError;
+use outvote::{Application, Cluster, StateMachine as _};
 use std::time::{Duration, Instant};
 use tokio::runtime::{Builder, Runtime};
 

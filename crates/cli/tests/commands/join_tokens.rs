@@ -2,7 +2,9 @@
 
 use crate::PROGRAM;
 use crate::gather::{Machine, answer, token_on};
-use outvote::{Digest, Learner, Member, PublicKey};
+use outvote::committee::Member;
+use outvote::membership::Learner;
+use outvote::{Digest, PublicKey};
 use outvote_crypto::{Ed25519, KeyPair, Scheme as _};
 use outvote_node::joining::{
     InviterConnection, InviterRoute, JoinToken, OpenInvitation, applicant_of, sign_application,

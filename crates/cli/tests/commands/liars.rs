@@ -2,7 +2,8 @@
 //! get an honest replica blamed.
 
 use crate::PROGRAM;
-use outvote::{KeyFile, KeyRole, NodeDir, ReplicaId, load_committee};
+use outvote::committee::ReplicaId;
+use outvote::{KeyFile, KeyRole, NodeDir, load_committee};
 use outvote_testkit::{PATIENCE, Stage, until};
 use outvote_transport::{
     ClientConnection, Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, bind,

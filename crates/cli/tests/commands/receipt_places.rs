@@ -2,10 +2,11 @@
 //! positions that hold no operation.
 
 use crate::PROGRAM;
-use outvote::{
-    Blob, BoundedVec, Client, Domain, KeyPair, Nonce, Operation, Request, RequestBody, ResultKind, Sequence,
-    load_committee, sign_request,
+use outvote::keys::sign_request;
+use outvote::protocol::{
+    Blob, BoundedVec, Domain, Nonce, Operation, Request, RequestBody, ResultKind, Sequence,
 };
+use outvote::{Client, KeyPair, load_committee};
 use outvote_chat::ChatOperation;
 use outvote_testkit::{Demo, all_reach_each_other};
 use serde_json::Value;

@@ -1,7 +1,8 @@
 //! Re-executes the blocks that an earlier release ordered, using the current chat code.
 
 use crate::released::{read, releases, second_release, unpacked};
-use outvote::{Answer, Application, Context, Digest, NodeDir, PublicKey, Sandbox, StateReader, StateWriter};
+use outvote::application::Sandbox;
+use outvote::{Answer, Application, Context, Digest, NodeDir, PublicKey, StateReader, StateWriter};
 use outvote_chat::{
     Chat, ChatAnswer, ChatOperation, Invitation, NEWEST_RULES, Registration, rules_statement,
 };

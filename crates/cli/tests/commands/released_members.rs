@@ -2,10 +2,10 @@
 //! membership.
 
 use crate::released::{archive, releases, unpacked};
-use outvote::{
-    Application, CommitteeFile, Learner, Listeners, Member, MembershipChangeRequest, Node, NodeDir,
-    ReplicaId, RunningNode,
-};
+use outvote::committee::{Member, ReplicaId};
+use outvote::membership::{Learner, MembershipChangeRequest};
+use outvote::replica::Listeners;
+use outvote::{Application, CommitteeFile, Node, NodeDir, RunningNode};
 use outvote_chat::Chat;
 use outvote_testkit::until_async;
 use std::net::SocketAddr;

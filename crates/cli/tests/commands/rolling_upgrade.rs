@@ -3,7 +3,8 @@
 
 use crate::PROGRAM;
 use crate::door::get;
-use outvote::{Client, CommitteeFile, KeyPair, Operation, Receipt};
+use outvote::protocol::Operation;
+use outvote::{Client, CommitteeFile, KeyPair, Receipt};
 use outvote_chat::NEWEST_RULES;
 use outvote_testkit::{PATIENCE, Running, Stage, all_reach_each_other, until, until_is};
 use outvote_types::Blob;

@@ -23,7 +23,8 @@ const ADVICE: &str = "Take the time from `context.time`, use `BTreeMap` instead 
 /// #     pub use outvote_ledger::{Answer, Application, Context, Sandbox, StateReader, StateWriter};
 /// #     pub use outvote_types::PublicKey;
 /// # }
-/// use outvote::{Answer, Application, Context, PublicKey, Sandbox, StateReader, StateWriter};
+/// use outvote::application::Sandbox;
+/// use outvote::{Answer, Application, Context, PublicKey, StateReader, StateWriter};
 ///
 /// struct Echo;
 ///

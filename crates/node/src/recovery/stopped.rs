@@ -276,22 +276,6 @@ impl StoppedReplica {
         self.found.votes.then(signed)
     }
 
-    /// The original name of [`execute_up_to`](Self::execute_up_to).
-    ///
-    /// # Errors
-    /// Fails whenever that method does.
-    #[deprecated(since = "0.1.5", note = "use `execute_up_to`")]
-    pub fn go_on_to(&mut self, id: Digest) -> Result<bool, NodeError> {
-        self.execute_up_to(id)
-    }
-
-    /// The original name of [`is_lock_current`](Self::is_lock_current).
-    #[deprecated(since = "0.1.5", note = "use `is_lock_current`")]
-    #[must_use]
-    pub const fn is_lock_told(&self) -> bool {
-        self.is_lock_current()
-    }
-
     /// Executes the next block, which the caller knows to be committed.
     pub(crate) fn execute(&mut self, block: Block) -> Result<(), NodeError> {
         let ordered = OrderedBlock { id: block.header.body.id(), block: Arc::new(block), certificate: None };

@@ -2,7 +2,9 @@
 
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
-use outvote::{Client, Committed, RequestId, SessionKey, SubmitResult};
+use outvote::Client;
+use outvote::client::{Committed, RequestId, SubmitResult};
+use outvote::keys::SessionKey;
 pub use outvote_client_dir::connection::tunables;
 use outvote_client_dir::{Error, connection};
 use tokio::runtime::{Builder, Runtime};

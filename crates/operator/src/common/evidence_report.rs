@@ -5,7 +5,9 @@
 //! because replica numbers can change between epochs.
 
 use crate::common::failure::Failure;
-use outvote::{Committee, CommitteeFile, LatestCommittee, learner_code};
+use outvote::CommitteeFile;
+use outvote::committee::{Committee, LatestCommittee};
+use outvote::membership::learner_code;
 use outvote_crypto::{Checker, CommitteeChain, Ed25519};
 use outvote_node::Status;
 use outvote_session::evidence_file::read_evidence;

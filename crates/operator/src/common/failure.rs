@@ -4,8 +4,9 @@ use crate::common::following::STALE_COMMITTEE;
 use crate::common::home_dir::{no_committee_hint, whole_cluster_hint};
 use crate::common::output::note;
 use crate::common::program_name;
+use outvote::client::{ClientError, OutboxError};
+use outvote::load_committee;
 use outvote::setup::SetupError;
-use outvote::{ClientError, OutboxError, load_committee};
 use outvote_client_dir::Error;
 use outvote_crypto::shell::shell_word;
 use std::fmt::Display;
@@ -119,9 +120,9 @@ impl From<outvote::NodeError> for Failure {
     }
 }
 
-impl From<outvote::SnapshotError> for Failure {
-    fn from(error: outvote::SnapshotError) -> Self {
-        use outvote::SnapshotError::{Home, Key, Refused};
+impl From<outvote::snapshot::SnapshotError> for Failure {
+    fn from(error: outvote::snapshot::SnapshotError) -> Self {
+        use outvote::snapshot::SnapshotError::{Home, Key, Refused};
         match error {
             Home(error) => error.into(),
             Key(_) | Refused(_) => Self::usage(error),

@@ -4,7 +4,7 @@ use crate::common::cluster_report::{add_machine_names, gather};
 use crate::common::cluster_status::ClusterStatus;
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
-use outvote::LatestCommittee;
+use outvote::committee::LatestCommittee;
 pub use outvote_client_dir::following::FETCH_ADVICE;
 use outvote_client_dir::following::{self, find_from, save_if_possible, stored};
 use outvote_client_dir::{Error, seen};

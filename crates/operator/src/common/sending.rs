@@ -3,7 +3,8 @@
 use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
 use crate::common::output::note;
-use outvote::{Client, OutboxEvent, Outcome, SubmitResult};
+use outvote::Client;
+use outvote::client::{OutboxEvent, Outcome, SubmitResult};
 use outvote_client_dir::Error;
 use outvote_client_dir::identities::Identity;
 use outvote_client_dir::sending;

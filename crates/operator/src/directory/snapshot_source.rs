@@ -3,7 +3,9 @@
 use crate::common::failure::Failure;
 use crate::common::output::note;
 use indicatif::ProgressBar;
-use outvote::{Committee, CommitteeFile, MemberEntry, Mode, NodeDir, Parameters, Snapshot, SnapshotError};
+use outvote::committee::{Committee, MemberEntry, Parameters};
+use outvote::snapshot::SnapshotError;
+use outvote::{CommitteeFile, Mode, NodeDir, Snapshot};
 use outvote_directory::ReplicaFile;
 use outvote_session::handovers_in;
 use outvote_types::{Handovers, MigrationCertificate};

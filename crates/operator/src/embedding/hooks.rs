@@ -1,7 +1,9 @@
 //! The parts of the operator commands that depend on the application.
 
 use crate::common::failure::Failure;
-use outvote::{Application, InitialState, Member, Network, Node, NodeDir, NodeHandle};
+use outvote::committee::Member;
+use outvote::replica::{InitialState, Network};
+use outvote::{Application, Node, NodeDir, NodeHandle};
 use std::path::Path;
 use std::pin::Pin;
 

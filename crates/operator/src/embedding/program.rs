@@ -169,8 +169,8 @@ impl Hooks for ProgramHooks {
         (self.application)().newest_rules().unwrap_or(1).max(1)
     }
 
-    fn initial_state(&self) -> outvote::InitialState {
-        outvote::InitialState::of(&*(self.application)())
+    fn initial_state(&self) -> outvote::replica::InitialState {
+        outvote::replica::InitialState::of(&*(self.application)())
     }
 
     fn application(&self, _: &NodeDir, _: Option<&str>) -> Result<Box<dyn Application>, Failure> {

@@ -32,7 +32,7 @@ impl Writers {
                     match client.execute("count".into()).await {
                         Ok(count) => counts.push(count),
                         // Too few replicas store the result of a block that the others have copied.
-                        Err(CallError::Client(outvote::ClientError::Contradicted { .. })) => {}
+                        Err(CallError::Client(outvote::client::ClientError::Contradicted { .. })) => {}
                         Err(error) => panic!("{error}"),
                     }
                     tokio::time::sleep(PAUSE).await;

@@ -4,7 +4,7 @@ use super::{Fragile, HANGING, HOLD, Net, Order};
 use crate::TIMEOUT;
 use outvote::codec::Codec as _;
 use outvote::prelude::*;
-use outvote::{Blob, Operation};
+use outvote::protocol::{Blob, Operation};
 use outvote_testkit::until;
 use std::fs;
 

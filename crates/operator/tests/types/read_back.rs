@@ -1,8 +1,9 @@
 //! Values that can be written to a table but not read back.
 
 use super::ADA;
+use outvote::application::Sandbox;
 use outvote::prelude::*;
-use outvote::{Answer, Application, Sandbox};
+use outvote::{Answer, Application};
 use outvote_node::shapes::WriteCheck;
 use std::io::{Read as _, Seek as _};
 

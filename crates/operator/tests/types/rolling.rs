@@ -2,8 +2,10 @@
 
 use super::ADA;
 use super::versions::{FIRST, Note, Notes, OldNote, SECOND, Swapped, THIRD, write};
+use outvote::application::Sandbox;
+use outvote::committee::ReplicaId;
 use outvote::prelude::*;
-use outvote::{Answer, Application, NodeDir, ReplicaId, Sandbox};
+use outvote::{Answer, Application, NodeDir};
 use outvote_ledger::Members;
 use outvote_ledger::rules::{GRACE_PERIOD_US, RULES_KEY, RulesSwitch, version_at};
 use outvote_node::shapes::{Schema, Shape, Upgrade};
@@ -110,7 +112,7 @@ fn check_approvals(cluster: &Cluster) {
     // A cluster that started with the program's own `rules_version` must not write anything new.
     for (version, stored) in [(3, Some(3)), (2, None)] {
         let mut newer = committee.clone();
-        newer.genesis_salt = outvote::salt_with_rules_version(newer.genesis_salt, version.into());
+        newer.genesis_salt = outvote::committee::salt_with_rules_version(newer.genesis_salt, version.into());
         let mut new = Sandbox::new(Notes::<String, 3>(PhantomData).into_application())
             .with_members(Members::of(&newer));
         assert_eq!(new.apply(ADA, &[1, 0]), Answer::done(vec![0, version, 0]));

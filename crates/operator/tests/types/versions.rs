@@ -3,7 +3,8 @@
 use super::ADA;
 use outvote::codec::Codec;
 use outvote::prelude::*;
-use outvote::{Answer, Application as _, Blob, Nonce, Operation};
+use outvote::protocol::{Blob, Nonce, Operation};
+use outvote::{Answer, Application as _};
 use outvote_node::shapes::read_rows;
 use serde_json::json;
 use std::marker::PhantomData;

@@ -1,10 +1,10 @@
 //! `Client::execute`: automatic batching, order, isolation between commands, timeouts and limits.
 
 use crate::support::{count_of, leader, until};
-use outvote::{
-    Answer, Application, Client, ClientBuilder, ClientConfig, ClientError, Cluster, Context, ExecuteError,
-    Executed, Execution, KeyPair, Nonce, Outcome, ReplicaId, StateReader, StateWriter,
-};
+use outvote::client::{ClientBuilder, ClientConfig, ClientError, ExecuteError, Executed, Execution, Outcome};
+use outvote::committee::ReplicaId;
+use outvote::protocol::Nonce;
+use outvote::{Answer, Application, Client, Cluster, Context, KeyPair, StateReader, StateWriter};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;

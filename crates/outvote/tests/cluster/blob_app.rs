@@ -1,10 +1,11 @@
 //! A small application that stores blobs, and helpers for the tests that use it.
 
+use outvote::Digest;
 use outvote::blobs::{
     BlobAccess, BlobCertificate, BlobError, BlobId, BlobUpload, KeptBlob, Manifest, is_stored,
 };
+use outvote::codec::Codec;
 use outvote::prelude::*;
-use outvote::{Codec, Digest};
 
 /// Each blob's size, and the expiry time of its reservation until it is posted.
 const BLOBS: Table<BlobId, (u64, Option<u64>)> = Table::new("blobs");

@@ -5,11 +5,13 @@ use crate::privacy::behind_delay;
 use crate::support::{PATIENCE, settled, until};
 use crate::wire::{connect_to, receive, say};
 use outvote::blobs::{BlobError, Manifest};
+use outvote::client::{ClientConfig, Outcome, Relay, RelayError, SubscriptionError};
+use outvote::codec::Codec;
+use outvote::committee::ReplicaId;
 use outvote::prelude::*;
-use outvote::{
-    Answer, Blob, ClientConfig, Codec, CommitteeFile, Digest, KeyPair, Nonce, Operation, Outcome,
-    ProvenResponse, Relay, RelayError, ReplicaId, Sequence, SubscriptionError,
-};
+use outvote::proofs::ProvenResponse;
+use outvote::protocol::{Blob, Nonce, Operation, Sequence};
+use outvote::{Answer, CommitteeFile, Digest, KeyPair};
 use outvote_crypto::{Sign, sign_caller_query, sign_request};
 use outvote_transport::{FrameReader, FrameWriter};
 use outvote_types::caller::{CallerQuery, Purpose, introduction_bytes};

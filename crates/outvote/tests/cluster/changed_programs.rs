@@ -5,9 +5,11 @@ mod sleepers;
 
 use crate::support::{PATIENCE, count_of, count_up, until};
 use futures_util::FutureExt as _;
+use outvote::committee::ReplicaId;
+use outvote::membership::MembershipChangeRequest;
 use outvote::{
-    Answer, Application, Client, Cluster, Context, Digest, Embedded, MembershipChangeRequest, Mode, NodeDir,
-    ReplicaId, Snapshot, StateReader, StateWriter,
+    Answer, Application, Client, Cluster, Context, Digest, Embedded, Mode, NodeDir, Snapshot, StateReader,
+    StateWriter,
 };
 use outvote_node::backup::{self, Backup, Options};
 use outvote_node::{Replay, StoppedReplica, check_replay};

@@ -2,10 +2,10 @@
 
 use crate::support::{PATIENCE, until};
 use crate::wire::{connect_to, receive, say};
-use outvote::{
-    Answer, Application, Blob, Cluster, Context, MembershipChangeRequest, Mode, ReplicaId, Sequence,
-    StateReader, StateWriter,
-};
+use outvote::committee::ReplicaId;
+use outvote::membership::MembershipChangeRequest;
+use outvote::protocol::{Blob, Sequence};
+use outvote::{Answer, Application, Cluster, Context, Mode, StateReader, StateWriter};
 use outvote_testkit::until_async;
 use outvote_types::{ToClient, ToReplica};
 use std::sync::Arc;

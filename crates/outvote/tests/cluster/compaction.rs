@@ -1,8 +1,9 @@
 //! Tests the disk space of a replica that has caught up.
 
 use crate::support::{PATIENCE, own, until};
+use outvote::Mode;
+use outvote::committee::ReplicaId;
 use outvote::prelude::*;
-use outvote::{Mode, ReplicaId};
 use outvote_testkit::until_async;
 
 const ROWS: Table<(u8, u8), String> = Table::new("rows");

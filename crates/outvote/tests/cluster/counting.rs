@@ -1,7 +1,8 @@
 //! Tests a replicated counter through leader failures, restarts and lies.
 
 use crate::support::{Counter, assert_counts, count_up, leader, until, until_caught_up};
-use outvote::{Cluster, ReplicaId};
+use outvote::Cluster;
+use outvote::committee::ReplicaId;
 
 // Faults: F-P01
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

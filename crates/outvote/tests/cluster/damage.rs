@@ -2,7 +2,9 @@
 
 use crate::support::{Counter, count_up, own, submit, until, until_caught_up};
 use crate::wire::{connect_to, say};
-use outvote::{Client, Cluster, NodeDir, Nonce, PublicKey, ReplicaId, Sequence};
+use outvote::committee::ReplicaId;
+use outvote::protocol::{Nonce, Sequence};
+use outvote::{Client, Cluster, NodeDir, PublicKey};
 use outvote_storage::{
     Change, DataDir, Log, LogEntry, LogOptions, RealDisk, StateOptions, StateStore, StorageError,
 };

@@ -4,8 +4,10 @@ use crate::support::{
     Counter, PATIENCE, assert_counts, count_up, leader, own, submit, until, until_caught_up,
 };
 use crate::wire::{connect_to, receive, request_of, say};
+use outvote::committee::ReplicaId;
+use outvote::protocol::{Blob, Nonce};
 use outvote::replica::Settings;
-use outvote::{Blob, Cluster, CommitteeFile, KeyPair, Node, NodeDir, Nonce, ReplicaId};
+use outvote::{Cluster, CommitteeFile, KeyPair, Node, NodeDir};
 use outvote_client::MemberEntry;
 use outvote_types::{BoundedVec, ToClient, ToReplica};
 use std::path::{Path, PathBuf};

@@ -3,8 +3,9 @@
 #![allow(clippy::print_stdout, reason = "a program that is killed has no other way to tell")]
 
 use crate::support::Counter;
+use outvote::client::Outcome;
 use outvote::replica::{Settings, Status};
-use outvote::{Answer, Client, Embedded, Node, Outcome};
+use outvote::{Answer, Client, Embedded, Node};
 use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -121,7 +122,8 @@ async fn settings_from_code_replace_the_file_and_a_client_reads_the_typed_status
     let counter = opened.await.unwrap();
     assert_eq!(counter.handle().blob_capacity(), 7);
     let client = counter.client().await.unwrap();
-    let sent = Status::from_json(client.inspect(outvote::ReplicaId(0), "status").await.unwrap()).unwrap();
+    let sent =
+        Status::from_json(client.inspect(outvote::committee::ReplicaId(0), "status").await.unwrap()).unwrap();
     assert_eq!(sent.cluster, counter.handle().status().cluster);
     assert_eq!((sent.replicas[0].pid, sent.former_evidence), (std::process::id(), Some(Vec::new())));
     counter.stop().await;

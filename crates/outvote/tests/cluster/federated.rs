@@ -1,7 +1,11 @@
 //! Tests crash-tolerant ("federated") mode, in which a majority decides, with one or more replicas.
 
 use crate::support::{Counter, assert_counts, count_up, final_count, own, submit, until, until_caught_up};
-use outvote::{Client, ClientConfig, Cluster, ClusterBuilder, KeyPair, Mode, Nonce, Outcome, ReplicaId};
+use outvote::client::{ClientConfig, Outcome};
+use outvote::committee::ReplicaId;
+use outvote::protocol::Nonce;
+use outvote::testing::ClusterBuilder;
+use outvote::{Client, Cluster, KeyPair, Mode};
 use outvote_node::Behaviour;
 use std::sync::Arc;
 use std::time::Duration;

@@ -2,12 +2,14 @@
 
 use crate::support::{PATIENCE, until};
 use crate::wire::{connect_to, receive, say};
+use outvote::client::Event;
+use outvote::codec::Codec;
+use outvote::keys::sign_request;
+use outvote::membership::MembershipChangeRequest;
 use outvote::prelude::*;
+use outvote::protocol::{Blob, BoundedVec, Domain, Nonce, Operation, RequestBody};
 use outvote::replica::{ExecutedBlock, Feed, FeedError};
-use outvote::{
-    Blob, BoundedVec, Codec, Domain, Event, KeyPair, MembershipChangeRequest, Mode, Nonce, Operation,
-    RequestBody, sign_request,
-};
+use outvote::{KeyPair, Mode};
 use outvote_types::{ToClient, ToReplica};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};

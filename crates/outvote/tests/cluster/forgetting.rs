@@ -1,8 +1,9 @@
 //! Tests that disk use follows the live data once the history is forgotten.
 
 use crate::support::until;
+use outvote::Mode;
+use outvote::committee::ReplicaId;
 use outvote::prelude::*;
-use outvote::{Mode, ReplicaId};
 use std::path::Path;
 use std::time::Duration;
 

@@ -3,7 +3,8 @@
 
 use crate::disks::{LAST, copy, data};
 use crate::support::{Counter, assert_counts, count_up, own, submit, until, until_caught_up};
-use outvote::{Cluster, ReplicaId};
+use outvote::Cluster;
+use outvote::committee::ReplicaId;
 use outvote_node::status::{DiskLevel, DiskStatus};
 use outvote_testkit::cannot_be_done_here;
 use std::net::{SocketAddr, TcpStream};

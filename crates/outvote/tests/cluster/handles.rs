@@ -2,7 +2,8 @@
 //! has stopped.
 
 use crate::support::{Counter, PATIENCE, count_up};
-use outvote::{Client, Cluster, KeyPair, Node, NodeDir, ReplicaId};
+use outvote::committee::ReplicaId;
+use outvote::{Client, Cluster, KeyPair, Node, NodeDir};
 use outvote_testkit::until_async;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,8 +1,8 @@
 //! Tests that a replica directory is bound to one application.
 
+use outvote::committee::{Member, MemberEntry, Parameters};
 use outvote::{
-    Answer, Application, CommitteeFile, Context, KeyPair, Member, MemberEntry, Node, NodeDir, NodeError,
-    Parameters, StateReader, StateWriter,
+    Answer, Application, CommitteeFile, Context, KeyPair, Node, NodeDir, NodeError, StateReader, StateWriter,
 };
 use tempfile::TempDir;
 

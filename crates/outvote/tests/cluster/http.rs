@@ -1,7 +1,8 @@
 //! Tests the HTTP API from an unauthenticated client.
 
 use crate::support::{Counter, assert_counts, count_up, leader, own, until};
-use outvote::{Cluster, ReplicaId};
+use outvote::Cluster;
+use outvote::committee::ReplicaId;
 use outvote_testkit::until_async;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};

@@ -2,7 +2,9 @@
 
 use crate::support::{Counter, PATIENCE, count_up};
 use crate::wire::{connect_to, receive, say};
-use outvote::{Blob, Cluster, KeyPair, Nonce, Operation, ReplicaId};
+use outvote::committee::ReplicaId;
+use outvote::protocol::{Blob, Nonce, Operation};
+use outvote::{Cluster, KeyPair};
 use outvote_crypto::sign_request;
 use outvote_testkit::until_async;
 use outvote_transport::{FrameReader, FrameWriter};

@@ -1,7 +1,9 @@
 //! Tests every Byzantine behaviour of `outvote traitor`, in the leader and in a follower.
 
 use crate::support::{Counter, count_of, count_up, leader, own};
-use outvote::{Cluster, Lie, ReplicaId};
+use outvote::Cluster;
+use outvote::committee::ReplicaId;
+use outvote::testing::Lie;
 use std::time::Duration;
 
 /// The time limit for one operation while a lie is outvoted. It is shorter than that of `count_up`,

@@ -1,7 +1,8 @@
 //! Tests what each replica reports about the others, and how many may be offline.
 
 use crate::support::{Counter, PATIENCE, count_up, leader, until};
-use outvote::{Cluster, ReplicaId};
+use outvote::Cluster;
+use outvote::committee::ReplicaId;
 use std::time::Instant;
 
 // D18: a key that has signed conflicting messages no longer votes.

@@ -1,7 +1,8 @@
 //! Large requests are nested once the replicas support that, and their operations have receipts.
 
 use crate::batching::{Echo, count_for, issue, result};
-use outvote::{Client, Cluster, KeyPair, Nonce};
+use outvote::protocol::Nonce;
+use outvote::{Client, Cluster, KeyPair};
 use std::sync::Arc;
 use std::time::Duration;
 

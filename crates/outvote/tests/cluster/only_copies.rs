@@ -4,7 +4,9 @@
 use crate::damage::{REPLICAS_RECORD, log_of};
 use crate::disks::copy;
 use crate::support::{Counter, assert_counts, count_up};
-use outvote::{Cluster, Embedded, Mode, NodeDir, ReplicaId, Sequence, Snapshot};
+use outvote::committee::ReplicaId;
+use outvote::protocol::Sequence;
+use outvote::{Cluster, Embedded, Mode, NodeDir, Snapshot};
 use outvote_storage::{Change, LogEntry, StateOptions, StateStore, VotingStatus};
 use std::collections::BTreeMap;
 use std::fs;

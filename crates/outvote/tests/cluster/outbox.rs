@@ -1,10 +1,10 @@
 //! Tests that requests in the outbox survive a restart of the client program.
 
 use crate::support::{PATIENCE, count_of, settled, until};
-use outvote::{
-    Answer, Application, Blob, Client, Cluster, Context, KeyPair, Nonce, Operation, Outbox, OutboxError,
-    OutboxEvent, Outcome, ReplicaId, StateReader, StateWriter,
-};
+use outvote::client::{Outbox, OutboxError, OutboxEvent, Outcome};
+use outvote::committee::ReplicaId;
+use outvote::protocol::{Blob, Nonce, Operation};
+use outvote::{Answer, Application, Client, Cluster, Context, KeyPair, StateReader, StateWriter};
 use outvote_crypto::sign_request;
 use outvote_types::{BoundedVec, Domain, RequestBody};
 use std::fs;
@@ -136,7 +136,7 @@ async fn two_outboxes_with_one_key_lose_no_request_and_an_older_file_repeats_non
 async fn tasks_get_their_own_outcomes_and_none_waits_for_one_that_gave_up() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = Cluster::start(4, || Journal).await.unwrap();
-    let tunables = outvote::ClientConfig { deadline_ms: 500, ..Default::default() };
+    let tunables = outvote::client::ClientConfig { deadline_ms: 500, ..Default::default() };
     let client = Client::builder(cluster.committee().clone()).tunables(tunables).connect_timeout(PATIENCE);
     let (outbox, client) = (outbox(folder.path()), client.connect().await.unwrap());
     outbox.connect(&client).await.unwrap();

@@ -1,10 +1,11 @@
 //! The three outcomes: committed, rejected, pending.
 
 use crate::support::{Counter, count_up, error_of, final_count, settled};
-use outvote::{
-    Answer, Application, Client, ClientError, Cluster, Context, KeyPair, Outcome, ReplicaId, Sequence,
-    SessionKey, StateReader, StateWriter,
-};
+use outvote::client::{ClientError, Outcome};
+use outvote::committee::ReplicaId;
+use outvote::keys::SessionKey;
+use outvote::protocol::Sequence;
+use outvote::{Answer, Application, Client, Cluster, Context, KeyPair, StateReader, StateWriter};
 use outvote_client::ClientConfig;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};

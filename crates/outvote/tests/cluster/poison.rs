@@ -2,9 +2,10 @@
 //! continues.
 
 use crate::support::{Counter, assert_counts, count_up, own, settled, until, until_caught_up};
-use outvote::{
-    Answer, Application, Blob, Cluster, Context, Operation, Outcome, ReplicaId, StateReader, StateWriter,
-};
+use outvote::client::Outcome;
+use outvote::committee::ReplicaId;
+use outvote::protocol::{Blob, Operation};
+use outvote::{Answer, Application, Cluster, Context, StateReader, StateWriter};
 use std::time::Duration;
 
 /// A counter that panics on `panic`, and takes longer than two view timeouts on `slow`.

@@ -2,9 +2,11 @@
 
 use crate::support::{PATIENCE, settled, until};
 use crate::wire::{connect_to, receive, say};
+use outvote::client::{ClientConfig, Outcome};
+use outvote::committee::ReplicaId;
+use outvote::protocol::{Blob, Nonce, Operation, Sequence};
 use outvote::{
-    Answer, Application, Blob, Client, ClientConfig, Cluster, CommitteeFile, Context, KeyPair, Nonce,
-    Operation, Outcome, ReplicaId, Sequence, StateReader, StateWriter,
+    Answer, Application, Client, Cluster, CommitteeFile, Context, KeyPair, StateReader, StateWriter,
 };
 use outvote_crypto::sign_request;
 use outvote_transport::FrameReader;

@@ -1,7 +1,9 @@
 //! Tests transferable signed responses and linearizable reads, against real replicas.
 
 use crate::support::{Counter, count_of, count_up};
-use outvote::{Client, Cluster, Mode, ReplicaId, SignedResponse};
+use outvote::committee::ReplicaId;
+use outvote::proofs::SignedResponse;
+use outvote::{Client, Cluster, Mode};
 
 /// Connects a client without an identity.
 async fn stranger(cluster: &Cluster) -> Client {

@@ -1,7 +1,9 @@
 //! Receipts from a live cluster, verified without one.
 
 use crate::support::{Counter, count_of, settled, submit};
-use outvote::{Cluster, Outcome, Receipt, ResultKind};
+use outvote::client::Outcome;
+use outvote::protocol::ResultKind;
+use outvote::{Cluster, Receipt};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_receipt_proves_the_executed_operation_and_nothing_else() {

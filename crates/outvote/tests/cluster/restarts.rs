@@ -2,7 +2,9 @@
 
 use crate::support::{Counter, PATIENCE, assert_counts, count_of, count_up, own, until, until_caught_up};
 use crate::wire::{connect_to, receive, say};
-use outvote::{Blob, Cluster, KeyPair, Mode, Nonce, Operation, ReplicaId, ResultKind, Sequence};
+use outvote::committee::ReplicaId;
+use outvote::protocol::{Blob, Nonce, Operation, ResultKind, Sequence};
+use outvote::{Cluster, KeyPair, Mode};
 use outvote_crypto::sign_request;
 use outvote_testkit::until_async;
 use outvote_transport::{FrameReader, FrameWriter};

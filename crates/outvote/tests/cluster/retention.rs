@@ -2,7 +2,10 @@
 
 use crate::support::{Counter, count_up, own, submit, until};
 use crate::typed::Board;
-use outvote::{ClientError, ClientExt, Cluster, Cursor, ReplicaId, Sequence, SubscriptionError};
+use outvote::client::{ClientError, SubscriptionError};
+use outvote::committee::ReplicaId;
+use outvote::protocol::Sequence;
+use outvote::{ClientExt, Cluster, Cursor};
 use std::path::Path;
 
 const MIB: u64 = 1 << 20;

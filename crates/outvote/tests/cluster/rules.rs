@@ -1,6 +1,7 @@
 //! A cluster starts with the newest rules version that all of its replicas support.
 
-use outvote::{Answer, Application, Cluster, Context, ReplicaId, StateReader, StateWriter};
+use outvote::committee::ReplicaId;
+use outvote::{Answer, Application, Cluster, Context, StateReader, StateWriter};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Supports rules up to this version, and returns the version with which its cluster started.

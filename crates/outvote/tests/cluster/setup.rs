@@ -2,11 +2,13 @@
 
 use crate::feed::{Notes, load, next};
 use crate::support::until;
+use outvote::committee::Member;
+use outvote::membership::MembershipChangeRequest;
 use outvote::prelude::*;
 use outvote::replica::{Feed, Node, NodeDir, NodeHandle, RunningNode};
 use outvote::setup::{self, NewCluster, NewReplica, PublicIdentity, Restore, SetupError};
 use outvote::transport::MemoryTransport;
-use outvote::{Application, CommitteeFile, KeyPair, Member, MembershipChangeRequest, Mode};
+use outvote::{Application, CommitteeFile, KeyPair, Mode};
 use std::fmt::Debug;
 use std::fs;
 use std::sync::Arc;

@@ -3,9 +3,8 @@
 
 use crate::disks::copy;
 use crate::support::{Counter, count_up};
-use outvote::{
-    Answer, Application, Cluster, Context, Embedded, Mode, NodeDir, ReplicaId, StateReader, StateWriter,
-};
+use outvote::committee::ReplicaId;
+use outvote::{Answer, Application, Cluster, Context, Embedded, Mode, NodeDir, StateReader, StateWriter};
 use outvote_directory::start::Step;
 use outvote_directory::{Damage, Remedy, ReplicaFile};
 use outvote_node::probes::interrupt_start;

@@ -1,10 +1,9 @@
 //! Tests saving, verifying and restoring the blobs of a snapshot.
 
 use crate::support::count_up;
-use outvote::{
-    Answer, Application, Context, Embedded, NodeDir, Sequence, Snapshot, SnapshotError, SnapshotWriter,
-    StateReader, StateWriter, WallTime,
-};
+use outvote::protocol::{Sequence, WallTime};
+use outvote::snapshot::{SnapshotError, SnapshotWriter};
+use outvote::{Answer, Application, Context, Embedded, NodeDir, Snapshot, StateReader, StateWriter};
 use outvote_blobs::{BlobStore, Manifest};
 use outvote_ledger::KeptBlob;
 use outvote_node::StoppedReplica;

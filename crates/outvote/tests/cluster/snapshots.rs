@@ -2,10 +2,10 @@
 
 use crate::full_disks::SmallDisk;
 use crate::support::{Counter, count_of, count_up, error_of, until};
-use outvote::{
-    Blob, BoundedVec, Client, ClientConfig, ClientError, Domain, Embedded, KeyPair, NodeDir, Nonce,
-    Operation, RequestBody, Snapshot, sign_request,
-};
+use outvote::client::{ClientConfig, ClientError};
+use outvote::keys::sign_request;
+use outvote::protocol::{Blob, BoundedVec, Domain, Nonce, Operation, RequestBody};
+use outvote::{Client, Embedded, KeyPair, NodeDir, Snapshot};
 use outvote_ledger::SnapshotReader;
 use outvote_node::{StoppedReplica, seed_directories};
 use outvote_testkit::cannot_be_done_here;
@@ -24,7 +24,7 @@ async fn three(folder: &Path) -> Arc<KeyPair> {
     let client = client_of(&counter, Arc::clone(&keys)).await;
     let finished = client.start_signed(first_request(&counter, &keys)).finished().await;
     let finished = crate::support::settled(&client, finished.unwrap()).await;
-    assert!(matches!(finished.outcome, outvote::Outcome::Committed(_)), "{finished:?}");
+    assert!(matches!(finished.outcome, outvote::client::Outcome::Committed(_)), "{finished:?}");
     counter.stop().await;
     keys
 }

@@ -4,7 +4,10 @@ use crate::support::{
     Counter, PATIENCE, assert_counts, count_up, leader, own, settled, submit, until, until_caught_up,
 };
 use crate::wire::{connect_to, receive, say};
-use outvote::{Application, Blob, Cluster, Outcome, ReplicaId, Sequence};
+use outvote::client::Outcome;
+use outvote::committee::ReplicaId;
+use outvote::protocol::{Blob, Sequence};
+use outvote::{Application, Cluster};
 use outvote_transport::{FrameReader, FrameWriter};
 use outvote_types::{ToClient, ToReplica};
 use std::sync::Arc;

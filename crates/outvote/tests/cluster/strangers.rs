@@ -3,10 +3,10 @@
 use crate::support::{PATIENCE, settled, until};
 use crate::wire::{connect_to, receive, say};
 use outvote::application::Account;
-use outvote::{
-    Answer, Application, Blob, Cluster, Context, KeyPair, Mode, Nonce, Operation, PublicKey, ReplicaId,
-    StateReader, StateWriter, sign_request,
-};
+use outvote::committee::ReplicaId;
+use outvote::keys::sign_request;
+use outvote::protocol::{Blob, Nonce, Operation};
+use outvote::{Answer, Application, Cluster, Context, KeyPair, Mode, PublicKey, StateReader, StateWriter};
 use outvote_node::status::BudgetOwner;
 use outvote_types::{BoundedVec, Domain, RequestBody, ToClient, ToReplica};
 use std::time::Duration;

@@ -2,7 +2,10 @@
 
 use crate::restarts::request;
 use crate::support::{BIG_BYTES, Counter, count_up, settled, submit};
-use outvote::{Answer, Client, Cluster, KeyPair, Outcome, ResultKind, Sequence, SessionKey, Submission};
+use outvote::client::{Outcome, Submission};
+use outvote::keys::SessionKey;
+use outvote::protocol::{ResultKind, Sequence};
+use outvote::{Answer, Client, Cluster, KeyPair};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

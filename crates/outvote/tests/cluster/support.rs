@@ -1,9 +1,8 @@
 //! Applications and helpers that the tests share.
 
-use outvote::{
-    Answer, Application, Client, ClientError, Cluster, Context, Outcome, ReplicaId, StateReader, StateWriter,
-    SubmitResult,
-};
+use outvote::client::{ClientError, Outcome, SubmitResult};
+use outvote::committee::ReplicaId;
+use outvote::{Answer, Application, Client, Cluster, Context, StateReader, StateWriter};
 use outvote_testkit::{raise_open_file_limit, until_async};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -125,7 +124,7 @@ pub(crate) fn view(cluster: &Cluster) -> u64 {
 }
 
 /// Returns a replica's entry in its own report.
-pub(crate) fn own(cluster: &Cluster, id: ReplicaId) -> outvote::ReplicaReport {
+pub(crate) fn own(cluster: &Cluster, id: ReplicaId) -> outvote::replica::ReplicaReport {
     cluster.report(id).expect("running").replicas[id.index()].clone()
 }
 

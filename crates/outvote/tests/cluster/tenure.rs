@@ -1,7 +1,8 @@
 //! Tests scheduled leader rotation, which the committee can enable.
 
 use crate::support::{Counter, assert_counts, count_up, until_caught_up, view};
-use outvote::{Cluster, ReplicaId};
+use outvote::Cluster;
+use outvote::committee::ReplicaId;
 use std::time::{Duration, Instant};
 
 const FOLLOWER: ReplicaId = ReplicaId(3);

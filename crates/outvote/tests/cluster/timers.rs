@@ -1,8 +1,9 @@
 //! Timers, the initial state and network faults, as an application's own tests use them.
 
 use crate::support::{PATIENCE, until};
+use outvote::codec::Codec;
 use outvote::prelude::*;
-use outvote::{Answer, Codec, Snapshot};
+use outvote::{Answer, Snapshot};
 use std::time::{Duration, Instant};
 
 const LOG: Table<(), String> = Table::new("log");

@@ -2,11 +2,13 @@
 
 use crate::support::{PATIENCE, until};
 use futures_util::{StreamExt, TryStreamExt, future::join_all};
+use outvote::client::{Event, Outcome, Subscription, SubscriptionError};
+use outvote::codec::Codec;
+use outvote::membership::MembershipChangeRequest;
 use outvote::prelude::*;
-use outvote::{
-    Answer, Blob, Codec, Event, MembershipChangeRequest, Mode, Operation, Outcome, ProvenResponse,
-    Subscription, SubscriptionError,
-};
+use outvote::proofs::ProvenResponse;
+use outvote::protocol::{Blob, Operation};
+use outvote::{Answer, Mode};
 use std::time::Duration;
 
 const POSTS: Table<u64, (PublicKey, String)> = Table::new("posts");
@@ -184,7 +186,7 @@ async fn subscriptions_have_no_gaps_or_duplicates() {
     let first = next(&mut live).await.unwrap();
     assert_eq!((&first.command, first.output, first.author), (&post(0), 0, board.public_key().unwrap()));
     let anonymous = Client::builder(cluster.committee().clone()).connect().await.unwrap();
-    assert!(matches!(anonymous.typed::<Board>().public_key(), Err(outvote::ClientError::NoIdentity)));
+    assert!(matches!(anonymous.typed::<Board>().public_key(), Err(outvote::client::ClientError::NoIdentity)));
     let before_change = board.latest_cursor().await.unwrap();
 
     let (_, learner) = cluster.add_machine().await.unwrap();

@@ -5,8 +5,13 @@ use crate::messenger::{Command, Messenger, Query};
 use crate::support::PATIENCE;
 use crate::wire::{connect_to, receive, say};
 use futures_util::FutureExt as _;
+use outvote::client::{TypedWatch, WatchError};
+use outvote::codec::Codec;
+use outvote::committee::ReplicaId;
 use outvote::prelude::*;
-use outvote::{Answer, Blob, Codec, Digest, KeyPair, Lie, ReplicaId, Sequence, TypedWatch, WatchError};
+use outvote::protocol::{Blob, Sequence};
+use outvote::testing::Lie;
+use outvote::{Answer, Digest, KeyPair};
 use outvote_transport::FrameReader;
 use outvote_types::{ToClient, ToReplica};
 

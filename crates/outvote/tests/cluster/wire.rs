@@ -2,7 +2,9 @@
 
 use crate::disks::{LAST, data, other_committee};
 use crate::support::{Counter, PATIENCE, assert_counts, count_up, until};
-use outvote::{Blob, Client, Cluster, KeyPair, NodeDir, Nonce, Operation, ReplicaId, Sequence};
+use outvote::committee::ReplicaId;
+use outvote::protocol::{Blob, Nonce, Operation, Sequence};
+use outvote::{Client, Cluster, KeyPair, NodeDir};
 use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client, connect_client_over};
 use outvote_types::{BoundedVec, Request, RequestBody, Signature, ToClient, ToReplica, decode, encode};
 use std::time::{Duration, Instant};

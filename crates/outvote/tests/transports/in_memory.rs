@@ -2,10 +2,12 @@
 
 use crate::blob_app::{Files, content, download, post};
 use crate::peers::{Adds, Peers, add, connect, until};
+use outvote::Mode;
 use outvote::blobs::BLOB_CHUNK_BYTES;
+use outvote::committee::ReplicaId;
+use outvote::membership::{Learner, MembershipChangeRequest};
 use outvote::prelude::*;
 use outvote::transport::{MemoryTransport, Transport, key_address};
-use outvote::{Learner, MembershipChangeRequest, Mode, ReplicaId};
 use std::io;
 use std::time::Duration;
 

@@ -1,10 +1,11 @@
 //! Test fixture: replicas that a program creates and starts itself.
 
+use outvote::client::ClientBuilder;
+use outvote::committee::{Member, MemberEntry, Parameters};
 use outvote::replica::{Node, NodeDir, NodeHandle, RunningNode, Settings};
 use outvote::transport::{MemoryTransport, Transport, key_address};
 use outvote::{
-    Answer, Application, Client, ClientBuilder, CommitteeFile, Context, KeyPair, Member, MemberEntry, Mode,
-    Parameters, PublicKey, StateReader, StateWriter,
+    Answer, Application, Client, CommitteeFile, Context, KeyPair, Mode, PublicKey, StateReader, StateWriter,
 };
 use outvote_testkit::until_async;
 use std::collections::BTreeMap;

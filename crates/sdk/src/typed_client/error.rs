@@ -46,7 +46,7 @@ pub enum CallError<M: StateMachine> {
     /// [`order_queries`](outvote_client::ClientBuilder::order_queries).
     #[error("the replicas did not sign matching responses in time, so there is no proof; query again")]
     NoProof,
-    /// The proof that was passed to [`ProvenResponse::verify`](crate::ProvenResponse::verify) is
+    /// The proof passed to [`ProvenResponse::verify`](crate::proofs::ProvenResponse::verify) is
     /// invalid.
     #[error(transparent)]
     InvalidProof(SignedResponseError),

@@ -129,7 +129,8 @@ impl<M: StateMachine> TypedClient<M> {
     /// A client can have several subscriptions. Each one after the first opens its own connections.
     ///
     /// ```
-    /// # use outvote_sdk::{SubscriptionError, prelude::*};
+    /// # use outvote_sdk::client::SubscriptionError;
+    /// # use outvote_sdk::prelude::*;
     /// # async fn run<M>(chat: TypedClient<M>) -> Result<(), SubscriptionError>
     /// # where M: StateMachine<Command = String> {
     /// let mut events = chat.subscribe(Cursor::START);
@@ -167,16 +168,6 @@ impl<M: StateMachine> TypedClient<M> {
     #[must_use]
     pub const fn untyped(&self) -> &Client {
         &self.client
-    }
-}
-
-// The block is hidden instead of the method, because the API check skips a hidden method.
-#[doc(hidden)]
-impl<M: StateMachine> TypedClient<M> {
-    /// The original name of [`query_latest`](Self::query_latest).
-    #[deprecated(since = "0.1.5", note = "use `query_latest`, which does the same")]
-    pub async fn query(&self, query: M::Query) -> Result<M::Response, CallError<M>> {
-        self.query_latest(query).await
     }
 }
 

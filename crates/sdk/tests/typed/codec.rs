@@ -1,8 +1,7 @@
 //! The encoding is deterministic, matches BCS, and is safe on hostile input.
 
-use outvote_sdk::codec::MAX_DEPTH;
+use outvote_sdk::codec::{Codec, CodecError, MAX_DEPTH};
 use outvote_sdk::prelude::*;
-use outvote_sdk::{Codec, CodecError};
 use proptest::prelude::*;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap, HashMap, HashSet};
 

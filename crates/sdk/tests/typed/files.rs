@@ -1,9 +1,8 @@
 //! The two files that a client needs: its key and the committee.
 
-use outvote_sdk::{
-    CommitteeFile, KeyFile, KeyFileError, KeyPair, KeyRole, Member, MemberEntry, Parameters,
-    ReadCommitteeError, read_committee,
-};
+use outvote_sdk::committee::{Member, MemberEntry, Parameters, ReadCommitteeError};
+use outvote_sdk::keys::KeyFileError;
+use outvote_sdk::{CommitteeFile, KeyFile, KeyPair, KeyRole, read_committee};
 use std::fs;
 
 #[test]

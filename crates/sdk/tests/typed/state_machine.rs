@@ -1,8 +1,9 @@
 //! How the adapter reports results and failures. These bytes are replicated and must not change.
 
 use crate::support::{ADA, rejection};
+use outvote_sdk::Answer;
+use outvote_sdk::codec::Codec;
 use outvote_sdk::prelude::*;
-use outvote_sdk::{Answer, Codec};
 
 const NOTE: Table<(), String> = Table::new("note");
 

@@ -1,7 +1,8 @@
 //! Runs a test's closure as a command of a state machine.
 
+use outvote_sdk::Answer;
 use outvote_sdk::prelude::*;
-use outvote_sdk::{Answer, Nonce, Operation};
+use outvote_sdk::protocol::{Nonce, Operation};
 
 /// A state machine whose command `n` calls the closure with `n`, and whose query does the same.
 pub(crate) struct Script<A, Q>(pub(crate) A, pub(crate) Q);
@@ -42,7 +43,7 @@ pub(crate) fn check(work: impl Fn(&mut StateWriter<'_>) + Send + 'static) {
 
 /// Runs a query as if it had gone through consensus, which limits its reads.
 pub(crate) fn ordered_query<M: StateMachine>(sandbox: &mut TypedSandbox<M>, query: &[u8]) -> Answer {
-    let payload = outvote_sdk::Blob::new(query.to_vec()).unwrap();
+    let payload = outvote_sdk::protocol::Blob::new(query.to_vec()).unwrap();
     sandbox.untyped().apply_signed(ADA, Nonce(1), &Operation { author: None, query: true, payload })
 }
 

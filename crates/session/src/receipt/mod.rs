@@ -32,7 +32,3 @@ pub const NESTED_FORMAT: &str = "outvote-receipt/3";
 /// Maximum length of a receipt's JSON. It allows for the longest result at two hexadecimal digits
 /// per byte, plus all other fields.
 pub const MAX_RECEIPT_CHARACTERS: usize = 16 * 1024 * 1024;
-
-// The type's former name, kept for backward compatibility.
-#[doc(hidden)]
-pub use ProvenOperation as Verdict;

@@ -71,11 +71,4 @@ impl Quorum {
     pub const fn one_answer_suffices(self) -> bool {
         self.is_federated()
     }
-
-    /// Returns true in crash-tolerant mode. Kept for backward compatibility.
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn trusts_members(self) -> bool {
-        self.is_federated()
-    }
 }

@@ -2,8 +2,10 @@
 
 use super::{choice, chosen};
 use crate::allocation::bounded;
+use outvote_sdk::PublicKey;
+use outvote_sdk::codec::{Codec, CodecError};
+use outvote_sdk::protocol::WallTime;
 use outvote_sdk::table::{AsKey, Key};
-use outvote_sdk::{Codec, CodecError, PublicKey, WallTime};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fmt::Debug;

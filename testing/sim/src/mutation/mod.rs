@@ -13,6 +13,3 @@ mod runner;
 pub use campaign::{Options, Report, campaign};
 pub use outvote_adversary::mutator::{Mutation, MutationCounts};
 pub use runner::{MutationScenario, ScenarioResult, fixtures, run_scenario};
-// The released name of this item.
-#[doc(hidden)]
-pub use ScenarioResult as Verdict;

@@ -26,6 +26,3 @@ pub use orbits::{Alphabet, Orbits, partitions};
 pub use runner::{ROUNDS_MAX, ScenarioResult, fixtures, run_scenario};
 pub use sample::sample;
 pub use scenario::{Partition, Round, RoundLeader, Scenario};
-// The released name of this item.
-#[doc(hidden)]
-pub use ScenarioResult as Verdict;

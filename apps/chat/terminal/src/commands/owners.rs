@@ -5,7 +5,8 @@ use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::{Args, Subcommand};
 use indicatif::HumanBytes;
-use outvote::{Answer, Committee, KeyPair};
+use outvote::committee::Committee;
+use outvote::{Answer, KeyPair};
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{
     ChatAnswer, ChatError, ChatQuestion, Decision, GivenApproval, OwnerAnswer, OwnerOperation, UserUsage,

@@ -1,7 +1,8 @@
 //! The file with the result of a closed poll, which anybody can check offline (G79).
 
 use crate::display::{format_poll, poll_json};
-use outvote::{ProvenOperation, Receipt, ReceiptOutcome};
+use outvote::Receipt;
+use outvote::proofs::{ProvenOperation, ReceiptOutcome};
 use outvote_chat::sealed::EncryptedMessage;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::People;

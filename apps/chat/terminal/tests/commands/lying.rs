@@ -6,7 +6,8 @@
 
 #![allow(dead_code, reason = "each test file uses its part")]
 
-use outvote::{CommitteeFile, KeyFile, KeyPair, KeyRole, NodeDir, ReplicaId, load_committee};
+use outvote::committee::ReplicaId;
+use outvote::{CommitteeFile, KeyFile, KeyPair, KeyRole, NodeDir, load_committee};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_crypto::sign_body;
 use outvote_testkit::{Demo, Ended};

@@ -3,7 +3,8 @@
 
 use crate::PROGRAM;
 use crate::released::{second_release, unpacked, wait_for_newest_rules};
-use outvote::{Blob, Digest, Receipt};
+use outvote::protocol::Blob;
+use outvote::{Digest, Receipt};
 use outvote_chat::sealed::{EncryptedMessage, MessageSecret, RoomKey};
 use outvote_chat::{ChatOperation, Content, Invitation};
 use outvote_testkit::{

@@ -1,7 +1,8 @@
 //! Tests who still gets in while a stranger keeps the strangers' budget used up (G74).
 
 use crate::PROGRAM;
-use outvote::{Blob, Client, CommitteeFile, KeyPair, Operation};
+use outvote::protocol::{Blob, Operation};
+use outvote::{Client, CommitteeFile, KeyPair};
 use outvote_testkit::{PATIENCE, Running, Stage, chat_goes_on, free_ports, until_async};
 use std::sync::Arc;
 

@@ -54,12 +54,12 @@ impl Cluster {
         cluster
     }
 
-    pub async fn of(builder: outvote::ClusterBuilder) -> Self {
+    pub async fn of(builder: outvote::testing::ClusterBuilder) -> Self {
         Self::with_routes(builder.routes(routes)).await
     }
 
     /// Starts a cluster whose routes the builder already has.
-    pub async fn with_routes(builder: outvote::ClusterBuilder) -> Self {
+    pub async fn with_routes(builder: outvote::testing::ClusterBuilder) -> Self {
         raise_open_file_limit();
         let replicas = builder.start(|| Chat).await.unwrap();
         let committee = replicas.committee().clone();

@@ -3,7 +3,8 @@
 use super::machines::{Damage, World};
 use super::model::Kind::{CreatePrivate, Direct, Invite, JoinByLink, NewCode, Remove, Rename, Send};
 use super::model::{ADA, BEN, EVE};
-use outvote::{Digest, Outbox};
+use outvote::Digest;
+use outvote::client::Outbox;
 use outvote_chat::{ChatOperation, Content};
 use outvote_chat_client::{ChatClient, Event, Notice};
 use outvote_operator::common::home_dir::HomeDir;

@@ -18,9 +18,9 @@ use crate::membership::short;
 use crate::mode_option::ModeOption;
 use crate::rejoining::{record_proposal, rejoining_member, rejoining_warning};
 use clap::Args;
-use outvote::{
-    ChangeRejection, Learner, Member, MembershipChangeRequest, NodeDir, Operator, PendingChange, ReplicaId,
-};
+use outvote::NodeDir;
+use outvote::committee::{Member, ReplicaId};
+use outvote::membership::{ChangeRejection, Learner, MembershipChangeRequest, Operator, PendingChange};
 use outvote_crypto::shell::shell_word;
 use outvote_types::SignedChange;
 use serde_json::json;

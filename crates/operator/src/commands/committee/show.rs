@@ -13,7 +13,8 @@ use crate::common::seen;
 use crate::common::{files, following};
 use crate::membership::{self, replica_label};
 use clap::Args;
-use outvote::{CommitteeFile, learner_code};
+use outvote::CommitteeFile;
+use outvote::membership::learner_code;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 

@@ -8,7 +8,8 @@ use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::note;
 use crate::hooks::Hooks;
-use outvote::{Embedded, Learner, Node, NodeError};
+use outvote::membership::Learner;
+use outvote::{Embedded, Node, NodeError};
 use outvote_node::{DataLock, Settings, succession};
 use outvote_session::handovers::with_handovers;
 

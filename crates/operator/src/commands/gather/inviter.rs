@@ -14,10 +14,9 @@ use crate::common::time_format::{DAY_US, day};
 use crate::membership::short;
 use crate::overlay::{IS_AVAILABLE, key_in_address};
 use crate::rejoining::record_proposal;
-use outvote::{
-    Change, Committee, Digest, Member, MembershipChangeRequest, Operator, PendingChange, ReplicaId,
-    learner_code,
-};
+use outvote::Digest;
+use outvote::committee::{Committee, Member, ReplicaId};
+use outvote::membership::{Change, MembershipChangeRequest, Operator, PendingChange, learner_code};
 use outvote_node::joining::{InviterConnection, JoinToken, OpenInvitation, TokenKind, newcomer_of};
 use outvote_node::succession;
 use outvote_types::joining::{Applicant, JoinPlan, JoinRefusal, JoinRequest, JoinResponse};

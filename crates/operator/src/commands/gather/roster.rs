@@ -3,7 +3,8 @@
 use super::Context;
 use crate::common::failure::Failure;
 use crate::common::output::note;
-use outvote::{Change, Committee, Learner, Member, learner_code};
+use outvote::committee::{Committee, Member};
+use outvote::membership::{Change, Learner, learner_code};
 use outvote_node::joining::newcomer_of;
 use outvote_text::escape_name;
 use outvote_types::joining::JoinPlan;

@@ -9,7 +9,8 @@ use crate::common::output::{Output, note};
 use crate::hooks::Hooks;
 use crate::snapshot_marker::SnapshotMarker;
 use clap::Args;
-use outvote::{Consent, PublicKey};
+use outvote::PublicKey;
+use outvote::snapshot::Consent;
 use serde_json::{Value, json};
 use std::path::Path;
 

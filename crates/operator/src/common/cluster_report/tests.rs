@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::blob_status;
-use outvote::{KeyPair, Member, MemberEntry, Parameters};
+use outvote::KeyPair;
+use outvote::committee::{Member, MemberEntry, Parameters};
 use serde_json::{Value, json};
 
 fn committee() -> CommitteeFile {

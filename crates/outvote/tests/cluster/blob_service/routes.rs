@@ -3,8 +3,10 @@
 use super::{Fixture, SIZE};
 use crate::blob_app::{Access, Command, content, reserve};
 use futures_util::FutureExt as _;
+use outvote::KeyPair;
 use outvote::blobs::{BlobId, Manifest};
-use outvote::{KeyPair, ReplicaId, Sequence};
+use outvote::committee::ReplicaId;
+use outvote::protocol::Sequence;
 use outvote_crypto::{Ed25519, Scheme as _};
 use outvote_node::probes::TestBlobService;
 use outvote_transport::{Limits, connect_client};

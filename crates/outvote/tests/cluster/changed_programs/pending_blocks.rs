@@ -2,7 +2,8 @@
 
 use super::{Adds, FIRST, PENDING_REFUSAL, Story};
 use crate::support::until;
-use outvote::{Mode, NodeDir, ReplicaId};
+use outvote::committee::ReplicaId;
+use outvote::{Mode, NodeDir};
 use outvote_node::{ChangedCommands, Replay, check_replay, rebuild_state};
 use std::fs;
 use std::io::{Seek as _, SeekFrom, Write as _};

@@ -2,7 +2,8 @@
 
 use super::{Adds, FIRST, StoppedReplica, Story};
 use crate::support::until;
-use outvote::{Mode, NodeDir, ReplicaId};
+use outvote::committee::ReplicaId;
+use outvote::{Mode, NodeDir};
 use std::sync::atomic::Ordering;
 
 // E21

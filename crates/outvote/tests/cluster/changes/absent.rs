@@ -3,7 +3,9 @@
 
 use super::fleet::{Fleet, copy_folder};
 use crate::support::Counter;
-use outvote::{Cluster, Learner, Mode, Node, NodeDir, ReplicaId};
+use outvote::committee::ReplicaId;
+use outvote::membership::Learner;
+use outvote::{Cluster, Mode, Node, NodeDir};
 
 // H19, H20, H25: the replica knows none of the current members, so they contact it.
 // Faults: F-T05

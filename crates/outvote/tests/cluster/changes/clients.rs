@@ -2,7 +2,10 @@
 
 use super::fleet::Fleet;
 use crate::support::settled;
-use outvote::{Client, ClientError, KeyPair, LatestCommittee, Mode, Sequence};
+use outvote::client::ClientError;
+use outvote::committee::LatestCommittee;
+use outvote::protocol::Sequence;
+use outvote::{Client, KeyPair, Mode};
 use std::sync::Arc;
 
 // H22, H23, H24

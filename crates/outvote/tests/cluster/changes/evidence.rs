@@ -1,7 +1,8 @@
 //! Evidence outlives membership changes and restarts, and follows the liar's key.
 
 use super::fleet::Fleet;
-use outvote::{Committee, Mode, NodeDir, ReplicaId};
+use outvote::committee::{Committee, ReplicaId};
+use outvote::{Mode, NodeDir};
 use outvote_crypto::sign_body;
 use outvote_types::{Blob, BoundedVec, Digest, Epoch, Evidence, Header, Sequence, View, WallTime, encode};
 use serde_json::Value;

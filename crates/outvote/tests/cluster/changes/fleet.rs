@@ -2,9 +2,15 @@
 #![allow(clippy::print_stdout, reason = "a test that fails says how all stand")]
 
 use crate::support::{PATIENCE, until};
+use outvote::client::Outcome;
+use outvote::committee::ReplicaId;
+use outvote::membership::{Learner, MembershipChangeRequest};
+use outvote::protocol::Nonce;
+use outvote::replica::Report;
+use outvote::testing::ClusterBuilder;
 use outvote::{
-    Answer, Application, Client, Cluster, ClusterBuilder, CommitteeFile, Context, Digest, KeyPair, Learner,
-    MembershipChangeRequest, Mode, NodeHandle, Nonce, Outcome, ReplicaId, Report, StateReader, StateWriter,
+    Answer, Application, Client, Cluster, CommitteeFile, Context, Digest, KeyPair, Mode, NodeHandle,
+    StateReader, StateWriter,
 };
 use outvote_testkit::{holds_within_async, raise_open_file_limit};
 use std::path::{Path, PathBuf};

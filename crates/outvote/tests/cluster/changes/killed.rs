@@ -2,7 +2,8 @@
 //! the node stop exactly there.
 
 use super::fleet::{Fleet, copy_folder};
-use outvote::{Mode, ReplicaId};
+use outvote::Mode;
+use outvote::committee::ReplicaId;
 use std::fs;
 use std::time::Duration;
 use tokio::time::timeout;

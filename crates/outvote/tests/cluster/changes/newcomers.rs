@@ -1,9 +1,10 @@
 //! A new machine joins only when it can really serve, and the reports say why it cannot.
 
 use super::fleet::{Fleet, Journal};
+use outvote::committee::{Member, ReplicaId};
+use outvote::membership::{ChangeRejection, Learner, MembershipChangeRequest, Operator};
 use outvote::{
-    Answer, Application, ChangeRejection, Cluster, Context, KeyPair, Learner, Member,
-    MembershipChangeRequest, Mode, Node, NodeDir, Operator, ReplicaId, StateReader, StateWriter,
+    Answer, Application, Cluster, Context, KeyPair, Mode, Node, NodeDir, StateReader, StateWriter,
 };
 use outvote_testkit::symlink;
 use std::sync::Arc;
@@ -79,7 +80,7 @@ async fn a_new_machine_that_consented_and_then_stopped_replaces_nobody() {
     let (new, newcomer) = fleet.add_machine().await;
     let request = MembershipChangeRequest { mode: None, leave: vec![ReplicaId(2)], come: vec![newcomer] };
     let id = fleet.handle(0).propose_change(request).unwrap();
-    let has = |machine: u16, holds: fn(&outvote::LearnerReport) -> bool| {
+    let has = |machine: u16, holds: fn(&outvote::membership::LearnerReport) -> bool| {
         fleet.handle(machine).changes().first().is_some_and(|change| holds(&change.come[0]))
     };
     fleet.until("it consents", || (0..3).all(|machine| has(machine, |new| new.consented))).await;
@@ -195,7 +196,7 @@ async fn members_keep_the_blocks_that_a_slow_new_machine_needs() {
     until_obstacle(&fleet, &[0], "copying").await;
     fleet.write(60).await;
     slow.is_released.store(true, Ordering::SeqCst);
-    let has_joined = |report: outvote::Report| report.epoch == epoch && report.standing == "member";
+    let has_joined = |report: outvote::replica::Report| report.epoch == epoch && report.standing == "member";
     fleet.until("it has joined", || has_joined(node.handle().report())).await;
     // It executed every operation, so it never had to start again from a fetched state.
     let count = fleet.handle(0).query(b"count".to_vec()).await.unwrap().1;

@@ -3,10 +3,12 @@
 
 use super::fleet::{Fleet, Journal, copy_folder};
 use crate::wire::{connect_to, receive, say};
-use outvote::{
-    BoundedVec, ChangeError, ChangeRejection, Committee, Epoch, KeyPair, Learner, Listeners,
-    MembershipChangeRequest, Mode, Node, NodeDir, Operator, ReplicaId, Sequence, Sign as _, WallTime,
-};
+use outvote::committee::{Committee, Epoch, ReplicaId};
+use outvote::keys::Sign as _;
+use outvote::membership::{ChangeError, ChangeRejection, Learner, MembershipChangeRequest, Operator};
+use outvote::protocol::{BoundedVec, Sequence, WallTime};
+use outvote::replica::Listeners;
+use outvote::{KeyPair, Mode, Node, NodeDir};
 use outvote_crypto::sign_body;
 use outvote_types::news::{CopyRequest, CopyResponse, MembershipGossip, MembershipStatement, PendingChange};
 use outvote_types::{Certificate, Change, Data, Domain, EpochChangeProof, Fetch, ToClient, ToReplica};
@@ -118,7 +120,7 @@ async fn a_change_reports_that_it_waits_for_a_quorum_and_its_learner() {
     };
     let why = format!(
         "the new machine {} does not answer at {}",
-        outvote::learner_code(&newcomer.member),
+        outvote::membership::learner_code(&newcomer.member),
         newcomer.address
     );
     fleet.until("it says for what it waits", || waiting(&fleet) == Some((vec![0, 1, 2], why.clone()))).await;

@@ -1,7 +1,9 @@
 //! Tests replacing, adding and removing replicas, and changing the mode, under write load.
 
 use super::fleet::Fleet;
-use outvote::{Cluster, ClusterError, Mode, NodeError, ReplicaId};
+use outvote::committee::ReplicaId;
+use outvote::testing::ClusterError;
+use outvote::{Cluster, Mode, NodeError};
 
 // H3, H6, H13, H17, H18, H19
 // Faults: F-O05

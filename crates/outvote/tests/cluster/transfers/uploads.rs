@@ -3,8 +3,8 @@
 use super::{SIZE, has_copy, start, starting_at};
 use crate::blob_app::{Access, Command, Rejection, content, download, post, reserve, upload};
 use crate::support::{own, until};
-use outvote::MembershipChangeRequest;
 use outvote::blobs::{BLOB_CHUNK_BYTES, BlobError, BlobOptions, Manifest};
+use outvote::membership::MembershipChangeRequest;
 use outvote::prelude::*;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};

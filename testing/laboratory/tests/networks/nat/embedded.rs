@@ -3,12 +3,10 @@
 use super::friends::{NAMES, timed};
 use super::internet::{INTERNET, Internet, Nat};
 use super::roles::Role;
+use outvote::committee::{Member, MemberEntry, Parameters};
 use outvote::replica::{Node, NodeDir, OverlayConfig, Settings};
 use outvote::transport::key_address;
-use outvote::{
-    Answer, Application, CommitteeFile, Context, KeyPair, Member, MemberEntry, Parameters, StateReader,
-    StateWriter,
-};
+use outvote::{Answer, Application, CommitteeFile, Context, KeyPair, StateReader, StateWriter};
 use outvote_operator::NatTraversal;
 use std::fs;
 use std::path::{Path, PathBuf};

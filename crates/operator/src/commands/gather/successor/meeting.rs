@@ -3,7 +3,8 @@
 use super::super::clocks;
 use crate::common::failure::Failure;
 use crate::overlay::Endpoint;
-use outvote::{Committee, NodeDir};
+use outvote::NodeDir;
+use outvote::committee::Committee;
 use outvote_node::Settings;
 use outvote_node::succession::{self, Offer, Page, Reply};
 use outvote_transport::{ClientConnection, Limits, LinkEvent, LinkKey, Links, LinksConfig, Port};
