@@ -3,9 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use outvote_node::schema::{count, flag, hexadecimal, list, maybe, object, one_of, text};
-use outvote_node::{
-    NodeConfig, NodeDir, NodeHandle, Route, demo_directory, learner_code, public_url, web_url,
-};
+use outvote_node::{NodeDir, NodeHandle, Route, Settings, demo_directory, learner_code, public_url, web_url};
 use outvote_session::committee_file::machine_names;
 use outvote_types::{Digest, Domain, Kind, Member, Quorum, encode};
 use serde_json::{Value, json};
@@ -141,6 +139,6 @@ fn domain_hex(domain: &Domain) -> String {
 
 /// [`public_url`] for a running replica, according to its configuration file.
 pub fn own_public_url(handle: &NodeHandle) -> Option<String> {
-    let network = NodeConfig::load(&NodeDir::new(handle.home()).config()).ok()?.network;
+    let network = Settings::load(&NodeDir::new(handle.home()).config()).ok()?.network;
     public_url(&network, handle.committee().address(handle.me())?)
 }

@@ -22,7 +22,7 @@ use std::sync::Arc;
 /// # Errors
 /// Fails if the settings are invalid, or if the port cannot be opened.
 pub fn enable(node: Node) -> Result<Node, Error> {
-    Ok(match Server::open(node.home(), node.settings()?.https)? {
+    Ok(match Server::open(node.home(), node.config().https.clone())? {
         Some(server) => server.attach(node),
         None => node,
     })

@@ -73,8 +73,8 @@ pub use serving::{BlockFeed, FeedBlock, FeedFailure, approve_rules, joining};
 pub use upgrade::shapes;
 
 pub use config::{
-    BackupConfig, BatchConfig, DiskConfig, ForgetAfter, HttpsConfig, HttpsHost, LimitSettings, Limits,
-    LogConfig, LogFormat, Network, NodeConfig, OverlayConfig, RecoveryConfig, Settings, Timeouts,
+    BackupConfig, BatchConfig, DiskConfig, ForgetAfter, HttpsConfig, HttpsHost, LimitSettings, LogConfig,
+    LogFormat, Network, OverlayConfig, RecoveryConfig, Settings, Timeouts,
 };
 pub use demo::{DEMO_RESET_FILE, DemoReset, LiarRefusal, demo_directory, liar_refusal, lock_liar_changes};
 pub use directory::{NodeDir, NodeKeys, load_committee};

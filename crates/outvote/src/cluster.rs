@@ -7,7 +7,7 @@ pub(crate) mod ports;
 use outvote_client::{Client, ClientError, CommitteeFile, MemberEntry};
 use outvote_ledger::{Application, InitialState};
 use outvote_node::{
-    AppRoutes, Learner, Node, NodeConfig, NodeDir, NodeError, NodeHandle, NodeKeys, Report, RunningNode,
+    AppRoutes, Learner, Node, NodeDir, NodeError, NodeHandle, NodeKeys, Report, RunningNode, Settings,
 };
 use outvote_session::epoch_changes::with_lineage;
 use outvote_types::{Member, Mode, Parameters, PublicKey, Quorum, ReplicaId, salt_with_rules_version};
@@ -51,7 +51,7 @@ type MakeApplication = Box<dyn Fn() -> Box<dyn Application> + Send + Sync>;
 type MakeRoutes = Arc<dyn Fn(&NodeHandle) -> AppRoutes + Send + Sync>;
 
 /// A callback that adjusts a replica's configuration. The mutex makes `Cluster` `Sync`.
-type Configure = Mutex<Box<dyn Fn(&mut NodeConfig) + Send>>;
+type Configure = Mutex<Box<dyn Fn(&mut Settings) + Send>>;
 
 /// A cluster of replicas that run in this process, each with its own keys, ports, database and
 /// threads. The replica directories are deleted when the cluster is dropped.
@@ -72,7 +72,6 @@ pub struct Cluster {
 
 struct LocalReplica {
     home: NodeDir,
-    config: NodeConfig,
     running: Option<RunningNode>,
     ports: Ports,
     key: PublicKey,
@@ -80,18 +79,12 @@ struct LocalReplica {
 
 impl LocalReplica {
     /// Reserves free ports and creates a new replica directory that uses them.
-    fn new(
-        directory: &TempDir,
-        index: usize,
-        configure: &Configure,
-    ) -> Result<(Self, MemberEntry), ClusterError> {
-        let (ports, mut config) = (Ports::any()?, NodeConfig::default());
-        configure.lock().unwrap_or_else(PoisonError::into_inner)(&mut config);
-        (config.network.listen, config.network.http) = (ports.links, ports.http);
+    fn new(directory: &TempDir, index: usize) -> Result<(Self, MemberEntry), ClusterError> {
+        let ports = Ports::any()?;
         let (home, keys) =
             NodeDir::init(directory.path().join(format!("replica-{index}")), ports.links, ports.http)?;
         let member = entry(&keys, ports.links);
-        Ok((Self { home, config, running: None, ports, key: keys.consensus.public_key() }, member))
+        Ok((Self { home, running: None, ports, key: keys.consensus.public_key() }, member))
     }
 }
 
@@ -153,10 +146,10 @@ impl ClusterBuilder {
         self
     }
 
-    /// Applies `change` to every replica's local configuration. Changes to the listen addresses are
-    /// ignored.
+    /// Applies `change` to the settings from a replica's `config/config.toml`, each time that a
+    /// replica starts. Changes to the listen addresses are ignored.
     #[must_use]
-    pub fn configure(mut self, change: impl Fn(&mut NodeConfig) + Send + 'static) -> Self {
+    pub fn configure(mut self, change: impl Fn(&mut Settings) + Send + 'static) -> Self {
         self.configure = Mutex::new(Box::new(change));
         self
     }
@@ -198,7 +191,7 @@ impl ClusterBuilder {
         let directory = TempDir::with_prefix("outvote-cluster-")?;
         let (mut replicas, mut members) = (Vec::new(), Vec::new());
         for index in 0..self.count {
-            let (replica, member) = LocalReplica::new(&directory, index, &self.configure)?;
+            let (replica, member) = LocalReplica::new(&directory, index)?;
             members.push(member);
             replicas.push(replica);
         }
@@ -208,7 +201,7 @@ impl ClusterBuilder {
         let salt = salt_with_rules_version(salt()?, self.initial_rules.or(rules).unwrap_or(1));
         let salt = present.first().map_or(salt, |(_, first)| InitialState::of(&**first).mark_salt(salt));
         let http_addresses: Vec<String> =
-            replicas.iter().map(|replica| replica.config.network.http.to_string()).collect();
+            replicas.iter().map(|replica| replica.ports.http.to_string()).collect();
         let committee = CommitteeFile::create_in(self.mode, members, salt, true, self.parameters)
             .map_err(|error| ClusterError::Committee(error.to_string()))?
             .with_http(http_addresses);
@@ -262,8 +255,11 @@ impl Cluster {
         }
         let replica = &mut self.replicas[index];
         let routes = Arc::clone(&self.routes);
-        #[allow(deprecated, reason = "a test may write the other sections into the configuration file")]
-        let mut node = Node::with_boxed(replica.home.clone(), replica.config.clone(), application)
+        let mut settings = Settings::load_with(&replica.home.config(), [])?;
+        self.configure.lock().unwrap_or_else(PoisonError::into_inner)(&mut settings);
+        settings.network.listen = replica.ports.links;
+        settings.network.http = replica.ports.http;
+        let mut node = Node::with_settings(replica.home.clone(), settings, application)
             .routes(move |handle| routes(handle));
         // If listening fails, the node tries to bind the ports itself and reports an error that
         // names the setting.
@@ -304,8 +300,7 @@ impl Cluster {
         let id = ReplicaId(u16::try_from(index).map_err(|_| {
             ClusterError::Committee("the cluster has too many replicas to add another".into())
         })?);
-        let (replica, MemberEntry { member, address }) =
-            LocalReplica::new(&self.directory, index, &self.configure)?;
+        let (replica, MemberEntry { member, address }) = LocalReplica::new(&self.directory, index)?;
         let latest = self.handles().max_by_key(|handle| handle.committee().committee.epoch());
         let with_proofs =
             |handle: &NodeHandle| with_lineage(&handle.committee().to_toml(), &handle.lineage());
@@ -390,7 +385,7 @@ impl Cluster {
     /// Returns the address of a replica's HTTP server.
     #[must_use]
     pub fn http(&self, id: ReplicaId) -> Option<SocketAddr> {
-        self.replicas.get(id.index()).map(|replica| replica.config.network.http)
+        self.replicas.get(id.index()).map(|replica| replica.ports.http)
     }
 
     /// Waits until a replica fails and returns the error. Returns `None` if the replica is not

@@ -20,11 +20,3 @@ pub use outvote_node::{
     RecoveryConfig, ReplicaReport, Report, Route, RunningNode, Settings, Status, Timeouts, load_committee,
     schema, status,
 };
-
-/// Five of the sections of [`Settings`]. Each of the two types converts to the other with `From`.
-#[deprecated(since = "0.1.5", note = "use `replica::Settings`, which has every section")]
-pub type NodeConfig = outvote_node::NodeConfig;
-
-/// A part of [`LimitSettings`]. Each of the two types converts to the other with `From`.
-#[deprecated(since = "0.1.5", note = "use `replica::LimitSettings`, which has every limit")]
-pub type Limits = outvote_node::Limits;

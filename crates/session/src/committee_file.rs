@@ -112,10 +112,6 @@ pub enum CommitteeFileError {
         /// The cluster ID computed from the file's other fields.
         computed: String,
     },
-    /// Returned only by earlier versions, which did not support crash-tolerant mode. This version
-    /// never returns it.
-    #[error("committee file: this version does not support mode \"federated\"")]
-    FederatedNotAvailable,
 }
 
 /// Formats the line number for an error message. Line 0 means that there is no file, and yields an

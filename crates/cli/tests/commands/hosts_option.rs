@@ -2,7 +2,7 @@
 
 use crate::PROGRAM;
 use outvote::NodeDir;
-use outvote_node::NodeConfig;
+use outvote_node::Settings;
 use outvote_testkit::Stage;
 
 #[test]
@@ -14,7 +14,7 @@ fn each_replica_gets_its_own_host_and_the_same_ports() {
     for id in 0..5 {
         let home = NodeDir::new(stage.path(&format!("net/replica-{id}")));
         assert_eq!(home.load_committee().unwrap().addresses, expected);
-        let network = NodeConfig::load_with(&home.config(), []).unwrap().network;
+        let network = Settings::load_with(&home.config(), []).unwrap().network;
         assert!(network.listen.ip().is_unspecified() && network.listen.port() == 5100, "{network:?}");
         assert_eq!(network.http.to_string(), "127.0.0.1:5000");
     }

@@ -3,8 +3,6 @@
 
 use super::keys::explain;
 use super::overlay::OverlayConfig;
-use super::recovery::RecoveryConfig;
-use super::sections::NodeConfig;
 use super::settings::Settings;
 use crate::process::NodeError;
 use crate::serving::PushConfig;
@@ -48,10 +46,9 @@ pub(crate) fn overridden(
     let trimmed = variables.into_iter().map(|(name, value)| (name, value.trim().to_string()));
     let wanted = trimmed.filter(|(name, value)| is_setting(name) && !value.is_empty());
     let mut table: Table = toml::from_str(text).unwrap_or_default();
-    let mut defaults = NodeConfig::default().values();
+    let mut defaults = Settings::default().values();
     defaults.extend(Value::try_from(OverlayConfig::default()).map(|section| ("overlay".into(), section)));
     defaults.extend(Value::try_from(PushConfig::default()).map(|section| ("push".into(), section)));
-    defaults.extend(Value::try_from(RecoveryConfig::default()).map(|section| ("recovery".into(), section)));
     // Sort the variables, so that the same error is reported first on every run.
     let mut wanted: Vec<(String, String)> = wanted.collect::<BTreeMap<_, _>>().into_iter().collect();
     // The `[https]` section is invalid without its host.

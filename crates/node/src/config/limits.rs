@@ -1,13 +1,12 @@
 //! The `[limits]` section of `config/config.toml`.
 
-use super::sections::Limits;
 use crate::process::Identity;
 use outvote_ledger::Application;
 use outvote_util::words::{duration_text, parse_duration};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// The keys that the generated file does not contain, because older programs reject them.
+/// The keys that the generated file does not contain, because their default is the application's.
 pub(super) const LIMIT_KEYS: &[(&str, &str)] = &[(
     "forget_after",
     "The age, such as \"30d\", by which old commands and deleted data are erased from this replica's \
@@ -15,23 +14,26 @@ pub(super) const LIMIT_KEYS: &[(&str, &str)] = &[(
      The `status` command shows the age in force.",
 )];
 
-/// Limits on memory, connections and disk use. This has all fields of [`Limits`], and can gain
-/// more.
+/// The `[limits]` section of the configuration, which limits memory, connections and disk use.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct LimitSettings {
-    /// See [`Limits::client_connections`].
+    /// The maximum number of client connections.
     pub client_connections: usize,
-    /// See [`Limits::client_signatures_per_second`].
+    /// The rate limit for one client connection, in signatures per second. Above this rate, the
+    /// replica pauses reading from the connection. A query counts as up to 4 signatures, and a
+    /// lookup as 20.
     pub client_signatures_per_second: u32,
-    /// See [`Limits::pool_requests`].
+    /// The maximum number of requests that wait to be ordered. Further requests wait for their
+    /// turn.
     pub pool_requests: usize,
-    /// See [`Limits::database_cache_mib`].
+    /// The size of the state database's cache, in MiB.
     pub database_cache_mib: usize,
-    /// See [`Limits::retain_blocks`].
+    /// The number of blocks to retain for receipts and for block streams that lag behind. 0 retains
+    /// all blocks.
     pub retain_blocks: u64,
-    /// See [`Limits::log_segment_mib`].
+    /// The size of one segment file of the write-ahead log, in MiB.
     pub log_segment_mib: u64,
     /// When old commands and deleted data are erased. `None` leaves that to
     /// [`Application::forget_after`].
@@ -93,33 +95,14 @@ impl LimitSettings {
 
 impl Default for LimitSettings {
     fn default() -> Self {
-        Limits::default().into()
-    }
-}
-
-impl From<Limits> for LimitSettings {
-    fn from(limits: Limits) -> Self {
         Self {
-            client_connections: limits.client_connections,
-            client_signatures_per_second: limits.client_signatures_per_second,
-            pool_requests: limits.pool_requests,
-            database_cache_mib: limits.database_cache_mib,
-            retain_blocks: limits.retain_blocks,
-            log_segment_mib: limits.log_segment_mib,
+            client_connections: 1024,
+            client_signatures_per_second: 20_000,
+            pool_requests: 8_192,
+            database_cache_mib: 32,
+            retain_blocks: 0,
+            log_segment_mib: 16,
             forget_after: None,
-        }
-    }
-}
-
-impl From<LimitSettings> for Limits {
-    fn from(limits: LimitSettings) -> Self {
-        Self {
-            client_connections: limits.client_connections,
-            client_signatures_per_second: limits.client_signatures_per_second,
-            pool_requests: limits.pool_requests,
-            database_cache_mib: limits.database_cache_mib,
-            retain_blocks: limits.retain_blocks,
-            log_segment_mib: limits.log_segment_mib,
         }
     }
 }

@@ -22,5 +22,5 @@ pub use limits::{ForgetAfter, LimitSettings};
 pub use overlay::OverlayConfig;
 pub use public_url::public_url;
 pub use recovery::RecoveryConfig;
-pub use sections::{BatchConfig, Limits, LogConfig, LogFormat, Network, NodeConfig, Timeouts};
+pub use sections::{BatchConfig, LogConfig, LogFormat, Network, Timeouts};
 pub use settings::Settings;

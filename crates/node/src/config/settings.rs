@@ -5,19 +5,18 @@ use super::backup::BackupConfig;
 use super::disk::DiskConfig;
 use super::environment;
 use super::https::HttpsConfig;
-use super::keys::explain;
-use super::limits::{ForgetAfter, LimitSettings};
+use super::keys::{self, explain};
+use super::limits::LimitSettings;
 use super::overlay::OverlayConfig;
 use super::recovery::RecoveryConfig;
-use super::sections::{BatchConfig, LogConfig, Network, NodeConfig, Timeouts};
+use super::sections::{BatchConfig, LogConfig, Network, Timeouts};
 use crate::process::NodeError;
 use crate::serving::{BlobConfig, PushConfig};
 use crate::text_file::read_of_home;
 use serde::{Deserialize, Serialize};
+use std::net::SocketAddr;
 use std::path::Path;
 use toml::Table;
-
-const LOG_TARGET: &str = "outvote_node::start::settings";
 
 /// All of a replica's local settings, with one field for each section of `config/config.toml`. None
 /// of them can compromise the safety of consensus.
@@ -84,7 +83,7 @@ impl Settings {
     }
 
     fn read(path: &Path, variables: Vec<(String, String)>) -> Result<Self, NodeError> {
-        let text = read_text(path)?;
+        let text = read_of_home(path, |source| NodeError::Read { path: path.into(), source })?;
         environment::overridden(Self::parse(&text, path)?, &text, variables).map(Self::with_https_host)
     }
 
@@ -102,42 +101,66 @@ impl Settings {
         Ok(settings.with_https_host())
     }
 
-    /// Reads the file of a node that was given a `NodeConfig`. Such a node needs no valid file,
-    /// unless the file has a section that must not be silently ignored.
-    pub(crate) fn load_if_needed(path: &Path) -> Result<Self, NodeError> {
-        Self::load(path).or_else(|error| {
-            if let Ok(text) = read_text(path) {
-                if has_essential_section(&text) {
-                    return Err(error);
-                }
-                tracing::error!(target: LOG_TARGET, %error, "this replica ignores its configuration file: fix it and restart");
-            }
-            // An unusable file may have been meant to keep the history.
-            let forget_after = path.exists().then_some(ForgetAfter::Never);
-            let limits = LimitSettings { forget_after, ..LimitSettings::default() };
-            // Without a file, no operator has agreed to contacting the push services.
-            Ok(Self { limits, push: Some(PushConfig::disabled()), ..Self::default() })
-        })
+    /// Returns the text of a commented `config.toml` with the given addresses and default values
+    /// for all other keys.
+    #[must_use]
+    pub fn commented(listen: SocketAddr, http: SocketAddr) -> String {
+        let network = Network { listen, http, ..Network::default() };
+        keys::commented(&Self { network, ..Self::default() }.values())
     }
 
+    /// Converts the settings to a TOML table.
+    pub(super) fn values(&self) -> Table {
+        // This cannot fail, because TOML can represent every field.
+        Table::try_from(self).unwrap_or_default()
+    }
+
+    /// Checks that every value is within its range. The error names the first invalid key and its
+    /// range.
     pub(crate) fn check(&self) -> Result<(), String> {
-        NodeConfig::from(self.clone()).check()?;
+        let rules: &[(bool, &str)] = &[
+            (
+                (1..=outvote_types::limits::MAX_REQUESTS_PER_BATCH).contains(&self.batch.count_max),
+                "batch.count_max must be between 1 and 4096",
+            ),
+            ((1..=4096).contains(&self.batch.growth), "batch.growth must be between 1 and 4096"),
+            (
+                (1024..=outvote_types::limits::MAX_BATCH_BYTES).contains(&self.batch.bytes_max),
+                "batch.bytes_max must be between 1024 and 4194304",
+            ),
+            ((50..=10_000).contains(&self.timeouts.view_ms), "timeouts.view_ms must be between 50 and 10000"),
+            (self.limits.client_connections > 0, "limits.client_connections must be at least 1"),
+            (
+                self.limits.client_signatures_per_second >= 100,
+                "limits.client_signatures_per_second must be at least 100",
+            ),
+            (self.limits.pool_requests >= 1024, "limits.pool_requests must be at least 1024"),
+            (
+                (1..=4096).contains(&self.limits.database_cache_mib),
+                "limits.database_cache_mib must be between 1 and 4096",
+            ),
+            (
+                (1..=1024).contains(&self.limits.log_segment_mib),
+                "limits.log_segment_mib must be between 1 and 1024",
+            ),
+            (
+                self.batch.linger_us <= self.timeouts.view_ms * 500,
+                "batch.linger_us must be at most half of timeouts.view_ms, or a leader that waits to \
+                 fill a batch appears to have failed",
+            ),
+        ];
+        if let Some((_, message)) = rules.iter().find(|(holds, _)| !holds) {
+            return Err((*message).into());
+        }
         self.blobs.check()?;
         self.backup.as_ref().map_or(Ok(()), BackupConfig::check)?;
         self.push.as_ref().map_or(Ok(()), PushConfig::check)?;
         self.https.as_ref().map_or(Ok(()), HttpsConfig::check)
     }
 
-    /// Replaces the five sections that `config` has.
-    pub(crate) fn with_config(self, config: NodeConfig) -> Self {
-        let NodeConfig { network, batch, timeouts, limits, log } = config;
-        let limits = LimitSettings { forget_after: self.limits.forget_after, ..limits.into() };
-        Self { network, batch, timeouts, limits, log, ..self }
-    }
-
     /// Puts the HTTPS URL first among the accepted hosts, because invitation links lead to the
     /// first one.
-    fn with_https_host(mut self) -> Self {
+    pub(crate) fn with_https_host(mut self) -> Self {
         if let Some(url) = self.https.as_ref().map(|https| https.host.url()) {
             let hosts = &mut self.network.http_hosts;
             // An entry with a path on this host is where a proxy serves the web app.
@@ -150,43 +173,6 @@ impl Settings {
     }
 }
 
-impl From<NodeConfig> for Settings {
-    fn from(config: NodeConfig) -> Self {
-        Self::default().with_config(config)
-    }
-}
-
-impl From<Settings> for NodeConfig {
-    fn from(settings: Settings) -> Self {
-        let Settings { network, batch, timeouts, limits, log, .. } = settings.with_https_host();
-        Self { network, batch, timeouts, limits: limits.into(), log }
-    }
-}
-
-fn read_text(path: &Path) -> Result<String, NodeError> {
-    read_of_home(path, |source| NodeError::Read { path: path.into(), source })
-}
-
-/// Returns true if an invalid file configures backups, blobs, the disk, recovery or forgetting.
-fn has_essential_section(text: &str) -> bool {
-    let has_section = |table: Table| {
-        ["backup", "blobs", "disk", "recovery"].iter().any(|name| table.contains_key(*name))
-            || table
-                .get("limits")
-                .and_then(toml::Value::as_table)
-                .unwrap_or(&table)
-                .contains_key("forget_after")
-    };
-    match text.parse() {
-        Ok(table) => has_section(table),
-        // A section's header is valid TOML by itself, so a syntax error elsewhere cannot hide it.
-        Err(_) => {
-            let headers = text.lines().filter_map(|line| line.split_inclusive(']').next());
-            headers.chain(text.lines()).filter_map(|line| line.parse().ok()).any(has_section)
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -196,35 +182,26 @@ mod tests {
     }
 
     #[test]
-    fn all_sections_survive_printing_and_the_basic_ones_survive_conversion() {
+    fn all_sections_survive_printing() {
         let text = "log.level = 'verbose'\nbackup.dir = '/b'\nblobs.capacity = '1 KiB'\nhttps.host = 'a.test'\n\
                     overlay.mdns = true\npush.hosts = []\nrecovery.approve_rejoining = false";
         let settings = parse(text).unwrap();
         assert_eq!(settings.blobs.capacity, 1024);
         assert_eq!(parse(&toml::to_string(&settings).unwrap()).unwrap(), settings);
-        let basic = Settings::from(NodeConfig::from(settings.clone()));
-        assert_eq!(basic.network.http_hosts, ["https://a.test"]);
-        assert_eq!((basic.log, basic.backup), (settings.log, None));
+        assert_eq!(settings.network.http_hosts, ["https://a.test"]);
     }
 
     #[test]
-    fn the_age_of_forgetting_needs_a_unit_and_survives_printing_and_a_basic_configuration() {
+    fn the_age_of_forgetting_needs_a_unit_and_survives_printing() {
         for value in ["never", "30d", "36h", "90s"] {
             let settings = parse(&format!("limits.forget_after = '{value}'")).unwrap();
-            let printed = toml::to_string(&settings.with_config(NodeConfig::default())).unwrap();
+            let printed = toml::to_string(&settings).unwrap();
             assert!(printed.contains(&format!("forget_after = \"{value}\"")), "{printed}");
         }
         for value in ["30", "'30'", "'0d'", "''", "'1M'", "'-1d'", "'3é'", "'999999999999999999d'", "false"]
         {
             let error = parse(&format!("limits.forget_after = {value}")).unwrap_err();
             assert!(error.contains("such as \"30d\""), "{error}");
-        }
-    }
-
-    #[test]
-    fn an_essential_section_is_recognised_when_the_error_is_on_its_own_line() {
-        for text in ["[recovery] approve_rejoining = false", "[backup]]"] {
-            assert!(has_essential_section(text), "{text}");
         }
     }
 
@@ -240,26 +217,5 @@ mod tests {
             let error = parse(text).unwrap_err();
             assert!(error.contains(advice), "{error}");
         }
-    }
-
-    #[test]
-    fn a_node_configured_in_code_ignores_an_invalid_file_unless_it_has_an_essential_section() {
-        let directory = tempfile::tempdir().unwrap();
-        let path = directory.path().join("config.toml");
-        assert_eq!(Settings::load_if_needed(&path).unwrap().push, Some(PushConfig::disabled()));
-        for (text, is_ignored) in [
-            ("# There is no [backup] yet.\n[my_app]", true),
-            ("not TOML", true),
-            ("[ backup ]\ndir = 'relative'", false),
-            ("blobs.capacity = -1", false),
-            ("limits.forget_after = 30", false),
-            ("[limits]\nforget_after = 'never'\nnot TOML", false),
-            ("[recovery]\nnot TOML", false),
-        ] {
-            std::fs::write(&path, text).unwrap();
-            assert_eq!(Settings::load_if_needed(&path).is_ok(), is_ignored, "{text}");
-        }
-        std::fs::write(&path, "[limits]\nforget_after = never").unwrap();
-        assert_eq!(Settings::load_if_needed(&path).unwrap().limits.forget_after, Some(ForgetAfter::Never));
     }
 }

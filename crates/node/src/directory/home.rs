@@ -2,7 +2,7 @@
 
 use super::membership_files::LoadedMembership;
 use super::new_directory::NewDirectory;
-use crate::config::NodeConfig;
+use crate::config::Settings;
 use crate::process::{Clock, NodeError};
 use crate::text_file::{self, read_of_home};
 use outvote_crypto::{CommitteeChain, KeyFile, KeyFileError, KeyPair, KeyRole};
@@ -207,7 +207,7 @@ impl NodeDir {
         let home = Self::new(root);
         let directory = NewDirectory::begin(&home.root, is_top_folder)?;
         let keys = NodeKeys { consensus: generate()?, link };
-        write(&home.config(), &NodeConfig::commented(listen, http))?;
+        write(&home.config(), &Settings::commented(listen, http))?;
         write(&home.root.join(ReplicaFile::BackupWithoutClientKeys), WITHOUT_CLIENT_KEYS)?;
         create_parent_dir(&home.link_key())?;
         KeyFile::save(&home.link_key(), KeyRole::Link, &keys.link)?;

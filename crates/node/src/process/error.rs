@@ -141,10 +141,6 @@ pub enum NodeError {
         /// The committee file.
         committee: PathBuf,
     },
-    /// Earlier versions returned this for crash-tolerant ("federated") mode, which they did not
-    /// support. This version supports both modes.
-    #[error("this version does not support mode \"federated\"")]
-    Federated,
     /// An address cannot be bound, usually because it is in use.
     #[error(
         "cannot listen on {address}: {source}. Stop the program that uses this address, or change \

@@ -143,8 +143,8 @@ mod tests {
         aborted.abort();
         assert!(aborted.await.unwrap_err().is_cancelled());
         assert!(failures.try_recv().is_err(), "none of them failed");
-        supervisor.thread("fails", || Err(NodeError::Federated)).unwrap().join().unwrap();
-        assert!(matches!(failures.try_recv().unwrap(), NodeError::Federated));
+        supervisor.thread("fails", || Err(NodeError::PanicsAbort)).unwrap().join().unwrap();
+        assert!(matches!(failures.try_recv().unwrap(), NodeError::PanicsAbort));
         supervisor.thread("panics", || panic!("the injected panic")).unwrap().join().unwrap();
         assert!(matches!(failures.try_recv().unwrap(), NodeError::Panicked));
         supervisor.task(&Handle::current(), async { panic!("the injected panic") }).await.unwrap();

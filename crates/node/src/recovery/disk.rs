@@ -2,7 +2,7 @@
 
 use super::inspection::Inspection;
 use super::single_replica;
-use crate::config::NodeConfig;
+use crate::config::Settings;
 use crate::directory::{LoadedMembership, NodeDir, NodeKeys, new_directory};
 use crate::execution::{LookupCallback, checkpoint_copy, set_state_aside};
 use crate::legacy::{Checks, Replay};
@@ -84,7 +84,7 @@ fn with_opening<T>(
     application: Box<dyn Application>,
     then: impl FnOnce(Opening<'_>) -> Result<T, NodeError>,
 ) -> Result<T, NodeError> {
-    let config = NodeConfig::load_with(&home.config(), [])?;
+    let config = Settings::load_with(&home.config(), [])?;
     let keys = home.keys()?;
     let identity = LoadedMembership::load(home)?.identity(home, &keys.consensus.public_key());
     let watch = Arc::new(DiskWatch::new(Clock::start()));
@@ -95,7 +95,7 @@ impl Disk {
     /// D11: opens and recovers all data. This must finish before the replica sends any message.
     pub(crate) fn open(
         home: &NodeDir,
-        config: &NodeConfig,
+        config: &Settings,
         identity: &Identity,
         keys: &NodeKeys,
         application: Box<dyn Application>,
@@ -127,7 +127,7 @@ impl<'a> Opening<'a> {
     /// agrees.
     fn decide(
         home: &'a NodeDir,
-        config: &NodeConfig,
+        config: &Settings,
         identity: &'a Identity,
         keys: &'a NodeKeys,
         mut application: Box<dyn Application>,

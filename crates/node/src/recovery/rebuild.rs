@@ -5,7 +5,7 @@
 //! voting state is only read.
 
 use super::disk::Disk;
-use crate::config::NodeConfig;
+use crate::config::Settings;
 use crate::directory::{LoadedMembership, NodeDir};
 use crate::execution::{LedgerSettings, LookupCallback, checkpoint_copy, leftovers};
 use crate::legacy::{ChangedCommands, PastBlocks, accept_changes};
@@ -51,7 +51,7 @@ pub fn rebuild_state(
     mut progress: impl FnMut(u64, u64),
     approve: impl FnOnce(&ChangedCommands) -> bool,
 ) -> Result<Option<PathBuf>, RebuildError> {
-    let config = NodeConfig::load_with(&home.config(), [])?;
+    let config = Settings::load_with(&home.config(), [])?;
     let (roster, keys) = (LoadedMembership::load(home)?, home.keys()?);
     let identity = roster.identity(home, &keys.consensus.public_key());
     let (clock, [reader, application]) = (Clock::start(), applications);

@@ -4,7 +4,7 @@ mod later_blocks;
 mod lock;
 
 use super::disk::Disk;
-use crate::config::NodeConfig;
+use crate::config::Settings;
 use crate::directory::{LoadedMembership, NodeDir, NodeKeys, check_link_key, check_member};
 use crate::execution::LookupCallback;
 use crate::legacy::pending_blocks;
@@ -60,7 +60,7 @@ impl StoppedReplica {
 
     /// Like `open`, but also accepts a replica that is not a member.
     pub(super) fn open_any(home: &NodeDir, application: Box<dyn Application>) -> Result<Self, NodeError> {
-        let config = NodeConfig::load_with(&home.config(), [])?;
+        let config = Settings::load_with(&home.config(), [])?;
         let (roster, keys) = (LoadedMembership::load(home)?, home.keys()?);
         let identity = roster.identity(home, &keys.consensus.public_key());
         check_link_key(home, &identity, &keys)?;

@@ -3,7 +3,7 @@
 //! client port runs.
 
 use super::running::Shutdown;
-use crate::config::NodeConfig;
+use crate::config::Settings;
 use crate::directory::NodeDir;
 use crate::execution::{
     AuditThread, EpochContext, ExecutionJob, ExecutionOutputs, FetchQueues, FetchThread, NoReplica,
@@ -36,7 +36,7 @@ use tokio::sync::{mpsc, oneshot};
 /// The node's resources that persist across epochs.
 pub(super) struct NodeResources {
     pub(super) home: NodeDir,
-    pub(super) config: NodeConfig,
+    pub(super) config: Settings,
     /// The `HOST:PORT` to announce for the web app, if the HTTPS settings determine it.
     pub(super) web_address: Option<String>,
     pub(super) state: Arc<ServingState>,
@@ -380,7 +380,7 @@ const IDLE_AFTER_US: u64 = 5_000_000;
 /// C21: fewer client signatures than this are verified sooner than a verifier's PREPARE arrives.
 const DELEGATION_SIGNATURES_MIN: usize = 16;
 
-fn tunables(config: &NodeConfig, is_demo: bool) -> Tunables {
+fn tunables(config: &Settings, is_demo: bool) -> Tunables {
     Tunables {
         batch_count_max: config.batch.count_max,
         batch_growth: config.batch.growth,

@@ -7,7 +7,7 @@ use super::execution::{attach_monitor, start_execution};
 use super::rejoining::Rejoining;
 use super::running::{RunningNode, Shutdown, ShutdownOnDrop};
 use super::sockets::{Listeners, Sockets, own_address};
-use crate::config::{NodeConfig, Settings};
+use crate::config::Settings;
 use crate::directory::{NodeDir, load_identity};
 use crate::http::{self, AppRoutes, PublicSite};
 use crate::legacy;
@@ -38,9 +38,7 @@ type MakeRoutes = Box<dyn FnOnce(&NodeHandle) -> AppRoutes + Send>;
 /// A replica that is ready to start.
 pub struct Node {
     home: NodeDir,
-    config: NodeConfig,
-    /// The source of the sections that `config` lacks. If it is `None`, they come from the file.
-    settings: Option<Settings>,
+    settings: Settings,
     application: Box<dyn Application>,
     rules: RulesTask,
     routes: MakeRoutes,
@@ -66,29 +64,10 @@ impl Node {
     /// Creates a replica from its directory, using `settings` instead of the configuration file.
     #[must_use]
     pub fn with_settings(home: NodeDir, settings: Settings, application: Box<dyn Application>) -> Self {
-        Self { settings: Some(settings.clone()), ..Self::of_config(home, settings.into(), application) }
-    }
-
-    /// Like [`Node::with_settings`], but the sections that `config` lacks still come from the file.
-    #[deprecated(since = "0.1.5", note = "use `Node::with_settings`")]
-    #[must_use]
-    pub fn with_config(home: NodeDir, config: NodeConfig, application: impl Application) -> Self {
-        Self::of_config(home, config, Box::new(application))
-    }
-
-    /// Like [`Node::with_config`], for an application that is a trait object.
-    #[deprecated(since = "0.1.5", note = "use `Node::with_settings`")]
-    #[must_use]
-    pub fn with_boxed(home: NodeDir, config: NodeConfig, application: Box<dyn Application>) -> Self {
-        Self::of_config(home, config, application)
-    }
-
-    fn of_config(home: NodeDir, config: NodeConfig, application: Box<dyn Application>) -> Self {
         let routes: MakeRoutes = Box::new(|_| AppRoutes::default());
         Self {
             home,
-            config,
-            settings: None,
+            settings: settings.with_https_host(),
             rules: RulesTask::of(&*application),
             application,
             routes,
@@ -167,7 +146,7 @@ impl Node {
     #[doc(hidden)]
     #[must_use]
     pub fn public_site(mut self, site: PublicSite) -> Self {
-        let hosts = &mut self.config.network.http_hosts;
+        let hosts = &mut self.settings.network.http_hosts;
         if !hosts.iter().any(|host| http::host_in_setting(host).as_ref() == Some(&site.host)) {
             hosts.push(site.host.clone());
         }
@@ -197,19 +176,10 @@ impl Node {
         &self.home
     }
 
-    /// Returns all of the replica's settings.
-    ///
-    /// # Errors
-    /// Fails if the node was given only a [`NodeConfig`], and its file is missing or invalid.
-    pub fn settings(&self) -> Result<Settings, NodeError> {
-        let settings = self.settings.clone().map_or_else(|| Settings::load(&self.home.config()), Ok)?;
-        Ok(settings.with_config(self.config.clone()))
-    }
-
-    /// Returns the basic sections of [`Node::settings`].
+    /// Returns the replica's settings.
     #[must_use]
-    pub fn config(&self) -> &NodeConfig {
-        &self.config
+    pub const fn config(&self) -> &Settings {
+        &self.settings
     }
 
     /// Starts the replica's threads and tasks. Must be called inside a Tokio runtime, which will
@@ -236,26 +206,26 @@ impl Node {
     }
 
     async fn begin(self) -> Result<RunningNode, NodeError> {
-        let Self { home, config, settings, application, rules, routes, listeners, site, .. } = self;
-        let settings = checked_settings(&home, &config, settings)?;
+        let Self { home, settings, application, rules, routes, listeners, site, .. } = self;
+        check_settings(&settings)?;
         let (roster, keys, identity) = load_identity(&home)?;
         let age = settings.limits.history_age(&*application, &identity);
-        let rejoining = Rejoining::load(&home, settings.recovery)?;
+        let rejoining = Rejoining::load(&home, settings.recovery.clone())?;
         let link_key = keys.link.public_key();
         let connector = self.connector.for_replica(link_key);
         // Bind the sockets first, so that a port conflict is detected before anything is written.
         let needs_ports = self.opens_ports || connector.needs_port(&own_address(&home, &identity));
-        let Sockets { links, page, http } = Sockets::open(listeners, needs_ports, &config).await?;
+        let Sockets { links, page, http } = Sockets::open(listeners, needs_ports, &settings).await?;
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let is_private = application.is_private();
         let (Disk { logs, log, ledger, upgrade, monitor, .. }, released) =
-            Disk::open(&home, &config, &identity, &keys, application, &watch, Intent::Run)?;
+            Disk::open(&home, &settings, &identity, &keys, application, &watch, Intent::Run)?;
         let upgrade = record_types_unless_waiting(upgrade, ledger.executor())?;
         legacy::record_start(home.root(), self.stops_cleanly, &monitor)?;
         let state =
             Arc::new(ServingState::new(&identity, roster.membership).private(is_private).through(&connector));
-        state.push.config.get_or_init(|| settings.push.unwrap_or_default());
+        state.push.config.get_or_init(|| settings.push.clone().unwrap_or_default());
         attach_monitor(&state, &monitor, home.root(), ledger.executor().executed());
         monitor.log_previous_exit().await;
         let scheme: Arc<dyn Scheme> = Arc::new(Ed25519::new(keys.consensus));
@@ -264,7 +234,8 @@ impl Node {
         let (shutdown, mut failures) = Shutdown::new(execution.clone(), Port::new(links, connector.clone()));
         // The guard also stops the node if this future is cancelled or `routes` panics.
         let guard = ShutdownOnDrop(shutdown.clone());
-        let (hosts, link) = (config.network.http_hosts.clone(), LinkKey::new(keys.link));
+        let hosts = settings.network.http_hosts.clone();
+        let link = LinkKey::new(keys.link);
         let archive = ledger.archive().clone();
         state.attester.get_or_init(|| attester(&scheme, &link, page, &hosts));
         let service =
@@ -284,7 +255,7 @@ impl Node {
             shutdown.add_workers(workers.clone());
             let resources = NodeResources {
                 home,
-                config,
+                config: settings.clone(),
                 web_address: self.web_address,
                 state: Arc::clone(&state),
                 scheme,
@@ -350,19 +321,12 @@ fn attester(
 }
 
 /// Rejects build settings and configurations with which a replica must not start.
-fn checked_settings(
-    home: &NodeDir,
-    config: &NodeConfig,
-    given: Option<Settings>,
-) -> Result<Settings, NodeError> {
+fn check_settings(settings: &Settings) -> Result<(), NodeError> {
     if cfg!(panic = "abort") {
         return Err(NodeError::PanicsAbort);
     }
-    let settings =
-        given.map_or_else(|| Settings::load_if_needed(&home.config()), Ok)?.with_config(config.clone());
     // A configuration that was built in code has not been validated yet.
-    settings.check().map_err(NodeError::Unsound)?;
-    Ok(settings)
+    settings.check().map_err(NodeError::Unsound)
 }
 
 /// Returns the number of signature verification threads: half the cores, between 1 and 8. The

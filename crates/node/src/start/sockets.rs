@@ -1,6 +1,6 @@
 //! Opens a replica's two TCP ports, unless its transport replaces them.
 
-use crate::config::NodeConfig;
+use crate::config::Settings;
 use crate::directory::NodeDir;
 use crate::http::{self, HttpRuntime};
 use crate::process::{Identity, NodeError};
@@ -32,7 +32,7 @@ impl Sockets {
     pub(super) async fn open(
         given: Option<Listeners>,
         are_needed: bool,
-        config: &NodeConfig,
+        config: &Settings,
     ) -> Result<Self, NodeError> {
         let Listeners { links, http } = match given {
             Some(listeners) => listeners,

@@ -1,11 +1,11 @@
 //! Tests the local configuration: documented defaults, error messages and environment variables.
 
-use outvote_node::{LogFormat, NodeConfig};
+use outvote_node::{LogFormat, Settings};
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 fn refusal(text: &str) -> String {
-    NodeConfig::parse(text, Path::new("config.toml")).expect_err("refused").to_string()
+    Settings::parse(text, Path::new("config.toml")).expect_err("refused").to_string()
 }
 
 fn written(text: &str) -> (TempDir, PathBuf) {
@@ -15,18 +15,18 @@ fn written(text: &str) -> (TempDir, PathBuf) {
     (folder, path)
 }
 
-fn load(text: &str, variables: &[(&str, &str)]) -> Result<NodeConfig, String> {
+fn load(text: &str, variables: &[(&str, &str)]) -> Result<Settings, String> {
     let (_folder, path) = written(text);
     let variables = variables.iter().map(|(name, value)| ((*name).to_string(), (*value).to_string()));
-    NodeConfig::load_with(&path, variables).map_err(|error| error.to_string())
+    Settings::load_with(&path, variables).map_err(|error| error.to_string())
 }
 
 #[test]
 fn the_commented_file_shows_the_defaults() {
-    let defaults = NodeConfig::default();
-    let text = NodeConfig::commented(defaults.network.listen, defaults.network.http);
-    assert_eq!(NodeConfig::parse(&text, Path::new("config.toml")).unwrap(), defaults);
-    assert_eq!(NodeConfig::parse("", Path::new("config.toml")).unwrap(), defaults);
+    let defaults = Settings::default();
+    let text = Settings::commented(defaults.network.listen, defaults.network.http);
+    assert_eq!(Settings::parse(&text, Path::new("config.toml")).unwrap(), defaults);
+    assert_eq!(Settings::parse("", Path::new("config.toml")).unwrap(), defaults);
     let keys = text.lines().filter(|line| line.contains(" = ")).count();
     let reasons = text.lines().filter(|line| line.starts_with("# ")).count();
     assert!(reasons > keys, "every key has its reason");
@@ -105,6 +105,7 @@ fn invalid_push_settings_are_rejected_with_an_example() {
         assert!(text.contains(advice), "{setting}: {text}");
     }
     let variables = [("OUTVOTE_PUSH__HOSTS", "[]"), ("OUTVOTE_PUSH__TEST_ORIGIN", "http://127.0.0.1:8030")];
-    assert_eq!(load("", &variables), Ok(NodeConfig::default()));
-    assert_eq!(load("", &[("OUTVOTE_PUSH__HOSTS", "ntfy.sh, *.example.org")]), Ok(NodeConfig::default()));
+    assert!(load("", &variables).unwrap().push.unwrap().hosts.is_empty());
+    let listed = load("", &[("OUTVOTE_PUSH__HOSTS", "ntfy.sh, *.example.org")]).unwrap();
+    assert_eq!(listed.push.unwrap().hosts, ["ntfy.sh", "*.example.org"]);
 }

@@ -1,6 +1,6 @@
 //! Tests the HTTPS settings.
 
-use outvote_node::{HttpsConfig, HttpsHost, NodeConfig, Settings, public_url};
+use outvote_node::{HttpsConfig, HttpsHost, Settings, public_url};
 use std::fs;
 use tempfile::NamedTempFile;
 
@@ -47,7 +47,7 @@ fn the_public_url_keeps_a_configured_path_only_on_the_https_host() {
     ] {
         let hosts = format!("http_hosts = [\"old.example.org\", \"{entry}\"]");
         let config = file(&format!("[network]\n{hosts}\n[https]\nhost = \"example.org\"\n"));
-        let loaded = NodeConfig::load_with(config.path(), std::iter::empty()).unwrap();
+        let loaded = Settings::load_with(config.path(), std::iter::empty()).unwrap();
         assert_eq!(public_url(&loaded.network, "ada.example.org:4100").unwrap(), url);
     }
 }
@@ -59,7 +59,7 @@ fn the_https_host_becomes_the_public_url_also_from_the_environment() {
     let url = |variables: &[(&str, &str)]| {
         let variables =
             variables.iter().map(|(key, value)| (format!("OUTVOTE_HTTPS__{key}"), value.to_string()));
-        let loaded = NodeConfig::load_with(config.path(), variables).map_err(|error| error.to_string())?;
+        let loaded = Settings::load_with(config.path(), variables).map_err(|error| error.to_string())?;
         Ok::<_, String>(public_url(&loaded.network, "ada.example.org:4100").unwrap())
     };
     assert_eq!(url(&[]).unwrap(), "https://chat.example.org");

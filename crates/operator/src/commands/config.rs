@@ -9,7 +9,7 @@ use crate::overlay::check_section;
 use clap::{Args, Subcommand};
 use outvote::NodeDir;
 use outvote_crypto::shell::shell_word;
-use outvote_node::{NodeConfig, OPTIONAL_SECTIONS, Settings};
+use outvote_node::{OPTIONAL_SECTIONS, Settings};
 use outvote_session::PARAMETERS;
 use serde::Serialize;
 use serde_json::json;
@@ -128,7 +128,7 @@ struct Explanation {
 impl Explain {
     fn run(self, output: Output) -> Result<(), Failure> {
         let address = |port| SocketAddr::from(([127, 0, 0, 1], port));
-        let text = NodeConfig::commented(address(4100), address(4000));
+        let text = Settings::commented(address(4100), address(4000));
         let settings: Vec<Explanation> = explained(&text)
             .into_iter()
             .chain(OPTIONAL_SECTIONS.iter().flat_map(|(section, keys)| optional(section, keys)))

@@ -128,7 +128,7 @@ impl Init {
         // Once the keys are printed they may be in use, so a later `init` must not treat the
         // directory as unfinished.
         new_directory::confirm(home.root());
-        let http = outvote_node::NodeConfig::load_with(&home.config(), [])?.network.http;
+        let http = outvote_node::Settings::load_with(&home.config(), [])?.network.http;
         let address = self.address.as_ref();
         let address =
             address.map_or_else(|| key_address(&member.link_key), |address| address.as_str().into());

@@ -80,7 +80,7 @@ pub(super) fn run_replica(
     task: impl AsyncFnOnce(&StartedReplica) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let node = https.withdraw_address(hooks.open_node(NodeDir::new(home))?);
-    let settings = node.settings()?;
+    let settings = node.config().clone();
     let mut log = settings.log.clone();
     if detail == LogDetail::ProblemsOnly && log.level == LogConfig::default().level {
         log.level = "warn".into();

@@ -88,8 +88,8 @@ impl Display for Failure {
 impl From<outvote::NodeError> for Failure {
     fn from(error: outvote::NodeError) -> Self {
         use outvote::NodeError::{
-            Committee, Config, Environment, Federated, HomeExists, Key, Left, NoCommittee, NotAMember,
-            NotText, Read, RunsTwice, Size, TooLong, WrongLinkKey,
+            Committee, Config, Environment, HomeExists, Key, Left, NoCommittee, NotAMember, NotText, Read,
+            RunsTwice, Size, TooLong, WrongLinkKey,
         };
         if let Read { path, .. } = &error
             && let Some(hint) = whole_cluster_hint(path)
@@ -100,7 +100,6 @@ impl From<outvote::NodeError> for Failure {
             Committee { .. }
             | Config { .. }
             | Environment { .. }
-            | Federated
             | HomeExists { .. }
             | Key(_)
             | Left { .. }

@@ -5,7 +5,7 @@ use crate::common::failure::Failure;
 use crate::common::home_dir::HomeDir;
 use outvote::{CommitteeFile, NodeDir};
 use outvote_client_dir::connection;
-use outvote_node::NodeConfig;
+use outvote_node::Settings;
 use outvote_node::web_url;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
@@ -40,7 +40,7 @@ pub fn of_home(home_dir: &HomeDir) -> Result<Option<String>, Failure> {
 fn of_replica(home: &NodeDir, file: &CommitteeFile) -> Option<String> {
     let key = home.keys().ok()?.consensus.public_key();
     let id = file.committee.members.iter().position(|member| member.consensus_key == key)?;
-    let network = NodeConfig::load(&home.config()).ok()?.network;
+    let network = Settings::load(&home.config()).ok()?.network;
     let announced = file.http.get(id).filter(|http| !http.is_empty() && !is_loopback_address(http));
     let public = outvote_node::public_url(&network, file.addresses.get(id)?);
     public.or(announced.map(|http| web_url(http))).or_else(|| Some(local_url(network.http)))

@@ -14,7 +14,7 @@ use outvote_client_dir::ClientDir;
 use outvote_directory::ReplicaFile;
 use outvote_node::atomic_file::DRAFT_ENDING;
 use outvote_node::new_directory::{self, NewDirectory};
-use outvote_node::{DemoReset, NodeConfig, renewal};
+use outvote_node::{DemoReset, Settings, renewal};
 use outvote_session::committee_file::machine_names;
 use outvote_session::epoch_changes::with_lineage;
 use outvote_session::handovers::{handovers_in, with_handovers};
@@ -396,7 +396,7 @@ pub fn check_ports(listen_addrs: &[ListenAddresses]) -> Result<(), Failure> {
 
 /// Returns the listen addresses in a replica's configuration file, ignoring environment variables.
 pub(crate) fn configured_addresses(home: &Path) -> Result<ListenAddresses, Failure> {
-    let network = NodeConfig::load_with(&NodeDir::new(home).config(), [])?.network;
+    let network = Settings::load_with(&NodeDir::new(home).config(), [])?.network;
     Ok(ListenAddresses { peer: network.listen, http: network.http })
 }
 

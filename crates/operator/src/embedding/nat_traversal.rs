@@ -28,7 +28,7 @@ use std::{fmt, io};
 ///
 /// # async fn run(application: impl Application) -> Result<(), Box<dyn std::error::Error>> {
 /// let node = Node::open(NodeDir::new("ada"), application)?;
-/// let transport = NatTraversal::for_replica(node.home(), &node.settings()?).await?;
+/// let transport = NatTraversal::for_replica(node.home(), node.config()).await?;
 /// let replica = node.transport(transport).start().await?;
 /// let client = replica.handle().client_builder().connect().await?;
 /// # Ok(())

@@ -6,7 +6,7 @@ use outvote_directory::ReplicaFile;
 use outvote_directory::restore::{Contents, Source};
 use outvote_node::backup::{self, Backup, Staging, copy_entry};
 use outvote_node::new_directory::NewDirectory;
-use outvote_node::{NodeConfig, NodeDir, NodeError, load_committee, renewal};
+use outvote_node::{NodeDir, NodeError, Settings, load_committee, renewal};
 use outvote_session::CommitteeFile;
 use outvote_session::committee_file::machine_names;
 use outvote_transport::overlay::{key_address, key_in_address};
@@ -186,7 +186,7 @@ fn check_settings(home: &NodeDir) -> Result<(), SetupError> {
             home.root().display()
         )));
     }
-    NodeConfig::load(&home.config())?;
+    Settings::load(&home.config())?;
     Ok(home.lineage().map(drop)?)
 }
 

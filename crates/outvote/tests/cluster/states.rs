@@ -7,7 +7,8 @@ use crate::wire::{connect_to, receive, say};
 use outvote::client::Outcome;
 use outvote::committee::ReplicaId;
 use outvote::protocol::{Blob, Sequence};
-use outvote::{Application, Cluster};
+use outvote::testing::ClusterBuilder;
+use outvote::{Application, Cluster, NodeDir};
 use outvote_transport::{FrameReader, FrameWriter};
 use outvote_types::{ToClient, ToReplica};
 use std::sync::Arc;
@@ -224,12 +225,14 @@ async fn a_replica_that_was_offline_for_long_fetches_the_state_even_if_interrupt
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "slow"]
 async fn blocks_from_before_a_state_transfer_survive_the_next_restart() {
-    let configured = AtomicUsize::new(0);
-    let builder = Cluster::of(4).checkpoint_interval(4).configure(move |config| {
-        let is_last = configured.fetch_add(1, Ordering::SeqCst) == LAST.index();
-        config.limits.retain_blocks = if is_last { 0 } else { 4 };
-    });
+    let pruning = (0..3).map(ReplicaId);
+    let builder = pruning.clone().fold(Cluster::of(4).checkpoint_interval(4), ClusterBuilder::without);
     let mut cluster = builder.start(Counter::default).await.expect("started");
+    for id in pruning {
+        let config = NodeDir::new(cluster.home(id).expect("exists")).config();
+        std::fs::write(config, "limits.retain_blocks = 4").expect("written");
+        cluster.start_replica(id).await.expect("started");
+    }
     let client = cluster.client().await.expect("connected");
     assert_counts(&client, 1..=3).await;
     until("it has the first blocks, too", || own(&cluster, LAST).executed >= 3).await;

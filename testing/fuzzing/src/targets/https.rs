@@ -2,7 +2,7 @@
 
 use super::{choice, chosen};
 use outvote_https::Fields;
-use outvote_node::{HttpsHost, NodeConfig};
+use outvote_node::{HttpsHost, Settings};
 use outvote_session::committee_file::is_plain_address;
 use std::path::Path;
 
@@ -33,7 +33,7 @@ pub(crate) fn run(input: &[u8]) {
                 assert_eq!(form.parse().as_ref(), Ok(&host), "every form names the same host");
             }
         }
-        _ => drop(NodeConfig::parse(&text, Path::new("config.toml"))),
+        _ => drop(Settings::parse(&text, Path::new("config.toml"))),
     }
 }
 

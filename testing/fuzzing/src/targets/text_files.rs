@@ -2,7 +2,7 @@
 
 use super::{choice, chosen};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
-use outvote_node::NodeConfig;
+use outvote_node::Settings;
 use outvote_session::CommitteeFile;
 use std::path::Path;
 
@@ -26,7 +26,7 @@ pub(crate) fn run(input: &[u8]) {
             Err(error) => assert_printable(&error),
         },
         1 => {
-            if let Err(error) = NodeConfig::parse(text, Path::new("config.toml")) {
+            if let Err(error) = Settings::parse(text, Path::new("config.toml")) {
                 assert_printable(&error);
             }
         }

@@ -11,7 +11,6 @@ use outvote::setup::steps::OpenedBackup;
 use outvote_client_dir::ClientDir;
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
 use outvote_directory::ReplicaFile;
-use outvote_node::NodeConfig;
 use outvote_node::Settings;
 use outvote_node::backup::{Backup, Staging};
 use std::net::SocketAddr;
@@ -78,6 +77,6 @@ fn replace_settings(backup: &Backup) -> Result<(), Failure> {
     let host = PublicAddress::parse(&address).ok().filter(|_| key_in_address(&address).is_none());
     let listen = host.map_or(NewReplica::DEFAULT_LISTEN, |host| host.listen());
     let local = http.parse().ok().filter(|http: &SocketAddr| http.ip().is_loopback());
-    let text = NodeConfig::commented(listen, local.unwrap_or(Settings::default().network.http));
+    let text = Settings::commented(listen, local.unwrap_or(Settings::default().network.http));
     files::replace_public(&backup.home().config(), text.as_bytes())
 }

@@ -41,7 +41,7 @@ impl Application for Counter {
 pub(super) async fn run() {
     let own = PathBuf::from(std::env::var_os("HOME").unwrap());
     let node = Node::open(NodeDir::new(own.join(REPLICA)), Counter).unwrap();
-    let transport = NatTraversal::for_replica(node.home(), &node.settings().unwrap()).await.unwrap();
+    let transport = NatTraversal::for_replica(node.home(), node.config()).await.unwrap();
     let replica = node.transport(transport.clone()).start().await.unwrap();
     let handle = replica.handle();
     let discovery = async {
