@@ -164,14 +164,6 @@ pub trait StateMachine: Sized + Send + 'static {
     ///   [`key_shape`](crate::table::Key::key_shape).
     fn tables(&self, _tables: &mut TableList) {}
 
-    /// Returns the newest rules version of a program that switches its rules with its own command.
-    /// See [`Application::newest_rules`](crate::Application::newest_rules). New programs should set
-    /// [`RULES`](Self::RULES) instead. To adopt it later, keep this method unchanged, and use only
-    /// higher numbers for `RULES`. Otherwise `into_application` panics.
-    fn rules_version(&self) -> Option<u16> {
-        None
-    }
-
     /// Returns false to reject `command` exactly as an older program does that cannot decode it.
     ///
     /// Use this to add a command to a running cluster, where old and new replicas must agree during
