@@ -67,7 +67,6 @@ enum Command {
     /// Recommends a mode and a number of replicas, and measures their cost on this machine.
     Advise(commands::advise::Advise),
     #[cfg(feature = "demo")]
-    #[command(alias = "misbehave")]
     Traitor(commands::traitor::Traitor),
     /// Fetches or verifies receipts, which prove offline that an operation was committed.
     #[command(

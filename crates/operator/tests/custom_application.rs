@@ -191,24 +191,7 @@ fn the_command_line_passes_claps_checks() {
     Arguments::command().debug_assert();
 }
 
-#[test]
-fn a_program_keeps_its_own_command_with_the_name_of_a_newer_operator_command() {
-    #[derive(clap::Parser)]
-    enum Own {
-        #[command(flatten)]
-        #[allow(dead_code, reason = "only the other command is parsed")]
-        Operator(outvote_operator::Command),
-        Restore {
-            first: u8,
-            second: u8,
-        },
-    }
-    Own::command().debug_assert();
-    assert!(matches!(Own::parse_from(["own", "restore", "1", "2"]), Own::Restore { first: 1, second: 2 }));
-    assert!(Arguments::try_parse_from(["guestbook", "restore", "backup", "--yes"]).is_ok());
-}
-
-/// The previous tests, and the `outvote` program's test that requests every command's help, depend
+/// The previous test, and the `outvote` program's test that requests every command's help, depend
 /// on these checks. The workspace's release profile keeps them.
 #[test]
 #[should_panic(expected = "unique")]

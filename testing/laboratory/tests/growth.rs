@@ -63,10 +63,3 @@ fn an_unknown_series_is_a_usage_error() {
     assert_eq!(unknown.code, 2, "{unknown:?}");
     assert!(unknown.err.contains("catch-up"), "{unknown:?}");
 }
-
-#[test]
-fn the_series_of_forecasts_is_skipped_with_a_note() {
-    let done = Stage::new(PROGRAM).run(&["growth", "--only", "simulated", "--output", "json"]);
-    assert_eq!((done.code, done.out.trim()), (0, "[]"), "{done:?}");
-    assert!(done.err.contains("`--only members`"), "{done:?}");
-}

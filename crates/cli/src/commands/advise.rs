@@ -30,7 +30,7 @@ pub(crate) struct Advise {
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=128))]
     replicas: Option<u16>,
     /// The round-trip time between the machines in milliseconds, as shown by `ping`.
-    #[arg(long, alias = "apart-ms", value_parser = clap::value_parser!(u32).range(..=i64::from(ROUND_TRIP_MS_MAX)))]
+    #[arg(long, value_parser = clap::value_parser!(u32).range(..=i64::from(ROUND_TRIP_MS_MAX)))]
     rtt_ms: Option<u32>,
     /// The peak number of writes per second that you expect.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]

@@ -27,11 +27,8 @@ pub(crate) enum Kv {
     #[command(after_help = "Example: outvote kv get colour")]
     Get(Get),
     /// Stores a value only if the key has the expected value. Otherwise exits with code 3.
-    #[command(
-        alias = "cas",
-        after_help = "Example: outvote kv compare-and-set colour --expect green blue\n\
-             Without --expect, the key must not exist. Without a value, the key is removed."
-    )]
+    #[command(after_help = "Example: outvote kv compare-and-set colour --expect green blue\n\
+             Without --expect, the key must not exist. Without a value, the key is removed.")]
     CompareAndSet(CompareAndSet),
 }
 

@@ -25,7 +25,7 @@ const COMMANDS: [&[&str]; 26] = [
     &["chat", "invite"],
     &["kv", "get"],
     &["kv", "put"],
-    &["kv", "cas"],
+    &["kv", "compare-and-set"],
     &["receipt", "verify"],
     &["receipt", "get"],
     &["evidence", "list"],

@@ -39,44 +39,6 @@ fn help_for_a_command_works_in_both_argument_orders() {
 }
 
 #[test]
-fn a_hidden_alias_selects_the_same_command() {
-    let stage = Stage::new(PROGRAM);
-    for (parent, name, alias) in [
-        (None, "traitor", "misbehave"),
-        (Some("committee"), "set-mode", "mode"),
-        (Some("committee"), "set-address", "address"),
-        (Some("chat"), "encrypt", "seal"),
-        (Some("chat"), "safety-number", "digits"),
-        (Some("chat"), "recreate", "go-on"),
-        (Some("chat"), "mute", "stop-writing"),
-        (Some("kv"), "compare-and-set", "cas"),
-    ] {
-        let [of_parent, of_name, of_alias] = [None, Some(name), Some(alias)]
-            .map(|last| help(&stage, &parent.into_iter().chain(last).map(String::from).collect::<Vec<_>>()));
-        assert_eq!(of_name, of_alias);
-        let names = listed(&of_parent);
-        assert!(names.contains(&name.into()) && !names.contains(&alias.into()), "{of_parent}");
-        assert!(!of_parent.contains("[alias"), "{of_parent}");
-    }
-}
-
-#[test]
-fn a_hidden_alias_selects_the_same_flag() {
-    let stage = Stage::new(PROGRAM);
-    for (command, flag, alias) in [
-        ("start", "--force", "--anyway"),
-        ("restore", "--force", "--anyway"),
-        ("advise", "--rtt-ms", "--apart-ms"),
-    ] {
-        let help = help(&stage, &[command.into()]);
-        assert!(help.contains(flag) && !help.contains(alias), "{help}");
-        // The error about an invalid value names the flag that the alias stands for.
-        let done = stage.run(&[command, &format!("{alias}=x")]);
-        assert!(done.code == 2 && done.err.contains(&format!("value 'x' for '{flag}")), "{done:?}");
-    }
-}
-
-#[test]
 fn the_help_starts_with_the_ten_everyday_commands() {
     let help = help(&Stage::new(PROGRAM), &[]);
     let (everyday, _) = help.split_once("\nSetup commands:").unwrap();

@@ -36,11 +36,11 @@ fn values_are_stored_compared_and_removed_and_a_mismatch_ends_with_3() {
     assert_eq!((&found["key"], &found["value"]), (&json!("colour"), &json!("green")));
     assert!(found["sequence"].as_u64().unwrap() >= 1);
 
-    let stored = json_and_code(&demo, &["kv", "cas", "colour", "--expect", "green", "blue"], 0);
+    let stored = json_and_code(&demo, &["kv", "compare-and-set", "colour", "--expect", "green", "blue"], 0);
     assert_eq!(stored["stored"], true);
-    let refused = json_and_code(&demo, &["kv", "cas", "colour", "--expect", "green", "red"], 3);
+    let refused = json_and_code(&demo, &["kv", "compare-and-set", "colour", "--expect", "green", "red"], 3);
     assert_eq!((&refused["stored"], &refused["found"]), (&json!(false), &json!("blue")));
-    let refused = demo.run(&["kv", "cas", "colour", "red"]);
+    let refused = demo.run(&["kv", "compare-and-set", "colour", "red"]);
     assert_eq!(refused.code, 3, "without --expect nothing must be there: {refused:?}");
     assert!(refused.err.contains("mismatch") && refused.err.contains("`blue`"), "{refused:?}");
     assert_eq!(refused.out, "", "nothing but data goes to stdout");
@@ -48,11 +48,14 @@ fn values_are_stored_compared_and_removed_and_a_mismatch_ends_with_3() {
     assert_eq!(demo.done(&["kv", "get", "colour"]).out, "blue\n", "a mismatch changes nothing");
 
     // Without a value the key goes; then nothing is there, and that can be expected, too.
-    assert_eq!(json_and_code(&demo, &["kv", "cas", "colour", "--expect", "blue"], 0)["stored"], true);
+    assert_eq!(
+        json_and_code(&demo, &["kv", "compare-and-set", "colour", "--expect", "blue"], 0)["stored"],
+        true
+    );
     stands(&demo, "colour", &Value::Null);
-    let refused = json_and_code(&demo, &["kv", "cas", "colour", "--expect", "blue", "red"], 3);
+    let refused = json_and_code(&demo, &["kv", "compare-and-set", "colour", "--expect", "blue", "red"], 3);
     assert_eq!(refused["found"], Value::Null);
-    assert_eq!(json_and_code(&demo, &["kv", "cas", "colour", "red"], 0)["stored"], true);
+    assert_eq!(json_and_code(&demo, &["kv", "compare-and-set", "colour", "red"], 0)["stored"], true);
 
     nothing_is_shown_from_before_what_was_seen(&demo);
     what_is_odd_is_kept_as_it_is(&demo);
@@ -109,7 +112,7 @@ fn of_two_at_once_one_wins(demo: &Demo) {
     let rivals = ["one", "two", "three"].map(|name| {
         fs::create_dir(demo.stage.path(name)).unwrap();
         fs::write(demo.stage.path(name).join("committee.toml"), &committee).unwrap();
-        let arguments = ["kv", "cas", "lock", "--expect", "free", name, "--home", name];
+        let arguments = ["kv", "compare-and-set", "lock", "--expect", "free", name, "--home", name];
         (name, demo.stage.command(&arguments).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap())
     });
     let codes = rivals.map(|(name, rival)| (name, rival.wait_with_output().unwrap().status.code()));
@@ -124,7 +127,8 @@ fn of_two_at_once_one_wins(demo: &Demo) {
 #[test]
 fn kv_commands_say_where_they_belong() {
     let stage = Stage::new(PROGRAM);
-    for arguments in [&["kv", "put", "a", "b"][..], &["kv", "get", "a"], &["kv", "cas", "a", "b"]] {
+    for arguments in [&["kv", "put", "a", "b"][..], &["kv", "get", "a"], &["kv", "compare-and-set", "a", "b"]]
+    {
         let done = stage.run(&[arguments, &["--home", "nowhere"]].concat());
         assert!(done.code == 2 && done.err.contains("nowhere"), "{arguments:?}: {done:?}");
         assert!(!stage.path("nowhere").exists(), "no key is left behind where there is no cluster");

@@ -138,12 +138,12 @@ fn a_yes_is_taken_back(stage: &Stage) {
     let unasked = ["replica 3", "renumbered to replica 1", "tolerates no liars", "--yes"];
     says(stage, "committee remove 1 --mode federated --home demo/replica-0", 2, &unasked);
     comes_to_say(stage, "committee show --home demo", &[0], &["No membership change is open"]);
-    let change = json(stage, "committee mode federated --yes --home demo/replica-0");
+    let change = json(stage, "committee set-mode federated --yes --home demo/replica-0");
     assert_eq!([&change["before"]["f"], &change["after"]["f"]], [1, 0]);
     let id = change["id"].as_str().unwrap();
     says(
         stage,
-        "committee mode federated --yes --home demo/replica-1",
+        "committee set-mode federated --yes --home demo/replica-1",
         2,
         &["already been proposed", &id[..8]],
     );
@@ -222,12 +222,12 @@ fn others_find_the_way(stage: &Stage) {
     let taken = shown["members"][1]["address"].as_str().unwrap();
     says(
         stage,
-        &format!("committee address {taken} --home demo/replica-0"),
+        &format!("committee set-address {taken} --home demo/replica-0"),
         2,
         &["the address of replica 1"],
     );
     let address = shown["members"][0]["address"].as_str().unwrap().replace("127.0.0.1", "localhost");
-    says(stage, &format!("committee address {address} --home demo/replica-0"), 0, &[]);
+    says(stage, &format!("committee set-address {address} --home demo/replica-0"), 0, &[]);
     until("the others have it", PATIENCE, || {
         (json(stage, "committee show --home demo/replica-1")["members"][0]["address"] == address)
             .then_some(())

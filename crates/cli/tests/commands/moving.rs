@@ -27,7 +27,7 @@ fn stopped_chat(stage: &Stage) {
 
 fn start_anyway(stage: &Stage) -> Vec<Running> {
     let start = |name| {
-        Running::of(stage.command(&["start", "--with-parent", "--anyway", "--home", name]), stage, name)
+        Running::of(stage.command(&["start", "--with-parent", "--force", "--home", name]), stage, name)
     };
     PEOPLE.map(start).into()
 }

@@ -34,9 +34,6 @@ impl LogConfig {
         let corrected = |directive: &str| {
             let (module, level) = directive.split_at(directive.rfind('=').map_or(0, |sign| sign + 1));
             format!("{module}{}", if level.eq_ignore_ascii_case("warning") { "warn" } else { level })
-                // A filter that was written for release 6005dc19 must select the same modules.
-                .replace("outvote_node_core", "outvote_node")
-                .replace("serving::gateway", "serving::clients")
         };
         self.level
             .split(',')
@@ -58,7 +55,6 @@ mod tests {
             ("WARNING, iroh=warning", "warn,iroh=warn", None),
             ("verbose", "verbose,info", Some("verbose")),
             ("", "info", None),
-            ("outvote_node_core::serving::gateway=debug", "outvote_node::serving::clients=debug", None),
             ("off", "off", None),
             ("warn,iroh", "warn,iroh", None),
             ("outvote_node", "outvote_node", None),

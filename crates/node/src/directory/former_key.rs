@@ -5,8 +5,6 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-const LOG_TARGET: &str = "outvote_node::start::former_key";
-
 /// Deletes the key file and logs the result. If `path` is a symbolic link, the file that it points
 /// to is deleted as well.
 pub(crate) fn delete(path: &Path) {
@@ -18,13 +16,11 @@ pub(crate) fn delete(path: &Path) {
     // The target goes first. If it cannot be deleted, the link still shows where the key is.
     let deleted = remove(&file).and_then(|()| if path.is_symlink() { remove(path) } else { Ok(()) });
     match deleted {
-        Ok(()) => tracing::info!(target: LOG_TARGET,
-            file = %file.display(),
+        Ok(()) => tracing::info!(file = %file.display(),
             "the current members have the state, so this former member's consensus key file was deleted. Also destroy every \
              backup, hard link or other copy of that file, because the key can still sign for its old committee"
         ),
-        Err(error) => tracing::error!(target: LOG_TARGET,
-            file = %file.display(),
+        Err(error) => tracing::error!(file = %file.display(),
             %error,
             "cannot delete this former member's consensus key. Delete that file and every backup of it by hand, because the key \
              can still sign for its old committee"

@@ -20,8 +20,6 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-const LOG_TARGET: &str = "outvote_node::start::membership_files";
-
 /// The size limit of that file. A longer file is ignored, like a damaged one.
 const MEMBERSHIP_BYTES_MAX: u64 = 64 << 20;
 
@@ -86,7 +84,7 @@ impl LoadedMembership {
         );
         let kept = path.exists().then(|| VerifiedCommitteeFile::read(&path)).and_then(|read| {
             read.map_err(|error| {
-                tracing::error!(target: LOG_TARGET, %error, "cannot read the saved epoch change proofs, which record past \
+                tracing::error!(%error, "cannot read the saved epoch change proofs, which record past \
                      membership changes; fetching them from peers again")
             })
             .ok()

@@ -56,9 +56,6 @@ fn gauge(value: u64) -> Gauge {
 }
 
 /// Creates a counter, which only increases until a restart. Its exported name ends in `_total`.
-///
-/// Some counters are also exported as gauges under their original names, because existing
-/// dashboards and alerts use those names.
 fn counter(value: u64) -> Counter {
     let counter = Counter::default();
     counter.inc_by(value);
@@ -92,11 +89,6 @@ fn register_cluster_metrics(registry: &mut Registry, report: &Report, quorum: Op
     );
     let help = "Times that a second process using another replica's keys was detected";
     registry.register("duplicate_processes_met", help, counter(met));
-    registry.register(
-        "twins_met",
-        "Times that a second process using a replica's keys was detected, as a gauge",
-        gauge(met),
-    );
 }
 
 fn register_suspicions(registry: &mut Registry, handle: &NodeHandle) {
@@ -153,7 +145,6 @@ fn of_this_replica(registry: &mut Registry, me: &ReplicaReport) {
         ("executed", "The latest executed block", me.executed),
         ("stable_checkpoint", "The latest stable checkpoint", me.stable_checkpoint),
         ("requests_pending", "Requests waiting to be ordered", me.pending as u64),
-        ("views_entered", "View changes since this replica started, as a gauge", me.view_changes),
         (
             "is_sitting_out",
             "Whether this replica abstains from PREPARE votes after a restart",
@@ -187,11 +178,6 @@ fn of_each(registry: &mut Registry, report: &Report) {
     gauges("replica_evidence", "Proofs of misbehaviour held against this replica", &|replica| {
         report.evidence.iter().filter(|evidence| evidence.accused == replica.id).count() as u64
     });
-    gauges(
-        "replica_twins_met",
-        "Times that a second process using a replica's keys was detected, as a gauge",
-        &|replica| replica.twins_met,
-    );
     let met = Family::<[(&'static str, u16); 1], Counter>::default();
     for replica in &report.replicas {
         met.get_or_create(&[("replica", replica.id)]).inc_by(replica.twins_met);

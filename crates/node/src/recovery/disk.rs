@@ -17,8 +17,6 @@ use outvote_types::Sequence;
 use outvote_wal::lock_of;
 use std::sync::Arc;
 
-const LOG_TARGET: &str = "outvote_node::start::disk";
-
 /// A replica's recovered logs and ledger.
 pub(crate) struct Disk {
     pub(crate) logs: Logs,
@@ -195,7 +193,6 @@ impl<'a> Opening<'a> {
             Step::DeleteSavepoint => {
                 if let Replay::Skipped(command) = &self.found.replay.replay {
                     tracing::warn!(
-                        target: LOG_TARGET,
                         "this program would handle {command} differently, so the replica continues from its saved \
                          state, and requests a checkpoint. All replicas must switch to this \
                          program before the next command"

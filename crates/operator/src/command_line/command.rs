@@ -8,23 +8,13 @@ use crate::help;
 use crate::program_commands::ProgramCommands;
 use clap::builder::{Resettable, StyledStr};
 use clap::{Arg, ArgMatches, Args, FromArgMatches, Subcommand, value_parser};
-use std::cell::RefCell;
 use std::path::PathBuf;
 
 /// The ID of the `--output` option. It is unusual so that it cannot clash with the program's IDs.
 const OUTPUT: &str = "outvote_output";
-/// The commands whose names a program that was written for an earlier release may use itself.
-const LATER_COMMANDS: [&str; 8] =
-    ["backup", "restore", "check-upgrade", "state", "generate", "reject", "rebuild", "dev"];
 /// Where the operator commands start in the help. clap numbers the program's own commands from 0,
 /// and gives `help` the position 999.
 const FIRST_POSITION: usize = 500;
-
-thread_local! {
-    /// The later commands that the command line being parsed defines itself. clap asks whether a
-    /// name is ours without saying for which command line.
-    static TAKEN: RefCell<Vec<&'static str>> = const { RefCell::new(Vec::new()) };
-}
 
 /// A parsed operator command. Run it with [`Program::run`](crate::Program::run).
 ///
@@ -61,7 +51,8 @@ thread_local! {
 ///
 /// The help texts and the default replica directory, `./NAME-data`, use the name of your `clap`
 /// command, which defaults to your package's name. The operator commands have their own `--home`
-/// and `--output` options, so do not declare global options with those names.
+/// and `--output` options, so do not declare global options with those names. Your own commands
+/// need other names than the operator commands. In a debug build, `clap` panics if a name is taken.
 #[derive(Debug)]
 pub struct Command {
     pub(crate) commands: Box<ProgramCommands>,
@@ -90,9 +81,8 @@ impl FromArgMatches for Command {
 
 impl Subcommand for Command {
     fn augment_subcommands(parent: clap::Command) -> clap::Command {
-        let early =
-            operator_commands(&parent).filter(|command| !LATER_COMMANDS.contains(&command.get_name()));
-        parent.subcommands(early).defer(with_later_commands)
+        let commands = operator_commands(&parent);
+        parent.subcommands(commands)
     }
 
     fn augment_subcommands_for_update(parent: clap::Command) -> clap::Command {
@@ -100,19 +90,18 @@ impl Subcommand for Command {
     }
 
     fn has_subcommand(name: &str) -> bool {
-        ProgramCommands::has_subcommand(name) && !TAKEN.with_borrow(|taken| taken.contains(&name))
+        ProgramCommands::has_subcommand(name)
     }
 }
 
 /// Returns the command line of a program that has no commands of its own.
 pub(crate) fn parser(name: &'static str) -> clap::Command {
     let program = clap::Command::new(name).subcommand_required(true).arg_required_else_help(true);
-    let commands = operator_commands(&program);
-    help::grouped(program.subcommands(commands))
+    help::grouped(Command::augment_subcommands(program))
 }
 
 /// Returns the operator commands for the program whose command is `parent`.
-fn operator_commands(parent: &clap::Command) -> std::vec::IntoIter<clap::Command> {
+fn operator_commands(parent: &clap::Command) -> Vec<clap::Command> {
     let name = parent.get_name().to_owned();
     // Without its `string` feature, clap accepts only static default values.
     let home: &'static str = default_home_of(&name).leak();
@@ -129,18 +118,7 @@ fn operator_commands(parent: &clap::Command) -> std::vec::IntoIter<clap::Command
         let position = FIRST_POSITION + help::position_of(command.get_name());
         adapted(prepared(command.clone()), &name, home).arg(&output).display_order(position)
     };
-    commands.get_subcommands().map(adapt).collect::<Vec<_>>().into_iter()
-}
-
-/// Adds the newer commands, unless the program has its own of the same name. clap calls this once
-/// the program has declared all of its commands.
-fn with_later_commands(parent: clap::Command) -> clap::Command {
-    let (free, taken): (Vec<_>, _) =
-        LATER_COMMANDS.into_iter().partition(|name| parent.find_subcommand(name).is_none());
-    TAKEN.set(taken);
-    let later: Vec<_> =
-        operator_commands(&parent).filter(|command| free.contains(&command.get_name())).collect();
-    parent.subcommands(later)
+    commands.get_subcommands().map(adapt).collect()
 }
 
 /// Rewrites the help of a command and its subcommands for the program `name`, and makes `home` the

@@ -146,7 +146,7 @@ pub(crate) fn open(
         _ => failure(error),
     });
     let Some(mut server) = opened? else { return Ok(None) };
-    tracing::info!(target: "outvote_operator::https", "the public address is {}", server.host().url());
+    tracing::info!("the public address is {}", server.host().url());
     endpoint.mount_relay(&mut server, home);
     Ok(Some(server))
 }

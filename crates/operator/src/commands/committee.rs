@@ -59,7 +59,7 @@ pub enum Committee {
         signing: SigningOptions,
     },
     /// Proposes a different fault tolerance mode for the same replicas, and approves the change.
-    #[command(alias = "mode", after_help = "Example: outvote committee set-mode byzantine")]
+    #[command(after_help = "Example: outvote committee set-mode byzantine")]
     SetMode {
         /// The fault tolerance mode after the change.
         #[arg(value_enum)]
@@ -91,7 +91,6 @@ pub enum Committee {
         signing: SigningOptions,
     },
     Fetch(show::Fetch),
-    #[command(alias = "address")]
     SetAddress(Announce),
 }
 

@@ -62,7 +62,7 @@ pub struct Restore {
     successor_options: SuccessorOptions,
     /// Restores even though this replica's state was saved in a snapshot, from which another
     /// cluster may be running.
-    #[arg(long, alias = "anyway")]
+    #[arg(long)]
     force: bool,
     #[command(flatten)]
     relays: RelayOptions,

@@ -43,7 +43,7 @@ pub struct Start {
     home_dir: HomeDir,
     /// Starts even though this replica's state was saved in a snapshot, from which another cluster
     /// may be running.
-    #[arg(long, alias = "anyway")]
+    #[arg(long)]
     force: bool,
     /// Stops when standard input is closed, so that the replica exits with its supervisor.
     #[arg(long, hide = true)]

@@ -18,7 +18,7 @@ use serde_json::json;
 /// invitation links stop working, and members need this version of Outvote or a newer one. New
 /// private rooms and direct messages are encrypted automatically.
 #[derive(Debug, Args)]
-#[command(alias = "seal", after_help = "Example: outvote chat encrypt plans")]
+#[command(after_help = "Example: outvote chat encrypt plans")]
 pub(crate) struct Encrypt {
     /// The room to encrypt.
     room: String,
@@ -29,7 +29,7 @@ pub(crate) struct Encrypt {
 /// Compare the digits with another member in person or by phone. If they match, no replica has
 /// secretly added a reader or hidden a member's removal from either of you.
 #[derive(Debug, Args)]
-#[command(alias = "digits", after_help = "Example: outvote chat safety-number plans")]
+#[command(after_help = "Example: outvote chat safety-number plans")]
 pub(crate) struct SafetyNumber {
     /// The room, or @NAME for your direct messages with that person.
     room: String,
@@ -51,7 +51,7 @@ pub(crate) struct Accept {
 /// No messages are copied. Use this if the replicas lie about who is in a room, or if you cannot
 /// remove somebody from it.
 #[derive(Debug, Args)]
-#[command(alias = "go-on", after_help = "Example: outvote chat recreate plans --without mallory")]
+#[command(after_help = "Example: outvote chat recreate plans --without mallory")]
 pub(crate) struct Recreate {
     /// The encrypted room to replace.
     room: String,

@@ -38,7 +38,7 @@ enum RoleArg {
 /// Everybody in the room can see that the person is muted. To get fewer notifications from a room
 /// yourself, use `outvote chat notify`.
 #[derive(Debug, Args)]
-#[command(alias = "stop-writing", after_help = "Example: outvote chat mute plans ben --for 2h")]
+#[command(after_help = "Example: outvote chat mute plans ben --for 2h")]
 pub(crate) struct Mute {
     #[command(flatten)]
     limit: Limit,

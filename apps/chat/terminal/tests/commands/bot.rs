@@ -103,7 +103,7 @@ impl Game {
     }
 
     fn key_number(&self) -> u64 {
-        chat(&self.stage, "ada", &["digits", "game"])["key"].as_u64().unwrap()
+        chat(&self.stage, "ada", &["safety-number", "game"])["key"].as_u64().unwrap()
     }
 }
 

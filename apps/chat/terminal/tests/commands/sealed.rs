@@ -207,8 +207,8 @@ fn every_feature_works_in_an_encrypted_room_and_no_replica_stores_plaintext() {
     let all = ["before-ben", "second-wording", "an-answer", "with-a-file", "hello-from-cy"];
     friends.reads("cy", "surprise-party", &all, Some("ada"));
     friends.reads("ben", "surprise-party", &all[1..], Some("ada"));
-    let digits =
-        ["ada", "ben", "cy"].map(|name| friends.json(name, &["digits", "surprise-party"])["digits"].clone());
+    let digits = ["ada", "ben", "cy"]
+        .map(|name| friends.json(name, &["safety-number", "surprise-party"])["digits"].clone());
     assert!(
         digits[0].as_str().unwrap().len() == 23 && digits.iter().all(|one| *one == digits[0]),
         "{digits:?}"
@@ -447,7 +447,7 @@ fn a_room_from_an_earlier_release_keeps_working_after_its_owner_encrypts_it() {
     let friends = Friends(Demo::start_in(unpacked(&second_release(), "demo"), &[]));
     let history = |name| texts_in(&friends.done(name, &["history", "circle", "--output", "json"]));
     wait_for_newest_rules(&friends.0);
-    let sealed = friends.run("ben", &["seal", "circle"]);
+    let sealed = friends.run("ben", &["encrypt", "circle"]);
     assert!(sealed.code == 0 && sealed.out.contains("can still read everything before"), "{sealed:?}");
     let mut sent_texts = history("ben");
     assert!(!sent_texts.is_empty());
@@ -460,7 +460,7 @@ fn a_room_from_an_earlier_release_keeps_working_after_its_owner_encrypts_it() {
         friends.stored_by_replicas(&["while-ada-slept", "ada-is-back", &sent_texts[0]]),
         [&sent_texts[0]]
     );
-    let public = friends.run("ada", &["seal", "lobby"]);
+    let public = friends.run("ada", &["encrypt", "lobby"]);
     assert!(public.code == 2 && public.err.contains("is public"), "{public:?}");
 }
 

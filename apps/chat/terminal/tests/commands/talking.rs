@@ -100,7 +100,7 @@ fn users_reply_edit_report_and_are_muted() {
     let reported = demo.done(&["chat", "report", "plans", &his, "--as", "eve"]);
     assert!(reported.out.starts_with("your report was sent to ada as"), "{reported:?}");
 
-    demo.done(&["chat", "stop-writing", "plans", "eve", "--for", "2h", "--as", "ben"]);
+    demo.done(&["chat", "mute", "plans", "eve", "--for", "2h", "--as", "ben"]);
     let muted = demo.run(&["chat", "send", "plans", "buy", "--as", "eve"]);
     assert!(muted.code == 3 && muted.err.contains("until"), "{muted:?}");
     let members = demo.done(&["chat", "members", "plans"]).out;

@@ -15,10 +15,6 @@ use outvote_testkit::cluster::ClusterFiles;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// The name of a removed series. It is still accepted and skipped, so that existing scripts keep
-/// working.
-const DROPPED_SERIES: &str = "simulated";
-
 /// Measures scaling with replicas, payload size, batch size, clients and history, and a replica's
 /// catch-up.
 #[derive(Debug, Args)]
@@ -93,14 +89,7 @@ impl GrowthCommand {
                 Failure::usage(format!("there is no series `{name}`. The series are {}", known.join(", ")))
             })
         };
-        let (dropped, only): (Vec<_>, Vec<_>) = self.only.iter().partition(|name| *name == DROPPED_SERIES);
-        let only = only.into_iter().map(named).collect::<Result<Vec<_>, _>>()?;
-        if !dropped.is_empty() {
-            note(
-                "The series `simulated` is skipped: it was only a forecast, and has been removed. \
-                 `--only members` measures real clusters.",
-            );
-        }
+        let only = self.only.iter().map(named).collect::<Result<Vec<_>, _>>()?;
         let plan = if self.quick { Plan::quick() } else { Plan::full() };
         Ok(Plan {
             series: if self.only.is_empty() { plan.series } else { only },

@@ -48,7 +48,7 @@ pub(crate) struct Twins {
     #[arg(long)]
     sample: bool,
     /// The number of the first scenario, or the first seed with --sample.
-    #[arg(long, alias = "first-seed", default_value_t = 0, value_parser = clap::value_parser!(u64).range(..=1 << 62))]
+    #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u64).range(..=1 << 62))]
     from: u64,
     /// How many scenarios to run. By default, runs until all are done or --minutes has passed.
     #[arg(long)]

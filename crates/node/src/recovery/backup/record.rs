@@ -10,8 +10,6 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-const LOG_TARGET: &str = "outvote_node::start::backup::record";
-
 /// A completed backup.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -61,7 +59,7 @@ impl Record {
     fn save(&self, home: &NodeDir) {
         let json = serde_json::to_vec(self).unwrap_or_default();
         if let Err(error) = files::write_bytes(&home.root().join(ReplicaFile::LastBackup), &json) {
-            tracing::warn!(target: LOG_TARGET, %error, "`status` and `doctor` will not know about the latest backup");
+            tracing::warn!(%error, "`status` and `doctor` will not know about the latest backup");
         }
     }
 }

@@ -27,8 +27,6 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::time::{Duration, Instant};
 
-const LOG_TARGET: &str = "outvote_node::start::backup::service";
-
 /// The pause before the thread looks for a request again. It grows by an eighth each time, so that
 /// an idle replica rarely wakes up, while a command that tries again is served at once.
 const POLL_MIN: Duration = Duration::from_millis(50);
@@ -156,13 +154,13 @@ impl Service {
         match allowed.and_then(|()| self.back_up(&daily.dir, options, &|| true)) {
             Ok(summary) => {
                 let keys = if options.without_client_keys { WITHOUT_CLIENT_KEYS } else { "" };
-                tracing::info!(target: LOG_TARGET, dir = %daily.dir.display(), block = summary.block, "the daily backup is complete{keys}");
+                tracing::info!(dir = %daily.dir.display(), block = summary.block, "the daily backup is complete{keys}");
                 (daily.last, daily.retry) = (Some(summary), RETRY_MIN);
             }
             Err(error) => {
                 let is_lasting = error.cause() != Cause::NotReady || daily.retry == RETRY_MAX;
                 if is_lasting && self.wait(Duration::ZERO) {
-                    tracing::error!(target: LOG_TARGET, %error, "the daily backup failed, and will be tried again");
+                    tracing::error!(%error, "the daily backup failed, and will be tried again");
                     Record::note_failure(&self.home, &error);
                 }
                 daily.retry = (daily.retry * 2).min(RETRY_MAX);

@@ -15,8 +15,6 @@ use serde::{Deserialize, Serialize};
 use std::fs;
 use std::time::{Duration, Instant};
 
-const LOG_TARGET: &str = "outvote_node::start::backup::table_request";
-
 /// A page ends when it reaches either size, because no block is executed while it is read.
 const PAGE_ENTRIES: usize = 1000;
 const PAGE_BYTES: usize = 256 << 10;
@@ -110,7 +108,7 @@ impl TableRequest {
     pub(super) fn respond(&self, home: &NodeDir, page: Option<Page>) {
         let json = serde_json::to_vec(&Response { id: self.id, page }).unwrap_or_default();
         if let Err(error) = files::write_bytes(&home.root().join(ReplicaFile::TableResponse), &json) {
-            tracing::warn!(target: LOG_TARGET, %error, "cannot respond to `state dump`");
+            tracing::warn!(%error, "cannot respond to `state dump`");
         }
     }
 }

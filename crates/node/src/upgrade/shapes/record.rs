@@ -13,8 +13,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
-const LOG_TARGET: &str = "outvote_node::start::shapes::record";
-
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Record {
     command: Shape,
@@ -207,7 +205,7 @@ impl Upgrade {
     /// Logs the warnings and records the program's types. Call this before executing any block.
     pub(crate) fn record(&self, executor: &Executor) -> Result<(), NodeError> {
         for warning in &self.warnings {
-            tracing::warn!(target: LOG_TARGET, "{warning}");
+            tracing::warn!("{warning}");
         }
         if self.old.as_ref() == Some(&self.new) {
             return Ok(());
@@ -222,7 +220,7 @@ impl Upgrade {
             let is_described =
                 [&table.key, &table.value].iter().all(|part| undescribed("", part, &table.types).is_empty());
             if is_described && first_rows.ok().flatten().is_some_and(|rows| rows.iter().any(Result::is_err)) {
-                tracing::warn!(target: LOG_TARGET,
+                tracing::warn!(
                     "table `{name}` has entries that do not match this program's types. If you changed the \
                      types, undo that and delete {}",
                     self.path.display()

@@ -287,7 +287,7 @@ fn direct_connections_outlive_the_only_relay() {
     // A command cannot make connections of its own any more, so it uses those of its replica.
     friends.until_messages_commit();
     friends.send_and_fetch_a_file();
-    friends.internet.run(WRITER, "outvote committee mode federated --yes");
+    friends.internet.run(WRITER, "outvote committee set-mode federated --yes");
     friends.finish();
 }
 
