@@ -3,7 +3,6 @@
 use crate::home_dir::{default_client_home, default_replica_home, default_restore_home};
 use clap::{Arg, Command, Error, FromArgMatches};
 use outvote_operator::arguments::prepared;
-use outvote_operator::overlay;
 use std::ffi::OsString;
 
 /// The commands that also work in the directory that `outvote join` creates. `chat` chooses its own
@@ -13,8 +12,7 @@ const CLIENT_COMMANDS: [&str; 5] = ["status", "doctor", "receipt", "evidence", "
 const REPLICA_COMMANDS: [&str; 8] =
     ["start", "backup", "reject", "rebuild", "service", "config", "snapshot", "kv"];
 
-/// Parses `arguments` with the clap definition `command`. Clients then dial key addresses
-/// with the relays that the command's directory knows.
+/// Parses `arguments` with the clap definition `command`.
 pub(crate) fn parse<T: FromArgMatches>(
     command: Command,
     arguments: impl IntoIterator<Item = OsString>,
@@ -27,7 +25,6 @@ pub(crate) fn parse<T: FromArgMatches>(
         _ => one,
     });
     let matches = command.try_get_matches_from_mut(arguments)?;
-    overlay::dial_from(overlay::home_in(&matches).unwrap_or_else(|| client_home.into()));
     T::from_arg_matches(&matches).map_err(|error| error.format(&mut command))
 }
 

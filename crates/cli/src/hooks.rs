@@ -95,7 +95,7 @@ impl Hooks for AppOption {
     }
 
     fn retirement_advice(&self, home: &Path) -> String {
-        let names = Identities::of(&HomeDir { home: home.into() }).names();
+        let names = Identities::of(&HomeDir::new(home)).names();
         let names: Vec<String> = names.iter().map(|name| escape_name(name).to_string()).collect();
         let directory = if names.is_empty() {
             "Its directory holds no chat keys, and can be deleted afterwards".into()

@@ -21,7 +21,8 @@ pub async fn connect(dir: &ClientDir, signer: Option<SessionKey>) -> Result<Clie
     let demo = file.committee.demo.then(|| file.addresses.clone());
     let seen = seen::load(dir, &file);
     let (follows, own_dir) = (following::may_follow(dir).await?, dir.clone());
-    let builder = Client::builder(file).tunables(tunables()?).seen(seen).follow_changes(follows);
+    let builder = Client::builder(file).connector(dir.connector().clone());
+    let builder = builder.tunables(tunables()?).seen(seen).follow_changes(follows);
     // Other users may check these operations' receipts with an earlier release, which cannot read
     // those of nested requests.
     let builder = builder.nest_requests(false);

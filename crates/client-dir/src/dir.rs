@@ -3,6 +3,7 @@
 use crate::committee_file::{OF_CLUSTER, committee_text, load_verified};
 use crate::error::Error;
 use crate::files::{self, written_at};
+use outvote_client::{Connector, Transport};
 use outvote_directory::ReplicaFile;
 use outvote_session::committee_file::machine_names;
 use outvote_session::{CommitteeFile, handovers_in};
@@ -16,6 +17,7 @@ use std::path::{Path, PathBuf};
 pub struct ClientDir {
     path: PathBuf,
     is_for_replica: bool,
+    connector: Connector,
 }
 
 impl From<&Self> for ClientDir {
@@ -24,16 +26,41 @@ impl From<&Self> for ClientDir {
     }
 }
 
+impl<P: AsRef<Path>> From<P> for ClientDir {
+    fn from(path: P) -> Self {
+        Self::new(path.as_ref())
+    }
+}
+
 impl ClientDir {
     /// Refers to the directory at `path`, which need not exist yet.
     pub fn new(path: impl Into<PathBuf>) -> Self {
-        Self { path: path.into(), is_for_replica: false }
+        Self { path: path.into(), is_for_replica: false, connector: Connector::default() }
     }
 
     /// Like [`ClientDir::new`], but talks to the cluster of the directory's replica, even if the
     /// directory's users have followed a successor.
     pub fn of_replica(path: impl Into<PathBuf>) -> Self {
-        Self { path: path.into(), is_for_replica: true }
+        Self { is_for_replica: true, ..Self::new(path) }
+    }
+
+    /// Reaches the cluster's replicas through `transport` instead of TCP.
+    #[must_use]
+    pub fn transport(self, transport: impl Transport) -> Self {
+        self.through(Connector::new(transport))
+    }
+
+    /// Like `transport`, for one that is already in its internal form.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn through(self, connector: Connector) -> Self {
+        Self { connector, ..self }
+    }
+
+    /// Returns the way in which this directory's clients reach replicas.
+    #[doc(hidden)]
+    pub const fn connector(&self) -> &Connector {
+        &self.connector
     }
 
     /// Returns true if this is the directory of one replica.

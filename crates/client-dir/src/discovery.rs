@@ -11,7 +11,7 @@ mod successor;
 use crate::dir::ClientDir;
 use crate::error::Error;
 use crate::{files, following, moves, seen};
-use outvote_client::LatestCommittee;
+use outvote_client::{Connector, LatestCommittee};
 use outvote_crypto::CommitteeChain;
 use outvote_directory::ReplicaFile;
 pub use outvote_session::chain_selection::Anchor;
@@ -86,12 +86,13 @@ pub fn is_client_only(dir: &ClientDir) -> bool {
 /// are `HOST:PORT` addresses to ask first, and `web_app` is a URL that is used if none of them
 /// helps.
 pub async fn fetch_committee_file(
+    connector: &Connector,
     cluster: Digest,
     anchor: Option<Anchor>,
     replicas: &[String],
     web_app: Option<&str>,
 ) -> Result<String, Error> {
-    let search = Search::run(cluster, replicas, web_app).await;
+    let search = Search::run(connector, cluster, replicas, web_app).await;
     Ok(search.resolve(anchor.unwrap_or(Anchor::first(cluster)), None).await?.to_toml())
 }
 
@@ -108,7 +109,7 @@ pub async fn find_current(
 ) -> Result<Discovered, Error> {
     let known = following::stored(dir)?;
     let replicas = [replicas, &known.file.addresses].concat();
-    let search = Search::run(known.file.committee.cluster_id(), &replicas, web_app).await;
+    let search = Search::run(dir.connector(), known.file.committee.cluster_id(), &replicas, web_app).await;
     // H22: even the user's digest does not lead back to an earlier committee.
     let is_new = |anchor: &Anchor| known.lineage.committee(anchor.epoch).map(Anchor::of) != Some(*anchor);
     let confirmed = confirmed.and_then(|digits| search.anchor_starting_with(digits)).filter(is_new);

@@ -37,12 +37,16 @@ pub(crate) fn with_known_names(mut latest: LatestCommittee, known: &LatestCommit
 /// Fetches the latest proven committee from the known members and the addresses in `also`. It does
 /// not apply the 180-day limit (H23).
 pub async fn find(dir: &ClientDir, also: &[String]) -> Result<LatestCommittee, Error> {
-    find_from(&stored(dir)?, also).await
+    find_from(dir, &stored(dir)?, also).await
 }
 
 /// Like [`find`], starting from a committee that is already loaded.
-pub async fn find_from(known: &LatestCommittee, also: &[String]) -> Result<LatestCommittee, Error> {
-    match LatestCommittee::find(&known.file, also).await {
+pub async fn find_from(
+    dir: &ClientDir,
+    known: &LatestCommittee,
+    also: &[String],
+) -> Result<LatestCommittee, Error> {
+    match LatestCommittee::find_through(dir.connector(), &known.file, also).await {
         Ok(latest) => Ok(with_known_names(latest, known)),
         // No replica responded, so use the locally stored proofs.
         Err(ClientError::NoProofs) => Ok(known.clone()),

@@ -12,19 +12,7 @@ use outvote_types::{Blob, Epoch, EpochChangeProof, PublicKey, ToClient, ToReplic
 /// # Errors
 /// A description of the failure, if the replica cannot be reached or does not send a report.
 #[doc(hidden)]
-pub async fn request_directory(address: &str) -> Result<(PublicKey, Vec<u8>), String> {
-    request_directory_through(&Connector::default(), address).await
-}
-
-/// Like [`request_directory`], through a transport.
-///
-/// # Errors
-/// See [`request_directory`].
-#[doc(hidden)]
-pub async fn request_directory_through(
-    connector: &Connector,
-    address: &str,
-) -> Result<(PublicKey, Vec<u8>), String> {
+pub async fn request_directory(connector: &Connector, address: &str) -> Result<(PublicKey, Vec<u8>), String> {
     let (mut reader, mut writer, key) = connector
         .connect_unpinned(address, None, &Limits::default())
         .await
@@ -43,16 +31,7 @@ pub async fn request_directory_through(
 /// Requests the unverified proofs of all membership changes from the replica at `address`. Returns
 /// `None` if it does not send them. The caller sets the timeout.
 #[doc(hidden)]
-pub async fn request_epoch_proofs(address: &str) -> Option<Vec<EpochChangeProof>> {
-    request_epoch_proofs_through(&Connector::default(), address).await
-}
-
-/// Like [`request_epoch_proofs`], through a transport.
-#[doc(hidden)]
-pub async fn request_epoch_proofs_through(
-    connector: &Connector,
-    address: &str,
-) -> Option<Vec<EpochChangeProof>> {
+pub async fn request_epoch_proofs(connector: &Connector, address: &str) -> Option<Vec<EpochChangeProof>> {
     let (_, pages) = ask(connector.clone(), (address.into(), None), Epoch(0)).await?;
     Some(pages.into_iter().flat_map(|page| page.gossip.epoch_proofs.into_inner()).collect())
 }

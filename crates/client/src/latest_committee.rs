@@ -70,11 +70,12 @@ impl LatestCommittee {
     /// Fails if two proofs conflict.
     #[doc(hidden)]
     pub async fn find_after(
+        connector: &Connector,
         known: &CommitteeFile,
         proven: &CommitteeChain,
         extra_addresses: &[String],
     ) -> Result<Self, ClientError> {
-        Self::search(&Connector::default(), known, Some(proven.clone()), extra_addresses, false).await
+        Self::search(connector, known, Some(proven.clone()), extra_addresses, false).await
     }
 
     /// Returns the text of `committee.toml` for this committee, including its proofs.

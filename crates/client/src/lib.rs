@@ -44,9 +44,7 @@ pub use block_stream::BlockStream;
 pub use builder::ClientBuilder;
 pub use client::{Client, ConnectionState};
 #[doc(hidden)]
-pub use directory::{
-    request_directory, request_directory_through, request_epoch_proofs, request_epoch_proofs_through,
-};
+pub use directory::{request_directory, request_epoch_proofs};
 pub use error::ClientError;
 pub use latest_committee::LatestCommittee;
 pub use outbox::{Outbox, OutboxError, OutboxEvent, StoredRequest};
@@ -56,6 +54,8 @@ pub use outvote_session::{
     Outcome, ProvenOperation, QueryResponse, Receipt, ReceiptError, ReceiptOutcome, Rejected, RequestId,
     SessionKey, SignedResponse, SignedResponseError, SignedStatement, SubmitError,
 };
+#[doc(hidden)]
+pub use outvote_transport::Connector;
 pub use outvote_transport::overlay::key_address;
 pub use outvote_transport::{MemoryTransport, Transport};
 pub use relay::{Relay, RelayError};

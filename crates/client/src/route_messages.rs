@@ -1,7 +1,7 @@
 //! Sends messages to the application's routes on one replica, without HTTP.
 
-use outvote_session::CommitteeFile;
-use outvote_transport::{Limits, connect_client};
+use crate::client::Client;
+use outvote_transport::Limits;
 use outvote_types::{Blob, ReplicaId, ToClient, ToReplica, decode, encode};
 
 /// Sends the messages one after another, and returns the replica's unverified responses in JSON.
@@ -9,13 +9,14 @@ use outvote_types::{Blob, ReplicaId, ToClient, ToReplica, decode, encode};
 /// connection, which is therefore not the client's usual one. The caller sets the timeout.
 #[doc(hidden)]
 pub async fn send_route_messages(
-    file: &CommitteeFile,
+    client: &Client,
     replica: ReplicaId,
     messages: &[Vec<u8>],
 ) -> Option<Vec<Vec<u8>>> {
+    let file = client.committee();
     let key = file.committee.member(replica)?.link_key;
     let (mut reader, mut writer) =
-        connect_client(file.address(replica)?, key, &Limits::default()).await.ok()?;
+        client.connector().connect(file.address(replica)?, key, &Limits::default()).await.ok()?;
     let mut responses = Vec::new();
     for message in messages {
         writer.send(&[encode(&ToReplica::RouteMessage(Blob::new(message.clone())?))]).await.ok()?;

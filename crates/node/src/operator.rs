@@ -157,6 +157,12 @@ impl Operator {
         probe(&Connector::default(), address).await
     }
 
+    /// Like [`Self::link_key_at`], through this operator's transport.
+    #[doc(hidden)]
+    pub async fn probe(&self, address: &str) -> Option<PublicKey> {
+        probe(&self.connector, address).await
+    }
+
     /// Fetches the pending changes unless `change` is already known, so that the operator signs
     /// exactly what was displayed.
     async fn find(&self, change: Digest) -> Result<(), ChangeRejection> {

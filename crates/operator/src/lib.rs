@@ -95,7 +95,5 @@ pub use embedding::hooks;
 
 pub use command::Command;
 pub use nat_traversal::NatTraversal;
-#[allow(deprecated, reason = "released programs call it")]
-pub use nat_traversal::enable_nat_traversal;
 pub use program::{Program, main};
 pub use web::web_api;

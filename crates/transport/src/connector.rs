@@ -6,7 +6,7 @@ use crate::custom::{Adapter, Transport};
 use crate::dial::{open_host, open_key};
 use crate::error::TransportError;
 use crate::limits::Limits;
-use crate::overlay::{self, Overlay, key_in_address};
+use crate::overlay::{Overlay, key_in_address};
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;
 use std::panic::{RefUnwindSafe, UnwindSafe};
@@ -42,7 +42,7 @@ pub struct Connector {
     moved: Arc<Mutex<BTreeMap<PublicKey, Moved>>>,
 }
 
-// Released types contain a connector, and a panic in a transport leaves nothing here half updated.
+// A panic in a transport leaves nothing here half updated, so a client may cross `catch_unwind`.
 impl UnwindSafe for Connector {}
 impl RefUnwindSafe for Connector {}
 
@@ -153,11 +153,7 @@ impl Connector {
                 self.open_by_key(link_key.or(in_address).ok_or_else(no_key)?, current, limits).await
             }
             (_, None) => open_host(current, limits).await,
-            (Network::Overlay(_), Some(key)) => self.open_by_key(key, current, limits).await,
-            (Network::Tcp, Some(key)) => {
-                let fallback = overlay::client_fallback().map_err(unreachable)?;
-                open_key(fallback.as_deref(), key, current, false, limits).await
-            }
+            (_, Some(key)) => self.open_by_key(key, current, limits).await,
         }
     }
 

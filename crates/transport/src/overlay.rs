@@ -8,7 +8,6 @@
 use outvote_types::PublicKey;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::{fmt, io};
 use tokio::io::{AsyncRead, AsyncWrite};
 
@@ -115,46 +114,4 @@ pub struct RelayState {
     pub is_checked: bool,
     /// Why the last attempt to use the relay failed.
     pub error: Option<String>,
-}
-
-type MakeOverlay = dyn Fn() -> Result<Arc<dyn Overlay>, String> + Send;
-
-/// The endpoint for clients that were given no transport. Released programs rely on it, because
-/// `enable_nat_traversal` and `start` have always applied to every client in the process.
-struct Installed {
-    clients: Option<Arc<dyn Overlay>>,
-    make_clients: Option<Box<MakeOverlay>>,
-}
-
-fn installed() -> MutexGuard<'static, Installed> {
-    static INSTALLED: Mutex<Installed> = Mutex::new(Installed { clients: None, make_clients: None });
-    // Ignoring poisoning is safe, because no panic can leave an entry half updated.
-    INSTALLED.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// Makes `overlay` the endpoint through which clients without a transport dial key addresses.
-pub fn install_for_clients(overlay: Arc<dyn Overlay>) {
-    let replaced = installed().clients.replace(overlay);
-    // The lock is released first, because an endpoint may take a moment to close.
-    drop(replaced);
-}
-
-/// Like [`install_for_clients`], but calls `make` to create the endpoint when a client first dials
-/// a key address. Its error becomes the reason why the address is unreachable.
-pub fn install_for_clients_on_demand(make: impl Fn() -> Result<Arc<dyn Overlay>, String> + Send + 'static) {
-    let replaced = {
-        let mut installed = installed();
-        installed.make_clients = Some(Box::new(make));
-        installed.clients.take()
-    };
-    drop(replaced);
-}
-
-pub(crate) fn client_fallback() -> io::Result<Option<Arc<dyn Overlay>>> {
-    let mut installed = installed();
-    if installed.clients.is_none() {
-        let created = installed.make_clients.as_ref().map(|make| make());
-        installed.clients = created.transpose().map_err(io::Error::other)?;
-    }
-    Ok(installed.clients.clone())
 }

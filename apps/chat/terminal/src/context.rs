@@ -64,7 +64,7 @@ impl From<UserOptions> for CommandContext {
     fn from(UserOptions { home, name }: UserOptions) -> Self {
         let is_folder_assumed = home.is_none();
         let home = home.unwrap_or_else(|| default_client_home().into());
-        Self { is_folder_assumed, ..Self::new(HomeDir { home }, name) }
+        Self { is_folder_assumed, ..Self::new(HomeDir::new(home), name) }
     }
 }
 
@@ -251,7 +251,7 @@ impl Frontend for TerminalFrontend {
 /// The consensus keys of the members whose replica directory is this directory, or is inside it.
 pub(crate) fn replica_keys(folder: &Path, committee: &Committee) -> Vec<KeyPair> {
     // Usually it is not a replica directory, or its keys belong to another user.
-    let homes = HomeDir { home: folder.into() }.homes().into_iter();
+    let homes = HomeDir::new(folder).homes().into_iter();
     let keys = homes.filter_map(|home| Some(NodeDir::new(home).keys().ok()?.consensus));
     keys.filter(|own| committee.members.iter().any(|one| one.consensus_key == own.public_key())).collect()
 }

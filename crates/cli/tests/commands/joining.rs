@@ -75,7 +75,7 @@ fn a_later_link_names_its_committee(stage: &Stage) {
     // Lee is new, and Jo's directory is from the first epoch.
     for home in ["lee", "jo"] {
         done(stage, &["join", &link, "--setup-only", "--home", home]);
-        assert_eq!(HomeDir { home: stage.path(home) }.committee().unwrap(), current);
+        assert_eq!(HomeDir::new(stage.path(home)).committee().unwrap(), current);
     }
 }
 

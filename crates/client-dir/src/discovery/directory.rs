@@ -1,7 +1,7 @@
 //! One server's description of its cluster: its chain of committees and the members' addresses.
 
 use crate::http;
-use outvote_client::{CommitteeFile, request_directory, request_epoch_proofs};
+use outvote_client::{CommitteeFile, Connector, request_directory, request_epoch_proofs};
 use outvote_crypto::{CommitteeChain, Verifier};
 use outvote_session::chain_selection::Chain;
 use outvote_session::committee_file::{NOWHERE, is_machine_name, is_plain_address, machine_names};
@@ -67,10 +67,10 @@ impl fmt::Display for Source {
 }
 
 impl Source {
-    pub(super) async fn fetch(&self) -> Result<Directory, String> {
+    pub(super) async fn fetch(&self, connector: &Connector) -> Result<Directory, String> {
         let request = async {
             match self {
-                Self::Replica(address) => from_replica(address).await,
+                Self::Replica(address) => from_replica(connector, address).await,
                 Self::WebApp(url) => from_web_app(url).await,
             }
         };
@@ -79,15 +79,16 @@ impl Source {
     }
 }
 
-async fn from_replica(address: &str) -> Result<Directory, String> {
-    let (sender, json) = request_directory(address).await?;
+async fn from_replica(connector: &Connector, address: &str) -> Result<Directory, String> {
+    let (sender, json) = request_directory(connector, address).await?;
     let report: Report = serde_json::from_slice(&json)
         .map_err(|_| "it did not list the members; it may run an older version of Outvote")?;
     let members = report.members.into_iter().take(MAX_REPLICAS);
     let member_info = members.filter_map(|one| Some((PublicKey::from_hex(&one.link_key)?, one.info)));
     let text = &report.first_committee_file;
     let first = CommitteeFile::parse_with_lineage(text).map_err(|error| error.to_string())?.1.first().clone();
-    let proofs = request_epoch_proofs(address).await.ok_or("it did not send its membership changes")?;
+    let proofs =
+        request_epoch_proofs(connector, address).await.ok_or("it did not send its membership changes")?;
     let lineage =
         CommitteeChain::of(&Verifier::default(), first, proofs).map_err(|error| error.to_string())?;
     Ok(Directory::new(Some(sender), lineage, text, member_info))

@@ -13,7 +13,7 @@ use super::Discovered;
 use super::directory::{self, Directory, MemberInfo, Source};
 use crate::error::Error;
 use crate::following::with_known_names;
-use outvote_client::{ClientError, CommitteeFile, LatestCommittee};
+use outvote_client::{ClientError, CommitteeFile, Connector, LatestCommittee};
 use outvote_session::chain_selection::{Anchor, Candidate, Chain, select};
 use outvote_session::committee_file::NOWHERE;
 use outvote_text::escape;
@@ -27,6 +27,7 @@ const PORT_OFFSET: u16 = 100;
 
 /// The responses and failures so far.
 pub(super) struct Search {
+    connector: Connector,
     cluster: Digest,
     asked: BTreeSet<Source>,
     /// Only directories that claim to belong to the wanted cluster or to a successor.
@@ -38,9 +39,14 @@ pub(super) struct Search {
 
 impl Search {
     /// Asks the named servers, and then the members that those list.
-    pub(super) async fn run(cluster: Digest, replicas: &[String], web_app: Option<&str>) -> Self {
+    pub(super) async fn run(
+        connector: &Connector,
+        cluster: Digest,
+        replicas: &[String],
+        web_app: Option<&str>,
+    ) -> Self {
         let (asked, found, problems) = Default::default();
-        let mut search = Self { cluster, asked, found, named: 0, problems };
+        let mut search = Self { connector: connector.clone(), cluster, asked, found, named: 0, problems };
         search.ask(replicas.iter().cloned().map(Source::Replica)).await;
         if let Some(url) = web_app.filter(|_| search.found.is_empty()) {
             let guess = guess_replica_address(url).filter(|_| replicas.is_empty());
@@ -54,7 +60,11 @@ impl Search {
     /// Asks all sources that have not been asked yet, concurrently.
     async fn ask(&mut self, sources: impl Iterator<Item = Source>) {
         let new = sources.filter(|source| self.asked.insert(source.clone()));
-        let requests: JoinSet<_> = new.map(|source| async move { (source.fetch().await, source) }).collect();
+        let request = |source: Source| {
+            let connector = self.connector.clone();
+            async move { (source.fetch(&connector).await, source) }
+        };
+        let requests: JoinSet<_> = new.map(request).collect();
         for (response, source) in requests.join_all().await {
             match response {
                 Ok(found) if found.chain.mentions(self.cluster) => self.found.push((source, found)),
@@ -88,7 +98,8 @@ impl Search {
         let places = committee.members.iter().map(|member| stored(&member.link_key));
         let (addresses, http) = places.map(|place| place.unwrap_or((NOWHERE.into(), String::new()))).unzip();
         let start = CommitteeFile { committee, addresses, http };
-        let mut latest = LatestCommittee::find_after(&start, chain.lineage(), &self.addresses()).await?;
+        let mut latest =
+            LatestCommittee::find_after(&self.connector, &start, chain.lineage(), &self.addresses()).await?;
         let members: Vec<PublicKey> = latest.file.committee.members.iter().map(|one| one.link_key).collect();
         // If more than f members respond, the addresses do not all come from liars. Replicas of
         // older versions have no directory, so their web app's list has to do for a new client.

@@ -33,7 +33,7 @@ pub async fn attendance(dir: &ClientDir) -> Result<Attendance, Error> {
 pub async fn attendance_with(dir: &ClientDir, also: &[String]) -> Result<Attendance, Error> {
     let known = following::stored(dir)?;
     let cluster = known.file.committee.cluster_id();
-    let search = Search::run(cluster, &[&known.file.addresses, also].concat(), None).await;
+    let search = Search::run(dir.connector(), cluster, &[&known.file.addresses, also].concat(), None).await;
     let (own, successors): (Vec<_>, Vec<_>) =
         search.directories().partition(|one| one.chain.lineage().first().cluster_id() == cluster);
     let lineages = own.iter().map(|one| one.chain.lineage());
@@ -115,7 +115,7 @@ impl Successor {
         web_app: Option<&str>,
     ) -> Result<Option<Self>, Error> {
         let own = dir.committee()?.committee.cluster_id();
-        let search = Search::run(cluster, replicas, web_app).await;
+        let search = Search::run(dir.connector(), cluster, replicas, web_app).await;
         let found = search.resolve(anchor.unwrap_or(Anchor::first(cluster)), None).await?;
         let mut records = found.handovers.iter().map(|handover| &handover.record);
         let known = dir.cluster_ids()?;

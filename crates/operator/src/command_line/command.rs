@@ -8,7 +8,6 @@ use crate::help;
 use crate::program_commands::ProgramCommands;
 use clap::builder::{Resettable, StyledStr};
 use clap::{Arg, ArgMatches, Args, FromArgMatches, Subcommand, value_parser};
-use std::path::PathBuf;
 
 /// The ID of the `--output` option. It is unusual so that it cannot clash with the program's IDs.
 const OUTPUT: &str = "outvote_output";
@@ -57,7 +56,6 @@ const FIRST_POSITION: usize = 500;
 pub struct Command {
     pub(crate) commands: Box<ProgramCommands>,
     pub(crate) output: Output,
-    pub(crate) home: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
@@ -69,7 +67,6 @@ impl FromArgMatches for Command {
         Ok(Self {
             commands: Box::new(ProgramCommands::from_arg_matches(matches)?),
             output: output.copied().unwrap_or_default(),
-            home: crate::overlay::home_in(matches),
         })
     }
 

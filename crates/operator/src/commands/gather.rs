@@ -173,7 +173,9 @@ impl Context<'_> {
         self.dir.announce_changed_address(self.options, &replica.handle);
         successor::commit_first_block(&self.dir, &replica.handle).await?;
         match role {
-            Role::Joiner(token) => joiner::join(self, token, &replica.handle).await?,
+            Role::Joiner(token) => {
+                joiner::join(self, token, &replica.handle, replica.endpoint.connector()).await?
+            }
             Role::Inviter(resumed) => {
                 // The token contains the addresses that the endpoint discovers.
                 replica.endpoint.until_reachable().await;

@@ -14,6 +14,7 @@ use outvote_node::Status;
 use outvote_node::clocks::{ClockComparison, ClockReading, compare};
 use outvote_node::status::{ReplicaStatus, Standing};
 use outvote_text::escape;
+use outvote_transport::Connector;
 use outvote_transport::overlay::key_in_address;
 use std::time::{Duration, Instant};
 
@@ -34,17 +35,18 @@ pub fn add_machine_names(report: &mut ClusterStatus, names: &[String]) {
 
 /// Asks every member of this committee for its status, without following membership changes, and
 /// merges the responses.
-pub async fn gather(file: CommitteeFile) -> Result<ClusterStatus, Failure> {
-    match connect(file.clone()).await {
+pub async fn gather(connector: &Connector, file: CommitteeFile) -> Result<ClusterStatus, Failure> {
+    match connect(connector, file.clone()).await {
         Some(client) => gather_with(&client).await,
         // If no replica is reachable, report them all as offline.
-        None => merge(&file, Vec::new()).await,
+        None => merge(connector, &file, Vec::new()).await,
     }
 }
 
 /// Connects to those members of this committee that are reachable, if any is.
-pub(crate) async fn connect(file: CommitteeFile) -> Option<Client> {
-    Client::builder(file).connect_timeout(CONNECT_TIMEOUT).follow_changes(false).connect().await.ok()
+pub(crate) async fn connect(connector: &Connector, file: CommitteeFile) -> Option<Client> {
+    let builder = Client::builder(file).connector(connector.clone());
+    builder.connect_timeout(CONNECT_TIMEOUT).follow_changes(false).connect().await.ok()
 }
 
 /// Like `gather`, but uses an existing client's connections.
@@ -59,10 +61,11 @@ pub async fn gather_with(client: &Client) -> Result<ClusterStatus, Failure> {
     for response in asked.collect::<Vec<_>>() {
         responses.push(response.await.ok().flatten());
     }
-    merge(&file, responses).await
+    merge(client.connector(), &file, responses).await
 }
 
 async fn merge(
+    connector: &Connector,
     file: &CommitteeFile,
     responses: Vec<Option<StatusResponse>>,
 ) -> Result<ClusterStatus, Failure> {
@@ -81,7 +84,7 @@ async fn merge(
         replica.twin_met_by = reporters(&reports, id, |entry| entry.twins_met > 0);
         replica
     });
-    let proofs = evidence_report::verify(file, &reports).await?;
+    let proofs = evidence_report::verify(connector, file, &reports).await?;
     let mut report = ClusterStatus {
         cluster: committee.cluster_id().to_hex(),
         mode: committee.mode,

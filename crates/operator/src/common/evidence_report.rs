@@ -11,6 +11,7 @@ use outvote::membership::learner_code;
 use outvote_crypto::{Checker, CommitteeChain, Ed25519};
 use outvote_node::Status;
 use outvote_session::evidence_file::read_evidence;
+use outvote_transport::Connector;
 use outvote_types::Evidence;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -99,7 +100,11 @@ pub(crate) struct Proofs {
 }
 
 /// Verifies the proofs in these reports of the members of `file`.
-pub(crate) async fn verify(file: &CommitteeFile, reports: &[Option<&Status>]) -> Result<Proofs, Failure> {
+pub(crate) async fn verify(
+    connector: &Connector,
+    file: &CommitteeFile,
+    reports: &[Option<&Status>],
+) -> Result<Proofs, Failure> {
     let epochs = usize::try_from(file.committee.epoch().0).unwrap_or(usize::MAX).saturating_add(1);
     let limit = (PROOFS_MAX * file.committee.members.len()).saturating_mul(epochs);
     let mut offered = Vec::new();
@@ -110,7 +115,7 @@ pub(crate) async fn verify(file: &CommitteeFile, reports: &[Option<&Status>]) ->
     if offered.is_empty() {
         return Ok(Proofs::default());
     }
-    let checker = EvidenceChecker::new(committees_until(file).await)?;
+    let checker = EvidenceChecker::new(committees_until(connector, file).await)?;
     let (mut found, mut examined) = (Vec::<VerifiedProof>::new(), BTreeSet::new());
     for proof in offered.into_iter().filter(|proof| examined.insert(*proof)) {
         let Some(mut entry) = read_evidence(proof).ok().and_then(|read| checker.describe(&read)) else {
@@ -128,7 +133,7 @@ pub(crate) async fn verify(file: &CommitteeFile, reports: &[Option<&Status>]) ->
 
 /// The committees from the first one to that of `file`. If no member provides the proofs of the
 /// changes, the result has only the last committee.
-async fn committees_until(file: &CommitteeFile) -> Vec<Committee> {
+async fn committees_until(connector: &Connector, file: &CommitteeFile) -> Vec<Committee> {
     /// The full-screen view asks for a report every second, so the proofs are fetched only once.
     static FETCHED: Mutex<Option<CommitteeChain>> = Mutex::new(None);
     let fetched = || FETCHED.lock().unwrap_or_else(PoisonError::into_inner);
@@ -136,8 +141,8 @@ async fn committees_until(file: &CommitteeFile) -> Vec<Committee> {
     let includes_current = |lineage: &CommitteeChain| lineage.committee(epoch) == Some(current);
     let mut lineage = fetched().clone().filter(includes_current);
     if lineage.is_none() && epoch.0 > 0 {
-        lineage =
-            LatestCommittee::find(file, &[]).await.ok().map(|latest| latest.lineage).filter(includes_current);
+        let latest = LatestCommittee::find_through(connector, file, &[]).await;
+        lineage = latest.ok().map(|latest| latest.lineage).filter(includes_current);
         fetched().clone_from(&lineage);
     }
     let all = lineage.iter().flat_map(CommitteeChain::committees).map(|(_, committee)| committee);

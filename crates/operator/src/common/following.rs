@@ -47,13 +47,15 @@ async fn survey_from(
     known: &LatestCommittee,
 ) -> Result<(LatestCommittee, ClusterStatus), Failure> {
     let file = known.file.clone();
+    let dir = home_dir.dir();
     // Run both concurrently, because each waits for the timeout if a member hangs.
-    let (latest, report) = tokio::join!(find_from(known, &[]), gather(file.clone()));
+    let (latest, report) = tokio::join!(find_from(&dir, known, &[]), gather(dir.connector(), file.clone()));
     let latest = latest?;
     if latest.file.committee != file.committee && !seen::is_recent(home_dir) {
         return Err(Error::StaleCommittee.into());
     }
-    let mut report = if latest.file == file { report? } else { gather(latest.file.clone()).await? };
+    let mut report =
+        if latest.file == file { report? } else { gather(dir.connector(), latest.file.clone()).await? };
     add_machine_names(&mut report, &latest.names);
     Ok((latest, report))
 }

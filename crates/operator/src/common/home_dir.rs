@@ -3,16 +3,18 @@
 
 use crate::common::failure::Failure;
 use crate::common::program_name;
+use crate::overlay::connector_of;
 use clap::Args;
 use outvote::{CommitteeFile, NodeDir};
 use outvote_client_dir::ClientDir;
 pub use outvote_client_dir::committee_file::{committee_text, lineage_at, origin_in};
 use outvote_client_dir::connection::are_all_stopped;
 use outvote_crypto::shell::shell_word;
+use outvote_transport::Connector;
 use outvote_types::{Handovers, SequenceOffset};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 
 /// The default directory of the demo.
 pub const DEFAULT_HOME: &str = "outvote-demo";
@@ -30,6 +32,8 @@ pub struct HomeDir {
     /// test network.
     #[arg(long, env = "OUTVOTE_HOME", default_value = DEFAULT_HOME)]
     pub home: PathBuf,
+    #[arg(skip)]
+    connector: OnceLock<Connector>,
 }
 
 impl From<&HomeDir> for ClientDir {
@@ -41,7 +45,7 @@ impl From<&HomeDir> for ClientDir {
 impl Default for HomeDir {
     fn default() -> Self {
         let home = std::env::var_os("OUTVOTE_HOME").filter(|home| !home.is_empty());
-        Self { home: expanded(home.unwrap_or_else(|| DEFAULT_HOME.into()).into()) }
+        Self::new(expanded(home.unwrap_or_else(|| DEFAULT_HOME.into()).into()))
     }
 }
 
@@ -61,7 +65,7 @@ pub fn default_restore_home() -> &'static str {
 /// The default directory for commands that talk to a cluster: the one that `outvote join` created
 /// here, unless the demo is running here too. Otherwise it is [`default_replica_home`].
 pub fn default_client_home() -> &'static str {
-    let demo = HomeDir { home: DEFAULT_HOME.into() };
+    let demo = HomeDir::new(DEFAULT_HOME);
     let is_demo_running = || demo.committee().is_ok_and(|file| !are_all_stopped(&file.addresses));
     let has_joined = Path::new(JOINED_HOME).join("committee.toml").is_file();
     if has_joined && !is_demo_running() { JOINED_HOME } else { default_replica_home() }
@@ -82,14 +86,25 @@ pub fn expanded(path: PathBuf) -> PathBuf {
 }
 
 impl HomeDir {
+    /// Refers to the directory at `home`, which need not exist yet.
+    pub fn new(home: impl Into<PathBuf>) -> Self {
+        Self { home: home.into(), connector: OnceLock::new() }
+    }
+
     /// The directory that a command which talks to a cluster uses without `--home`.
     pub fn for_clients() -> Self {
-        if is_set("OUTVOTE_HOME") { Self::default() } else { Self { home: default_client_home().into() } }
+        if is_set("OUTVOTE_HOME") { Self::default() } else { Self::new(default_client_home()) }
     }
 
     /// Returns the directory for use with `outvote-client-dir`.
     pub fn dir(&self) -> ClientDir {
-        ClientDir::new(&self.home)
+        ClientDir::new(&self.home).through(self.connector().clone())
+    }
+
+    /// Returns the way in which the command reaches replicas. All its connections to key addresses
+    /// share one endpoint.
+    pub fn connector(&self) -> &Connector {
+        self.connector.get_or_init(|| connector_of(self.home.clone()))
     }
 
     /// Returns the directory's path.
@@ -141,8 +156,7 @@ impl HomeDir {
     /// without an explicit `--home` call this, because a user who later looks in the other
     /// directory would not find the key.
     pub fn check_unambiguous(&self) -> Result<(), Failure> {
-        let cluster =
-            |path: &Path| Self { home: path.into() }.committee().ok().map(|file| file.committee.cluster_id());
+        let cluster = |path: &Path| Self::new(path).committee().ok().map(|file| file.committee.cluster_id());
         let own = self.committee()?.committee.cluster_id();
         let mut others = others_nearby(&self.home);
         others.retain(|other| cluster(other).is_some_and(|other| other != own));

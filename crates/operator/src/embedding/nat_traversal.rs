@@ -1,7 +1,7 @@
 //! NAT traversal as a transport for an application's own replicas and clients.
 
 use crate::common::failure::Failure;
-use crate::overlay::{client_overlay, dial_committee, replica_overlay};
+use crate::overlay::{client_overlay, replica_overlay};
 use outvote::replica::Settings;
 use outvote::transport::Transport;
 use outvote::{CommitteeFile, NodeDir, PublicKey};
@@ -105,14 +105,4 @@ impl Transport for NatTraversal {
 
 fn invalid(failure: Failure) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidInput, failure.to_string())
-}
-
-/// Like [`NatTraversal::for_client`], for every client in this process that has no transport. A
-/// later call replaces the earlier one, so a process can reach only one such cluster at a time.
-///
-/// # Errors
-/// Fails if a relay is neither a URL nor `"public"`, or if a relay is given without the feature.
-#[deprecated(since = "0.1.5", note = "pass `NatTraversal::for_client` to `ClientBuilder::transport`")]
-pub fn enable_nat_traversal(committee: &CommitteeFile, relays: &[String]) -> io::Result<()> {
-    dial_committee(committee, relays).map_err(invalid)
 }

@@ -133,9 +133,6 @@ impl Program {
     #[must_use = "return the exit code from your `main`"]
     pub fn run(mut self, mut command: Command) -> ExitCode {
         program_name::set(self.name);
-        if let Some(home) = command.home {
-            crate::overlay::dial_from(home);
-        }
         if let ProgramCommands::Dev(dev) = &mut *command.commands {
             dev.configure(&mut self.hooks.web);
         }

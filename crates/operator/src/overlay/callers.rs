@@ -10,7 +10,8 @@ use outvote::NodeDir;
 use outvote_client_dir::ClientDir;
 use outvote_node::Settings;
 use outvote_overlay::{ForwardedClient, Relay};
-use outvote_transport::overlay::{Overlay as _, install_for_clients, key_address};
+use outvote_transport::Connector;
+use outvote_transport::overlay::{Overlay as _, key_address};
 use std::sync::Arc;
 use tokio::task::JoinHandle;
 
@@ -21,12 +22,15 @@ pub(crate) struct Callers {
 }
 
 impl Callers {
-    /// Lets this process's clients dial with the settings in `home`, which may be the working copy
-    /// of a backup.
-    pub(crate) fn dial_from(home: &NodeDir) -> Result<Self, Failure> {
+    /// Uses the settings in `home`, which may be the working copy of a backup.
+    pub(crate) fn new(home: &NodeDir) -> Result<Self, Failure> {
         let client = Arc::new(client_endpoint(&ClientDir::of_replica(home.root()))?);
-        install_for_clients(client.clone());
         Ok(Self { client, listener: None })
+    }
+
+    /// Returns a connector that also reaches the callers at their [addresses](Self::addresses).
+    pub(crate) fn connector(&self) -> Connector {
+        Connector::with_overlay(self.client.clone())
     }
 
     /// Accepts connections with the replica's link key, but serves nothing. Relays then send that

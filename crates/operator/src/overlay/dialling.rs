@@ -1,4 +1,4 @@
-//! Sets up the endpoint through which this process's clients dial key addresses.
+//! Creates the endpoints through which clients dial key addresses.
 
 use super::{
     client_listen, files_in, forwarding_file, is_of_guest, link_keys, member_relays, records_file, settings,
@@ -8,42 +8,28 @@ use outvote::CommitteeFile;
 use outvote_client_dir::ClientDir;
 use outvote_node::{OverlayConfig, Settings as NodeSettings};
 use outvote_overlay::{AddressRecords, ForwardedClient, Peers};
-use outvote_transport::overlay::{Overlay, install_for_clients};
+use outvote_transport::Connector;
+use outvote_transport::overlay::{IncomingStream, Overlay, OverlayFuture, OverlayStream, Path, RelayState};
 use outvote_types::{Digest, PublicKey};
+use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
-/// Lets this process's clients reach the replica with the link key `key` without a directory.
-pub fn dial_with(
-    config: &OverlayConfig,
-    cluster: Digest,
-    key: PublicKey,
-    addresses: &[SocketAddr],
-) -> Result<(), Failure> {
-    dial_with_records(config, cluster, (key, addresses), "")
-}
-
-/// Like [`dial_with`], with the address records in `lines`. The members are not known yet, so the
-/// relays in records are not used.
-pub(crate) fn dial_with_records(
+/// Returns a connector that reaches the replica with the link key `key` without a directory.
+/// `lines` are address records. The members are not known yet, so the relays in those are not used.
+pub(crate) fn connector_to(
     config: &OverlayConfig,
     cluster: Digest,
     (key, addresses): (PublicKey, &[SocketAddr]),
     lines: &str,
-) -> Result<(), Failure> {
+) -> Result<Connector, Failure> {
     let (listen, mut records) = (client_listen(addresses.iter().copied()), AddressRecords::default());
     records.add(lines);
     let endpoint = outvote_overlay::Endpoint::for_client(settings(config, listen, cluster)?);
     endpoint.set_addresses(key, addresses);
     endpoint.set_records(records, &[]);
-    install_for_clients(Arc::new(endpoint));
-    Ok(())
-}
-
-/// Lets this process's clients dial through the endpoint that [`client_overlay`] creates.
-pub(crate) fn dial_committee(file: &CommitteeFile, relays: &[String]) -> Result<(), Failure> {
-    client_overlay(file, relays).map(install_for_clients)
+    Ok(Connector::with_overlay(Arc::new(endpoint)))
 }
 
 /// Creates an endpoint that dials key addresses through `relays` and the members' relays, or on the
@@ -64,13 +50,54 @@ pub(crate) fn client_overlay(file: &CommitteeFile, relays: &[String]) -> Result<
     Ok(Arc::new(endpoint))
 }
 
-/// Lets this process's clients dial key addresses with the relays and addresses that `directory`
+/// Returns a connector that dials key addresses with the relays and addresses that `directory`
 /// knows, or through its running replica. Nothing is read or opened until a client dials one.
-pub fn dial_from(directory: PathBuf) {
-    outvote_transport::overlay::install_for_clients_on_demand(move || {
-        let endpoint = client_endpoint(&ClientDir::new(&directory)).map_err(|failure| failure.to_string())?;
-        Ok(Arc::new(endpoint))
-    });
+pub fn connector_of(directory: PathBuf) -> Connector {
+    Connector::with_overlay(Arc::new(OnDemand { dir: ClientDir::new(directory), endpoint: Mutex::new(None) }))
+}
+
+/// A directory's client endpoint, which is created at the first dial. Most clusters never need one,
+/// and a command may still have to write the files that it is made from.
+struct OnDemand {
+    dir: ClientDir,
+    endpoint: Mutex<Option<Arc<ForwardedClient>>>,
+}
+
+impl OnDemand {
+    fn endpoint(&self) -> io::Result<Arc<ForwardedClient>> {
+        // Ignoring poisoning is safe, because no panic can leave the entry half updated.
+        let mut endpoint = self.endpoint.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(existing) = &*endpoint {
+            return Ok(Arc::clone(existing));
+        }
+        let created = client_endpoint(&self.dir).map_err(|failure| io::Error::other(failure.to_string()))?;
+        Ok(Arc::clone(endpoint.insert(Arc::new(created))))
+    }
+}
+
+/// Only `open` matters, because a client accepts no streams and reports no paths.
+impl Overlay for OnDemand {
+    fn open<'a>(
+        &'a self,
+        remote: PublicKey,
+        hints: &'a [SocketAddr],
+    ) -> OverlayFuture<'a, io::Result<Box<dyn OverlayStream>>> {
+        Box::pin(async move { self.endpoint()?.open(remote, hints).await })
+    }
+
+    fn accept(&self) -> OverlayFuture<'_, IncomingStream> {
+        Box::pin(std::future::pending())
+    }
+
+    fn set_members(&self, _: &[PublicKey]) {}
+
+    fn path(&self, _: &PublicKey) -> Option<Path> {
+        None
+    }
+
+    fn relays(&self) -> Vec<RelayState> {
+        Vec::new()
+    }
 }
 
 pub(super) fn client_endpoint(dir: &ClientDir) -> Result<ForwardedClient, Failure> {

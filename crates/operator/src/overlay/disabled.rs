@@ -7,6 +7,7 @@ use crate::common::failure::Failure;
 use outvote::{CommitteeFile, NodeDir, NodeHandle};
 use outvote_https::Server;
 use outvote_node::Settings;
+use outvote_transport::Connector;
 use outvote_transport::overlay::Overlay;
 use outvote_types::{Digest, PublicKey};
 use std::net::SocketAddr;
@@ -70,11 +71,6 @@ pub(super) fn save_addresses(_: &Path, _: PublicKey, _: &[SocketAddr]) -> Result
     require()
 }
 
-/// Fails, because no key address can be dialled.
-pub fn dial_with(_: &OverlayConfig, _: Digest, _: PublicKey, _: &[SocketAddr]) -> Result<(), Failure> {
-    require()
-}
-
 /// Fails, because this program has no endpoint.
 pub(crate) fn replica_overlay(_: &NodeDir, _: &Settings) -> Result<Arc<dyn Overlay>, Failure> {
     Err(Failure::usage(NOT_AVAILABLE))
@@ -85,13 +81,10 @@ pub(crate) fn client_overlay(_: &CommitteeFile, _: &[String]) -> Result<Arc<dyn 
     Err(Failure::usage(NOT_AVAILABLE))
 }
 
-/// Fails if there is a relay, because none can be used.
-pub(crate) fn dial_committee(_: &CommitteeFile, relays: &[String]) -> Result<(), Failure> {
-    if relays.is_empty() { Ok(()) } else { require() }
+/// Returns the connector for TCP. Dialling a key address then fails with an explanation.
+pub fn connector_of(_: PathBuf) -> Connector {
+    Connector::default()
 }
-
-/// Does nothing. Dialling a key address then fails with an explanation.
-pub fn dial_from(_: PathBuf) {}
 
 /// Returns no address records.
 pub(super) fn records_of(_: &Path, _: &[PublicKey], _: &str) -> Result<String, Failure> {
@@ -104,13 +97,13 @@ pub(super) fn save_records(_: &Path, _: &str) -> Result<(), Failure> {
 }
 
 /// Fails, because no key address can be dialled.
-pub(super) fn dial_with_records(
+pub(crate) fn connector_to(
     _: &OverlayConfig,
     _: Digest,
     _: (PublicKey, &[SocketAddr]),
     _: &str,
-) -> Result<(), Failure> {
-    require()
+) -> Result<Connector, Failure> {
+    Err(Failure::usage(NOT_AVAILABLE))
 }
 
 /// Stands in for the search for replicas with unknown key addresses.
@@ -118,8 +111,13 @@ pub(crate) struct Callers(());
 
 impl Callers {
     /// Fails, because no key address can be dialled.
-    pub(crate) fn dial_from(_: &NodeDir) -> Result<Self, Failure> {
+    pub(crate) fn new(_: &NodeDir) -> Result<Self, Failure> {
         require().map(Self)
+    }
+
+    /// Returns the connector for TCP.
+    pub(crate) fn connector(&self) -> Connector {
+        Connector::default()
     }
 
     /// Fails, because this program cannot listen at a key address.

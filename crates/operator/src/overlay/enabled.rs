@@ -6,8 +6,8 @@ mod callers;
 mod dialling;
 
 pub(crate) use callers::Callers;
-pub(crate) use dialling::{client_overlay, dial_committee, dial_with_records};
-pub use dialling::{dial_from, dial_with};
+pub use dialling::connector_of;
+pub(crate) use dialling::{client_overlay, connector_to};
 
 use super::config::{only_refuses_relays, read_config};
 use super::paths::{RelayReport, SavedPaths};
@@ -21,7 +21,7 @@ use outvote_directory::ReplicaFile;
 use outvote_https::Server;
 use outvote_node::Settings as NodeSettings;
 use outvote_overlay::{AddressDiscovery, AddressRecords, DISCOVERY_PORT, Forwarder, Peers, Relay, Settings};
-use outvote_transport::overlay::{Overlay, RelayState, install_for_clients};
+use outvote_transport::overlay::{Overlay, RelayState};
 use outvote_types::{Digest, PublicKey};
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -166,9 +166,6 @@ impl Endpoint {
             || home.has_key_address();
         let is_bound = is_required || has_key_addresses(&file);
         let endpoint = replica_endpoint(home, node, &keys.link, &file)?;
-        // The routes of released programs connect their clients without naming a transport. This
-        // also drops an earlier endpoint of this process, whose last streams could hold the port.
-        install_for_clients(endpoint.clone());
         if is_bound && let Err(error) = endpoint.bind().await {
             // Another member's key address must not stop this replica, because a liar may announce
             // one.

@@ -2,11 +2,12 @@
 
 use super::config::{RELAYS_MAX, read_config};
 use super::consent::ask_for_consent;
-use super::implementation::{dial_with_records, records_of, save_addresses, save_records};
-use super::{Files, OverlayConfig, RelayOptions, contact_of, dial_from, key_in_address, parse_relay};
+use super::implementation::{connector_to, records_of, save_addresses, save_records};
+use super::{Files, OverlayConfig, RelayOptions, connector_of, contact_of, key_in_address, parse_relay};
 use crate::common::failure::Failure;
 use crate::common::files;
 use crate::common::output::note;
+use outvote_transport::Connector;
 use outvote_types::{Digest, PublicKey};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -52,21 +53,15 @@ impl GuestRoutes {
         Ok(relays.chain(addresses).chain(records.lines().map(|record| format!("{RECORD}{record}"))).collect())
     }
 
-    /// Lets this process dial the replicas in a link. `options` replace the link's relays. Without
-    /// them, the guest is asked before any relay is used.
-    pub fn dial(
-        cluster: Digest,
-        replicas: &[String],
-        hints: &[String],
-        options: &RelayOptions,
-    ) -> Result<Self, Failure> {
+    /// Reads the routes in a link. `options` replace the link's relays. Without them, the guest is
+    /// asked before any relay is used.
+    pub fn new(replicas: &[String], hints: &[String], options: &RelayOptions) -> Result<Self, Failure> {
         let mut routes = Self::in_link(replicas, hints);
         options.apply(&mut routes.config)?;
         if !options.is_given() {
             ask_for_consent(&routes.config.relays)?;
         }
         routes.use_local_network_if_needed();
-        routes.install(cluster)?;
         Ok(routes)
     }
 
@@ -106,24 +101,26 @@ impl GuestRoutes {
         Ok((has_new_address || has_new_record || routes.config != saved).then_some(routes))
     }
 
-    /// Lets this process dial the replicas in a link to another cluster than the directory's, such
-    /// as its successor. A member's relay admits only the endpoints of its own cluster, so
-    /// this is necessary even if the link has no new route. `new` is the result of `extend`.
-    pub fn dial_other_cluster(
+    /// Returns a connector for a link to another cluster than the directory's, such as its
+    /// successor. A member's relay admits only the endpoints of its own cluster, so this is
+    /// necessary even if the link has no new route. `new` is the result of `extend`.
+    pub fn connector_to_other_cluster(
         directory: &Path,
         cluster: Digest,
         (replicas, hints): (&[String], &[String]),
         new: Option<&Self>,
-    ) -> Result<(), Failure> {
+    ) -> Result<Connector, Failure> {
         let (path, mut routes) = (Files::of_guest(directory).config, Self::in_link(replicas, hints));
-        let Some(key) = routes.replica.filter(|_| super::IS_AVAILABLE) else { return Ok(()) };
+        let Some(key) = routes.replica.filter(|_| super::IS_AVAILABLE) else {
+            return Ok(connector_of(directory.into()));
+        };
         routes.config = match new {
             Some(new) => new.config.clone(),
             None if path.is_file() => read_config(&path)?.unwrap_or_default(),
             None => OverlayConfig::default(),
         };
         routes.known_relays = contact_of(directory, key)?.relays;
-        routes.install(cluster)
+        routes.connector(directory, cluster)
     }
 
     fn in_link(replicas: &[String], hints: &[String]) -> Self {
@@ -141,13 +138,15 @@ impl GuestRoutes {
             self.config.relays.is_empty() && self.addresses.iter().any(|one| !one.ip().is_loopback());
     }
 
-    /// Lets this process dial the replicas of `cluster` over these routes.
-    pub fn install(&self, cluster: Digest) -> Result<(), Failure> {
-        let replica = self.replica.filter(|_| super::IS_AVAILABLE);
+    /// Returns a connector that reaches the replicas of `cluster` over these routes. If the link has
+    /// no key address, it uses the routes that are saved in `directory`.
+    pub fn connector(&self, directory: &Path, cluster: Digest) -> Result<Connector, Failure> {
+        let Some(key) = self.replica.filter(|_| super::IS_AVAILABLE) else {
+            return Ok(connector_of(directory.into()));
+        };
         let mut config = self.config.clone();
         config.relays.extend_from_slice(&self.known_relays);
-        replica
-            .map_or(Ok(()), |key| dial_with_records(&config, cluster, (key, &self.addresses), &self.records))
+        connector_to(&config, cluster, (key, &self.addresses), &self.records)
     }
 
     /// Saves the routes in the guest's directory, which must have its committee file by now.
@@ -166,8 +165,6 @@ impl GuestRoutes {
             }
             save_records(directory, &self.records)?;
         }
-        // The committee file names the members' relays too.
-        dial_from(directory.into());
         Ok(())
     }
 }

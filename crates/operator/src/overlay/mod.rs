@@ -23,8 +23,8 @@ use std::path::{Path, PathBuf};
 pub(crate) use config::check_section;
 pub use config::{RelayOptions, load_config, save_config};
 pub use guest::GuestRoutes;
-pub(crate) use implementation::{Callers, client_overlay, dial_committee, replica_overlay};
-pub use implementation::{Endpoint, IS_AVAILABLE, contact_of, dial_from, dial_with, parse_relay};
+pub(crate) use implementation::{Callers, client_overlay, connector_to, replica_overlay};
+pub use implementation::{Endpoint, IS_AVAILABLE, connector_of, contact_of, parse_relay};
 pub use outvote_node::OverlayConfig;
 pub use outvote_transport::overlay::{key_address, key_in_address};
 pub(crate) use paths::{Paths, RelayReport};
@@ -87,10 +87,4 @@ const NOT_AVAILABLE: &str = "this program was built without NAT traversal, which
 /// Fails if this program was built without NAT traversal.
 pub fn require() -> Result<(), Failure> {
     if IS_AVAILABLE { Ok(()) } else { Err(Failure::usage(NOT_AVAILABLE)) }
-}
-
-/// Returns the value of `--home` in the innermost subcommand that has one.
-pub fn home_in(matches: &clap::ArgMatches) -> Option<PathBuf> {
-    let inner = matches.subcommand().and_then(|(_, matches)| home_in(matches));
-    inner.or_else(|| matches.try_get_one("home").ok()?.cloned())
 }

@@ -5,7 +5,7 @@ pub(crate) use crate::tcp::{Member, PATIENCE, limits, within};
 use crate::tcp;
 use outvote_crypto::KeyPair;
 use outvote_overlay::{Endpoint, Settings};
-use outvote_transport::overlay::{install_for_clients, key_address};
+use outvote_transport::overlay::key_address;
 use outvote_transport::{Connector, Limits, LinkKey, Port};
 use outvote_types::{Digest, PublicKey};
 use std::cell::RefCell;
@@ -15,11 +15,11 @@ use std::sync::{Arc, LazyLock};
 pub(crate) const CLUSTER: Digest = Digest([7; 32]);
 
 /// The endpoint through which all clients in this process dial.
-static CLIENTS: LazyLock<Arc<Endpoint>> = LazyLock::new(|| {
-    let endpoint = Arc::new(Endpoint::for_client(settings()));
-    install_for_clients(endpoint.clone());
-    endpoint
-});
+static CLIENTS: LazyLock<Arc<Endpoint>> = LazyLock::new(|| Arc::new(Endpoint::for_client(settings())));
+
+pub(crate) fn connector() -> Connector {
+    Connector::with_overlay(CLIENTS.clone())
+}
 
 thread_local! {
     /// The UDP addresses of the members that this test has started.

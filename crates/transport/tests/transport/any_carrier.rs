@@ -2,7 +2,7 @@
 //! runs these tests too, with its own `common` module.
 
 use crate::common::*;
-use outvote_transport::{Limits, LinkEvent, TransportError, connect_client};
+use outvote_transport::{Limits, LinkEvent, TransportError};
 use outvote_types::ReplicaId;
 use std::sync::Arc;
 use std::time::Duration;
@@ -155,7 +155,7 @@ async fn a_frame_above_its_class_limit_closes_the_connection_but_not_the_node() 
 #[tokio::test]
 async fn a_client_and_a_member_exchange_frames() {
     let (mut member, address) = with_clients().await;
-    let (mut reader, mut writer) = connect_client(&address, public(1), &limits()).await.unwrap();
+    let (mut reader, mut writer) = connector().connect(&address, public(1), &limits()).await.unwrap();
     let mut served = member.clients.recv().await.unwrap();
     let frames: Vec<Vec<u8>> = (0..50).map(|size| vec![7; size * 100]).collect();
     writer.send(&frames).await.unwrap();
@@ -174,7 +174,7 @@ async fn a_client_and_a_member_exchange_frames() {
 #[tokio::test]
 async fn a_frame_sent_right_after_the_handshake_does_not_count_towards_its_limit() {
     let (mut member, address) = with_clients().await;
-    let (_reader, mut writer) = connect_client(&address, public(1), &limits()).await.unwrap();
+    let (_reader, mut writer) = connector().connect(&address, public(1), &limits()).await.unwrap();
     // The test has one thread, so the replica reads the end of the handshake together with this
     // frame, which exceeds the size limit for handshakes.
     let frame = vec![7u8; 20_000];
@@ -187,7 +187,7 @@ async fn a_frame_sent_right_after_the_handshake_does_not_count_towards_its_limit
 #[tokio::test]
 async fn a_client_refuses_a_member_with_another_key() {
     let (mut member, address) = with_clients().await;
-    let error = connect_client(&address, public(5), &limits()).await.unwrap_err();
+    let error = connector().connect(&address, public(5), &limits()).await.unwrap_err();
     let TransportError::WrongKey { expected, found, .. } = &error else { panic!("{error}") };
     assert_eq!((expected, found), (&public(5).to_hex(), &public(1).to_hex()));
     assert!(member.clients.try_recv().is_err());

@@ -17,14 +17,14 @@ use outvote_chat_core::{EntryView, Invitation, PollContent, RoomSummary};
 use outvote_client_dir::ClientDir;
 use std::collections::BTreeSet;
 use std::fmt;
-use std::path::Path;
 use std::sync::{Arc, PoisonError};
 
 /// A user's connection to a chat.
 ///
 /// The client stores its keys, its send queue and the position of its event stream in a directory,
 /// in the same format as `outvote chat --home DIRECTORY`. Keep that directory private, and back it
-/// up: it is the user's identity.
+/// up: it is the user's identity. Pass the directory as a path, or as a [`ClientDir`] with a
+/// [transport](ClientDir::transport) if the replicas have no public addresses.
 ///
 /// A background task sends what earlier runs left queued, renews the device's encryption key and
 /// shares room keys with members who ask for them. Clones share one connection and one task, which
@@ -74,8 +74,8 @@ impl ChatClient {
     /// # Errors
     /// Fails with [`ErrorKind::Directory`](crate::ErrorKind::Directory) if the directory belongs to
     /// no chat, or has no key for this name.
-    pub async fn open(directory: impl AsRef<Path>, name: &str) -> Result<Self, Error> {
-        let (session, notices) = new_session(directory.as_ref(), name);
+    pub async fn open(directory: impl Into<ClientDir>, name: &str) -> Result<Self, Error> {
+        let (session, notices) = new_session(directory.into(), name);
         session.sender()?;
         Ok(Self { handle: Arc::new(Handle::start(session, notices)) })
     }
@@ -92,8 +92,12 @@ impl ChatClient {
     /// # Errors
     /// Fails if the link is incomplete, no longer valid or for another chat than the directory, if
     /// the name is taken, or if too few replicas can be reached.
-    pub async fn open_or_join(directory: impl AsRef<Path>, link: &str, name: &str) -> Result<Self, Error> {
-        let (mut session, mut notices) = new_session(directory.as_ref(), name);
+    pub async fn open_or_join(
+        directory: impl Into<ClientDir>,
+        link: &str,
+        name: &str,
+    ) -> Result<Self, Error> {
+        let (mut session, mut notices) = new_session(directory.into(), name);
         let invitation = parse_link(link)?;
         if !session.dir.has_committee()? {
             install_committee(&session.dir, link, &[]).await?;
@@ -105,7 +109,7 @@ impl ChatClient {
                     tracing::warn!(%error, "could not update the list of replicas from the link");
                 }
                 // The session has opened the keyring for the cluster that it knew before.
-                (session, notices) = new_session(directory.as_ref(), name);
+                (session, notices) = new_session(session.dir.clone(), name);
             }
             if let Some(successor) = find_successor(&session.dir, link, &[]).await? {
                 return Err(consent_needed(&successor));
@@ -129,8 +133,8 @@ impl ChatClient {
     ///
     /// # Errors
     /// Fails if the link is incomplete, or if a quorum of the old machines is still running.
-    pub async fn accept_successor(directory: impl AsRef<Path>, link: &str) -> Result<(), Error> {
-        let dir = ClientDir::new(directory.as_ref());
+    pub async fn accept_successor(directory: impl Into<ClientDir>, link: &str) -> Result<(), Error> {
+        let dir = directory.into();
         let successor = find_successor(&dir, link, &[]).await?;
         successor.map_or(Ok(()), |successor| accept_successor(&dir, link, &successor))
     }
@@ -259,9 +263,9 @@ impl ChatClient {
     }
 }
 
-fn new_session(directory: &Path, name: &str) -> (ChatSession, Arc<NoticeSink>) {
+fn new_session(directory: ClientDir, name: &str) -> (ChatSession, Arc<NoticeSink>) {
     let notices = Arc::new(NoticeSink::default());
-    (ChatSession::new(ClientDir::new(directory), Some(name.into()), notices.clone()), notices)
+    (ChatSession::new(directory, Some(name.into()), notices.clone()), notices)
 }
 
 impl fmt::Debug for ChatClient {

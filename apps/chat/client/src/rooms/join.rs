@@ -49,8 +49,14 @@ pub async fn install_committee(dir: &ClientDir, link: &str, replicas: &[String])
         return Err(Error::invalid_input(message).with_remedy(Remedy::GiveReplicaAddress));
     }
     let anchor = Anchor::from_hints(&Invitation::hints_in(link));
-    let text =
-        discovery::fetch_committee_file(invitation.cluster, anchor, &replicas, web_app.as_deref()).await?;
+    let text = discovery::fetch_committee_file(
+        dir.connector(),
+        invitation.cluster,
+        anchor,
+        &replicas,
+        web_app.as_deref(),
+    )
+    .await?;
     files::create_private_dir(dir.path())?;
     // A URL that had to be repaired may be wrong, and later links would take their secrets there.
     if let Some(url) = web_app.filter(|url| link.contains(&format!("{url}/#"))) {

@@ -59,9 +59,9 @@ impl Reader {
         let sizes = self.client.committee().committee.quorum().map_err(|_| no_response())?;
         let mut asking = JoinSet::new();
         for replica in sizes.members() {
-            let file = self.client.committee().clone();
+            let client = self.client.clone();
             let messages: Vec<Vec<u8>> = messages.iter().map(encode).collect();
-            asking.spawn(async move { send_route_messages(&file, replica, &messages).await });
+            asking.spawn(async move { send_route_messages(&client, replica, &messages).await });
         }
         let mut end = Instant::now() + TIMEOUT;
         let mut found = Vec::new();

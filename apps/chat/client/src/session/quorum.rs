@@ -74,12 +74,12 @@ impl ChatSession {
         let Ok(client) = self.client().await else { return Vec::new() };
         let mut asking = JoinSet::new();
         for &replica in &roll_call.present {
-            let file = client.committee().clone();
+            let client = client.clone();
             let messages: Vec<Vec<u8>> = messages.iter().map(encode).collect();
             asking.spawn(async move {
                 Some((
                     replica,
-                    timeout(STORE_TIMEOUT, send_route_messages(&file, replica, &messages)).await.ok()??,
+                    timeout(STORE_TIMEOUT, send_route_messages(&client, replica, &messages)).await.ok()??,
                 ))
             });
         }

@@ -14,7 +14,7 @@ use outvote_operator::common::failure::Failure;
 use outvote_operator::common::home_dir::{HomeDir, JOINED_HOME};
 use outvote_operator::common::output::{confirm, note};
 use outvote_operator::common::time_format::minute;
-use outvote_operator::overlay::{GuestRoutes, RelayOptions, dial_from};
+use outvote_operator::overlay::{GuestRoutes, RelayOptions, connector_of};
 use std::path::PathBuf;
 
 /// Lets `outvote chat join LINK` work on a new machine, like `outvote join`. Sets `home` to the
@@ -26,7 +26,7 @@ pub(crate) async fn prepare_join(home: &mut Option<PathBuf>, room_or_link: &str)
     let folder = if home.is_none() && HomeDir::for_clients().has_committee()? {
         HomeDir::for_clients()
     } else {
-        HomeDir { home: home.get_or_insert_with(|| JOINED_HOME.into()).clone() }
+        HomeDir::new(home.get_or_insert_with(|| JOINED_HOME.into()).clone())
     };
     set_up_from_link(&folder, room_or_link, &[], &RelayOptions::default(), false).await
 }
@@ -54,9 +54,10 @@ pub(crate) async fn set_up_from_link(
         return Ok(());
     }
     let known = [Invitation::replicas_in(link).as_slice(), replicas].concat();
-    let routes = GuestRoutes::dial(invitation.cluster, &known, &Invitation::hints_in(link), relays)?;
+    let routes = GuestRoutes::new(&known, &Invitation::hints_in(link), relays)?;
+    let dir = folder.dir().through(routes.connector(folder.path(), invitation.cluster)?);
     note("Contacting the chat's replicas...");
-    install_committee(&folder.dir(), link, replicas).await?;
+    install_committee(&dir, link, replicas).await?;
     Ok(routes.save(folder.path())?)
 }
 
@@ -80,16 +81,16 @@ async fn update_from_link(
     if !is_operator && routes.is_none() && replicas.is_empty() && !is_link_newer(&dir, link)? {
         return Ok(());
     }
-    if check_same_chat(&dir, &invitation).is_ok() {
-        routes.as_ref().map_or(Ok(()), |routes| routes.install(invitation.cluster))?;
+    // The folder's own connector stays unused until the new committee and routes are saved.
+    let connector = if check_same_chat(&dir, &invitation).is_err() {
+        let links = (&known[..], &hints[..]);
+        GuestRoutes::connector_to_other_cluster(folder.path(), invitation.cluster, links, routes.as_ref())?
+    } else if let Some(routes) = &routes {
+        routes.connector(folder.path(), invitation.cluster)?
     } else {
-        GuestRoutes::dial_other_cluster(
-            folder.path(),
-            invitation.cluster,
-            (&known, &hints),
-            routes.as_ref(),
-        )?;
-    }
+        connector_of(folder.path().into())
+    };
+    let dir = dir.through(connector);
     note("Contacting the chat's replicas...");
     let mut refreshed = if is_operator { Ok(()) } else { refresh_committee(&dir, link, replicas).await };
     if let Some(successor) = find_successor(&dir, link, replicas).await? {
@@ -111,9 +112,8 @@ async fn update_from_link(
         note(&format!("warning: the list of replicas was not updated: {failure}"));
     });
     // Routes are saved only once they have led to this directory's own chat.
-    match routes.filter(|_| refreshed.is_ok() && check_same_chat(&dir, &invitation).is_ok()) {
-        Some(routes) => routes.save(folder.path())?,
-        None => dial_from(folder.path().into()),
+    if let Some(routes) = routes.filter(|_| refreshed.is_ok() && check_same_chat(&dir, &invitation).is_ok()) {
+        routes.save(folder.path())?;
     }
     Ok(())
 }

@@ -225,7 +225,7 @@ impl Frontend for LosesKeyFile {
 async fn a_message_in_an_unreadable_outbox_is_reported_as_queued(directory: &Path) {
     let (key, draft) = (own_file(directory, "dice", ".key").unwrap(), bot_file(directory, "outbox.new"));
     let frontend = Arc::new(LosesKeyFile(key.clone()));
-    let session = ChatSession::new(HomeDir { home: directory.into() }.dir(), Some("dice".into()), frontend);
+    let session = ChatSession::new(HomeDir::new(directory).dir(), Some("dice".into()), frontend);
     // A directory in place of the outbox's temporary file causes the notice.
     fs::create_dir(&draft).unwrap();
     let post = ChatOperation::Post { room: "garden".into(), text: "queued".into() };
@@ -275,7 +275,7 @@ fn notes() -> Attachment {
 }
 
 async fn a_file_that_changes_is_not_posted(directory: &Path, chat: &ChatClient) {
-    let home = HomeDir { home: directory.into() };
+    let home = HomeDir::new(directory);
     let session = ChatSession::new(home.dir(), Some("dice".into()), Arc::new(Silent));
     let (file, before) = (ChangingFile(Cursor::new(b"notes".to_vec())), texts(chat, "garden").await);
     let sent = session.send_file("garden", (notes(), file), Arc::new(|_, _| {})).await;
@@ -286,7 +286,7 @@ async fn a_file_that_changes_is_not_posted(directory: &Path, chat: &ChatClient) 
 }
 
 async fn a_cancelled_file_is_posted_only_if_it_is_sent_again(directory: &Path, chat: &ChatClient) {
-    let home = HomeDir { home: directory.into() };
+    let home = HomeDir::new(directory);
     let session = ChatSession::new(home.dir(), Some("dice".into()), Arc::new(Silent));
     let send = || session.send_file("garden", (notes(), Cursor::new(b"notes")), Arc::new(|_, _| {}));
     let entries = |path: PathBuf| fs::read_dir(path).into_iter().flatten().map(|entry| entry.unwrap().path());

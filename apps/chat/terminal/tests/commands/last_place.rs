@@ -70,7 +70,7 @@ fn save(demo: &Demo, poll: &str, file: &str) {
 
 // G79
 fn saved_results_verify_across_a_membership_change(demo: &Demo, poll: &str) {
-    let committee = || HomeDir { home: demo.stage.path("demo") }.committee().unwrap().committee;
+    let committee = || HomeDir::new(demo.stage.path("demo")).committee().unwrap().committee;
     // Usually the demo has already replaced the replica that equivocated.
     if committee().epoch().0 == 0 {
         demo_replacement::request(&demo.stage.path("demo"), &committee().members[3].consensus_key).unwrap();

@@ -66,11 +66,7 @@ fn a_conversation_that_was_confirmed_in_reverse_keeps_its_order_across_pages() {
     demo.done(&["chat", "register", "ada"]);
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let session = || {
-        ChatSession::new(
-            HomeDir { home: demo.stage.path("demo") }.dir(),
-            Some("ada".into()),
-            Arc::new(Silent),
-        )
+        ChatSession::new(HomeDir::new(demo.stage.path("demo")).dir(), Some("ada".into()), Arc::new(Silent))
     };
     let ada = runtime.block_on(session().person()).unwrap();
     let mut talk: Vec<Vec<u8>> = Vec::new();

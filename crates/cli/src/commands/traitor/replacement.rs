@@ -45,14 +45,14 @@ async fn until_replaced(home_dir: &HomeDir, id: u16, old: PublicKey) -> Result<(
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     // Read the whole demo's directory, because one replica's may not have the new committee yet.
-    let file = HomeDir { home: directory }.committee()?;
+    let file = HomeDir::new(directory).committee()?;
     if file.committee.members.iter().any(|member| member.consensus_key == old) {
         return Err(Failure::failed(format!(
             "the demo could not replace replica {id}. Its terminal shows the reason"
         )));
     }
     loop {
-        let report = gather(file.clone()).await?;
+        let report = gather(home_dir.connector(), file.clone()).await?;
         let has_entered = |id: u16| report.entered.contains(&id);
         let mut expected = report.replicas.iter().filter(|replica| replica.reachable || replica.id == id);
         if expected.all(|replica| replica.reachable && has_entered(replica.id)) {

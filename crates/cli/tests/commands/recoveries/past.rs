@@ -57,7 +57,7 @@ impl World {
     /// Creates Ben's unencrypted private room, which today's commands no longer do.
     pub(super) fn create_unencrypted_room(&mut self) {
         self.prepare("(Ben creates the unencrypted private room loft)");
-        let dir = HomeDir { home: self.stage.path(self.home(BEN)) }.dir();
+        let dir = HomeDir::new(self.stage.path(self.home(BEN))).dir();
         let create = ChatOperation::CreateRoom { room: "loft".into(), access: Access::InviteOnly };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(async {

@@ -181,7 +181,7 @@ fn a_renaming_survives_although_a_returning_member_has_repeated_the_old_title() 
 /// Leaves Eve's files as a command does that gives up on the operation. A `queued` one has passed
 /// through the send queue, long after the backup.
 fn leave_pending(world: &World, operation: &ChatOperation, queued: bool) {
-    let dir = HomeDir { home: world.stage.path(EVE) }.dir();
+    let dir = HomeDir::new(world.stage.path(EVE)).dir();
     let (eve, cluster) = (Identities::of(&dir).load(None).unwrap(), dir.cluster_ids().unwrap()[0]);
     Outbox::new(eve.data_file(&cluster, OUTBOX), eve.signer()).store(operation.encode()).unwrap();
     if let (ChatOperation::PostContent { content, .. }, true) = (operation, queued) {

@@ -22,6 +22,7 @@ use outvote::NodeDir;
 use outvote::committee::{Member, ReplicaId};
 use outvote::membership::{ChangeRejection, Learner, MembershipChangeRequest, Operator, PendingChange};
 use outvote_crypto::shell::shell_word;
+use outvote_transport::Connector;
 use outvote_types::SignedChange;
 use serde_json::json;
 use tokio::runtime::Runtime;
@@ -51,6 +52,7 @@ pub(super) struct ChangeArguments {
 struct OperatorSession {
     runtime: Runtime,
     operator: Operator,
+    connector: Connector,
     me: u16,
     open: Vec<PendingChange>,
 }
@@ -64,7 +66,7 @@ impl OperatorSession {
             (NodeDir::new(home_dir.path()).keys()?.consensus.public_key(), operator.committee());
         let own = (0..).zip(file.committee.members.iter()).find(|(_, member)| member.consensus_key == key);
         let me = own.ok_or_else(|| refused(ChangeRejection::NoMember))?.0;
-        Ok(Self { runtime, operator, me, open })
+        Ok(Self { runtime, operator, connector: home_dir.connector().clone(), me, open })
     }
 
     /// Returns a warning if a new replica has the name of another replica that stays or joins.
@@ -82,7 +84,7 @@ impl OperatorSession {
         let name =
             |member: &Member| self.operator.place_of(member).map(|place| place.name).unwrap_or_default();
         let names: Vec<String> = file.committee.members.iter().map(name).collect();
-        let mut report = self.runtime.block_on(gather(file))?;
+        let mut report = self.runtime.block_on(gather(&self.connector, file))?;
         add_machine_names(&mut report, &names);
         Ok(report)
     }
@@ -119,7 +121,7 @@ impl OperatorSession {
         let (file, mut warnings) = (self.operator.committee(), Vec::new());
         for new in joining {
             let (address, answered) =
-                (&new.address, self.runtime.block_on(Operator::link_key_at(&new.address)));
+                (&new.address, self.runtime.block_on(self.operator.probe(&new.address)));
             if answered == Some(new.member.link_key) {
                 continue;
             }
@@ -307,7 +309,7 @@ fn operator_of(home_dir: &HomeDir) -> Result<Operator, Failure> {
             example.unwrap_or_default()
         )));
     }
-    Ok(Operator::of(&home)?)
+    Ok(Operator::of(&home)?.connector(home_dir.connector().clone()))
 }
 
 pub(crate) fn refused(refusal: ChangeRejection) -> Failure {
@@ -353,7 +355,7 @@ impl Announce {
         let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
         self.update_saved_address(&operator, &own);
         self.warn_of_shared_web_address(&operator, &own);
-        if runtime.block_on(Operator::link_key_at(address)) != Some(own.link_key) {
+        if runtime.block_on(operator.probe(address)) != Some(own.link_key) {
             note(&format!(
                 "warning: this replica does not respond at {address} from this machine. If the address \
                  is wrong, run this command again. For a new port, also change `network.listen` in \

@@ -111,7 +111,7 @@ impl Fetch {
             };
         let latest = &found.latest;
         let (committee, is_later) = (&latest.file.committee, latest.file.committee != known.committee);
-        if !is_later && !has_answered(&runtime.block_on(gather(latest.file.clone()))?) {
+        if !is_later && !has_answered(&runtime.block_on(gather(dir.connector(), latest.file.clone()))?) {
             return Err(Failure::failed(format!(
                 "none of the replicas in your committee file responds. Ask a current member for an address \
                  from `outvote committee show`, and pass it with --from{problem}"

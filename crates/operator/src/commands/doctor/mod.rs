@@ -104,7 +104,7 @@ impl Doctor {
         let homes = home_dir.homes();
         let survey = runtime()?.block_on(async {
             let (latest, mut report) = following::survey(&self.home_dir).await?;
-            states::collect_digests(&latest.file, &mut report).await;
+            states::collect_digests(self.home_dir.connector(), &latest.file, &mut report).await;
             Ok::<_, Failure>((latest, report))
         });
         if homes.is_empty() && self.home_dir.path().join(ReplicaFile::ConfigFolder).is_dir() {

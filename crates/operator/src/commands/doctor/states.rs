@@ -8,6 +8,7 @@ use crate::fork::Divergence;
 use outvote::committee::ReplicaId;
 use outvote::{Client, CommitteeFile};
 use outvote_node::{Status, replica_list};
+use outvote_transport::Connector;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -26,11 +27,11 @@ struct DigestReport {
 }
 
 /// Adds further digests to the report, until the replicas that can be compared share a block.
-pub(super) async fn collect_digests(file: &CommitteeFile, report: &mut ClusterStatus) {
+pub(super) async fn collect_digests(connector: &Connector, file: &CommitteeFile, report: &mut ClusterStatus) {
     if are_comparable(report) {
         return;
     }
-    let Some(client) = connect(file.clone()).await else { return };
+    let Some(client) = connect(connector, file.clone()).await else { return };
     // Each replica is asked at its own pace, so that one that hangs does not hold up the others.
     let mut requests = JoinSet::new();
     for replica in report.replicas.iter().filter(|replica| replica.reachable) {

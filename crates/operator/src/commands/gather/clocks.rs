@@ -7,7 +7,7 @@ use crate::common::output::note;
 use crate::common::time_format::{format_duration, minute};
 use outvote_node::clocks::{ClockReading, prevents_voting};
 use outvote_node::joining::{JoinToken, TokenKind};
-use outvote_transport::{Limits, connect_client};
+use outvote_transport::{Connector, Limits};
 use outvote_types::{Blob, ToClient, ToReplica, decode, encode};
 use serde_json::{Value, json};
 use std::sync::Once;
@@ -29,9 +29,9 @@ pub(super) fn response_to(frame: &[u8]) -> Option<Vec<u8>> {
     (frame == request(TokenKind::Meeting)).then(|| encode(&ToClient::Report { id: 0, json }))
 }
 
-async fn read(token: &JoinToken) -> Option<ClockReading> {
+async fn read(connector: &Connector, token: &JoinToken) -> Option<ClockReading> {
     let (mut reader, mut writer) =
-        connect_client(&inviter_address(token), token.inviter, &Limits::default()).await.ok()?;
+        connector.connect(&inviter_address(token), token.inviter, &Limits::default()).await.ok()?;
     let (asked_us, asked_at) = (now_us(), Instant::now());
     writer.send(&[request(token.kind)]).await.ok()?;
     loop {
@@ -44,8 +44,9 @@ async fn read(token: &JoinToken) -> Option<ClockReading> {
 
 /// Fails if the clocks are far apart. Warns if they differ enough to cost a vote, or cannot be
 /// compared. The founder of a successor reports no time if it runs an older release.
-pub(super) async fn compare(token: &JoinToken) -> Result<(), Failure> {
-    let Ok(Some(ClockReading { ahead_us, error_us })) = tokio::time::timeout(TIMEOUT, read(token)).await
+pub(super) async fn compare(connector: &Connector, token: &JoinToken) -> Result<(), Failure> {
+    let Ok(Some(ClockReading { ahead_us, error_us })) =
+        tokio::time::timeout(TIMEOUT, read(connector, token)).await
     else {
         // A command compares the clocks again whenever it reconnects.
         static WARNING: Once = Once::new();

@@ -18,6 +18,7 @@ use outvote::{CommitteeFile, NodeHandle};
 use outvote_node::joining::{
     Confirmation, InviterConnection, InviterRoute, JoinToken, is_same_name, newcomer_of,
 };
+use outvote_transport::Connector;
 use outvote_types::Mode;
 use outvote_types::joining::{JoinPlan, JoinRefusal, JoinRequest, JoinResponse, WaitingList};
 use serde_json::json;
@@ -36,12 +37,13 @@ pub(super) fn accept_token(
             day(token.expires.0)
         )));
     }
-    let settings = relays::adopt(options, existing.as_ref().map(|dir| &dir.home), token)?;
+    let (settings, connector) = relays::adopt(options, existing.as_ref().map(|dir| &dir.home), token)?;
     let committee = runtime()?.block_on(async {
-        check_token(options, token).await?;
+        check_token(options, &connector, token).await?;
         // H26, H30: the committee is verified against the cluster ID and the anchor in the token.
         Ok::<_, Failure>(
-            fetch_committee_file(token.cluster, token.anchor, &[inviter_address(token)], None).await?,
+            fetch_committee_file(&connector, token.cluster, token.anchor, &[inviter_address(token)], None)
+                .await?,
         )
     })?;
     check_committee(token, &committee, existing.as_ref())?;
@@ -80,13 +82,18 @@ pub(super) fn check_committee(
     )))
 }
 
-pub(super) async fn check_token(options: &Gather, token: &JoinToken) -> Result<(), Failure> {
-    let (mut inviter, deadline) =
-        (InviterConnection::new(inviter_address(token), token.inviter), deadline(options));
+pub(super) async fn check_token(
+    options: &Gather,
+    connector: &Connector,
+    token: &JoinToken,
+) -> Result<(), Failure> {
+    let mut inviter =
+        InviterConnection::new(inviter_address(token), token.inviter).connector(connector.clone());
+    let deadline = deadline(options);
     loop {
         match inviter.ask(&JoinRequest { secret: token.secret, applicant: None }).await {
             Ok(JoinResponse::Refused(refusal)) => return Err(refused(refusal)),
-            Ok(_) => return clocks::compare(token).await,
+            Ok(_) => return clocks::compare(connector, token).await,
             Err(reason) if Instant::now() >= deadline => return Err(unreachable(token, &reason)),
             Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
         }
@@ -102,9 +109,10 @@ pub(super) async fn join(
     context: &Context<'_>,
     token: &JoinToken,
     handle: &NodeHandle,
+    connector: Connector,
 ) -> Result<(), Failure> {
     let mut request = JoinRequest { secret: token.secret, applicant: Some(context.dir.application(token)?) };
-    let mut inviter = InviterConnection::new(inviter_address(token), token.inviter);
+    let mut inviter = InviterConnection::new(inviter_address(token), token.inviter).connector(connector);
     let own_key = context.dir.own.consensus_key.to_hex();
     // After the first response, the inviter may be offline for any length of time.
     let mut deadline = Some(deadline(context.options));

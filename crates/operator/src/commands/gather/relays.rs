@@ -9,6 +9,7 @@ use crate::overlay::{self, IS_AVAILABLE, OverlayConfig, key_address, key_in_addr
 use outvote::NodeDir;
 use outvote_node::Settings;
 use outvote_node::joining::{InviterRoute, JoinToken};
+use outvote_transport::Connector;
 use outvote_types::BoundedVec;
 use std::net::{IpAddr, SocketAddr};
 
@@ -69,13 +70,13 @@ fn wants_public_relays() -> bool {
     }
 }
 
-/// Adopts the relays in a token, unless `--relays` was given, and lets this process dial the
-/// inviter. Returns the settings to save.
+/// Adopts the relays in a token, unless `--relays` was given. Returns the settings to save, and
+/// a connector that reaches the inviter.
 pub(super) fn adopt(
     options: &Gather,
     home: Option<&NodeDir>,
     token: &JoinToken,
-) -> Result<OverlayConfig, Failure> {
+) -> Result<(OverlayConfig, Connector), Failure> {
     let mut config = settings(options, home)?;
     // Later, the replica learns the members' relays from the committee file.
     let mut for_first_contact = Vec::new();
@@ -97,12 +98,14 @@ pub(super) fn adopt(
             config.relays.append(&mut for_first_contact);
         }
     }
-    if let InviterRoute::Key(addresses) = &token.route {
-        let mut first_contact = config.clone();
-        first_contact.relays.extend(for_first_contact);
-        overlay::dial_with(&first_contact, token.cluster, token.inviter, addresses)?;
-    }
-    Ok(config)
+    let InviterRoute::Key(addresses) = &token.route else {
+        return Ok((config, overlay::connector_of(options.home.clone())));
+    };
+    let mut first_contact = config.clone();
+    first_contact.relays.extend(for_first_contact);
+    let connector =
+        overlay::connector_to(&first_contact, token.cluster, (token.inviter, &addresses[..]), "")?;
+    Ok((config, connector))
 }
 
 fn parse_all(relays: &[String]) -> Result<Vec<String>, Failure> {

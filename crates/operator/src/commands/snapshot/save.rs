@@ -133,7 +133,7 @@ impl Save {
             } else {
                 locks.push(home_dir.lock().map_err(|_| demo_still_running(path))?);
                 // Skip replicas that have left the committee, because they cannot sign.
-                match (HomeDir { home: path.clone() }).committee() {
+                match HomeDir::new(path).committee() {
                     Ok(file) => homes.extend(home_dir.member_dirs(&file).into_iter().map(|(_, home)| home)),
                     Err(_) => homes.extend(own),
                 }

@@ -17,7 +17,7 @@ fn committee() -> CommitteeFile {
 
 async fn merged(responses: &[Value]) -> ClusterStatus {
     let responses = responses.iter().map(|response| StatusResponse::parse(&response.to_string()));
-    merge(&committee(), responses.collect()).await.unwrap()
+    merge(&outvote_transport::Connector::default(), &committee(), responses.collect()).await.unwrap()
 }
 
 #[tokio::test]

@@ -146,3 +146,8 @@ pub async fn restart(me: u16, members: &[(u8, String)]) -> Member {
 pub async fn with_clients() -> (Member, String) {
     alone(limits())
 }
+
+/// Returns the connector through which clients reach these members.
+pub fn connector() -> Connector {
+    Connector::default()
+}

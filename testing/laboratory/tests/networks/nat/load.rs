@@ -5,9 +5,9 @@ use super::friends::WRITER;
 use super::roles::home_of;
 use outvote_bench::load::loops::{self, Schedule};
 use outvote_bench::load::recorder::Recorder;
-use outvote_bench::load::{connect, open_sessions, outcome};
+use outvote_bench::load::{open_sessions, outcome};
 use outvote_chat::ChatOperation;
-use outvote_client::{Client, ClientConfig, Outcome};
+use outvote_client::{Client, Outcome};
 use outvote_types::limits::NONCE_WINDOW;
 use outvote_types::{Answer, Blob, Operation};
 use std::fs::File;
@@ -42,9 +42,10 @@ pub(super) fn now_us() -> u128 {
 /// Registers users through the owner link of the replica `inviter`. Each link works only once.
 async fn users(inviter: &str, count: usize) -> Vec<Client> {
     let home = home_of(WRITER);
-    outvote_operator::overlay::dial_from(home.root().into());
     let committee = outvote_node::load_committee(&home.present_committee()).unwrap();
-    let client = connect(&committee, ClientConfig::default()).await.unwrap();
+    let builder =
+        Client::builder(committee).connector(outvote_operator::overlay::connector_of(home.root().into()));
+    let client = builder.connect_timeout(Duration::from_secs(60)).connect().await.unwrap();
     let sessions = open_sessions(&client, count).await.unwrap().into_iter().zip(0..);
     let users: Vec<_> = sessions
         .map(|((user, key), number)| (user, key.public_key(), format!("{inviter}-{number}")))

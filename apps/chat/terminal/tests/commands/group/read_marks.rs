@@ -67,7 +67,7 @@ pub(super) fn reading_a_thousand_messages_on_two_devices_adds_no_block(group: &G
     drop(laptop);
 
     // A program that only saves its position still tells the other device, but nobody else.
-    let home = HomeDir { home: group.stage.path(PHONE.0) };
+    let home = HomeDir::new(group.stage.path(PHONE.0));
     let phone = ChatSession::new(home.dir(), Some("ada".into()), Arc::new(Silent));
     phone.save_read_marks(&[ReadMark { room: "garden".into(), next: second }]).unwrap();
     group.runtime.block_on(phone.maintain_keys());

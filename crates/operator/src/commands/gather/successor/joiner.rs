@@ -23,7 +23,7 @@ use outvote_node::backup::Backup;
 use outvote_node::joining::{Confirmation, JoinToken, TokenKind};
 use outvote_node::succession::{self, Offer, Page, Reply};
 use outvote_session::handovers_in;
-use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client};
+use outvote_transport::{Connector, FrameReader, FrameWriter, Limits};
 use outvote_types::joining::JoinRefusal;
 use outvote_types::{Digest, PublicKey, Sequence, decode, encode};
 use serde_json::Value;
@@ -50,7 +50,7 @@ pub(in super::super) fn join(
         Source::Own => Some(ReplicaDir::open_survivor(options)?),
         _ => ReplicaDir::open(options)?,
     };
-    let settings = relays::adopt(options, existing.as_ref().map(|dir| &dir.home), &token)?;
+    let (settings, connector) = relays::adopt(options, existing.as_ref().map(|dir| &dir.home), &token)?;
     options.has_accepted_relays = true;
     let dir = existing.map_or_else(|| ReplicaDir::create(options), Ok)?;
     relays::save(&home, &settings)?;
@@ -62,7 +62,7 @@ pub(in super::super) fn join(
     if source != Source::Own {
         clusters.extend(history.iter().map(|history| history.replica.committee().cluster_id()));
     }
-    let mut joiner = Joiner { options, terminal, dir, history, deadline: Some(deadline(options)) };
+    let mut joiner = Joiner { options, terminal, connector, dir, history, deadline: Some(deadline(options)) };
     let (token, committee) = runtime()?.block_on(joiner.find_successor(token))?;
     let found = joiner.inspect_successor(&token, &committee, (&clusters, is_second_attempt), hooks)?;
     let steps = successor::accept(source, found.fit).map_err(|_| found.failure())?;
@@ -127,6 +127,7 @@ impl Found {
 struct Joiner<'a> {
     options: &'a Gather,
     terminal: &'a Terminal,
+    connector: Connector,
     dir: ReplicaDir,
     history: Option<History>,
     /// After its first response, the founder may be offline for any length of time.
@@ -139,7 +140,9 @@ impl Joiner<'_> {
         let old = token.cluster;
         if token.kind == TokenKind::Meeting {
             token.cluster = loop {
-                if let Some(running) = running_cluster(&token).await.filter(|running| *running != old) {
+                if let Some(running) =
+                    running_cluster(&self.connector, &token).await.filter(|running| *running != old)
+                {
                     break running;
                 }
                 let reason = match self.attend(&token).await? {
@@ -155,15 +158,21 @@ impl Joiner<'_> {
             };
             token.kind = TokenKind::Join;
             // A member's relay admits only the endpoints of its own cluster.
-            relays::adopt(self.options, Some(&self.dir.home), &token)?;
-            while running_cluster(&token).await != Some(token.cluster) {
+            (_, self.connector) = relays::adopt(self.options, Some(&self.dir.home), &token)?;
+            while running_cluster(&self.connector, &token).await != Some(token.cluster) {
                 self.terminal.status("Waiting for the inviter's machine to start the successor.".into());
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
         }
-        check_token(self.options, &token).await?;
-        let committee =
-            fetch_committee_file(token.cluster, token.anchor, &[inviter_address(&token)], None).await?;
+        check_token(self.options, &self.connector, &token).await?;
+        let committee = fetch_committee_file(
+            &self.connector,
+            token.cluster,
+            token.anchor,
+            &[inviter_address(&token)],
+            None,
+        )
+        .await?;
         Ok((token, committee))
     }
 
@@ -171,11 +180,11 @@ impl Joiner<'_> {
     /// inner error says why the connection has failed.
     async fn attend(&mut self, token: &JoinToken) -> Result<Result<Digest, String>, Failure> {
         let mut connection =
-            match connect_client(&inviter_address(token), token.inviter, &Limits::default()).await {
+            match self.connector.connect(&inviter_address(token), token.inviter, &Limits::default()).await {
                 Ok(connection) => connection,
                 Err(error) => return Ok(Err(error.to_string())),
             };
-        clocks::compare(token).await?;
+        clocks::compare(&self.connector, token).await?;
         let (key, last) =
             (self.dir.home.keys()?.consensus, self.history.as_ref().map_or(Sequence(0), History::last));
         let shared = self.history.as_ref().filter(|history| may_receive_blocks(history, token));
@@ -293,9 +302,10 @@ async fn exchange(
 }
 
 /// Returns the ID of the cluster that the inviter runs a replica of, if it runs one.
-async fn running_cluster(token: &JoinToken) -> Option<Digest> {
+async fn running_cluster(connector: &Connector, token: &JoinToken) -> Option<Digest> {
     let address = inviter_address(token);
-    let asking = tokio::time::timeout(DIRECTORY_TIMEOUT, outvote_client::request_directory(&address));
+    let asking =
+        tokio::time::timeout(DIRECTORY_TIMEOUT, outvote_client::request_directory(connector, &address));
     let (_, report) = asking.await.ok()?.ok().filter(|(key, _)| *key == token.inviter)?;
     let report: Value = serde_json::from_slice(&report).ok()?;
     Some(CommitteeFile::parse(report["first_committee_file"].as_str()?).ok()?.committee.cluster_id())

@@ -15,6 +15,7 @@ use outvote_client_dir::ClientDir;
 use outvote_client_dir::discovery::{Attendance, Discovered, attendance, attendance_with, find_current};
 use outvote_directory::restore;
 use outvote_node::Settings;
+use outvote_transport::Connector;
 use std::time::{Duration, Instant};
 
 /// How long the members may take to connect to a relay that has come back.
@@ -51,15 +52,17 @@ impl RollCall {
         // With a relay, machines behind NAT may have joined since this committee file was written.
         let has_relay = overlay::contact(home).is_ok_and(|contact| !contact.relays.is_empty());
         if !(overlay::IS_AVAILABLE && (has_key_addresses || has_relay)) {
+            let dir = dir.through(overlay::connector_of(home.root().into()));
             return Ok(call(runtime()?.block_on(attendance(&dir))?));
         }
-        let mut callers = Callers::dial_from(home)?;
+        let mut callers = Callers::new(home)?;
+        let dir = dir.through(callers.connector());
         runtime()?.block_on(async {
             // This endpoint has no key, so it cannot displace a replica that is still running.
             let mut endpoint = Endpoint::default();
             let is_relay = start_relay(home, https, &mut endpoint).await?;
             let deadline = Instant::now() + if is_relay { RECONNECT_TIMEOUT } else { REDIAL_TIMEOUT };
-            let (found, is_running) = tokio::join!(attendance(&dir), responds(home));
+            let (found, is_running) = tokio::join!(attendance(&dir), responds(dir.connector(), home));
             let mut latest = call(found?);
             let is_listening = !latest.has_quorum() && !is_running && listen(home, &mut callers).await;
             let mut is_over = !is_relay && !is_listening;
@@ -149,10 +152,10 @@ impl RollCall {
 }
 
 /// Returns true if a replica with this directory's link key is running.
-async fn responds(home: &NodeDir) -> bool {
+async fn responds(connector: &Connector, home: &NodeDir) -> bool {
     let Ok(keys) = home.keys() else { return false };
     let address = key_address(&keys.link.public_key());
-    matches!(tokio::time::timeout(RESPONSE_TIMEOUT, request_directory(&address)).await, Ok(Ok(_)))
+    matches!(tokio::time::timeout(RESPONSE_TIMEOUT, request_directory(connector, &address)).await, Ok(Ok(_)))
 }
 
 /// Members with new keys can be found only when they call. Returns true if they now can.
