@@ -84,9 +84,7 @@ pub use operator::Operator;
 pub use outvote_adversary::Behaviour;
 pub use outvote_membership::{ChangeRejection, Learner, MembershipChangeRequest, Proposal, learner_code};
 pub use process::status::{self, Status};
-pub use process::{
-    ChangeReport, EvidenceReport, ForkReport, LearnerReport, NodeError, ReplicaReport, Report,
-};
+pub use process::{NodeError, Report};
 pub use recovery::{SeedError, StoppedReplica, before_seeding, seed_directories};
 pub use serving::{Attestation, BlobConfig, PushConfig, Subject};
 pub use serving::{ExecutedBlock, ExecutedBlocks, ExecutedRequest, ExecutedResult, NodeHandle, clocks};

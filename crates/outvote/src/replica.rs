@@ -14,9 +14,8 @@ pub use crate::embedded::Embedded;
 pub use crate::feed::{Feed, FeedError};
 pub use outvote_ledger::InitialState;
 pub use outvote_node::{
-    ApiError, AppRoutes, BackupConfig, BatchConfig, BlobConfig, DiskConfig, EvidenceReport, ExecutedBlock,
-    ExecutedBlocks, ExecutedResult, ForgetAfter, HttpsConfig, HttpsHost, LimitSettings, Listeners, LogConfig,
-    LogFormat, Network, Node, NodeDir, NodeError, NodeHandle, NodeKeys, OverlayConfig, PushConfig,
-    RecoveryConfig, ReplicaReport, Report, Route, RunningNode, Settings, Status, Timeouts, load_committee,
-    schema, status,
+    ApiError, AppRoutes, BackupConfig, BatchConfig, BlobConfig, DiskConfig, ExecutedBlock, ExecutedBlocks,
+    ExecutedResult, ForgetAfter, HttpsConfig, HttpsHost, LimitSettings, Listeners, LogConfig, LogFormat,
+    Network, Node, NodeDir, NodeError, NodeHandle, NodeKeys, OverlayConfig, PushConfig, RecoveryConfig,
+    Report, Route, RunningNode, Settings, Status, Timeouts, load_committee, schema, status,
 };

@@ -3,7 +3,7 @@
 use super::applications::{BytesChat, TypedChat};
 use crate::error::BenchError;
 use outvote::committee::ReplicaId;
-use outvote::replica::ReplicaReport;
+use outvote::replica::status::ReplicaStatus;
 use outvote::testing::ClusterError;
 use outvote::{Application, Cluster, StateMachine as _};
 use std::time::{Duration, Instant};
@@ -51,7 +51,7 @@ impl Clusters {
     /// replicas could otherwise still be working when the next variant starts.
     pub(super) async fn settle(&self) -> Result<(), BenchError> {
         let deadline = Instant::now() + SETTLE_TIMEOUT;
-        let is_settled = |replicas: &Vec<ReplicaReport>| {
+        let is_settled = |replicas: &Vec<ReplicaStatus>| {
             replicas.windows(2).all(|pair| pair[0].executed == pair[1].executed)
         };
         while Instant::now() < deadline {
@@ -69,7 +69,7 @@ impl Clusters {
     }
 
     /// Returns each replica's report about itself, for each cluster.
-    fn reports(&self) -> [Vec<ReplicaReport>; 3] {
+    fn reports(&self) -> [Vec<ReplicaStatus>; 3] {
         [&self.sending, &self.bytes, &self.typed].map(|cluster| {
             let own = |id: ReplicaId| cluster.report(id)?.replicas.get(id.index()).cloned();
             (0..).map(ReplicaId).take(REPLICAS).filter_map(own).collect()

@@ -1,7 +1,7 @@
 //! Serves `/metrics` in the Prometheus text format. Each replica uses its own registry instead of a
 //! global one.
 
-use crate::process::{DiskLevel, DiskStatus, ReplicaReport, Report};
+use crate::process::{DiskLevel, DiskStatus, ReplicaStatus, Report};
 use crate::serving::NodeHandle;
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
@@ -134,7 +134,7 @@ fn register_disk_metrics(registry: &mut Registry, disk: DiskStatus) {
     }
 }
 
-fn of_this_replica(registry: &mut Registry, me: &ReplicaReport) {
+fn of_this_replica(registry: &mut Registry, me: &ReplicaStatus) {
     registry.register("blocks_committed", "Committed blocks", counter(me.committed));
     registry.register("blocks_executed", "Executed blocks", counter(me.executed));
     registry.register("view_changes", "View changes since this replica started", counter(me.view_changes));
@@ -164,7 +164,7 @@ fn of_this_replica(registry: &mut Registry, me: &ReplicaReport) {
 
 /// Registers metrics with a `replica` label, so that an alert can name the affected replica.
 fn of_each(registry: &mut Registry, report: &Report) {
-    let mut gauges = |name: &str, help: &str, value: &dyn Fn(&ReplicaReport) -> u64| {
+    let mut gauges = |name: &str, help: &str, value: &dyn Fn(&ReplicaStatus) -> u64| {
         let family = Family::<[(&'static str, u16); 1], Gauge>::default();
         for replica in &report.replicas {
             let value = i64::try_from(value(replica)).unwrap_or(i64::MAX);
@@ -189,7 +189,7 @@ fn of_each(registry: &mut Registry, report: &Report) {
 /// Registers, for each replica where this is known, whether it may vote and whether its clock is
 /// wrong.
 fn votes_and_clocks(registry: &mut Registry, report: &Report) {
-    let mut gauges = |name: &str, help: &str, value: &dyn Fn(&ReplicaReport) -> Option<f64>| {
+    let mut gauges = |name: &str, help: &str, value: &dyn Fn(&ReplicaStatus) -> Option<f64>| {
         let family = Family::<[(&'static str, u16); 1], Gauge<f64, AtomicU64>>::default();
         for (replica, value) in report.replicas.iter().filter_map(|replica| Some((replica, value(replica)?)))
         {

@@ -3,7 +3,7 @@
 
 use super::reachability::Reachability;
 use crate::process::{
-    AuditRecord, Clock, EvidenceReport, Forgery, Identity, ReplicaReport, ReplyPolicy, Report, SharedStatus,
+    AuditRecord, Clock, EvidenceStatus, Forgery, Identity, ReplicaStatus, ReplyPolicy, Report, SharedStatus,
 };
 use outvote_replica::{Note, Record, Replica, Status};
 use outvote_types::evidence::Charge;
@@ -127,10 +127,10 @@ impl CoreReport {
             if is_full || report.evidence.iter().any(|known| known.id == id) {
                 return false;
             }
-            report.evidence.push(EvidenceReport {
+            report.evidence.push(EvidenceStatus {
                 id,
                 accused: charge.accused.0,
-                rule: charge.rule.describe(),
+                rule: charge.rule.describe().into(),
                 view: charge.view.0,
                 sequence: charge.sequence.0,
                 proof,
@@ -162,7 +162,7 @@ fn dated_ahead(report: &Report, me: ReplicaId, committed: WallTime) -> Option<u6
     (committed.0 > now_us.saturating_add(DATED_AHEAD_MIN_US)).then_some(committed.0)
 }
 
-fn fill(own: &mut ReplicaReport, status: &Status, behaviour: &str, me: ReplicaId) {
+fn fill(own: &mut ReplicaStatus, status: &Status, behaviour: &str, me: ReplicaId) {
     own.reachable = true;
     own.leader = status.leader == me;
     own.view = status.view.0;

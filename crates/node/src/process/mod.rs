@@ -44,15 +44,15 @@ pub use error::NodeError;
 pub(crate) use identity::{Identities, Identity};
 pub(crate) use locked::locked;
 pub(crate) use outvote_membership::NOT_A_MEMBER;
-pub use outvote_membership::{ChangeReport, ForkReport, LearnerReport};
 pub(crate) use past_evidence::{PastEvidence, PastProof};
 pub(crate) use priority::lower_priority;
 pub(crate) use reply_policy::ReplyPolicy;
-pub use report::{EvidenceReport, ReplicaReport, Report};
+pub use report::Report;
 pub(crate) use retention_hold::RetentionHold;
 pub(crate) use shared_status::SharedStatus;
 pub(crate) use status::{
-    BlobCounts, DiskLevel, DiskStatus, Forgery, LogicStatus, PushStatus, ReplicaStatus, RulesStatus, Status,
+    BlobCounts, ChangeStatus, DiskLevel, DiskStatus, EvidenceStatus, Forgery, ForkStatus, LogicStatus,
+    PushStatus, ReplicaStatus, RulesStatus, Status,
 };
 pub(crate) use supervisor::Supervisor;
 pub(crate) use text_file::read_text;

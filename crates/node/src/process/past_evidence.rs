@@ -4,7 +4,7 @@
 //! numbers can change between epochs, so these proofs are attributed by consensus key.
 
 use super::status::FormerEvidence;
-use super::{EvidenceReport, Identity};
+use super::{EvidenceStatus, Identity};
 use outvote_crypto::{Checker, CommitteeChain, Scheme};
 use outvote_types::evidence::Charge;
 use outvote_types::{Epoch, Evidence, PublicKey, encode};
@@ -87,12 +87,12 @@ impl PastEvidence {
     }
 
     /// The proofs against current members, each under the number that the member has now.
-    pub(crate) fn against_members(&self, identity: &Identity) -> Vec<EvidenceReport> {
+    pub(crate) fn against_members(&self, identity: &Identity) -> Vec<EvidenceStatus> {
         self.reported(|proof| {
-            Some(EvidenceReport {
+            Some(EvidenceStatus {
                 accused: identity.place_of(&proof.accused_key)?.0,
                 id: proof.id.clone(),
-                rule: proof.charge.rule.describe(),
+                rule: proof.charge.rule.describe().into(),
                 view: proof.charge.view.0,
                 sequence: proof.charge.sequence.0,
                 proof: proof.digits.clone(),
@@ -102,7 +102,7 @@ impl PastEvidence {
 
     /// Replaces the proofs from earlier epochs in a report's list. Appending them instead would let
     /// a liar exceed the size limit by providing ever shorter proofs.
-    pub(crate) fn refresh(&self, identity: &Identity, listed: &mut Vec<EvidenceReport>) {
+    pub(crate) fn refresh(&self, identity: &Identity, listed: &mut Vec<EvidenceStatus>) {
         listed.retain(|entry| self.proofs().all.iter().all(|past| past.id != entry.id));
         listed.extend(self.against_members(identity));
     }

@@ -3,7 +3,7 @@
 use super::partition::Partition;
 use super::state_comparison::StateComparison;
 use super::status::{LogicStatus, RulesStatus, UsedUpBudget, members_in_debt};
-use super::{Clock, DiskSpace, Identity, ReplicaReport, Report, locked};
+use super::{Clock, DiskSpace, Identity, ReplicaStatus, Report, locked};
 use outvote_admission::StoredDebts;
 use outvote_replica::Suspicion;
 use outvote_types::{Committee, Digest, EngineRules, ReplicaId, Sequence, WallTime};
@@ -106,7 +106,7 @@ impl SharedStatus {
     }
 
     /// Updates one replica's entry in the report.
-    pub(crate) fn change_entry(&self, replica: ReplicaId, change: impl FnOnce(&mut ReplicaReport)) {
+    pub(crate) fn change_entry(&self, replica: ReplicaId, change: impl FnOnce(&mut ReplicaStatus)) {
         self.change(|report| report.change_entry(replica, change));
     }
 

@@ -4,7 +4,7 @@
 use super::executed_blocks::ExecutedSource;
 use super::{BlobConfig, BlobService, ExecutedBlocks, ExecutedSender, ServingState, status_statement};
 use crate::execution::ExecutionJob;
-use crate::process::{ChangeReport, Clock, DemoBehaviour, Identity, NOT_A_MEMBER, Report, Status};
+use crate::process::{ChangeStatus, Clock, DemoBehaviour, Identity, NOT_A_MEMBER, Report, Status};
 use outvote_crypto::{CommitteeChain, Scheme, sign_body};
 use outvote_membership::{ChangeRejection, MembershipChangeRequest};
 use outvote_session::{CommitteeFile, QueryResponse, SignedStatement};
@@ -172,10 +172,10 @@ impl NodeHandle {
     /// Returns the open membership changes. The status report shows the same information with a
     /// short delay.
     #[must_use]
-    pub fn changes(&self) -> Vec<ChangeReport> {
+    pub fn changes(&self) -> Vec<ChangeStatus> {
         let executed = *self.state.status.executed().borrow();
         let me = self.key().map(Scheme::public_key).unwrap_or_default();
-        self.state.changes.known().change_reports(&me, executed)
+        self.state.changes.known().change_reports(&me, executed).into_iter().map(Into::into).collect()
     }
 
     /// Returns the name of each member's machine, in committee order. An unknown name is empty.

@@ -1,7 +1,7 @@
 //! Builds this replica's status statement (R9).
 
 use super::ServingState;
-use crate::process::{Clock, ReplicaReport};
+use crate::process::{Clock, ReplicaStatus};
 use outvote_types::{Blob, BoundedVec, Challenge, ReplicaId, Sequence, StatusStatement, View, WallTime};
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ pub(super) fn status_statement(state: &ServingState, challenge: Challenge) -> St
     // value read next.
     let (replica, time) = (state.identity().me, Clock::wall());
     let executed = *state.status.executed().borrow();
-    let (policy, unknown) = (&state.policy, ReplicaReport::default());
+    let (policy, unknown) = (&state.policy, ReplicaStatus::default());
     state.status.read(|report| {
         let own = report.replicas.get(replica.index()).unwrap_or(&unknown);
         let heard = report.replicas.iter().filter(|entry| entry.reachable);

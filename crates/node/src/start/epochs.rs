@@ -22,7 +22,7 @@ use crate::execution::{ExecutionJob, LookupCallback, with_ledger};
 use crate::http::record_former_members;
 use crate::ordering::{CoreEvent, EpochEvent};
 use crate::ordering::{NEW_KEYS_REMEDY, OpenLog, executed_in};
-use crate::process::{EvidenceReport, Identity, NodeError, Report};
+use crate::process::{EvidenceStatus, Identity, NodeError, Report};
 use outvote_ledger::{ExecutionError, Ledger};
 use outvote_membership::{
     Input, LocalNode, Membership, Role, Runtime, Transition, durable_state, learner_code,
@@ -122,7 +122,7 @@ impl Epochs {
 
     /// X4: saves the evidence in a log whose epoch has ended, before that log can be deleted.
     /// Returns all earlier evidence against the members of `identity`'s committee.
-    async fn carry_evidence_over(&mut self, identity: &Identity) -> Result<Vec<EvidenceReport>, NodeError> {
+    async fn carry_evidence_over(&mut self, identity: &Identity) -> Result<Vec<EvidenceStatus>, NodeError> {
         let lineage = Arc::clone(&identity.lineage);
         let ended =
             self.log.as_ref().map(|log| evidence_files::of_ended_log(log, &lineage)).unwrap_or_default();

@@ -7,7 +7,7 @@ use super::evidence_files;
 use super::web_announcement::WebAnnouncement;
 use crate::directory::{OfflineSince, SavedMembership, former_key, save_current_committee};
 use crate::ordering::CoreEvent;
-use crate::process::{Clock, Identity, NodeError, Report};
+use crate::process::{ChangeStatus, Clock, ForkStatus, Identity, NodeError, Report};
 use crate::recovery::renewal;
 use outvote_membership::{Input, Role};
 use outvote_replica::Event;
@@ -107,7 +107,8 @@ impl MembershipMaintenance {
         let (state, executed) = (&resources.state, *resources.state.status.executed().borrow());
         let known = state.changes.known();
         let changes = known.change_reports(&resources.own().consensus_key, executed);
-        let forks: Vec<_> = known.fork.iter().map(|fork| fork.report.clone()).collect();
+        let changes: Vec<_> = changes.into_iter().map(ChangeStatus::from).collect();
+        let forks: Vec<_> = known.fork.iter().map(|fork| ForkStatus::from(fork.report.clone())).collect();
         let committee = &self.filed.committee;
         let members = (0..).zip(committee.members.iter());
         let entered = members.filter(|(_, member)| known.has_entered(member, committee.epoch()));

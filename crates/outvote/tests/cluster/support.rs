@@ -124,7 +124,7 @@ pub(crate) fn view(cluster: &Cluster) -> u64 {
 }
 
 /// Returns a replica's entry in its own report.
-pub(crate) fn own(cluster: &Cluster, id: ReplicaId) -> outvote::replica::ReplicaReport {
+pub(crate) fn own(cluster: &Cluster, id: ReplicaId) -> outvote::replica::status::ReplicaStatus {
     cluster.report(id).expect("running").replicas[id.index()].clone()
 }
 

@@ -7,8 +7,8 @@ use super::{
 use crate::process::Report;
 use serde::{Deserialize, Serialize};
 
-/// Everything that one replica reports about itself and its cluster. It extends [`Report`], which
-/// cannot gain fields.
+/// Everything that one replica reports about itself and its cluster. It adds this replica's
+/// own services and resources to its [`Report`].
 ///
 /// [`NodeHandle::status`](crate::NodeHandle::status) returns the status of your own replica, and
 /// [`Status::from_json`] reads that of another. A status is not proven, so a liar can claim
@@ -123,13 +123,13 @@ impl From<Report> for Status {
             me: report.me,
             standing: Some(Standing::from_name(report.standing)),
             entered: report.entered,
-            changes: report.changes.into_iter().map(Into::into).collect(),
-            forks: report.forks.into_iter().map(Into::into).collect(),
+            changes: report.changes,
+            forks: report.forks,
             now_us: report.now_us,
             clocks_agree: report.clocks_agree,
             dated_us: report.dated_us,
-            replicas: report.replicas.into_iter().map(Into::into).collect(),
-            evidence: report.evidence.into_iter().map(Into::into).collect(),
+            replicas: report.replicas,
+            evidence: report.evidence,
             ..Self::default()
         }
     }

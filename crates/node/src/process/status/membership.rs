@@ -1,7 +1,7 @@
 //! The entries of a status that describe the membership and its changes.
 
 use super::tolerant;
-use crate::process::{ChangeReport, ForkReport, LearnerReport};
+use outvote_membership::{ChangeReport, ForkReport, LearnerReport};
 use serde::{Deserialize, Serialize};
 
 /// A replica's relation to the current committee.

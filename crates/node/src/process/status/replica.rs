@@ -1,6 +1,5 @@
 //! The entries of a status that describe single replicas and their proven lies.
 
-use crate::process::{EvidenceReport, ReplicaReport};
 use outvote_types::{Epoch, ReplicaId, Sequence};
 use serde::{Deserialize, Serialize};
 
@@ -67,37 +66,6 @@ pub struct ReplicaStatus {
     pub pending: usize,
 }
 
-impl From<ReplicaReport> for ReplicaStatus {
-    fn from(report: ReplicaReport) -> Self {
-        Self {
-            id: report.id,
-            pid: report.pid,
-            address: report.address,
-            http: report.http,
-            reachable: report.reachable,
-            away_since_us: report.away_since_us,
-            leader: report.leader,
-            view: report.view,
-            committed: report.committed,
-            executed: report.executed,
-            stable_checkpoint: report.stable_checkpoint,
-            state_digest: report.state_digest,
-            state_digest_at: report.state_digest_at,
-            sitting_out: report.sitting_out,
-            observer: report.observer,
-            may_vote: report.may_vote,
-            clock_ahead_us: report.clock_ahead_us,
-            clock_wrong: report.clock_wrong,
-            repairing: report.repairing,
-            disk_stuck: report.disk_stuck,
-            twins_met: report.twins_met,
-            behaviour: report.behaviour,
-            view_changes: report.view_changes,
-            pending: report.pending,
-        }
-    }
-}
-
 /// A proof that a member has misbehaved.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -116,19 +84,6 @@ pub struct EvidenceStatus {
     pub sequence: u64,
     /// The canonical bytes of the evidence, hexadecimal, for `outvote evidence verify`.
     pub proof: String,
-}
-
-impl From<EvidenceReport> for EvidenceStatus {
-    fn from(report: EvidenceReport) -> Self {
-        Self {
-            id: report.id,
-            accused: report.accused,
-            rule: report.rule.into(),
-            view: report.view,
-            sequence: report.sequence,
-            proof: report.proof,
-        }
-    }
 }
 
 /// A proof against a replica that is no longer a member.

@@ -1,7 +1,7 @@
 //! Tests the JSON form of a status.
 
 use super::{Standing, Status};
-use crate::process::{ChangeReport, Report};
+use crate::process::{ChangeStatus, Report};
 use serde_json::{Value, json};
 
 fn read(value: Value) -> Status {
@@ -9,9 +9,9 @@ fn read(value: Value) -> Status {
 }
 
 #[test]
-fn a_status_has_the_json_of_the_released_report_and_reads_back_unchanged() {
+fn a_status_has_the_json_of_its_report_and_reads_back_unchanged() {
     for standing in ["member", "behind", "newcomer", "former"] {
-        let mut change = ChangeReport::default();
+        let mut change = ChangeStatus::default();
         change.come.push(Default::default());
         let report = Report {
             standing,

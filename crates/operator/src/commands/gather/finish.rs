@@ -9,8 +9,8 @@ use crate::common::remedy_delay::RemedyDelay;
 use crate::hooks::Hooks;
 use crate::membership::short;
 use crate::service::{Scope, Service, check_https_port};
-use outvote::membership::ChangeReport;
 use outvote::replica::Report;
+use outvote::replica::status::ChangeStatus;
 use outvote::{CommitteeFile, Digest, NodeHandle};
 use outvote_types::{Epoch, SignedChange};
 use serde_json::{Value, json};
@@ -18,8 +18,8 @@ use std::path::Path;
 use std::time::Instant;
 
 /// Describes what an open change is waiting for.
-pub(super) fn describe_progress(change: &ChangeReport, delay: &RemedyDelay) -> String {
-    let ChangeReport { id, approved_by, needed, waits_for, obstacle, remedy, .. } = change;
+pub(super) fn describe_progress(change: &ChangeStatus, delay: &RemedyDelay) -> String {
+    let ChangeStatus { id, approved_by, needed, waits_for, obstacle, remedy, .. } = change;
     if approved_by.len() < *needed {
         return format!(
             "The change has {} of the {needed} approvals that it needs. Members approve it with `outvote \

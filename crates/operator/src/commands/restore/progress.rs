@@ -7,7 +7,7 @@ use crate::common::output::{Output, line, note};
 use crate::common::remedy_delay::RemedyDelay;
 use crate::hooks::Hooks;
 use crate::membership::short;
-use outvote::membership::ChangeReport;
+use outvote::replica::status::ChangeStatus;
 use outvote::{NodeDir, NodeHandle};
 use outvote_crypto::KeyPair;
 use outvote_node::renewal;
@@ -59,11 +59,11 @@ pub(super) async fn follow(
 }
 
 fn describe(handle: &NodeHandle, key: &str, delay: &RemedyDelay) -> String {
-    let is_own = |change: &ChangeReport| change.come.iter().any(|new| new.consensus_key == key);
+    let is_own = |change: &ChangeStatus| change.come.iter().any(|new| new.consensus_key == key);
     let Some(change) = handle.changes().into_iter().find(is_own) else {
         return "Contacting the other replicas at the addresses in config/committee.toml.".into();
     };
-    let ChangeReport { id, approved_by, needed, waits_for, come, .. } = &change;
+    let ChangeStatus { id, approved_by, needed, waits_for, come, .. } = &change;
     if approved_by.len() >= *needed {
         return format!("The other replicas have approved the new keys. Waiting: {waits_for}.");
     }
@@ -71,10 +71,14 @@ fn describe(handle: &NodeHandle, key: &str, delay: &RemedyDelay) -> String {
         Some(new) if new.obstacle == "cannot-reach-members" => {
             let remedy = "This replica can rejoin only while a quorum is running. If too many replicas are gone for \
                 good, stop this command and start a successor cluster instead, as `outvote doctor` explains";
-            format!("Waiting: {}.{}", new.waits_for, delay.sentence(new.obstacle, remedy, Instant::now()))
+            format!("Waiting: {}.{}", new.waits_for, delay.sentence(&new.obstacle, remedy, Instant::now()))
         }
         Some(new) => {
-            format!("Waiting: {}.{}", new.waits_for, delay.sentence(new.obstacle, new.remedy, Instant::now()))
+            format!(
+                "Waiting: {}.{}",
+                new.waits_for,
+                delay.sentence(&new.obstacle, &new.remedy, Instant::now())
+            )
         }
         None => format!(
             "The state is copied, and the other replicas should approve within ten seconds. They do not \

@@ -80,7 +80,7 @@ async fn a_new_machine_that_consented_and_then_stopped_replaces_nobody() {
     let (new, newcomer) = fleet.add_machine().await;
     let request = MembershipChangeRequest { mode: None, leave: vec![ReplicaId(2)], come: vec![newcomer] };
     let id = fleet.handle(0).propose_change(request).unwrap();
-    let has = |machine: u16, holds: fn(&outvote::membership::LearnerReport) -> bool| {
+    let has = |machine: u16, holds: fn(&outvote::replica::status::LearnerStatus) -> bool| {
         fleet.handle(machine).changes().first().is_some_and(|change| holds(&change.come[0]))
     };
     fleet.until("it consents", || (0..3).all(|machine| has(machine, |new| new.consented))).await;
