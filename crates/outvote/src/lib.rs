@@ -92,7 +92,7 @@
 //! | --- | --- |
 //! | Write the application | [`StateMachine`] and [`Table`], or [`Application`] for plain bytes |
 //! | Send commands, query, watch and subscribe | [`TypedClient`] |
-//! | Run a command later | [`StateWriterExt`] |
+//! | Run a command later | [`StateWriterExt`](application::StateWriterExt) |
 //! | Store photos, videos and other large values | [`blobs`] |
 //! | Keep a user's identity between runs | [`keys`] |
 //! | Test with a replica that lies | [`testing`] |

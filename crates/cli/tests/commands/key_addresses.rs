@@ -5,6 +5,9 @@ use crate::PROGRAM;
 use crate::gather::{answer, token_on};
 use crate::own_machines::{PEOPLE, agree_on_a_committee, done, texts};
 use outvote_chat::Invitation;
+use outvote_chat_client::ChatClient;
+use outvote_operator::NatTraversal;
+use outvote_operator::common::home_dir::HomeDir;
 use outvote_operator::overlay::{IS_AVAILABLE, contact_of};
 use outvote_testkit::{
     PATIENCE, Running, Stage, Terminal, all_reach_each_other, free_ports, until, until_is, wait_for_quorum,
@@ -63,6 +66,7 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
     assert_refused(&stage, &join, &format!("To agree, add --relays {relay}"));
     stage.done(&words(&format!("{join} --relays {relay}")));
     stage.done(&words("chat send lobby hello --home eve"));
+    check_that_a_bot_uses_its_transport(&stage, &relay);
 
     // Without the relay, a restarted replica finds the others at the addresses that it saved.
     until_is(&4, || {
@@ -94,6 +98,15 @@ fn four_replicas_and_a_guest_find_each_other_through_a_members_relay() {
     });
     assert!(!dee.said().contains("cannot count the senders"), "{}", dee.said());
     check_that_the_guest_follows(&stage, dee, port + 3);
+}
+
+fn check_that_a_bot_uses_its_transport(stage: &Stage, relay: &str) {
+    let dir = HomeDir::new(stage.path("eve")).dir();
+    let transport = NatTraversal::for_client(&dir.committee().unwrap(), &[relay.into()]).unwrap();
+    let rooms = tokio::runtime::Runtime::new().unwrap().block_on(async {
+        ChatClient::open(dir.transport(transport), "eve").await.unwrap().rooms().await.unwrap()
+    });
+    assert!(rooms.iter().any(|room| room.name == "lobby"), "{rooms:?}");
 }
 
 /// The link named one replica's address and the relay, which is down by now.
