@@ -8,20 +8,23 @@ use std::collections::BTreeSet;
 /// Each directory below this one is named after the commit of a release.
 const RELEASED: &str = "testing/released/";
 
+/// The page whose table gives the version of each release.
+const UPGRADE_NOTES: &str = "docs/upgrading.md";
+
 pub(crate) fn run(tree: &Tree) -> Report {
     let files = tree.files();
     let released = files.iter().filter_map(|file| Some(file.strip_prefix(RELEASED)?.split_once('/')?.0));
     let releases: BTreeSet<&str> = released.collect();
     let manifest = tree.read("Cargo.toml").unwrap_or_default();
-    let changelog = tree.read("CHANGELOG.md").unwrap_or_default();
+    let notes = tree.read(UPGRADE_NOTES).unwrap_or_default();
     let mut report = Report::default();
-    report.check(problems(&manifest, &changelog, &releases));
+    report.check(problems(&manifest, &notes, &releases));
     report
 }
 
-/// Compares the workspace's manifest with the changelog's headings and the commits of the releases.
+/// Compares the workspace's manifest with the table in the upgrade notes and the releases' commits.
 #[must_use]
-pub fn problems(manifest: &str, changelog: &str, releases: &BTreeSet<&str>) -> Vec<String> {
+pub fn problems(manifest: &str, notes: &str, releases: &BTreeSet<&str>) -> Vec<String> {
     let manifest = manifest.parse::<toml::Table>().unwrap_or_default();
     let setting = |section: &str| manifest.get("workspace")?.get(section);
     let Some(current) = setting("package").and_then(|package| package.get("version")?.as_str()) else {
@@ -29,8 +32,8 @@ pub fn problems(manifest: &str, changelog: &str, releases: &BTreeSet<&str>) -> V
     };
     let mut found = Vec::new();
     for commit in releases {
-        match version_of(changelog, commit) {
-            None => found.push(format!("CHANGELOG.md lacks the heading `## VERSION (release {commit})`")),
+        match version_of(notes, commit) {
+            None => found.push(format!("{UPGRADE_NOTES} lacks the table row `| VERSION | {commit} |`")),
             Some(version) if numbers(version) >= numbers(current) => found.push(format!(
                 "the release {commit} has version {version}, so raise the version in Cargo.toml above it"
             )),
@@ -47,9 +50,12 @@ pub fn problems(manifest: &str, changelog: &str, releases: &BTreeSet<&str>) -> V
     found
 }
 
-fn version_of<'a>(changelog: &'a str, commit: &str) -> Option<&'a str> {
-    let ending = format!(" (release {commit})");
-    changelog.lines().find_map(|line| line.strip_prefix("## ")?.strip_suffix(&ending))
+fn version_of<'a>(notes: &'a str, commit: &str) -> Option<&'a str> {
+    notes.lines().find_map(|line| {
+        let mut cells = line.strip_prefix('|')?.split('|').map(str::trim);
+        let version = cells.next()?;
+        (cells.next()? == commit).then_some(version)
+    })
 }
 
 fn numbers(version: &str) -> Vec<u64> {

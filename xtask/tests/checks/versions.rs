@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use xtask::versions::problems;
 
-const CHANGELOG: &str = "## 0.1.10 (unreleased)\n## 0.1.9 (release bbbb)\n## 0.1.8 (release aaaa)\n";
+const NOTES: &str = "| Version | Commit | Note |\n| 0.1.9 | bbbb | cccc |\n| 0.1.8 | aaaa | |\n";
 
 fn check(version: &str, requirement: &str, releases: &[&str]) -> Vec<String> {
     let manifest = format!(
         "[workspace.package]\nversion = '{version}'\n[workspace.dependencies]\n\
          own = {{ path = 'own', version = '{requirement}' }}\nother = {{ version = '1' }}\n"
     );
-    problems(&manifest, CHANGELOG, &BTreeSet::from_iter(releases.iter().copied()))
+    problems(&manifest, NOTES, &BTreeSet::from_iter(releases.iter().copied()))
 }
 
 #[test]
@@ -25,9 +25,9 @@ fn adding_a_release_requires_a_higher_version() {
 }
 
 #[test]
-fn each_release_needs_a_heading_in_the_changelog() {
+fn each_release_needs_a_row_in_the_upgrade_notes() {
     let found = check("0.1.10", "=0.1.10", &["cccc"]);
-    assert_eq!(found, ["CHANGELOG.md lacks the heading `## VERSION (release cccc)`"]);
+    assert_eq!(found, ["docs/upgrading.md lacks the table row `| VERSION | cccc |`"]);
 }
 
 #[test]
