@@ -4,6 +4,7 @@
 use super::BlobService;
 use super::disk::{Part, chunks_of};
 use crate::process::{BlobCounts, Clock, Report};
+use outvote_blobs::{BlobStore, StoreError};
 use outvote_ledger::KeptBlob;
 use outvote_types::blob_transfer::BlobRefusal;
 use outvote_types::{BlobId, Digest, Sequence};
@@ -38,6 +39,8 @@ struct Scan {
     unlisted: BTreeSet<BlobId>,
     /// The lowest block after which a part of the list was read.
     executed: Sequence,
+    /// The blob at which the sweep after this one begins.
+    next_sweep_from: BlobId,
 }
 
 impl BlobService {
@@ -47,14 +50,16 @@ impl BlobService {
         let pause_min = PAUSE_MIN.min(pause_max);
         let mut sweep_at = Instant::now() + sweep_interval.min(FIRST_SWEEP_DELAY);
         let (mut pause, mut verified_ms, mut failures) = (pause_min, wall_ms(), Failures::new());
+        let mut sweep_from = BlobId::MIN;
         let mut membership = self.state.changes.versions();
         loop {
             let (was_caught_up, now_ms) = (self.is_caught_up(), wall_ms());
             let should_sweep = was_caught_up && sweep_at <= Instant::now();
-            if let Some(scan) = self.scan(should_sweep, (verified_ms, now_ms)).await {
+            if let Some(scan) = self.scan(should_sweep.then_some(sweep_from), (verified_ms, now_ms)).await {
                 verified_ms = now_ms;
                 if should_sweep && self.sweep(&scan).await {
                     sweep_at = Instant::now() + sweep_interval;
+                    sweep_from = scan.next_sweep_from;
                 }
                 if self.repair(scan, was_caught_up, &mut failures).await {
                     pause = pause_min;
@@ -78,17 +83,25 @@ impl BlobService {
 
     /// Returns `None` if the list cannot be read, or if this node has left the committee.
     /// Verifies the blobs whose turn came in the period `verified_ms`.
-    async fn scan(&self, should_sweep: bool, verified_ms: (u64, u64)) -> Option<Scan> {
+    async fn scan(&self, sweep_from: Option<BlobId>, verified_ms: (u64, u64)) -> Option<Scan> {
         if self.state.status.read(|report| report.standing == "former") {
             return None;
         }
-        let (counts, executed) = (BlobCounts::default(), Sequence(u64::MAX));
-        let mut scan = Scan { counts, missing: VecDeque::new(), unlisted: BTreeSet::new(), executed };
+        let mut scan = Scan {
+            counts: BlobCounts::default(),
+            missing: VecDeque::new(),
+            unlisted: BTreeSet::new(),
+            executed: Sequence(u64::MAX),
+            next_sweep_from: BlobId::MIN,
+        };
         if self.workers.has_directory() {
             scan.counts.disk_full = self.workers.on_disk(|store| store.is_full()).await == Ok(true);
-            if should_sweep {
-                let stored = self.workers.on_disk(|store| store.list(BlobId::MIN, SWEPT_MAX)).await;
-                scan.unlisted.extend(stored.unwrap_or_default());
+            if let Some(from) = sweep_from
+                && let Ok((stored, next)) =
+                    self.workers.on_disk(move |store| part_to_sweep(store, from, SWEPT_MAX)).await
+            {
+                scan.unlisted.extend(stored);
+                scan.next_sweep_from = next;
             }
         }
         let mut next = Some(BlobId::MIN);
@@ -184,6 +197,14 @@ impl BlobService {
     }
 }
 
+/// Returns up to `limit` stored blobs, and the blob at which the next sweep begins. Successive
+/// sweeps thus reach every blob, however many older ones are kept.
+fn part_to_sweep(store: &BlobStore, from: BlobId, limit: usize) -> Result<(Vec<BlobId>, BlobId), StoreError> {
+    let mut stored = store.list(from, limit + 1)?;
+    let next = if stored.len() > limit { stored.pop() } else { None };
+    Ok((stored, next.unwrap_or(BlobId::MIN)))
+}
+
 /// Returns true if the replica is a member that reaches a quorum, and has executed nearly every
 /// block that `f + 1` replicas have committed. A liar alone therefore cannot prevent the sweep.
 fn is_current(report: &Report) -> bool {
@@ -200,4 +221,27 @@ fn is_current(report: &Report) -> bool {
 
 fn wall_ms() -> u64 {
     Clock::wall().0 / 1000
+}
+
+#[cfg(test)]
+mod tests {
+    use super::part_to_sweep;
+    use outvote_blobs::{BlobStore, Manifest};
+    use outvote_types::{BlobId, Sequence};
+
+    #[test]
+    fn successive_sweeps_reach_the_blobs_beyond_the_limit() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut store = BlobStore::open(directory.path()).unwrap();
+        store.set_min_free_bytes(0);
+        let manifest = Manifest::of(b"").unwrap();
+        let ids: Vec<_> = (1..=3).map(|block| BlobId::new(Sequence(block), 0, manifest.digest())).collect();
+        for id in &ids {
+            store.put_manifest(*id, &manifest).unwrap();
+        }
+
+        assert_eq!(part_to_sweep(&store, BlobId::MIN, 2).unwrap(), (ids[..2].to_vec(), ids[2]));
+        assert_eq!(part_to_sweep(&store, ids[2], 2).unwrap(), (ids[2..].to_vec(), BlobId::MIN));
+        assert_eq!(part_to_sweep(&store, BlobId::MIN, 3).unwrap(), (ids, BlobId::MIN));
+    }
 }
