@@ -45,12 +45,11 @@ pub struct TlsListener {
 /// Serves `router` on the local listener and on the public site, until this task is aborted.
 pub(crate) async fn serve_all(local: TcpListener, router: Router, site: Option<PublicSite>) {
     let Some(PublicSite { host, tls, routes }) = site else {
-        return serve(local, router, None).await;
+        return serve(local, for_proxies(router, None), None).await;
     };
     let public = routes.fallback_service(router.clone());
     let Some(TlsListener { socket, config, renewal }) = tls else {
-        let public = hide_metrics(public, move |request| is_forwarded(request, &host));
-        return serve(local, public.layer(middleware::map_request(attribute_to_client)), None).await;
+        return serve(local, for_proxies(public, Some(host)), None).await;
     };
     let https = async {
         match TcpListener::from_std(socket) {
@@ -61,7 +60,13 @@ pub(crate) async fn serve_all(local: TcpListener, router: Router, site: Option<P
             Err(error) => tracing::error!(%error, "cannot serve HTTPS. Restart the replica"),
         }
     };
-    tokio::join!(serve(local, router, None), https);
+    tokio::join!(serve(local, for_proxies(router, None), None), https);
+}
+
+/// Treats the requests that a reverse proxy forwards as public, even if the settings name no proxy.
+fn for_proxies(router: Router, proxied_host: Option<String>) -> Router {
+    hide_metrics(router, move |request| is_forwarded(request, proxied_host.as_deref()))
+        .layer(middleware::map_request(attribute_to_client))
 }
 
 /// Answers public requests for `/metrics` with 404. The metrics are for the operator, and would
@@ -98,9 +103,10 @@ fn forwarded_for(request: &Request) -> Option<IpAddr> {
     last.parse().or_else(|_| last.parse().map(|address: SocketAddr| address.ip())).ok()
 }
 
-/// Returns true if the request came through the reverse proxy for `host`.
-fn is_forwarded(request: &Request, host: &str) -> bool {
+/// Returns true if a proxy has marked the request, or if it names the host that a proxy serves.
+fn is_forwarded(request: &Request, proxied_host: Option<&str>) -> bool {
     let headers = request.headers();
     let mut hosts = headers.get_all(header::HOST).iter().filter_map(|value| named(value.to_str().ok()?));
-    PROXY_HEADERS.iter().any(|name| headers.contains_key(*name)) || hosts.any(|name| name == host)
+    PROXY_HEADERS.iter().any(|name| headers.contains_key(*name))
+        || hosts.any(|name| Some(name.as_str()) == proxied_host)
 }

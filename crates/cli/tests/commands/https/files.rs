@@ -123,6 +123,17 @@ fn behind_a_proxy_the_host_is_accepted_and_only_local_requests_get_metrics() {
 }
 
 #[test]
+fn a_proxy_that_the_settings_do_not_name_gets_no_metrics() {
+    let site = Site::new(1);
+    let _replica = site.start("");
+    let mut stream = plain(site.http).unwrap();
+    let forwarded = "Host: localhost\r\nX-Forwarded-For: 192.0.2.1";
+    assert_eq!(get(&mut stream, "/", forwarded).0, 200);
+    assert_eq!(get(&mut stream, "/metrics", forwarded).0, 404);
+    assert_eq!(get(&mut stream, "/metrics", "Host: localhost").0, 200);
+}
+
+#[test]
 fn behind_a_proxy_a_mounted_route_sees_the_address_that_the_proxy_appended() {
     let site = Site::new(1);
     let home = NodeDir::new(site.stage.path(HOME));
