@@ -16,8 +16,8 @@ const PROGRESS_BLOCKS: u64 = 10_000;
 ///
 /// Correct the application first. Then stop all replicas, run this command on each, and start them
 /// again. Commands since the last checkpoint that a quorum signed may get different results, so
-/// this command lists them first. In a terminal, it then asks whether to continue. The voting state
-/// is not changed, a replaced database is kept, and you can interrupt the command.
+/// this command lists them first, and asks whether to continue. The voting state is not changed, a
+/// replaced database is kept, and you can interrupt the command.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote rebuild --home ./ada")]
 pub struct Rebuild {
@@ -26,7 +26,7 @@ pub struct Rebuild {
     /// Only lists the commands whose results or writes would change.
     #[arg(long)]
     dry_run: bool,
-    /// Does not ask before it changes results.
+    /// Changes results without asking. Required in scripts.
     #[arg(long, conflicts_with = "dry_run")]
     yes: bool,
 }
@@ -52,9 +52,8 @@ impl Rebuild {
         let approve = |commands: &ChangedCommands| {
             show(commands);
             changed = commands.count;
-            let asks = changed > 0 && !self.yes && output != Output::Json;
-            is_approved =
-                !self.dry_run && (!asks || confirm("Change these confirmed commands?") != Some(false));
+            is_approved = !self.dry_run
+                && (changed == 0 || self.yes || confirm("Change these confirmed commands?") == Some(true));
             is_approved
         };
         let kept = rebuild_state(&home, applications, progress, approve).map_err(|error| match error {
@@ -62,7 +61,9 @@ impl Rebuild {
             refused @ RebuildError::Refused(_) => Failure::failed(refused),
         })?;
         if !is_approved && !self.dry_run {
-            return Err(Failure::failed("the rebuild was cancelled, so nothing was changed"));
+            return Err(Failure::failed(
+                "nothing was changed. To change these commands in a script, pass --yes",
+            ));
         }
         let kept = kept.map(|path| path.to_string_lossy().into_owned());
         let shown = json!({"rebuilt": kept.is_some(), "old_state": kept, "changed_commands": changed});

@@ -11,7 +11,7 @@ const DIAGNOSIS: &str = "the application is not deterministic";
 const CHECKPOINT_INTERVAL: usize = 16;
 
 fn rebuild(id: usize) -> String {
-    format!("rebuild --home net/replica-{id}")
+    format!("rebuild --yes --home net/replica-{id}")
 }
 
 fn rebuild_and_start(net: &mut Net, stamps: [&str; 4]) {
@@ -61,8 +61,15 @@ fn different_states_are_diagnosed_and_rebuilt_with_the_corrected_program() {
     until("the rebuild is under way", TIMEOUT, || net.path(HANGING).exists().then_some(()));
     drop(interrupted);
 
-    let preview = net.run(&format!("{} --dry-run", rebuild(0)), "fixed", 0);
+    let preview = net.run("rebuild --dry-run --home net/replica-0", "fixed", 0);
     assert!(preview.contains("other writes: 1\n") && preview.contains("(`Obey`)"), "{preview}");
+
+    // A script has nobody to ask, whichever output it wants.
+    for output in ["text", "json"] {
+        let refusal = net.run(&format!("rebuild --home net/replica-0 --output {output}"), "fixed", 1);
+        assert!(refusal.contains("pass --yes"), "{refusal}");
+    }
+    assert!(!net.path("net/replica-0/data/state.redb.before-rebuild-1").exists());
 
     // Two against two, each side outvotes the other and would wait for a repair forever.
     rebuild_and_start(&mut net, ["a", "a", "b", "b"]);
@@ -137,7 +144,7 @@ fn only_a_rebuild_changes_confirmed_results() {
     // A crash leaves such a state, but only if it comes before the idle replica has saved.
     std::fs::write(&state, &early).unwrap();
 
-    let preview = net.run(&format!("{} --dry-run", rebuild(0)), OTHER_RULES, 0);
+    let preview = net.run("rebuild --dry-run --home net/replica-0", OTHER_RULES, 0);
     assert!(preview.contains("other writes: 2\n"), "{preview}");
     for command in ["check-upgrade", "start"] {
         let refusal = net.run(&format!("{command} --home net/replica-0"), OTHER_RULES, 2);

@@ -30,8 +30,7 @@ async fn private_members(context: &CommandContext, room: &str) -> Option<u64> {
     }
 }
 
-/// Explains what leaving a private room costs. A person at a terminal must confirm, unless they
-/// passed `--yes`. Scripts get the warning and continue.
+/// Explains what leaving a private room costs. The user must confirm, at a terminal or with `--yes`.
 pub(super) async fn confirm_leaving(
     context: &CommandContext,
     room: &str,
@@ -51,8 +50,10 @@ pub(super) async fn confirm_leaving(
         return Err(CommandError::usage(format!("{warning}. Type /leave --yes to confirm")));
     }
     note(&format!("{warning}."));
-    if !is_confirmed && confirm(&format!("Leave {name}?")) == Some(false) {
-        return Err(CommandError::usage(format!("cancelled: you are still in {name}")));
+    if !is_confirmed && confirm(&format!("Leave {name}?")) != Some(true) {
+        return Err(CommandError::usage(format!(
+            "you are still in {name}. To leave in a script, pass --yes"
+        )));
     }
     Ok(())
 }

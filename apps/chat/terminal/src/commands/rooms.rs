@@ -63,7 +63,7 @@ pub(crate) struct JoinRoom {
 pub(crate) struct Leave {
     /// The room to leave.
     room: String,
-    /// Does not ask for confirmation. Without a terminal, nothing is asked anyway.
+    /// Leaves a private room without asking. Required in scripts.
     #[arg(long)]
     yes: bool,
 }

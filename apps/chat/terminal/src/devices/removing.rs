@@ -25,7 +25,7 @@ pub(super) struct Remove {
     /// devices` shows.
     #[arg(value_name = "DEVICE", required = true)]
     devices: Vec<String>,
-    /// Does not ask before removing this device or your recovery code.
+    /// Does not ask before removing this device or your recovery code. Required in scripts.
     #[arg(long)]
     yes: bool,
 }
@@ -42,7 +42,7 @@ pub(super) struct Vote {
     /// removed.
     #[arg(value_name = "DEVICE", required = true)]
     devices: Vec<String>,
-    /// Does not ask before leaving out this device or your recovery code.
+    /// Does not ask before leaving out this device or your recovery code. Required in scripts.
     #[arg(long)]
     yes: bool,
 }
@@ -104,7 +104,7 @@ pub(super) fn active_code_warning(chain: &Chain, removed: &[PublicKey], now: Wal
     })
 }
 
-/// Warns, and asks at a terminal, before removing this device or the last recovery code.
+/// Asks before removing this device or the last recovery code.
 fn confirm_loss(
     own: &DeviceState,
     me: PublicKey,
@@ -133,8 +133,8 @@ fn confirm_loss(
         return Ok(());
     };
     note(&warning);
-    if !yes && confirm("Continue?") == Some(false) {
-        return Err(CommandError::failed("nothing was changed"));
+    if !yes && confirm("Continue?") != Some(true) {
+        return Err(CommandError::failed("nothing was changed. To continue in a script, pass --yes"));
     }
     Ok(())
 }

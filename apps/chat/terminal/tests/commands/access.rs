@@ -116,7 +116,8 @@ fn leaving_is_announced(demo: &Demo) {
         terminal.type_in(answer);
         assert_eq!(terminal.ended(), Some(code));
     }
-    // A script gets a warning, but no prompt.
-    assert!(done(demo, "ben", &["leave", "plans"]).err.contains("You need a new invitation"));
-    assert!(done(demo, "ada", &["leave", "plans"]).err.contains("nobody can ever invite you back"));
+    let unasked = run(demo, "ben", &["leave", "plans"]);
+    assert!(unasked.code == 2 && unasked.err.contains("pass --yes"), "{unasked:?}");
+    assert!(done(demo, "ben", &["leave", "plans", "--yes"]).err.contains("You need a new invitation"));
+    assert!(done(demo, "ada", &["leave", "plans", "--yes"]).err.contains("nobody can ever invite you back"));
 }

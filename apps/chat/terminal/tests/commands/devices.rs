@@ -141,7 +141,9 @@ fn a_user_links_a_second_device_and_recovers_with_a_recovery_code() {
     let found = friends.recover(FINDER, &quoted, &["--label", "Finder"]);
     assert!(found.out.starts_with("welcome back, ada\nyour other devices: Phone"), "{found:?}");
     assert!(friends.done(FINDER, &["history", "attic"]).out.contains("an old line"));
-    let left = friends.done(FINDER, &["devices", "remove", "Finder"]);
+    let unasked = friends.run(FINDER, &["devices", "remove", "Finder"]);
+    assert!(unasked.code == 1 && unasked.err.contains("pass --yes"), "{unasked:?}");
+    let left = friends.done(FINDER, &["devices", "remove", "Finder", "--yes"]);
     assert!(left.err.contains("This removes the device that you are using"), "{left:?}");
     for home in [PHONE, LAPTOP] {
         friends.wait_for_warning(home, "was used by Finder");
@@ -150,11 +152,11 @@ fn a_user_links_a_second_device_and_recovers_with_a_recovery_code() {
     assert!(!friends.done(PHONE, &["rooms"]).err.contains("was used"));
     let last = friends.run(PHONE, &["devices", "remove", "Phone"]);
     assert!(last.code == 2 && last.err.contains("would remove every device of ada"), "{last:?}");
-    let young = friends.run(PHONE, &["devices", "vote", "Phone"]);
+    let young = friends.run(PHONE, &["devices", "vote", "Phone", "--yes"]);
     assert!(young.code == 3 && young.err.contains("seven days"), "{young:?}");
 
     let paper = friends.json(PHONE, &["devices"])["code_uses"][0]["code"].as_str().unwrap().to_string();
-    let removed = friends.done(PHONE, &["devices", "remove", &paper]);
+    let removed = friends.done(PHONE, &["devices", "remove", &paper, "--yes"]);
     assert!(removed.err.contains("This removes your recovery code") && removed.out.contains("for 90 days"));
     let back = friends.recover(LAPTOP, &code, &["--alone", "--new-code"]);
     assert!(back.code == 0 && back.out.contains("Keep this recovery code"), "{back:?}");

@@ -138,7 +138,7 @@ fn a_private_room_is_visible_only_to_members(demo: &Demo) {
     assert_eq!(outside.code, 3, "{outside:?}");
     demo.done(&["chat", "invite", "attic", "ben"]);
     until("who was invited sees it", PATIENCE, || room(demo, "attic", "ben"));
-    demo.done(&["chat", "leave", "attic", "--as", "ben"]);
+    demo.done(&["chat", "leave", "attic", "--yes", "--as", "ben"]);
     until("whoever left does not see it any more", PATIENCE, || {
         room(demo, "attic", "ben").is_none().then_some(())
     });

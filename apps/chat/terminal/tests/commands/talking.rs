@@ -166,7 +166,7 @@ fn alike(demo: &Demo) {
     demo.done(&["chat", "create", "team", "--invite-only"]);
     for named in ["@ben", bens] {
         demo.done(&["chat", "invite", "team", named]);
-        demo.done(&["chat", "leave", "team", "--as", "ben"]);
+        demo.done(&["chat", "leave", "team", "--yes", "--as", "ben"]);
     }
     demo.done(&["chat", "remove", "plans", shown]);
 }

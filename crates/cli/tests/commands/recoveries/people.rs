@@ -108,7 +108,7 @@ impl World {
     fn take_out(&mut self, &Step { kind, who, other, ref room, .. }: &Step) {
         let typed = self.typed(room);
         match kind {
-            Kind::Leave => drop(self.chat(who, &format!("leave {typed}"))),
+            Kind::Leave => drop(self.chat(who, &format!("leave {typed} --yes"))),
             Kind::Ban => self.restrict_briefly(who, &format!("ban {typed} {other}")),
             _ => drop(self.chat(who, &format!("remove {typed} {other}"))),
         }
