@@ -103,7 +103,12 @@ impl Simulator {
 
     /// Creates a cluster of four with the default settings, and records its story.
     pub fn of_four(liars: &[(Id, Lie)]) -> Self {
-        let mut simulator = Self::new(4, Config::default(), liars);
+        Self::with_story(4, liars)
+    }
+
+    /// Creates a cluster of any size with the default settings, and records its story.
+    pub fn with_story(size: usize, liars: &[(Id, Lie)]) -> Self {
+        let mut simulator = Self::new(size, Config::default(), liars);
         simulator.story = Some(Story::default());
         simulator
     }

@@ -43,6 +43,21 @@ fn a_two_faced_leader_is_outvoted() {
 }
 
 #[test]
+fn six_replicas_cannot_split_into_two_quorums() {
+    let mut simulator = Simulator::with_story(6, &[]);
+    // Ada leads view 0 on one side, and Ben leads view 1 on the other.
+    let is_with_ada = |id: usize| id.is_multiple_of(2);
+    simulator.drop_if(move |from, to, _| is_with_ada(from) != is_with_ada(to));
+    simulator.narrate(ADA, "can reach only Cy and Eve");
+    simulator.narrate(BEN, "can reach only Dee and Flo");
+    simulator.post(CY, "Dinner at 7");
+    simulator.post(DEE, "Dinner is cancelled");
+    simulator.run_for(1000);
+    simulator.heal();
+    assert_survives(simulator);
+}
+
+#[test]
 fn a_prepared_block_is_not_final() {
     let mut simulator = Simulator::of_four(&[]);
     // Ada's request reaches only her own replica, and only Dee receives the PREPARE votes.
