@@ -30,7 +30,7 @@ async fn private_members(context: &CommandContext, room: &str) -> Option<u64> {
     }
 }
 
-/// Explains what leaving a private room costs. The user must confirm, at a terminal or with `--yes`.
+/// Explains what leaving a private room costs, and requires a confirmation or `--yes`.
 pub(super) async fn confirm_leaving(
     context: &CommandContext,
     room: &str,
