@@ -38,7 +38,7 @@ pub(crate) fn about() -> Route {
     let about = "Server-sent events: `message` has the format of a page of messages, `status` and `evidence` \
             have the format of /status, `room` signals members-only activity in one of your rooms, \
             `profiles` signals a changed profile, and `alive` follows a second without events";
-    Route::text(about, "text/event-stream").query("reader", super::legacy::READER, key()).query(
+    Route::text(about, "text/event-stream").query("reader", super::local_view::READER, key()).query(
         "question",
         "a signed query for your rooms; required for events from private rooms, and for all rooms \
          outside a demo",

@@ -5,14 +5,14 @@
 //! verified too, because `answers`, `statements` and `live` relay data that replicas have signed.
 //!
 //! The other read routes return only this replica's unverified view. They serve programs that trust
-//! the replica, and older versions of the web app. `door` controls access to them.
+//! the replica, and `authorization` controls access to them.
 
 mod authorization;
 mod error;
 
 mod ask;
 mod invitations;
-mod legacy;
+mod local_view;
 mod messages;
 
 mod demo_reset;
@@ -109,7 +109,7 @@ fn routes_with(handle: &NodeHandle, push: PushConfig, timeout: Option<Duration>)
         .post("/api/v1/start-over", demo_reset::about(), demo_reset::reset)
         .post("/api/v1/keep-chat", demo_reset::about_keep(), demo_reset::keep)
         .with_state(handle.clone());
-    let reading = legacy::routes(handle);
+    let reading = local_view::routes(handle);
     let acting = AppRoutes::new()
         .post("/api/v1/submit", requests::about_submit(), requests::submit)
         .post("/api/v1/traitor", traitor::about(handle), traitor::traitor)

@@ -1,5 +1,5 @@
-//! The read routes that return this replica's own view, without a signature. Only released programs
-//! and older versions of the web app use them.
+//! The read routes that return this replica's own view, without a signature. They serve programs
+//! that trust the replica.
 
 mod people;
 mod rooms;
