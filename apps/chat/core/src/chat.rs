@@ -1,23 +1,44 @@
 //! The chat's implementation of the `Application` trait, which replicas run.
 
 use crate::formats::{
-    Access, ChatOperation, ChatQuestion, NEWEST_RULES, OwnerAnswer, OwnerOperation, Refusal, Rejection,
-    Rules, USAGE_QUERY, UserAnswer, UserOperation, is_name, redaction,
+    Access, ChatAnswer, ChatOperation, ChatQuestion, NEWEST_RULES, OwnerAnswer, OwnerOperation, Refusal,
+    Rejection, Rules, USAGE_QUERY, UserAnswer, UserOperation, is_name, redaction,
 };
 use crate::keys::NameKind;
 use crate::state::{Records, Writer};
-use crate::{injected_bugs, queries, rules};
+use crate::{history, injected_bugs, queries, rules, upgrade};
 use outvote_ledger::{
     Account, Answer, Application, BlobAccess, Context, KeptBlob, Logic, StateReader, StateWriter,
 };
 use outvote_types::{BlobId, Operation, PublicKey, encode};
 
-/// Decodes an operation. G3: under earlier rules, the operations of version 6 fail here, so that
-/// they are concealed and rejected exactly as by an older program.
+/// Decodes an operation as the chat's rules version does.
 fn decode(bytes: &[u8], records: Records<'_>) -> Option<ChatOperation> {
-    let is_known =
-        |operation: &ChatOperation| operation.rules() < 6 || records.rules().is_ok_and(Rules::has_blobs);
-    ChatOperation::decode(bytes).ok().filter(is_known)
+    ChatOperation::decode(bytes).ok().filter(|operation| history::operations::is_decoded(operation, records))
+}
+
+/// Applies an operation under the chat's rules version.
+fn execute(
+    context: &Context,
+    operation: ChatOperation,
+    state: &mut Writer<'_, '_>,
+) -> Result<ChatAnswer, Rejection> {
+    let rules = upgrade::begin(context, state)?;
+    match operation {
+        ChatOperation::UseRules { version, registration, approvals } => {
+            Ok(upgrade::apply(context, rules, (version, registration), &approvals, state)?)
+        }
+        _ if !history::operations::is_known(&operation, state.read()) => {
+            Err(Refusal::BadOperation("operation").into())
+        }
+        _ if rules.are_first() => Ok(history::first_rules::apply(context, operation, state)?),
+        _ => rules::apply(context, rules, operation, state),
+    }
+}
+
+/// Answers a query under the chat's rules version.
+fn answer(query: ChatQuestion, records: Records<'_>) -> Result<ChatAnswer, Refusal> {
+    history::queries::answer(&query, records)?.map_or_else(|| queries::answer(query, records), Ok)
 }
 
 /// G3: under earlier rules, these operations are unknown bytes, as they are to an older program.
@@ -51,12 +72,20 @@ fn access(room: &str, records: Records<'_>) -> Option<Access> {
     records.find_room(&room).ok()?.map(|room| room.access)
 }
 
-/// Returns true for the operations that are concealed whatever rooms exist: those on invitation
-/// links (rules version 3), on a user's devices, and the opening of a direct message room.
-fn is_personal_operation(operation: &ChatOperation) -> bool {
-    operation.rules() == 3
-        || operation.rules() == 5 && operation.room().is_none()
-        || matches!(operation, ChatOperation::OpenDirect { .. })
+/// Returns true for the operations that are concealed whatever rooms exist.
+const fn is_personal_operation(operation: &ChatOperation) -> bool {
+    matches!(
+        operation,
+        ChatOperation::OpenDirect { .. }
+            | ChatOperation::CreateTicket { .. }
+            | ChatOperation::RedeemTicket { .. }
+            | ChatOperation::Revoke { .. }
+            | ChatOperation::OpenSeat { .. }
+            | ChatOperation::SetEncryptionKey { .. }
+            | ChatOperation::SetDevices { .. }
+            | ChatOperation::OfferDevice { .. }
+            | ChatOperation::ProposeDevice { .. }
+    )
 }
 
 /// Returns true for a signed query. Anybody who sees one can replay it for a few minutes, and would
@@ -83,13 +112,9 @@ pub fn is_personal(payload: &[u8], is_query: bool) -> bool {
 /// accepted.
 fn is_private(operation: &ChatOperation, records: Records<'_>) -> bool {
     if is_personal_operation(operation) {
-        // Under earlier rules, an operation stays visible, to match older programs that do not know
-        // it.
-        return match operation.rules() {
-            3 => records.rules().is_ok_and(Rules::has_links),
-            5 => records.rules().is_ok_and(Rules::has_devices),
-            _ => true,
-        };
+        // G3: of these operations, a rules version conceals an unknown one only if it is `OpenDirect`.
+        return matches!(operation, ChatOperation::OpenDirect { .. })
+            || history::operations::is_known(operation, records);
     }
     let Some(room) = operation.room() else { return false };
     // Treat an unknown room as private: it may be private by the time the operation executes, or
@@ -137,7 +162,7 @@ impl Application for Chat {
         }
         let outcome = operation
             .ok_or_else(|| Refusal::BadOperation("operation").into())
-            .and_then(|operation| rules::apply(context, operation, &mut Writer(state)));
+            .and_then(|operation| execute(context, operation, &mut Writer(state)));
         let answer = outcome.map_or_else(Answer::from, |answer| Answer::done(answer.encode()));
         if is_nameless { redaction::redact(answer) } else { answer }
     }
@@ -154,7 +179,7 @@ impl Application for Chat {
         if let Some(outcome) = query.as_ref().ok().and_then(|query| queries::users::answer(query, records)) {
             return encode_for_user(outcome);
         }
-        let outcome = query.and_then(|query| queries::answer(query, records));
+        let outcome = query.and_then(|query| answer(query, records));
         outcome.map_or_else(|refusal| Answer::from(&refusal), |answer| Answer::done(answer.encode()))
     }
 

@@ -13,8 +13,9 @@
 //!
 //! Suggested reading order: `formats` defines the wire format. `keys` and `state` define the stored
 //! state. `rules` has one file per user action, `queries` has one file per kind of query, and
-//! `chat` connects them to the engine. [`view`] computes what clients display. [`import`] and
-//! [`terminal`] are helpers for client programs.
+//! `chat` connects them to the engine. `upgrade` switches between rules versions, and `history`
+//! executes the earlier ones. [`view`] computes what clients display. [`import`] and [`terminal`]
+//! are helpers for client programs.
 
 // Each module uses only those that are declared above it.
 #[cfg(not(feature = "injected-bugs"))]
@@ -37,6 +38,9 @@ mod state;
 mod rules;
 
 mod queries;
+
+mod history;
+mod upgrade;
 
 mod chat;
 
@@ -72,5 +76,5 @@ pub use formats::{is_withdrawable, is_withdrawal, withdrawal_index};
 #[doc(hidden)]
 pub use {
     chat::is_personal, formats::VERIFIER, queries::readers, queries::subscriptions, queries::writers,
-    rules::ChatSwitch,
+    upgrade::ChatSwitch,
 };

@@ -445,50 +445,6 @@ impl ChatOperation {
         name.is_some_and(Invitation::is_part)
     }
 
-    /// Returns the rules version that introduced this operation.
-    #[must_use]
-    pub const fn rules(&self) -> u16 {
-        match self {
-            Self::Register { .. }
-            | Self::CreateRoom { .. }
-            | Self::Join { .. }
-            | Self::Leave { .. }
-            | Self::Invite { .. }
-            | Self::Remove { .. }
-            | Self::Post { .. } => 1,
-            Self::UseRules { .. }
-            | Self::OpenDirect { .. }
-            | Self::HideMessage { .. }
-            | Self::PostContent { .. }
-            | Self::PutPiece { .. }
-            | Self::DropFile { .. }
-            | Self::SetRole { .. }
-            | Self::Restrict { .. }
-            | Self::ClaimRoom { .. } => 2,
-            Self::Admit { .. }
-            | Self::RotateKey { .. }
-            | Self::RequestKeys { .. }
-            | Self::ShareKeys { .. } => 5,
-            Self::CreateTicket { .. } | Self::RedeemTicket { .. } | Self::Revoke { .. } => 3,
-            Self::RenameRoom { .. } => 4,
-            Self::SetEncryptionKey { .. }
-            | Self::SetDevices { .. }
-            | Self::OfferDevice { .. }
-            | Self::ProposeDevice { .. } => 5,
-            Self::OpenSeat { .. } => 5,
-            Self::SetPush { .. }
-            | Self::ReserveBlob { .. }
-            | Self::PostBlob { .. }
-            | Self::SetCapacity { .. } => 6,
-        }
-    }
-
-    /// Returns true if the operation already existed in rules version 1.
-    #[must_use]
-    pub const fn is_of_first_rules(&self) -> bool {
-        self.rules() == 1
-    }
-
     /// Returns the canonical encoding of the operation.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {

@@ -1,8 +1,8 @@
 //! Authenticates and authorises queries. Members-only data requires a member's signature.
 
 use super::{
-    Result, access, blobs, decode, devices, entries, files, first, invitations, page, people, sealing,
-    summary, titles,
+    Result, access, answer_as_claimed, blobs, decode, devices, entries, files, invitations, page, people,
+    sealing, summary, titles,
 };
 use crate::formats::{ChatAnswer, ChatQuestion, GivenApproval, Refusal, VERIFIER};
 use crate::keys::NameKind;
@@ -20,7 +20,7 @@ const SIGNATURE_VALID_US: u64 = 10 * 60 * 1_000_000;
 #[derive(Clone, Copy)]
 pub(super) struct Caller(pub(super) Option<PublicKey>, pub(super) Option<PublicKey>);
 
-pub(super) fn answer(query: ChatQuestion, state: Records<'_>) -> Result {
+pub(crate) fn answer(query: ChatQuestion, state: Records<'_>) -> Result {
     match query {
         ChatQuestion::Signed { reader, asked, question: query, signature } => {
             // Reject ordered queries, because their response would be published in a block.
@@ -116,7 +116,7 @@ impl Caller {
 
 fn answer_to(caller: Caller, query: ChatQuestion, state: Records<'_>) -> Result {
     match query {
-        // Under older rules, reject newer queries exactly as an older program would.
+        // G3: earlier rules versions do not know these queries.
         ChatQuestion::Tickets { .. } | ChatQuestion::Ticket { .. } if !state.rules()?.has_links() => {
             Err(Refusal::BadOperation("question"))
         }
@@ -168,7 +168,7 @@ fn answer_to(caller: Caller, query: ChatQuestion, state: Records<'_>) -> Result 
             blobs::of_message(&caller.load_room(&room, state)?, index, state)
         }
         ChatQuestion::Signed { .. } => Err(Refusal::BadOperation("question")),
-        older => first(proven(caller, older, state)?, state),
+        query => answer_as_claimed(proven(caller, query, state)?, state),
     }
 }
 

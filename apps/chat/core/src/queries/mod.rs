@@ -1,5 +1,5 @@
-//! The query handlers, with one file per kind of query. From rules version 2 on, `caller` decides
-//! which caller may see which data.
+//! The query handlers, with one file per kind of query. `caller` decides which caller may see which
+//! data.
 
 mod access;
 mod blobs;
@@ -13,7 +13,7 @@ mod invitations;
 mod members;
 mod people;
 pub mod readers;
-mod rooms;
+pub(crate) mod rooms;
 mod sealing;
 pub mod subscriptions;
 mod summary;
@@ -23,6 +23,7 @@ pub(crate) mod users;
 pub mod writers;
 
 pub(crate) use blobs::blob_access;
+pub(crate) use caller::answer;
 pub(crate) use usage::usage;
 
 use crate::formats::{ChatAnswer, ChatQuestion, MAX_PAGE, Refusal};
@@ -31,8 +32,8 @@ use crate::state::Records;
 /// The response to a query, or the reason for rejecting it.
 type Result = std::result::Result<ChatAnswer, Refusal>;
 
-/// Decodes a query. G3: under earlier rules, the queries of version 6 fail here, before any access
-/// check, as they do in an older program.
+/// Decodes a query. G3: the queries of rules versions 6 and later fail here under earlier rules,
+/// before any access check.
 pub(crate) fn decode(bytes: &[u8], state: Records<'_>) -> std::result::Result<ChatQuestion, Refusal> {
     match ChatQuestion::decode(bytes) {
         Ok(ChatQuestion::Blob { .. } | ChatQuestion::Storage {} | ChatQuestion::MessageBlob { .. })
@@ -44,14 +45,9 @@ pub(crate) fn decode(bytes: &[u8], state: Records<'_>) -> std::result::Result<Ch
     }
 }
 
-/// Answers a query under the chat's current rules version.
-pub(crate) fn answer(query: ChatQuestion, state: Records<'_>) -> Result {
-    if state.rules()?.are_first() { first(query, state) } else { caller::answer(query, state) }
-}
-
-/// Answers the queries of rules version 1, and rejects newer queries exactly as an older program
-/// would.
-fn first(query: ChatQuestion, state: Records<'_>) -> Result {
+/// Answers one of the queries that name their own reader, and rejects all others. It trusts that
+/// field, so the caller must have authenticated it.
+pub(crate) fn answer_as_claimed(query: ChatQuestion, state: Records<'_>) -> Result {
     match query {
         ChatQuestion::Rooms { as_key, after, limit } => rooms::list(as_key, after, page(limit), state),
         ChatQuestion::Room { room } => rooms::get_one(room, state),
@@ -71,6 +67,6 @@ fn first(query: ChatQuestion, state: Records<'_>) -> Result {
 }
 
 /// Returns the effective page size for a requested limit.
-fn page(limit: u32) -> u32 {
+pub(crate) fn page(limit: u32) -> u32 {
     if limit == 0 { MAX_PAGE } else { limit.min(MAX_PAGE) }
 }

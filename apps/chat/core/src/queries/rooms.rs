@@ -15,13 +15,9 @@ pub(super) fn list(
     limit: u32,
     state: Records<'_>,
 ) -> Result {
-    let rules = state.rules()?;
-    if state.0.is_ordered() && rules.refuses_ordered_room_lists() {
+    if state.0.is_ordered() {
         // G12: the read limit of such a query would end the scan at a room that may be private.
         return Err(Refusal::AskAgain);
-    }
-    if state.0.is_ordered() || rules.are_first() {
-        return released_list(as_key, after, limit, state);
     }
     // G12: the response must depend only on the rooms that the caller may see. If a page ended
     // after a number of hidden rooms, callers could find their names by varying `after`.
@@ -47,29 +43,8 @@ pub(super) fn list(
     }
 }
 
-/// The list as earlier releases compute it. Its cursor can name a hidden room, but a response that
-/// is hashed into a block must never change, and rules version 1 authenticates no reader anyway.
-fn released_list(as_key: Option<PublicKey>, after: Option<String>, limit: u32, state: Records<'_>) -> Result {
-    let (pairs, mut is_last) = read_after(after.as_deref(), state);
-    let mut rooms = Vec::new();
-    let mut seen = None;
-    for (key, value) in pairs {
-        if rooms.len() == limit as usize {
-            is_last = false;
-            break;
-        }
-        let name = keys::room_name(&key).ok_or(Refusal::StateDamaged)?;
-        let room: Room = record(&value)?;
-        if is_listed(&name, &room, as_key.as_ref(), state)? {
-            rooms.push(view(name.clone(), room, state)?);
-        }
-        seen = Some(name);
-    }
-    Ok(ChatAnswer::Rooms { rooms, next: seen.filter(|_| !is_last) })
-}
-
 /// Reads the next rooms' records, and returns true with them if no room follows.
-fn read_after(after: Option<&str>, state: Records<'_>) -> (Vec<Row>, bool) {
+pub(crate) fn read_after(after: Option<&str>, state: Records<'_>) -> (Vec<Row>, bool) {
     let wanted = keys::after_room(after)..keys::end_of_rooms();
     let mut pairs = state.0.range(&wanted.start, &wanted.end, ROOMS_PER_READ);
     pairs.extend(state.unwritten_rows().into_iter().filter(|(key, _)| wanted.contains(key)));
@@ -78,7 +53,7 @@ fn read_after(after: Option<&str>, state: Records<'_>) -> (Vec<Row>, bool) {
 }
 
 /// A private room is listed only for its members and its owner, and a direct message for nobody.
-fn is_listed(
+pub(crate) fn is_listed(
     name: &str,
     room: &Room,
     reader: Option<&PublicKey>,
@@ -97,7 +72,7 @@ pub(super) fn get_one(name: String, state: Records<'_>) -> Result {
     Ok(ChatAnswer::Room { room: view(name, room, state)? })
 }
 
-fn view(name: String, room: Room, state: Records<'_>) -> std::result::Result<RoomView, Refusal> {
+pub(crate) fn view(name: String, room: Room, state: Records<'_>) -> std::result::Result<RoomView, Refusal> {
     Ok(RoomView {
         room: name,
         access: room.access,

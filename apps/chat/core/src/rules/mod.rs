@@ -34,7 +34,7 @@ mod quota;
 mod rights;
 mod room;
 mod sealing;
-mod sponsors;
+pub(crate) mod sponsors;
 
 // One module per user action or group of related actions.
 mod admit;
@@ -71,17 +71,10 @@ mod withdraw;
 // The local policy for admitting requests, which is not replicated.
 pub(crate) mod admission;
 
-// Rules versions and upgrades.
-mod first;
-mod genesis;
-mod migration;
-mod upgrade;
-
 pub use capacity::capacity_statement;
 pub(crate) use decisions::apply as decide;
 pub use owners::{owner_link_operation, owner_link_statement};
 pub(crate) use room::LoadedRoom;
-pub use upgrade::ChatSwitch;
 
 use crate::formats::{
     ChatAnswer, ChatOperation, ChatOperation as Op, Refusal, Rejection, RotationHeader, Rules, UserAnswer,
@@ -103,19 +96,13 @@ type Result = Outcome<ChatAnswer>;
 /// The same for an operation that can also be rejected for a reason of rules version 10.
 type Applied = std::result::Result<ChatAnswer, Rejection>;
 
-/// Applies an operation under the chat's current rules version.
-pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Writer<'_, '_>) -> Applied {
-    let rules = genesis::begin(context, state)?;
-    if let ChatOperation::UseRules { version, registration, approvals } = operation {
-        return Ok(upgrade::apply(context, rules, (version, registration), &approvals, state)?);
-    }
-    // G3: reject an operation from a newer rules version exactly as an older program would.
-    if operation.rules() > rules.version {
-        return Err(Refusal::BadOperation("operation").into());
-    }
-    if rules.are_first() {
-        return Ok(first::apply(context, operation, state)?);
-    }
+/// Applies an operation that `rules` know.
+pub(crate) fn apply(
+    context: &Context,
+    rules: Rules,
+    operation: ChatOperation,
+    state: &mut Writer<'_, '_>,
+) -> Applied {
     if let ChatOperation::OpenSeat { key, approval } = operation {
         return Ok(owners::open(context, key, &approval, state)?);
     }

@@ -9,7 +9,7 @@ use outvote_types::PublicKey;
 
 impl Records<'_> {
     /// Returns true if the user owns a replica of the current committee.
-    pub(super) fn owns_replica(&self, person: &PublicKey) -> Outcome<bool> {
+    pub(crate) fn owns_replica(&self, person: &PublicKey) -> Outcome<bool> {
         for replica in self.0.members().into_iter().flat_map(|members| &members.committee.members) {
             if self.owner_of(&replica.consensus_key)? == Some(*person) {
                 return Ok(true);
@@ -24,7 +24,7 @@ impl Records<'_> {
 }
 
 /// G64: records the sponsors of a name that was registered through `inviter`'s link.
-pub(super) fn record(
+pub(crate) fn record(
     person: &PublicKey,
     (inviter, link): (PublicKey, PublicKey),
     state: &mut Writer<'_, '_>,

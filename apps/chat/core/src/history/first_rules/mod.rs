@@ -1,5 +1,5 @@
 //! Rules version 1 (release 0.1.0), with one file per operation. This code is frozen, because
-//! replicas replay old blocks and must get the same results as replicas that run older programs.
+//! replicas replay old blocks and must get the results that those blocks record.
 
 mod create_room;
 mod invite;
@@ -9,12 +9,13 @@ mod post;
 mod register;
 mod remove;
 
-use super::Result;
-use crate::formats::{ChatOperation, Refusal};
+use crate::formats::{ChatAnswer, ChatOperation, Refusal};
 use crate::state::Writer;
 use outvote_ledger::Context;
 
-pub(super) fn apply(context: &Context, operation: ChatOperation, state: &mut Writer<'_, '_>) -> Result {
+type Result = super::Outcome<ChatAnswer>;
+
+pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Writer<'_, '_>) -> Result {
     if let ChatOperation::Register { name } = operation {
         return register::apply(context, name, state);
     }

@@ -4,15 +4,16 @@
 //! existed. If the replicas wrote them in a first block, the web app could show nothing until a
 //! quorum was running.
 
-use super::{Outcome, migration};
+use super::Outcome;
 use crate::formats::Rules;
+use crate::history::migration;
 use crate::keys;
 use crate::state::Writer;
 use outvote_ledger::Context;
 
 /// G1: returns the current rules version. The chat's first operation stores the version in the
 /// state, so that snapshots include it.
-pub(super) fn begin(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<Rules> {
+pub(crate) fn begin(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<Rules> {
     if let Some(rules) = state.read().stored_rules()? {
         return Ok(rules);
     }

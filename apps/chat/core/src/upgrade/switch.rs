@@ -3,11 +3,12 @@
 //! A program that does not know the new version rejects the operation. A program that knows it
 //! rejects the operation in exactly the same way, unless the approvals are sufficient.
 
-use super::{Result, migration};
+use super::Outcome;
 use crate::formats::{
     ChatAnswer, ChatOperation, ChatQuestion, GivenApproval, NEWEST_RULES, Refusal, Registration, Rules,
     VERIFIER, rules_statement,
 };
+use crate::history::migration;
 use crate::keys;
 use crate::state::Writer;
 use outvote_crypto::Check;
@@ -77,13 +78,13 @@ fn signed(approvals: &[GivenApproval], statement: Digest) -> Vec<Signed<Approval
 }
 
 /// G2: switches to `version` if the approvals are sufficient.
-pub(super) fn apply(
+pub(crate) fn apply(
     context: &Context,
     rules: Rules,
     (version, registration): (u16, Registration),
     approvals: &[GivenApproval],
     state: &mut Writer<'_, '_>,
-) -> Result {
+) -> Outcome<ChatAnswer> {
     // Versions cannot be skipped, so that an older program keeps working for as long as possible.
     let is_next = rules.version.checked_add(1) == Some(version) && version <= NEWEST_RULES;
     let statement = rules_statement(version, registration);

@@ -1,8 +1,9 @@
 //! The state migrations that run when a new rules version takes effect.
 
-use super::{Outcome, sponsors};
+use super::Outcome;
 use crate::formats::{Content, LOBBY, Refusal, composed};
 use crate::keys::{self, NameKind};
+use crate::rules::sponsors;
 use crate::state::{Identity, StoredInvitation, Writer, entry, lobby_rows, record};
 use outvote_ledger::Context;
 use outvote_types::{PublicKey, WallTime, encode};
@@ -29,7 +30,7 @@ const GUESTS_MAX: usize = 50_000;
 const BYTES_MAX: usize = 15 << 20;
 
 /// Migrates the state from the previous rules version to `version`.
-pub(super) fn prepare(version: u16, context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()> {
+pub(crate) fn prepare(version: u16, context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let mut left = BYTES_MAX;
     match version {
         2 => {
