@@ -258,7 +258,10 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
                 allowed_internal: &["formats", "devices", "keys", "state", "rules"],
             },
             // The current rules and queries must not depend on the code of earlier rules versions.
-            Directory { name: "history", allowed_internal: &["formats", "keys", "state", "rules", "queries"] },
+            Directory {
+                name: "history",
+                allowed_internal: &["formats", "keys", "state", "rules", "queries"],
+            },
             Directory { name: "upgrade", allowed_internal: &["formats", "keys", "state", "history"] },
         ],
     },

@@ -1,8 +1,7 @@
 //! The chat's implementation of the `Application` trait, which replicas run.
 
 use crate::formats::{
-    Access, ChatAnswer, ChatOperation, ChatQuestion, NEWEST_RULES, OwnerAnswer, OwnerOperation, Refusal,
-    Rejection, Rules, USAGE_QUERY, UserAnswer, UserOperation, is_name, redaction,
+    Access, ChatAnswer, ChatOperation, ChatQuestion, NEWEST_RULES, Refusal, Rules, is_name, redaction,
 };
 use crate::keys::NameKind;
 use crate::state::{Records, Writer};
@@ -10,7 +9,7 @@ use crate::{history, injected_bugs, queries, rules, upgrade};
 use outvote_ledger::{
     Account, Answer, Application, BlobAccess, Context, KeptBlob, Logic, StateReader, StateWriter,
 };
-use outvote_types::{BlobId, Operation, PublicKey, encode};
+use outvote_types::{BlobId, Operation, PublicKey};
 
 /// Decodes an operation as the chat's rules version does.
 fn decode(bytes: &[u8], records: Records<'_>) -> Option<ChatOperation> {
@@ -22,16 +21,22 @@ fn execute(
     context: &Context,
     operation: ChatOperation,
     state: &mut Writer<'_, '_>,
-) -> Result<ChatAnswer, Rejection> {
-    let rules = upgrade::begin(context, state)?;
+) -> Result<ChatAnswer, Refusal> {
+    let rules = match operation {
+        // G3: these operations never initialise a chat.
+        ChatOperation::Approve { .. }
+        | ChatOperation::SetProfile { .. }
+        | ChatOperation::CertifyPoll { .. } => state.read().rules()?,
+        _ => upgrade::begin(context, state)?,
+    };
     match operation {
         ChatOperation::UseRules { version, registration, approvals } => {
-            Ok(upgrade::apply(context, rules, (version, registration), &approvals, state)?)
+            upgrade::apply(context, rules, (version, registration), &approvals, state)
         }
         _ if !history::operations::is_known(&operation, state.read()) => {
-            Err(Refusal::BadOperation("operation").into())
+            Err(Refusal::BadOperation("operation"))
         }
-        _ if rules.are_first() => Ok(history::first_rules::apply(context, operation, state)?),
+        _ if rules.are_first() => history::first_rules::apply(context, operation, state),
         _ => rules::apply(context, rules, operation, state),
     }
 }
@@ -41,22 +46,8 @@ fn answer(query: ChatQuestion, records: Records<'_>) -> Result<ChatAnswer, Refus
     history::queries::answer(&query, records)?.map_or_else(|| queries::answer(query, records), Ok)
 }
 
-/// G3: under earlier rules, these operations are unknown bytes, as they are to an older program.
-fn decode_of_owner(bytes: &[u8], records: Records<'_>) -> Option<OwnerOperation> {
-    OwnerOperation::decode(bytes).ok().filter(|_| records.rules().is_ok_and(Rules::has_decisions))
-}
-
-fn encode_for_owner(outcome: Result<OwnerAnswer, Refusal>) -> Answer {
-    outcome.map_or_else(|refusal| Answer::from(&refusal), |answer| Answer::done(encode(&answer)))
-}
-
-/// G3: under earlier rules, these operations are unknown bytes too.
-fn decode_of_user(bytes: &[u8], records: Records<'_>) -> Option<UserOperation> {
-    UserOperation::decode(bytes).ok().filter(|_| records.rules().is_ok_and(Rules::has_polls_and_profiles))
-}
-
-fn encode_for_user(outcome: Result<UserAnswer, Rejection>) -> Answer {
-    outcome.map_or_else(Answer::from, |answer| Answer::done(encode(&answer)))
+fn encode(outcome: Result<ChatAnswer, Refusal>) -> Answer {
+    outcome.map_or_else(|refusal| Answer::from(&refusal), |answer| Answer::done(answer.encode()))
 }
 
 /// G56: returns true for `SetPush`, even if it is malformed or will be rejected.
@@ -85,6 +76,9 @@ const fn is_personal_operation(operation: &ChatOperation) -> bool {
             | ChatOperation::SetDevices { .. }
             | ChatOperation::OfferDevice { .. }
             | ChatOperation::ProposeDevice { .. }
+            | ChatOperation::Approve { .. }
+            | ChatOperation::SetProfile { .. }
+            | ChatOperation::CertifyPoll { .. }
     )
 }
 
@@ -98,8 +92,6 @@ fn is_signed_query(bytes: &[u8]) -> bool {
 #[must_use]
 pub fn is_personal(payload: &[u8], is_query: bool) -> bool {
     ChatOperation::is_set_push(payload)
-        || OwnerOperation::decode(payload).is_ok()
-        || UserOperation::decode(payload).is_ok()
         || if is_query {
             is_signed_query(payload)
         } else {
@@ -139,19 +131,6 @@ pub struct Chat;
 impl Application for Chat {
     fn apply(&self, context: &Context, bytes: &[u8], state: &mut StateWriter<'_>) -> Answer {
         let records = Records(state.reader());
-        if let Some(operation) = decode_of_owner(bytes, records) {
-            state.conceal();
-            return redaction::redact(encode_for_owner(rules::decide(
-                context,
-                operation,
-                &mut Writer(state),
-            )));
-        }
-        if let Some(operation) = decode_of_user(bytes, records) {
-            state.conceal();
-            let outcome = rules::apply_of_user(context, &operation, &mut Writer(state));
-            return redaction::redact(encode_for_user(outcome));
-        }
         let operation = decode(bytes, records);
         let is_concealed = conceals_all(records)
             || has_push_secrets(bytes, records)
@@ -161,26 +140,15 @@ impl Application for Chat {
             state.conceal();
         }
         let outcome = operation
-            .ok_or_else(|| Refusal::BadOperation("operation").into())
+            .ok_or(Refusal::BadOperation("operation"))
             .and_then(|operation| execute(context, operation, &mut Writer(state)));
-        let answer = outcome.map_or_else(Answer::from, |answer| Answer::done(answer.encode()));
+        let answer = encode(outcome);
         if is_nameless { redaction::redact(answer) } else { answer }
     }
 
     fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer {
         let records = Records(*state);
-        let query = queries::decode(query, records);
-        if let Ok(ChatQuestion::Vouched { approval, question }) = &query
-            && question[..] == *USAGE_QUERY
-            && records.rules().is_ok_and(Rules::has_decisions)
-        {
-            return encode_for_owner(queries::usage(approval, records));
-        }
-        if let Some(outcome) = query.as_ref().ok().and_then(|query| queries::users::answer(query, records)) {
-            return encode_for_user(outcome);
-        }
-        let outcome = query.and_then(|query| answer(query, records));
-        outcome.map_or_else(|refusal| Answer::from(&refusal), |answer| Answer::done(answer.encode()))
+        encode(queries::decode(query, records).and_then(|query| answer(query, records)))
     }
 
     fn conceals(&self, operation: &Operation, state: &StateReader<'_>) -> bool {
@@ -191,9 +159,7 @@ impl Application for Chat {
         if operation.query {
             return is_signed_query(&operation.payload);
         }
-        decode_of_owner(&operation.payload, records).is_some()
-            || decode_of_user(&operation.payload, records).is_some()
-            || decode(&operation.payload, records).is_some_and(|operation| is_private(&operation, records))
+        decode(&operation.payload, records).is_some_and(|operation| is_private(&operation, records))
     }
 
     fn account_of(&self, author: &PublicKey, operation: &[u8], state: &StateReader<'_>) -> Account {

@@ -55,12 +55,7 @@ pub use formats::{
     Registration, Reported, Restriction, Role, RoomName, RoomSummary, RoomTitle, RoomView, SignedOperation,
     Title, composed, direct_name, explain_rejection, is_name, is_shown_as_picture, rules_statement,
 };
-pub use formats::{Decision, OwnerAnswer, OwnerOperation, UserUsage, usage_query};
-#[doc(hidden)]
-pub use formats::{
-    InvitationState as TicketState, InvitationStatus as TicketStatus, InvitationView as TicketView,
-    MAX_INVITATIONS as MAX_TICKETS,
-};
+pub use formats::{Decision, UserUsage};
 pub use rules::{capacity_statement, owner_link_operation, owner_link_statement};
 
 // These are public only for our own routes and clients, and have no stable interface.
@@ -69,7 +64,7 @@ pub use formats::unconfirmed::StoreMessage;
 #[doc(hidden)]
 pub use formats::{
     MAX_PROFILE_PICTURE_BYTES, MAX_PROFILE_PICTURE_PIXELS, Mark, PollChoice, PollContent, PollError, PollTag,
-    ProfileView, UserAnswer, UserOperation, UserQuery, Vote, is_display_name, poll_digest,
+    ProfileView, Vote, is_display_name, poll_digest,
 };
 #[doc(hidden)]
 pub use formats::{is_withdrawable, is_withdrawal, withdrawal_index};

@@ -6,10 +6,7 @@
 use super::authorization::LocalReader;
 use super::feed::Notification;
 use crate::applied_operations::{Applied, AppliedOperations};
-use outvote_chat_core::{
-    ChatAnswer, ChatOperation, ChatQuestion, Decision, LOBBY, OwnerAnswer, OwnerOperation, Restriction,
-    UserAnswer,
-};
+use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, Decision, LOBBY, Restriction};
 use outvote_node::{ExecutedBlock, ExecutedRequest, ExecutedResult, NodeHandle};
 use outvote_types::{BoundedVec, PublicKey, Sequence};
 use std::collections::BTreeMap;
@@ -86,17 +83,6 @@ impl Changes {
         if request.is_query {
             return;
         }
-        if let Ok(OwnerOperation::Approve { decision: Decision::TransferLobby { person }, .. }) =
-            OwnerOperation::decode(payload)
-            && let Ok(OwnerAnswer::Decided { .. }) = OwnerAnswer::parse(result.answer)
-        {
-            changed.news.push(Notification::Membership { room: Arc::from(LOBBY), person, is_in: true });
-            let written = changed.rooms.entry(LOBBY.into()).or_default();
-            written.count = written.count.saturating_add(1);
-        }
-        if let Ok(UserAnswer::ProfileSet) = UserAnswer::parse(result.answer) {
-            changed.news.push(Notification::Profile(self.person(result.author).await));
-        }
         let Ok(operation) = ChatOperation::decode(payload) else { return };
         if matches!(operation, ChatOperation::SetDevices { .. } | ChatOperation::UseRules { .. }) {
             return changed.require_reauthentication();
@@ -107,7 +93,18 @@ impl Changes {
             | ChatOperation::Join { .. }
             | ChatOperation::Leave { .. }
             | ChatOperation::OpenDirect { .. } => self.person(result.author).await,
-            ChatOperation::CreateTicket { .. } => return,
+            ChatOperation::CreateTicket { .. } | ChatOperation::CertifyPoll { .. } => return,
+            ChatOperation::SetProfile { .. } => {
+                return changed.news.push(Notification::Profile(self.person(result.author).await));
+            }
+            ChatOperation::Approve { decision: Decision::TransferLobby { person }, .. }
+                if matches!(ChatAnswer::parse(result.answer), Ok(ChatAnswer::Decided { .. })) =>
+            {
+                changed.news.push(Notification::Membership { room: Arc::from(LOBBY), person, is_in: true });
+                let written = changed.rooms.entry(LOBBY.into()).or_default();
+                written.count = written.count.saturating_add(1);
+                return;
+            }
             // For the remaining operations the author is irrelevant, so skip the lookup of the
             // device's user.
             _ => result.author,

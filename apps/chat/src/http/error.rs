@@ -107,11 +107,7 @@ fn from_chat(error: ChatError) -> ApiError {
             let (code, status, hint) = *known.unwrap_or(&OTHER);
             ApiError::new(status, code, message, hint)
         }
-        // This program has encoded the response, so it is a `UserAnswer` or an `OwnerAnswer`.
-        ChatError::Foreign(_) => ApiError::bad_input(
-            "the response to this query has no JSON form",
-            "send the query to /api/v1/answers, which returns the response's bytes",
-        ),
+        ChatError::Foreign(_) => unexpected(),
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::error::CommandError;
 use outvote::client::Outcome;
 use outvote_chat::terminal::{escape, escape_name};
-use outvote_chat::{ChatAnswer, ChatOperation, Content, Opens, PollTag, UserOperation};
+use outvote_chat::{ChatAnswer, ChatOperation, Content, Opens, PollTag};
 use outvote_crypto::shell::shell_word;
 
 /// How many characters of a message are quoted to identify it.
@@ -59,13 +59,6 @@ fn describe_sent(description: &str, answer: Option<ChatAnswer>) -> String {
 }
 
 fn describe_operation(operation: &[u8]) -> String {
-    match UserOperation::decode(operation) {
-        Ok(UserOperation::SetProfile { .. }) => return "your change to your profile".into(),
-        Ok(UserOperation::CertifyPoll { index, .. }) => {
-            return format!("your request to certify poll {index}");
-        }
-        _ => {}
-    }
     match ChatOperation::decode(operation) {
         Ok(ChatOperation::PostContent { room, notify, content })
             if matches!(PollTag::of(&notify, &content), Some(PollTag::Vote { .. })) =>
@@ -99,6 +92,8 @@ fn describe_operation(operation: &[u8]) -> String {
         Ok(ChatOperation::RedeemTicket { .. }) => "your request to join with an invitation".into(),
         Ok(ChatOperation::Revoke { .. }) => "your request to revoke an invitation link".into(),
         Ok(ChatOperation::SetDevices { .. }) => "your change to your devices".into(),
+        Ok(ChatOperation::SetProfile { .. }) => "your change to your profile".into(),
+        Ok(ChatOperation::CertifyPoll { index, .. }) => format!("your request to certify poll {index}"),
         _ => "an earlier request".into(),
     }
 }

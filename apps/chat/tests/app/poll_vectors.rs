@@ -7,8 +7,8 @@ use crate::rules::town::person;
 use crate::views::{entry, kept};
 use outvote_chat::view::{Item, Timeline, tally};
 use outvote_chat::{
-    Content, EntryView, Mark, PollChoice, PollContent, PollError, ProfileView, UserAnswer, UserOperation,
-    UserQuery, Vote, poll_digest,
+    ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, Mark, PollChoice, PollContent, PollError,
+    ProfileView, Vote, poll_digest,
 };
 use outvote_types::{Blob, Digest, Domain, WallTime, encode};
 use serde_json::json;
@@ -82,9 +82,9 @@ fn counting_matches_the_test_vectors() {
         "entry": opened,
         "encoded_entry": hex(&encode(&opened)),
         "cases": cases,
-        "query": hex(&UserQuery::Poll { room: "lobby".into(), index: 5, after: 6 }.encode()),
-        "response": hex(&encode(&UserAnswer::Poll { poll: opened, votes: changed(), total: 2, is_closed: true })),
-        "certify": hex(&UserOperation::CertifyPoll { room: "lobby".into(), index: 5 }.encode()),
+        "query": hex(&ChatQuestion::Poll { room: "lobby".into(), index: 5, after: 6 }.encode()),
+        "response": hex(&encode(&ChatAnswer::Poll { poll: opened, votes: changed(), total: 2, is_closed: true })),
+        "certify": hex(&ChatOperation::CertifyPoll { room: "lobby".into(), index: 5 }.encode()),
     });
     assert_eq!(kept("polls.json", &made), made);
 }
@@ -166,7 +166,7 @@ fn profiles_and_read_marks_match_the_test_vectors() {
         picture: Some(Digest::of(&picture)),
         shares_reading: false,
     };
-    let change = UserOperation::SetProfile {
+    let change = ChatOperation::SetProfile {
         display_name: Some("Ada L.".into()),
         picture: Blob::new(picture.clone()),
         shares_reading: Some(false),
@@ -177,10 +177,10 @@ fn profiles_and_read_marks_match_the_test_vectors() {
         "device_seed": hex(&[2; 32]),
         "mark": hex(&signed),
         "set_profile": hex(&change.encode()),
-        "profiles_query": hex(&UserQuery::Profiles { after: 2 }.encode()),
-        "profiles_response": hex(&encode(&UserAnswer::Profiles { profiles: vec![profile], newest: 3 })),
-        "picture_query": hex(&UserQuery::Picture { person: user }.encode()),
-        "picture_response": hex(&encode(&UserAnswer::Picture { bytes: picture })),
+        "profiles_query": hex(&ChatQuestion::Profiles { after: 2 }.encode()),
+        "profiles_response": hex(&encode(&ChatAnswer::Profiles { profiles: vec![profile], newest: 3 })),
+        "picture_query": hex(&ChatQuestion::Picture { person: user }.encode()),
+        "picture_response": hex(&encode(&ChatAnswer::Picture { bytes: picture })),
     });
     assert_eq!(kept("profiles.json", &made), made);
 }

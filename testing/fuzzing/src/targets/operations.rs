@@ -2,9 +2,7 @@
 
 use super::{choice, chosen};
 use crate::canonical::read;
-use outvote_chat::{
-    Access, ChatOperation, ChatQuestion, Mark, PollChoice, PollContent, UserOperation, UserQuery, Vote,
-};
+use outvote_chat::{Access, ChatOperation, ChatQuestion, Mark, PollChoice, PollContent, Vote};
 use outvote_kv::{KvOperation, KvQuery};
 use outvote_types::{Blob, PublicKey, WallTime, encode};
 
@@ -12,12 +10,10 @@ const ADA: PublicKey = PublicKey([1; 32]);
 
 pub(crate) fn run(input: &[u8]) {
     match choice(input, 8) {
-        Some((0, bytes)) => drop(read::<ChatOperation>(bytes)),
-        Some((1, bytes)) => drop(read::<ChatQuestion>(bytes)),
+        Some((0 | 4, bytes)) => drop(read::<ChatOperation>(bytes)),
+        Some((1 | 5, bytes)) => drop(read::<ChatQuestion>(bytes)),
         Some((2, bytes)) => drop(read::<KvOperation>(bytes)),
         Some((3, bytes)) => drop(read::<KvQuery>(bytes)),
-        Some((4, bytes)) => drop(read::<UserOperation>(bytes)),
-        Some((5, bytes)) => drop(read::<UserQuery>(bytes)),
         Some((6, bytes)) => drop(read::<Mark>(bytes)),
         Some((_, bytes)) => {
             let Some((tag, content)) = bytes.split_first_chunk() else { return };
@@ -74,7 +70,7 @@ pub(super) fn kv_query() -> Vec<u8> {
 
 /// Samples of the formats for profiles, read marks and polls, each with its decoder's number.
 fn user_samples() -> Vec<Vec<u8>> {
-    let profile = UserOperation::SetProfile {
+    let profile = ChatOperation::SetProfile {
         display_name: Some("Ada L.".into()),
         picture: Blob::new(vec![0xff, 0xd8, 0xff]),
         shares_reading: Some(false),
@@ -92,7 +88,7 @@ fn user_samples() -> Vec<Vec<u8>> {
     let vote = Vote { poll: 1, choice: Some(1) };
     let mut samples = vec![
         chosen(4, profile.encode()),
-        chosen(5, UserQuery::Poll { room: "lobby".into(), index: 1, after: 2 }.encode()),
+        chosen(5, ChatQuestion::Poll { room: "lobby".into(), index: 1, after: 2 }.encode()),
         chosen(6, encode(&mark)),
         chosen(7, [&vote.tag().0[..], &vote.encode()].concat()),
     ];

@@ -6,7 +6,7 @@ use crate::error::{Error, ErrorKind};
 use crate::session::{ChatSession, Reader, unexpected_response};
 use outvote_chat_core::sealed::EncryptedMessage;
 use outvote_chat_core::view::MessageItem;
-use outvote_chat_core::{EntryView, UserAnswer, UserOperation, UserQuery, poll_digest};
+use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion, EntryView, poll_digest};
 use outvote_client_dir::clock::{cluster_now_us, now_us};
 
 const NO_SUCH_POLL: &str = "no-such-poll";
@@ -58,8 +58,8 @@ impl Reader {
         let mut votes: Vec<EntryView> = Vec::new();
         loop {
             let after = votes.last().map_or(index, |vote| vote.index);
-            let query = UserQuery::Poll { room: room.into(), index, after };
-            let UserAnswer::Poll { poll, votes: page, total, is_closed } = self.query_as_user(&query).await?
+            let query = ChatQuestion::Poll { room: room.into(), index, after };
+            let ChatAnswer::Poll { poll, votes: page, total, is_closed } = self.query_as_user(&query).await?
             else {
                 return Err(unexpected_response());
             };
@@ -89,12 +89,12 @@ impl ChatSession {
                  room's keys. Open a poll in an unencrypted room if you need a proof",
             ));
         }
-        let operation = UserOperation::CertifyPoll { room: room.into(), index };
+        let operation = ChatOperation::CertifyPoll { room: room.into(), index };
         let (answer, request_id) = self.with_deadline(self.submit_as_user(&operation)).await?;
         // Votes may have arrived between the first query and the deadline.
         let (entries, _) = self.reader().await?.stored_poll(room, index).await?;
         let digest = entries.iter().fold(None, |earlier, entry| Some(poll_digest(earlier, entry)));
-        if digest.map(|digest| UserAnswer::PollCertified { digest }) != Some(answer) {
+        if digest.map(|digest| ChatAnswer::PollCertified { digest }) != Some(answer) {
             return Err(unexpected_response());
         }
         let receipt = self.client().await?.receipt_with_payloads(request_id, 0, vec![operation.encode()]);

@@ -6,8 +6,8 @@ use crate::session::{ChatSession, Reader, check_name, unexpected_response};
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::view::skeleton;
 use outvote_chat_core::{
-    ChatAnswer, ChatQuestion, MAX_PAGE, MAX_PROFILE_PICTURE_BYTES, MAX_PROFILE_PICTURE_PIXELS, UserAnswer,
-    UserOperation, UserQuery, composed, is_display_name,
+    ChatAnswer, ChatOperation, ChatQuestion, MAX_PAGE, MAX_PROFILE_PICTURE_BYTES, MAX_PROFILE_PICTURE_PIXELS,
+    composed, is_display_name,
 };
 use outvote_types::{Blob, Digest, PublicKey};
 
@@ -79,7 +79,8 @@ impl Reader {
         let Some(digest) = self.profiles().await?.by_user.get(user).and_then(|view| view.picture) else {
             return Ok(None);
         };
-        let UserAnswer::Picture { bytes } = self.query_as_user(&UserQuery::Picture { person: *user }).await?
+        let ChatAnswer::Picture { bytes } =
+            self.query_as_user(&ChatQuestion::Picture { person: *user }).await?
         else {
             return Err(unexpected_response());
         };
@@ -135,7 +136,7 @@ impl ChatSession {
             reader.check_imitation(&me, name).await?;
         }
         let operation =
-            UserOperation::SetProfile { display_name, picture, shares_reading: change.shares_read_marks };
+            ChatOperation::SetProfile { display_name, picture, shares_reading: change.shares_read_marks };
         self.with_deadline(self.submit_as_user(&operation)).await.map(drop)
     }
 }

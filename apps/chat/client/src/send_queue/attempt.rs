@@ -88,6 +88,9 @@ impl Device {
             | Op::ProposeDevice { .. }
             | Op::SetPush { .. }
             | Op::SetCapacity { .. }
+            | Op::Approve { .. }
+            | Op::SetProfile { .. }
+            | Op::CertifyPoll { .. }
             | Op::OpenDirect { .. } => {
                 queued.record_attempt(ATTEMPT_WITHOUT_MESSAGE)?;
                 session.submit(None, &operation).await
@@ -279,6 +282,7 @@ fn room_mut(operation: &mut ChatOperation) -> Option<&mut String> {
         | Op::SetRole { room, .. }
         | Op::Restrict { room, .. }
         | Op::ClaimRoom { room }
+        | Op::CertifyPoll { room, .. }
         | Op::RenameRoom { room, .. }
         | Op::CreateTicket { opens: Opens::Room { room, .. }, .. } => Some(room),
         // A new room has no name to resolve, and the next three are built from resolved names.
@@ -297,6 +301,8 @@ fn room_mut(operation: &mut ChatOperation) -> Option<&mut String> {
         | Op::ProposeDevice { .. }
         | Op::SetPush { .. }
         | Op::SetCapacity { .. }
+        | Op::Approve { .. }
+        | Op::SetProfile { .. }
         | Op::OpenDirect { .. } => None,
     }
 }

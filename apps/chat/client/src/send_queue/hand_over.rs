@@ -11,7 +11,7 @@ use crate::session::{ChatSession, RollCall};
 use crate::store::{Attempt, QueueDir, QueuedOperation};
 use outvote_chat_core::sealed::primitives;
 use outvote_chat_core::view::{MessageId, Stamp};
-use outvote_chat_core::{ChatOperation, ChatQuestion, Content, MAX_NOTIFIED, StoreMessage, UserOperation};
+use outvote_chat_core::{ChatOperation, ChatQuestion, Content, MAX_NOTIFIED, StoreMessage};
 use outvote_client_dir::Error as DirError;
 use outvote_client_dir::clock::now_us;
 use outvote_types::{Blob, BoundedVec, Digest, Nonce, PublicKey, Request, WallTime};
@@ -70,8 +70,10 @@ fn may_precede_text(operation: &[u8]) -> bool {
             | Join { .. }
             | RequestKeys { .. }
             | ShareKeys { .. }
-            | SetEncryptionKey { .. })
-    ) || UserOperation::decode(operation).is_ok()
+            | SetEncryptionKey { .. }
+            | ChatOperation::SetProfile { .. }
+            | ChatOperation::CertifyPoll { .. })
+    )
 }
 
 impl ChatSession {

@@ -4,7 +4,7 @@ use super::reader::Reader;
 use super::responses::unexpected_response;
 use crate::error::{Error, ErrorKind};
 use outvote_chat_core::view::People;
-use outvote_chat_core::{ProfileView, UserAnswer, UserQuery};
+use outvote_chat_core::{ChatAnswer, ChatQuestion, ProfileView};
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;
 
@@ -28,8 +28,8 @@ impl Reader {
         let mut known = self.profile_cache.lock().await;
         loop {
             let after = known.revision;
-            let UserAnswer::Profiles { profiles, newest } =
-                self.query_as_user(&UserQuery::Profiles { after }).await?
+            let ChatAnswer::Profiles { profiles, newest } =
+                self.query_as_user(&ChatQuestion::Profiles { after }).await?
             else {
                 return Err(unexpected_response());
             };

@@ -7,7 +7,7 @@ use super::responses::{
 };
 use crate::error::Error;
 use outvote_chat_core::sealed::primitives;
-use outvote_chat_core::{UserAnswer, UserOperation, UserQuery};
+use outvote_chat_core::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_client::RequestId;
 use outvote_client_dir::clock::now_us;
 use outvote_client_dir::connection::settled;
@@ -21,7 +21,7 @@ const POLL_RULES: u16 = 10;
 impl Reader {
     /// Sends a query, and returns the response on which `f + 1` replicas agreed. It is at least as
     /// recent as every earlier response to this client.
-    pub(crate) async fn query_as_user(&self, query: &UserQuery) -> Result<UserAnswer, Error> {
+    pub(crate) async fn query_as_user(&self, query: &ChatQuestion) -> Result<ChatAnswer, Error> {
         // A chat that needs no invitation accepts any key, so a reader without a user makes one up.
         let keys = self.keys.clone().unwrap_or_else(|| Arc::new(KeyPair::from_seed(primitives::random())));
         let mut queried_at = WallTime(now_us());
@@ -29,7 +29,7 @@ impl Reader {
             let signed = query.signed(&*keys, &self.clients, queried_at);
             let response = self.client.query_stale(signed.encode()).await?;
             self.responses.note(response.sequence);
-            let error = match UserAnswer::parse(&response.answer) {
+            let error = match ChatAnswer::parse(&response.answer) {
                 Ok(answer) => return Ok(answer),
                 Err(error) => chat_error(error),
             };
@@ -55,11 +55,11 @@ impl ChatSession {
     /// Passes an operation to the outbox, and waits for the result without a deadline.
     pub(crate) async fn submit_as_user(
         &self,
-        operation: &UserOperation,
-    ) -> Result<(UserAnswer, RequestId), Error> {
+        operation: &ChatOperation,
+    ) -> Result<(ChatAnswer, RequestId), Error> {
         let finished = self.sender()?.submit_by(None, operation.encode()).await.and_then(settled);
         let (request_id, committed) = finished.map_err(|error| self.explain(error.into()))?;
         let answer = committed.answer().ok_or_else(unexpected_response)?;
-        Ok((UserAnswer::parse(answer).map_err(chat_error)?, request_id))
+        Ok((ChatAnswer::parse(answer).map_err(chat_error)?, request_id))
     }
 }

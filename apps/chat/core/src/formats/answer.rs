@@ -2,8 +2,8 @@
 
 use super::{
     Access, BannedPerson, EntryView, GivenApproval, InvitationStatus, InvitationView, MessageView, OfferView,
-    OwnDevices, OwnerView, PersonDevices, PersonInRoom, Restriction, Role, RoomSummary, RoomTitle, as_hexes,
-    hex_bytes, hex_key,
+    OwnDevices, OwnerView, PersonDevices, PersonInRoom, ProfileView, Restriction, Role, RoomSummary,
+    RoomTitle, UserUsage, as_hexes, hex_bytes, hex_key,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Answer, BlobId, DecodeError, Digest, PublicKey, decode, encode};
@@ -64,9 +64,8 @@ pub struct IdentityView {
 
 /// The successful response to a [`crate::ChatOperation`] or a [`crate::ChatQuestion`].
 ///
-/// The result of an operation has the same variant number as the operation, and responses to
-/// queries are numbered from 128. The result of a concealed operation has empty room and user
-/// fields, which [`crate::ChatOperation::completed`] fills in.
+/// The variant numbers are part of the wire format, and are never reused. The result of a concealed
+/// operation has empty room and user fields, which [`crate::ChatOperation::completed`] fills in.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 #[borsh(use_discriminant = true)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
@@ -467,6 +466,62 @@ pub enum ChatAnswer {
         #[serde(serialize_with = "super::hex_encoded")]
         approvals: Vec<GivenApproval>,
     } = 160,
+    /// The decision needs more approvals.
+    Approved {
+        /// The number of replicas whose approvals are valid.
+        approvals: u16,
+        /// The size of a quorum.
+        needed: u16,
+    } = 224,
+    /// The cluster's storage, and the users who occupy the most.
+    Usage {
+        /// The cluster's quota in bytes.
+        quota: u64,
+        /// The bytes of all reserved and posted blobs.
+        used: u64,
+        /// The users, in descending order of their own and their guests' bytes.
+        users: Vec<UserUsage>,
+    } = 225,
+    /// A quorum has approved, and this operation carried out all or part of the decision.
+    Decided {
+        /// The storage that this operation freed.
+        released_bytes: u64,
+        /// False if the operation must be submitted again to examine the remaining blobs.
+        is_complete: bool,
+    } = 226,
+    /// The profile was changed.
+    ProfileSet {} = 227,
+    /// The poll is closed.
+    PollCertified {
+        /// The [`crate::poll_digest`] of its last vote.
+        #[serde(serialize_with = "hex_digest")]
+        digest: Digest,
+    } = 228,
+    /// A page of profiles.
+    Profiles {
+        /// The profiles, in the order of their revisions.
+        #[serde(serialize_with = "super::hex_encoded")]
+        profiles: Vec<ProfileView>,
+        /// The highest revision of any profile, or 0.
+        newest: u64,
+    } = 229,
+    /// A user's picture.
+    Picture {
+        /// The file, which is empty if the user has no picture.
+        #[serde(serialize_with = "hex_bytes")]
+        bytes: Vec<u8>,
+    } = 230,
+    /// A poll and a page of its votes.
+    Poll {
+        /// The poll's entry.
+        poll: EntryView,
+        /// The votes, in the order of their indices.
+        votes: Vec<EntryView>,
+        /// The number of all votes.
+        total: u64,
+        /// True if a block has reached the deadline.
+        is_closed: bool,
+    } = 231,
 }
 
 /// The reason why a response could not be parsed as a successful [`ChatAnswer`].

@@ -11,7 +11,6 @@ pub(crate) mod redaction;
 mod refusal;
 mod signed_operation;
 pub(crate) mod unconfirmed;
-mod user;
 mod version;
 mod views;
 
@@ -35,6 +34,5 @@ mod sealed;
 pub use {
     answer::*, approval::*, blob_attachment::*, content::*, decision::*, devices::*, invitation::*,
     invitation_state::*, names::*, operation::*, poll::*, profile::*, push_subscription::*, query::*,
-    read_mark::*, refusal::*, sealed::*, signed_operation::*, title::*, user::*, version::*, views::*,
-    withdrawal::*,
+    read_mark::*, refusal::*, sealed::*, signed_operation::*, title::*, version::*, views::*, withdrawal::*,
 };

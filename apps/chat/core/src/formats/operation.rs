@@ -1,10 +1,11 @@
 //! The operations with which users change the chat.
 
 use super::{
-    DeviceList, GivenApproval, Invitation, MAX_CONTENT_BYTES, Opens, PushSubscription, Registration, Title,
+    Decision, DeviceList, GivenApproval, Invitation, MAX_CONTENT_BYTES, Opens, PushSubscription,
+    Registration, Title,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_types::limits::MAX_REPLICAS;
+use outvote_types::limits::{MAX_OPERATION_BYTES, MAX_REPLICAS};
 use outvote_types::{Blob, BlobId, BoundedVec, DecodeError, Digest, PublicKey, WallTime, decode, encode};
 
 /// The maximum length of a message's text in bytes of UTF-8.
@@ -384,6 +385,32 @@ pub enum ChatOperation {
         /// The replica's signature on [`crate::capacity_statement`].
         approval: GivenApproval,
     } = 32,
+    /// Records one replica's approval, and carries the decision out once a quorum has approved.
+    /// Any session may submit it.
+    Approve {
+        /// The decision.
+        decision: Decision,
+        /// The replica's signature on [`Decision::statement`].
+        approval: GivenApproval,
+    } = 224,
+    /// Changes the author's profile. A field that is `None` stays unchanged.
+    SetProfile {
+        /// The new display name. An empty one removes it.
+        #[borsh(deserialize_with = "outvote_types::bounded::maybe_text")]
+        display_name: Option<String>,
+        /// The new picture. An empty one removes it.
+        picture: Option<Blob<MAX_OPERATION_BYTES>>,
+        /// Whether the user shares read marks.
+        shares_reading: Option<bool>,
+    } = 227,
+    /// Returns the digest of a closed poll and its votes, which the receipt then proves.
+    CertifyPoll {
+        /// The room's name.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// The poll's index.
+        index: u64,
+    } = 228,
 }
 
 impl ChatOperation {
@@ -408,6 +435,8 @@ impl ChatOperation {
             | Self::ProposeDevice { .. }
             | Self::SetPush { .. }
             | Self::SetCapacity { .. }
+            | Self::Approve { .. }
+            | Self::SetProfile { .. }
             | Self::OpenDirect { .. } => None,
             Self::CreateRoom { room, .. }
             | Self::CreateTicket { opens: Opens::Room { room, .. }, .. }
@@ -429,6 +458,7 @@ impl ChatOperation {
             | Self::SetRole { room, .. }
             | Self::Restrict { room, .. }
             | Self::RenameRoom { room, .. }
+            | Self::CertifyPoll { room, .. }
             | Self::ClaimRoom { room } => Some(room),
         }
     }

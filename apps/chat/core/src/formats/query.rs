@@ -301,6 +301,31 @@ pub enum ChatQuestion {
         /// The message's index.
         index: u64,
     } = 33,
+    /// Lists the users whose files occupy the most storage. A replica must vouch for it. Returns
+    /// [`crate::ChatAnswer::Usage`].
+    Usage {} = 225,
+    /// Lists the profiles that have changed, in the order of their revisions. It must be signed.
+    /// Returns [`crate::ChatAnswer::Profiles`].
+    Profiles {
+        /// Lists only profiles with a higher revision. Revisions count from 1.
+        after: u64,
+    } = 229,
+    /// Fetches a user's picture. It must be signed. Returns [`crate::ChatAnswer::Picture`].
+    Picture {
+        /// The user.
+        person: PublicKey,
+    } = 230,
+    /// Fetches a poll and a page of its votes. It must be signed. Returns
+    /// [`crate::ChatAnswer::Poll`].
+    Poll {
+        /// The room's name.
+        #[borsh(deserialize_with = "outvote_types::bounded::text")]
+        room: String,
+        /// The poll's index.
+        index: u64,
+        /// Lists only votes with a higher index.
+        after: u64,
+    } = 231,
 }
 
 impl ChatQuestion {
@@ -327,16 +352,8 @@ impl ChatQuestion {
     /// Wraps this query in `Signed`, with a signature by `signer`.
     #[must_use]
     pub fn signed<S: Sign + ?Sized>(&self, signer: &S, clients: &Domain, asked: WallTime) -> Self {
-        Self::of_signed_bytes(self.encode(), signer, clients, asked)
-    }
-
-    pub(super) fn of_signed_bytes<S: Sign + ?Sized>(
-        query: Vec<u8>,
-        signer: &S,
-        clients: &Domain,
-        asked: WallTime,
-    ) -> Self {
-        let (reader, query) = (signer.public_key(), Blob::new(query).unwrap_or_default());
+        let reader = signer.public_key();
+        let query = Blob::new(self.encode()).unwrap_or_default();
         let signature = signer.sign(&Self::signing_bytes(clients, &reader, asked, &query));
         Self::Signed { reader, asked, question: query, signature }
     }

@@ -1,8 +1,7 @@
 //! The chat's rules version ("generation"), and the features that each version enables.
 //!
-//! Replicas with different program versions run side by side during an upgrade, and replicas replay
-//! old blocks. A released rules version therefore never changes, and each difference between
-//! versions is a named predicate in this file.
+//! Replicas replay old blocks. A released rules version therefore never changes, and each
+//! difference between versions is a named predicate in this file.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::WallTime;

@@ -42,5 +42,7 @@ const fn introduced_in(operation: &Op) -> u16 {
         | Op::ProposeDevice { .. } => 5,
         Op::OpenSeat { .. } => 5,
         Op::SetPush { .. } | Op::ReserveBlob { .. } | Op::PostBlob { .. } | Op::SetCapacity { .. } => 6,
+        Op::Approve { .. } => 7,
+        Op::SetProfile { .. } | Op::CertifyPoll { .. } => 10,
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     Result, access, answer_as_claimed, blobs, decode, devices, entries, files, invitations, page, people,
-    sealing, summary, titles,
+    sealing, summary, titles, usage, users,
 };
 use crate::formats::{ChatAnswer, ChatQuestion, GivenApproval, Refusal, VERIFIER};
 use crate::keys::NameKind;
@@ -28,12 +28,22 @@ pub(crate) fn answer(query: ChatQuestion, state: Records<'_>) -> Result {
                 return Err(Refusal::AskAgain);
             }
             check(&reader, asked, &query, &signature, state)?;
-            let query = decode(&query, state)?;
-            check_outsider(devices::caller(reader, &query, state)?, query, state)
+            match decode(&query, state)? {
+                query @ (ChatQuestion::Profiles { .. }
+                | ChatQuestion::Picture { .. }
+                | ChatQuestion::Poll { .. }) => users::answer(reader, query, state),
+                ChatQuestion::Usage {} => Err(Refusal::BadOperation("question")),
+                query => check_outsider(devices::caller(reader, &query, state)?, query, state),
+            }
         }
         ChatQuestion::Vouched { approval, question: query } if state.rules()?.has_access_control() => {
             for_replica(&approval, &query, state)
         }
+        // These exist only inside `Signed` or `Vouched`.
+        ChatQuestion::Usage {}
+        | ChatQuestion::Profiles { .. }
+        | ChatQuestion::Picture { .. }
+        | ChatQuestion::Poll { .. } => Err(Refusal::BadOperation("question")),
         query => check_outsider(Caller(None, None), query, state),
     }
 }
@@ -44,7 +54,7 @@ fn check_outsider(caller: Caller, query: ChatQuestion, state: Records<'_>) -> Re
 }
 
 /// G34: answers a query signed by a replica. A replica may read data that is open to all users, and
-/// may also look up a link's room, a device's user and a message's blob.
+/// may also look up a link's room, a device's user, a message's blob and the storage in use.
 fn for_replica(approval: &GivenApproval, query: &[u8], state: Records<'_>) -> Result {
     check_replica(approval, query, state)?;
     match decode(query, state)? {
@@ -52,13 +62,14 @@ fn for_replica(approval: &GivenApproval, query: &[u8], state: Records<'_>) -> Re
             blobs::of_message(&state.load_room(&room)?, index, state)
         }
         ChatQuestion::Ticket { key } => invitations::for_replica(&key, state),
+        ChatQuestion::Usage {} => usage::usage(state),
         ChatQuestion::UsersOfKeys { keys } => devices::people_of(&keys, state),
         query => answer_to(Caller(None, None), query, state),
     }
 }
 
 /// Checks that a replica has recently signed the query, and that no block will hold the response.
-pub(super) fn check_replica(
+fn check_replica(
     approval: &GivenApproval,
     query: &[u8],
     state: Records<'_>,
@@ -79,7 +90,7 @@ fn check_time(asked: WallTime, state: Records<'_>) -> std::result::Result<(), Re
     if asked.0.saturating_add(SIGNATURE_VALID_US) < now.0 { Err(Refusal::QueryOutdated(now)) } else { Ok(()) }
 }
 
-pub(super) fn check(
+fn check(
     reader: &PublicKey,
     asked: WallTime,
     query: &[u8],

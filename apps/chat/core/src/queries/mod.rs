@@ -19,14 +19,13 @@ pub mod subscriptions;
 mod summary;
 mod titles;
 mod usage;
-pub(crate) mod users;
+mod users;
 pub mod writers;
 
 pub(crate) use blobs::blob_access;
 pub(crate) use caller::answer;
-pub(crate) use usage::usage;
 
-use crate::formats::{ChatAnswer, ChatQuestion, MAX_PAGE, Refusal};
+use crate::formats::{ChatAnswer, ChatQuestion, MAX_PAGE, Refusal, Rules};
 use crate::state::Records;
 
 /// The response to a query, or the reason for rejecting it.
@@ -35,13 +34,19 @@ type Result = std::result::Result<ChatAnswer, Refusal>;
 /// Decodes a query. G3: the queries of rules versions 6 and later fail here under earlier rules,
 /// before any access check.
 pub(crate) fn decode(bytes: &[u8], state: Records<'_>) -> std::result::Result<ChatQuestion, Refusal> {
-    match ChatQuestion::decode(bytes) {
-        Ok(ChatQuestion::Blob { .. } | ChatQuestion::Storage {} | ChatQuestion::MessageBlob { .. })
-            if !state.rules()?.has_blobs() =>
-        {
-            Err(Refusal::BadOperation("question"))
+    let is_known = |query: &ChatQuestion| match query {
+        ChatQuestion::Blob { .. } | ChatQuestion::Storage {} | ChatQuestion::MessageBlob { .. } => {
+            state.rules().map(Rules::has_blobs)
         }
-        query => query.map_err(|_| Refusal::BadOperation("question")),
+        ChatQuestion::Usage {} => state.rules().map(Rules::has_decisions),
+        ChatQuestion::Profiles { .. } | ChatQuestion::Picture { .. } | ChatQuestion::Poll { .. } => {
+            state.rules().map(Rules::has_polls_and_profiles)
+        }
+        _ => Ok(true),
+    };
+    match ChatQuestion::decode(bytes) {
+        Ok(query) if is_known(&query)? => Ok(query),
+        _ => Err(Refusal::BadOperation("question")),
     }
 }
 

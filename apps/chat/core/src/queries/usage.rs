@@ -1,7 +1,6 @@
 //! The query with which a replica's owner finds the users who occupy the most storage.
 
-use super::caller::check_replica;
-use crate::formats::{GivenApproval, OwnerAnswer, Refusal, USAGE_QUERY, UserUsage};
+use crate::formats::{ChatAnswer, Refusal, UserUsage};
 use crate::keys::blobs as rows;
 use crate::state::{Records, record};
 use outvote_types::PublicKey;
@@ -14,8 +13,7 @@ const USERS_LISTED: usize = 50;
 const COUNTERS_MAX: usize = 10_000;
 
 /// G70: lists the users whose own and guests' blobs occupy the most storage.
-pub(crate) fn usage(approval: &GivenApproval, state: Records<'_>) -> Result<OwnerAnswer, Refusal> {
-    check_replica(approval, USAGE_QUERY, state)?;
+pub(super) fn usage(state: Records<'_>) -> Result<ChatAnswer, Refusal> {
     let mut totals = BTreeMap::<PublicKey, u64>::new();
     for prefix in [rows::total_usage(), rows::all_guest_usage()] {
         for (key, value) in state.0.prefix(&prefix, COUNTERS_MAX) {
@@ -37,5 +35,5 @@ pub(crate) fn usage(approval: &GivenApproval, state: Records<'_>) -> Result<Owne
         })
     };
     let users = largest.into_iter().take(USERS_LISTED).map(describe).collect::<Result<_, Refusal>>()?;
-    Ok(OwnerAnswer::Usage { quota: state.storage_quota()?, used: state.usage(&rows::total_usage())?, users })
+    Ok(ChatAnswer::Usage { quota: state.storage_quota()?, used: state.usage(&rows::total_usage())?, users })
 }

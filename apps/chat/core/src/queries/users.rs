@@ -1,35 +1,26 @@
 //! The queries for profiles and polls.
 
-use super::caller::{Caller, check};
+use super::Result;
+use super::caller::Caller;
 use super::entries::EntryReader;
-use crate::formats::{
-    ChatQuestion, DeviceKeyStatus, DeviceRefusal, MAX_PAGE, Refusal, Rejection, UserAnswer, UserQuery,
-};
+use crate::formats::{ChatAnswer, ChatQuestion, DeviceKeyStatus, DeviceRefusal, MAX_PAGE, Refusal};
 use crate::keys::users as keys;
 use crate::state::{Records, record};
-use outvote_types::{PublicKey, decode};
+use outvote_types::PublicKey;
 
-type Result = std::result::Result<UserAnswer, Rejection>;
-
-/// Answers a signed [`UserQuery`], and returns `None` for any other query. G3: under earlier
-/// rules, these queries are unknown bytes, as they are to an older program.
-pub(crate) fn answer(signed: &ChatQuestion, state: Records<'_>) -> Option<Result> {
-    let ChatQuestion::Signed { reader, asked, question, signature } = signed else { return None };
-    let query = decode::<UserQuery>(question).ok()?;
-    // The usual path rejects an ordered query.
-    (!state.0.is_ordered() && state.rules().ok()?.has_polls_and_profiles()).then(|| {
-        check(reader, *asked, question, signature, state)?;
-        let caller = Caller(Some(user_of(reader, state)?), Some(*reader));
-        match query {
-            UserQuery::Profiles { after } => profiles(after, state),
-            UserQuery::Picture { person } => {
-                Ok(UserAnswer::Picture { bytes: state.0.get(&keys::picture(&person)).unwrap_or_default() })
-            }
-            UserQuery::Poll { room, index, after } => {
-                poll(&caller.load_room(&room, state)?.name, index, after, state)
-            }
+/// Answers a query for profiles or a poll, which `reader` has signed.
+pub(super) fn answer(reader: PublicKey, query: ChatQuestion, state: Records<'_>) -> Result {
+    let caller = Caller(Some(user_of(&reader, state)?), Some(reader));
+    match query {
+        ChatQuestion::Profiles { after } => profiles(after, state),
+        ChatQuestion::Picture { person } => {
+            Ok(ChatAnswer::Picture { bytes: state.0.get(&keys::picture(&person)).unwrap_or_default() })
         }
-    })
+        ChatQuestion::Poll { room, index, after } => {
+            poll(&caller.load_room(&room, state)?.name, index, after, state)
+        }
+        _ => Err(Refusal::BadOperation("question")),
+    }
 }
 
 /// G36: returns the user who may query with this key. In the demo, a visitor needs no name.
@@ -47,7 +38,7 @@ fn profiles(after: u64, state: Records<'_>) -> Result {
     let (from, end) = (keys::profile(after.saturating_add(1)), keys::profile(u64::MAX));
     let rows = state.0.range(&from, &end, MAX_PAGE as usize);
     let profiles = rows.iter().map(|(_, row)| record(row)).collect::<std::result::Result<_, _>>()?;
-    Ok(UserAnswer::Profiles { profiles, newest: state.newest_revision()? })
+    Ok(ChatAnswer::Profiles { profiles, newest: state.newest_revision()? })
 }
 
 /// G81: returns a poll with the votes whose indices are above `after`.
@@ -59,5 +50,5 @@ fn poll(room: &str, index: u64, after: u64, state: Records<'_>) -> Result {
     let votes = rows.iter().map(|(_, row)| reader.read(room, record(row)?));
     let votes = votes.collect::<std::result::Result<_, _>>()?;
     let is_closed = stored.is_closed(state.0.time());
-    Ok(UserAnswer::Poll { poll: reader.read(room, index)?, votes, total: stored.votes, is_closed })
+    Ok(ChatAnswer::Poll { poll: reader.read(room, index)?, votes, total: stored.votes, is_closed })
 }

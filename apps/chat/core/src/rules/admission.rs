@@ -3,9 +3,7 @@
 
 use super::{Outcome, capacity_statement, owner_link_statement};
 use crate::devices::DeviceState;
-use crate::formats::{
-    ChatOperation, Decision, DeviceKeyStatus, InvitationState, LOBBY, OwnerOperation, rules_statement,
-};
+use crate::formats::{ChatOperation, Decision, DeviceKeyStatus, InvitationState, LOBBY, rules_statement};
 use crate::state::{Device, Records};
 use outvote_ledger::Account;
 use outvote_types::{PublicKey, encode};
@@ -86,26 +84,22 @@ fn of_replica(author: &PublicKey, bytes: &[u8], state: Records<'_>) -> Option<Ve
         {
             (*approvals.first()?, rules_statement(version, registration))
         }
-        _ => {
-            let OwnerOperation::Approve { decision, approval } = OwnerOperation::decode(bytes).ok()?;
-            (approval, decision.statement())
-        }
+        Ok(ChatOperation::Approve { decision, approval }) => (approval, decision.statement()),
+        _ => return None,
     };
     approval.is_valid(state.0.members()?, statement).then(|| encode(&approval.replica))
 }
 
 /// Returns true for the operations that delete data, or stop a user who fills the disks.
 pub(crate) fn frees_space(bytes: &[u8]) -> bool {
-    match OwnerOperation::decode(bytes) {
-        Ok(OwnerOperation::Approve { decision, .. }) => matches!(decision, Decision::ReleaseFiles { .. }),
-        Err(_) => matches!(
-            ChatOperation::decode(bytes),
-            Ok(ChatOperation::HideMessage { .. }
-                | ChatOperation::DropFile { .. }
-                | ChatOperation::Restrict { .. }
-                | ChatOperation::Remove { .. }
-                | ChatOperation::Revoke { .. }
-                | ChatOperation::SetDevices { .. })
-        ),
-    }
+    matches!(
+        ChatOperation::decode(bytes),
+        Ok(ChatOperation::HideMessage { .. }
+            | ChatOperation::DropFile { .. }
+            | ChatOperation::Restrict { .. }
+            | ChatOperation::Remove { .. }
+            | ChatOperation::Revoke { .. }
+            | ChatOperation::SetDevices { .. }
+            | ChatOperation::Approve { decision: Decision::ReleaseFiles { .. }, .. })
+    )
 }

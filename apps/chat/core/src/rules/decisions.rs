@@ -1,7 +1,7 @@
 //! Collects the replicas' approvals of a decision, and carries it out once a quorum has approved.
 
 use super::{DAY_US, Outcome, blobs, claim};
-use crate::formats::{Access, Decision, GivenApproval, LOBBY, OwnerAnswer, OwnerOperation, Refusal};
+use crate::formats::{Access, ChatAnswer, Decision, GivenApproval, LOBBY, Refusal};
 use crate::keys::{self, blobs as rows};
 use crate::state::{Limits, StoredBlob, Writer, record};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -29,15 +29,15 @@ struct Remaining {
 }
 
 /// G67: records an approval, and starts or continues the decision's work.
-pub(crate) fn apply(
+pub(super) fn apply(
     context: &Context,
-    operation: OwnerOperation,
+    decision: Decision,
+    approval: &GivenApproval,
     state: &mut Writer<'_, '_>,
-) -> Outcome<OwnerAnswer> {
-    let OwnerOperation::Approve { decision, approval } = operation;
+) -> Outcome<ChatAnswer> {
     let statement = decision.statement();
     let remaining: Option<Remaining> = state.read().load(&keys::unfinished_decision(&statement))?;
-    store(context, (statement, &approval), remaining.is_some(), state)?;
+    store(context, (statement, approval), remaining.is_some(), state)?;
     let (Decision::ReleaseFiles { person, .. } | Decision::TransferLobby { person }) = decision;
     state.read().identity(&person)?.ok_or(Refusal::NoSuchKey(person))?;
     if remaining.is_none()
@@ -81,7 +81,7 @@ fn use_approvals(
     context: &Context,
     statement: &Digest,
     state: &mut Writer<'_, '_>,
-) -> Outcome<Option<OwnerAnswer>> {
+) -> Outcome<Option<ChatAnswer>> {
     let committee = &state.0.reader().members().ok_or(Refusal::StateDamaged)?.committee;
     let needed = committee.quorum().map_err(|_| Refusal::StateDamaged)?.quorum();
     let mut valid = Vec::new();
@@ -94,7 +94,7 @@ fn use_approvals(
     }
     if valid.len() < needed {
         let [approvals, needed] = [valid.len(), needed].map(|count| u16::try_from(count).unwrap_or(u16::MAX));
-        return Ok(Some(OwnerAnswer::Approved { approvals, needed }));
+        return Ok(Some(ChatAnswer::Approved { approvals, needed }));
     }
     for (key, known) in valid {
         state.save(&key, &StoredApproval { is_used: true, ..known });
@@ -108,7 +108,7 @@ fn release_files(
     (person, with_guests): (PublicKey, bool),
     remaining: Remaining,
     state: &mut Writer<'_, '_>,
-) -> Outcome<OwnerAnswer> {
+) -> Outcome<ChatAnswer> {
     let found = state.0.range(&rows::blob(remaining.from), &rows::blob(remaining.before), BLOBS_AT_ONCE + 1);
     let id_of = |key: &[u8]| rows::id(key).ok_or(Refusal::StateDamaged);
     let mut released_bytes = 0;
@@ -124,11 +124,11 @@ fn release_files(
         Some((next, _)) => state.save(&key, &Remaining { from: id_of(next)?, ..remaining }),
         None => state.0.delete(&key),
     }
-    Ok(OwnerAnswer::Decided { released_bytes, is_complete: next.is_none() })
+    Ok(ChatAnswer::Decided { released_bytes, is_complete: next.is_none() })
 }
 
 /// G69: makes the context's author the lobby's only owner.
-fn transfer_lobby(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<OwnerAnswer> {
+fn transfer_lobby(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<ChatAnswer> {
     let (person, mut lobby) = (context.author, state.read().load_room(LOBBY)?);
     if state.read().member(&lobby.name, &person)?.is_none() {
         // A user may have created a private room with this name under rules version 1.
@@ -141,5 +141,5 @@ fn transfer_lobby(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<Owne
         state.0.delete(&keys::limits(&lobby.name, &person));
     }
     claim::make_only_owner(context, state.read().rules()?, &mut lobby, person, state)?;
-    Ok(OwnerAnswer::Decided { released_bytes: 0, is_complete: true })
+    Ok(ChatAnswer::Decided { released_bytes: 0, is_complete: true })
 }

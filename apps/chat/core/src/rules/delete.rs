@@ -1,6 +1,6 @@
 //! Deletes a message.
 
-use super::{Applied, Outcome, blobs, edit, files, polls, withdraw};
+use super::{Outcome, Result, blobs, edit, files, polls, withdraw};
 use crate::formats::{ChatAnswer, Content, FIRST_NOTE, Refusal, Role, Rules};
 use crate::state::Writer;
 use crate::{injected_bugs, keys};
@@ -14,7 +14,7 @@ pub(super) fn apply(
     typed: &str,
     index: u64,
     state: &mut Writer<'_, '_>,
-) -> Applied {
+) -> Result {
     let mut room = state.read().load_room(typed)?;
     state.read().check_access(&room.name, &room.record, Some(&context.author))?;
     // G75: the author of an unconfirmed message names it by a hash.
@@ -24,11 +24,11 @@ pub(super) fn apply(
         index
     };
     if index >= room.record.next_index {
-        return Err(Refusal::NoSuchMessage(room.name, index).into());
+        return Err(Refusal::NoSuchMessage(room.name, index));
     }
     let entry = state.read().entry(&room.name, index)?;
     if entry.body.content.first().is_some_and(|kind| *kind >= FIRST_NOTE) {
-        return Err(Refusal::NoSuchMessage(room.name, index).into());
+        return Err(Refusal::NoSuchMessage(room.name, index));
     }
     if entry.message.author != context.author {
         room.check_role(context, Role::Moderator)?;

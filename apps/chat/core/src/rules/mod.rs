@@ -2,28 +2,27 @@
 //! and comments cite them by number.
 //!
 //! A rule that differs between rules versions tests a named predicate, such as
-//! [`Rules::has_links`]. Only version 1 (release 0.1.0) has separate, frozen code, in `first`.
+//! [`Rules::has_links`]. The code that only earlier versions need is in `history`.
 //!
 //! # Add an operation
 //!
 //! A new operation must belong to a rules version that has not been released yet. If the newest
 //! version has been released, increase `NEWEST_RULES` in `formats/version.rs` and in the web app.
-//! `UserOperation` is an example to copy.
 //!
-//! First write the rule in `docs/reference/chat.md`, with the next free number. `ChatOperation` and
-//! `ChatAnswer` are released and cannot grow, so add a variant to a non-exhaustive type such as
-//! `UserOperation`, with a number that no other operation has ever had. Do not put a room or a
-//! user in the result, because results are stored in blocks, where anybody can read them.
+//! First write the rule in `docs/reference/chat.md`, with the next free number. Add a variant to
+//! `ChatOperation` and to `ChatAnswer`, with a number that no other variant has ever had, and give
+//! its version in `history/operations.rs`. Do not put a room or a user in the result, because
+//! results are stored in blocks, where anybody can read them.
 //!
-//! Add a file to this directory, and call it from `chat.rs` only under the new version. If the
-//! operation stores a new kind of data, allocate a tag in `keys/mod.rs` and add a record type. If
-//! it depends on existing data, add the conversion to `migration.rs`. If it changes an existing
-//! rule or query, add a named condition to `Rules`, and test that condition at the point of the
-//! change. The bytes of released records, results and rejections must not change.
+//! Add a file to this directory, and call it from `dispatch`. If the operation stores a new kind of
+//! data, allocate a tag in `keys/mod.rs` and add a record type. If it depends on existing data, add
+//! the conversion to `history/migration.rs`. If it changes an existing rule or query, add a named
+//! condition to `Rules`, and test that condition at the point of the change. The bytes of released
+//! records, results and rejections must not change.
 //!
 //! Test the operation in `apps/chat/tests/app/rules/`, and cite the rule's number in a comment. Add
 //! it to the randomly generated operations in `upgrade.rs` there, and add a test vector for other
-//! clients to `apps/chat/vectors/`. `released.rs` in the same test directory fails if a released
+//! clients to `apps/chat/vectors/`. The `released` tests in the same directory fail if a released
 //! version returns or stores anything different from what it did at its release. Each release adds
 //! a digest of its version there.
 
@@ -72,15 +71,10 @@ mod withdraw;
 pub(crate) mod admission;
 
 pub use capacity::capacity_statement;
-pub(crate) use decisions::apply as decide;
 pub use owners::{owner_link_operation, owner_link_statement};
 pub(crate) use room::LoadedRoom;
 
-use crate::formats::{
-    ChatAnswer, ChatOperation, ChatOperation as Op, Refusal, Rejection, RotationHeader, Rules, UserAnswer,
-    UserOperation,
-};
-use crate::keys::QuotaKind;
+use crate::formats::{ChatAnswer, ChatOperation, ChatOperation as Op, Refusal, RotationHeader, Rules};
 use crate::state::{MessageBlob, Writer};
 use acting::ActingDevice;
 use outvote_ledger::Context;
@@ -93,8 +87,6 @@ const DAY_US: u64 = 24 * 3600 * 1_000_000;
 type Outcome<T> = std::result::Result<T, Refusal>;
 /// The result of an operation, or the reason for rejecting it.
 type Result = Outcome<ChatAnswer>;
-/// The same for an operation that can also be rejected for a reason of rules version 10.
-type Applied = std::result::Result<ChatAnswer, Rejection>;
 
 /// Applies an operation that `rules` know.
 pub(crate) fn apply(
@@ -102,12 +94,12 @@ pub(crate) fn apply(
     rules: Rules,
     operation: ChatOperation,
     state: &mut Writer<'_, '_>,
-) -> Applied {
-    if let ChatOperation::OpenSeat { key, approval } = operation {
-        return Ok(owners::open(context, key, &approval, state)?);
-    }
-    if let ChatOperation::SetCapacity { bytes, approval } = operation {
-        return Ok(capacity::apply(context, bytes, &approval, state)?);
+) -> Result {
+    match &operation {
+        Op::OpenSeat { key, approval } => return owners::open(context, *key, approval, state),
+        Op::SetCapacity { bytes, approval } => return capacity::apply(context, *bytes, approval, state),
+        Op::Approve { decision, approval } => return decisions::apply(context, *decision, approval, state),
+        _ => {}
     }
     let (context, acting) = &acting::resolve(context, rules, &operation, state)?;
     if !matches!(
@@ -118,7 +110,13 @@ pub(crate) fn apply(
     ) {
         presence::check_in(context, state)?;
     }
-    let charge = quota::charge_for(&operation).filter(|_| rules.has_link_allowances());
+    let mut charge = quota::charge_for(&operation).filter(|_| rules.has_link_allowances());
+    // G3: these two are charged first, which decides between two reasons for a rejection.
+    if let Some(charge) =
+        charge.take_if(|_| matches!(operation, Op::SetProfile { .. } | Op::CertifyPoll { .. }))
+    {
+        quota::count_operation(context, charge, state)?;
+    }
     let author = if matches!(operation, Op::RedeemTicket { .. }) { context.session } else { context.author };
     let answer = dispatch(context, acting, rules, operation, state)?;
     // The charge comes last, because a new guest has no account before joining.
@@ -128,42 +126,14 @@ pub(crate) fn apply(
     Ok(answer)
 }
 
-/// Applies an operation on a profile or a poll, under rules version 10 or later.
-pub(crate) fn apply_of_user(
-    context: &Context,
-    operation: &UserOperation,
-    state: &mut Writer<'_, '_>,
-) -> std::result::Result<UserAnswer, Rejection> {
-    let context = &Context { author: acting::user_of(context, context.author, false, state)?, ..*context };
-    presence::check_in(context, state)?;
-    let size = operation.encode().len();
-    match operation {
-        UserOperation::SetProfile { display_name, picture, shares_reading } => {
-            let change = profile::Change {
-                display_name: display_name.as_deref(),
-                picture: picture.as_deref(),
-                shares_reading: *shares_reading,
-            };
-            // G72: a user without quota for text can still take something back.
-            let what = if change.adds_content() { QuotaKind::TextBytes } else { QuotaKind::ModerationBytes };
-            quota::count_operation(context, (what, size), state)?;
-            profile::apply(context, &change, state)
-        }
-        UserOperation::CertifyPoll { room, index } => {
-            quota::count_operation(context, (QuotaKind::TextBytes, size), state)?;
-            polls::certify(context, &state.read().load_room(room)?, *index, state.read())
-        }
-    }
-}
-
 fn dispatch(
     context: &Context,
     acting: &ActingDevice,
     rules: Rules,
     operation: ChatOperation,
     state: &mut Writer<'_, '_>,
-) -> Applied {
-    Ok(match operation {
+) -> Result {
+    match operation {
         Op::Register { name } => register::apply(context, &name, state),
         Op::CreateRoom { room, access } => create_room::apply(context, &room, access, state),
         Op::RenameRoom { room, shown } => rename::apply(context, &room, shown, state),
@@ -172,9 +142,9 @@ fn dispatch(
         Op::Leave { room } => leave::apply(context, rules, &room, state),
         Op::Post { room, text } => post::text(context, rules, &room, text, state),
         Op::PostContent { room, notify, content } => {
-            return post::content(context, rules, &room, notify.into_inner(), content.into_inner(), state);
+            post::content(context, rules, &room, notify.into_inner(), content.into_inner(), state)
         }
-        Op::HideMessage { room, index } => return delete::apply(context, rules, &room, index, state),
+        Op::HideMessage { room, index } => delete::apply(context, rules, &room, index, state),
         Op::PutPiece { room, file, size, number, data } => {
             files::put(context, &room, files::Piece { file, size, number, data: &data }, state)
         }
@@ -220,9 +190,20 @@ fn dispatch(
             let blob = MessageBlob { id, approvals: approvals.into_inner() };
             blobs::post(context, rules, (&room, notify.into_inner(), content.into_inner()), &blob, state)
         }
-        // Replicas submit these operations, and `apply` has already handled them.
-        Op::UseRules { .. } | Op::OpenSeat { .. } | Op::SetCapacity { .. } => {
+        Op::SetProfile { display_name, picture, shares_reading } => {
+            let change = profile::Change {
+                display_name: display_name.as_deref(),
+                picture: picture.as_deref(),
+                shares_reading,
+            };
+            profile::apply(context, &change, state)
+        }
+        Op::CertifyPoll { room, index } => {
+            polls::certify(context, &state.read().load_room(&room)?, index, state.read())
+        }
+        // A replica's key authorises these operations, so they have no acting device.
+        Op::UseRules { .. } | Op::Approve { .. } | Op::OpenSeat { .. } | Op::SetCapacity { .. } => {
             Err(Refusal::BadOperation("operation"))
         }
-    }?)
+    }
 }

@@ -1,9 +1,7 @@
 //! Lists the votes of each poll, and protects them from being changed. Clients count them.
 
 use super::{LoadedRoom, Outcome};
-use crate::formats::{
-    EncryptedMessage, PollContent, PollTag, Refusal, Rejection, UserAnswer, Vote, poll_digest,
-};
+use crate::formats::{ChatAnswer, EncryptedMessage, PollContent, PollTag, Refusal, Vote, poll_digest};
 use crate::keys::users as keys;
 use crate::state::{Records, RoomEntry, StoredPoll, Writer};
 use outvote_ledger::Context;
@@ -12,15 +10,13 @@ use outvote_types::{PublicKey, WallTime};
 /// Votes cannot be deleted, and every reader fetches all of them.
 const VOTES_PER_USER_MAX: u8 = 50;
 
-type Checked<T> = Result<T, Rejection>;
-
 /// Applies the rules for polls to a user's entry, which has just been appended at `index`.
 pub(super) fn on_posted(
     context: &Context,
     room: &str,
     index: u64,
     state: &mut Writer<'_, '_>,
-) -> Checked<()> {
+) -> Outcome<()> {
     let records = state.read();
     let entry = records.entry_view((room, index), |author| records.name_of(author))?;
     let is_encrypted = EncryptedMessage::is_kind_of(&entry.content) && records.head(room)?.is_some();
@@ -49,10 +45,10 @@ fn check_poll(
     deadline: WallTime,
     notify: &[PublicKey],
     plain: Option<&[u8]>,
-) -> Checked<Option<u8>> {
+) -> Outcome<Option<u8>> {
     PollContent::check_deadline(deadline, context.time)?;
     let Some(content) = plain else { return Ok(None) };
-    let poll = PollContent::read(notify, content).ok_or(Rejection::NotAPoll)?;
+    let poll = PollContent::read(notify, content).ok_or(Refusal::NotAPoll)?;
     Ok(u8::try_from(poll.choices().len()).ok())
 }
 
@@ -62,9 +58,9 @@ fn check_vote(
     poll: &StoredPoll,
     (notify, content): (&[PublicKey], &[u8]),
     is_encrypted: bool,
-) -> Checked<()> {
+) -> Outcome<()> {
     if poll.is_closed(context.time) {
-        return Err(Rejection::PollClosed);
+        return Err(Refusal::PollClosed);
     }
     let is_choice = |choice| poll.choices.is_some_and(|choices| choice < choices);
     let is_vote = if is_encrypted {
@@ -72,7 +68,7 @@ fn check_vote(
     } else {
         Vote::read(notify, content).is_some_and(|vote| vote.choice.is_none_or(is_choice))
     };
-    if is_vote && notify.len() == 1 { Ok(()) } else { Err(Rejection::BadVote) }
+    if is_vote && notify.len() == 1 { Ok(()) } else { Err(Refusal::BadVote) }
 }
 
 fn list_vote(
@@ -92,8 +88,8 @@ fn list_vote(
 }
 
 /// G78: rejects an unencrypted edit of a poll.
-pub(super) fn check_edit(room: &str, edited: u64, state: Records<'_>) -> Checked<()> {
-    if state.find_poll(room, edited)?.is_some() { Err(Rejection::PollIsFinal) } else { Ok(()) }
+pub(super) fn check_edit(room: &str, edited: u64, state: Records<'_>) -> Outcome<()> {
+    if state.find_poll(room, edited)?.is_some() { Err(Refusal::PollIsFinal) } else { Ok(()) }
 }
 
 /// G78: rejects the deletion of an existing poll's vote, and ends a poll that is being deleted.
@@ -102,14 +98,14 @@ pub(super) fn on_deleting(
     index: u64,
     entry: &RoomEntry,
     state: &mut Writer<'_, '_>,
-) -> Checked<()> {
+) -> Outcome<()> {
     match PollTag::of(&entry.body.notify, &entry.body.content) {
         // An entry from before rules version 10 may have a tag, but is not listed.
         Some(PollTag::Vote { poll })
             if state.read().find_poll(room, poll)?.is_some()
                 && state.0.get(&keys::vote(room, poll, index)).is_some() =>
         {
-            return Err(Rejection::VoteIsFinal);
+            return Err(Refusal::VoteIsFinal);
         }
         Some(PollTag::Poll { .. }) => state.0.delete(&keys::poll(room, index)),
         _ => {}
@@ -123,12 +119,12 @@ pub(super) fn certify(
     room: &LoadedRoom,
     index: u64,
     state: Records<'_>,
-) -> Checked<UserAnswer> {
+) -> Outcome<ChatAnswer> {
     state.check_access(&room.name, &room.record, Some(&context.author))?;
     let poll = state.poll(&room.name, index)?;
     if poll.is_closed(context.time) {
-        Ok(UserAnswer::PollCertified { digest: poll.digest })
+        Ok(ChatAnswer::PollCertified { digest: poll.digest })
     } else {
-        Err(Rejection::PollOpen)
+        Err(Refusal::PollOpen)
     }
 }

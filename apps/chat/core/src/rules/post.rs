@@ -3,13 +3,13 @@
 //! Replicas only assign each entry its index. Clients decide how a reaction or an edit affects a
 //! message, in [`crate::view::Timeline`].
 
-use super::{Applied, LoadedRoom, Result, edit, polls, sealing, withdraw};
+use super::{LoadedRoom, Result, edit, polls, sealing, withdraw};
 use crate::formats::{ChatAnswer, Content, FIRST_NOTE, MAX_TEXT_BYTES, PollTag, Refusal, Rules};
 use crate::state::Writer;
 use outvote_ledger::Context;
 use outvote_types::PublicKey;
 
-/// Applies `Post`, the plain text operation that older clients send.
+/// Applies `Post`, which posts a plain text without mentions.
 pub(super) fn text(
     context: &Context,
     rules: Rules,
@@ -35,16 +35,16 @@ pub(super) fn content(
     notify: Vec<PublicKey>,
     content: Vec<u8>,
     state: &mut Writer<'_, '_>,
-) -> Applied {
+) -> Result {
     match content.first() {
-        None => return Err(Refusal::TextEmpty.into()),
+        None => return Err(Refusal::TextEmpty),
         // Only replicas may write system notices.
         Some(kind) if *kind >= FIRST_NOTE => {
-            return Err(Refusal::BadOperation("content").into());
+            return Err(Refusal::BadOperation("content"));
         }
         // G61: a message that announces a blob must come with the blob's approvals.
         Some(_) if rules.has_blobs() && Content::is_blob(&content) => {
-            return Err(Refusal::BadOperation("content").into());
+            return Err(Refusal::BadOperation("content"));
         }
         Some(_) => {}
     }

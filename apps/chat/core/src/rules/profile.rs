@@ -2,7 +2,7 @@
 
 use super::{Outcome, quota};
 use crate::formats::{
-    LOBBY, MAX_PROFILE_PICTURE_BYTES, ProfileView, Refusal, Rejection, UserAnswer, composed, is_display_name,
+    ChatAnswer, LOBBY, MAX_PROFILE_PICTURE_BYTES, ProfileView, Refusal, composed, is_display_name,
     is_profile_picture,
 };
 use crate::keys::{NameKind, QuotaKind, users as keys};
@@ -20,12 +20,9 @@ pub(super) struct Change<'a> {
     pub(super) shares_reading: Option<bool>,
 }
 
-impl Change<'_> {
-    /// Returns true if the change sets a display name or a picture.
-    pub(super) fn adds_content(&self) -> bool {
-        self.display_name.is_some_and(|name| !name.is_empty())
-            || self.picture.is_some_and(|bytes| !bytes.is_empty())
-    }
+/// Returns true if a change with these fields sets a display name or a picture.
+pub(super) fn adds_content(display_name: Option<&str>, picture: Option<&[u8]>) -> bool {
+    display_name.is_some_and(|name| !name.is_empty()) || picture.is_some_and(|bytes| !bytes.is_empty())
 }
 
 /// G83: applies a user's own change. A user can always take something back, so only a change that
@@ -34,13 +31,14 @@ pub(super) fn apply(
     context: &Context,
     change: &Change<'_>,
     state: &mut Writer<'_, '_>,
-) -> Result<UserAnswer, Rejection> {
+) -> Outcome<ChatAnswer> {
     let key = context.author;
     let before = load(&key, state.read())?;
     let mut profile = before.clone();
+    let shows_more = adds_content(change.display_name, change.picture);
     let banned_until = state.read().limits(LOBBY, &key)?.banned_until;
-    if change.adds_content() && banned_until > context.time {
-        return Err(Refusal::Banned(LOBBY.into(), banned_until).into());
+    if shows_more && banned_until > context.time {
+        return Err(Refusal::Banned(LOBBY.into(), banned_until));
     }
     if let Some(typed) = change.display_name {
         profile.display_name = checked_name(typed, &profile.name, state.read())?;
@@ -52,14 +50,14 @@ pub(super) fn apply(
             profile.picture = Some(Digest::of(bytes));
             state.0.put(&keys::picture(&key), bytes);
         }
-        Some(_) => return Err(Rejection::BadPicture),
+        Some(_) => return Err(Refusal::BadPicture),
     }
     profile.shares_reading = change.shares_reading.unwrap_or(profile.shares_reading);
-    if change.adds_content() || (profile.shares_reading && !before.shares_reading) {
+    if shows_more || (profile.shares_reading && !before.shares_reading) {
         quota::count(context, (QuotaKind::ProfileChanges, &key.0), (1, CHANGES_A_DAY), state)?;
     }
     store(&before, profile, state)?;
-    Ok(UserAnswer::ProfileSet)
+    Ok(ChatAnswer::ProfileSet {})
 }
 
 /// G83: removes the display name and the picture of a user who is banned from the lobby.
@@ -97,14 +95,14 @@ fn store(before: &ProfileView, mut profile: ProfileView, state: &mut Writer<'_, 
 }
 
 /// Returns the display name as it is stored.
-fn checked_name(typed: &str, own_name: &str, state: Records<'_>) -> Result<String, Rejection> {
+fn checked_name(typed: &str, own_name: &str, state: Records<'_>) -> Outcome<String> {
     if typed.is_empty() {
         return Ok(String::new());
     }
     let name = is_display_name(typed).then(|| composed(typed));
-    let name = name.filter(|name| is_display_name(name)).ok_or(Rejection::BadDisplayName)?;
+    let name = name.filter(|name| is_display_name(name)).ok_or(Refusal::BadDisplayName)?;
     match state.stored_name(NameKind::Person, &name)? {
-        Some(taken) if taken != own_name => Err(Rejection::DisplayNameTaken),
+        Some(taken) if taken != own_name => Err(Refusal::DisplayNameTaken),
         _ => Ok(name),
     }
 }

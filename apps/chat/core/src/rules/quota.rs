@@ -1,6 +1,6 @@
 //! Daily quotas for users, invitation links and rooms.
 
-use super::{DAY_US, Outcome};
+use super::{DAY_US, Outcome, profile};
 use crate::formats::{ChatOperation, Refusal};
 use crate::keys::{self, QuotaKind};
 use crate::state::{Quota, Writer};
@@ -75,6 +75,11 @@ pub(super) fn charge_for(operation: &ChatOperation) -> Option<(QuotaKind, usize)
         | Op::Revoke { .. }
         | Op::Restrict { .. }
         | Op::SetRole { .. } => QuotaKind::ModerationBytes,
+        Op::SetProfile { display_name, picture, .. }
+            if !profile::adds_content(display_name.as_deref(), picture.as_deref()) =>
+        {
+            QuotaKind::ModerationBytes
+        }
         // These have quotas of their own.
         Op::PutPiece { .. } | Op::ShareKeys { .. } | Op::SetDevices { .. } | Op::SetEncryptionKey { .. } => {
             return None;

@@ -55,7 +55,7 @@ impl LoadedRoom {
     }
 
     /// Saves the room together with its owners and moderators. The first owner is also copied to
-    /// the `owner` field, which older clients display.
+    /// the `owner` field, which the `Room` query returns.
     pub(super) fn save_staff(&mut self, state: &mut Writer<'_, '_>) {
         self.record.owner = self.staff.owners.first().copied().unwrap_or(self.record.owner);
         state.save(&keys::staff(&self.name), &self.staff);

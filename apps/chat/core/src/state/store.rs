@@ -80,8 +80,8 @@ impl Records<'_> {
         Ok(Message { text, ..message })
     }
 
-    /// G3: reduces content to its kind byte if the kind is newer than the chat's rules, so that
-    /// responses describe it exactly as an older program does.
+    /// G3: reduces content to its kind byte if the kind is newer than the chat's rules, as
+    /// the responses in stored blocks do.
     pub(crate) fn known_part<'c>(&self, content: &'c [u8]) -> Result<&'c [u8], Refusal> {
         let is_too_new = Content::is_blob(content) && !self.rules()?.has_blobs();
         Ok(if is_too_new { &content[..1] } else { content })

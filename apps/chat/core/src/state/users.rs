@@ -1,7 +1,7 @@
 //! The records of polls and profiles.
 
 use super::Records;
-use crate::formats::{EntryView, ProfileView, Refusal, Rejection};
+use crate::formats::{EntryView, ProfileView, Refusal};
 use crate::keys::users as keys;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey, WallTime};
@@ -29,8 +29,8 @@ impl Records<'_> {
         self.load(&keys::poll(room, index))
     }
 
-    pub(crate) fn poll(&self, room: &str, index: u64) -> Result<StoredPoll, Rejection> {
-        self.find_poll(room, index)?.ok_or(Rejection::NoSuchPoll)
+    pub(crate) fn poll(&self, room: &str, index: u64) -> Result<StoredPoll, Refusal> {
+        self.find_poll(room, index)?.ok_or(Refusal::NoSuchPoll)
     }
 
     /// Returns an entry as clients get it. `name_of` looks up its author's name.

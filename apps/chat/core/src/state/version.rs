@@ -27,8 +27,8 @@ impl Records<'_> {
     /// Returns the stored rules version. It is `None` under version 1, and before the chat's first
     /// operation.
     pub(crate) fn stored_rules(&self) -> Result<Option<Rules>, Refusal> {
-        // This read is exempt from the read budget, because older programs do not perform it and
-        // must produce the same results.
+        // This read is exempt from the read budget, because the results in stored blocks were
+        // computed without it.
         self.0.get_uncounted(&keys::rules()).map(|bytes| record(&bytes)).transpose()
     }
 }

@@ -9,8 +9,7 @@ use outvote::committee::Committee;
 use outvote::{Answer, KeyPair};
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{
-    ChatAnswer, ChatError, ChatQuestion, Decision, GivenApproval, OwnerAnswer, OwnerOperation, UserUsage,
-    explain_rejection, usage_query,
+    ChatAnswer, ChatError, ChatOperation, ChatQuestion, Decision, GivenApproval, UserUsage, explain_rejection,
 };
 use outvote_chat_client::session::{unexpected_response, upgrade_required};
 use outvote_client_dir::connection::{connect, settled};
@@ -81,15 +80,15 @@ impl Owners {
             }
         };
         let text = match &answer {
-            OwnerAnswer::Approved { approvals, needed } => format!(
+            ChatAnswer::Approved { approvals, needed } => format!(
                 "{approvals} of the {needed} required replicas have approved. Nothing changes until other \
                  owners run the same command in their replica directories, within a week"
             ),
-            OwnerAnswer::Decided { released_bytes: 0, .. } => done,
-            OwnerAnswer::Decided { released_bytes, .. } => {
+            ChatAnswer::Decided { released_bytes: 0, .. } => done,
+            ChatAnswer::Decided { released_bytes, .. } => {
                 format!("{done}, which frees {}", HumanBytes(*released_bytes))
             }
-            OwnerAnswer::Usage { quota, used, users } => {
+            ChatAnswer::Usage { quota, used, users } => {
                 let total = format!("{} of {} in use", HumanBytes(*used), HumanBytes(*quota));
                 [total].into_iter().chain(users.iter().map(describe)).collect::<Vec<_>>().join("\n")
             }
@@ -110,8 +109,8 @@ fn describe(user: &UserUsage) -> String {
     line
 }
 
-fn parse(answer: &Answer) -> Result<OwnerAnswer, CommandError> {
-    OwnerAnswer::parse(answer).map_err(|error| match error {
+fn parse(answer: &Answer) -> Result<ChatAnswer, CommandError> {
+    ChatAnswer::parse(answer).map_err(|error| match error {
         ChatError::Refused { code, message } => {
             CommandError::with_code(&code, &explain_rejection(&code, &message))
         }
@@ -142,15 +141,15 @@ impl<'a> LocalReplicas<'a> {
         }
     }
 
-    async fn usage(&self) -> Result<OwnerAnswer, CommandError> {
+    async fn usage(&self) -> Result<ChatAnswer, CommandError> {
         let now = WallTime(self.context.cluster_now_us().await);
         let sign = |statement| GivenApproval::by(&self.committee, self.keys.first()?, now, statement);
-        let query = usage_query(sign).ok_or_else(not_a_replica)?;
+        let query = ChatQuestion::Usage {}.vouched(sign).ok_or_else(not_a_replica)?;
         parse(&self.context.client().await?.query_stale(query.encode()).await?.answer)
     }
 
     /// Submits the approval of each local replica, until the decision has been carried out.
-    async fn approve(&self, decision: Decision) -> Result<OwnerAnswer, CommandError> {
+    async fn approve(&self, decision: Decision) -> Result<ChatAnswer, CommandError> {
         // A random session key suffices, because the operation carries the replica's signature.
         let session = KeyPair::generate().map_err(CommandError::failed)?;
         let client = connect(&self.context.folder.dir(), Some(Arc::new(session))).await?;
@@ -159,7 +158,7 @@ impl<'a> LocalReplicas<'a> {
         for key in &self.keys {
             let approval = GivenApproval::by(&self.committee, key, now, decision.statement());
             let operation =
-                OwnerOperation::Approve { decision, approval: approval.ok_or_else(not_a_replica)? };
+                ChatOperation::Approve { decision, approval: approval.ok_or_else(not_a_replica)? };
             waiting = loop {
                 let submitted = tokio::time::timeout(COMMIT_TIMEOUT, client.submit_bytes(operation.encode()));
                 let finished = submitted.await.map_err(|_| {
@@ -169,10 +168,10 @@ impl<'a> LocalReplicas<'a> {
                     )
                 })??;
                 match parse(settled(finished)?.1.answer().ok_or_else(unexpected_response)?)? {
-                    OwnerAnswer::Decided { released_bytes, is_complete } => {
+                    ChatAnswer::Decided { released_bytes, is_complete } => {
                         total += released_bytes;
                         if is_complete {
-                            return Ok(OwnerAnswer::Decided { released_bytes: total, is_complete });
+                            return Ok(ChatAnswer::Decided { released_bytes: total, is_complete });
                         }
                     }
                     answer => break Some(answer),

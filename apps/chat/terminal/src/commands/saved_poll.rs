@@ -6,7 +6,7 @@ use outvote::proofs::{ProvenOperation, ReceiptOutcome};
 use outvote_chat::sealed::EncryptedMessage;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::People;
-use outvote_chat::{EntryView, UserAnswer, UserOperation, poll_digest};
+use outvote_chat::{ChatAnswer, ChatOperation, EntryView, poll_digest};
 use outvote_chat_client::PollResult;
 use outvote_types::{decode, encode};
 use serde::{Deserialize, Serialize};
@@ -74,8 +74,8 @@ impl SavedPoll {
     /// Returns the reason why the file proves no result.
     pub fn check(&self, proven: &ProvenOperation) -> Result<(Value, String), String> {
         let is_applied = !proven.query && proven.conclusion() == ReceiptOutcome::Applied;
-        let (true, Ok(UserOperation::CertifyPoll { room, index }), Ok(UserAnswer::PollCertified { digest })) =
-            (is_applied, UserOperation::decode(&proven.payload), UserAnswer::parse(&proven.answer))
+        let (true, Ok(ChatOperation::CertifyPoll { room, index }), Ok(ChatAnswer::PollCertified { digest })) =
+            (is_applied, ChatOperation::decode(&proven.payload), ChatAnswer::parse(&proven.answer))
         else {
             return Err("its receipt does not certify a poll".into());
         };

@@ -5,15 +5,14 @@ use super::sponsors::{chain, upload};
 use super::storage::MIB;
 use super::town::{DAY_US, Town, committee, person, refused};
 use outvote_chat::{
-    ChatAnswer, ChatError, ChatOperation, ChatQuestion, Decision, GivenApproval, Opens, OwnerAnswer,
-    OwnerOperation, Restriction, usage_query,
+    ChatAnswer, ChatError, ChatOperation, ChatQuestion, Decision, GivenApproval, Opens, Restriction,
 };
 use outvote_crypto::KeyPair;
 use outvote_ledger::Members;
 use outvote_types::{Answer, BoundedVec, Committee, Epoch, ReplicaId, WallTime};
 
-fn parse(answer: &Answer) -> Result<OwnerAnswer, String> {
-    OwnerAnswer::parse(answer).map_err(|error| match error {
+fn parse(answer: &Answer) -> Result<ChatAnswer, String> {
+    ChatAnswer::parse(answer).map_err(|error| match error {
         ChatError::Refused { code, .. } => code,
         ChatError::Foreign(error) => panic!("{error}"),
     })
@@ -23,24 +22,24 @@ fn signed(town: &Town, replica: u16, decision: Decision) -> GivenApproval {
     town.approval(replica, town.sandbox.context.time, decision.statement())
 }
 
-fn submit(town: &mut Town, decision: Decision, approval: GivenApproval) -> Result<OwnerAnswer, String> {
-    let operation = OwnerOperation::Approve { decision, approval };
+fn submit(town: &mut Town, decision: Decision, approval: GivenApproval) -> Result<ChatAnswer, String> {
+    let operation = ChatOperation::Approve { decision, approval };
     parse(&town.sandbox.apply(person(99).public_key(), &operation.encode()))
 }
 
 /// Lets these replicas approve, and returns the last result.
-fn approve(town: &mut Town, decision: Decision, replicas: &[u16]) -> Result<OwnerAnswer, String> {
+fn approve(town: &mut Town, decision: Decision, replicas: &[u16]) -> Result<ChatAnswer, String> {
     let mut results: Vec<_> =
         replicas.iter().map(|replica| submit(town, decision, signed(town, *replica, decision))).collect();
     results.pop().unwrap()
 }
 
-fn waiting(approvals: u16) -> OwnerAnswer {
-    OwnerAnswer::Approved { approvals, needed: 3 }
+fn waiting(approvals: u16) -> ChatAnswer {
+    ChatAnswer::Approved { approvals, needed: 3 }
 }
 
-fn decided(released_bytes: u64) -> OwnerAnswer {
-    OwnerAnswer::Decided { released_bytes, is_complete: true }
+fn decided(released_bytes: u64) -> ChatAnswer {
+    ChatAnswer::Decided { released_bytes, is_complete: true }
 }
 
 fn release(who: &KeyPair, with_guests: bool) -> Decision {
@@ -88,8 +87,9 @@ fn the_approval_of_a_replaced_replica_does_not_count() {
     assert_eq!(approve(&mut town, decision, &[1]), Ok(waiting(2)));
 }
 
-fn usage(town: &Town) -> Result<OwnerAnswer, String> {
-    let query = usage_query(|statement| Some(town.approval(0, town.sandbox.context.time, statement)));
+fn usage(town: &Town) -> Result<ChatAnswer, String> {
+    let query = ChatQuestion::Usage {}
+        .vouched(|statement| Some(town.approval(0, town.sandbox.context.time, statement)));
     parse(&town.sandbox.query(&query.unwrap().encode()))
 }
 
@@ -102,21 +102,21 @@ fn the_owners_find_and_release_the_files_of_a_user_and_her_guests() {
     upload(&mut town, &first, 2 * MIB).unwrap();
     reserve(&mut town, &second, "lobby", 128 * MIB).unwrap();
     upload(&mut town, &ada, 4 * MIB).unwrap();
-    let Ok(OwnerAnswer::Usage { users, .. }) = usage(&town) else { panic!("usage is expected") };
+    let Ok(ChatAnswer::Usage { users, .. }) = usage(&town) else { panic!("usage is expected") };
     let shown = users.iter().map(|user| (&*user.name, user.own / MIB, user.guests / MIB));
     let expected = [("guest10", 1, 130), ("guest12", 128, 0), ("ada", 4, 0), ("guest11", 2, 0)];
     assert_eq!(
         (shown.collect::<Vec<_>>(), users[1].charged_to.as_deref()),
         (expected.into(), Some("guest10"))
     );
-    let forged = usage_query(|_| Some(signed(&town, 0, release(&ada, false)))).unwrap();
+    let forged = ChatQuestion::Usage {}.vouched(|_| Some(signed(&town, 0, release(&ada, false)))).unwrap();
     assert_eq!(refused(parse(&town.sandbox.query(&forged.encode()))), "bad-operation");
 
     assert_eq!(approve(&mut town, release(&guest, false), &[0, 1, 3]), Ok(decided(MIB)));
     assert_eq!(approve(&mut town, release(&guest, true), &[0, 1, 3]), Ok(decided(130 * MIB)));
     town.hide(&guest, "lobby", index).unwrap();
     assert!(
-        matches!(usage(&town), Ok(OwnerAnswer::Usage { used, users, .. }) if used == 4 * MIB && users.len() == 1)
+        matches!(usage(&town), Ok(ChatAnswer::Usage { used, users, .. }) if used == 4 * MIB && users.len() == 1)
     );
     (0..4).for_each(|_| assert!(reserve(&mut town, &guest, "lobby", 128 * MIB).is_ok()));
     town.wait(DAY_US);
@@ -132,7 +132,7 @@ fn a_long_release_continues_in_steps_and_spares_later_files() {
         (0..2048).for_each(|_| assert!(reserve(&mut town, &name, "lobby", 0).is_ok()));
     }
     upload(&mut town, &eve, MIB).unwrap();
-    let unfinished = OwnerAnswer::Decided { released_bytes: 0, is_complete: false };
+    let unfinished = ChatAnswer::Decided { released_bytes: 0, is_complete: false };
     assert_eq!(approve(&mut town, release(&eve, false), &[0, 1, 2]), Ok(unfinished));
     upload(&mut town, &eve, 2 * MIB).unwrap();
     assert_eq!(approve(&mut town, release(&eve, false), &[3]), Ok(decided(MIB)));
@@ -169,7 +169,7 @@ fn a_quorum_gives_the_lobby_a_new_owner_at_once() {
 #[test]
 fn rules_version_6_rejects_decisions_like_unknown_bytes() {
     let (mut town, decision) = (Town::with_rules(6), release(&person(3), false));
-    let operation = OwnerOperation::Approve { decision, approval: signed(&town, 0, decision) }.encode();
+    let operation = ChatOperation::Approve { decision, approval: signed(&town, 0, decision) }.encode();
     let [new, unknown] =
         [&operation[..], &[255]].map(|bytes| town.sandbox.apply(person(1).public_key(), bytes));
     assert_eq!(new, unknown);

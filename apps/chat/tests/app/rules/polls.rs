@@ -2,8 +2,8 @@
 
 use super::town::{DAY_US, Town, person, refused, text};
 use outvote_chat::{
-    ChatAnswer, ChatOperation, Content, EntryView, NEWEST_RULES, PollChoice, PollContent, UserAnswer,
-    UserOperation, UserQuery, Vote, poll_digest,
+    ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, NEWEST_RULES, PollChoice, PollContent, Vote,
+    poll_digest,
 };
 use outvote_types::{Blob, BoundedVec, PublicKey, WallTime};
 
@@ -38,14 +38,14 @@ pub(crate) fn listed(
     (room, index): (&str, u64),
     after: u64,
 ) -> Result<(EntryView, Vec<EntryView>, u64, bool), String> {
-    match town.ask_as_user(&person(reader), &UserQuery::Poll { room: room.into(), index, after })? {
-        UserAnswer::Poll { poll, votes, total, is_closed } => Ok((poll, votes, total, is_closed)),
+    match town.ask_as(&person(reader), &ChatQuestion::Poll { room: room.into(), index, after })? {
+        ChatAnswer::Poll { poll, votes, total, is_closed } => Ok((poll, votes, total, is_closed)),
         other => panic!("{other:?}"),
     }
 }
 
-fn certify(town: &mut Town, reader: u8, (room, index): (&str, u64)) -> Result<UserAnswer, String> {
-    town.act_as_user(&person(reader), &UserOperation::CertifyPoll { room: room.into(), index })
+fn certify(town: &mut Town, reader: u8, (room, index): (&str, u64)) -> Result<ChatAnswer, String> {
+    town.act(&person(reader), &ChatOperation::CertifyPoll { room: room.into(), index })
 }
 
 // G76
@@ -95,7 +95,7 @@ fn votes_count_until_the_deadline_and_the_certified_digest_covers_exactly_them()
     assert_eq!(listed(&town, 1, poll, votes[0].index).unwrap().1, votes[1..]);
     assert_eq!(listed(&town, 1, poll, u64::MAX).unwrap().1, []);
     let digest = votes.iter().fold(poll_digest(None, &entry), |digest, vote| poll_digest(Some(digest), vote));
-    assert_eq!(certify(&mut town, 3, poll), Ok(UserAnswer::PollCertified { digest }));
+    assert_eq!(certify(&mut town, 3, poll), Ok(ChatAnswer::PollCertified { digest }));
 }
 
 // G77

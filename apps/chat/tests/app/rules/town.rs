@@ -3,8 +3,7 @@
 
 use outvote_chat::{
     Access, Chat, ChatAnswer, ChatError, ChatOperation, ChatQuestion, Content, EntryView, GivenApproval,
-    Invitation, NEWEST_RULES, Opens, Registration, RoomSummary, UserAnswer, UserOperation, UserQuery,
-    owner_link_statement, rules_statement,
+    Invitation, NEWEST_RULES, Opens, Registration, RoomSummary, owner_link_statement, rules_statement,
 };
 use outvote_crypto::{KeyPair, sign_body};
 use outvote_ledger::{Members, Sandbox};
@@ -174,15 +173,6 @@ impl Town {
     pub fn ask_as(&self, who: &KeyPair, query: &ChatQuestion) -> Result<ChatAnswer, String> {
         let clients = Members::of(&self.committee).clients;
         self.ask(&query.signed(who, &clients, self.sandbox.context.time))
-    }
-
-    pub fn act_as_user(&mut self, who: &KeyPair, operation: &UserOperation) -> Result<UserAnswer, String> {
-        UserAnswer::parse(&self.sandbox.apply(who.public_key(), &operation.encode())).map_err(code_of)
-    }
-
-    pub fn ask_as_user(&self, who: &KeyPair, query: &UserQuery) -> Result<UserAnswer, String> {
-        let signed = query.signed(who, &Members::of(&self.committee).clients, self.sandbox.context.time);
-        UserAnswer::parse(&self.sandbox.query(&signed.encode())).map_err(code_of)
     }
 
     /// So much later something happens.

@@ -8,7 +8,7 @@ use super::town::{
 };
 use outvote_chat::{
     Access, Chat, ChatAnswer, ChatOperation, ChatQuestion, Decision, GivenApproval, NEWEST_RULES, Opens,
-    OwnerOperation, Registration, Title, capacity_statement, rules_statement,
+    Registration, Title, capacity_statement, rules_statement,
 };
 use outvote_crypto::sign_body;
 use outvote_ledger::{Answer, Application, Context, Members, Sandbox, StateReader, StateWriter};
@@ -134,7 +134,7 @@ fn operation() -> impl Strategy<Value = Vec<u8>> {
         1 => key().prop_map(|person| {
             let decision = Decision::TransferLobby { person };
             let approval = GivenApproval::by(&committee(), &member(0), WallTime(1), decision.statement());
-            OwnerOperation::Approve { decision, approval: approval.unwrap() }.encode()
+            ChatOperation::Approve { decision, approval: approval.unwrap() }.encode()
         }),
         1 => name().prop_map(|name| super::profiles::named(&name).encode()),
         18 => known.prop_map(|operation| operation.encode()),

@@ -1,103 +1,171 @@
 //! The reasons for rejecting an operation or query. All honest replicas give the same reason.
 //!
 //! The messages are hashed into results, so their text must never change. Clearer wording for
-//! display belongs in `rejection_text`.
+//! display belongs in `explain`.
 
 mod blobs;
 mod devices;
 mod explain;
 mod sealed;
-mod users;
 
 pub use blobs::BlobRefusal;
 pub use devices::DeviceRefusal;
 pub use explain::explain_rejection;
 pub use sealed::SealRefusal;
-pub(crate) use users::Rejection;
 
-use super::{InvitationState, MAX_FILE_BYTES, MAX_NAME_BYTES, MAX_TEXT_BYTES, Role, quoted};
+use super::{InvitationState, MAX_FILE_BYTES, MAX_NAME_BYTES, MAX_TEXT_BYTES, PollError, Role, quoted};
 use outvote_types::{Answer, PublicKey, WallTime};
 use std::fmt;
 
 /// The reason why an operation or query was rejected. It has a stable error code, and a message
 /// that says what failed and how to fix it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// The room does not exist.
+    #[error("there is no room {room}: create it first, or see the list of rooms", room = quoted(.0))]
     NoSuchRoom(String),
     /// A room with this name already exists.
+    #[error("there is a room {room} already: join it, or take another name", room = quoted(.0))]
     RoomExists(String),
     /// Another user already has this name.
+    #[error("the name {name} belongs to another key: take another name", name = quoted(.0))]
     NameTaken(String),
     /// The key is already registered, under the given name.
+    #[error("this key is registered as {name} already, for ever", name = quoted(.0))]
     AlreadyRegistered(String),
     /// The author's key has not registered a name.
+    #[error("this key has no name yet: register one first")]
     NotRegistered,
     /// The chat requires an invitation, both for joining and for reading.
+    #[error("this chat is for the invited: ask somebody in it for a link, and open that")]
     InvitationNeeded,
     /// No user has this key.
+    #[error("nobody is registered with the key {key}", key = .0.to_hex())]
     NoSuchKey(PublicKey),
     /// No user has this name.
+    #[error("nobody is registered as {name}", name = quoted(.0))]
     NoSuchName(String),
     /// The caller is not a member of this private room.
+    #[error("the room {room} is for its members: ask its owner for an invitation", room = quoted(.0))]
     NotAMember(String),
     /// The targeted user is not a member of this room.
+    #[error("the key {key} is no member of the room {room}", key = .1.to_hex(), room = quoted(.0))]
     NoSuchMember(String, PublicKey),
     /// Only the room's owner may perform this operation.
+    #[error("only the owner of the room {room} may do that", room = quoted(.0))]
     NotTheOwner(String),
     /// The operation applies only to private rooms, and this room is public.
+    #[error("the room {room} is public: everybody may join, nobody is invited or removed", room = quoted(.0))]
     RoomIsPublic(String),
     /// The text is too long. The value is its length in bytes.
+    #[error("the text has {0} bytes and at most {MAX_TEXT_BYTES} are taken: send it in parts")]
     TextTooLong(usize),
     /// The message is empty.
+    #[error("the text is empty: say something")]
     TextEmpty,
     /// The name is invalid; see [`crate::is_name`].
+    #[error("{name} is no name: 1 to {MAX_NAME_BYTES} bytes of UTF-8, no control characters, not only white space", name = quoted(.0))]
     BadName(String),
     /// The operation requires at least the given role in this room.
+    #[error("only {holder} of the room {room} may do that", holder = holder_of(*.1), room = quoted(.0))]
     NotAllowed(String, Role),
     /// The author is muted in this room until the given time.
+    #[error("you may not write in the room {room} until {date}", room = quoted(.0), date = Date(*.1))]
     Muted(String, WallTime),
     /// The user is banned from this room until the given time.
+    #[error("banned from the room {room} until {date}: ask one of its moderators", room = quoted(.0), date = Date(*.1))]
     Banned(String, WallTime),
     /// The operation would leave the room without an owner.
+    #[error("the room {room} would have no owner: make somebody else one first", room = quoted(.0))]
     LastOwner(String),
     /// The room cannot be claimed, because one of its owners is still active.
+    #[error("an owner of the room {room} was here within 30 days: ask them", room = quoted(.0))]
     OwnerIsActive(String),
     /// The operation is not allowed in a direct message room, whose two members are fixed.
+    #[error("a direct room is for its two people: open a room for more")]
     RoomIsDirect,
     /// The room has no message with this index.
+    #[error("the room {room} has no message {1}", room = quoted(.0))]
     NoSuchMessage(String, u64),
     /// The entry cannot be edited, because it is not one of the author's messages or was deleted.
+    #[error("message {1} of the room {room} is deleted or not yours: write a new one", room = quoted(.0))]
     NotEditable(String, u64),
     /// The file does not exist or is not completely uploaded.
+    #[error("there is no such file: it was deleted, or not stored yet")]
     NoSuchFile,
     /// The file is too large or empty. The value is its size in bytes.
+    #[error("the file has {0} bytes, and 1 to {MAX_FILE_BYTES} are taken: make it smaller")]
     FileTooLong(u32),
     /// A daily quota is exhausted.
+    #[error("that was enough for one day: try again tomorrow")]
     QuotaUsedUp,
     /// A limit was reached. The text names the items that are limited.
+    #[error("there are too many {0}")]
     TooMany(&'static str),
     /// The invitation link is not valid, for the given reason.
+    #[error("this invitation {state}: ask whoever sent it for a new one", state = .0.describe())]
     InvitationInvalid(InvitationState),
     /// The room does not exist, or the caller may not read it. The error does not reveal which.
+    #[error("no room {room} is open to you: ask a member for an invitation, or see the list of rooms", room = quoted(.0))]
     NotShown(String),
     /// The query asks for one user's private data, but is not signed.
+    #[error("your rooms are shown to you alone: sign the question")]
     SignatureMissing,
     /// The query's signature has expired. The value is the chat's current time.
+    #[error("the question was signed too long ago: sign it again for the time {time}", time = microseconds(*.0))]
     QueryOutdated(WallTime),
     /// The replicas did not return matching responses in time, and a private query cannot fall back
     /// to consensus. The client should retry.
+    #[error("the replicas were not equally far when they answered: ask again")]
     AskAgain,
     /// A rule about devices was violated.
+    #[error(transparent)]
     Device(DeviceRefusal),
     /// A rule about encrypted rooms was violated.
+    #[error(transparent)]
     Seal(SealRefusal),
     /// A rule about blobs was violated.
+    #[error(transparent)]
     Blob(BlobRefusal),
+    /// The poll's question, choices or deadline are invalid.
+    #[error(transparent)]
+    InvalidPoll(#[from] PollError),
+    /// The entry has a poll's tag, but not a poll's content.
+    #[error("the message is tagged as a poll, but is not a valid one: update your program")]
+    NotAPoll,
+    /// The room has no poll with this index.
+    #[error("this message is not a poll, or it was deleted: look up the poll's number in the room")]
+    NoSuchPoll,
+    /// The vote came after the poll's deadline.
+    #[error("the poll's deadline has passed, so this vote does not count")]
+    PollClosed,
+    /// The poll cannot be certified before its deadline.
+    #[error("the poll is still open: wait for its deadline, without which a result is never final")]
+    PollOpen,
+    /// The entry has a vote's tag, but is not a valid vote.
+    #[error("this is not a vote for one of the poll's choices: pick a choice that the poll lists")]
+    BadVote,
+    /// The operation would delete a vote.
+    #[error("a vote cannot be deleted: vote again, or retract your vote while the poll is open")]
+    VoteIsFinal,
+    /// The operation would edit a poll.
+    #[error("a poll cannot be edited: delete it and open a new one")]
+    PollIsFinal,
+    /// The display name is invalid; see [`crate::is_display_name`].
+    #[error("the display name is not valid: use 1 to 64 bytes, without control characters or an at sign")]
+    BadDisplayName,
+    /// The display name is another user's unique name.
+    #[error("the display name is another user's unique name: choose another one, or add an initial")]
+    DisplayNameTaken,
+    /// The profile picture is too large, or has an unsupported format.
+    #[error("the picture is not accepted: use a JPEG, PNG or WebP file of at most 32 KiB")]
+    BadPicture,
     /// The bytes are not a valid operation or query.
+    #[error("these bytes are no {0} of this chat: use a matching program")]
     BadOperation(&'static str),
     /// This replica cannot read one of its own records, so its state is corrupt. The other replicas
     /// outvote it, and it repairs its state automatically.
+    #[error("this replica's state is damaged: ask another one while it repairs itself")]
     StateDamaged,
 }
 
@@ -108,7 +176,7 @@ impl Refusal {
         match self {
             Self::NoSuchRoom(_) | Self::NotShown(_) => "no-such-room",
             Self::RoomExists(_) => "room-exists",
-            Self::NameTaken(_) => "name-taken",
+            Self::NameTaken(_) | Self::DisplayNameTaken => "name-taken",
             Self::AlreadyRegistered(_) => "already-registered",
             Self::NotRegistered | Self::NoSuchKey(_) | Self::NoSuchName(_) => "not-registered",
             Self::NotAMember(_) | Self::NoSuchMember(..) => "not-a-member",
@@ -132,136 +200,30 @@ impl Refusal {
             Self::QueryOutdated(_) => "question-outdated",
             Self::TextTooLong(_) => "text-too-long",
             Self::TextEmpty => "text-empty",
-            Self::BadName(_) => "bad-name",
+            Self::BadName(_) | Self::BadDisplayName => "bad-name",
+            Self::InvalidPoll(_) | Self::NotAPoll => "bad-poll",
+            Self::NoSuchPoll => "no-such-poll",
+            Self::PollClosed => "poll-closed",
+            Self::PollOpen => "poll-open",
+            Self::BadVote => "bad-vote",
+            Self::VoteIsFinal | Self::PollIsFinal => "poll-is-final",
+            Self::BadPicture => "bad-picture",
             Self::RoomIsPublic(_) | Self::BadOperation(_) => "bad-operation",
             Self::StateDamaged => "state-damaged",
         }
     }
 }
 
-impl Refusal {
-    /// Formats the error messages that were added after rules version 1.
-    fn fmt_newer(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NotAllowed(room, Role::Owner) => {
-                write!(f, "only an owner of the room {} may do that", quoted(room))
-            }
-            Self::NotAllowed(room, _) => {
-                write!(f, "only a moderator or an owner of the room {} may do that", quoted(room))
-            }
-            Self::Muted(room, until) => {
-                write!(f, "you may not write in the room {} until {}", quoted(room), Date(*until))
-            }
-            Self::Banned(room, until) => {
-                write!(
-                    f,
-                    "banned from the room {} until {}: ask one of its moderators",
-                    quoted(room),
-                    Date(*until)
-                )
-            }
-            Self::LastOwner(room) => {
-                write!(f, "the room {} would have no owner: make somebody else one first", quoted(room))
-            }
-            Self::OwnerIsActive(room) => {
-                write!(f, "an owner of the room {} was here within 30 days: ask them", quoted(room))
-            }
-            Self::RoomIsDirect => f.write_str("a direct room is for its two people: open a room for more"),
-            Self::NoSuchMessage(room, index) => {
-                write!(f, "the room {} has no message {index}", quoted(room))
-            }
-            Self::NotEditable(room, index) => {
-                write!(
-                    f,
-                    "message {index} of the room {} is deleted or not yours: write a new one",
-                    quoted(room)
-                )
-            }
-            Self::NoSuchFile => f.write_str("there is no such file: it was deleted, or not stored yet"),
-            Self::FileTooLong(bytes) => {
-                write!(f, "the file has {bytes} bytes, and 1 to {MAX_FILE_BYTES} are taken: make it smaller")
-            }
-            Self::QuotaUsedUp => f.write_str("that was enough for one day: try again tomorrow"),
-            Self::TooMany(what) => write!(f, "there are too many {what}"),
-            Self::InvitationInvalid(state) => {
-                write!(f, "this invitation {}: ask whoever sent it for a new one", state.describe())
-            }
-            Self::InvitationNeeded => {
-                f.write_str("this chat is for the invited: ask somebody in it for a link, and open that")
-            }
-            Self::NotShown(room) => write!(
-                f,
-                "no room {} is open to you: ask a member for an invitation, or see the list of rooms",
-                quoted(room)
-            ),
-            Self::SignatureMissing => f.write_str("your rooms are shown to you alone: sign the question"),
-            Self::Device(refusal) => write!(f, "{refusal}"),
-            Self::Seal(refusal) => write!(f, "{refusal}"),
-            Self::Blob(refusal) => write!(f, "{refusal}"),
-            Self::AskAgain => f.write_str("the replicas were not equally far when they answered: ask again"),
-            Self::QueryOutdated(time) => {
-                write!(f, "the question was signed too long ago: sign it again for the time {}", time.0)
-            }
-            older => f.write_str(older.code()),
-        }
+/// Names the users who have at least this role.
+const fn holder_of(role: Role) -> &'static str {
+    match role {
+        Role::Owner => "an owner",
+        Role::Moderator | Role::Member => "a moderator or an owner",
     }
 }
 
-impl fmt::Display for Refusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoSuchRoom(room) => {
-                write!(f, "there is no room {}: create it first, or see the list of rooms", quoted(room))
-            }
-            Self::RoomExists(room) => {
-                write!(f, "there is a room {} already: join it, or take another name", quoted(room))
-            }
-            Self::NameTaken(name) => {
-                write!(f, "the name {} belongs to another key: take another name", quoted(name))
-            }
-            Self::AlreadyRegistered(name) => {
-                write!(f, "this key is registered as {} already, for ever", quoted(name))
-            }
-            Self::NotRegistered => f.write_str("this key has no name yet: register one first"),
-            Self::NoSuchKey(key) => write!(f, "nobody is registered with the key {}", key.to_hex()),
-            Self::NoSuchName(name) => write!(f, "nobody is registered as {}", quoted(name)),
-            Self::NotAMember(room) => {
-                write!(f, "the room {} is for its members: ask its owner for an invitation", quoted(room))
-            }
-            Self::NoSuchMember(room, key) => {
-                write!(f, "the key {} is no member of the room {}", key.to_hex(), quoted(room))
-            }
-            Self::NotTheOwner(room) => {
-                write!(f, "only the owner of the room {} may do that", quoted(room))
-            }
-            Self::RoomIsPublic(room) => {
-                write!(
-                    f,
-                    "the room {} is public: everybody may join, nobody is invited or removed",
-                    quoted(room)
-                )
-            }
-            Self::TextTooLong(bytes) => {
-                write!(
-                    f,
-                    "the text has {bytes} bytes and at most {MAX_TEXT_BYTES} are taken: send it in parts"
-                )
-            }
-            Self::TextEmpty => f.write_str("the text is empty: say something"),
-            Self::BadName(name) => write!(
-                f,
-                "{} is no name: 1 to {MAX_NAME_BYTES} bytes of UTF-8, no control characters, not only white space",
-                quoted(name)
-            ),
-            Self::BadOperation(what) => {
-                write!(f, "these bytes are no {what} of this chat: use a matching program")
-            }
-            Self::StateDamaged => {
-                f.write_str("this replica's state is damaged: ask another one while it repairs itself")
-            }
-            newer => newer.fmt_newer(f),
-        }
-    }
+const fn microseconds(time: WallTime) -> u64 {
+    time.0
 }
 
 /// Formats a time as a UTC date. It uses no library, because all replicas must produce identical

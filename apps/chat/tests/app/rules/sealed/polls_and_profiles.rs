@@ -4,7 +4,7 @@ use super::client::{Device, den};
 use crate::rules::polls::{lift, listed, tagged};
 use crate::rules::profiles::{named, profiles};
 use crate::rules::town::{Town, person, refused};
-use outvote_chat::{ChatAnswer, UserQuery, Vote};
+use outvote_chat::{ChatAnswer, ChatQuestion, Vote};
 use outvote_types::{PublicKey, WallTime};
 
 fn post(town: &mut Town, device: &Device, tag: PublicKey, plain: &[u8]) -> Result<u64, String> {
@@ -40,12 +40,12 @@ fn a_second_device_changes_its_users_profile_until_it_is_revoked() {
     let (mut town, [mut ada, ..]) = den();
     let phone = ada.list(&mut town, [50; 32], false).unwrap();
     let code = ada.list(&mut town, [51; 32], true).unwrap();
-    town.act_as_user(&phone.keys(), &named("Ada L.")).unwrap();
+    town.act(&phone.keys(), &named("Ada L.")).unwrap();
     assert_eq!(profiles(&town, 0)[0].key, ada.person);
     ada.strike_off(&mut town, phone.key).unwrap();
     for key in [phone.keys(), code.keys()] {
-        assert!(town.act_as_user(&key, &named("Thief")).is_err());
-        assert_eq!(refused(town.ask_as_user(&key, &UserQuery::Profiles { after: 0 })), "revoked");
+        assert!(town.act(&key, &named("Thief")).is_err());
+        assert_eq!(refused(town.ask_as(&key, &ChatQuestion::Profiles { after: 0 })), "revoked");
     }
     assert_eq!(profiles(&town, 0)[0].display_name, "Ada L.");
 }
