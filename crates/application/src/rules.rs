@@ -18,6 +18,12 @@ pub trait RulesSwitch: Send + Sync {
     /// Returns the newest version that this program supports.
     fn newest(&self) -> u16;
 
+    /// Returns true if an approval also covers all earlier versions. Replicas then approve only the
+    /// newest version, and repeat the switch until that version is active.
+    fn covers_earlier_versions(&self) -> bool {
+        false
+    }
+
     /// Returns the digest that a replica signs to approve `version`.
     fn statement(&self, version: u16, committee: &Committee) -> Digest;
 
@@ -57,6 +63,12 @@ impl<'a> ApprovalCheck<'a> {
     #[must_use]
     pub fn new(switch: &'a dyn RulesSwitch, members: &'a Members, version: u16) -> Self {
         Self { switch, members, statement: switch.statement(version, &members.committee) }
+    }
+
+    /// Checks the approvals against another statement, which stored blocks may contain.
+    #[must_use]
+    pub const fn with_statement(self, statement: Digest) -> Self {
+        Self { statement, ..self }
     }
 
     /// Returns true if a member has signed this approval of the version.

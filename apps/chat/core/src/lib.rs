@@ -54,6 +54,7 @@ pub use formats::{
     Opens, OwnerView, PIECE_BYTES, PersonInRoom, PersonName, PushLevel, PushSubscription, ReadMark, Refusal,
     Registration, Reported, Restriction, Role, RoomName, RoomSummary, RoomTitle, RoomView, SignedOperation,
     Title, composed, direct_name, explain_rejection, is_name, is_shown_as_picture, rules_statement,
+    upgrade_statement,
 };
 pub use formats::{Decision, UserUsage};
 pub use rules::{capacity_statement, owner_link_operation, owner_link_statement};

@@ -3,7 +3,7 @@
 use outvote_chat_core::ChatSwitch;
 use outvote_node::{NodeHandle, approve_rules};
 
-/// Starts a task that collects approvals for each newer rules version, and then registers this
+/// Starts a task that collects approvals for the newest rules version, and then registers this
 /// replica's owner link. It ends at the latest when the node stops.
 pub(crate) fn start(handle: &NodeHandle) {
     let handle = handle.clone();

@@ -66,8 +66,8 @@ impl RulesTask {
     }
 }
 
-/// G2, E17: collects approvals for each newer rules version in turn, since older replicas may
-/// support only some of them. Then runs `finish`, which starts again if the epoch ends first.
+/// G2, E17: collects approvals for the newest rules version, and before that for each version that
+/// they do not cover. Then runs `finish`, which starts again if the epoch ends first.
 pub async fn approve_rules<F: Future<Output = ()>>(
     handle: &NodeHandle,
     switch: &dyn RulesSwitch,
@@ -82,7 +82,8 @@ pub async fn approve_rules<F: Future<Output = ()>>(
                 rules.newest = switch.newest();
                 rules.approved_by.clear();
             });
-            for version in 2..=switch.newest() {
+            let first = if switch.covers_earlier_versions() { switch.newest() } else { 2 };
+            for version in first..=switch.newest() {
                 if let Some(gathering) = ApprovalCollector::new(switch, version, handle) {
                     gathering.run(handle).await;
                 }
@@ -149,6 +150,8 @@ struct ApprovalCollector<'a> {
     /// The replicas whose approvals were in the most recent switch operation in the log.
     notified: BTreeSet<ReplicaId>,
     schedule: Schedule,
+    /// The rules version that this replica was last seen to use.
+    active: Option<u16>,
     /// The key of the client session that submits the approvals.
     key: Arc<KeyPair>,
     /// The client for submissions. It is kept connected only while submissions are frequent.
@@ -168,6 +171,7 @@ impl<'a> ApprovalCollector<'a> {
             known: BTreeMap::from([(own.body.replica, own)]),
             notified: BTreeSet::new(),
             schedule: Schedule::new(handle.me(), Instant::now()),
+            active: None,
             // A random session key suffices, because each approval carries its own signature.
             key: Arc::new(KeyPair::generate().ok()?),
             client: None,
@@ -299,7 +303,7 @@ impl<'a> ApprovalCollector<'a> {
     }
 
     /// Returns true if this replica already uses this rules version or a newer one.
-    async fn is_active(&self, handle: &NodeHandle) -> bool {
+    async fn is_active(&mut self, handle: &NodeHandle) -> bool {
         let response = handle.query(self.switch.query()).await;
         let active = response.and_then(|(_, answer)| self.switch.active(&answer));
         handle.state.status.change_rules(|rules| {
@@ -308,6 +312,11 @@ impl<'a> ApprovalCollector<'a> {
                 rules.approved_by.clear();
             }
         });
+        if active > self.active {
+            // B3: only a sufficient switch raises the version, so replays cannot lift the limit.
+            self.active = active;
+            self.schedule.submitted = 0;
+        }
         active >= Some(self.version)
     }
 }

@@ -39,7 +39,7 @@ pub struct GivenApproval {
     pub replica: ReplicaId,
     /// When the approval was signed, by that replica's clock.
     pub time: WallTime,
-    /// The signature over an [`Approval`] of a statement such as [`rules_statement`].
+    /// The signature over an [`Approval`] of a statement such as [`upgrade_statement`].
     pub signature: Signature,
 }
 
@@ -49,7 +49,13 @@ impl From<Signed<Approval>> for GivenApproval {
     }
 }
 
-/// Returns the digest that a replica signs to declare that it supports this rules version.
+/// G2: returns the digest that a replica signs to approve all rules versions up to this one.
+#[must_use]
+pub fn upgrade_statement(version: u16, registration: Registration) -> Digest {
+    Digest::of_parts(&[b"outvote chat upgrade", &version.to_le_bytes(), &[registration as u8]])
+}
+
+/// Returns the digest that approves only this rules version. Stored blocks contain such approvals.
 #[must_use]
 pub fn rules_statement(version: u16, registration: Registration) -> Digest {
     Digest::of_parts(&[b"outvote chat rules", &version.to_le_bytes(), &[registration as u8]])

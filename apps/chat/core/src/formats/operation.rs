@@ -120,10 +120,10 @@ pub enum ChatOperation {
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         text: String,
     } = 6,
-    /// Upgrades the chat to the next rules version. Replicas submit this operation automatically;
-    /// see [`crate::NEWEST_RULES`].
+    /// Upgrades the chat to the next rules version. Replicas submit this operation automatically,
+    /// until the chat has reached `version`; see [`crate::NEWEST_RULES`].
     UseRules {
-        /// The rules version to switch to.
+        /// The rules version that the replicas have approved.
         version: u16,
         /// Whether registration needs an invitation after the upgrade.
         registration: Registration,

@@ -3,7 +3,7 @@
 
 use super::{Outcome, capacity_statement, owner_link_statement};
 use crate::devices::DeviceState;
-use crate::formats::{ChatOperation, Decision, DeviceKeyStatus, InvitationState, LOBBY, rules_statement};
+use crate::formats::{ChatOperation, Decision, DeviceKeyStatus, InvitationState, LOBBY, upgrade_statement};
 use crate::state::{Device, Records};
 use outvote_ledger::Account;
 use outvote_types::{PublicKey, encode};
@@ -82,7 +82,7 @@ fn of_replica(author: &PublicKey, bytes: &[u8], state: Records<'_>) -> Option<Ve
         Ok(ChatOperation::UseRules { version, registration, approvals })
             if version > state.rules().ok()?.version =>
         {
-            (*approvals.first()?, rules_statement(version, registration))
+            (*approvals.first()?, upgrade_statement(version, registration))
         }
         Ok(ChatOperation::Approve { decision, approval }) => (approval, decision.statement()),
         _ => return None,

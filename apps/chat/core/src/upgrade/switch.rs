@@ -1,12 +1,12 @@
-//! Upgrades the rules version through a single operation that carries the replicas' approvals.
+//! Upgrades the rules version through an operation that carries the replicas' approvals.
 //!
-//! A program that does not know the new version rejects the operation. A program that knows it
-//! rejects the operation in exactly the same way, unless the approvals are sufficient.
+//! Unless the approvals are sufficient, the operation is rejected like invalid bytes, which is also
+//! the result of a program that does not know the version.
 
 use super::Outcome;
 use crate::formats::{
     ChatAnswer, ChatOperation, ChatQuestion, GivenApproval, NEWEST_RULES, Refusal, Registration, Rules,
-    VERIFIER, rules_statement,
+    VERIFIER, rules_statement, upgrade_statement,
 };
 use crate::history::migration;
 use crate::keys;
@@ -25,8 +25,12 @@ impl RulesSwitch for ChatSwitch {
         NEWEST_RULES
     }
 
+    fn covers_earlier_versions(&self) -> bool {
+        true
+    }
+
     fn statement(&self, version: u16, committee: &Committee) -> Digest {
-        rules_statement(version, Registration::of(version, committee))
+        upgrade_statement(version, Registration::of(version, committee))
     }
 
     fn verify(&self, key: PublicKey, bytes: [u8; 65], signature: Signature) -> bool {
@@ -55,7 +59,7 @@ impl RulesSwitch for ChatSwitch {
         else {
             return None;
         };
-        Some((version, signed(&approvals, rules_statement(version, registration))))
+        Some((version, signed(&approvals, upgrade_statement(version, registration))))
     }
 
     fn query(&self) -> Vec<u8> {
@@ -77,7 +81,8 @@ fn signed(approvals: &[GivenApproval], statement: Digest) -> Vec<Signed<Approval
     approvals.iter().map(complete).collect()
 }
 
-/// G2: switches to `version` if the approvals are sufficient.
+/// G2: switches to the next version if the approvals of `version` are sufficient. It advances by
+/// only one, because a single migration can need all the bytes that an operation may write.
 pub(crate) fn apply(
     context: &Context,
     rules: Rules,
@@ -85,22 +90,23 @@ pub(crate) fn apply(
     approvals: &[GivenApproval],
     state: &mut Writer<'_, '_>,
 ) -> Outcome<ChatAnswer> {
-    // Versions cannot be skipped, so that an older program keeps working for as long as possible.
-    let is_next = rules.version.checked_add(1) == Some(version) && version <= NEWEST_RULES;
-    let statement = rules_statement(version, registration);
-    // Old approvals can be replayed indefinitely, so verify their signatures only if they are for
-    // the next version.
-    let is_due = is_next
+    let next = rules.version.saturating_add(1);
+    // Old approvals can be replayed indefinitely, so verify their signatures only if they are for a
+    // later version.
+    let is_due = (next..=NEWEST_RULES).contains(&version)
         && state.0.reader().members().is_some_and(|members| {
+            let suffice = |statement| {
+                let check = ApprovalCheck::new(&ChatSwitch, members, version).with_statement(statement);
+                check.suffice(context.time, &signed(approvals, statement))
+            };
             registration == Registration::of(version, &members.committee)
-                && ApprovalCheck::new(&ChatSwitch, members, version)
-                    .suffice(context.time, &signed(approvals, statement))
+                && (suffice(upgrade_statement(version, registration))
+                    || version == next && suffice(rules_statement(version, registration)))
         });
-    // Return the same error as a program that does not know this version.
     if !is_due {
         return Err(Refusal::BadOperation("operation"));
     }
-    state.save(&keys::rules(), &Rules { version, since: context.time });
-    migration::prepare(version, context, state)?;
-    Ok(ChatAnswer::RulesUsed { version })
+    state.save(&keys::rules(), &Rules { version: next, since: context.time });
+    migration::prepare(next, context, state)?;
+    Ok(ChatAnswer::RulesUsed { version: next })
 }

@@ -8,7 +8,7 @@ use super::town::{
 };
 use outvote_chat::{
     Access, Chat, ChatAnswer, ChatOperation, ChatQuestion, Decision, GivenApproval, NEWEST_RULES, Opens,
-    Registration, Title, capacity_statement, rules_statement,
+    Registration, Title, capacity_statement, rules_statement, upgrade_statement,
 };
 use outvote_crypto::sign_body;
 use outvote_ledger::{Answer, Application, Context, Members, Sandbox, StateReader, StateWriter};
@@ -193,7 +193,7 @@ fn approval_by_all_replicas_activates_newer_rules_immediately() {
         assert_eq!(refused(town.act(&person(9), &use_rules(some))), "bad-operation");
         assert_eq!(version(&town), 1);
     }
-    // Nobody skips any: members may know some of them and not all.
+    // The approval of a single version, as stored blocks have it, never skips one.
     let newest = (0..4).map(|id| approval_of(NEWEST_RULES, id, now)).collect();
     assert_eq!(refused(town.act(&person(9), &use_rules_of(NEWEST_RULES, newest))), "bad-operation");
     town.upgrade();
@@ -218,6 +218,75 @@ fn approval_by_a_quorum_activates_newer_rules_after_a_week() {
     let two = vec![approval(0, signed), approval(2, signed)];
     assert_eq!(refused(town.act(&person(9), &use_rules(two))), "bad-operation");
     assert_eq!(town.act(&person(9), &use_rules(three(signed))), Ok(ChatAnswer::RulesUsed { version: 2 }));
+}
+
+/// Returns the operation with which these replicas approve all versions up to the newest.
+fn upgrade_to_newest(town: &Town, replicas: &[u16], time: WallTime) -> ChatOperation {
+    let statement = upgrade_statement(NEWEST_RULES, Registration::ByTicket);
+    use_rules_of(NEWEST_RULES, replicas.iter().map(|id| town.approval(*id, time, statement)).collect())
+}
+
+// G2
+#[test]
+fn a_quorum_waits_only_one_week_for_all_versions() {
+    for start in 1..NEWEST_RULES {
+        let mut town = Town::with_rules(start);
+        town.act(&person(1), &ChatOperation::Post { room: "attic".into(), text: "before".into() }).unwrap();
+        let signed = town.sandbox.context.time;
+        let upgrade = upgrade_to_newest(&town, &[0, 2, 3], signed);
+        town.wait(7 * DAY_US - 10);
+        assert_eq!(refused(town.act(&person(9), &upgrade)), "bad-operation");
+        town.wait(10);
+        let of_two = upgrade_to_newest(&town, &[0, 2], signed);
+        assert_eq!(refused(town.act(&person(9), &of_two)), "bad-operation");
+        for version in start + 1..=NEWEST_RULES {
+            assert_eq!(town.act(&person(9), &upgrade), Ok(ChatAnswer::RulesUsed { version }));
+        }
+        assert_eq!(refused(town.act(&person(9), &upgrade)), "bad-operation");
+        assert_eq!(version(&town), NEWEST_RULES);
+        assert_eq!(
+            town.entries(&person(1), "attic").unwrap()[0].content,
+            super::town::text("before").encode()
+        );
+    }
+}
+
+// G2, G3
+#[test]
+fn one_approval_of_all_versions_leaves_the_same_state_as_an_approval_of_each() {
+    let rows_after = |upgrade_to: &dyn Fn(u16) -> ChatOperation| {
+        let mut chat = with_members(NEW);
+        for operation in [
+            ChatOperation::Register { name: "e\u{301}".into() },
+            ChatOperation::CreateRoom { room: "attic".into(), access: Access::InviteOnly },
+            ChatOperation::Post { room: "attic".into(), text: "before".into() },
+        ]
+        .into_iter()
+        .chain((2..=NEWEST_RULES).map(upgrade_to))
+        {
+            let answer = chat.apply(person(1).public_key(), &operation.encode());
+            assert!(matches!(answer, Answer::Done(_)), "{operation:?}: {answer:?}");
+        }
+        chat.query(SHOW)
+    };
+    let of_all = upgrade_to_newest(&Town::before(), &[0, 1, 2, 3], WallTime(0));
+    let of_each =
+        |version| use_rules_of(version, (0..4).map(|id| approval_of(version, id, WallTime(0))).collect());
+    assert_eq!(rows_after(&|_| of_all.clone()), rows_after(&of_each));
+}
+
+// G2
+#[test]
+fn an_approval_never_activates_a_later_version_than_it_names() {
+    let mut town = Town::before();
+    let statement = upgrade_statement(3, Registration::Open);
+    let approvals: Vec<_> = (0..4).map(|id| town.approval(id, WallTime(0), statement)).collect();
+    assert_eq!(refused(town.act(&person(9), &use_rules_of(4, approvals.clone()))), "bad-operation");
+    let upgrade = use_rules_of(3, approvals);
+    for version in [2, 3] {
+        assert_eq!(town.act(&person(9), &upgrade), Ok(ChatAnswer::RulesUsed { version }));
+    }
+    assert_eq!(refused(town.act(&person(9), &upgrade)), "bad-operation");
 }
 
 /// Only a signature for these rules in this cluster counts, and a vote is never an approval.
