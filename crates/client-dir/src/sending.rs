@@ -164,14 +164,16 @@ impl Sender {
     /// Sends an operation after all pending ones, and waits for its outcome without a timeout. The
     /// operation is saved to disk first.
     pub async fn submit(&self, operation: Vec<u8>) -> Result<SubmitResult, Error> {
-        self.submit_by(None, operation).await
+        self.submit_by(None, operation, async {}).await
     }
 
-    /// Like `submit`, but additionally signed by `author` if given.
+    /// Like `submit`, but additionally signed by `author` if given. The saved operation is sent
+    /// only once `ready` has finished.
     pub async fn submit_by(
         &self,
         author: Option<&KeyPair>,
         operation: Vec<u8>,
+        ready: impl Future<Output = ()>,
     ) -> Result<SubmitResult, Error> {
         let mut connecting = pin!(self.connected());
         // If connecting fails immediately, as it does for a stopped demo, the operation is not
@@ -186,6 +188,7 @@ impl Sender {
                 sleep(RETRY).await;
             }
         }
+        ready.await;
         let client = self.client().await?;
         match request.deliver(client).await {
             Ok(mut finished) => {

@@ -38,7 +38,7 @@ pub enum ErrorKind {
     /// This device was revoked, so it can no longer read or write as the user. Link it again from
     /// another device, or use a recovery code.
     Revoked,
-    /// The feature needs a newer version of Outvote on all replicas.
+    /// The chat is upgrading to the newest rules version, and the call needs that version.
     Unsupported,
     /// The replicas contradict the members' signatures on a room or a name. This takes more lying
     /// replicas than the cluster tolerates. The client stops writing to the affected room.

@@ -5,6 +5,10 @@ use std::fmt;
 use std::fmt::Display;
 use std::path::PathBuf;
 
+/// The reason why nothing is written to a chat that lacks the newest rules version.
+pub(crate) const UPGRADING: &str = "this chat is upgrading, and can only be read until that is done. It takes a moment \
+    once all of its machines run the newest program, or a week if one of them stays offline";
+
 /// A warning that does not make a call fail. Its `Display` text is written for people.
 ///
 /// Notices are logged with `tracing` unless you pass a callback to
@@ -104,6 +108,8 @@ pub enum Notice {
         /// True if a server at a replica's address claims to run a successor, which proves nothing.
         has_successor: bool,
     },
+    /// The chat does not have the newest rules version yet. Saved requests are sent once it has.
+    Upgrading,
 }
 
 impl Display for Notice {
@@ -166,6 +172,7 @@ impl Display for Notice {
                  room's members can read it now, and it is confirmed when the others are back, even if this \
                  program is closed"
             ),
+            Self::Upgrading => write!(f, "{UPGRADING}. Your changes are sent afterwards"),
             Self::Retrying { reason } => write!(f, "{reason}; trying again"),
             Self::QueuedMessageDropped { reason } => write!(f, "a queued message was not sent: {reason}"),
             Self::UploadCancelled { name, was_submitted: false } => {

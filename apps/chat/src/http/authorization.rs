@@ -1,6 +1,6 @@
 //! Access control for the HTTP routes of a chat that requires an invitation.
 //!
-//! The chat's rules authorise each query by its signature, but the older REST routes and the event
+//! The chat's rules authorise each query by its signature, but the unsigned routes and the event
 //! streams have no signature per query. For those, this replica signs the query itself, and passes
 //! the response only to callers who have authenticated.
 
@@ -84,7 +84,7 @@ impl LocalReader {
     }
 }
 
-/// The state with which the older REST routes authenticate their callers.
+/// The state with which the unsigned routes authenticate their callers.
 #[derive(Clone)]
 pub(crate) struct ReadAuthorizer {
     handle: NodeHandle,

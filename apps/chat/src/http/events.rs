@@ -2,7 +2,7 @@
 
 use super::authorization::{is_by_invitation, reader_of};
 use super::changes::person_of;
-use super::extract::{QueryString, optional_key};
+use super::extract::QueryString;
 use super::feed::{Feed, Listener, Notification, event, evidence_events, status_event};
 use super::stream_timers::StreamTimers;
 use crate::marks::NewMark;
@@ -13,7 +13,6 @@ use axum::response::{IntoResponse, Response};
 use futures_util::stream;
 use outvote_chat_core::readers::shares_reading;
 pub(super) use outvote_gateway::listener_slots::{Caller, UNBUFFERED, address_of};
-use outvote_node::schema::key;
 use outvote_node::{ApiError, NodeHandle, Report, Route};
 use outvote_types::PublicKey;
 use serde::Deserialize;
@@ -26,9 +25,6 @@ use tokio::time::{Instant, timeout_at};
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct EventsQuery {
-    /// The caller's key, which older versions of the web app send. It is unauthenticated and has no
-    /// effect.
-    reader: Option<String>,
     /// A signed `MyRooms` query. It authenticates the listener, who is then notified of activity in
     /// their private rooms.
     question: Option<String>,
@@ -38,7 +34,7 @@ pub(crate) fn about() -> Route {
     let about = "Server-sent events: `message` has the format of a page of messages, `status` and `evidence` \
             have the format of /status, `room` signals members-only activity in one of your rooms, \
             `profiles` signals a changed profile, and `alive` follows a second without events";
-    Route::text(about, "text/event-stream").query("reader", super::local_view::READER, key()).query(
+    Route::text(about, "text/event-stream").query(
         "question",
         "a signed query for your rooms; required for events from private rooms, and for all rooms \
          outside a demo",
@@ -53,7 +49,6 @@ pub(crate) async fn events(
     caller: Caller,
     QueryString(query): QueryString<EventsQuery>,
 ) -> Result<Response, ApiError> {
-    optional_key(query.reader.as_deref())?;
     let first = |report: &Report| status_event(report) + &evidence_events(report, &mut BTreeSet::new());
     stream_of(
         &feed,

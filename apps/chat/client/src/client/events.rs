@@ -28,7 +28,10 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Something that happened in one of the user's rooms.
 #[derive(Debug)]
 #[non_exhaustive]
-#[allow(clippy::large_enum_variant, reason = "boxing the message would break released programs")]
+#[allow(
+    clippy::large_enum_variant,
+    reason = "nearly every event is a message, and programs match on it by value"
+)]
 pub enum Event {
     /// Another user posted a message, which may be a [poll](Message::is_poll).
     Message(Message),

@@ -16,10 +16,6 @@ use tokio::time::{sleep, timeout};
 /// How long each device waits for the other.
 pub(crate) const LINK_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
-const OLDER_VERSION: &str = "the new device runs an older version of Outvote, which cannot be linked safely, so it \
-    was not added. Upgrade it (for a browser, the replica that serves its web app) and try again. If it is up to \
-    date, the replicas have tampered with its response";
-
 const FORGED: &str = "the new device's response was forged or modified, so no device was added. Either somebody \
     else has seen the code, or too many replicas are lying. Try again with a new code";
 
@@ -55,6 +51,7 @@ impl LinkOffer {
         if devices.chain.listed().filter(|(_, record)| !record.is_code).count() >= MAX_DEVICES {
             return Err(device_limit());
         }
+        session.require_newest_rules().await?;
         let (code, me) = (OfferCode::generate(), session.sender()?.key());
         let link = PairingSecret::new(&code, &devices.report.person, &me, &devices.report.name);
         // Make a throwaway offer, which nobody can answer, to learn the latest deadline that the
@@ -89,7 +86,7 @@ impl LinkOffer {
         let reader = session.reader().await?;
         let commitment = wait_for_answer(&reader, self.code.keys().public_key()).await?;
         if commitment.label != COMMITMENT_LABEL {
-            return Err(Error::refused(OLDER_VERSION));
+            return Err(Error::refused(FORGED));
         }
         let (nonce, second) = (PairingNonce::generate(), self.code.second_keys().public_key());
         make_offer(session, second, nonce.deadline(self.limit_us)).await?;

@@ -2,9 +2,9 @@
 
 use super::link_offer::{LINK_TIMEOUT, query_offer};
 use super::new_device::NewDevice;
-use super::state::{DEVICE_RULES, DeviceState, MAX_POLLS, POLL_INTERVAL, device_tampering};
+use super::state::{DeviceState, MAX_POLLS, POLL_INTERVAL, device_tampering};
 use crate::error::{Error, Remedy};
-use crate::session::{ChatSession, Reader, upgrade_required};
+use crate::session::{ChatSession, Reader};
 use outvote_chat_core::ChatOperation;
 use outvote_chat_core::devices::{
     COMMITMENT_LABEL, DeviceEntry, DeviceKeyStatus, DeviceRefusal, OfferCode, OfferView, PairingNonce,
@@ -16,9 +16,8 @@ use outvote_crypto::KeyPair;
 use outvote_types::PublicKey;
 use tokio::time::{sleep, timeout};
 
-const UNPROVEN: &str = "cannot verify that this code comes from your other device, so nothing was linked. That device \
-    probably runs an older version of Outvote: upgrade it (for a browser, the replica that serves its web app) and try \
-    again. If it is up to date, too many replicas are lying";
+const UNPROVEN: &str = "cannot verify that this code comes from your other device, so nothing was linked. Too many \
+    replicas may be lying. Try again with a new code";
 
 /// A step of linking that the user of the new device should see.
 #[derive(Clone, Copy, Debug)]
@@ -77,9 +76,7 @@ impl ChatSession {
 /// Returns the offer with these keys, if it still takes an answer.
 async fn open_offer(session: &ChatSession, keys: &KeyPair) -> Result<OfferView, Error> {
     let reader = session.reader_with(keys).await?;
-    if reader.rules().await? < DEVICE_RULES {
-        return Err(upgrade_required());
-    }
+    session.require_newest_rules().await?;
     for _ in 0..MAX_POLLS / 5 {
         match query_offer(&reader, keys.public_key()).await? {
             Some(offer) if offer.answer.is_none() => return Ok(offer),

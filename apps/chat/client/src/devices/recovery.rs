@@ -1,10 +1,10 @@
 //! Creates recovery codes, and restores a user's name with one.
 
 use super::new_device::{NewDevice, make_default};
-use super::state::{DEVICE_RULES, DeviceState, catch_up, device_tampering, is_listed, next_list};
+use super::state::{DeviceState, catch_up, device_tampering, is_listed, next_list};
 use crate::e2ee::Device;
 use crate::error::{Error, Remedy};
-use crate::session::{ChatSession, upgrade_required};
+use crate::session::ChatSession;
 use outvote_chat_core::devices::{
     Chain, CodeOwner, DeviceEntry, DeviceRecord, DeviceRefusal, MAX_DEVICES, RecoveryCode,
 };
@@ -27,11 +27,9 @@ impl DeviceState {
     /// Finds the owner of a recovery code, and verifies their device lists. The flag is false for a
     /// code from an older version, which cannot prove who its owner is.
     pub async fn of_recovery_code(session: &ChatSession, code: &RecoveryCode) -> Result<(Self, bool), Error> {
+        session.require_newest_rules().await?;
         let reader = session.reader_with(&code.keys()).await?;
         let Some(report) = reader.own_devices().await? else {
-            if reader.rules().await? < DEVICE_RULES {
-                return Err(upgrade_required());
-            }
             return Err(Error::refused(
                 "this chat does not know that recovery code: compare it with your paper copy. The code \
                  may also be for another chat",

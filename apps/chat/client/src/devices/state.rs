@@ -1,7 +1,7 @@
 //! Fetches and verifies the user's own device lists, and signs the next list.
 
 use crate::error::{Error, ErrorKind, Remedy};
-use crate::session::{ChatSession, LastReview, Reader, unexpected_response, upgrade_required};
+use crate::session::{ChatSession, LastReview, Reader, unexpected_response};
 use outvote_chat_core::devices::{
     Chain, DeviceChainError, DeviceEntry, DeviceList, DeviceRecord, DeviceRefusal, MAX_CODES, MAX_DEVICES,
     OwnDevices,
@@ -22,8 +22,6 @@ pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// yet.
 pub(crate) const MAX_POLLS: u32 = 50;
 
-/// The first rules version that supports multiple devices.
-pub(crate) const DEVICE_RULES: u16 = 5;
 /// How many times a device list change is attempted while concurrent changes keep committing first.
 const MAX_ATTEMPTS: u32 = 5;
 
@@ -43,8 +41,8 @@ impl DeviceState {
         let reader = session.reader().await?;
         match reader.own_devices().await? {
             Some(report) => Self::verify(session, &reader, report).await,
-            None if reader.rules().await? < DEVICE_RULES => Err(upgrade_required()),
             None => {
+                session.require_newest_rules().await?;
                 Err(Error::new(ErrorKind::Directory, "the key in this directory is not a device of any user")
                     .with_remedy(Remedy::LinkDevice))
             }

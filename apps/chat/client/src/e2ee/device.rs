@@ -7,9 +7,6 @@ use outvote_crypto::KeyPair;
 use outvote_types::PublicKey;
 use std::sync::Arc;
 
-/// The first rules version that supports encrypted rooms.
-const ENCRYPTION_RULES: u16 = 5;
-
 /// This client as one of a user's devices, with its signing key and keyring.
 pub struct Device {
     pub(crate) reader: Reader,
@@ -41,12 +38,5 @@ impl Device {
     /// Returns the key that identifies the device's user.
     pub async fn person(&self) -> Result<PublicKey, Error> {
         Ok(self.reader.person().await?.unwrap_or(self.key()))
-    }
-
-    /// Returns true if the chat supports encrypted rooms. Once this device has seen that it does,
-    /// replicas cannot downgrade it by claiming otherwise.
-    pub async fn supports_encryption(&self) -> Result<bool, Error> {
-        let has_published_key = self.keyring.read(|data| data.secrets.iter().any(|secret| secret.is_set));
-        Ok(has_published_key || self.reader.rules().await? >= ENCRYPTION_RULES)
     }
 }

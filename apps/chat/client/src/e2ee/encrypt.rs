@@ -118,7 +118,7 @@ impl Device {
             return Err(unexpected_response());
         };
         let is_private = is_direct(room) || is_random_name(room) && view.access != Access::Public;
-        Ok(self.keyring.is_encrypted(room) || is_private && self.supports_encryption().await?)
+        Ok(self.keyring.is_encrypted(room) || is_private)
     }
 
     /// Rotates the room key, and returns a `KeyState` at that rotation or a later one. K5: the key

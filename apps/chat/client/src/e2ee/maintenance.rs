@@ -60,6 +60,9 @@ impl ChatSession {
 async fn maintain_keys(session: &ChatSession, is_long_running: bool) -> Result<(), Error> {
     let Some(device) = Device::of(&session.reader().await?) else { return Ok(()) };
     device.keyring.reload()?;
+    if session.is_upgrading().await? {
+        return device.sync_rooms().await.map(drop);
+    }
     let current = device.refresh_device_key(session).await?;
     // The next run tries again.
     let _ = device.report_unknown_lists().await;

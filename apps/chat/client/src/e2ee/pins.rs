@@ -77,7 +77,7 @@ impl Device {
             let Some(state) = self.key_state(room).await? else {
                 // Only a new direct message room needs to be confirmed before its first key.
                 let is_started = is_direct(room) && !self.keyring.is_encrypted(room);
-                if is_started && self.supports_encryption().await? && !self.is_confirmed(room).await? {
+                if is_started && !self.is_confirmed(room).await? {
                     break;
                 }
                 return Ok(None);
@@ -189,9 +189,7 @@ impl Device {
         session: &ChatSession,
         statuses: &[EncryptionStatus],
     ) -> Result<(), Error> {
-        if self.lists(&self.person().await?).listed().count() < 2
-            || self.due_pins(statuses).await?.is_empty()
-            || !self.supports_encryption().await?
+        if self.lists(&self.person().await?).listed().count() < 2 || self.due_pins(statuses).await?.is_empty()
         {
             return Ok(());
         }

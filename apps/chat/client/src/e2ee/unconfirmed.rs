@@ -6,20 +6,12 @@ use crate::error::Error;
 use outvote_chat_core::sealed::EncryptedMessage;
 use outvote_types::PublicKey;
 
-/// The first rules version whose replicas accept a room key of any age.
-const ANY_AGE_RULES: u16 = 10;
-
 impl Device {
     /// U3: encrypts with the room's newest key. Returns `None` if the replicas would reject that
     /// key, or if `state` is no longer fresh (K4).
-    pub(crate) fn encrypt_without_rotating(
-        &self,
-        state: &KeyState,
-        rules: u16,
-        content: &[u8],
-    ) -> Option<Vec<u8>> {
-        let key = if rules >= ANY_AGE_RULES { &state.key_of_any_age } else { &state.key };
-        key.as_ref().filter(|_| state.queried_at.is_fresh())?.seal(&state.seal.id, &self.keys, content)
+    pub(crate) fn encrypt_without_rotating(&self, state: &KeyState, content: &[u8]) -> Option<Vec<u8>> {
+        let key = state.key_of_any_age.as_ref().filter(|_| state.queried_at.is_fresh())?;
+        key.seal(&state.seal.id, &self.keys, content)
     }
 
     /// U12: decrypts a message that uses the room's newest key, and that `device` has signed as a

@@ -1,64 +1,15 @@
-//! Uploads and downloads files in the format before rules version 6, which replicas order in pieces
-//! like messages.
+//! Decides whether a file must be encrypted, and downloads the small files that are stored in
+//! pieces in the state. Imports and earlier rules versions create those.
 
-use crate::e2ee::{Device, encrypt_file};
+use crate::e2ee::Device;
 use crate::error::{Error, ErrorKind};
 use crate::session::{ChatSession, Reader, unexpected_response};
 use outvote_chat_core::sealed::FileKey;
 use outvote_chat_core::terminal::escape_name;
-use outvote_chat_core::{
-    Attachment, ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, MAX_FILE_BYTES, PIECE_BYTES,
-};
-use outvote_types::{Blob, Digest};
+use outvote_chat_core::{Attachment, ChatAnswer, ChatQuestion, EntryView, MAX_FILE_BYTES};
+use outvote_types::Digest;
 
 impl ChatSession {
-    /// Uploads a file of up to 1 MiB through the log, and returns the operation that posts it as a
-    /// message. [`ChatSession::send_file`] also takes larger files.
-    pub async fn upload(
-        &self,
-        room: &str,
-        (mut attachment, mut bytes): (Attachment, Vec<u8>),
-    ) -> Result<ChatOperation, Error> {
-        if bytes.is_empty() || bytes.len() > MAX_FILE_BYTES as usize {
-            return Err(Error::invalid_input(format!(
-                "{} has {} bytes, but this chat takes only files of 1 byte to 1 MiB. Upgrade all of its \
-                 replicas to send files of up to 100 MiB",
-                escape_name(&attachment.name),
-                bytes.len()
-            )));
-        }
-        let key = self.must_encrypt_file(room).await?.then(FileKey::generate);
-        if let Some(key) = key {
-            bytes = encrypt_file(&key, &mut attachment, &bytes)?;
-        }
-        let (file, size) = (attachment.file, u32::try_from(bytes.len()).unwrap_or(u32::MAX));
-        let pieces: Vec<&[u8]> = bytes.chunks(PIECE_BYTES).collect();
-        let mut next = 0;
-        // Allow one extra iteration, because the first response may say that an earlier attempt
-        // already stored some pieces.
-        for _ in 0..=pieces.len() {
-            let Some(piece) = pieces.get(usize::from(next)) else { break };
-            let data = Blob::new(piece.to_vec()).unwrap_or_default();
-            let operation = ChatOperation::PutPiece { room: room.into(), file, size, number: next, data };
-            next = match self.execute(&operation).await {
-                Ok((ChatAnswer::PieceStored { next, .. }, _)) => next,
-                Ok(_) => return Err(unexpected_response()),
-                Err(error) if error.is_pending() => {
-                    return Err(Error::pending(format!(
-                        "{} was not sent: {}. Send it again{}",
-                        attachment.name,
-                        error.delay_reason(),
-                        if key.is_some() { "" } else { ", and the upload continues where it stopped" }
-                    )));
-                }
-                Err(error) => return Err(error),
-            };
-        }
-        let content = Content::File(attachment.clone());
-        let payload = key.map_or_else(|| content.encode(), |key| key.content(attachment));
-        self.compose_encoded(room.into(), &content, payload).await
-    }
-
     /// Returns true if the room is encrypted. No piece may be uploaded before this is known.
     pub(super) async fn must_encrypt_file(&self, room: &str) -> Result<bool, Error> {
         let keyring = self.require_keyring()?;

@@ -54,14 +54,13 @@ impl ChatSession {
         self.compose_encoded(room, &content, stamp.behind(&content)).await
     }
 
-    /// Builds the operation that posts plain text. This also works under rules version 1, which has
-    /// no mentions.
+    /// Builds the operation that posts plain text, and notifies the users that it mentions.
     pub async fn compose_text(&self, room: String, text: String) -> ChatOperation {
         let compose = self.compose(room.clone(), &Content::text(text.clone())).await;
         let has_mentions =
             matches!(&compose, Ok(ChatOperation::PostContent { notify, .. }) if !notify.is_empty());
         match compose {
-            Ok(compose) if has_mentions && self.has_rules_v2().await => compose,
+            Ok(compose) if has_mentions => compose,
             _ => ChatOperation::Post { room, text },
         }
     }

@@ -95,6 +95,7 @@ impl ChatSession {
         title: Option<String>,
     ) -> Result<(Sent, InvitationStatus), Error> {
         check_same_chat(&self.dir, invitation)?;
+        self.require_newest_rules().await?;
         let identities = Identities::of(&self.dir);
         let is_new = match &self.name {
             Some(name) => {

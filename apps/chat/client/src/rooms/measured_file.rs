@@ -37,13 +37,6 @@ impl<R: Read + Seek> MeasuredFile<R> {
         (attachment.file, attachment.size) = (Digest(hasher.finalize().into()), size);
         Ok(Self { source: source.take(size.into()), expected: attachment.file, hasher: Sha256::new() })
     }
-
-    /// Reads the whole file into memory, for a chat that has no blobs.
-    pub(super) fn load(mut self, attachment: Attachment) -> Result<(Attachment, Vec<u8>), Error> {
-        let mut bytes = vec![0; attachment.size as usize];
-        self.read_exact(&mut bytes).map_err(|error| unreadable_file(&attachment.name, &error))?;
-        Ok((attachment, bytes))
-    }
 }
 
 impl<R: Read> Read for MeasuredFile<R> {

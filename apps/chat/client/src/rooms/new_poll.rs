@@ -78,8 +78,6 @@ impl ChatSession {
     #[doc(hidden)]
     pub async fn compose_poll(&self, room: String, poll: &NewPoll) -> Result<ChatOperation, Error> {
         let poll = poll.content()?;
-        // Under earlier rules, replicas would post the poll, but never list its votes.
-        self.reader().await?.require_polls_and_profiles().await?;
         if let Some(deadline) = poll.deadline() {
             let now = WallTime(self.cluster_now_us().await);
             if deadline <= now {

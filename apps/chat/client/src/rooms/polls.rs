@@ -59,7 +59,7 @@ impl Reader {
         loop {
             let after = votes.last().map_or(index, |vote| vote.index);
             let query = ChatQuestion::Poll { room: room.into(), index, after };
-            let ChatAnswer::Poll { poll, votes: page, total, is_closed } = self.query_as_user(&query).await?
+            let ChatAnswer::Poll { poll, votes: page, total, is_closed } = self.query_signed(&query).await?
             else {
                 return Err(unexpected_response());
             };
@@ -90,11 +90,11 @@ impl ChatSession {
             ));
         }
         let operation = ChatOperation::CertifyPoll { room: room.into(), index };
-        let (answer, request_id) = self.with_deadline(self.submit_as_user(&operation)).await?;
+        let (sent, request_id) = self.with_deadline(self.submit_with_id(None, &operation)).await?;
         // Votes may have arrived between the first query and the deadline.
         let (entries, _) = self.reader().await?.stored_poll(room, index).await?;
         let digest = entries.iter().fold(None, |earlier, entry| Some(poll_digest(earlier, entry)));
-        if digest.map(|digest| ChatAnswer::PollCertified { digest }) != Some(answer) {
+        if digest.map(|digest| ChatAnswer::PollCertified { digest }) != Some(sent.answer) {
             return Err(unexpected_response());
         }
         let receipt = self.client().await?.receipt_with_payloads(request_id, 0, vec![operation.encode()]);

@@ -80,7 +80,7 @@ impl Reader {
             return Ok(None);
         };
         let ChatAnswer::Picture { bytes } =
-            self.query_as_user(&ChatQuestion::Picture { person: *user }).await?
+            self.query_signed(&ChatQuestion::Picture { person: *user }).await?
         else {
             return Err(unexpected_response());
         };
@@ -131,13 +131,13 @@ impl ChatSession {
         let picture = picture.map(|bytes| Blob::new(bytes).ok_or_else(picture_too_large)).transpose()?;
         let me = self.person().await?;
         let reader = self.reader().await?;
-        reader.require_polls_and_profiles().await?;
+        self.require_newest_rules().await?;
         if let Some(name) = display_name.as_deref().filter(|name| !name.is_empty()) {
             reader.check_imitation(&me, name).await?;
         }
         let operation =
             ChatOperation::SetProfile { display_name, picture, shares_reading: change.shares_read_marks };
-        self.with_deadline(self.submit_as_user(&operation)).await.map(drop)
+        self.with_deadline(self.submit(None, &operation)).await.map(drop)
     }
 }
 

@@ -92,10 +92,14 @@ impl ChatSession {
         let Some((person, room)) = self.direct(typed).await? else {
             return self.resolve_room_name(typed).await;
         };
-        if self.reader().await?.query(&ChatQuestion::Room { room: room.clone() }).await.is_err() {
-            return self.open_direct(person).await;
+        let Err(error) = self.reader().await?.query(&ChatQuestion::Room { room: room.clone() }).await else {
+            return Ok(room);
+        };
+        if error.is_rejection() {
+            // Otherwise only the new room would be queued, and not the message for it.
+            self.require_newest_rules().await?;
         }
-        Ok(room)
+        self.open_direct(person).await
     }
 
     /// Returns the key of the person who is about to get access to something private. It works like

@@ -53,8 +53,7 @@ impl Drop for CancelOnDrop {
 }
 
 impl ChatSession {
-    /// Sends a file of up to 100 MiB, and returns its committed message. Before rules version 6,
-    /// the file must have 1 byte to 1 MiB.
+    /// Sends a file of up to 100 MiB, and returns its committed message.
     ///
     /// `source`, such as a `File` or a `Cursor<Vec<u8>>`, is read from its start, one chunk at a
     /// time. Its digest and size replace `attachment.file` and `attachment.size`. The call fails
@@ -77,10 +76,7 @@ impl ChatSession {
             move || MeasuredFile::measure(&mut attachment, source).map(|source| (attachment, source));
         let (attachment, source) = on_blocking_thread(measuring).await?;
         let (name, size) = (escape_name(&attachment.name), attachment.size);
-        if !self.reader().await?.has_blobs().await? {
-            let file = on_blocking_thread(move || source.load(attachment)).await?;
-            return self.send(&self.upload(room, file).await?).await;
-        }
+        self.require_newest_rules().await?;
         let is_encrypted = self.must_encrypt_file(room).await?;
         let upload = self.uploads()?.lock(&Digest::of_canonical(&(room, is_encrypted, &attachment)))?;
         let upload =
@@ -139,8 +135,7 @@ impl ChatSession {
     }
 
     /// Frees the storage that cancelled uploads have reserved, and deletes those uploads. Sending a
-    /// file or resuming the uploads does this too. Before rules version 8, it does nothing, and the
-    /// reservations expire after a day.
+    /// file or resuming the uploads does this too.
     pub async fn release_cancelled_uploads(&self) -> Result<(), Error> {
         for (upload, record) in self.uploads()?.cancelled() {
             if let Some(operation) = self.cancellation(&record).await? {

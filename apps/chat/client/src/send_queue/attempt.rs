@@ -206,14 +206,7 @@ impl Device {
     /// earlier block. After a restart, slow replicas could otherwise hide an attempt that was
     /// committed.
     async fn skip_stale_replicas(&self, session: &ChatSession, room: &str) -> Result<(), Error> {
-        let is_member = if self.reader.has_rules_v2().await? {
-            self.reader.summary(room).await?.role.is_some()
-        } else {
-            // Rules version 1 has no summaries.
-            let me = self.person().await?;
-            self.reader.members(room).await?.0.iter().any(|member| member.key == me)
-        };
-        if is_member {
+        if self.reader.summary(room).await?.role.is_some() {
             session.submit(None, &ChatOperation::Join { room: room.into() }).await?;
         }
         Ok(())

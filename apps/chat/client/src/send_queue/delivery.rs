@@ -46,6 +46,7 @@ async fn flush(session: &ChatSession) -> Result<(), Error> {
     // Poll, because `Sender::flush` skips requests that other tasks are handling.
     let is_left = || Ok::<_, Error>(sender.waiting()?.iter().any(|operation| before.contains(operation)));
     while is_left()? {
+        Box::pin(session.wait_until_writable()).await;
         sender.flush().await?;
         if is_left()? {
             sleep(RETRY_DELAY).await;
@@ -141,14 +142,17 @@ impl ChatSession {
 
     /// Sends the operations that earlier processes have left, if there are any. Without a quorum,
     /// it hands the texts among them to the replicas that still run, and does not wait for an
-    /// outcome.
+    /// outcome. While the chat is upgrading, they stay queued.
     pub async fn send_or_hand_over_queued(&self) -> Result<(), Error> {
         let queue = self.queue()?;
         if queue.numbers().is_empty() && self.sender()?.waiting()?.is_empty() {
             return Ok(());
         }
         let roll_call = self.roll_call().await;
-        if roll_call.has_quorum() {
+        if roll_call.has_quorum() && self.is_upgrading().await? {
+            self.frontend.notice(&Notice::Upgrading);
+            Ok(())
+        } else if roll_call.has_quorum() {
             self.send_queued().await
         } else {
             self.hand_over_queue(&roll_call, &queue, None).await.map(drop)
@@ -241,6 +245,7 @@ impl ChatSession {
 
     async fn try_deliver(&self, queued: &QueuedOperation) -> Result<Sent, Error> {
         flush(self).await?;
+        Box::pin(self.wait_for_upgrade()).await?;
         Device::for_session(self).await?.attempt(self, queued).await
     }
 }

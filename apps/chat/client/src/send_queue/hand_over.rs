@@ -27,8 +27,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(300);
 const REPEAT_INTERVAL: Duration = Duration::from_secs(30);
 /// How long the stores get to submit a request by themselves once the quorum is back.
 const STORES_TIMEOUT: Duration = Duration::from_secs(5);
-/// The first rules version with devices, whose requests replicas store.
-const STORE_RULES: u16 = 5;
 
 #[derive(Deserialize)]
 struct NextNonce {
@@ -104,6 +102,7 @@ impl ChatSession {
     ) -> Result<usize, Error> {
         // A text that joined the outbox without reaching a replica would outlive its room key (K8).
         let Some(earlier) = self.unexecuted_requests(roll_call).await? else { return Ok(0) };
+        self.require_newest_rules().await?;
         if self.store_requests(roll_call, earlier).await == 0 {
             return Ok(0);
         }
@@ -154,10 +153,9 @@ impl ChatSession {
         let mut operation = queued.operation.clone();
         device.resolve(&mut operation, queued.is_unresolved).await?;
         let Some((room, notify, text)) = text_of(&operation) else { return Ok(false) };
-        let rules = device.reader.rules().await?;
         // The first key of a room needs the quorum.
         let lacks_key = device.key_state(room).await?.is_none() && device.requires_encryption(room).await?;
-        if rules < STORE_RULES || lacks_key {
+        if lacks_key {
             return Ok(false);
         }
         let seen = self.unconfirmed_entries(Some(room)).await?.remove(room).unwrap_or_default();
@@ -170,7 +168,7 @@ impl ChatSession {
         let content = stamp.behind(&text);
         let (_, sequence) = device.reader.query(&ChatQuestion::Room { room: room.into() }).await?;
         let content = match device.key_state_for_writing(self, room).await? {
-            Some(state) => device.encrypt_without_rotating(&state, rules, &content),
+            Some(state) => device.encrypt_without_rotating(&state, &content),
             None => Some(content),
         };
         let sender = self.sender()?;

@@ -148,6 +148,7 @@ impl<'a> Importer<'a> {
         on_progress: impl Fn(usize, usize),
     ) -> Result<ImportOutcome, Error> {
         let session = self.session;
+        session.require_newest_rules().await?;
         if session.keyring()?.is_some() {
             session.with_deadline(session.send_queued_for(Some(room))).await?;
         }

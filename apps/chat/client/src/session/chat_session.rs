@@ -21,6 +21,7 @@ use outvote_types::{Digest, PublicKey, WallTime, decode};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
+use std::sync::atomic::AtomicU16;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Instant;
 use tokio::sync::OnceCell;
@@ -59,6 +60,8 @@ pub struct ChatSession {
     /// concurrent renewals.
     pub(crate) key_renewal: tokio::sync::Mutex<()>,
     pub(super) last_roll_call: tokio::sync::Mutex<RollCall>,
+    /// The highest rules version that the replicas have reported, or 0.
+    pub(super) rules_seen: Arc<AtomicU16>,
     pub(super) marks: MarkSender,
     pub(crate) marks_seen: Mutex<MarksSeen>,
     pub(crate) confirmed_indices: Mutex<ConfirmedIndices>,
@@ -84,6 +87,7 @@ impl ChatSession {
             unresolved_rooms: Mutex::default(),
             key_renewal: tokio::sync::Mutex::new(()),
             last_roll_call: tokio::sync::Mutex::default(),
+            rules_seen: Arc::default(),
             marks: MarkSender::default(),
             marks_seen: Mutex::default(),
             confirmed_indices: Mutex::default(),
@@ -103,6 +107,7 @@ impl ChatSession {
         Ok(Self {
             connection: OnceCell::new_with(Some(self.client().await?.clone())),
             decryption: Arc::clone(&self.decryption),
+            rules_seen: Arc::clone(&self.rules_seen),
             ..Self::new(self.dir.clone(), self.name.clone(), Arc::clone(&self.frontend))
         })
     }
@@ -233,19 +238,6 @@ impl ChatSession {
             Err(_) => me.migrate_only(&[extension], &cluster, &self.dir),
         }
         Ok(Some(me.data_file(&cluster, extension)))
-    }
-
-    /// Returns true if the chat has rules version 2 or later.
-    pub(crate) async fn has_rules_v2(&self) -> bool {
-        self.rules().await > 1
-    }
-
-    /// Returns the chat's rules version, or 1 if it cannot be determined.
-    pub(crate) async fn rules(&self) -> u16 {
-        match self.reader().await {
-            Ok(reader) => reader.rules().await.unwrap_or(1),
-            Err(_) => 1,
-        }
     }
 }
 

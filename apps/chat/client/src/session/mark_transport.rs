@@ -66,7 +66,6 @@ impl Reader {
         let mut end = Instant::now() + TIMEOUT;
         let mut found = Vec::new();
         while let Ok(Some(finished)) = timeout_at(end, asking.join_next()).await {
-            // A replica of an earlier release closes the connection.
             let Ok(Some(responses)) = finished else { continue };
             let parsed = responses.iter().map(|json| serde_json::from_slice(json).ok());
             found.extend(parsed.collect::<Option<Vec<T>>>());
@@ -87,7 +86,7 @@ fn stored_by_any(replicas: &[Vec<Stored>], count: usize) -> Vec<bool> {
 fn no_response() -> Error {
     Error::new(
         ErrorKind::Unavailable,
-        "no replica responded about read marks. They may be offline, or run an older version of Outvote",
+        "no replica responded about read marks. They may be offline, so try again later",
     )
 }
 

@@ -46,7 +46,7 @@ mod quorum;
 mod reader;
 mod responses;
 mod unconfirmed;
-mod user_requests;
+mod upgrade;
 
 pub use crate::store::{NotifyLevel, NotifyLevels};
 pub(crate) use blobs::transfer_error;
@@ -59,5 +59,5 @@ pub use outbox::Sent;
 pub(crate) use profile_cache::Profiles;
 pub(crate) use quorum::RollCall;
 pub use reader::Reader;
-pub use responses::{invitation_required, unexpected_response, upgrade_required};
+pub use responses::{invitation_required, unexpected_response};
 pub(crate) use unconfirmed::StoredMessage;

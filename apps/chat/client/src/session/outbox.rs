@@ -2,14 +2,15 @@
 
 use super::chat_session::ChatSession;
 use super::freshness::FRESHNESS_LIMIT;
-use super::responses::{complete_outcome, parse_answer, unexpected_response, upgrade_required};
+use super::responses::{complete_outcome, parse_answer, unexpected_response};
 use crate::error::{Error, Remedy};
-use crate::notice::Notice;
+use crate::notice::{Notice, UPGRADING};
 use crate::store::QueueDir;
 use outvote_chat_core::sealed::EncryptedMessage;
 use outvote_chat_core::terminal::escape_name;
 use outvote_chat_core::{ChatAnswer, ChatOperation, explain_rejection};
-use outvote_client::{OutboxEvent, Outcome};
+use outvote_client::{OutboxEvent, Outcome, RequestId};
+use outvote_client_dir::Error as DirError;
 use outvote_client_dir::connection::settled;
 use outvote_client_dir::identities::UNSENT;
 use outvote_client_dir::sending::Sender;
@@ -146,7 +147,14 @@ impl ChatSession {
         tokio::select! {
             biased;
             result = &mut write => result,
-            () = self.frontend.write_deadline() => Err(self.explain(sender.timeout_error().await.into())),
+            () = self.frontend.write_deadline() => {
+                let error = if self.was_upgrading() {
+                    DirError::Queued { reason: UPGRADING.into() }
+                } else {
+                    sender.timeout_error().await
+                };
+                Err(self.explain(error.into()))
+            }
         }
     }
 
@@ -167,17 +175,22 @@ impl ChatSession {
         author: Option<&KeyPair>,
         operation: &ChatOperation,
     ) -> Result<Sent, Error> {
+        self.submit_with_id(author, operation).await.map(|(sent, _)| sent)
+    }
+
+    /// Like `submit`, and also returns the ID with which the receipt can be fetched.
+    pub(crate) async fn submit_with_id(
+        &self,
+        author: Option<&KeyPair>,
+        operation: &ChatOperation,
+    ) -> Result<(Sent, RequestId), Error> {
         let payload = operation.encode();
-        let finished = self.sender()?.submit_by(author, payload.clone()).await.and_then(settled);
-        let committed = match finished.map_err(Error::from) {
-            Err(error) if error.is_rejection() && self.needs_newer_rules(operation).await => {
-                return Err(upgrade_required());
-            }
-            finished => finished.map_err(|error| self.explain(error))?.1,
-        };
+        let ready = Box::pin(self.wait_until_writable());
+        let finished = self.sender()?.submit_by(author, payload.clone(), ready).await.and_then(settled);
+        let (request_id, committed) = finished.map_err(|error| self.explain(error.into()))?;
         let answer = committed.answer().ok_or_else(unexpected_response)?;
         let answer = parse_answer(answer).map_err(|error| self.explain(error))?;
-        Ok(Sent { answer, sequence: committed.sequence, payload })
+        Ok((Sent { answer, sequence: committed.sequence, payload }, request_id))
     }
 
     /// Replaces the keys in a rejection with the names that they were resolved from, and adds the
@@ -199,10 +212,5 @@ impl ChatSession {
                 reason.replace(&format!("the key {}", key.to_hex()), &escape_name(name))
             })
         })
-    }
-
-    /// Returns true if the operation needs a newer rules version than the chat has.
-    async fn needs_newer_rules(&self, operation: &ChatOperation) -> bool {
-        !operation.is_of_first_rules() && operation.rules() > self.rules().await
     }
 }

@@ -29,7 +29,7 @@ impl Reader {
         loop {
             let after = known.revision;
             let ChatAnswer::Profiles { profiles, newest } =
-                self.query_as_user(&ChatQuestion::Profiles { after }).await?
+                self.query_signed(&ChatQuestion::Profiles { after }).await?
             else {
                 return Err(unexpected_response());
             };

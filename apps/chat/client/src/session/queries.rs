@@ -43,7 +43,7 @@ impl Reader {
                     next
                 }
                 // Rules version 1 has no roles, so fall back to the older query.
-                Err(error) if error.is_rejection() && !self.has_rules_v2().await? => {
+                Err(error) if error.is_rejection() && self.has_first_rules().await? => {
                     let (room, reader) = (room.into(), self.key());
                     let query = ChatQuestion::Members { room, reader, after, limit: MAX_PAGE };
                     let (ChatAnswer::Members { members, next }, _) =

@@ -4,14 +4,14 @@
 use super::frontend::Frontend;
 use super::profile_cache::Profiles;
 use super::responses::{
-    INVITATION_NEEDED, invitation_required, parse_answer, query_unsigned, too_busy, unexpected_response,
-    upgrade_required,
+    INVITATION_NEEDED, invitation_required, parse_answer, query_unsigned, rules_version, too_busy,
+    unexpected_response, upgrade_required,
 };
 use crate::error::Error;
 use crate::notice::Notice;
 use crate::store::{Keyring, RoomNames};
 use outvote_chat_core::devices::OwnDevices;
-use outvote_chat_core::sealed::VerifiedNames;
+use outvote_chat_core::sealed::{VerifiedNames, primitives};
 use outvote_chat_core::view::People;
 use outvote_chat_core::{
     ChatAnswer, ChatError, ChatQuestion, Content, EntryView, GivenApproval, MAX_PAGE, MessageView,
@@ -27,9 +27,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// How many times a query is sent while the replicas cannot agree on a response.
-pub(super) const MAX_ATTEMPTS: usize = 20;
+const MAX_ATTEMPTS: usize = 20;
 /// The delay between those attempts.
-pub(super) const QUERY_RETRY_DELAY: Duration = Duration::from_millis(100);
+const QUERY_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// The state that a session accumulates while decrypting.
 #[derive(Default)]
@@ -226,7 +226,7 @@ impl Reader {
                 // The local clock is behind, so sign with the chat's time instead.
                 "question-outdated" => queried_at = self.time().await?,
                 // Rules version 1 does not know signed queries, and trusts unsigned ones.
-                "bad-operation" if self.rules().await? == 1 => {
+                "bad-operation" if self.has_first_rules().await? => {
                     return query_unsigned(&self.client, query).await;
                 }
                 "bad-operation" => return Err(upgrade_required()),
@@ -240,6 +240,14 @@ impl Reader {
             return Err(too_busy());
         }
         query_unsigned(&self.client, query).await
+    }
+
+    /// Like [`Reader::query`], for the queries that must be signed even in a chat that is open to
+    /// everybody. Such a chat accepts any key, so a reader without a user makes one up.
+    pub(crate) async fn query_signed(&self, query: &ChatQuestion) -> Result<ChatAnswer, Error> {
+        let keys = self.keys.clone().unwrap_or_else(|| Arc::new(KeyPair::from_seed(primitives::random())));
+        let reader = Self { keys: Some(keys), ..self.clone() };
+        reader.query(query).await.map(|(answer, _)| answer)
     }
 
     /// Watches a query. The watch yields rejections once the query's signature has expired.
@@ -261,25 +269,16 @@ impl Reader {
         }
     }
 
-    /// Returns the chat's rules version, which lags until all replicas are upgraded. Version 1 is
-    /// recognised by not understanding the query.
-    pub(crate) async fn rules(&self) -> Result<u16, Error> {
-        let answered = self.client.query_stale(ChatQuestion::Rules {}.encode()).await?;
-        Ok(match ChatAnswer::parse(&answered.answer) {
-            Ok(ChatAnswer::Rules { version, .. }) => version,
-            _ => 1,
-        })
-    }
-
     /// Returns true if users need an invitation to register and to read.
     pub async fn is_invitation_only(&self) -> Result<bool, Error> {
         let committee = &self.client.committee().committee;
-        Ok(!committee.demo && Registration::of(self.rules().await?, committee) == Registration::ByTicket)
+        Ok(!committee.demo
+            && Registration::of(rules_version(&self.client).await?, committee) == Registration::ByTicket)
     }
 
-    /// Returns true if the chat has rules version 2 or later.
-    pub async fn has_rules_v2(&self) -> Result<bool, Error> {
-        Ok(self.rules().await? > 1)
+    /// Returns true if the chat has rules version 1, which is read with other queries.
+    pub(super) async fn has_first_rules(&self) -> Result<bool, Error> {
+        Ok(rules_version(&self.client).await? == 1)
     }
 
     /// Returns the index after the room's last entry that is old.
@@ -319,7 +318,7 @@ impl Reader {
             }
             Ok(_) => return Err(unexpected_response()),
             // Rules version 1 does not know this query, so fall back to `History`.
-            Err(error) if error.is_rejection() && !self.has_rules_v2().await? => {}
+            Err(error) if error.is_rejection() && self.has_first_rules().await? => {}
             Err(error) => return Err(error),
         }
         let query = ChatQuestion::History { room: room.into(), before, after, limit, reader: self.key() };

@@ -1,6 +1,7 @@
 //! Sends unsigned queries to the chat, and converts its responses and error codes.
 
 use crate::error::{Error, ErrorKind, Remedy};
+use crate::notice::UPGRADING;
 use outvote_chat_core::{ChatAnswer, ChatError, ChatOperation, ChatQuestion};
 use outvote_client::{Client, Outcome, QueryResponse};
 use outvote_types::{Answer, PublicKey, Sequence};
@@ -15,20 +16,25 @@ pub(crate) async fn query_unsigned(
 ) -> Result<(ChatAnswer, Sequence), Error> {
     let QueryResponse { answer, sequence, .. } = client.query_stale(query.encode()).await?;
     match ChatAnswer::parse(&answer) {
-        // A replica that cannot decode this program's query must be running an older version.
+        // An earlier rules version does not know this query.
         Err(ChatError::Refused { code, .. }) if code == "bad-operation" => Err(upgrade_required()),
         Err(ChatError::Refused { code, .. }) if code == INVITATION_NEEDED => Err(invitation_required()),
         _ => Ok((parse_answer(&answer)?, sequence)),
     }
 }
 
-/// Returns the error for a feature that the chat's current rules version does not support.
-pub fn upgrade_required() -> Error {
-    Error::new(
-        ErrorKind::Unsupported,
-        "this feature is not yet available, because a replica of this chat runs an older version of Outvote or has only \
-         just started. It will work once all replicas support it",
-    )
+/// Returns the chat's rules version. Version 1 is recognised by not understanding the query.
+pub(super) async fn rules_version(client: &Client) -> Result<u16, Error> {
+    let response = client.query_stale(ChatQuestion::Rules {}.encode()).await?;
+    Ok(match ChatAnswer::parse(&response.answer) {
+        Ok(ChatAnswer::Rules { version, .. }) => version,
+        _ => 1,
+    })
+}
+
+/// Returns the error for a request that has to wait for the newest rules version.
+pub(super) fn upgrade_required() -> Error {
+    Error::new(ErrorKind::Unsupported, format!("{UPGRADING}. Try again afterwards"))
 }
 
 /// Returns the error for an unregistered user of an invitation-only chat.
@@ -62,7 +68,7 @@ pub(crate) fn parse_answer(answer: &Answer) -> Result<ChatAnswer, Error> {
     ChatAnswer::parse(answer).map_err(chat_error)
 }
 
-pub(super) fn chat_error(error: ChatError) -> Error {
+fn chat_error(error: ChatError) -> Error {
     match error {
         ChatError::Refused { code, message } => Error::rejected(&code, &message),
         foreign @ ChatError::Foreign(_) => Error::new(ErrorKind::UnexpectedResponse, foreign),

@@ -15,8 +15,8 @@ const ENVELOPE_BYTES: usize = 256;
 /// An upper bound on the per-operation overhead in bytes: the author's key and signature, lengths
 /// and flags.
 const OPERATION_BYTES: usize = 128;
-/// The total size of the files that an import sends through the log if the chat has blobs. It is
-/// half of a user's daily quota (G19), which leaves room for padding.
+/// The total size of the files that an import sends through the log. It is half of a user's daily
+/// quota (G19), which leaves room for padding.
 const INLINE_BYTES_MAX: usize = 16 << 20;
 
 /// The location of a message in the imported files.
@@ -97,9 +97,6 @@ impl Envelope {
 pub struct ImportPlan {
     room: String,
     operations_max: usize,
-    /// True if the chat supports a field for a message's original time, as it does from rules
-    /// version 2 on.
-    has_fields: bool,
     /// The user who posts all messages, if nicknames are not registered as separate users.
     importer: Option<String>,
     seen: BTreeSet<String>,
@@ -108,7 +105,6 @@ pub struct ImportPlan {
     opening: Vec<PlannedOperation>,
     posts: Vec<PlannedOperation>,
     files: usize,
-    has_blobs: bool,
     blobs: BTreeMap<Origin, PlannedBlob>,
     /// The total size of the files that go through the log.
     inline_bytes: usize,
@@ -122,31 +118,15 @@ impl ImportPlan {
         Self {
             room: room.into(),
             operations_max: operations_max.clamp(1, MAX_OPERATIONS_PER_REQUEST),
-            has_fields: false,
             importer: None,
             seen: registered.into_iter().collect(),
             new_nicks: Vec::new(),
             opening: Vec::new(),
             posts: Vec::new(),
             files: 0,
-            has_blobs: false,
             blobs: BTreeMap::new(),
             inline_bytes: 0,
         }
-    }
-
-    /// Stores each message's original time in a field instead of prefixing it to the text, if the
-    /// log has the full date. Requires rules version 2 or later.
-    pub fn keep_times_as_fields(&mut self) {
-        self.has_fields = true;
-    }
-
-    /// Sets whether the files that do not fit in the log become [blobs](Self::blobs), which
-    /// requires rules version 6 or later. Call this before you add messages.
-    ///
-    /// Small files stay in the log, where a later import can recognise their deleted messages.
-    pub fn allow_blobs(&mut self, is_allowed: bool) {
-        self.has_blobs = is_allowed;
     }
 
     /// Returns the messages whose files must be uploaded as blobs. Each replaces the operation with
@@ -211,7 +191,8 @@ impl ImportPlan {
         }
     }
 
-    /// Appends the messages of another file to the plan, keeping their order.
+    /// Appends the messages of another file to the plan, keeping their order. A message's original
+    /// time is stored in a field if the log has the full date, and otherwise in front of the text.
     pub fn add_file(&mut self, messages: impl IntoIterator<Item = Message>) {
         let file = self.files;
         self.files += 1;
@@ -221,7 +202,7 @@ impl ImportPlan {
                 _ => (nick, None),
             };
             self.introduce(&nick);
-            let original_time = time.as_wall().filter(|_| self.has_fields);
+            let original_time = time.as_wall();
             let content = match (original_time, sent) {
                 (Some(time), Some(sent)) if self.needs_blob(&sent) => {
                     let sender = named.as_ref().map(|nick| nick.0.clone());
@@ -247,9 +228,10 @@ impl ImportPlan {
         }
     }
 
+    /// Small files stay in the log, where a later import can recognise their deleted messages.
     fn needs_blob(&self, sent: &LoggedFile) -> bool {
         let most = MAX_SEALED_FILE_BYTES.min(INLINE_BYTES_MAX.saturating_sub(self.inline_bytes));
-        self.has_blobs && !(1..=most).contains(&sent.bytes.len())
+        !(1..=most).contains(&sent.bytes.len())
     }
 
     /// Adds the operations that upload a file, which must precede the file's message.

@@ -7,9 +7,8 @@ mod rooms;
 use super::authorization::ReadAuthorizer;
 use outvote_node::{AppRoutes, NodeHandle};
 
-/// The OpenAPI description of the unauthenticated key parameter that older versions of the web app
-/// send.
-pub(super) const READER: &str =
+/// The OpenAPI description of the key parameter with which rules version 1 shows a private room.
+const READER: &str =
     "a public key in hexadecimal, which is not authenticated; use /api/v1/ask for private rooms";
 
 pub(super) fn routes(handle: &NodeHandle) -> AppRoutes {

@@ -63,24 +63,14 @@ pub(crate) async fn list(
 }
 
 pub(crate) fn about_one() -> Route {
-    Route::new("One room", room_schema()).path("room", ROOM).query("reader", "ignored", schema::key())
-}
-
-/// The URL parameters for fetching one room. `reader` has no effect, because this route shows
-/// public rooms to all callers and private rooms to none.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct RoomQuery {
-    reader: Option<String>,
+    Route::new("One room", room_schema()).path("room", ROOM)
 }
 
 /// `GET /api/v1/rooms/{room}`
 pub(crate) async fn get_one(
     local_reader: LocalReader,
     Segment(room): Segment,
-    QueryString(query): QueryString<RoomQuery>,
 ) -> Result<Json<RoomView>, ApiError> {
-    optional_key(query.reader.as_deref())?;
     match local_reader.ask(&ChatQuestion::Room { room }).await? {
         ChatAnswer::Room { room } => Ok(Json(room)),
         _ => Err(unexpected()),

@@ -9,7 +9,6 @@ use outvote_chat::sealed::RosterEntry;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title};
 use outvote_chat_client::e2ee::Device;
-use outvote_chat_client::session::upgrade_required;
 use serde_json::json;
 
 /// Turns on end-to-end encryption for an older private room that you own.
@@ -83,9 +82,7 @@ impl Encrypt {
                 escape_name(&room)
             )));
         }
-        if !device.supports_encryption().await? {
-            return Err(upgrade_required().into());
-        }
+        context.require_newest_rules().await?;
         let (state, when) = match device.key_state(&room).await? {
             Some(state) => (state, "already"),
             None => (context.with_deadline(device.enable_encryption(context, &room)).await?, "now"),

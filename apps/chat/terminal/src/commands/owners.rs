@@ -11,14 +11,12 @@ use outvote_chat::terminal::escape_name;
 use outvote_chat::{
     ChatAnswer, ChatError, ChatOperation, ChatQuestion, Decision, GivenApproval, UserUsage, explain_rejection,
 };
-use outvote_chat_client::session::{unexpected_response, upgrade_required};
+use outvote_chat_client::session::unexpected_response;
 use outvote_client_dir::connection::{connect, settled};
 use outvote_types::WallTime;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The rules version that introduced these commands.
-const DECISION_RULES: u16 = 7;
 /// How long to wait for one approval to be committed.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -128,17 +126,14 @@ fn not_a_replica() -> CommandError {
 impl<'a> LocalReplicas<'a> {
     async fn open(context: &'a CommandContext) -> Result<Self, CommandError> {
         let client = context.client().await?;
-        let rules = client.query_stale(ChatQuestion::Rules {}.encode()).await?.answer;
-        // The query has brought the client up to date with any membership change.
+        context.require_newest_rules().await?;
+        // That query has brought the client up to date with any membership change.
         let committee = client.committee().committee.clone();
         let keys = replica_keys(context.folder.path(), &committee);
         if keys.is_empty() {
             return Err(not_a_replica());
         }
-        match ChatAnswer::parse(&rules) {
-            Ok(ChatAnswer::Rules { version: DECISION_RULES.., .. }) => Ok(Self { context, committee, keys }),
-            _ => Err(upgrade_required().into()),
-        }
+        Ok(Self { context, committee, keys })
     }
 
     async fn usage(&self) -> Result<ChatAnswer, CommandError> {

@@ -79,15 +79,11 @@ impl Register {
 async fn register_name(context: &CommandContext, name: &str) -> Result<(), CommandError> {
     // G74: a request that lacks the required invitation would wait for the strangers' budget, and
     // the key's later requests would wait behind it.
-    let is_demo = context.folder.committee()?.committee.demo;
-    if is_demo || !context.reader().await?.is_invitation_only().await? {
-        let operation = ChatOperation::Register { name: name.into() };
-        let finished = context.execute_plain(None, &operation).await.map_err(CommandError::from);
-        // The chat may have switched to newer rules in the meantime.
-        if !finished.as_ref().is_err_and(|failure| failure.has_code(Refusal::InvitationNeeded.code())) {
-            return finished.map(drop);
-        }
+    if context.folder.committee()?.committee.demo {
+        context.execute_plain(None, &ChatOperation::Register { name: name.into() }).await?;
+        return Ok(());
     }
+    context.require_newest_rules().await?;
     // Do not use up an invitation for a key that already has a name.
     if let Some(current_name) = context.registered_name().await? {
         let refusal = Refusal::AlreadyRegistered(current_name);

@@ -15,7 +15,6 @@ use outvote_chat::{
 use outvote_chat_client::e2ee::Device;
 use outvote_chat_client::rooms::merge_rooms;
 use outvote_chat_client::session::{check_name, unexpected_response};
-use outvote_operator::common::output::note;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -211,20 +210,12 @@ fn already(room: &str) -> CommandOutput {
 }
 
 /// Returns the name under which replicas will know a private room. This is a new random ID, unless
-/// the user already has a room called `typed`. The typed name is never sent to the replicas, unless
-/// the chat does not support encryption yet.
+/// the user already has a room called `typed`. The typed name is never sent to the replicas.
 async fn private_room_id(context: &CommandContext, typed: &str) -> Result<String, CommandError> {
     check_name(typed)?;
     let (device, title) = (Device::for_session(context).await?, composed(typed));
     if !is_name(typed) || !is_name(&title) {
         return Err(CommandError::with_code("bad-name", &Refusal::BadName(typed.into()).to_string()));
-    }
-    if !device.supports_encryption().await? {
-        note(
-            "this chat does not support end-to-end encryption yet, so the replicas' operators can read this room. \
-             Once all replicas are upgraded, run `outvote chat encrypt ROOM`",
-        );
-        return Ok(context.resolve_room_name(typed).await?);
     }
     let (sealed, listed) =
         (device.find_encrypted_room(typed).await?, context.reader().await?.visible_rooms().await?);

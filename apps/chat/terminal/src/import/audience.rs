@@ -92,30 +92,20 @@ impl Audience {
     }
 
     /// Describes a room that the import has to create.
-    pub(super) async fn of_new_room(
-        device: Option<Device>,
-        room: &str,
-        is_private: bool,
-    ) -> Result<Self, CommandError> {
+    pub(super) fn of_new_room(has_user: bool, room: &str, is_private: bool) -> Result<Self, CommandError> {
         if room.strip_prefix('@').is_some_and(|digits| outvote_types::PublicKey::from_hex(digits).is_some()) {
             return Err(CommandError::usage(
                 "you have no direct messages with this person yet. Send one with `outvote chat direct`, then import",
             ));
         }
-        let problem = match device {
-            _ if !is_private => return Ok(Self { is_new: true, ..Self::default() }),
-            Some(device) if device.supports_encryption().await? => {
-                return Ok(Self { privacy: Privacy::Encrypted, is_new: true, members: Vec::new() });
-            }
-            Some(_) => {
-                "this chat cannot encrypt rooms until all replicas are upgraded. Try again after the upgrade"
-            }
-            None => "you have not registered a name yet. Run `outvote chat register NAME` first",
-        };
-        Err(CommandError::usage(format!(
-            "nothing was sent: these messages belong in an end-to-end encrypted room, but {problem}, or pass \
-             --public to import them into a public room"
-        )))
+        match (is_private, has_user) {
+            (false, _) => Ok(Self { is_new: true, ..Self::default() }),
+            (true, true) => Ok(Self { privacy: Privacy::Encrypted, is_new: true, members: Vec::new() }),
+            (true, false) => Err(CommandError::usage(
+                "nothing was sent: these messages belong in an end-to-end encrypted room, but you have not registered \
+                 a name yet. Run `outvote chat register NAME` first, or pass --public to import them into a public room",
+            )),
+        }
     }
 
     /// Says who will be able to read the room. `members` is the list of members as text.

@@ -1,7 +1,7 @@
 //! Parsing all files of an import before anything is sent.
 
 use super::capped::{MESSAGES_MAX, too_many_messages};
-use super::parsed::{EXAMPLES_MAX, Parsed, SkipReason, SkippedFile};
+use super::parsed::{EXAMPLES_MAX, Parsed, SkippedFile};
 use super::source::Source;
 use super::{exported, telegram, whatsapp};
 use crate::error::CommandError;
@@ -133,16 +133,6 @@ impl Logs {
             ));
         }
         Ok(logs)
-    }
-
-    /// Keeps only the names of the attachments that a chat without blobs cannot store.
-    pub(super) fn skip_large_files(&mut self) {
-        for message in self.messages.iter_mut().flatten() {
-            let Some(file) = message.file.take_if(|file| file.bytes.is_empty()) else { continue };
-            let path = self.file_paths.get(&file.about.file).map(|path| path.to_string_lossy().into());
-            let (name, path) = (file.about.name.clone(), path.unwrap_or_default());
-            self.skipped_files.push(SkippedFile { name, path, reason: SkipReason::Size });
-        }
     }
 }
 

@@ -31,7 +31,6 @@ use names::NickNames;
 use outvote::KeyPair;
 use outvote_chat::import::{ImportPlan, Message};
 use outvote_chat::{LOBBY, composed, is_name};
-use outvote_chat_client::e2ee::Device;
 use outvote_chat_client::send_queue::{ImportMode, ImportOutcome, Importer};
 use outvote_chat_client::session::{Reader, invitation_required};
 use outvote_operator::common::identities::Identities;
@@ -112,16 +111,14 @@ impl Import {
         let started = Instant::now();
         let folder = context.folder_for_keys()?;
         self.check()?;
-        let mut logs = Logs::read(&self.files, &self.reading)?;
+        let logs = Logs::read(&self.files, &self.reading)?;
         // Two imports at once would both generate keys.
         let importer = if self.dry_run { None } else { Some(Importer::lock(context)?) };
         let importer = importer.map(|importer| importer.with_files(logs.file_paths.clone()));
         let mut keys = NickKeys::load(&keys::file(folder))?;
 
         let reader = context.reader().await?;
-        if !reader.has_blobs().await? {
-            logs.skip_large_files();
-        }
+        context.require_newest_rules().await?;
         let is_private = self.invite_only || logs.private_file.is_some() && !self.public;
         let found = audience::find_room(context, &reader, &self.room, is_private).await?;
         let resumed = match &importer {
@@ -130,7 +127,7 @@ impl Import {
         };
         let audience = match &found {
             Some(room) => Audience::of(context, &reader, room, is_private).await?,
-            None => Audience::of_new_room(Device::of(&reader), &self.room, is_private).await?,
+            None => Audience::of_new_room(reader.key().is_some(), &self.room, is_private)?,
         };
         self.room = found.unwrap_or_else(|| composed(&self.room));
         let warnings = self.warnings(&logs, is_private && audience.privacy != Privacy::Encrypted);
@@ -277,12 +274,10 @@ impl Import {
             let room = (&*self.room, audience.privacy != Privacy::Public);
             room::read(reader, room, &keys.used_by_imports(&identities), posters_name).await?
         };
-        let (new, has_blobs) = (new_messages(logs, posted), reader.has_blobs().await?);
+        let new = new_messages(logs, posted);
 
         if let Some((name, (_, key))) = poster {
             let mut plan = ImportPlan::new(&self.room, usize::from(self.envelope), []);
-            plan.keep_times_as_fields();
-            plan.allow_blobs(has_blobs);
             plan.post_as(&name);
             summary.owner = is_new_room.then(|| name.clone());
             summary.owner.iter().filter(|_| !is_encrypted).for_each(|owner| plan.open_room(owner));
@@ -307,10 +302,6 @@ impl Import {
 
         let registered = names.registered.iter().cloned();
         let mut plan = ImportPlan::new(&self.room, usize::from(self.envelope), registered);
-        if reader.has_rules_v2().await? {
-            plan.keep_times_as_fields();
-        }
-        plan.allow_blobs(has_blobs);
         let known_as = |nick: String| names.of_nicks.get(&nick).cloned().unwrap_or(nick);
         summary.owner = owner.map(known_as);
         if let Some(owner) = &summary.owner {

@@ -42,7 +42,7 @@ pub(super) struct SkippedFile {
 #[derive(Clone, Copy, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum SkipReason {
-    /// The file is larger than 100 MiB, or it needs a blob and the chat's rules have none.
+    /// The file is larger than 100 MiB.
     Size,
     Unreadable,
     /// The file does not have the size or the digest that its message states.

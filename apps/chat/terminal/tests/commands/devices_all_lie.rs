@@ -155,7 +155,10 @@ fn the_new_device_refuses_forged_offers(scene: &Scene<'_>) {
     ];
     for lie in lies {
         scene.lie_about_offers(move |_, offer| lie(offer, eve));
-        scene.expect_refusal(&scene.join(PHONE, &code).end(""), "older version of Outvote: upgrade it");
+        scene.expect_refusal(
+            &scene.join(PHONE, &code).end(""),
+            "cannot verify that this code comes from your other device",
+        );
     }
     assert!(!scene.demo.stage.path(PHONE).join("client/identities").exists());
 }

@@ -1,8 +1,7 @@
 //! Polls while a replica lies.
 
-use super::lying::LyingReplicas;
 use crate::PROGRAM;
-use outvote_chat::{ChatAnswer, demo_replacement};
+use outvote_chat::demo_replacement;
 use outvote_chat_client::{ChatClient, NewPoll, PollResult};
 use outvote_node::Behaviour;
 use outvote_operator::common::home_dir::HomeDir;
@@ -35,7 +34,6 @@ fn of_ten_users_exactly_one_gets_the_last_place_whatever_a_replica_does() {
     let short =
         demo.json(&["chat", "poll", "lobby", "Soup?", "Yes", "No", "--closes", "3s"])["index"].to_string();
     demo.register(&USERS[1..]);
-    earlier_rules_refuse_polls_and_profiles(&demo);
     save(&demo, &short, "before.json");
     let runtime = Runtime::new().unwrap();
     let users = USERS.map(|name| runtime.block_on(ChatClient::open(demo.stage.path("demo"), name)).unwrap());
@@ -83,20 +81,4 @@ fn saved_results_verify_across_a_membership_change(demo: &Demo, poll: &str) {
         assert!(checked.contains("Soup?") && checked.contains("the result is final"), "{checked}");
         assert_eq!(checked.contains("epoch 0 has been replaced"), file == "before.json", "{checked}");
     }
-}
-
-fn earlier_rules_refuse_polls_and_profiles(demo: &Demo) {
-    let replicas = LyingReplicas::in_front_of(demo);
-    replicas.done("kim", &["register", "kim"]);
-    replicas.lie(|_, answer| {
-        if let ChatAnswer::Rules { version, .. } = answer {
-            *version = 9;
-        }
-    });
-    for command in [&["poll", "lobby", "Soup?", "Yes", "No"][..], &["profile", "--display-name", "Kimberly"]]
-    {
-        let refused = replicas.run("kim", command);
-        assert!(refused.code == 3 && refused.err.contains("not yet available"), "{refused:?}");
-    }
-    replicas.stop_lying();
 }

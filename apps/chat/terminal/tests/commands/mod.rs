@@ -34,3 +34,4 @@ mod tail;
 mod talking;
 mod texts;
 mod tui;
+mod upgrading;

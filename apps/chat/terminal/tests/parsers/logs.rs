@@ -248,7 +248,7 @@ fn a_malformed_line_is_reported_and_parsing_continues() {
 #[test]
 fn an_imported_message_shows_its_original_time() {
     let mut plan = ImportPlan::new("garden", 50, []);
-    let time = messages(b"[2026-12-14 20:01:07] <rose> hello")[0].time;
+    let time = messages(b"[20:01:07] <rose> hello")[0].time;
     let long = "x".repeat(MAX_TEXT_BYTES);
     plan.add_file([message("rose", "hello", time), message("rose", &long, time)]);
     let texts: Vec<String> = plan
@@ -259,7 +259,7 @@ fn an_imported_message_shows_its_original_time() {
             _ => None,
         })
         .collect();
-    assert_eq!(texts[0], "[log 2026-12-14 20:01:07] hello");
+    assert_eq!(texts[0], "[log 20:01:07] hello");
     assert_eq!(read_stamp(&texts[0]), Some((time, "hello")));
     assert_eq!(texts[1], long, "nothing of a text is lost for its time");
     for text in [

@@ -1,4 +1,4 @@
-//! Tests imported messages under version 2 of the rules: timestamps are stored as fields, and a
+//! Tests imported messages as they are planned: timestamps are stored as fields, and a
 //! private room admits its members before their messages are imported.
 
 use outvote_chat::import::{ImportPlan, LogDay, LogTime, LoggedFile, Message};
@@ -13,7 +13,6 @@ fn read(log: &str) -> Vec<Message> {
 
 fn posted(log: &str) -> Vec<ChatOperation> {
     let mut plan = ImportPlan::new("garden", 50, ["rose".to_string()]);
-    plan.keep_times_as_fields();
     plan.add_file(read(log));
     plan.envelopes().flat_map(|envelope| envelope.operations).map(|planned| planned.operation).collect()
 }
@@ -84,7 +83,6 @@ fn a_file_is_stored_before_its_message() {
     let mut message = read("[2004-12-25 20:01:07] <rose> [file hill.webp] the hill").remove(0);
     message.file = file;
     let mut plan = ImportPlan::new("garden", 50, ["rose".to_string()]);
-    plan.keep_times_as_fields();
     plan.add_file([message]);
     assert_eq!(plan.messages(), 1);
     let planned: Vec<_> = plan.envelopes().flat_map(|envelope| envelope.operations).collect();
@@ -108,7 +106,7 @@ fn an_import_admits_members_to_a_private_room_before_posting() {
     assert_eq!(planned[0].operation, ChatOperation::Register { name: "oak".into() });
     let invited = ChatOperation::Invite { room: "garden".into(), member: oak };
     assert_eq!((planned[1].nick.as_str(), &planned[1].operation), ("ada", &invited));
-    assert!(matches!(planned[2].operation, ChatOperation::Post { .. }) && planned.len() == 3);
+    assert!(matches!(planned[2].operation, ChatOperation::PostContent { .. }) && planned.len() == 3);
 }
 
 #[test]
