@@ -42,13 +42,13 @@ fn a_photo_loses_its_location_and_keeps_its_orientation() {
     let motion = demo.done(&["chat", "send", "lobby", "--file", "motion.jpg"]);
     assert!(motion.err.contains("video") && motion.err.contains("--original"), "{motion:?}");
 
-    // If metadata cannot be removed, the user is warned. At a terminal, that happens before
-    // sending.
+    // If metadata cannot be removed, nothing is sent, whether or not there is a terminal.
     fs::write(demo.stage.path("IMG_1.HEIC"), heic()).unwrap();
     let arguments = ["chat", "send", "lobby", "--file", "IMG_1.HEIC", "--home", "demo"];
     let mut terminal = Terminal::start(&demo.stage, Some((10, 400)), &arguments);
     terminal.until_shown("--original");
     assert_eq!(terminal.ended(), Some(2));
-    let script = demo.stage.done(&arguments);
-    assert!(script.err.contains("may contain the location"), "{script:?}");
+    let script = demo.stage.run(&arguments);
+    assert!(script.code == 2 && script.err.contains("may contain the location"), "{script:?}");
+    assert!(!demo.done(&["chat", "history", "lobby"]).out.contains("IMG_1"));
 }
